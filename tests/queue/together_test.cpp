@@ -200,4 +200,32 @@ TEST_F(FewStatements, WakeTheNextJobsOfALimitedKey)
     EXPECT_EQ(waiting.result().size(), 2U);
 }
 
+TEST_F(FewStatements, ExtendRetryAndFailManyJobs)
+{
+    db_.run(queue_.enqueue_many(std::vector<new_job>(128, {"null"})));
+    std::vector<job> claimed = db_.run(queue_.claim_many(128));
+    const support::statement_counter counter(db_.handle());
+    EXPECT_THAT(db_.run(queue_.extend_many(claimed, 1h)), ::testing::Each(true));
+    EXPECT_THAT(db_.run(queue_.retry_many(claimed)), ::testing::Each(retry_outcome::waiting));
+    EXPECT_EQ(counter.count("UPDATE _honker_live"), 2U);
+    claimed = db_.run(queue_.claim_many(128));
+    EXPECT_THAT(db_.run(queue_.fail_many(claimed, "why")), ::testing::Each(true));
+    EXPECT_EQ(counter.count("INSERT INTO _honker_dead"), 1U);
+    EXPECT_EQ(value("SELECT count(*) FROM _honker_dead WHERE last_error = 'why'"), "128");
+}
+
+TEST_F(FewStatements, GiveEachJobOfASetItsOwnAnswer)
+{
+    using ::testing::ElementsAre;
+    enqueue("1");
+    enqueue("2", {.max_attempts = 1});
+    enqueue("3");
+    const std::vector<job> claimed = db_.run(queue_.claim_many(3));
+    db_.run(queue_.cancel(claimed[2].id()));
+    EXPECT_THAT(db_.run(queue_.extend_many(claimed, 1h)), ElementsAre(true, true, false));
+    EXPECT_THAT(db_.run(queue_.retry_many(claimed)),
+                ElementsAre(retry_outcome::waiting, retry_outcome::dead, retry_outcome::stale));
+    EXPECT_THAT(db_.run(queue_.fail_many(claimed, "late")), ::testing::Each(false));
+}
+
 } // namespace

@@ -55,13 +55,12 @@ bool keep_finished(engine::batch& batch, const held_job& claim)
     return finished.keep(claim.fence, note, *queue.settings().keep_finished, now);
 }
 
-/// Not for acknowledgements: see `ack_all`.
 retry_outcome run(store::job_finisher& finisher, const rules::job_fence& fence,
                   const job_ending& how, std::int64_t now)
 {
     switch (how.what) {
     case verb::ack:
-        break;
+        return acted(finisher.ack(fence, now));
     case verb::retry:
         return public_outcome(
             finisher.retry(fence, how.seconds, port::error_of_last_attempt(how), now));
@@ -75,6 +74,26 @@ retry_outcome run(store::job_finisher& finisher, const rules::job_fence& fence,
         return acted(finisher.snooze(fence, how.seconds, now));
     }
     return retry_outcome::stale;
+}
+
+/// Returns false if they must be finished one by one.
+bool run_as_set(store::job_sets& sets, store::job_sets::fences alike, const job_ending& how,
+                std::int64_t now)
+{
+    switch (how.what) {
+    case verb::ack:
+        return sets.ack(alike);
+    case verb::retry:
+        return sets.give_back(alike, how.seconds, now);
+    case verb::fail:
+        return sets.fail(alike, how.error, now);
+    case verb::extend:
+        return sets.extend(alike, how.seconds, now);
+    case verb::release:
+    case verb::snooze:
+        break;
+    }
+    return false;
 }
 
 /// Wakes the waiters that this may concern.
@@ -131,9 +150,6 @@ void conclude(engine::batch& batch, const held_job& claim, const job_ending& how
 
 retry_outcome finish(engine::batch& batch, const held_job& claim, const job_ending& how)
 {
-    if (how.pause) {
-        return finish(batch, claim, with_delay(batch, claim, how));
-    }
     const retry_outcome outcome =
         run(claim.queue.ready(batch).finisher, claim.fence, how, runtime::to_seconds(batch.now()));
     conclude(batch, claim, how, outcome);
@@ -145,53 +161,94 @@ held_job held_job_of(const port::ended_job& job)
     return {queue_of(*job.lease), job.lease->fence, job.lease};
 }
 
-/// Acknowledges the jobs together, and empties the list.
-void ack_all(engine::batch& batch, std::vector<done_job>& done)
+/// A job to finish, and where its outcome goes.
+struct done_job {
+    const port::ended_job* job;
+    retry_outcome* outcome;
+};
+using done_jobs = std::span<const done_job>;
+
+bool is_kept_when_done(const port::ended_job& job)
 {
-    if (done.empty()) {
-        return;
-    }
+    return job.how.what == verb::ack && queue_of(*job.lease).settings().keep_finished;
+}
+
+/// The first job, and those behind it that can share its statement.
+done_jobs first_alike(done_jobs all)
+{
+    const port::ended_job& first = *all.front().job;
+    const auto other = std::ranges::find_if_not(all, [&](const done_job& each) {
+        const auto& [lease, how] = *each.job;
+        return how.what == first.how.what && how.seconds == first.how.seconds && !how.pause &&
+               how.error == first.how.error && !is_kept_when_done(*each.job) &&
+               lease->fence.attempts == first.lease->fence.attempts &&
+               lease->fence.worker_id == first.lease->fence.worker_id;
+    });
+    return other == all.begin() ? all.first(1) : done_jobs(all.begin(), other);
+}
+
+/// Changes the jobs' own rows, and nothing beside them.
+void run_alike(engine::batch& batch, done_jobs alike, const job_ending& how)
+{
+    queue_statements& there = queue_of(*alike.front().job->lease).ready(batch);
+    const std::int64_t now = runtime::to_seconds(batch.now());
     std::vector<const rules::job_fence*> fences;
-    std::vector<std::int64_t> ids;
-    for (const done_job& each : done) {
+    fences.reserve(alike.size());
+    for (const done_job& each : alike) {
         fences.push_back(&each.job->lease->fence);
-        ids.push_back(fences.back()->id);
+    }
+    const bool are_done = alike.size() > 1 && run_as_set(there.sets, fences, how, now);
+    for (const done_job& each : alike) {
+        *each.outcome =
+            are_done ? acted(true) : run(there.finisher, each.job->lease->fence, how, now);
+    }
+}
+
+/// The same for acknowledgements, which wake claims only if a trigger has changed something, too.
+void ack_alike(engine::batch& batch, done_jobs alike)
+{
+    std::vector<std::int64_t> ids;
+    ids.reserve(alike.size());
+    for (const done_job& each : alike) {
+        ids.push_back(each.job->lease->fence.id);
     }
     std::ranges::sort(ids);
-    queue_statements& there = queue_of(*done.front().job->lease).ready(batch);
-    const int notes = there.notes.count(ids); // they go with their jobs, and concern no others
+    // Notes go with their jobs, and concern no others.
+    const int notes = queue_of(*alike.front().job->lease).ready(batch).notes.count(ids);
     const int changed_before = batch.connection().total_changes();
-    const std::vector<bool> acked = there.finisher.ack(fences, runtime::to_seconds(batch.now()));
+    run_alike(batch, alike, alike.front().job->how);
     const int changed = batch.connection().total_changes() - changed_before - notes;
-    for (std::size_t each = 0; each != done.size(); ++each) {
-        *done[each].outcome = acted(acked[each]);
-        conclude(batch, held_job_of(*done[each].job), done[each].job->how, *done[each].outcome);
-    }
-    const auto removed = std::ranges::count(acked, true);
+    const auto removed = std::ranges::count_if(
+        alike, [](const done_job& each) { return *each.outcome != retry_outcome::stale; });
     if (removed != 0 && removed != changed) {
         batch.touch_everything(); // other jobs with their keys may have taken their places
     }
-    done.clear();
 }
 
-/// For a queue that keeps finished jobs.
-void keep_and_ack(engine::batch& batch, const done_job& done)
+void finish_alike(engine::batch& batch, done_jobs alike)
 {
-    const held_job claim = held_job_of(*done.job);
-    const bool is_kept = keep_finished(batch, claim);
-    std::vector<done_job> alone{done};
-    ack_all(batch, alone);
-    if (is_kept && *done.outcome == retry_outcome::stale) {
+    const auto [first, outcome] = alike.front();
+    const held_job claim = held_job_of(*first);
+    if (first->how.pause) {
+        *outcome = finish(batch, claim, with_delay(batch, claim, first->how));
+        return;
+    }
+    const bool is_kept = is_kept_when_done(*first) && keep_finished(batch, claim);
+    if (first->how.what == verb::ack) {
+        ack_alike(batch, alike);
+    } else {
+        run_alike(batch, alike, first->how);
+    }
+    if (is_kept && *outcome == retry_outcome::stale) {
         claim.queue.features->finished.ready(batch).jobs.remove(claim.fence.id);
     }
+    for (const done_job& each : alike) {
+        conclude(batch, held_job_of(*each.job), each.job->how, *each.outcome);
+    }
 }
 
-/// Whether this is a heartbeat of a claim that was asked to stop.
-bool learns_of_stop(engine::batch& batch, const held_job& claim, verb what)
+bool is_asked_to_stop(engine::batch& batch, const held_job& claim)
 {
-    if (what != verb::extend) {
-        return false;
-    }
     store::stop_requests* const there = claim.queue.features->stop_requests(batch);
     return there != nullptr && there->is_requested(claim.fence.id, *claim.fence.attempts);
 }
@@ -212,34 +269,29 @@ void note_success(port::job_lease& lease, const job_ending& how, retry_outcome o
 void finish_jobs_unit::run_together(std::span<engine::unit* const> alike, engine::batch& batch)
 {
     std::vector<done_job> done;
+    done.reserve(alike.size());
     for (engine::unit* const each : alike) {
-        static_cast<finish_jobs_unit&>(*each).run_beside(done, batch);
+        auto& one = static_cast<finish_jobs_unit&>(*each);
+        one.done_at_ = runtime::to_seconds(batch.now());
+        one.result.assign(one.ended_.size(), retry_outcome::stale);
+        one.find_stopping(batch);
+        for (std::size_t job = 0; job != one.ended_.size(); ++job) {
+            done.push_back({&one.ended_[job], &one.result[job]});
+        }
     }
-    ack_all(batch, done);
+    for (done_jobs left = done; !left.empty();) {
+        const done_jobs next = first_alike(left);
+        finish_alike(batch, next);
+        left = left.subspan(next.size());
+    }
 }
 
-/// Leaves acknowledgements to `ack_all`, but keeps the order.
-void finish_jobs_unit::run_beside(std::vector<done_job>& done, engine::batch& batch)
+void finish_jobs_unit::find_stopping(engine::batch& batch)
 {
-    done_at_ = runtime::to_seconds(batch.now());
-    result.assign(ended_.size(), retry_outcome::stale);
     stopping_.clear();
-    for (std::size_t each = 0; each != ended_.size(); ++each) {
-        const port::ended_job& job = ended_[each];
-        const bool is_acked = job.how.what == verb::ack;
-        if (is_acked && !queue_of(*job.lease).settings().keep_finished) {
-            done.push_back({&job, &result[each]});
-            continue;
-        }
-        ack_all(batch, done);
-        if (is_acked) {
-            keep_and_ack(batch, {&job, &result[each]});
-            continue;
-        }
-        const held_job claim = held_job_of(job);
-        result[each] = finish(batch, claim, job.how);
-        if (learns_of_stop(batch, claim, job.how.what)) {
-            stopping_.push_back(job.lease.get());
+    for (const port::ended_job& each : ended_) {
+        if (each.how.what == verb::extend && is_asked_to_stop(batch, held_job_of(each))) {
+            stopping_.push_back(each.lease.get());
         }
     }
 }
@@ -284,7 +336,7 @@ port::heartbeat extend_job(engine::batch& batch, port::lease& held)
     const job_ending how{.what = verb::extend, .seconds = lease->visibility};
     const std::int64_t now = runtime::to_seconds(batch.now());
     const retry_outcome outcome = finish(batch, claim, how);
-    const bool is_stop_requested = learns_of_stop(batch, claim, how.what);
+    const bool is_stop_requested = is_asked_to_stop(batch, claim);
     batch.after_commit([lease, how, outcome, now, is_stop_requested] {
         note_success(*lease, how, outcome, now);
         if (is_stop_requested) {

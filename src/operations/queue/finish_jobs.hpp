@@ -14,13 +14,7 @@
 
 namespace skein::operations {
 
-/// A job to acknowledge, and where its outcome goes.
-struct done_job {
-    const port::ended_job* job;
-    retry_outcome* outcome;
-};
-
-/// Finishes jobs of one file by their leases. Acknowledges them together where it can.
+/// Finishes jobs of one file by their leases. Neighbours that end alike share a statement.
 class finish_jobs_unit final : public set_unit {
 public:
     finish_jobs_unit(std::vector<port::ended_job> ended, bool waits_for_lock)
@@ -37,7 +31,7 @@ public:
     std::vector<retry_outcome> result;
 
 private:
-    void run_beside(std::vector<done_job>& done, engine::batch& batch);
+    void find_stopping(engine::batch& batch);
 
     std::vector<port::ended_job> ended_;
     std::vector<port::job_lease*> stopping_; ///< those that were asked to stop

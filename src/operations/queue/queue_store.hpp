@@ -15,6 +15,7 @@
 #include "store/queue/job_notes.hpp"
 #include "store/queue/job_results.hpp"
 #include "store/queue/job_selection.hpp"
+#include "store/queue/job_sets.hpp"
 #include "store/queue/keyed_enqueuer.hpp"
 #include "store/queue/queue_housekeeping.hpp"
 #include "store/queue/queue_inspection.hpp"
@@ -43,6 +44,7 @@ struct queue_statements {
     store::claim_forecast forecast;
     store::queue_housekeeping housekeeping;
     store::job_finisher finisher;
+    store::job_sets sets;
     store::job_canceller canceller;
     store::job_changer changer;
     store::held_jobs held;

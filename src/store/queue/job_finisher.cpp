@@ -4,8 +4,6 @@
 #include "rules/saturating.hpp"
 #include "store/queue/job_burial.hpp"
 
-#include <algorithm>
-#include <cstddef>
 #include <string>
 
 namespace skein::store {
@@ -30,11 +28,6 @@ constexpr const char* one_more_attempt =
 
 job_finisher::job_finisher(sqlite::connection connection)
     : room_(connection), ack_(connection, "DELETE FROM _honker_live", unfenced_guard::leased),
-      ack_together_(connection,
-                    "DELETE FROM _honker_live WHERE worker_id = ?1 AND attempts = ?2"
-                    " AND state = 'processing' AND id",
-                    2),
-      savepoint_(connection, "skein_acks"),
       give_back_(connection, free_job() + after_delay, unfenced_guard::processing,
                  " AND attempts < max_attempts"),
       is_exhausted_(connection, "SELECT 1 FROM _honker_live", unfenced_guard::processing,
@@ -56,42 +49,6 @@ job_finisher::job_finisher(sqlite::connection connection)
 bool job_finisher::ack(const rules::job_fence& fence, std::int64_t now)
 {
     return ack_.run(fence, now);
-}
-
-std::vector<bool> job_finisher::ack(std::span<const rules::job_fence* const> fences,
-                                    std::int64_t now)
-{
-    std::vector<bool> acked;
-    acked.reserve(fences.size());
-    while (!fences.empty()) {
-        const rules::job_fence& first = *fences.front();
-        const auto other = std::ranges::find_if_not(fences, [&](const rules::job_fence* each) {
-            return each->attempts == first.attempts && each->worker_id == first.worker_id;
-        });
-        const auto alike = fences.first(static_cast<std::size_t>(other - fences.begin()));
-        const bool are_done = alike.size() > 1 && first.attempts && ack_together(alike);
-        for (const rules::job_fence* each : alike) {
-            acked.push_back(are_done || ack(*each, now));
-        }
-        fences = fences.subspan(alike.size());
-    }
-    return acked;
-}
-
-/// Does nothing and returns false unless all of these fences hold.
-bool job_finisher::ack_together(std::span<const rules::job_fence* const> alike)
-{
-    std::vector<std::int64_t> ids;
-    ids.reserve(alike.size());
-    for (const rules::job_fence* each : alike) {
-        ids.push_back(each->id);
-    }
-    std::ranges::sort(ids);
-    const rules::job_fence& first = *alike.front();
-    return savepoint_.attempt([&] {
-        const int removed = ack_together_.run(ids, first.worker_id, first.attempts);
-        return static_cast<std::size_t>(removed) == ids.size();
-    });
 }
 
 retry_outcome job_finisher::retry(const rules::job_fence& fence, std::int64_t delay,

@@ -1,17 +1,13 @@
 #pragma once
 
 #include "rules/jobs.hpp"
-#include "sqlite/savepoint.hpp"
 #include "sqlite/statement.hpp"
 #include "store/queue/dead_letter_room.hpp"
 #include "store/queue/fenced_statement.hpp"
-#include "store/rows_statement.hpp"
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string_view>
-#include <vector>
 
 namespace skein::store {
 
@@ -30,11 +26,6 @@ public:
 
     /// Removes the job: it is done.
     bool ack(const rules::job_fence& fence, std::int64_t now);
-
-    /// The same for many jobs, with an answer for each. Those of one worker in the same attempt,
-    /// one behind the other, cost half as much.
-    [[nodiscard]] std::vector<bool> ack(std::span<const rules::job_fence* const> fences,
-                                        std::int64_t now);
 
     /// Gives the job back for another attempt in `delay` seconds, or at once if that is not
     /// positive. If no attempt is left, makes it a dead letter with this error. Needs a savepoint.
@@ -68,13 +59,10 @@ public:
     [[nodiscard]] std::optional<std::int64_t> leased_until(const rules::job_fence& fence);
 
 private:
-    [[nodiscard]] bool ack_together(std::span<const rules::job_fence* const> alike);
     bool remove_buried(std::int64_t id, bool is_buried);
 
     dead_letter_room room_;
     fenced_statement ack_;
-    rows_statement ack_together_;
-    sqlite::savepoint savepoint_;
     fenced_statement give_back_;
     fenced_statement is_exhausted_;
     fenced_statement bury_exhausted_;
