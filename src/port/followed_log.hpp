@@ -39,6 +39,8 @@ struct log_page {
     std::vector<Entry> entries; ///< in order; more may follow
     /// The highest removed number of the log; 0 if there is none, or it is unknown.
     std::int64_t removed_through = 0;
+    /// Whether several followers may have it. Then none may change it.
+    bool is_shared = true;
 
     /// Whether entries were removed that a follower at this place would have read.
     [[nodiscard]] bool has_gap_behind(const log_place& place) const noexcept
@@ -51,7 +53,7 @@ struct log_page {
 template <class Entry>
 class followed_log : public std::enable_shared_from_this<followed_log<Entry>> {
 public:
-    using page_handle = std::shared_ptr<const log_page<Entry>>;
+    using page_handle = std::shared_ptr<log_page<Entry>>;
 
     followed_log(const followed_log&) = delete;
     followed_log& operator=(const followed_log&) = delete;

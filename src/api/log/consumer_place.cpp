@@ -45,8 +45,7 @@ consumer_place::next(std::shared_ptr<consumer_place> self, std::size_t most,
     } else {
         co_await follower.suspend_once();
     }
-    std::vector<stream_event> events = follower.look(most);
-    follower.pass(events.size());
+    std::vector<stream_event> events = follower.take(most);
     if (!events.empty()) {
         self->handed_out_ = events.back().offset;
     }

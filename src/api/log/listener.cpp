@@ -26,10 +26,9 @@ listener_place::next(std::shared_ptr<listener_place> self, runtime::patience how
         co_await follower.suspend_once();
     }
     std::optional<notification> note;
-    std::vector<notification> found = follower.look(1);
+    std::vector<notification> found = follower.take(1);
     if (!found.empty()) {
         note = std::move(found.front());
-        follower.pass(1);
     }
     co_return note;
 }

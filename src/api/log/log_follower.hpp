@@ -13,8 +13,10 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -78,25 +80,23 @@ public:
         return finish_uncancelled(asio::post(asio::use_awaitable));
     }
 
-    /// The next entries of the page, at most `most`. They stay until `pass`.
-    [[nodiscard]] std::vector<Entry> look(std::size_t most) const
+    /// The next entries of the page, at most `most`. If it throws, they stay.
+    [[nodiscard]] std::vector<Entry> take(std::size_t most)
     {
         if (is_empty()) {
             return {};
         }
-        const auto begin = page_->entries.begin() + static_cast<std::ptrdiff_t>(next_);
         const std::size_t count = std::min(most, page_->entries.size() - next_);
-        return {begin, begin + static_cast<std::ptrdiff_t>(count)};
-    }
-
-    /// Drops `count` entries from the page. The caller has them, and nothing that could lose them
-    /// can fail any longer.
-    void pass(std::size_t count) noexcept
-    {
+        const std::span some = std::span(page_->entries).subspan(next_, count);
+        std::vector<Entry> taken = page_->is_shared
+                                       ? std::vector<Entry>(some.begin(), some.end())
+                                       : std::vector<Entry>(std::move_iterator(some.begin()),
+                                                            std::move_iterator(some.end()));
         next_ += count;
         if (is_empty()) {
             page_.reset(); // frees its memory while nothing comes
         }
+        return taken;
     }
 
 private:

@@ -47,6 +47,7 @@ public:
 
     engine::serving serve(std::span<waiter* const> line, engine::batch* /*tx*/) override
     {
+        result->is_shared = line.size() > 1;
         for (waiter* each : line) {
             static_cast<log_waiter&>(*each).result = result;
         }
