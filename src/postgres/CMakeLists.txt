@@ -9,6 +9,7 @@ set_target_properties(
     skein_postgres
     PROPERTIES
         CXX_EXTENSIONS OFF
+        UNITY_BUILD_BATCH_SIZE 0 # all in one
         CXX_VISIBILITY_PRESET hidden
         VISIBILITY_INLINES_HIDDEN ON
         POSITION_INDEPENDENT_CODE ON

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <endian.h>
+
 #include <concepts>
 #include <cstdint>
 #include <cstring>
@@ -11,6 +13,9 @@
 #include <vector>
 
 namespace skein::postgres {
+
+/// PostgreSQL's limit of a field is 1 GB, with what surrounds it.
+inline constexpr std::size_t longest_text = 1'000'000'000;
 
 /// A statement that each connection prepares once.
 struct statement {
@@ -55,11 +60,10 @@ struct call {
 namespace binary {
 
 /// Appends the lowest `bytes` bytes, the highest first.
-inline void add_number(std::string& to, std::uint64_t bits, int bytes)
+inline void add_number(std::string& to, std::uint64_t bits, std::size_t bytes)
 {
-    for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) {
-        to += static_cast<char>(bits >> shift & 0xFF);
-    }
+    const std::uint64_t turned = htobe64(bits);
+    to.append(reinterpret_cast<const char*>(&turned + 1) - bytes, bytes);
 }
 
 inline void add(std::string& to, std::int64_t value)
@@ -115,25 +119,28 @@ template <class Value>
 }
 
 /// Builds an array parameter. `Value`: `std::int64_t`, `double`, `bool` or `std::string_view`.
+///
+/// NULLs at the end are left out, so a column that nobody uses costs nothing. The server reads NULL
+/// beyond the end of an array, both by a subscript and in an `unnest` of several.
 template <class Value>
 class array {
 public:
     void add(const Value& value)
     {
-        const std::size_t start = elements_.size();
-        binary::add_number(elements_, 0, 4); // the length, known below
+        elements_.append(4 * nulls_, '\xFF'); // each has the length -1
+        count_ += std::exchange(nulls_, 0) + 1;
+        if constexpr (std::same_as<Value, std::string_view>) {
+            binary::add_number(elements_, value.size(), 4);
+        } else {
+            binary::add_number(elements_, sizeof value, 4);
+        }
         binary::add(elements_, value);
-        std::string length;
-        binary::add_number(length, elements_.size() - start - 4, 4);
-        elements_.replace(start, 4, length);
-        ++count_;
     }
 
-    void add_null()
-    {
-        binary::add_number(elements_, 0xFFFFFFFF, 4);
-        ++count_;
-    }
+    void add_null() noexcept { ++nulls_; }
+
+    /// Adds NULL unless the server will read the value.
+    void add_if(bool is_used, const Value& value) { is_used ? add(value) : add_null(); }
 
     void add_optional(const std::optional<Value>& value) { value ? add(*value) : add_null(); }
 
@@ -152,6 +159,7 @@ public:
 private:
     std::string elements_;
     std::uint64_t count_ = 0;
+    std::size_t nulls_ = 0; ///< behind the last value
 };
 
 } // namespace skein::postgres

@@ -6,6 +6,8 @@
 #include <asio/steady_timer.hpp>
 #include <asio/use_awaitable.hpp>
 
+#include <poll.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -39,8 +41,8 @@ void require_success(const std::vector<outcome>& found)
     }
 }
 
-connection::connection(asio::any_io_executor strand, std::string settings)
-    : socket_(std::move(strand)), settings_(std::move(settings))
+connection::connection(const asio::any_io_executor& strand, std::string settings)
+    : socket_(strand), settings_(std::move(settings))
 {
 }
 
@@ -116,7 +118,7 @@ void connection::leave_silent_host(host_list hosts)
     hosts.remove_current(handle_.get());
     others_ = std::move(hosts);
     close();
-    throw silent;
+    throw connection_error(silent);
 }
 
 void connection::close() noexcept
@@ -127,6 +129,14 @@ void connection::close() noexcept
     handle_.reset();
     prepared_.clear();
     has_unconfirmed_ = false;
+}
+
+void connection::close_if_ended() noexcept
+{
+    pollfd end{PQsocket(handle_.get()), POLLRDHUP, 0};
+    if (is_open() && ::poll(&end, 1, 0) == 1) {
+        close();
+    }
 }
 
 /// While it connects, libpq may go from one socket to another, even under the same number.
@@ -143,7 +153,7 @@ void connection::require(bool has_worked)
     if (!has_worked) {
         const connection_error lost(handle_.get());
         close();
-        throw lost;
+        throw connection_error(lost);
     }
 }
 
@@ -251,6 +261,7 @@ asio::awaitable<std::vector<outcome>> connection::run(std::vector<call> calls)
 {
     const std::shared_ptr<connection> self = shared_from_this();
     std::vector<bool> are_new;
+    are_new.reserve(calls.size());
     for (const call& each : calls) {
         are_new.push_back(send(each));
     }
@@ -274,6 +285,8 @@ asio::awaitable<std::vector<outcome>> connection::run(std::vector<call> calls)
         }
         outcomes.push_back(std::move(found));
     }
+    // Lets libpq drop what nobody has asked for: it would count as the answer to the next call.
+    PQisBusy(handle_.get());
     co_return outcomes;
 }
 

@@ -36,7 +36,7 @@ void require_success(const std::vector<outcome>& found);
 class connection : public std::enable_shared_from_this<connection> {
 public:
     /// `settings`: as libpq takes them, "host=db dbname=app" or "postgresql://db/app".
-    connection(asio::any_io_executor strand, std::string settings);
+    connection(const asio::any_io_executor& strand, std::string settings);
     connection(const connection&) = delete;
     connection& operator=(const connection&) = delete;
     ~connection() { close(); }
@@ -50,6 +50,10 @@ public:
 
     /// Ends the connection, and whatever waits for it, with a `connection_error`.
     void close() noexcept;
+
+    /// Notices that the server has ended the connection while it was idle. Once a call is sent,
+    /// nobody can tell whether the server has got it.
+    void close_if_ended() noexcept;
 
     /// Runs the calls one after the other, each in a transaction of its own unless one of them
     /// begins a longer one. They are sent together, without waiting for answers.

@@ -45,6 +45,7 @@ asio::awaitable<void> connector::open(shared_connection with, session kind) cons
     const auto give_up = std::chrono::steady_clock::now() +
                          std::chrono::duration_cast<std::chrono::nanoseconds>(options_.timeout);
     std::chrono::milliseconds pause = first_pause;
+    with->close_if_ended();
     while (!with->is_open()) {
         std::exception_ptr failure;
         try {

@@ -122,7 +122,7 @@ std::map<std::string, std::size_t> read_channels(rows found)
     return all;
 }
 
-schedule_inventory read_schedules(rows found)
+schedule_inventory read_schedule_counts(rows found)
 {
     schedule_inventory all;
     if (found.next() && found.integer(0) != 0) {
@@ -229,7 +229,7 @@ asio::awaitable<schedule_inventory> ask_schedules(const std::shared_ptr<server_e
     return ask(engine,
                make_call("SELECT count(*), min(next_at) FROM skein_schedules"
                          " WHERE is_enabled AND next_at IS NOT NULL"),
-               read_schedules);
+               read_schedule_counts);
 }
 
 asio::awaitable<std::map<std::string, lock_holder>>

@@ -19,9 +19,6 @@ namespace skein::postgres {
 
 namespace {
 
-// As for a `database`.
-constexpr std::size_t longest_text = 1'000'000'000;
-
 /// Calls a function that takes these parameters and returns a table.
 shared_result call_function(PGconn* connection, const std::string& name,
                             const std::vector<parameter>& parameters)

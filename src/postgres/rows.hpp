@@ -51,6 +51,10 @@ public:
     {
         return number<std::int64_t>(column);
     }
+    [[nodiscard]] std::size_t count(int column) const noexcept
+    {
+        return number<std::size_t>(column);
+    }
     [[nodiscard]] double real(int column) const noexcept { return number<double>(column); }
 
     [[nodiscard]] std::optional<std::string> optional_text(int column) const

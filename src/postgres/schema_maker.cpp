@@ -34,6 +34,7 @@ std::vector<call> locking_calls(const schema_part& part, const std::string& new_
 std::vector<call> creating_calls(const schema_part& part)
 {
     std::vector<call> calls;
+    calls.reserve(part.statements.size());
     for (const std::string& each : part.statements) {
         calls.push_back(make_call(each));
     }

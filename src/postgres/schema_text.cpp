@@ -44,6 +44,7 @@ schema_parts(const std::vector<std::string>& transports)
 std::string schema_text(const std::vector<std::string_view>& prefixes)
 {
     std::vector<std::string> checked;
+    checked.reserve(prefixes.size());
     for (const std::string_view each : prefixes) {
         checked.push_back(arguments::checked([&] { return rules::checked_prefix(each); }));
     }

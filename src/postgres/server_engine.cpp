@@ -25,9 +25,6 @@ using skein::clock;
 // How many operations one batch takes: other connections should get some, too.
 constexpr std::size_t largest_batch = 1000;
 
-// PostgreSQL's limit of a field is 1 GB, with what surrounds it.
-constexpr std::size_t longest_text = 1'000'000'000;
-
 // How often an operation is repeated that PostgreSQL ended because of other transactions.
 constexpr int most_attempts = 10;
 
@@ -334,7 +331,11 @@ std::vector<std::shared_ptr<const schema_part>>
 server_engine::missing_parts(const batch& wanted) const
 {
     std::vector<std::shared_ptr<const schema_part>> missing;
+    const schema_part* last = nullptr;
     const auto add = [&](const step& each) {
+        if (std::exchange(last, each.needed().get()) == each.needed().get()) {
+            return; // neighbours mostly need the same
+        }
         for (const std::shared_ptr<const schema_part>& one : schema_.missing(each.needed())) {
             if (std::ranges::count(missing, one) == 0) {
                 missing.push_back(one);
@@ -477,6 +478,7 @@ void server_engine::settle(part& done, const shared_result& found)
         return;
     }
     answers all(found);
+    runtime::caller_group together;
     for (const std::shared_ptr<verb>& each : done.verbs) {
         std::exception_ptr failure;
         try {
@@ -486,7 +488,7 @@ void server_engine::settle(part& done, const shared_result& found)
         } catch (...) {
             failure = std::current_exception();
         }
-        each->complete(std::move(failure));
+        each->complete(std::move(failure), together);
     }
 }
 

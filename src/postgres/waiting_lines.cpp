@@ -17,7 +17,7 @@ using moment = waiting_lines::moment;
 
 // How many waiters of a line are tried at first when something has changed. If all get something,
 // the next ones follow.
-constexpr std::size_t tried_together = 128;
+constexpr std::size_t tried_together = 256;
 
 // Notifications can be lost with a connection, so waiters look again after this time.
 constexpr std::chrono::seconds slow_look{5};
@@ -104,6 +104,7 @@ std::vector<waiting_lines::waiters> waiting_lines::take_due()
     }
     std::ranges::sort(due, {}, [](const line* each) { return each->waiting.front()->number; });
     std::vector<waiters> taken;
+    taken.reserve(due.size());
     for (line* const each : due) {
         taken.push_back(take_first(*each));
     }
@@ -133,6 +134,7 @@ void waiting_lines::settle(const waiters& asked, const shared_result& found, mom
                                    std::min(duration(*wait), duration(slow_look)));
     }
     waiters left;
+    runtime::caller_group together;
     for (const std::shared_ptr<waiter>& each : asked) {
         std::exception_ptr failure;
         bool is_enough = true;
@@ -147,7 +149,7 @@ void waiting_lines::settle(const waiters& asked, const shared_result& found, mom
         }
         std::ranges::for_each(each->changed(), [&](const std::string& source) { touch(source); });
         if (is_enough) {
-            each->complete(std::move(failure));
+            each->complete(std::move(failure), together);
         } else {
             left.push_back(each);
         }

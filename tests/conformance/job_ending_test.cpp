@@ -151,4 +151,22 @@ TYPED_TEST(JobEnding, CanBeKeptForAWhile)
     EXPECT_EQ(this->run(kept.find(first)), std::nullopt);
 }
 
+TYPED_TEST(JobEnding, OfNoJobsDoesNothing)
+{
+    EXPECT_TRUE(this->run(this->queue_.enqueue_many({})).empty());
+    EXPECT_TRUE(this->run(this->queue_.ack_many({})).empty());
+    EXPECT_TRUE(this->run(this->queue_.retry_many({})).empty());
+}
+
+TYPED_TEST(JobEnding, ComesWithTheLapseOfALeaseInWhichTheJobHasExpired)
+{
+    const std::int64_t id = this->enqueue("1", {.expires_in = 1s});
+    static_cast<void>(this->claim({.visibility = 5s}).detach());
+    for (int second = 0; second != 6; ++second) {
+        this->advance(1s);
+        EXPECT_TRUE(this->is_empty());
+    }
+    EXPECT_TRUE(this->run(this->queue_.dead_letters().find(id)));
+}
+
 } // namespace

@@ -163,4 +163,18 @@ TYPED_TEST(MessageLease, OfAFailedTextThatIsNoJsonCanBeRedriven)
     EXPECT_THAT(redriven->headers(), Contains(Pair("skein-encoding", "text")));
 }
 
+TYPED_TEST(MessageLease, ThatHasLapsedGetsItsTurnBesideBusyGroups)
+{
+    this->publish("first", "lapsed");
+    this->publish("second", "parked");
+    for (int each = 0; each != 3; ++each) {
+        this->publish("third", "busy");
+    }
+    static_cast<void>(this->claim({.visibility = 2s}).detach());
+    EXPECT_TRUE(this->run(this->claim().nack(1s)));
+    EXPECT_TRUE(this->ack(this->claim()));
+    this->advance(3s);
+    EXPECT_THAT(this->serve(), ::testing::ElementsAre("lapsed", "parked", "busy", "busy"));
+}
+
 } // namespace

@@ -19,7 +19,7 @@ using port::job_ending;
 using job_verb = job_ending::verb;
 
 /// The parameters of many endings.
-struct endings {
+struct job_endings {
     array<std::int64_t> ids;
     array<std::string_view> workers;
     array<std::int64_t> attempts;
@@ -44,18 +44,16 @@ struct endings {
         workers.add(fence.worker_id);
         attempts.add(*fence.attempts);
         verbs.add(port::name_of(how.what));
-        seconds.add(how.seconds);
-        errors.add(rules::kept_error_text(how.error));
-        const auto add_pause = [&](array<double>& to, double value) {
-            to.add_optional(how.pause ? std::optional(value) : std::nullopt);
-        };
-        add_pause(first_pauses, how.pause ? how.pause->pauses.initial.count() : 0);
-        add_pause(longest_pauses, how.pause ? how.pause->pauses.max.count() : 0);
-        add_pause(randoms, how.pause ? how.pause->random : 0);
+        seconds.add_if(how.what != job_verb::ack, how.seconds);
+        errors.add_if(how.what != job_verb::ack, rules::kept_error_text(how.error));
+        const port::chosen_pause pause = how.pause.value_or(port::chosen_pause());
+        first_pauses.add_if(how.pause.has_value(), pause.pauses.initial.count());
+        longest_pauses.add_if(how.pause.has_value(), pause.pauses.max.count());
+        randoms.add_if(how.pause.has_value(), pause.random);
         kept.add_optional(how.what == job_verb::ack ? ended.lease->queue->settings().keep_finished
                                                     : std::nullopt);
         results.add_optional(optional_view(how.result));
-        result_lives.add(how.result_ttl);
+        result_lives.add_if(how.result.has_value(), how.result_ttl);
         progresses.add_optional(progress ? std::optional(progress->fraction) : std::nullopt);
         progress_texts.add_optional(progress ? std::optional<std::string_view>(progress->text)
                                              : std::nullopt);
@@ -76,9 +74,10 @@ job_event lost_event(const port::job_lease& lease)
     return event;
 }
 
-job_finish::job_finish(std::vector<port::ended_job> ended)
+job_finish::job_finish(const runtime::engine& here, std::vector<port::ended_job> ended)
     : verb(queue_calls::all().schema), result(ended.size(), retry_outcome::stale),
-      ended_(std::move(ended)), extended_(ended_.size())
+      engine_(static_cast<const server_engine&>(here)), ended_(std::move(ended)),
+      extended_(ended_.size())
 {
     for (const port::ended_job& each : ended_) {
         written_.push_back(each.how.what == job_verb::extend ? each.lease->progress.get()
@@ -98,16 +97,15 @@ void job_finish::awaited() noexcept
 
 call job_finish::ask(std::span<const std::shared_ptr<verb>> alike) const
 {
-    endings all;
+    job_endings all;
     for (const std::shared_ptr<verb>& each : alike) {
         const auto& finish = static_cast<const job_finish&>(*each);
         for (std::size_t place = 0; place != finish.ended_.size(); ++place) {
             all.add(finish.ended_[place], finish.written_[place]);
         }
     }
-    const auto& engine = static_cast<const server_engine&>(*ended_.front().lease->queue->engine());
     return {queue_calls::all().finish,
-            {engine.moment(), all.ids.take(), all.workers.take(), all.attempts.take(),
+            {engine_.moment(), all.ids.take(), all.workers.take(), all.attempts.take(),
              all.verbs.take(), all.seconds.take(), all.errors.take(), all.first_pauses.take(),
              all.longest_pauses.take(), all.randoms.take(), all.kept.take(), all.results.take(),
              all.result_lives.take(), all.progresses.take(), all.progress_texts.take()}};
@@ -146,6 +144,7 @@ void job_finish::committed() noexcept
 std::vector<std::string> job_finish::changed() const
 {
     std::vector<std::string> queues;
+    queues.reserve(ended_.size());
     for (const port::ended_job& each : ended_) {
         queues.push_back(source_of(each.lease->queue->name()));
     }
@@ -173,7 +172,7 @@ asio::awaitable<std::vector<port::heartbeat>> extend_jobs(std::shared_ptr<runtim
         const auto lease = std::static_pointer_cast<port::job_lease>(each);
         all.push_back({lease, {.what = job_verb::extend, .seconds = lease->visibility}});
     }
-    const auto extending = std::make_shared<job_finish>(std::move(all));
+    const auto extending = std::make_shared<job_finish>(*here, std::move(all));
     std::vector<port::heartbeat> outcomes(held.size(), port::heartbeat::failed);
     try {
         co_await runtime::await_operation(here, extending);

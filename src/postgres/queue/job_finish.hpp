@@ -19,7 +19,7 @@ namespace skein::postgres {
 /// Records what the holders of jobs do with them. The jobs may be of any queue.
 class job_finish final : public verb {
 public:
-    explicit job_finish(std::vector<port::ended_job> ended);
+    job_finish(const runtime::engine& here, std::vector<port::ended_job> ended);
 
     void awaited() noexcept override;
     const void* kind() const noexcept override { return queue_calls::all().finish.get(); }
@@ -39,6 +39,7 @@ private:
         bool is_stopping = false;
     };
 
+    const server_engine& engine_; ///< only `ask` uses it, which the engine calls
     const std::vector<port::ended_job> ended_;
     std::vector<port::unwritten_progress::value> written_; ///< with each extension
     std::vector<extension> extended_;                      ///< as many as `ended_`

@@ -37,11 +37,6 @@ void add_last_error(job_info& info)
                            rules::kept_error_text(*info.last_error, rules::longest_attempt_error)});
 }
 
-std::size_t count_in(const rows& found, int column) noexcept
-{
-    return static_cast<std::size_t>(found.integer(column));
-}
-
 } // namespace
 
 std::optional<clock::wall_time> read_time(const rows& found, int column)
@@ -60,13 +55,13 @@ std::optional<job_progress> read_progress(const rows& found, int column)
 queue_counts read_queue_counts(const rows& found)
 {
     queue_counts counts;
-    counts.pending = count_in(found, 1);
-    counts.scheduled = count_in(found, 2);
-    counts.held = count_in(found, 3);
-    counts.processing = count_in(found, 4);
-    counts.lapsed = count_in(found, 5);
-    counts.finished = count_in(found, 6);
-    counts.dead = count_in(found, 7);
+    counts.pending = found.count(1);
+    counts.scheduled = found.count(2);
+    counts.held = found.count(3);
+    counts.processing = found.count(4);
+    counts.lapsed = found.count(5);
+    counts.finished = found.count(6);
+    counts.dead = found.count(7);
     counts.oldest_ready = read_time(found, 8);
     counts.next_due = read_time(found, 9);
     return counts;

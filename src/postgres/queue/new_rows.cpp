@@ -22,9 +22,9 @@ void new_rows::add(const port::job_request& wanted)
 void new_rows::add_keys(const rules::job_keys& keys)
 {
     unique_keys_.add_optional(keys.unique ? std::optional(keys.unique->key) : std::nullopt);
-    are_unique_running_.add(keys.unique && keys.unique->while_running);
+    are_unique_running_.add_if(keys.unique && keys.unique->while_running, true);
     periods_.add_optional(keys.unique ? keys.unique->period : std::nullopt);
-    conflicts_.add(rules::text_of(keys.on_conflict));
+    conflicts_.add_if(keys.unique.has_value(), rules::text_of(keys.on_conflict));
     limit_keys_.add_optional(keys.limit ? std::optional(keys.limit->key) : std::nullopt);
     limits_.add_optional(keys.limit ? std::optional(keys.limit->most) : std::nullopt);
 }

@@ -9,14 +9,14 @@ namespace skein::postgres {
 namespace {
 
 // The members of a `job_info`; see `read_info`.
-constexpr std::string_view columns = R"sql(
+constexpr std::string_view info_columns = R"sql(
 SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.worker, j.leased_until,
     j.claimed_at, j.attempts, j.max_attempts, j.created_at, j.expires_at, j.ended_at, j.headers,
     j.errors, j.progress, j.progress_text, j.last_error, j.turn_priority, j.turn_time
 FROM skein_shown_jobs j)sql";
 
 // Live jobs that a filter selects. $1 is the queue, $2 to $8 are the conditions.
-constexpr std::string_view live = R"sql(
+constexpr std::string_view live_jobs = R"sql(
 WHERE j.queue = $1 AND j.state < 4 AND ($2::bigint IS NULL OR j.shown = $2)
     AND ($3::text IS NULL OR j.unique_key = $3) AND ($4::text IS NULL OR j.limit_key = $4)
     AND ($5::bigint IS NULL OR j.priority >= $5) AND ($6::bigint IS NULL OR j.created_at < $6)
@@ -29,7 +29,7 @@ constexpr std::string_view list_sql = R"sql(<columns><live>
 ORDER BY j.turn, j.turn_priority DESC, j.turn_time, j.id LIMIT $13)sql";
 
 // Finished jobs or dead letters. $1 is the queue, $2 the state, $3 to $7 are the conditions.
-constexpr std::string_view ended = R"sql(
+constexpr std::string_view ended_jobs = R"sql(
 WHERE j.queue = $1 AND j.state = $2::bigint AND j.state >= 4 AND ($3::bigint IS NULL OR j.ended_at < $3)
     AND ($4::bigint IS NULL OR j.ended_at >= $4) AND ($5::text IS NULL OR j.last_error = $5)
     AND ($6::text IS NULL OR strpos(j.last_error, $6) > 0)
@@ -117,9 +117,9 @@ ORDER BY number DESC)sql";
 std::shared_ptr<const statement> make(const char* name, std::string_view sql)
 {
     const std::string whole =
-        absl::StrReplaceAll(std::string(sql), {{"<columns>", std::string(columns)},
-                                               {"<live>", std::string(live)},
-                                               {"<ended>", std::string(ended)}});
+        absl::StrReplaceAll(std::string(sql), {{"<columns>", std::string(info_columns)},
+                                               {"<live>", std::string(live_jobs)},
+                                               {"<ended>", std::string(ended_jobs)}});
     return std::make_shared<statement>(
         statement{.name = "skein_queue_" + std::string(name), .sql = whole});
 }

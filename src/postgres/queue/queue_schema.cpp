@@ -188,7 +188,8 @@ BEGIN
         UNION
         SELECT l.id FROM (SELECT j.id FROM skein_jobs j
             WHERE j.queue = its_queue AND j.state = 2 AND j.leased_until > since
-                AND j.leased_until < moment AND j.attempts >= j.max_attempts
+                AND j.leased_until < moment
+                AND (j.attempts >= j.max_attempts OR j.expires_at <= moment)
             ORDER BY j.leased_until LIMIT most FOR UPDATE SKIP LOCKED) AS l
     ) AS o;
     IF over IS NULL THEN
@@ -511,7 +512,7 @@ DECLARE
     its_queue TEXT;
     dead BIGINT[];
     mark skein_marks;
-    chosen BIGINT[];
+    chosen TID[]; -- they stay where they are, since they are locked
     lapses BOOLEAN[];
     before BIGINT;
 BEGIN
@@ -537,8 +538,8 @@ BEGIN
             ORDER BY m.level DESC
         LOOP
             before := cardinality(chosen);
-            SELECT chosen || array_agg(c.id), lapses || array_agg(c.had_lapsed) INTO chosen, lapses
-            FROM (SELECT j.id, j.worker IS NOT NULL AS had_lapsed FROM skein_jobs j
+            SELECT chosen || array_agg(c.ctid), lapses || array_agg(c.had_lapsed) INTO chosen, lapses
+            FROM (SELECT j.ctid, j.worker IS NOT NULL AS had_lapsed FROM skein_jobs j
                 WHERE j.queue = its_queue AND j.state = 0 AND j.priority = mark.level
                     AND (j.run_at, j.id) >= (mark.first[1], mark.first[2])
                     AND (j.expires_at IS NULL OR j.expires_at > moment)
@@ -554,9 +555,9 @@ BEGIN
             UPDATE skein_jobs j SET state = 2, worker = workers[c.number], claimed_at = moment,
                 leased_until = skein_add(moment, coalesce(lengths[c.number], visibilities[place])),
                 attempts = j.attempts + 1
-            FROM (SELECT c.id, c.had_lapsed, done + c.number AS number
-                FROM unnest(chosen, lapses) WITH ORDINALITY AS c (id, had_lapsed, number)) AS c
-            WHERE j.id = c.id
+            FROM (SELECT c.tid, c.had_lapsed, done + c.number AS number
+                FROM unnest(chosen, lapses) WITH ORDINALITY AS c (tid, had_lapsed, number)) AS c
+            WHERE j.ctid = c.tid
             RETURNING c.number, c.had_lapsed, j.id, j.payload, j.attempts, j.max_attempts,
                 j.leased_until, j.run_at, j.headers, j.checkpoint
         )

@@ -136,7 +136,7 @@ runtime::request<std::vector<enqueued_job>> server_queue::enqueue(port::new_jobs
 runtime::request<std::vector<retry_outcome>>
 server_queue::finish(std::vector<port::ended_job> ended, bool /*waits_for_lock*/) const
 {
-    return std::make_shared<job_finish>(std::move(ended));
+    return std::make_shared<job_finish>(*engine(), std::move(ended));
 }
 
 runtime::request<std::shared_ptr<port::job_lease>>

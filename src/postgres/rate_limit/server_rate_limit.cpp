@@ -17,7 +17,7 @@ namespace {
 constexpr const char* windows_source = "rate limits";
 
 // How many rows `rate_limit_calls::prune` removes if there are as many.
-constexpr std::size_t full_slice = 500;
+constexpr std::size_t slice_of_limits = 500;
 
 /// Waits for a permit of a limit and takes it.
 class permit_wait final : public waiter {
@@ -81,7 +81,7 @@ asio::awaitable<std::size_t> prune_rate_limits(std::shared_ptr<server_engine> he
                        {windows_source});
         more = co_await runtime::await_result(here, pruning);
         count += more;
-    } while (more == full_slice); // others may take permits again meanwhile
+    } while (more == slice_of_limits); // others may take permits again meanwhile
     co_return count;
 }
 

@@ -19,9 +19,9 @@ thread_local const server_engine* engine_of_callback = nullptr;
 
 /// The caller waits for the end, so its variables outlive this.
 asio::awaitable<void> run_calls(shared_connection with, std::vector<call> calls,
-                                std::vector<outcome>& found)
+                                std::vector<outcome>* found)
 {
-    found = co_await with->run(std::move(calls));
+    *found = co_await with->run(std::move(calls));
 }
 
 } // namespace
@@ -187,7 +187,7 @@ std::vector<outcome> server_transaction::send(std::vector<call> calls)
         throw connection_error("the connection was lost, and the transaction with it");
     }
     std::vector<outcome> found;
-    run_here(run_calls(connection_, std::move(calls), found));
+    run_here(run_calls(connection_, std::move(calls), &found));
     return found;
 }
 

@@ -23,6 +23,8 @@
 
 #include <skein/error.hpp>
 
+#include <absl/strings/str_cat.h>
+
 #include <chrono>
 #include <system_error>
 #include <utility>
@@ -210,10 +212,10 @@ std::int64_t file_place::leases(const std::vector<std::string>& transports)
         "SELECT (SELECT count(*) FROM _honker_live WHERE " + store::is_leased("unixepoch()") + ")";
     for (const std::string& prefix : transports) {
         const std::string messages = prefix + "_transport_messages";
-        sql += " + (SELECT count(*) FROM " + prefix + "_transport_groups g JOIN " + messages +
-               " m ON m.seq = (SELECT min(seq) FROM " + messages +
-               " WHERE group_id = g.group_id) WHERE g.blocked_until >= unixepoch()"
-               " AND m.locked_by <> '__parked__')";
+        absl::StrAppend(&sql, " + (SELECT count(*) FROM ", prefix, "_transport_groups g JOIN ",
+                        messages, " m ON m.seq = (SELECT min(seq) FROM ", messages,
+                        " WHERE group_id = g.group_id) WHERE g.blocked_until >= unixepoch()"
+                        " AND m.locked_by <> '__parked__')");
     }
     return std::stoll(read_value(*this, sql));
 }

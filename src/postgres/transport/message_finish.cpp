@@ -57,7 +57,7 @@ rules::moved_message moved(const port::message_lease& failed, const message_endi
 }
 
 /// The parameters of many endings.
-struct endings {
+struct message_endings {
     array<std::int64_t> seqs;
     array<std::string_view> groups;
     array<std::string_view> tokens;
@@ -80,11 +80,12 @@ struct endings {
         groups.add(fence.group_id);
         tokens.add(fence.locked_by);
         verbs.add(name_of(ended.how));
-        lengths.add(ended.how.seconds);
+        lengths.add_if(ended.how.what != message_verb::ack, ended.how.seconds);
         are_untried.add(is_untried(ended));
-        errors.add(rules::kept_error_text(ended.how.error));
-        attempts.add(ended.lease->attempt.value_or(0));
-        if (ended.how.what == message_verb::fail) {
+        const bool has_failed = ended.how.what == message_verb::fail;
+        errors.add_if(has_failed, rules::kept_error_text(ended.how.error));
+        attempts.add_if(has_failed, ended.lease->attempt.value_or(0));
+        if (has_failed) {
             add_place(*ended.how.place, moved(*ended.lease, ended.how));
             return;
         }
@@ -137,7 +138,7 @@ void message_finish::awaited() noexcept
 
 call message_finish::ask(std::span<const std::shared_ptr<verb>> alike) const
 {
-    endings all;
+    message_endings all;
     for (const std::shared_ptr<verb>& each : alike) {
         for (const port::ended_message& ended : static_cast<const message_finish&>(*each).ended_) {
             all.add(ended);

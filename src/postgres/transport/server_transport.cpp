@@ -59,16 +59,11 @@ private:
     const std::vector<port::new_message> messages_;
 };
 
-std::size_t count_in(const rows& found, int column) noexcept
-{
-    return static_cast<std::size_t>(found.integer(column));
-}
-
 transport_group read_group(const rows& found)
 {
     transport_group shown;
     shown.name = found.text(0);
-    shown.messages = count_in(found, 1);
+    shown.messages = found.count(1);
     shown.priority = static_cast<int>(found.integer(2));
     shown.routing_key = found.optional_text(3);
     if (!found.is_null(4)) {
@@ -143,13 +138,13 @@ transport_counts read_transport_counts(rows found)
 {
     transport_counts counts;
     if (found.next()) {
-        counts.messages = count_in(found, 0);
-        counts.groups = count_in(found, 1);
-        counts.in_flight = count_in(found, 2);
-        counts.parked = count_in(found, 3);
+        counts.messages = found.count(0);
+        counts.groups = found.count(1);
+        counts.in_flight = found.count(2);
+        counts.parked = found.count(3);
         counts.waiting = counts.messages - counts.in_flight - counts.parked;
-        counts.ghosts = count_in(found, 4);
-        counts.orphans = count_in(found, 5);
+        counts.ghosts = found.count(4);
+        counts.orphans = found.count(5);
         if (!found.is_null(6)) {
             counts.oldest_waiting = {found.integer(6), std::string(found.text(7))};
         }
@@ -199,7 +194,7 @@ runtime::request<repair_result> server_transport::repair_at_once() const
     return make_query(calls->schema, {calls->repair, {}},
                       [](rows found) {
                           found.next();
-                          return repair_result{count_in(found, 0), count_in(found, 1)};
+                          return repair_result{found.count(0), found.count(1)};
                       },
                       {calls->source});
 }

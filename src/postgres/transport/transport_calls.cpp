@@ -8,7 +8,7 @@ namespace skein::postgres {
 
 namespace {
 
-constexpr std::string_view attach_sql = R"sql(
+constexpr std::string_view attach_message_sql = R"sql(
 SELECT m.event, g.lock_expiry, m.headers, m.attempts
 FROM harel_transport_messages m JOIN harel_transport_groups g ON g.group_id = m.group_id
 WHERE m.seq = $1 AND m.group_id = $2 AND g.locked_by = $3)sql";
@@ -20,7 +20,7 @@ WHERE group_id = $1 AND locked_by = '__parked__'
 RETURNING pg_notify('skein', 'transport harel_'))sql";
 
 // The oldest waiting message of a group is its first one, or the second if the first is blocked.
-constexpr std::string_view counts_sql = R"sql(
+constexpr std::string_view message_counts_sql = R"sql(
 WITH groups AS (
     SELECT g.group_id, g.locked_by, coalesce(g.locked_by IS NOT NULL AND g.lock_expiry >=
         coalesce($1::float8, extract(epoch FROM now())::float8), false) AS is_blocked
@@ -77,16 +77,18 @@ std::shared_ptr<const statement> make(const std::string& prefix, const char* nam
 
 } // namespace
 
-transport_calls::transport_calls(const std::string& its_prefix)
-    : prefix(its_prefix), schema(transport_schema(prefix)), source("transport " + prefix + '_'),
+transport_calls::transport_calls(std::string its_prefix)
+    : prefix(std::move(its_prefix)), schema(transport_schema(prefix)),
+      source("transport " + prefix + '_'),
       publish(make(prefix, "publish", "SELECT * FROM skein_harel_publish($1, $2, $3, $4, $5, $6)")),
       claim(make(prefix, "claim", "SELECT * FROM skein_harel_claim($1, $2, $3, $4, $5, $6, $7)")),
       finish(make(prefix, "finish",
                   "SELECT * FROM skein_harel_finish($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11,"
                   " $12, $13, $14)")),
-      attach(make(prefix, "attach", attach_sql)), unpark(make(prefix, "unpark", unpark_sql)),
-      counts(make(prefix, "counts", counts_sql)), groups(make(prefix, "groups", groups_sql)),
-      repair(make(prefix, "repair", repair_sql))
+      attach(make(prefix, "attach", attach_message_sql)),
+      unpark(make(prefix, "unpark", unpark_sql)),
+      counts(make(prefix, "counts", message_counts_sql)),
+      groups(make(prefix, "groups", groups_sql)), repair(make(prefix, "repair", repair_sql))
 {
 }
 

@@ -11,7 +11,7 @@ namespace skein::postgres {
 /// The statements of one transport, shared by all its handles.
 struct transport_calls {
     /// `prefix`: checked, in lower case.
-    explicit transport_calls(const std::string& prefix);
+    explicit transport_calls(std::string prefix);
 
     const std::string prefix;
     const std::shared_ptr<const schema_part> schema;

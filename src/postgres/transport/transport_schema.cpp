@@ -169,7 +169,7 @@ BEGIN
             WHERE m.list = 'transport harel_'
                 AND m.level BETWEEN first_level + class AND first_level + 4;
             GET DIAGNOSTICS found = ROW_COUNT;
-            IF found >= most THEN
+            IF first_level = 0 AND found >= most THEN -- the others take turns with those below
                 RETURN;
             END IF;
         END LOOP;
@@ -192,14 +192,23 @@ BEGIN
         WHERE or_without_key AND m.list = 'transport harel_' AND m.level < 10
             AND m.level % 5 >= class;
     END IF;
+    -- No index has the turns of these, so only the first few are sorted, as in a file.
     RETURN QUERY
-    SELECT g.ctid, g.group_id, g.turn, g.locked_by <> '__parked__', 10::BIGINT FROM harel_transport_groups g
-    WHERE g.locked_by IS NOT NULL AND g.lock_expiry < moment AND g.priority >= min_priority
-        AND g.lock_expiry >= (SELECT m.first[1] FROM skein_marks m
-            WHERE m.list = 'transport harel_' AND m.level = 10)
-        AND (routing_keys IS NULL OR g.routing_key = ANY (routing_keys)
-            OR or_without_key AND g.routing_key IS NULL)
-    ORDER BY g.lock_expiry LIMIT most FOR UPDATE SKIP LOCKED;
+    WITH lapsed AS (
+        SELECT g.ctid AS place, g.turn FROM harel_transport_groups g
+        WHERE g.locked_by IS NOT NULL AND g.lock_expiry < moment AND g.priority >= min_priority
+            AND g.lock_expiry >= (SELECT m.first[1] FROM skein_marks m
+                WHERE m.list = 'transport harel_' AND m.level = 10)
+            AND (routing_keys IS NULL OR g.routing_key = ANY (routing_keys)
+                OR or_without_key AND g.routing_key IS NULL)
+        ORDER BY g.lock_expiry LIMIT most + 256
+    )
+    SELECT f.*, 10::BIGINT FROM (SELECT * FROM lapsed l ORDER BY l.turn) AS l CROSS JOIN LATERAL (
+        SELECT g.ctid, g.group_id, g.turn, g.locked_by <> '__parked__' FROM harel_transport_groups g
+        -- Somebody may just have taken it. IS TRUE keeps the planner from the index of leases.
+        WHERE g.ctid = l.place AND (g.locked_by IS NOT NULL AND g.lock_expiry < moment) IS TRUE
+        FOR UPDATE SKIP LOCKED) AS f
+    LIMIT most;
 END $$)sql",
 
     // The last row may have the number 0: it says in how many seconds time alone may free a group,
@@ -314,7 +323,7 @@ BEGIN
     IF removed IS NOT NULL THEN
         DELETE FROM harel_transport_messages m USING unnest(removed) AS n WHERE m.seq = seqs[n];
         DELETE FROM harel_transport_groups g USING unnest(held, places) AS h (n, place)
-        WHERE g.ctid = h.place AND h.n = ANY (removed) AND NOT EXISTS (
+        WHERE g.ctid = h.place AND verbs[n] IN ('ack', 'move', 'bury') AND NOT EXISTS (
             SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id);
     END IF;
     UPDATE harel_transport_groups g
