@@ -1,5 +1,13 @@
-# Each source is read, and compiled, for itself.
-set(CMAKE_UNITY_BUILD OFF)
+# What all of them include, compiled once. clang does without, and notices a missing include.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    file(CONFIGURE OUTPUT common.cpp CONTENT "")
+    add_library(example_headers OBJECT ${CMAKE_CURRENT_BINARY_DIR}/common.cpp)
+    target_link_libraries(example_headers PRIVATE skein_interface)
+    target_precompile_headers(
+        example_headers PRIVATE <skein/skein.hpp> <asio/co_spawn.hpp> <asio/io_context.hpp>
+    )
+    set_target_properties(example_headers PROPERTIES CXX_EXTENSIONS OFF)
+endif()
 
 # skein_example(<name> [<sources>...]): the program <name>, from <name>.cpp unless told otherwise.
 function(skein_example name)
@@ -9,6 +17,9 @@ function(skein_example name)
     endif()
     add_executable(${name} ${sources})
     target_link_libraries(${name} PRIVATE skein::skein)
+    if(TARGET example_headers AND name MATCHES "^[0-9]")
+        target_precompile_headers(${name} REUSE_FROM example_headers)
+    endif()
     # g++ 12 takes a std::stop_source for uninitialized when it compiles with -Og.
     target_compile_options(
         ${name} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
@@ -131,6 +142,7 @@ find_package(Boost QUIET)
 if(Boost_FOUND)
     skein_example(boost_asio boost_asio/emails.cpp boost_asio/main.cpp)
     target_link_libraries(boost_asio PRIVATE Boost::headers)
+    set_target_properties(boost_asio PROPERTIES UNITY_BUILD OFF) # each source has its own Asio
     add_test(NAME example.boost_asio COMMAND boost_asio)
     set_tests_properties(example.boost_asio PROPERTIES LABELS example TIMEOUT 60)
 else()

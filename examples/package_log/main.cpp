@@ -93,8 +93,8 @@ int run(const std::filesystem::path& path, bool compare_always, const std::strin
     progress_bar bar(output, log.entries.size());
     const outcome measured = run_demo(log, bar, server);
     bar.end();
-    const comparison states = compare(log, measured, compare_always);
-    return report(output, log.entries.size(), measured, states) ? 0 : 1;
+    const comparison installed = compare(log, measured, compare_always);
+    return report(output, log.entries.size(), measured, installed) ? 0 : 1;
 }
 
 int dispatch(const std::vector<std::string_view>& arguments)

@@ -11,16 +11,16 @@ namespace package_log {
 namespace {
 
 /// This many publish concurrently, so that their messages share commits.
-constexpr std::size_t coroutines = 64;
+constexpr std::size_t publishers = 64;
 
 using share = std::vector<const log_entry*>;
 
 /// All entries of one package are in one share, which keeps their order.
 std::vector<share> divide(const std::vector<log_entry>& entries)
 {
-    std::vector<share> shares(coroutines);
+    std::vector<share> shares(publishers);
     for (const log_entry& entry : entries) {
-        shares[std::hash<std::string>{}(entry.package) % coroutines].push_back(&entry);
+        shares[std::hash<std::string>{}(entry.package) % publishers].push_back(&entry);
     }
     return shares;
 }

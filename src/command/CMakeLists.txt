@@ -9,7 +9,6 @@ if(NOT TARGET skein_postgres)
     list(FILTER sources EXCLUDE REGEX "/transfer/move\\.cpp$")
 endif()
 add_executable(skein_command ${sources})
-group_by_folder(skein_command ${sources})
 target_include_directories(skein_command PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(skein_command PRIVATE skein CLI11::CLI11)
 if(TARGET skein_postgres)
@@ -25,22 +24,9 @@ set_target_properties(
     PROPERTIES
         OUTPUT_NAME skein
         CXX_EXTENSIONS OFF
+        UNITY_BUILD_BATCH_SIZE 0 # all in one
         INSTALL_RPATH $ORIGIN/../${CMAKE_INSTALL_LIBDIR} # for a shared skein of the same prefix
 )
-if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    target_precompile_headers(
-        skein_command
-        PRIVATE
-            <CLI/CLI.hpp>
-            <asio/co_spawn.hpp>
-            <asio/io_context.hpp>
-            <asio/posix/stream_descriptor.hpp>
-            <asio/steady_timer.hpp>
-            <asio/use_awaitable.hpp>
-            <nlohmann/json.hpp>
-            <skein/skein.hpp>
-    )
-endif()
 
 # The program writes them itself, from the text of its --help.
 if(NOT CMAKE_CROSSCOMPILING)

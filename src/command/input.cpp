@@ -14,7 +14,7 @@ namespace skein::command {
 
 asio::awaitable<std::string> input::read_some()
 {
-    constexpr std::size_t most = 256 * 1024;
+    constexpr std::size_t most = std::size_t{256} * 1024;
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
     readable_descriptors source(executor);
     if (source.add(STDIN_FILENO)) {

@@ -6,7 +6,7 @@ namespace skein::command {
 
 namespace {
 
-std::string text_of(const nlohmann::ordered_json& value)
+std::string json_text(const nlohmann::ordered_json& value)
 {
     return value.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
@@ -15,7 +15,7 @@ std::string text_of(const nlohmann::ordered_json& value)
 
 json_object& json_object::add(std::string_view name, const nlohmann::ordered_json& value)
 {
-    return add_member(name, text_of(value));
+    return add_member(name, json_text(value));
 }
 
 json_object& json_object::add_json(std::string_view name, std::string_view text)
@@ -31,7 +31,7 @@ json_object& json_object::add_json(std::string_view name, std::string_view text)
 json_object& json_object::add_member(std::string_view name, std::string_view text)
 {
     members_ += members_.empty() ? '{' : ',';
-    members_ += text_of(std::string(name));
+    members_ += json_text(std::string(name));
     members_ += ':';
     members_ += text;
     return *this;

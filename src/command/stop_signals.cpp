@@ -145,7 +145,7 @@ void restore_signals() noexcept
 {
     ::sigset_t none;
     ::sigemptyset(&none);
-    ::sigprocmask(SIG_SETMASK, &none, nullptr);
+    ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
     ::signal(SIGPIPE, SIG_DFL); // NOLINT(cert-err33-c)
 }
 

@@ -94,6 +94,7 @@ std::vector<std::string> table::lines(std::size_t width, const painter& paint) c
 {
     const std::vector<std::size_t> widest = widths();
     std::vector<cell> headings;
+    headings.reserve(columns_.size());
     for (const column& each : columns_) {
         headings.emplace_back(each.heading, colour::bold);
     }

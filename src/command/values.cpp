@@ -51,8 +51,13 @@ clock::wall_time parse_moment(const std::string& text)
         parts.tm_isdst = -1; // as the zone has it then
         const char* const end = ::strptime(local.c_str(), format, &parts);
         if (end != nullptr && *end == '\0') {
-            return std::chrono::system_clock::from_time_t(is_utc ? ::timegm(&parts)
-                                                                 : std::mktime(&parts));
+            const std::chrono::seconds since(is_utc ? ::timegm(&parts) : std::mktime(&parts));
+            if (std::chrono::abs(since) >=
+                std::chrono::floor<std::chrono::seconds>(clock::wall_time::duration::max())) {
+                throw CLI::ValidationError(
+                    "'" + text + "' is too far away; the years 1678 to 2261 are accepted");
+            }
+            return clock::wall_time(since);
         }
     }
     throw CLI::ValidationError("'" + text + "' is no time; example: 2026-12-24 18:00");

@@ -68,12 +68,11 @@ std::size_t fail_overdue(Queue& waiting, clock::steady_time now, std::chrono::na
                          const error& busy)
 {
     for (const auto& each : waiting) {
-        if (!each->waits_for_lock()) {
+        const bool is_late = each->locked_since && now - *each->locked_since >= timeout;
+        if (is_late || !each->waits_for_lock()) {
             each->complete(std::make_exception_ptr(busy));
         } else if (!each->locked_since) {
             each->locked_since = now;
-        } else if (now - *each->locked_since >= timeout) {
-            each->complete(std::make_exception_ptr(busy));
         }
     }
     return std::erase_if(waiting, [](const auto& each) { return each->is_complete(); });

@@ -80,6 +80,7 @@ void lookout::tell_all(line& told)
 {
     const std::vector<std::shared_ptr<waiter>> kept(told.waiters.begin(), told.waiters.end());
     std::vector<waiter*> all;
+    all.reserve(kept.size());
     for (const std::shared_ptr<waiter>& each : kept) {
         all.push_back(each.get());
     }

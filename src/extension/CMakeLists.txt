@@ -2,49 +2,10 @@
 # time, since it calls the SQLite of the program that loads it. Its code must not mix with that of a
 # skein in the same process: it exports only its entry points, and its namespace has another name.
 
-add_library(
-    skein_extension MODULE
-    ${store_sources}
-    at_close.cpp
-    call.cpp
-    dead_letter_functions.cpp
-    entry_point.cpp
-    function.cpp
-    host.cpp
-    job_control_functions.cpp
-    job_end_functions.cpp
-    job_functions.cpp
-    job_key_functions.cpp
-    key_options.cpp
-    lock_functions.cpp
-    message_end_functions.cpp
-    notification_functions.cpp
-    open_transports.cpp
-    options.cpp
-    rate_limit_functions.cpp
-    result_functions.cpp
-    schedule_functions.cpp
-    schedule_option_functions.cpp
-    stored_types.cpp
-    stream_functions.cpp
-    tables.cpp
-    transport_functions.cpp
-    watcher_exports.cpp
-    watcher_functions.cpp
-    watch/file_events.cpp
-    watch/file_watch.cpp
-    watch/fork_guard.cpp
-    watch/interruptible_pause.cpp
-    watch/quiet_thread.cpp
-    watch/sqlite_table.cpp
-    watch/update_watcher.cpp
-    watch/wake_flag.cpp
-    watch/watch_members.cpp
-    watch/watched_file.cpp
-    watch/watcher_request.cpp
-)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
+add_library(skein_extension MODULE ${store_sources} ${sources})
 add_library(skein::extension ALIAS skein_extension)
-group_by_folder(skein_extension ${store_sources})
+group_by_folder(skein_extension ${store_sources} ${sources})
 
 target_compile_definitions(skein_extension PRIVATE SKEIN_LOADABLE skein=skein_loadable)
 target_compile_features(skein_extension PRIVATE cxx_std_20)

@@ -30,7 +30,7 @@ json to_json(const store::dead_letter& letter)
 }
 
 /// A negative limit means no limit, as everywhere in SQL.
-void list(call& from)
+void list_letters(call& from)
 {
     const rules::dead_letter_filter filter{from.text(0)};
     const std::int64_t limit = from.integer(1);
@@ -105,7 +105,7 @@ void prune(call& from)
 
 std::vector<function> dead_letter_functions()
 {
-    return {{"skein_dead_letters", {"queue", "limit"}, list},
+    return {{"skein_dead_letters", {"queue", "limit"}, list_letters},
             {"skein_dead_letter_redrive", {"queue", "job_id"}, redrive},
             {"skein_dead_letter_redrive_all", {"queue"}, redrive_all},
             {"skein_dead_letter_prune", {"queue", "older_than_s", "keep"}, prune}};

@@ -65,7 +65,7 @@ void call_function(sqlite3_context* context, int /*count*/, sqlite3_value** argu
     }
 }
 
-void forget(void* kept)
+void forget_function(void* kept)
 {
     delete static_cast<definition*>(kept);
 }
@@ -80,7 +80,7 @@ void define(const std::shared_ptr<host>& where, const std::vector<function>& fun
         auto kept = std::make_unique<definition>(definition{each, where});
         const int code = sqlite3_create_function_v2(
             connection.handle(), each.name, static_cast<int>(each.parameters.size()),
-            SQLITE_UTF8 | flags, kept.release(), call_function, nullptr, nullptr, forget);
+            SQLITE_UTF8 | flags, kept.release(), call_function, nullptr, nullptr, forget_function);
         if (code != SQLITE_OK) {
             throw connection.last_error();
         }

@@ -14,15 +14,15 @@ namespace skein::extension {
 
 namespace {
 
-constexpr std::array known{"priority", "run_at", "delay_s"};
+constexpr std::array change_options{"priority", "run_at", "delay_s"};
 
-void change(call& from)
+void change_job(call& from)
 {
     const std::string_view queue = from.text(0);
     const std::int64_t id = from.integer(1);
     rules::job_change wanted;
     wanted.payload = from.text_or_null(2);
-    const options given(from, 3, known, R"({"priority":5,"delay_s":30})");
+    const options given(from, 3, change_options, R"({"priority":5,"delay_s":30})");
     const auto take = [&](const char* name, auto& value) {
         if (given.has(name)) {
             value = given.number(name);
@@ -50,7 +50,7 @@ void request_stop(call& from)
 }
 
 /// Like `honker_heartbeat`, but returns 2 when the lease was extended and its holder is to stop.
-void heartbeat(call& from)
+void heartbeat_or_stop(call& from)
 {
     const rules::job_fence fence{from.integer(0), std::string(from.text(1)), from.integer(3)};
     const std::int64_t seconds = from.integer(2);
@@ -85,12 +85,12 @@ void move_jobs(call& from, bool (store::queue_pauses::*toggle)(std::string_view)
     }));
 }
 
-void pause(call& from)
+void pause_queue(call& from)
 {
     move_jobs(from, &store::queue_pauses::pause);
 }
 
-void resume(call& from)
+void resume_queue(call& from)
 {
     move_jobs(from, &store::queue_pauses::resume);
 }
@@ -104,11 +104,11 @@ void is_paused(call& from)
 
 std::vector<function> job_control_functions()
 {
-    return {{"skein_job_change", {"queue", "job_id", "payload", "options"}, change},
+    return {{"skein_job_change", {"queue", "job_id", "payload", "options"}, change_job},
             {"skein_job_request_stop", {"queue", "job_id"}, request_stop},
-            {"skein_heartbeat", {"job_id", "worker_id", "extend_s", "attempt"}, heartbeat},
-            {"skein_queue_pause", {"queue"}, pause},
-            {"skein_queue_resume", {"queue"}, resume},
+            {"skein_heartbeat", {"job_id", "worker_id", "extend_s", "attempt"}, heartbeat_or_stop},
+            {"skein_queue_pause", {"queue"}, pause_queue},
+            {"skein_queue_resume", {"queue"}, resume_queue},
             {"skein_queue_is_paused", {"queue"}, is_paused}};
 }
 

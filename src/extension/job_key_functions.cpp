@@ -13,9 +13,10 @@ namespace skein::extension {
 
 namespace {
 
-constexpr std::array known{"run_at",      "delay_s",         "priority",          "max_attempts",
-                           "expires_s",   "unique_key",      "unique_scope",      "unique_period_s",
-                           "on_conflict", "concurrency_key", "concurrency_limit", "headers"};
+constexpr std::array enqueue_options{"run_at",          "delay_s",           "priority",
+                                     "max_attempts",    "expires_s",         "unique_key",
+                                     "unique_scope",    "unique_period_s",   "on_conflict",
+                                     "concurrency_key", "concurrency_limit", "headers"};
 
 void read_job(const options& given, rules::new_job& job)
 {
@@ -32,12 +33,12 @@ void read_job(const options& given, rules::new_job& job)
     take("expires_s", job.expires_in);
 }
 
-void enqueue(call& from)
+void enqueue_with_options(call& from)
 {
     rules::new_job job;
     job.queue = from.text(0);
     job.payload = from.text(1);
-    const options given(from, 2, known, R"({"delay_s":30,"unique_key":"user-42"})");
+    const options given(from, 2, enqueue_options, R"({"delay_s":30,"unique_key":"user-42"})");
     read_job(given, job);
     rules::job_keys keys = read_keys(given);
     const std::string headers = given.has("headers") ? given.headers("headers") : "";
@@ -51,14 +52,14 @@ void enqueue(call& from)
         store::create_tables_of(where.connection(), keys);
         return where.prepared().keyed.enqueue(job, keys, from.now());
     });
-    from.result(text_of(to_json(done)));
+    from.result(text_of(outcome_json(done)));
 }
 
 } // namespace
 
 std::vector<function> job_key_functions()
 {
-    return {{"skein_enqueue", {"queue", "payload", "options"}, enqueue}};
+    return {{"skein_enqueue", {"queue", "payload", "options"}, enqueue_with_options}};
 }
 
 } // namespace skein::extension

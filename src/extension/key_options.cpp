@@ -71,7 +71,7 @@ rules::job_keys read_keys(const options& given)
     return keys;
 }
 
-json to_json(const store::enqueued_job& done)
+json outcome_json(const store::enqueued_job& done)
 {
     return {{"id", done.id}, {"outcome", name_of(done.outcome)}};
 }

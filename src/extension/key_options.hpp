@@ -14,7 +14,7 @@ namespace skein::extension {
 [[nodiscard]] rules::job_keys read_keys(const options& given);
 
 /// The outcome of an enqueue: `{"id":7,"outcome":"created"}`.
-[[nodiscard]] json to_json(const store::enqueued_job& done);
+[[nodiscard]] json outcome_json(const store::enqueued_job& done);
 
 /// The value of `unique_scope`.
 [[nodiscard]] std::string_view scope_text(bool while_running);

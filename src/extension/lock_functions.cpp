@@ -31,7 +31,7 @@ void renew(call& from)
         [&] { return locks_of(from).renew(name, owner, ttl, from.now()); }));
 }
 
-void release(call& from)
+void release_lock(call& from)
 {
     const std::string_view name = from.text(0);
     from.result(locks_of(from).release(name, from.text(1)));
@@ -60,7 +60,7 @@ std::vector<function> lock_functions()
 {
     return {{"honker_lock_acquire", {"name", "owner", "ttl_s"}, acquire},
             {"honker_lock_renew", {"name", "owner", "ttl_s"}, renew},
-            {"honker_lock_release", {"name", "owner"}, release},
+            {"honker_lock_release", {"name", "owner"}, release_lock},
             {"skein_lock_holder", {"name"}, holder}};
 }
 

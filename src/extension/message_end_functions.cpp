@@ -16,22 +16,22 @@ namespace skein::extension {
 
 namespace {
 
-constexpr std::array prefix_alone{"prefix"};
+constexpr std::array end_options{"prefix"};
 
 options options_of(const call& from, std::size_t index)
 {
-    return options(from, index, prefix_alone, R"({"prefix":"harel"})");
+    return {from, index, end_options, R"({"prefix":"harel"})"};
 }
 
 /// Reads the first three arguments.
-rules::message_fence fence_of(const call& from)
+rules::message_fence message_fence_of(const call& from)
 {
     return {from.integer(0), std::string(from.text(1)), std::string(from.text(2))};
 }
 
-void ack(call& from)
+void ack_message(call& from)
 {
-    const rules::message_fence fence = fence_of(from);
+    const rules::message_fence fence = message_fence_of(from);
     const options given = options_of(from, 3);
     host& where = from.where();
     from.result(where.atomically(from, [&] {
@@ -61,7 +61,7 @@ std::vector<rules::message_fence> fences_in(std::string_view text)
     return fences;
 }
 
-void ack_batch(call& from)
+void ack_messages(call& from)
 {
     const std::string_view text = from.text(0);
     const options given = options_of(from, 1);
@@ -78,7 +78,7 @@ void ack_batch(call& from)
 
 void nack(call& from)
 {
-    const rules::message_fence fence = fence_of(from);
+    const rules::message_fence fence = message_fence_of(from);
     const double delay = from.number(3);
     const options given = options_of(from, 4);
     host& where = from.where();
@@ -91,7 +91,7 @@ void nack(call& from)
 
 void extend(call& from)
 {
-    const rules::message_fence fence = fence_of(from);
+    const rules::message_fence fence = message_fence_of(from);
     const double seconds = lease_of(from, 3);
     const options given = options_of(from, 4);
     host& where = from.where();
@@ -106,10 +106,10 @@ void extend(call& from)
 
 std::vector<function> message_end_functions()
 {
-    return {{"skein_transport_ack", {"seq", "group", "token"}, ack},
-            {"skein_transport_ack", {"seq", "group", "token", "options"}, ack},
-            {"skein_transport_ack_batch", {"fences"}, ack_batch},
-            {"skein_transport_ack_batch", {"fences", "options"}, ack_batch},
+    return {{"skein_transport_ack", {"seq", "group", "token"}, ack_message},
+            {"skein_transport_ack", {"seq", "group", "token", "options"}, ack_message},
+            {"skein_transport_ack_batch", {"fences"}, ack_messages},
+            {"skein_transport_ack_batch", {"fences", "options"}, ack_messages},
             {"skein_transport_nack", {"seq", "group", "token", "delay_s"}, nack},
             {"skein_transport_nack", {"seq", "group", "token", "delay_s", "options"}, nack},
             {"skein_transport_extend", {"seq", "group", "token", "seconds"}, extend},

@@ -19,7 +19,7 @@ void notify(call& from)
         [&] { return where.prepared().notifications.notify(channel, payload, from.now()); }));
 }
 
-void prune(call& from)
+void prune_notifications(call& from)
 {
     const retention wanted = retention_of(from, 0);
     from.result(from.where().atomically(from, [&] {
@@ -41,7 +41,7 @@ void prune(call& from)
 std::vector<function> notification_functions()
 {
     return {{"notify", {"channel", "payload"}, notify},
-            {"skein_notification_prune", {"older_than_s", "keep"}, prune}};
+            {"skein_notification_prune", {"older_than_s", "keep"}, prune_notifications}};
 }
 
 } // namespace skein::extension

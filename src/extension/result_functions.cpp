@@ -31,13 +31,13 @@ void get(call& from)
     }
 }
 
-void sweep(call& from)
+void sweep_results(call& from)
 {
     from.result(from.where().with_write_lock(
         [&] { return from.where().prepared().results.sweep(all_of_them, from.now()); }));
 }
 
-void prune(call& from)
+void prune_results(call& from)
 {
     const retention wanted = retention_of(from, 0);
     from.result(from.where().atomically(from, [&] {
@@ -60,8 +60,8 @@ std::vector<function> result_functions()
 {
     return {{"honker_result_save", {"job_id", "value", "ttl_s"}, save},
             {"honker_result_get", {"job_id"}, get},
-            {"honker_result_sweep", {}, sweep},
-            {"skein_result_prune", {"older_than_s", "keep"}, prune}};
+            {"honker_result_sweep", {}, sweep_results},
+            {"skein_result_prune", {"older_than_s", "keep"}, prune_results}};
 }
 
 } // namespace skein::extension

@@ -197,7 +197,7 @@ void find(call& from)
 }
 
 /// Like `honker_scheduler_list`, whose members the format fixes, but with all members.
-void list(call& from)
+void list_with_options(call& from)
 {
     from.where().prepared().types.schedules.require();
     json all = json::array();
@@ -216,7 +216,7 @@ void run_now(call& from)
         return where.prepared().tick.get().run_now(name, from.now());
     });
     if (started) {
-        from.result(text_of(extension::to_json(started->job)));
+        from.result(text_of(outcome_json(started->job)));
     } else {
         from.result_null();
     }
@@ -229,7 +229,7 @@ std::vector<function> schedule_option_functions()
     return {{"skein_scheduler_add", {"name", "queue", "cron_expr", "payload", "options"}, add},
             {"skein_scheduler_change", {"name", "cron_expr", "payload", "options"}, change},
             {"skein_scheduler_find", {"name"}, find},
-            {"skein_scheduler_list", {}, list},
+            {"skein_scheduler_list", {}, list_with_options},
             {"skein_scheduler_run_now", {"name"}, run_now}};
 }
 

@@ -15,7 +15,7 @@ store::streams& streams_of(const call& from)
     return from.where().prepared().streams;
 }
 
-void publish(call& from)
+void publish_event(call& from)
 {
     const std::string_view topic = from.text(0);
     const std::optional<std::string_view> key = from.text_or_null(1);
@@ -109,7 +109,7 @@ void trim_passed(call& from)
 
 std::vector<function> stream_functions()
 {
-    return {{"honker_stream_publish", {"topic", "key", "payload"}, publish},
+    return {{"honker_stream_publish", {"topic", "key", "payload"}, publish_event},
             {"honker_stream_read_since", {"topic", "offset", "limit"}, read_since},
             {"honker_stream_save_offset", {"consumer", "topic", "offset"}, save_offset},
             {"honker_stream_get_offset", {"consumer", "topic"}, get_offset},

@@ -25,7 +25,7 @@ constexpr std::array prefix_alone{"prefix"};
 
 constexpr const char* prefix_example = R"({"prefix":"harel"})";
 
-void bootstrap(call& from)
+void bootstrap_transport(call& from)
 {
     const store::transport_names names(from.count() > 0 ? from.text(0) : default_prefix);
     host& where = from.where();
@@ -77,7 +77,7 @@ void publish(call& from)
 /// The options of functions that look for messages.
 options claim_options_of(const call& from, std::size_t index)
 {
-    return options(from, index, claim_options, R"({"min_priority":2,"routing_keys":["mail"]})");
+    return {from, index, claim_options, R"({"min_priority":2,"routing_keys":["mail"]})"};
 }
 
 rules::claim_filter filter_of(const options& given)
@@ -264,8 +264,8 @@ void groups(call& from)
 
 std::vector<function> transport_functions()
 {
-    return {{"skein_transport_bootstrap", {}, bootstrap},
-            {"skein_transport_bootstrap", {"prefix"}, bootstrap},
+    return {{"skein_transport_bootstrap", {}, bootstrap_transport},
+            {"skein_transport_bootstrap", {"prefix"}, bootstrap_transport},
             {"skein_transport_publish", {"group", "payload"}, publish},
             {"skein_transport_publish", {"group", "payload", "options"}, publish},
             {"skein_transport_claim", {"worker", "n", "seconds"}, claim},

@@ -88,7 +88,7 @@ std::shared_ptr<update_watcher> remove(std::int64_t id)
     return node.empty() ? nullptr : std::move(node.mapped().watcher);
 }
 
-void open(call& from)
+void open_watcher(call& from)
 {
     const std::string_view path = from.text(0);
     const auto backend = from.text_or_null(1);
@@ -101,7 +101,7 @@ void open(call& from)
     from.result(numbered.last);
 }
 
-void wait(call& from)
+void wait_for_watcher(call& from)
 {
     const std::int64_t id = from.integer(0);
     const std::chrono::milliseconds longest{std::max<std::int64_t>(from.integer(1), 0)};
@@ -116,7 +116,7 @@ void wait(call& from)
     from.result(std::int64_t{code_of(answer)});
 }
 
-void close(call& from)
+void close_watcher(call& from)
 {
     if (const auto closed = remove(from.integer(0))) {
         closed->close();
@@ -128,10 +128,10 @@ void close(call& from)
 
 std::vector<function> watcher_functions()
 {
-    return {{"honker_update_watcher_open", {"path", "backend"}, open},
-            {"honker_update_watcher_open", {"path", "backend", "interval_ms"}, open},
-            {"honker_update_watcher_wait", {"id", "timeout_ms"}, wait},
-            {"honker_update_watcher_close", {"id"}, close}};
+    return {{"honker_update_watcher_open", {"path", "backend"}, open_watcher},
+            {"honker_update_watcher_open", {"path", "backend", "interval_ms"}, open_watcher},
+            {"honker_update_watcher_wait", {"id", "timeout_ms"}, wait_for_watcher},
+            {"honker_update_watcher_close", {"id"}, close_watcher}};
 }
 
 } // namespace skein::extension

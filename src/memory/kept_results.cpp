@@ -35,6 +35,7 @@ std::size_t kept_results::prune(std::optional<std::int64_t> older_than,
     }
     if (keep) {
         std::vector<std::pair<std::int64_t, std::int64_t>> newest;
+        newest.reserve(results_.size());
         for (const auto& [job, each] : results_) {
             newest.emplace_back(each.created_at, job);
         }

@@ -48,6 +48,7 @@ runtime::request<std::vector<enqueued_job>> plain_queue::enqueue(port::new_jobs 
 {
     return make_step([to = self(), all = std::move(jobs)] {
         std::vector<enqueued_job> done;
+        done.reserve(all.jobs.size());
         for (const port::job_request& each : all.jobs) {
             done.push_back(to->jobs().enqueue(each, to->now()));
         }

@@ -34,7 +34,7 @@ public:
                             nullptr) != SQLITE_OK) {
             const error failure = refusal();
             sqlite3_close(copy_);
-            throw failure;
+            throw error(failure);
         }
     }
     copied_file(const copied_file&) = delete;

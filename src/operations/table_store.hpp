@@ -174,7 +174,7 @@ private:
     {
         try {
             is_committed_ = is_committed_ || tables_.inspect(connection) == shape_;
-        } catch (const std::exception&) {
+        } catch (const std::exception&) { // NOLINT(bugprone-empty-catch)
             // The next use checks again.
         }
     }

@@ -38,11 +38,11 @@ std::string text_of(clock::wall_time::duration length)
     if (seconds < 120) {
         return std::to_string(seconds) + " s";
     }
-    if (seconds < 2 * 3600) {
+    if (seconds < std::int64_t{2} * 3600) {
         return std::to_string(seconds / 60) + " min";
     }
-    return seconds < 2 * 86400 ? std::to_string(seconds / 3600) + " h"
-                               : std::to_string(seconds / 86400) + " days";
+    return seconds < std::int64_t{2} * 86400 ? std::to_string(seconds / 3600) + " h"
+                                             : std::to_string(seconds / 86400) + " days";
 }
 
 class diagnosis {

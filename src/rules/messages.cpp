@@ -15,8 +15,7 @@ bool is_identifier(std::string_view text)
     };
     const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
     return !text.empty() && text.size() <= 30 && is_letter(text.front()) &&
-           std::all_of(text.begin(), text.end(),
-                       [&](char c) { return is_letter(c) || is_digit(c); });
+           std::ranges::all_of(text, [&](char c) { return is_letter(c) || is_digit(c); });
 }
 
 std::string in_lower_case(std::string_view text)

@@ -119,9 +119,9 @@ inline void caller::resume(std::exception_ptr failure) noexcept
 template <class Handler, class GiveUp>
 class handler_resumption final : public resumption {
 public:
-    handler_resumption(Handler&& handler, const GiveUp& give_up)
+    handler_resumption(Handler&& handler, GiveUp give_up)
         : resumption(asio::any_io_executor(asio::get_associated_executor(handler))),
-          handler_(std::move(handler)), give_up_(give_up)
+          handler_(std::move(handler)), give_up_(std::move(give_up))
     {
     }
 

@@ -48,13 +48,13 @@ public:
     }
     [[nodiscard]] strand require(asio::execution::blocking_t::never_t /*how*/) const noexcept
     {
-        return strand(state_, false);
+        return {state_, false};
     }
     /// `asio::dispatch` asks for this just before it executes, which on the strand is then a plain
     /// call. `co_spawn` begins with a dispatch, and a failure there would end the program.
     [[nodiscard]] strand prefer(asio::execution::blocking_t::possibly_t /*how*/) const noexcept
     {
-        return strand(state_, is_running_here());
+        return {state_, is_running_here()};
     }
     template <class Function>
     void execute(Function work) const

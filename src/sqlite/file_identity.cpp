@@ -73,7 +73,8 @@ bool has_deleted_index(connection owner)
         return false;
     }
     sqlite3_file* file = nullptr;
-    sqlite3_file_control(owner.handle(), "main", SQLITE_FCNTL_FILE_POINTER, &file);
+    sqlite3_file_control(owner.handle(), "main", SQLITE_FCNTL_FILE_POINTER,
+                         static_cast<void*>(&file));
     constexpr int size_of_first_part = 32 * 1024;
     volatile void* index = nullptr;
     file->pMethods->xShmMap(file, 0, size_of_first_part, 0, &index);

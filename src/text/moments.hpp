@@ -35,7 +35,9 @@ namespace skein::text {
 {
     constexpr std::array<std::pair<std::int64_t, std::string_view>, 4> units{
         {{86400, " days"}, {3600, " h"}, {60, " min"}, {1, " s"}}};
-    const std::int64_t seconds = std::chrono::round<std::chrono::seconds>(at - now).count();
+    // In nanoseconds, the difference of two moments may overflow.
+    const duration apart = duration(at.time_since_epoch()) - duration(now.time_since_epoch());
+    const std::int64_t seconds = std::chrono::round<std::chrono::seconds>(apart).count();
     const std::int64_t length = seconds < 0 ? -seconds : seconds;
     for (const auto& [size, name] : units) {
         if (length >= 2 * size) {

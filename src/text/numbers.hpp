@@ -4,6 +4,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,7 +28,7 @@ template <std::integral Number = std::int64_t>
 {
     Number number = 0;
     const char* const end = digits.data() + digits.size();
-    const auto [rest, problem] = std::from_chars(digits.data(), end, number);
+    const auto [rest, problem] = std::from_chars(std::to_address(digits.begin()), end, number);
     return problem == std::errc{} && rest == end ? std::optional(number) : std::nullopt;
 }
 

@@ -22,7 +22,6 @@ configure_file(frame.hpp.in generated/web/frame.hpp @ONLY)
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 add_library(skein_web ${sources} ${CMAKE_CURRENT_BINARY_DIR}/generated/assets.cpp)
 add_library(skein::web ALIAS skein_web)
-group_by_folder(skein_web ${sources})
 target_sources(
     skein_web
     PUBLIC
@@ -42,6 +41,7 @@ set_target_properties(
     skein_web
     PROPERTIES
         CXX_EXTENSIONS OFF
+        UNITY_BUILD_BATCH_SIZE 0 # all in one
         CXX_VISIBILITY_PRESET hidden
         VISIBILITY_INLINES_HIDDEN ON
         POSITION_INDEPENDENT_CODE ON

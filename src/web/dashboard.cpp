@@ -30,7 +30,7 @@ namespace {
 
 using asked_request = restinio::request_handle_t;
 
-constexpr std::size_t largest_body = 1024 * 1024;
+constexpr std::size_t largest_body = std::size_t{1024} * 1024;
 
 request read_request(const restinio::request_handle_t& asked)
 {

@@ -96,7 +96,7 @@ private:
                                           .max_field_name_size(256)
                                           .max_field_value_size(16'000)
                                           .max_field_count(100)
-                                          .max_body_size(1024 * 1024))
+                                          .max_body_size(std::size_t{1024} * 1024))
             .read_next_http_message_timelimit(15s)
             .write_http_response_timelimit(15s)
             .handle_request_timeout(60s)

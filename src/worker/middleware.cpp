@@ -4,6 +4,7 @@
 
 namespace skein::worker {
 
+// NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters)
 asio::awaitable<void> note_inner(asio::awaitable<handled> work, handled& came)
 {
     came = {};

@@ -124,4 +124,10 @@ TEST_F(CommandJobs, ThatAreDeadCanBeListedRedrivenAndRemoved)
     EXPECT_EQ(run("skein dead ls q"), (script_end{1, ""}));
 }
 
+TEST_F(CommandJobs, RefusesAMomentThatTheClockCannotHold)
+{
+    EXPECT_THAT(output_of("skein find q --due-before 9999-01-01 2>&1 || true"),
+                ::testing::HasSubstr("the years 1678 to 2261"));
+}
+
 } // namespace

@@ -76,4 +76,12 @@ TEST_F(CommandTransfer, ImportsWhatComesBeforeABadLine)
                        "skein: the next line has no \"payload\"\n2\n"}));
 }
 
+TEST_F(CommandTransfer, ImportsThePayloadThatAParserWouldFind)
+{
+    EXPECT_EQ(output_of(R"sh(
+printf '\357\273\277%s\n' '{"queue":"q","payload":1,"p\u0061yload":2}' | skein import >/dev/null 2>&1
+skein claim q | tail -n 1)sh"),
+              "2\n");
+}
+
 } // namespace

@@ -12,7 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 /// Publishes the numbers from 1 to a given one under a key, and prints the offset of each.
-asio::awaitable<void> publish(arguments given)
+asio::awaitable<void> publish_on_server(arguments given)
 {
     const postgres::database db(given.at(0), {.schema = given.at(1)});
     const stream orders = db.stream("orders");
@@ -25,7 +25,7 @@ asio::awaitable<void> publish(arguments given)
 }
 
 /// Prints the events it gets, in order, until there are this many, or no more come.
-asio::awaitable<void> consume(arguments given)
+asio::awaitable<void> consume_on_server(arguments given)
 {
     const postgres::database db(given.at(0), {.schema = given.at(1)});
     const stream orders = db.stream("orders");
@@ -43,7 +43,7 @@ asio::awaitable<void> consume(arguments given)
 
 verbs postgres_stream_verbs()
 {
-    return {{"postgres.publish", publish}, {"postgres.consume", consume}};
+    return {{"postgres.publish", publish_on_server}, {"postgres.consume", consume_on_server}};
 }
 
 } // namespace skein::process

@@ -63,11 +63,11 @@ private:
     std::unique_ptr<PGconn, void (*)(PGconn*)> handle_;
 };
 
-asio::awaitable<std::vector<job>> claim(queue from)
+asio::awaitable<std::vector<job>> claim_on_server(queue from)
 {
     return from.claim_many_within(3s, 4);
 }
-asio::awaitable<std::vector<message>> claim(transport from)
+asio::awaitable<std::vector<message>> claim_on_server(transport from)
 {
     return from.claim_many_within(3s, 4, {.counts_attempt = true});
 }
@@ -84,11 +84,11 @@ std::int64_t number_of(const message& which)
 /// Works until nothing has come for longer than the leases of killed workers last. It holds the
 /// database, which would otherwise be closed when the first one ends.
 template <class Handle>
-asio::awaitable<void> work(postgres::database /*open*/, Handle from,
-                           std::shared_ptr<const ledger> notes)
+asio::awaitable<void> work_on_server(postgres::database /*open*/, Handle from,
+                                     std::shared_ptr<const ledger> notes)
 {
     while (true) {
-        auto taken = co_await claim(from);
+        auto taken = co_await claim_on_server(from);
         if (taken.empty()) {
             co_return;
         }
@@ -104,7 +104,7 @@ asio::awaitable<void> work(postgres::database /*open*/, Handle from,
 }
 
 /// Works with 4 claimers on the queue "q" or on the transport.
-asio::awaitable<void> work(arguments given)
+asio::awaitable<void> work_on_server(arguments given)
 {
     const auto executor = co_await asio::this_coro::executor;
     const std::string& schema = given.at(1);
@@ -114,7 +114,8 @@ asio::awaitable<void> work(arguments given)
     const transport messages = db.transport({.visibility = 1s});
     for (int each = 0; each != 4; ++each) {
         asio::co_spawn(executor,
-                       given.at(2) == "jobs" ? work(db, jobs, notes) : work(db, messages, notes),
+                       given.at(2) == "jobs" ? work_on_server(db, jobs, notes)
+                                             : work_on_server(db, messages, notes),
                        rethrow);
     }
 }
@@ -176,7 +177,7 @@ asio::awaitable<void> move_all(arguments given)
 
 verbs postgres_verbs()
 {
-    return {{"postgres.work", work},
+    return {{"postgres.work", work_on_server},
             {"postgres.take_lock", take_lock},
             {"postgres.take_permits", take_permits},
             {"postgres.transfer", move_all}};

@@ -16,7 +16,7 @@ asio::awaitable<database> open(std::string path)
 }
 
 /// This many events of a key: one commit for each, and for every seventh a transaction with two.
-asio::awaitable<void> publish(arguments given)
+asio::awaitable<void> publish_events(arguments given)
 {
     const database db = co_await open(given.at(0));
     const int count = std::stoi(given.at(1));
@@ -52,7 +52,7 @@ asio::awaitable<void> consume(arguments given)
 }
 
 /// Consumes with automatic saving, and prints each event once it is handled, until it is killed.
-asio::awaitable<void> work(arguments given)
+asio::awaitable<void> work_on_events(arguments given)
 {
     const database db = co_await open(given.at(0));
     const stream orders = db.stream("orders");
@@ -83,9 +83,9 @@ asio::awaitable<void> hand_on(arguments given)
 
 verbs stream_verbs()
 {
-    return {{"stream.publish", publish},
+    return {{"stream.publish", publish_events},
             {"stream.consume", consume},
-            {"stream.work", work},
+            {"stream.work", work_on_events},
             {"stream.relay", hand_on}};
 }
 

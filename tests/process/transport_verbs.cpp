@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 
 /// A folder that only one holder in the whole machine can have created: two holders of one group
 /// would collide here.
-bool enter(const std::filesystem::path& group)
+bool enter_group(const std::filesystem::path& group)
 {
     return std::filesystem::create_directory(group.string() + ".held");
 }
@@ -28,7 +28,7 @@ void leave(const std::filesystem::path& group)
 }
 
 /// Acknowledges, and stops every worker if this was the last message.
-bool finish(transaction& tx, const transport& from, message& done, int workers)
+bool finish_message(transaction& tx, const transport& from, message& done, int workers)
 {
     const bool is_ours = done.ack(tx);
     SQLite::Statement left(tx.database(), "SELECT count(*) FROM harel_transport_messages");
@@ -42,7 +42,7 @@ bool finish(transaction& tx, const transport& from, message& done, int workers)
 }
 
 /// One of several workers, which record in a directory what they get.
-asio::awaitable<void> work(arguments given)
+asio::awaitable<void> work_on_messages(arguments given)
 {
     const database db(given.at(0), patient());
     const std::filesystem::path directory = given.at(1);
@@ -56,20 +56,20 @@ asio::awaitable<void> work(arguments given)
             co_return;
         }
         const std::filesystem::path group = directory / std::string(taken.group());
-        if (!enter(group)) {
+        if (!enter_group(group)) {
             say("two in ", taken.group());
         }
         std::ofstream(group.string() + ".log", std::ios::app) << taken.payload() << '\n';
         co_await pause(2ms);
         leave(group);
-        const auto done = [&](transaction& tx) { return finish(tx, from, taken, workers); };
+        const auto done = [&](transaction& tx) { return finish_message(tx, from, taken, workers); };
         const bool is_ours = co_await db.transaction(done);
         say(is_ours ? "done" : "stale");
     }
 }
 
 /// Holds a message until it is killed, or until its input ends.
-asio::awaitable<void> hold(arguments given)
+asio::awaitable<void> hold_message(arguments given)
 {
     const database db(given.at(0), patient());
     const transport from = db.transport();
@@ -93,7 +93,7 @@ asio::awaitable<void> publish(arguments given)
 }
 
 /// Opens the file together with other processes, and may find tables of an older shape.
-asio::awaitable<void> claim(arguments given)
+asio::awaitable<void> claim_messages(arguments given)
 {
     wait_for_the_others();
     const database db(given.at(0), patient());
@@ -135,10 +135,10 @@ asio::awaitable<void> count_down(arguments given)
 
 verbs transport_verbs()
 {
-    return {{"transport.work", work},
-            {"transport.hold", hold},
+    return {{"transport.work", work_on_messages},
+            {"transport.hold", hold_message},
             {"transport.publish", publish},
-            {"transport.claim", claim},
+            {"transport.claim", claim_messages},
             {"transport.count_down", count_down}};
 }
 

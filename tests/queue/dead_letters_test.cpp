@@ -20,8 +20,8 @@ static_assert(std::is_trivially_destructible_v<dead_letter_filter> &&
               std::is_trivially_destructible_v<skein::group_filter>);
 
 asio::awaitable<std::vector<std::int64_t>>
-read_pages(skein::dead_letters letters, std::size_t page_size,
-           dead_letter_order order = dead_letter_order::oldest_first)
+read_letter_pages(skein::dead_letters letters, std::size_t page_size,
+                  dead_letter_order order = dead_letter_order::oldest_first)
 {
     std::vector<std::int64_t> all;
     std::optional<std::string> next;
@@ -93,7 +93,7 @@ TEST_F(DeadLetters, AreListedPageByPageWhateverHappensToThoseBefore)
     ASSERT_EQ(all.size(), 200U);
     EXPECT_EQ(db_.run(letters_.list()).size(), 100U) << "unless more are asked for";
     for (const std::size_t page_size : {1U, 7U, 200U, 201U}) {
-        EXPECT_EQ(db_.run(read_pages(letters_, page_size)), all);
+        EXPECT_EQ(db_.run(read_letter_pages(letters_, page_size)), all);
     }
     const auto page = db_.run(letters_.list({}, {.limit = 10}));
     EXPECT_TRUE(db_.run(letters_.redrive(all[9])));
@@ -108,7 +108,7 @@ TEST_F(DeadLetters, OfTheEndsOfTimeAreListedOnceEach)
     other_.sql("INSERT INTO _honker_dead (queue, payload, died_at) VALUES"
                " ('q', '1', 9223372036854775807), ('q', '1', 9223372036854775807),"
                " ('q', '1', -9223372036854775808), ('q', '1', -9223372036854775808)");
-    EXPECT_EQ(db_.run(read_pages(letters_, 1)).size(), 4U);
+    EXPECT_EQ(db_.run(read_letter_pages(letters_, 1)).size(), 4U);
     const dead_letter_filter dated{.died_before = clock::wall_time::max()};
     EXPECT_EQ(db_.run(letters_.list(dated)).size(), 2U);
     EXPECT_EQ(db_.run(letters_.purge_many({.died_before = clock::wall_time::max()})), 2U);
@@ -121,7 +121,7 @@ TEST_F(DeadLetters, AreListedFromTheNewestOnToo)
     const ids_type all = left();
     const ids_type reversed(all.rbegin(), all.rend());
     for (const std::size_t page_size : {1U, 7U, 200U, 201U}) {
-        EXPECT_EQ(db_.run(read_pages(letters_, page_size, dead_letter_order::newest_first)),
+        EXPECT_EQ(db_.run(read_letter_pages(letters_, page_size, dead_letter_order::newest_first)),
                   reversed);
     }
 }
@@ -135,7 +135,7 @@ TEST_F(DeadLetters, WhoseTimeOfDeathIsATextAreTheNewest)
     EXPECT_THAT(ids(letters), ElementsAre(78, dead, 77));
     EXPECT_EQ(letters[0].died_at, at(50));
     EXPECT_EQ(letters[2].died_at, clock::wall_time::max());
-    EXPECT_THAT(db_.run(read_pages(letters_, 1)), ElementsAre(78, dead, 77));
+    EXPECT_THAT(db_.run(read_letter_pages(letters_, 1)), ElementsAre(78, dead, 77));
     EXPECT_EQ(db_.run(letters_.prune({.keep = 1})), 2U);
     EXPECT_THAT(left(), ElementsAre(77));
     EXPECT_EQ(db_.run(letters_.redrive_all()).size(), 1U);

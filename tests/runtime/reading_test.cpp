@@ -43,9 +43,9 @@ TEST_F(Reading, ReturnsATypeThatHasNoDefault)
 
 TEST_F(Reading, ThrowsWhatItsCallbackThrows)
 {
-    struct refusal {};
-    const auto look = [](const SQLite::Database&) { throw refusal{}; };
-    EXPECT_THROW(read(look), refusal);
+    struct own_failure {};
+    const auto look = [](const SQLite::Database&) { throw own_failure{}; };
+    EXPECT_THROW(read(look), own_failure);
     EXPECT_NO_THROW(publish("later"));
 }
 

@@ -67,7 +67,7 @@ private:
     int count_ = 0;
 };
 
-asio::awaitable<void> work(transport from, floor_plan* plan, int messages)
+asio::awaitable<void> work_on_thread(transport from, floor_plan* plan, int messages)
 {
     asio::steady_timer pause(co_await asio::this_coro::executor);
     while (!plan->is_empty_after(messages)) {
@@ -84,7 +84,7 @@ asio::awaitable<void> work(transport from, floor_plan* plan, int messages)
     }
 }
 
-asio::awaitable<void> publish_all(transport to, int messages)
+asio::awaitable<void> publish_on_thread(transport to, int messages)
 {
     for (int each = 0; each < messages; ++each) {
         const std::string group = "g" + std::to_string(each % 4);
@@ -125,12 +125,12 @@ TEST_F(TransportAcrossThreads, ExclusivityUnderThreadsWithADatabaseEach)
     constexpr int messages = 20;
     asio::io_context context;
     const database publisher(path_, options_);
-    support::run_coroutine(context, publish_all(publisher.transport(), messages));
+    support::run_coroutine(context, publish_on_thread(publisher.transport(), messages));
     floor_plan plan;
     in_threads(4, [&](int) {
         const database own(path_, options_);
         asio::io_context own_context;
-        support::run_coroutine(own_context, work(own.transport(), &plan, messages));
+        support::run_coroutine(own_context, work_on_thread(own.transport(), &plan, messages));
     });
     expect_each_group_in_order(plan);
 }
@@ -140,11 +140,11 @@ TEST_F(TransportAcrossThreads, ExclusivityUnderThreadsWithOneDatabase)
     constexpr int messages = 20;
     asio::io_context context;
     const database shared(path_, options_);
-    support::run_coroutine(context, publish_all(shared.transport(), messages));
+    support::run_coroutine(context, publish_on_thread(shared.transport(), messages));
     floor_plan plan;
     in_threads(4, [&](int) {
         asio::io_context own_context;
-        support::run_coroutine(own_context, work(shared.transport(), &plan, messages));
+        support::run_coroutine(own_context, work_on_thread(shared.transport(), &plan, messages));
     });
     expect_each_group_in_order(plan);
 }

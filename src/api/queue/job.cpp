@@ -12,6 +12,7 @@
 
 #include <skein/error.hpp>
 
+#include <cmath>
 #include <string>
 #include <utility>
 #include <vector>
@@ -155,7 +156,7 @@ bool job::stop_requested() const noexcept
 
 void job::set_progress(double fraction, std::string_view text)
 {
-    if (!(fraction >= 0 && fraction <= 1)) {
+    if (std::isnan(fraction) || fraction < 0 || fraction > 1) {
         throw error(errc::invalid_argument,
                     "fraction: " + std::to_string(fraction) + "; 0 to 1 is accepted");
     }

@@ -71,7 +71,7 @@ asio::awaitable<void> repeat(const measured_work& work, steady::time_point end, 
         const std::size_t count = co_await work();
         const steady::time_point now = steady::now();
         total.done += count;
-        total.times.push_back(now - begin);
+        total.times.emplace_back(now - begin);
         begin = now;
     }
 }

@@ -77,7 +77,9 @@ bool takes_value(const CLI::App* command, const std::string& word)
 const CLI::App* command_at(const CLI::App* command, const std::vector<std::string>& words)
 {
     for (std::size_t i = 0; i + 1 < words.size(); ++i) {
-        if (words[i] == "--" || (takes_value(command, words[i]) && ++i + 1 >= words.size())) {
+        const bool ends_options = words[i] == "--";
+        i += !ends_options && takes_value(command, words[i]) ? 1U : 0U;
+        if (ends_options || i + 1 >= words.size()) {
             return nullptr;
         }
         const std::vector<const CLI::App*> named = command->get_subcommands(

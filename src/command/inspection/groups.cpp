@@ -24,7 +24,7 @@ std::string_view name_of(group_state state)
     return state_names.at(static_cast<std::size_t>(state));
 }
 
-json_object object_of(const transport_group& group)
+json_object group_object(const transport_group& group)
 {
     json_object object;
     object.add("name", group.name)
@@ -47,7 +47,7 @@ void print_groups(const output& out, const std::vector<transport_group>& groups)
     for (const transport_group& each : groups) {
         rows.add(
             {each.name, each.messages, name_of(each.state), distance(each.until), each.worker});
-        objects += object_of(each).text() + '\n';
+        objects += group_object(each).text() + '\n';
     }
     if (out.is_json()) {
         out.write(objects);

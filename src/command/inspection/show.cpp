@@ -30,7 +30,7 @@ void print_facts(const output& out, const json_object& facts)
     out.print(rows);
 }
 
-json_object object_of(const storage_info& storage)
+json_object storage_object(const storage_info& storage)
 {
     json_object object;
     object.add("place", storage.place)
@@ -50,7 +50,7 @@ asio::awaitable<exit_code> show(session here, show_arguments given)
     if (given.ids.empty()) {
         const inventory found = co_await db.inspect();
         if (given.queue.empty()) {
-            print_facts(here.out, object_of(found.storage));
+            print_facts(here.out, storage_object(found.storage));
             co_return exit_code::done;
         }
         for (const listed_thing& each : list_things(found)) {

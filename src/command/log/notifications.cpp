@@ -40,6 +40,7 @@ asio::awaitable<std::vector<sent_payload>> notify_set(skein::channel channel,
     const event_options options{given->headers.empty() ? nullptr : &given->headers};
     std::vector<std::int64_t> ids(payloads.size());
     task_group all;
+    // NOLINTNEXTLINE(modernize-loop-convert): a lambda takes the index
     for (std::size_t i = 0; i < payloads.size(); ++i) {
         // A payload that is refused ends this before any is sent.
         asio::awaitable<std::int64_t> notifying = channel.notify(payloads[i], options);
@@ -49,6 +50,7 @@ asio::awaitable<std::vector<sent_payload>> notify_set(skein::channel channel,
     }
     co_await all.join();
     std::vector<sent_payload> sent;
+    sent.reserve(ids.size());
     for (const std::int64_t id : ids) {
         sent.push_back({std::to_string(id), json_object().add("id", id)});
     }

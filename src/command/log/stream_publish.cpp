@@ -20,11 +20,13 @@ publish_events(skein::stream stream, std::shared_ptr<const event_arguments> give
 {
     const skein::headers* const headers = given->headers.empty() ? nullptr : &given->headers;
     std::vector<new_event> events;
+    events.reserve(payloads.size());
     for (const std::string& payload : payloads) {
         events.push_back({given->key, payload, headers});
     }
     const std::vector<std::int64_t> offsets = co_await stream.publish_many(events);
     std::vector<sent_payload> sent;
+    sent.reserve(offsets.size());
     for (const std::int64_t offset : offsets) {
         sent.push_back({std::to_string(offset), json_object().add("offset", offset)});
     }

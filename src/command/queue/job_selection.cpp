@@ -31,6 +31,7 @@ void job_selection::require_one_kind() const
 void add_conditions(CLI::App& command, job_selection& selection)
 {
     std::vector<std::string> states;
+    states.reserve(text::listed_states.size());
     for (const job_state each : text::listed_states) {
         states.emplace_back(text::name_of(each));
     }

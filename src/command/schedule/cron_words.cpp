@@ -84,7 +84,8 @@ std::string listed(const std::string& field, std::span<const std::string_view> n
             part += " to " + named(range.back(), names);
         }
         if (step.size() > 1) {
-            part = "every " + step.back() + (part == "*" ? "" : " from " + part);
+            const std::string from = part == "*" ? "" : " from " + part;
+            part.assign("every ").append(step.back()).append(from);
         }
         parts.push_back(part);
     }
@@ -101,7 +102,10 @@ std::string clock_times(const std::string& minute, const std::string& hour)
             if (!is_number(h) || !is_number(m)) {
                 return {};
             }
-            times.push_back((h.size() < 2 ? "0" : "") + h + ':' + (m.size() < 2 ? "0" : "") + m);
+            times.emplace_back(h.size() < 2 ? "0" : "")
+                .append(h)
+                .append(m.size() < 2 ? ":0" : ":")
+                .append(m);
         }
     }
     return times.size() <= most ? "at " + joined(times) : std::string();

@@ -61,8 +61,7 @@ public:
         if (members_.contains("group")) {
             return {"group", member<std::string>("transport").value_or("harel")};
         }
-        throw failure(exit_code::misuse,
-                      "the next line names no \"queue\", \"topic\" or \"group\"");
+        throw failure(exit_code::misuse, R"(the next line names no "queue", "topic" or "group")");
     }
 
     /// Returns whether it is a dead letter.
@@ -135,6 +134,7 @@ asio::awaitable<void> import_events(skein::stream stream, std::span<const record
         keys.push_back(each.member<std::string>("key"));
     }
     std::vector<new_event> events;
+    events.reserve(records.size());
     for (std::size_t i = 0; i < records.size(); ++i) {
         events.push_back({keys[i], records[i].payload(), records[i].headers()});
     }
@@ -227,7 +227,7 @@ asio::awaitable<void> import_set(any_database db, std::span<const record> record
 asio::awaitable<void> import_lines(any_database db, std::vector<std::string> lines,
                                    std::shared_ptr<progress> done)
 {
-    constexpr std::size_t largest_set = 1000;
+    constexpr std::size_t lines_at_once = 1000;
     std::vector<record> set;
     std::exception_ptr refusal;
     for (std::size_t i = 0; i <= lines.size() && !refusal; ++i) {
@@ -239,7 +239,7 @@ asio::awaitable<void> import_lines(any_database db, std::vector<std::string> lin
         } catch (...) {
             refusal = std::current_exception();
         }
-        const bool is_complete = !next || set.size() == largest_set ||
+        const bool is_complete = !next || set.size() == lines_at_once ||
                                  (!set.empty() && set.front().target() != next->target());
         if (!set.empty() && is_complete) {
             co_await import_set(db, set);

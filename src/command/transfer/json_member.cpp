@@ -1,5 +1,7 @@
 #include "command/transfer/json_member.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include <algorithm>
 
 namespace skein::command {
@@ -44,21 +46,22 @@ std::size_t end_of_value(std::string_view text)
 
 std::optional<std::string_view> json_member(std::string_view object, std::string_view name)
 {
-    std::string_view rest = without_blanks(object);
-    while (rest.size() > 1) {
+    std::optional<std::string_view> last;
+    std::string_view rest = object.substr(object.find('{')); // behind a byte order mark
+    while (!rest.starts_with('}')) {
         rest = without_blanks(rest.substr(1)); // after the brace or a comma
         if (!rest.starts_with('"')) {
             break;
         }
-        const std::string_view found = rest.substr(1, end_of_string(rest) - 2);
-        rest = without_blanks(rest.substr(found.size() + 2)).substr(1); // after the colon
+        const std::string_view found = rest.substr(0, end_of_string(rest));
+        rest = without_blanks(rest.substr(found.size())).substr(1); // after the colon
         const std::string_view value = rest.substr(0, end_of_value(rest));
-        if (found == name) {
-            return without_blanks(value);
+        if (nlohmann::json::parse(found).get<std::string>() == name) { // it may have escapes
+            last = without_blanks(value);
         }
         rest = rest.substr(value.size());
     }
-    return std::nullopt;
+    return last;
 }
 
 } // namespace skein::command

@@ -25,7 +25,8 @@ asio::awaitable<group_map> groups_by_name(skein::transport transport)
     co_return groups;
 }
 
-json_object object_of(const message& each, const transport_group& group, const std::string& prefix)
+json_object message_object(const message& each, const transport_group& group,
+                           const std::string& prefix)
 {
     json_object object;
     object.add("group", group.name)
@@ -53,7 +54,7 @@ asio::awaitable<void> print_messages(output out, std::shared_ptr<const skein::da
         }
         std::string lines;
         for (const message& each : claimed) {
-            lines += object_of(each, groups.find(each.group())->second, prefix).text() + '\n';
+            lines += message_object(each, groups.find(each.group())->second, prefix).text() + '\n';
         }
         out.write(lines);
         co_await transport.ack_many(claimed);

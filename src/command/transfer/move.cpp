@@ -75,7 +75,7 @@ void print_counts(const output& out, const postgres::transfer_counts& counts, bo
 
 asio::awaitable<exit_code> move(session here, move_arguments given)
 {
-    const std::string from = here.database();
+    const std::string& from = here.database();
     if (given.is_undone) {
         const exit_code code = co_await reopen(from);
         co_return code;

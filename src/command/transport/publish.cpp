@@ -26,6 +26,7 @@ publish_set(skein::transport transport, std::shared_ptr<const publish_arguments>
     options.routing_key = given->routing_key;
     options.headers = given->headers.empty() ? nullptr : &given->headers;
     std::vector<publication> messages;
+    messages.reserve(payloads.size());
     for (const std::string& payload : payloads) {
         messages.push_back({given->group, payload, options});
     }

@@ -41,7 +41,7 @@ struct work_arguments {
 /// The text of a JSON string; other payloads as they are.
 std::string input_of(const work_arguments& given, const skein::job& job)
 {
-    const std::string payload(job.payload());
+    std::string payload(job.payload());
     if (!given.is_text) {
         return payload;
     }

@@ -44,6 +44,7 @@ void publish_events::conclude(engine::batch& batch)
 void publish_events::note(engine::batch& batch) const
 {
     std::vector<std::optional<std::string>> texts;
+    texts.reserve(events_.size());
     for (const port::new_event& each : events_) {
         texts.push_back(each.headers);
     }

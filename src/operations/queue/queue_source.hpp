@@ -15,8 +15,8 @@ namespace skein::operations {
 class queue_source final : public engine::source {
 public:
     queue_source(std::shared_ptr<queue_store> all, std::shared_ptr<queue_features> more,
-                 const std::string& queue)
-        : store(std::move(all)), features(std::move(more)), name(queue),
+                 std::string queue)
+        : store(std::move(all)), features(std::move(more)), name(std::move(queue)),
           accepts("queue " + std::to_string(name.size()) + ':' + name)
     {
     }

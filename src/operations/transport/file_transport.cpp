@@ -45,7 +45,7 @@ asio::awaitable<repair_result> repair_in_slices(transport_handle where)
             make_upkeep(where, [progress](const file_transport& from, engine::batch& batch) {
                 return from.store->ready(batch).repair.next_slice(progress, most_in_slice);
             });
-        progress = co_await runtime::await_result(where->engine(), std::move(slice));
+        progress = co_await runtime::await_result(where->engine(), slice);
     }
     co_return public_result(progress.repaired);
 }

@@ -85,7 +85,7 @@ family_shape inspect_schedules(sqlite::connection connection)
 
 std::string shared_schedules(const present_schedules& present)
 {
-    const std::string table = "_honker_scheduler_tasks";
+    std::string table = "_honker_scheduler_tasks";
     if (present.has_enabled && present.has_max_attempts) {
         return table;
     }

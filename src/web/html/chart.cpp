@@ -35,7 +35,7 @@ std::string path_of(const std::vector<float>& values, float highest, bool is_are
         const float y = static_cast<float>(height - 2 * margin) * (1 - *each / highest);
         const std::string place = std::to_string(margin + std::lround(y));
         const std::string x = std::to_string(each - values.begin());
-        path += path.empty() ? 'M' + x + ' ' + place : 'L' + x + ' ' + place;
+        path.append(path.empty() ? "M" : "L").append(x).append(" ").append(place);
     }
     path += 'H' + std::to_string(values.size());
     if (is_area) {

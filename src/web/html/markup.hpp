@@ -37,15 +37,18 @@ private:
 /// A value in a pattern: markup, a text or a whole number.
 class piece {
 public:
+    // NOLINTNEXTLINE(google-explicit-constructor)
     piece(const markup& value) : text_(value.text()), is_markup_(true) {}
 
     template <class Text>
         requires std::convertible_to<const Text&, std::string_view>
+    // NOLINTNEXTLINE(google-explicit-constructor)
     piece(const Text& value) : text_(value)
     {
     }
 
     template <std::integral Number>
+    // NOLINTNEXTLINE(google-explicit-constructor)
     piece(Number value) : number_(std::to_string(value))
     {
     }
@@ -66,6 +69,7 @@ private:
 template <class... Values>
 class pattern {
 public:
+    // NOLINTNEXTLINE(google-explicit-constructor)
     consteval pattern(const char* text) : text_(text)
     {
         std::size_t places = 0;

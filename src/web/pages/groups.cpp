@@ -23,9 +23,9 @@ group_filter group_filter_of(const form& query)
 {
     group_filter filter;
     filter.name_prefix = query["prefix"];
-    for (std::size_t i = 0; i < state_names.size(); ++i) {
-        if (query["state"] == state_names.at(i)) {
-            filter.state = static_cast<group_state>(i);
+    for (const auto each : {group_state::free, group_state::in_flight, group_state::parked}) {
+        if (query["state"] == state_names.at(static_cast<std::size_t>(each))) {
+            filter.state = each;
         }
     }
     return filter;

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 namespace skein::web {
@@ -71,9 +72,9 @@ markup progress_of(const job_info& job)
 markup errors_of(const job_info& job)
 {
     markup rows;
-    for (auto each = job.errors.rbegin(); each != job.errors.rend(); ++each) {
+    for (const attempt_error& each : std::views::reverse(job.errors)) {
         rows += html(R"(<tr><td class="n">{}</td><td>{}</td><td class="rest text">{}</td></tr>)",
-                     each->attempt, moment(each->at), each->text);
+                     each.attempt, moment(each.at), each.text);
     }
     return rows.empty() ? rows
                         : html("<h2>Errors</h2>{}",

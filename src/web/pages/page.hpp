@@ -71,7 +71,7 @@ using visitor = std::shared_ptr<const visit>;
 /// A column of a table. Styles: "n" for numbers, "wide" for what a phone has no room for.
 struct column {
     std::string_view name;
-    std::string_view style = "";
+    std::string_view style = {};
 };
 
 /// A table that can be scrolled where it is too wide. The last column has no visible name if its

@@ -149,14 +149,14 @@ markup job_table(const visit& at, const list_page<job_info>& jobs)
     for (const job_info& each : jobs) {
         rows += job_row(at, each);
     }
-    const markup content = table("Jobs",
-                                 {{"Select", "pick"},
-                                  {"Job", "n"},
-                                  {"State", state_column(at)},
-                                  {"Time"},
-                                  {"Attempts", "n wide"},
-                                  {"Payload"}},
-                                 rows);
+    markup content = table("Jobs",
+                           {{"Select", "pick"},
+                            {"Job", "n"},
+                            {"State", state_column(at)},
+                            {"Time"},
+                            {"Attempts", "n wide"},
+                            {"Payload"}},
+                           rows);
     if (!at.may_change() || verbs_for(at.asked.query["state"]).empty()) {
         return content;
     }

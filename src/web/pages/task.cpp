@@ -9,7 +9,7 @@ namespace {
 
 std::string progress_text(const task& work)
 {
-    const std::string done = grouped(work.changed) + " of " + counted(work.found, "job");
+    std::string done = grouped(work.changed) + " of " + counted(work.found, "job");
     switch (work.now) {
     case task::phase::finding:
         return "Finding the jobs: " + grouped(work.found) + " so far.";
