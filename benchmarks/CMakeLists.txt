@@ -28,21 +28,27 @@ function(skein_benchmark name)
     add_dependencies(skein_benchmarks ${name})
 endfunction()
 
-skein_benchmark(queue_throughput queue_throughput.cpp support/raw_queue.cpp)
+# skein_client(<name> <library>): a program that a script starts, and `./cmake/dev bench` does not.
+function(skein_client name library)
+    add_executable(${name} ${name}.cpp)
+    target_link_libraries(${name} PRIVATE ${library})
+    set_target_properties(${name} PROPERTIES CXX_EXTENSIONS OFF RUNTIME_OUTPUT_DIRECTORY clients)
+endfunction()
+
+skein_client(soak_service skein::skein)
+skein_benchmark(throughput throughput.cpp support/plain_loop.cpp)
 skein_benchmark(
     queue_flatness queue_flatness.cpp support/crowded_queue.cpp support/fill_file.cpp
 )
 skein_benchmark(job_keys job_keys.cpp support/fill_file.cpp support/keyed_queue.cpp)
 skein_benchmark(schedule_tick)
-skein_benchmark(stream_throughput stream_throughput.cpp support/raw_stream.cpp)
-skein_benchmark(transport_throughput transport_throughput.cpp support/raw_transport.cpp)
 skein_benchmark(
     transport_flatness transport_flatness.cpp support/crowded_file.cpp support/fill_file.cpp
 )
 skein_benchmark(notify_latency notify_latency.cpp support/child.cpp)
-skein_benchmark(wake_latency wake_latency.cpp support/child.cpp support/raw_transport.cpp)
+skein_benchmark(wake_latency wake_latency.cpp support/child.cpp support/plain_loop.cpp)
 skein_benchmark(idle_waiters idle_waiters.cpp support/child.cpp)
-skein_benchmark(log_growth log_growth.cpp support/child.cpp support/raw_transport.cpp)
+skein_benchmark(log_growth log_growth.cpp support/child.cpp support/plain_loop.cpp)
 skein_benchmark(flood)
 skein_benchmark(loop_stall)
 skein_benchmark(observer)
@@ -52,14 +58,10 @@ skein_benchmark(cron_occurrence INTERNALS)
 skein_benchmark(worker)
 
 if(TARGET skein::postgres)
-    skein_benchmark(postgres postgres.cpp support/child.cpp support/raw_server.cpp)
+    skein_benchmark(postgres postgres.cpp support/child.cpp support/plain_loop.cpp support/raw_server.cpp)
     target_link_libraries(postgres PRIVATE skein::postgres PostgreSQL::PostgreSQL)
     target_compile_definitions(
         postgres PRIVATE SKEIN_POSTGRES_SERVER="${PROJECT_SOURCE_DIR}/tests/postgres_server"
     )
-
-    # Started by the program `scale`.
-    add_executable(scale_client scale_client.cpp)
-    target_link_libraries(scale_client PRIVATE skein::postgres)
-    set_target_properties(scale_client PROPERTIES CXX_EXTENSIONS OFF)
+    skein_client(scale_client skein::postgres)
 endif()

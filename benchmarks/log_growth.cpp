@@ -11,7 +11,7 @@
 
 #include "support/child.hpp"
 #include "support/create_tables.hpp"
-#include "support/raw_transport.hpp"
+#include "support/plain_loop.hpp"
 #include "support/rethrow.hpp"
 #include "support/scratch_file.hpp"
 #include "support/shared.hpp"
@@ -89,12 +89,12 @@ void write_with_skein(const std::string& path, skein::durability level, counts& 
 
 void write_plainly(const std::string& path, skein::durability level, counts& all, tally& own)
 {
-    benchmarks::raw_transport transport(path, level);
+    benchmarks::plain_loop transport(path, level);
     all.line.wait_for_start();
     const clock::time_point end = clock::now() + writing_time;
     while (clock::now() < end) {
         const clock::time_point begun = clock::now();
-        transport.publish(1, payload);
+        transport.publish(1);
         own.count(begun);
     }
 }

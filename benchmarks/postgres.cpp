@@ -1,7 +1,6 @@
 // PostgreSQL: enqueue, publish, and claim + ack of jobs and messages, by 1 and 512 coroutines at
-// once, beside a plain libpq loop with as many jobs in each statement.
-//
-// items_per_second is skein's, raw_per_second the loop's, of_raw their ratio.
+// once, beside a plain libpq loop with as many rows in each statement: `sets` on skein's tables,
+// `bare` on tables with nothing but what the loop needs. `sqlite` is skein on a file.
 //
 // several_processes: so many processes enqueue, claim and acknowledge jobs of one queue, each with
 // 64 coroutines. of_one is the rate against that of one process.
@@ -14,12 +13,15 @@
 
 #include "support/child.hpp"
 #include "support/few_and_many.hpp"
+#include "support/operations.hpp"
 #include "support/raw_server.hpp"
 #include "support/rethrow.hpp"
+#include "support/scratch_file.hpp"
 #include "support/shared.hpp"
 #include "support/side_by_side.hpp"
 
 #include <skein/postgres/database.hpp>
+#include <skein/postgres/schema_text.hpp>
 #include <skein/sync_wait.hpp>
 
 #include <asio/co_spawn.hpp>
@@ -85,28 +87,45 @@ const std::string& server()
     return connection;
 }
 
-/// Each benchmark has the server's database for itself, in tables of its own.
-struct bench {
-    asio::io_context io;
-    skein::postgres::database database{server(), {.schema = "skein_benchmark"}};
-    skein::queue queue = database.queue("q" + std::to_string(getpid()));
-    skein::transport transport = database.transport();
-    raw_server raw{server()};
-    std::size_t last_group = 0;
+/// The same work by skein and by a loop.
+struct task {
+    operations::operation ours = nullptr;
+    void (raw_server::*plain)(std::size_t) = nullptr;
 
-    /// Runs so many copies of the coroutine at once.
-    template <class Coroutine>
-    void run_all(std::size_t coroutines, Coroutine coroutine)
+    void run_on(raw_server& loop, std::size_t count) const
     {
-        for (std::size_t each = 0; each != coroutines; ++each) {
-            asio::co_spawn(io, coroutine(), rethrow);
+        for (std::size_t round = 0; plain != nullptr && round != operations::rounds; ++round) {
+            (loop.*plain)(count);
         }
-        io.restart();
-        io.run();
     }
-
-    std::string next_group() { return "group " + std::to_string(++last_group % 10'000); }
 };
+
+void beside_loops(benchmark::State& state, task measured, task supply)
+{
+    const auto count = static_cast<std::size_t>(state.range(0));
+    raw_server(server(), "skein_benchmark").create("");
+    raw_server sets(server(), "skein_benchmark_sets");
+    sets.create(skein::postgres::schema_text());
+    raw_server bare(server(), "skein_benchmark_bare");
+    bare.create(raw_server::bare_tables);
+    asio::io_context io;
+    const skein::postgres::database database(server(), {.schema = "skein_benchmark"});
+    const scratch_file file;
+    const skein::database local(file.path(), {.durability = skein::durability::normal});
+    const operations::handles on_server(database);
+    const operations::handles on_file(local);
+    const auto before = [&] {
+        run_all(io, on_server, supply.ours, count);
+        run_all(io, on_file, supply.ours, count);
+        supply.run_on(sets, count);
+        supply.run_on(bare, count);
+    };
+    compare(state, operations::rounds * count, before,
+            [&] { run_all(io, on_server, measured.ours, count); },
+            {{"sets", [&] { measured.run_on(sets, count); }},
+             {"bare", [&] { measured.run_on(bare, count); }},
+             {"sqlite", [&] { run_all(io, on_file, measured.ours, count); }}});
+}
 
 asio::awaitable<void> enqueue(skein::queue queue)
 {
@@ -114,78 +133,12 @@ asio::awaitable<void> enqueue(skein::queue queue)
     benchmark::DoNotOptimize(job.id);
 }
 
-asio::awaitable<void> publish(skein::transport transport, std::string group)
-{
-    co_await transport.publish(group, payload);
-}
-
-template <class Handle>
-asio::awaitable<void> claim_and_ack(Handle from)
+asio::awaitable<void> claim_and_ack(skein::queue from)
 {
     auto claimed = co_await from.claim();
     benchmark::DoNotOptimize(claimed.payload().data());
     const bool is_ours = co_await claimed.ack();
     benchmark::DoNotOptimize(is_ours);
-}
-
-void enqueuing(benchmark::State& state)
-{
-    const auto coroutines = static_cast<std::size_t>(state.range(0));
-    bench with;
-    compare(
-        state, coroutines, [&] { with.run_all(coroutines, [&] { return enqueue(with.queue); }); },
-        [&] { with.raw.enqueue(coroutines, payload); }, [] {});
-}
-
-void publishing(benchmark::State& state)
-{
-    const auto coroutines = static_cast<std::size_t>(state.range(0));
-    bench with;
-    compare(
-        state, coroutines,
-        [&] {
-            with.run_all(coroutines, [&] { return publish(with.transport, with.next_group()); });
-        },
-        [&] { with.raw.enqueue(coroutines, payload); }, [] {});
-}
-
-/// `refill` adds that many for skein.
-template <class Handle, class Refill>
-void claiming(benchmark::State& state, bench& with, const Handle& from, Refill refill)
-{
-    const auto coroutines = static_cast<std::size_t>(state.range(0));
-    const auto refill_both = [&] {
-        refill(coroutines);
-        with.raw.enqueue(coroutines, payload);
-    };
-    for (int each = 0; each != 10; ++each) {
-        refill_both();
-    }
-    compare(
-        state, coroutines, [&] { with.run_all(coroutines, [&] { return claim_and_ack(from); }); },
-        [&] { with.raw.claim_and_ack(coroutines); }, refill_both);
-}
-
-void claiming_jobs(benchmark::State& state)
-{
-    bench with;
-    claiming(state, with, with.queue, [&](std::size_t count) {
-        skein::sync_wait(with.queue.enqueue_many(std::vector<skein::new_job>(count, {payload})));
-    });
-}
-
-void claiming_messages(benchmark::State& state)
-{
-    bench with;
-    claiming(state, with, with.transport, [&](std::size_t count) {
-        std::vector<std::string> groups(count);
-        std::vector<skein::publication> all;
-        for (std::string& each : groups) {
-            each = with.next_group();
-            all.push_back({each, payload});
-        }
-        skein::sync_wait(with.transport.publish_many(all));
-    });
 }
 
 constexpr int jobs_of_all = 16'000;
@@ -313,13 +266,18 @@ void crowded_queue(benchmark::State& state)
 
 void sizes(benchmark::internal::Benchmark* benchmark)
 {
-    benchmark->Arg(1)->Arg(512)->UseManualTime()->Unit(benchmark::kMicrosecond);
+    benchmark->Arg(1)->Arg(512)->Apply(five_times);
 }
 
-BENCHMARK(enqueuing)->Apply(sizes);
-BENCHMARK(claiming_jobs)->Apply(sizes);
-BENCHMARK(publishing)->Apply(sizes);
-BENCHMARK(claiming_messages)->Apply(sizes);
+constexpr task enqueuing{operations::enqueue, &raw_server::enqueue};
+constexpr task publishing{operations::publish, &raw_server::publish};
+constexpr task doing_jobs{operations::do_job, &raw_server::claim_and_ack_jobs};
+constexpr task doing_messages{operations::do_message, &raw_server::claim_and_ack_messages};
+
+BENCHMARK_CAPTURE(beside_loops, enqueue, enqueuing, task{})->Apply(sizes);
+BENCHMARK_CAPTURE(beside_loops, job, doing_jobs, enqueuing)->Apply(sizes);
+BENCHMARK_CAPTURE(beside_loops, publish, publishing, task{})->Apply(sizes);
+BENCHMARK_CAPTURE(beside_loops, message, doing_messages, publishing)->Apply(sizes);
 BENCHMARK(several_processes)
     ->Arg(1)
     ->Arg(2)

@@ -14,7 +14,7 @@
 
 #include "support/child.hpp"
 #include "support/create_tables.hpp"
-#include "support/raw_transport.hpp"
+#include "support/plain_loop.hpp"
 #include "support/rethrow.hpp"
 #include "support/statement_trace.hpp"
 #include "support/wakes.hpp"
@@ -38,8 +38,8 @@ const std::string payload(100, 'x');
 void publish_when_wanted(const std::string& path, const wake_setting& with, exchange& shared)
 {
     shared.wanted.await();
-    raw_transport file(path, with.level);
-    commit_when_wanted(shared, [&] { file.publish(1, payload); });
+    plain_loop file(path, with.level);
+    commit_when_wanted(shared, [&] { file.publish(1); });
 }
 
 asio::awaitable<void> receive_from_other(skein::database database, statement_trace& trace,

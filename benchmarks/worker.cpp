@@ -1,8 +1,6 @@
 // Jobs done by skein::run with a concurrency of 1, 16 and 256, beside a loop written by hand on the
 // same interface: claim_many for as many jobs, ack_many, and again. The two alternate on the same
 // disk. The handlers do nothing, so that only the cost of a job is measured.
-//
-// items_per_second is run's, raw_per_second the loop's, of_raw their ratio.
 
 #include "support/rethrow.hpp"
 #include "support/scratch_file.hpp"
@@ -79,16 +77,15 @@ void working(benchmark::State& state, setting with)
     const scratch_file file;
     const skein::database database = open(with, io, file.path());
     const skein::queue queue = database.queue("q");
-    complete(io, enqueue(queue, supply));
     compare(
-        state, jobs, [&] { run(io, queue, places, jobs); },
-        [&] { complete(io, loop(queue, places, jobs)); },
-        [&] { complete(io, enqueue(queue, supply)); });
+        state, jobs, [&] { complete(io, enqueue(queue, supply)); },
+        [&] { run(io, queue, places, jobs); },
+        {{"loop", [&] { complete(io, loop(queue, places, jobs)); }}});
 }
 
 void sizes(benchmark::internal::Benchmark* benchmark)
 {
-    benchmark->Arg(1)->Arg(16)->Arg(256)->UseManualTime()->Unit(benchmark::kMillisecond);
+    benchmark->Arg(1)->Arg(16)->Arg(256)->Apply(five_times);
 }
 
 BENCHMARK_CAPTURE(working, full / own_thread, full_own)->Apply(sizes);

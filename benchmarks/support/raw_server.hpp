@@ -3,31 +3,42 @@
 #include <libpq-fe.h>
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 namespace benchmarks {
 
-/// The baseline: a plain table of jobs, without keys, limits or groups, and the best statements for
-/// many of them at once, prepared once, in a loop on one connection.
+/// What PostgreSQL can do without skein: one connection, and one prepared statement for `count`
+/// rows. It wakes nobody, and knows no keys, limits, pauses or lapsed leases.
 class raw_server {
 public:
-    explicit raw_server(const std::string& connection);
+    /// `schema` has tables with the names of skein's.
+    raw_server(const std::string& connection, const std::string& schema);
 
-    /// Adds that many jobs with one statement.
-    void enqueue(std::size_t jobs, const std::string& payload) const;
+    /// Replaces the schema by one with what `script` creates.
+    void create(const std::string& script);
 
-    /// Claims that many jobs with one statement, and removes them with another.
-    void claim_and_ack(std::size_t jobs) const;
+    /// Only the columns and indexes that these functions need.
+    static const char* const bare_tables;
+
+    void enqueue(std::size_t count);
+    void claim_and_ack_jobs(std::size_t count);
+    /// Each to a group of its own.
+    void publish(std::size_t count);
+    void claim_and_ack_messages(std::size_t count);
 
 private:
     using result = std::unique_ptr<PGresult, void (*)(PGresult*)>;
 
-    void prepare(const char* name, const char* sql) const;
-    result run(const char* name, const std::vector<std::string>& parameters) const;
+    result checked(PGresult* found) const;
+    /// `sql` is a literal. It must handle `count` rows.
+    result run(const char* sql, std::size_t count, const std::vector<std::string>& parameters);
 
     std::unique_ptr<PGconn, void (*)(PGconn*)> handle_;
+    const std::string schema_;
+    std::map<const char*, std::string> names_;
 };
 
 } // namespace benchmarks

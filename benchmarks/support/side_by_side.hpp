@@ -5,34 +5,59 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
 
 namespace benchmarks {
 
-inline void report(benchmark::State& state, std::size_t coroutines, double raw_seconds)
+using timed_work = std::function<void()>;
+
+inline double seconds_of(const timed_work& timed)
 {
-    const auto items = static_cast<double>(state.iterations()) * static_cast<double>(coroutines);
-    state.SetItemsProcessed(static_cast<std::int64_t>(items));
-    state.counters["raw_per_second"] = items / raw_seconds;
-    state.counters["of_raw"] = benchmark::Counter(raw_seconds, benchmark::Counter::kIsRate);
+    const auto start = std::chrono::steady_clock::now();
+    timed();
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
 }
 
-/// Alternates `work` and `raw`, so that both meet the same disk. `afterwards` is not measured.
-template <class Work, class Raw, class Afterwards>
-void compare(benchmark::State& state, std::size_t coroutines, Work work, Raw raw,
-             Afterwards afterwards)
+/// Lets skein and its references take turns, so that all meet the same disk. Each handles `items`
+/// in a turn. `before` is not measured.
+///
+/// Reports skein's rate as items_per_second, that of each reference by its name, and the ratio as
+/// of_<name>.
+inline void compare(benchmark::State& state, std::size_t items, const timed_work& before,
+                    const timed_work& ours, const std::map<std::string, timed_work>& references)
 {
-    using clock = std::chrono::steady_clock;
-    clock::duration raw_time{};
-    for (auto _ : state) {
-        const clock::time_point start = clock::now();
-        work();
-        const clock::time_point middle = clock::now();
-        raw();
-        raw_time += clock::now() - middle;
-        state.SetIterationTime(std::chrono::duration<double>(middle - start).count());
-        afterwards();
+    // The first turn makes tables and prepares statements.
+    before();
+    ours();
+    for (const auto& [name, theirs] : references) {
+        theirs();
     }
-    report(state, coroutines, std::chrono::duration<double>(raw_time).count());
+    std::map<std::string, double> seconds;
+    double own_seconds = 0;
+    for ([[maybe_unused]] auto turn : state) {
+        before();
+        const double taken = seconds_of(ours);
+        state.SetIterationTime(taken);
+        own_seconds += taken;
+        for (const auto& [name, theirs] : references) {
+            seconds[name] += seconds_of(theirs);
+        }
+    }
+    const std::int64_t all = state.iterations() * static_cast<std::int64_t>(items);
+    state.SetItemsProcessed(all);
+    for (const auto& [name, taken] : seconds) {
+        state.counters[name] = static_cast<double>(all) / taken;
+        state.counters["of_" + name] = taken / own_seconds;
+    }
+}
+
+/// Five runs of ten turns; read the line of the median.
+inline void five_times(benchmark::internal::Benchmark* what)
+{
+    what->Iterations(10)->Repetitions(5)->DisplayAggregatesOnly();
+    what->UseManualTime()->Unit(benchmark::kMillisecond);
 }
 
 } // namespace benchmarks

@@ -1,0 +1,30 @@
+// node plainjob.mjs <file> <FULL|NORMAL> <at once> <jobs>: prints enqueues and done jobs per second.
+import Database from "better-sqlite3";
+import { better, defineQueue, defineWorker } from "plainjob";
+
+const [file, synchronous, atOnce, jobs] = process.argv.slice(2).map((each) => Number(each) || each);
+const quiet = () => {};
+const logger = { error: console.error, warn: quiet, info: quiet, debug: quiet };
+const database = new Database(file);
+const queue = defineQueue({ connection: better(database), logger });
+database.pragma(`synchronous = ${synchronous}`);
+
+async function rateOf(work) {
+  const start = performance.now();
+  await work();
+  return (1000 * jobs) / (performance.now() - start);
+}
+
+// `add` blocks, so callers take turns however many there are.
+const enqueued = await rateOf(() => {
+  for (let each = 0; each < jobs; each++) queue.add("q", "x".repeat(98));
+});
+const done = await rateOf(() => new Promise((finish) => {
+  let left = jobs;
+  const onCompleted = () => --left === 0 && finish();
+  for (let each = 0; each < atOnce; each++) {
+    defineWorker("q", async () => {}, { queue, logger, onCompleted }).start();
+  }
+}));
+console.log(enqueued, done);
+process.exit();

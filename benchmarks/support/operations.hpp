@@ -1,0 +1,86 @@
+#pragma once
+
+#include "plain_loop.hpp"
+#include "rethrow.hpp"
+
+#include <skein/skein.hpp>
+
+#include <asio/co_spawn.hpp>
+#include <asio/io_context.hpp>
+
+#include <cstddef>
+
+/// What the benchmarks let each of many coroutines do, `rounds` times. `which` is its number.
+namespace benchmarks::operations {
+
+inline constexpr std::size_t rounds = 8;
+
+/// Made once, as a service does.
+struct handles {
+    template <class Database>
+    explicit handles(const Database& db)
+        : jobs(db.queue("q")), messages(db.transport()), events(db.stream("t")),
+          news(db.channel("c"))
+    {
+    }
+
+    skein::queue jobs;
+    skein::transport messages;
+    skein::stream events;
+    skein::channel news;
+};
+
+using operation = asio::awaitable<void> (*)(const handles&, std::size_t which);
+
+inline asio::awaitable<void> enqueue(const handles& to, std::size_t /*which*/)
+{
+    for (std::size_t round = 0; round != rounds; ++round) {
+        co_await to.jobs.enqueue(plain_loop::payload);
+    }
+}
+
+inline asio::awaitable<void> publish(const handles& to, std::size_t which)
+{
+    for (std::size_t round = 0; round != rounds; ++round) {
+        co_await to.messages.publish(plain_loop::group(which), plain_loop::payload);
+    }
+}
+
+inline asio::awaitable<void> publish_event(const handles& to, std::size_t /*which*/)
+{
+    for (std::size_t round = 0; round != rounds; ++round) {
+        co_await to.events.publish(plain_loop::payload);
+    }
+}
+
+inline asio::awaitable<void> notify(const handles& to, std::size_t /*which*/)
+{
+    for (std::size_t round = 0; round != rounds; ++round) {
+        co_await to.news.notify(plain_loop::payload);
+    }
+}
+
+template <auto source>
+asio::awaitable<void> claim_and_ack(const handles& from, std::size_t /*which*/)
+{
+    for (std::size_t round = 0; round != rounds; ++round) {
+        auto held = co_await (from.*source).claim();
+        co_await held.ack();
+    }
+}
+
+inline constexpr operation do_job = claim_and_ack<&handles::jobs>;
+inline constexpr operation do_message = claim_and_ack<&handles::messages>;
+
+/// Runs so many at once; nothing if `work` is null.
+inline void run_all(asio::io_context& io, const handles& with, operation work,
+                    std::size_t coroutines)
+{
+    for (std::size_t which = 0; work != nullptr && which != coroutines; ++which) {
+        asio::co_spawn(io, work(with, which), rethrow);
+    }
+    io.restart();
+    io.run();
+}
+
+} // namespace benchmarks::operations

@@ -1,0 +1,82 @@
+#pragma once
+
+#include <skein/database_options.hpp>
+
+#include <SQLiteCpp/SQLiteCpp.h>
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+namespace benchmarks {
+
+/// A connection with skein's settings, for the loops that skein is compared with. Each statement is
+/// a literal, and is prepared once.
+class plain_file {
+public:
+    plain_file(const std::string& path, skein::durability level)
+        : database(path, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | SQLite::OPEN_NOMUTEX, 5'000)
+    {
+        database.exec(level == skein::durability::full ? "PRAGMA synchronous = FULL"
+                                                       : "PRAGMA synchronous = NORMAL");
+        database.exec("PRAGMA journal_mode = WAL; PRAGMA cache_size = -16384;"
+                      "PRAGMA wal_autocheckpoint = 4000; PRAGMA temp_store = MEMORY");
+    }
+
+    /// Read it to its end. Texts must live until then.
+    template <class... Values>
+    SQLite::Statement& start(const char* sql, const Values&... values)
+    {
+        SQLite::Statement& statement = prepared_.try_emplace({sql, 0}, database, sql).first->second;
+        statement.reset();
+        [[maybe_unused]] int place = 0;
+        (bind(statement, ++place, values), ...);
+        return statement;
+    }
+
+    template <class... Values>
+    void run(const char* sql, const Values&... values)
+    {
+        start(sql, values...).exec();
+    }
+
+    /// One statement for so many rows. `values(row, bind)` calls `bind` for each `?` of `row_sql`.
+    template <class Values>
+    void insert(const char* into, const char* row_sql, std::size_t rows, Values values)
+    {
+        auto found = prepared_.find({into, rows});
+        if (found == prepared_.end()) {
+            std::string sql = into;
+            for (std::size_t row = 0; row != rows; ++row) {
+                sql.append(row == 0 ? " VALUES " : ", ").append(row_sql);
+            }
+            found = prepared_.try_emplace({into, rows}, database, sql).first;
+        }
+        SQLite::Statement& statement = found->second;
+        statement.reset();
+        int place = 0;
+        for (std::size_t row = 0; row != rows; ++row) {
+            values(row, [&](const auto&... each) { (bind(statement, ++place, each), ...); });
+        }
+        statement.exec();
+    }
+
+    SQLite::Database database;
+
+private:
+    template <class Value>
+    static void bind(SQLite::Statement& to, int place, const Value& value)
+    {
+        if constexpr (std::is_same_v<Value, std::string>) {
+            to.bindNoCopy(place, value);
+        } else {
+            to.bind(place, static_cast<std::int64_t>(value));
+        }
+    }
+
+    std::map<std::pair<const char*, std::size_t>, SQLite::Statement> prepared_;
+};
+
+} // namespace benchmarks
