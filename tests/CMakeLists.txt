@@ -6,6 +6,9 @@ if(NOT GTest_FOUND OR NOT TARGET GTest::gmock)
 endif()
 include(GoogleTest)
 
+# Each source pays some seconds for the templates of Asio and GoogleTest.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
+
 # What the suites share, and the headers that nearly all of them include, compiled once. Each suite
 # chooses how it links skein.
 file(GLOB support_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cpp)
@@ -16,8 +19,12 @@ target_include_directories(
 )
 target_link_libraries(skein_test_support PUBLIC skein_interface GTest::gmock)
 target_precompile_headers(skein_test_support PRIVATE <support/precompiled.hpp>)
-# One suite links some of these sources without the library that the others need.
-set_target_properties(skein_test_support PROPERTIES CXX_EXTENSIONS OFF UNITY_BUILD OFF)
+set_target_properties(skein_test_support PROPERTIES CXX_EXTENSIONS OFF)
+# One suite links the other sources without the library that these need.
+set_source_files_properties(
+    support/manual_database.cpp support/recording_observer.cpp support/run_coroutine.cpp
+    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+)
 file(
     GENERATE
     OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/support/paths.hpp
@@ -34,12 +41,13 @@ function(skein_test_program program sources)
     )
     target_compile_features(${program} PRIVATE cxx_std_20)
     target_link_libraries(${program} PRIVATE ${ARGN})
-    set_target_properties(${program} PROPERTIES CXX_EXTENSIONS OFF UNITY_BUILD OFF)
+    set_target_properties(${program} PROPERTIES CXX_EXTENSIONS OFF)
 endfunction()
 
 skein_test_program(other_process support/other_process_main.cpp SQLite::SQLite3)
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/process/*.cpp)
 skein_test_program(skein_process "${sources}" skein::postgres PostgreSQL::PostgreSQL)
+skein_test_program(crash_service crash/service_main.cpp skein::postgres PostgreSQL::PostgreSQL)
 
 set(sanitized FALSE)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
@@ -123,9 +131,9 @@ set_tests_properties(postgres_server.stop PROPERTIES FIXTURES_CLEANUP postgres_s
 # These may also include files of src/; this one links only the module that SQLite loads.
 set(suites_with_internals queue_liveness runtime_internals sqlite store)
 set(suites_without_library extension)
-set(suites_with_postgres command conformance postgres)
+set(suites_with_postgres command conformance crash faults model postgres)
 # ThreadSanitizer finds nothing in these.
-set(suites_of_one_thread command sqlite store)
+set(suites_of_one_thread command crash sqlite store)
 
 # Each folder with tests in it is a suite.
 file(
@@ -141,6 +149,7 @@ endforeach()
 
 target_link_libraries(command_tests PRIVATE util) # for pseudo-terminals
 add_dependencies(command_tests skein_command)
+add_dependencies(crash_tests crash_service skein_command)
 target_sources(queue_liveness_tests PRIVATE store/keyed_jobs_model.cpp)
 
 # With -Og, g++ 12 wrongly reports a std::stop_source as uninitialized.
@@ -160,28 +169,8 @@ skein_test_program(
 skein_test_program(skein_unloaded_watcher extension/unloaded_watcher_main.cpp ${CMAKE_DL_LIBS})
 add_dependencies(extension_tests skein_extension private_sqlite_process skein_unloaded_watcher)
 
-# skein_fuzzer(<program> <sources> <what it tries> [<libraries>...])
-#
-# What it tries is then built for it alone: other programs cannot load or link it.
-function(skein_fuzzer program sources tried)
-    set(checked -fsanitize=address,undefined -fno-sanitize-recover=all)
-    target_compile_options(${tried} PRIVATE ${checked} -fsanitize=fuzzer-no-link)
-    skein_test_program(${program} "${sources}" ${ARGN})
-    add_dependencies(${program} ${tried})
-    target_compile_options(${program} PRIVATE ${checked})
-    target_link_options(${program} PRIVATE ${checked} -fsanitize=fuzzer)
-endfunction()
-
 if(SKEIN_BUILD_FUZZERS)
-    if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-        message(FATAL_ERROR "SKEIN_BUILD_FUZZERS needs clang")
-    endif()
-    set(sources extension/fuzzer_main.cpp extension/fuzz_host.cpp extension/fuzz_values.cpp)
-    skein_fuzzer(skein_extension_fuzzer "${sources}" skein_extension SQLite::SQLite3)
-    if(TARGET skein_web)
-        skein_fuzzer(skein_web_fuzzer web/fuzzer_main.cpp skein_web skein::web)
-        target_include_directories(skein_web_fuzzer PRIVATE ${PROJECT_SOURCE_DIR}/src)
-    endif()
+    include(fuzz/fuzzers.cmake)
 endif()
 
 # Checks that run none of skein's code: under a sanitizer they would find the same again.

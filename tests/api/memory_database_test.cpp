@@ -176,7 +176,7 @@ TEST(MemoryDatabases, AreGoneWithTheLastThatUsesThem)
     EXPECT_FALSE(again.run(again.database().queue("q").try_claim()));
 }
 
-asio::awaitable<void> work(skein::queue queue, std::atomic<int>& done, int count)
+asio::awaitable<void> work_in_memory(skein::queue queue, std::atomic<int>& done, int count)
 {
     while (done < count) {
         std::optional<job> claimed = co_await queue.claim_within(10ms);
@@ -204,8 +204,10 @@ TEST(MemoryDatabases, ServeSeveralThreadsAtOnce)
     asio::io_context context;
     std::vector<std::future<void>> all;
     all.push_back(asio::co_spawn(context, fill(first.queue("q"), count), asio::use_future));
-    all.push_back(asio::co_spawn(context, work(first.queue("q"), done, count), asio::use_future));
-    all.push_back(asio::co_spawn(context, work(second.queue("q"), done, count), asio::use_future));
+    all.push_back(
+        asio::co_spawn(context, work_in_memory(first.queue("q"), done, count), asio::use_future));
+    all.push_back(
+        asio::co_spawn(context, work_in_memory(second.queue("q"), done, count), asio::use_future));
     context.run();
     for (std::future<void>& each : all) {
         EXPECT_NO_THROW(each.get());

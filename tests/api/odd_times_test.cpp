@@ -43,9 +43,9 @@ struct time_column {
 };
 
 /// A database with some of everything, and a clock that the test moves.
-class world {
+class odd_world {
 public:
-    world()
+    odd_world()
     {
         for (const char* each : {"1", "2", "3", "4"}) {
             run(jobs_.enqueue(each, {.concurrency = {.key = "c", .limit = 2}}));
@@ -189,7 +189,7 @@ TEST_P(OddTimes, KeepNobodyBusyAndNoListFromItsEnd)
 {
     for (const std::string value : {"'soon'", "x'01'", "NULL", "9e999", "-9e999", "-5", "50.5"}) {
         SCOPED_TRACE(value);
-        auto here = std::make_unique<world>();
+        auto here = std::make_unique<odd_world>();
         if (!here->store(GetParam(), value)) {
             continue;
         }

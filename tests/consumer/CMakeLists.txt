@@ -5,7 +5,10 @@ cmake_minimum_required(VERSION 3.25)
 project(consumer LANGUAGES CXX)
 
 if(DEFINED SKEIN_SOURCE_DIR)
-    add_subdirectory(${SKEIN_SOURCE_DIR} skein)
+    # This ends in add_subdirectory, and CPM ends in this.
+    include(FetchContent)
+    FetchContent_Declare(skein SOURCE_DIR ${SKEIN_SOURCE_DIR})
+    FetchContent_MakeAvailable(skein)
 else()
     find_package(skein CONFIG REQUIRED)
     # What a program loads at run time, for users who package it.

@@ -74,7 +74,7 @@ bool returns_json(const std::string& name)
     return all.contains(name);
 }
 
-void tell_time(sqlite3_context* context, int /*count*/, sqlite3_value** /*arguments*/)
+void tell_chosen_time(sqlite3_context* context, int /*count*/, sqlite3_value** /*arguments*/)
 {
     sqlite3_result_int64(context, *static_cast<std::int64_t*>(sqlite3_user_data(context)));
 }
@@ -101,8 +101,8 @@ host::host(const std::string& extension)
 {
     sqlite3_open(":memory:", &connection_);
     sqlite3_enable_load_extension(connection_, 1);
-    sqlite3_create_function(connection_, "unixepoch", 0, SQLITE_UTF8, &now_, tell_time, nullptr,
-                            nullptr);
+    sqlite3_create_function(connection_, "unixepoch", 0, SQLITE_UTF8, &now_, tell_chosen_time,
+                            nullptr, nullptr);
     run("CREATE TABLE sink (result); CREATE TEMP TABLE known AS SELECT name, narg FROM"
         " pragma_function_list");
     run("SELECT load_extension('" + extension + "')");

@@ -1,6 +1,5 @@
+#include "postgres/own_server.hpp"
 #include "postgres/postgres_fixture.hpp"
-#include "support/paths.hpp"
-#include "support/temporary_directory.hpp"
 
 #include <skein/postgres/schema_text.hpp>
 
@@ -10,8 +9,6 @@
 #include <asio/use_future.hpp>
 
 #include <atomic>
-#include <cstdlib>
-#include <fstream>
 #include <functional>
 #include <future>
 #include <system_error>
@@ -185,30 +182,7 @@ TEST_F(PostgresFailover, GivesNoNumberOfAJobOrOfALockAgain)
     EXPECT_GT(sync_wait(standby.queue("q").enqueue("1")).id, id);
 }
 
-/// A server of its own, to be killed.
-class PostgresCrash : public ::testing::Test {
-protected:
-    PostgresCrash() { server("start"); }
-    ~PostgresCrash() override { server("stop"); }
-
-    void server(const std::string& command) const
-    {
-        const std::string line = std::string(support::paths::postgres_server_program) + ' ' +
-                                 command + ' ' + file_.string();
-        EXPECT_EQ(std::system(line.c_str()), 0);
-    }
-
-    [[nodiscard]] std::string connection() const
-    {
-        std::ifstream file(file_);
-        std::string text;
-        std::getline(file, text);
-        return text;
-    }
-
-    support::temporary_directory directory_;
-    const std::filesystem::path file_ = directory_.path() / "server";
-};
+class PostgresCrash : public ::testing::Test, protected support::own_server {};
 
 /// What is asked at once shares a call and its commit.
 TEST_F(PostgresCrash, LeavesOpenWhetherTheStandbyHasACommitThatStoppedWaitingForIt)
@@ -282,7 +256,7 @@ TEST_F(PostgresCrash, LosesNothingThatWasAcknowledgedAndEndsNoWait)
     while (added < 100) {
         std::this_thread::yield();
     }
-    server("crash");
+    crash();
     const int before = added;
     while (added < before + 100) {
         std::this_thread::yield();

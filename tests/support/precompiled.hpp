@@ -1,5 +1,7 @@
 #pragma once
 
+#include <skein/skein.hpp>
+
 #include <asio/awaitable.hpp>
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>

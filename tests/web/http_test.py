@@ -289,14 +289,14 @@ class Strangers(Dashboard):
 
 
 class FirstRequestsOfTheFuzzer(Dashboard):
-    """Those in the folder `requests`; fuzzer_main.cpp goes on from there."""
+    """Those in tests/fuzz/http; the fuzzer goes on from there."""
 
     def test_get_sound_pages(self):
         self.enqueue("emails", "1", attempts=1)
         self.fail_all("emails")
         self.enqueue("emails", '{"to":"ben"}', "3")
         secrets = {"CHANGE": self.links["url"], "READ": self.links["read_only_url"]}
-        for file in sorted((pathlib.Path(__file__).parent / "requests").iterdir()):
+        for file in sorted((pathlib.Path(__file__).parent.parent / "fuzz/http").iterdir()):
             text = file.read_text()
             for name, link in secrets.items():
                 text = text.replace(name, link.split("=")[1])

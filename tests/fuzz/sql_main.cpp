@@ -1,8 +1,4 @@
-// The same as fuzz_test.cpp for as long as one likes, guided by what code is reached:
-//
-//     cmake --preset clang -B build/fuzz -D SKEIN_BUILD_FUZZERS=ON
-//     cmake --build build/fuzz --target skein_extension_fuzzer
-//     build/fuzz/tests/skein_extension_fuzzer -max_len=4096 -max_total_time=600
+// An input chooses SQL functions and their arguments, as in extension/fuzz_test.cpp.
 
 #include "extension/fuzz_host.hpp"
 #include "extension/fuzz_input.hpp"

@@ -1,14 +1,9 @@
-// Sends requests to the dashboard of a small database, and checks each page that comes back:
-//
-//     cmake --preset clang -B build/fuzz -D SKEIN_BUILD_FUZZERS=ON
-//     cmake --build build/fuzz --target skein_web_fuzzer
-//     mkdir -p build/fuzz/found
-//     build/fuzz/tests/skein_web_fuzzer -max_total_time=600 build/fuzz/found tests/web/requests
+// Sends requests to the dashboard of a small database, and checks each page that comes back.
 //
 // An input is an HTTP request. CHANGE and READ in it stand for the secrets, which nobody can guess.
 
+#include "fuzz/page_check.hpp"
 #include "web/http/routes.hpp"
-#include "web/page_check.hpp"
 
 #include <skein/skein.hpp>
 

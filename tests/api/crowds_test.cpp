@@ -1,0 +1,86 @@
+// What an operation costs beside many other things, in steps of SQLite's virtual machine. The suite
+// `store` does the same for crowds of jobs and messages.
+
+#include "support/manual_fixture.hpp"
+#include "support/statement_cost.hpp"
+
+#include <skein/skein.hpp>
+
+#include <functional>
+#include <string>
+
+namespace {
+
+using namespace std::chrono_literals;
+
+class Crowd : public skein::support::manual_fixture {
+protected:
+    /// `add(name)` returns the awaitable that makes the crowd one larger.
+    template <class Add>
+    void expect_flat(Add add, const std::function<void()>& work)
+    {
+        int size = 0;
+        const auto cost_beside = [&](int wanted) {
+            while (size != wanted) {
+                static_cast<void>(db_.start(add(std::to_string(++size))));
+            }
+            advance(2s);
+            work(); // prepares its statements
+            return skein::support::steps_of(db_.handle(), work);
+        };
+        const long beside_few = cost_beside(100);
+        EXPECT_GT(beside_few, 0);
+        EXPECT_LE(cost_beside(3'000), beside_few * 13 / 10);
+    }
+
+    void pass_job(const skein::enqueue_options& options = {})
+    {
+        run(jobs_.enqueue("1", options));
+        EXPECT_TRUE(run(run(jobs_.claim()).ack()));
+    }
+
+    const skein::queue jobs_ = engine().queue("q");
+};
+
+TEST_F(Crowd, OfQueuesSlowsNoJob)
+{
+    expect_flat([&](const std::string& name) { return engine().queue(name).enqueue("1"); },
+                [&] { pass_job(); });
+}
+
+TEST_F(Crowd, OfKeysWithLimitsSlowsNoJob)
+{
+    expect_flat(
+        [&](const std::string& key) { return jobs_.enqueue("1", {.concurrency = {.key = key}}); },
+        [&] { pass_job({.priority = 1, .concurrency = {.key = "ours"}}); });
+}
+
+TEST_F(Crowd, OfExpiredResultsSlowsNoResult)
+{
+    const skein::results kept = engine().results();
+    const auto add = [&](const std::string& id) {
+        return kept.save(std::stoi(id), "1", {.ttl = 1s});
+    };
+    expect_flat(add, [&] {
+        run(kept.save(1'000'000, "1"));
+        EXPECT_TRUE(run(kept.get(1'000'000)));
+    });
+}
+
+TEST_F(Crowd, OfConsumersAndEventsSlowsNoConsumer)
+{
+    const skein::stream events = engine().stream("t");
+    const auto add = [&](std::string name) -> asio::awaitable<void> {
+        const std::int64_t offset = co_await events.publish("1");
+        skein::consumer other = co_await events.consumer(name);
+        co_await other.save(offset);
+    };
+    expect_flat(add, [&] {
+        skein::consumer ours = run(events.consumer("ours", {.start = skein::consumer_start::end}));
+        const std::int64_t offset = run(events.publish("1"));
+        EXPECT_EQ(run(ours.next()).offset, offset);
+        EXPECT_TRUE(run(ours.save()));
+    });
+}
+
+} // namespace

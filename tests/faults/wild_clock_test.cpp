@@ -1,0 +1,95 @@
+#include "postgres/postgres_fixture.hpp"
+#include "support/stepped_clock.hpp"
+#include "support/temporary_directory.hpp"
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace {
+
+using namespace std::chrono_literals;
+using skein::sync_wait;
+
+/// The wall clock jumps between any two readings, also within an operation.
+class WildClock : public ::testing::TestWithParam<std::chrono::seconds> {
+protected:
+    static constexpr int rounds = 150; // enough for PostgreSQL's marks to rise
+
+    template <class Database>
+    void expect_nothing_lost(const Database& db)
+    {
+        const skein::queue jobs = db.queue("q", {.max_attempts = 1000});
+        const skein::transport messages = db.transport();
+        std::vector<std::string> all;
+        std::int64_t fence = 0;
+        for (int each = 0; each != rounds; ++each) {
+            all.push_back(std::to_string(each));
+            sync_wait(jobs.enqueue(all.back(), {.delay = skein::duration(each % 2)}));
+            sync_wait(messages.publish("g", all.back()));
+            take(jobs, done_jobs_, each % 7 == 6);
+            take(messages, done_messages_, each % 50 == 49);
+            skein::lock_guard guard = sync_wait(db.lock("l").try_acquire()).value();
+            EXPECT_LT(std::exchange(fence, *guard.fence()), *guard.fence());
+            static_cast<void>(sync_wait(guard.release()));
+        }
+        is_calm_ = true;
+        for (int each = 0; each != rounds; ++each) {
+            take(jobs, done_jobs_, false);
+            take(messages, done_messages_, false);
+        }
+        EXPECT_THAT(done_jobs_, ::testing::UnorderedElementsAreArray(all));
+        EXPECT_EQ(done_messages_, all);
+    }
+
+    static void take(const auto& from, std::vector<std::string>& done, bool dies)
+    {
+        auto held = sync_wait(from.try_claim());
+        if (held && dies) {
+            static_cast<void>(held->detach());
+        } else if (held) {
+            EXPECT_TRUE(sync_wait(held->ack()));
+            done.emplace_back(held->payload());
+        }
+    }
+
+    [[nodiscard]] skein::clock::wall_time read()
+    {
+        constexpr std::array jumps{0, -1, 1, 1, 0, -1, -1, 0, 1, -1, 0};
+        const skein::clock::wall_time middle(std::chrono::years{50});
+        return middle + (is_calm_ ? step_ + 1h : step_ * jumps[readings_++ % jumps.size()]);
+    }
+
+    const std::chrono::seconds step_ = GetParam();
+    std::atomic<std::size_t> readings_ = 0;
+    std::atomic<bool> is_calm_ = false;
+    const std::shared_ptr<skein::clock> clock_ =
+        std::make_shared<skein::support::stepped_clock>([this] { return read(); });
+    std::vector<std::string> done_jobs_;
+    std::vector<std::string> done_messages_;
+};
+
+TEST_P(WildClock, LosesNothingInAFile)
+{
+    const skein::support::temporary_directory directory;
+    expect_nothing_lost(skein::database(directory / "test.db",
+                                        {.durability = skein::durability::off, .clock = clock_}));
+}
+
+TEST_P(WildClock, LosesNothingOnAServer)
+{
+    expect_nothing_lost(
+        skein::postgres::database(skein::support::postgres_connection(),
+                                  {.schema = skein::support::new_schema_name(), .clock = clock_}));
+}
+
+INSTANTIATE_TEST_SUITE_P(, WildClock, ::testing::Values(0s, 1s, 1h, std::chrono::years{10}),
+                         [](const auto& which) {
+                             return (
+                                 std::array{"Frozen", "Second", "Hour", "TenYears"})[which.index];
+                         });
+
+} // namespace

@@ -1,0 +1,109 @@
+// An input chooses the options of calls on a database. Each must work, or be refused as bad input.
+
+#include "fuzz/check.hpp"
+
+#include <skein/skein.hpp>
+
+#include <fuzzer/FuzzedDataProvider.h>
+
+#include <array>
+#include <bit>
+#include <optional>
+
+namespace {
+
+using namespace skein;
+
+struct choices : FuzzedDataProvider {
+    using FuzzedDataProvider::FuzzedDataProvider;
+
+    std::int64_t number() { return ConsumeBool() ? ConsumeIntegral<std::int64_t>() : 1; }
+    duration length() { return duration(ConsumeBool() ? std::bit_cast<double>(number()) : 1); }
+    clock::wall_time moment() { return clock::wall_time(std::chrono::nanoseconds(number())); }
+
+    template <class Value>
+    std::optional<Value> maybe(Value value)
+    {
+        return ConsumeBool() ? std::optional(value) : std::nullopt;
+    }
+
+    const std::string text = ConsumeRandomLengthString(8);
+};
+
+void use_queue(const database& db, choices& any)
+{
+    const queue jobs = db.queue("q", {any.length(), any.number(), any.maybe(any.length())});
+    const headers about{{any.text, any.text}};
+    sync_wait(jobs.enqueue("1", {.delay = any.maybe(any.length()),
+                                 .run_at = any.maybe(any.moment()),
+                                 .priority = any.number(),
+                                 .expires_in = any.maybe(any.length()),
+                                 .unique = {.key = any.text, .period = any.maybe(any.length())},
+                                 .concurrency = {.key = any.text, .limit = any.number()},
+                                 .headers = any.ConsumeBool() ? &about : nullptr}));
+    if (std::optional<job> held = sync_wait(jobs.try_claim({any.text, any.length()}))) {
+        sync_wait(held->extend(any.length()));
+        sync_wait(held->retry(any.length(), any.text));
+    }
+    sync_wait(jobs.list({}, {.after = any.maybe<std::string_view>(any.text)}));
+}
+
+void use_transport(const database& db, choices& any)
+{
+    const transport messages = db.transport({.visibility = any.length()});
+    sync_wait(messages.publish(any.text, "1", {static_cast<int>(any.number()), any.text}));
+    if (std::optional<message> held = sync_wait(messages.try_claim({any.text}))) {
+        sync_wait(held->nack(any.length()));
+    }
+    sync_wait(messages.groups({any.text}));
+}
+
+void use_scheduler(const database& db, choices& any)
+{
+    sync_wait(db.scheduler().add(any.text, "q", "@hourly", "1",
+                                 {.expires_in = any.maybe(any.length()),
+                                  .ends_at = any.maybe(any.moment()),
+                                  .runs = any.maybe(any.number()),
+                                  .grace = any.maybe(any.length())}));
+    sync_wait(db.scheduler().run_now(any.text));
+    sync_wait(db.scheduler().list());
+}
+
+void use_lock(const database& db, choices& any)
+{
+    sync_wait(db.lock(any.text, {.ttl = any.length()}).try_acquire());
+}
+
+void use_rate_limit(const database& db, choices& any)
+{
+    const rate_limit_options options{any.number(), any.length(),
+                                     static_cast<rate_limit_algorithm>(any.ConsumeBool()),
+                                     any.maybe(any.number())};
+    sync_wait(db.rate_limit(any.text, options).try_take());
+}
+
+void maintain(const database& db, choices& any)
+{
+    const retention kept{any.maybe(any.length()),
+                         any.maybe(static_cast<std::size_t>(any.number()))};
+    sync_wait(db.maintain_once({any.length(), kept, kept, kept, {}, any.length()}));
+    sync_wait(db.inspect());
+    sync_wait(db.check());
+}
+
+} // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size)
+{
+    choices any(bytes, size);
+    const database db(":memory:");
+    for (int left = 8; left != 0 && any.remaining_bytes() != 0; --left) {
+        try {
+            any.PickValueInArray({use_queue, use_transport, use_scheduler, use_lock, use_rate_limit,
+                                  maintain})(db, any);
+        } catch (const error& refusal) {
+            fuzz::check(refusal.code() == errc::invalid_argument, refusal.what());
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <skein/queue.hpp>
+#include <skein/testing/manual_clock.hpp>
+#include <skein/transport.hpp>
+
+#include <asio/io_context.hpp>
+
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace skein::model {
+
+/// An engine on trial, or the one in memory that says what is right.
+class subject {
+public:
+    virtual ~subject() = default;
+
+    [[nodiscard]] virtual queue jobs() = 0;
+    [[nodiscard]] virtual transport messages() = 0;
+
+    /// Goes on as a new process would: with what is stored, and nothing else.
+    virtual void restart() = 0;
+
+    /// Runs `work` in a transaction that is then rolled back.
+    virtual void roll_back(const std::function<void(transaction&)>& work) = 0;
+
+    /// Publishes as a program that knows only the shared tables.
+    virtual void publish_as_stranger(const std::string& group, const std::string& payload) = 0;
+
+    asio::io_context context;
+    const std::shared_ptr<testing::manual_clock> time =
+        std::make_shared<testing::manual_clock>(clock::wall_time(std::chrono::years{50}));
+};
+
+[[nodiscard]] std::unique_ptr<subject> in_memory();
+[[nodiscard]] std::unique_ptr<subject> on_a_file();
+[[nodiscard]] std::unique_ptr<subject> on_a_server();
+
+} // namespace skein::model

@@ -1,0 +1,44 @@
+#pragma once
+
+#include "support/paths.hpp"
+#include "support/temporary_directory.hpp"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+namespace skein::support {
+
+/// A PostgreSQL server that no other test uses, so that it may be killed.
+class own_server {
+public:
+    own_server() { control("start"); }
+    ~own_server() { control("stop"); }
+
+    /// Kills its processes, and starts it again.
+    void crash() const { control("crash"); }
+
+    [[nodiscard]] std::string connection() const
+    {
+        std::ifstream file(file_);
+        std::string text;
+        std::getline(file, text);
+        return text;
+    }
+
+private:
+    void control(const std::string& command) const
+    {
+        const std::string line =
+            std::string(paths::postgres_server_program) + ' ' + command + ' ' + file_.string();
+        EXPECT_EQ(std::system(line.c_str()), 0);
+    }
+
+    temporary_directory directory_;
+    const std::filesystem::path file_ = directory_ / "server";
+};
+
+} // namespace skein::support
