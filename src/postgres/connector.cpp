@@ -81,6 +81,8 @@ asio::awaitable<void> connector::set_up(shared_connection with, session kind) co
     if (kind == session::of_skein) {
         calls.push_back(make_call(plans_by_index));
         calls.push_back(make_call("SET plan_cache_mode = force_generic_plan"));
+        // Each statement of skein's functions must see what the one before it has waited for.
+        calls.push_back(make_call("SET default_transaction_isolation = 'read committed'"));
     }
     if (!options_.schema.empty()) {
         calls.push_back(make_call(kind == session::of_skein ? only_its_schema : its_schema_first,

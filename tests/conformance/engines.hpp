@@ -79,6 +79,9 @@ struct postgres_engine {
             const std::size_t before = answers->count;
             support::operation<transport_counts> asked(context, made->transport().counts());
             support::run_until(context, [&] { return asked.is_done(); });
+            if (asked.error() == errc::closed) { // refused at once, while a batch may still run
+                support::run_coroutine(context, made->close());
+            }
             support::settle(context);
             is_busy = answers->count > before + 1; // not only with the question
         }

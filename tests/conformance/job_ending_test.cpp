@@ -169,4 +169,28 @@ TYPED_TEST(JobEnding, ComesWithTheLapseOfALeaseInWhichTheJobHasExpired)
     EXPECT_TRUE(this->run(this->queue_.dead_letters().find(id)));
 }
 
+TYPED_TEST(JobEnding, CountsOnceBesideAHeartbeatAndAnotherEnding)
+{
+    const std::int64_t id = this->enqueue();
+    job held = this->claim();
+    support::operation beat(this->context_, held.extend(1h));
+    support::operation first(this->context_, held.retry());
+    support::operation second(this->context_, held.fail("late"));
+    this->settle();
+    EXPECT_TRUE(beat.result());
+    EXPECT_EQ(first.result(), retry_outcome::waiting);
+    EXPECT_FALSE(second.result());
+    EXPECT_EQ(this->state_of(id), job_state::pending);
+}
+
+TYPED_TEST(JobEnding, ComesForAllThatLapseInTheirLastAttemptHoweverMany)
+{
+    this->run(this->queue_.enqueue_many(std::vector<new_job>(600, {"1", {.max_attempts = 1}})));
+    for (job& each : this->run(this->queue_.claim_many(600))) {
+        static_cast<void>(each.detach());
+    }
+    this->advance(1h);
+    EXPECT_TRUE(this->is_empty());
+}
+
 } // namespace

@@ -165,7 +165,6 @@ TYPED_TEST(MessageLease, OfAFailedTextThatIsNoJsonCanBeRedriven)
 
 TYPED_TEST(MessageLease, ThatHasLapsedGetsItsTurnBesideBusyGroups)
 {
-    this->publish("first", "lapsed");
     this->publish("second", "parked");
     for (int each = 0; each != 3; ++each) {
         this->publish("third", "busy");
@@ -174,7 +173,21 @@ TYPED_TEST(MessageLease, ThatHasLapsedGetsItsTurnBesideBusyGroups)
     EXPECT_TRUE(this->run(this->claim().nack(1s)));
     EXPECT_TRUE(this->ack(this->claim()));
     this->advance(3s);
-    EXPECT_THAT(this->serve(), ::testing::ElementsAre("lapsed", "parked", "busy", "busy"));
+    EXPECT_THAT(this->serve(), ElementsAre("1", "parked", "busy", "busy"));
+}
+
+TYPED_TEST(MessageLease, EndsOnceBesideAHeartbeatAndAnotherEnding)
+{
+    this->publish("a", "2");
+    message held = this->claim();
+    support::operation beat(this->context_, held.extend(1h));
+    support::operation first(this->context_, held.ack());
+    support::operation second(this->context_, held.nack(1h));
+    this->settle();
+    EXPECT_TRUE(beat.result());
+    EXPECT_TRUE(first.result());
+    EXPECT_FALSE(second.result());
+    EXPECT_THAT(this->serve(), ::testing::ElementsAre("2"));
 }
 
 } // namespace

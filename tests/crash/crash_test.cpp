@@ -118,7 +118,7 @@ TEST(ServerCrash, UnderAServiceBreaksNoPromise)
         scene<server_place> here(server.connection());
         for (int life = 0; life != 2; ++life) {
             const auto fatal = static_cast<long>(20 + random() % 150);
-            // It would wait for ever for a claim whose answer was lost, since its clock stands.
+            // It would wait forever for a claim whose answer was lost, since its clock stands.
             run_traced(here.service(0), [&](long call) {
                 if (call == fatal) {
                     server.crash();

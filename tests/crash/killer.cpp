@@ -40,8 +40,11 @@ pid_t start_traced(std::vector<std::string>& command)
         words.push_back(each.data());
     }
     words.push_back(nullptr);
-    std::string no_leak_check = "ASAN_OPTIONS=detect_leaks=0"; // that needs ptrace for itself
-    const std::array<char*, 2> environment{no_leak_check.data(), nullptr};
+    std::string no_leak_check = "LSAN_OPTIONS=detect_leaks=0"; // that needs ptrace for itself
+    std::vector<char*> environment{no_leak_check.data()};
+    for (char** each = environ; environment.back() != nullptr; ++each) {
+        environment.push_back(*each);
+    }
     const pid_t child = fork();
     if (child == 0) {
         setpgid(0, 0);

@@ -95,6 +95,15 @@ void job_finish::awaited() noexcept
     }
 }
 
+/// One statement changes a row once: beside its heartbeat, an ending could be dropped.
+const void* job_finish::kind() const noexcept
+{
+    if (!ended_.empty() && ended_.front().how.what == job_verb::extend) {
+        return &queue_calls::all().finish; // any other address
+    }
+    return queue_calls::all().finish.get();
+}
+
 call job_finish::ask(std::span<const std::shared_ptr<verb>> alike) const
 {
     job_endings all;

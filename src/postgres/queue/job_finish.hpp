@@ -22,7 +22,7 @@ public:
     job_finish(const runtime::engine& here, std::vector<port::ended_job> ended);
 
     void awaited() noexcept override;
-    const void* kind() const noexcept override { return queue_calls::all().finish.get(); }
+    const void* kind() const noexcept override;
     std::size_t size() const noexcept override { return ended_.size(); }
     call ask(std::span<const std::shared_ptr<verb>> alike) const override;
     void take(rows found) override;

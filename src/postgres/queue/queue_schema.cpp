@@ -132,26 +132,33 @@ $$)sql",
 CREATE OR REPLACE FUNCTION skein_share_places(its_queue TEXT, its_key TEXT) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
+    most BIGINT;
     places BIGINT;
 BEGIN
-    SELECT l.most INTO places FROM skein_job_limits l
-    WHERE l.queue = its_queue AND l.key = its_key FOR UPDATE;
-    SELECT places - count(*) INTO places FROM skein_jobs j
-    WHERE j.queue = its_queue AND j.limit_key = its_key
-        AND (j.state = 2 OR j.state = 0 AND j.worker IS NOT NULL);
-    WITH waiting AS (
+    -- More than a lock: a transaction with an older snapshot must fail, since it would count wrongly.
+    UPDATE skein_job_limits l SET most = l.most WHERE l.queue = its_queue AND l.key = its_key
+    RETURNING l.most INTO most;
+    SELECT greatest(most - count(*), 0) INTO places FROM skein_jobs j
+    WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state IN (0, 2) AND j.worker IS NOT NULL;
+    -- Claims do not lock the key. So a ready job that is locked may just be claimed, and stays.
+    WITH overtaken AS (
         (SELECT j.id, j.priority, j.run_at FROM skein_jobs j
         WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state = 0 AND j.worker IS NULL)
         UNION ALL
         (SELECT j.id, j.priority, j.run_at FROM skein_jobs j
         WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state = 3
-        ORDER BY j.priority DESC, j.run_at, j.id LIMIT greatest(places, 0))
-    ), ranked AS (
-        SELECT w.id, row_number() OVER (ORDER BY w.priority DESC, w.run_at, w.id) <= places AS has_one
-        FROM waiting w
+        ORDER BY j.priority DESC, j.run_at, j.id LIMIT places)
+        ORDER BY priority DESC, run_at, id OFFSET places
     )
-    UPDATE skein_jobs j SET state = CASE WHEN r.has_one THEN 0 ELSE 3 END
-    FROM ranked r WHERE j.id = r.id AND j.state <> CASE WHEN r.has_one THEN 0 ELSE 3 END;
+    UPDATE skein_jobs SET state = 3 WHERE id = ANY (ARRAY(
+        SELECT j.id FROM overtaken o JOIN skein_jobs j ON j.id = o.id
+        WHERE (j.state = 0 AND j.worker IS NULL) IS TRUE FOR UPDATE OF j SKIP LOCKED));
+    -- No claim changes this count.
+    SELECT greatest(most - count(*), 0) INTO places FROM skein_jobs j
+    WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state IN (0, 2);
+    UPDATE skein_jobs SET state = 0 WHERE id = ANY (ARRAY(
+        SELECT j.id FROM skein_jobs j WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state = 3
+        ORDER BY j.priority DESC, j.run_at, j.id LIMIT places FOR UPDATE));
 END $$)sql",
     R"sql(
 CREATE OR REPLACE FUNCTION skein_share_all_places(queues TEXT[], keys TEXT[]) RETURNS VOID
@@ -314,7 +321,8 @@ BEGIN
             UNION ALL
             SELECT l.id FROM (SELECT s.id FROM skein_jobs s
                 WHERE s.queue = its_queue AND s.state = 2 AND s.leased_until > since
-                    AND s.leased_until < moment
+                    AND s.leased_until < moment AND s.attempts < s.max_attempts
+                    AND (s.expires_at IS NULL OR s.expires_at > moment)
                 ORDER BY s.leased_until LIMIT 1000 FOR UPDATE SKIP LOCKED) AS l)
         RETURNING j.state, j.limit_key
     )
@@ -424,7 +432,7 @@ BEGIN
     outcome := 'created';
     IF given.unique_key IS NOT NULL THEN
         UPDATE skein_jobs j SET is_unique_running = false FROM skein_job_keys k
-        WHERE k.queue = given.queue AND k.key = given.unique_key AND j.id = k.id;
+        WHERE k.queue = given.queue AND k.key = given.unique_key AND j.id = k.id AND j.state <> 5;
         UPDATE skein_job_keys k SET id = skein_enqueue_keyed.id, ends_at = skein_add(moment, period),
             look_at = greatest(moment + 60, skein_add(moment, period))
         WHERE k.queue = given.queue AND k.key = given.unique_key;
@@ -593,7 +601,8 @@ DECLARE
 BEGIN
     RETURN CASE WHEN next IS NOT NULL THEN greatest(moment + 1, next) END;
 END $$)sql",
-    // What the holders of jobs do. Returns the numbers of those whose fence holds.
+    // What the holders of jobs do. Returns the numbers of those whose fence holds; of two endings
+    // of one job, the first counts. Extensions come in calls of their own.
     R"sql(
 CREATE OR REPLACE FUNCTION skein_finish(clock DOUBLE PRECISION, ids BIGINT[], workers TEXT[],
     all_attempts BIGINT[], verbs TEXT[], seconds BIGINT[], all_errors TEXT[],
@@ -622,13 +631,17 @@ BEGIN
         INTO held, queues, keys FROM done d;
         RETURN QUERY SELECT n, false, NULL::BIGINT, false FROM unnest(held) AS n ORDER BY n;
     ELSE
-        SELECT array_agg(h.number ORDER BY h.number), array_agg(h.queue), array_agg(h.limit_key)
-        INTO held, queues, keys
-        FROM (SELECT given.number, j.queue, j.limit_key
+        WITH locked AS (
+            SELECT given.id, given.number, j.queue, j.limit_key
             FROM unnest(ids, workers, all_attempts) WITH ORDINALITY AS given (id, worker, attempt, number)
             JOIN skein_jobs j ON j.id = given.id AND j.worker = given.worker
                 AND j.attempts = given.attempt AND j.state IN (0, 2)
-            ORDER BY given.id FOR UPDATE OF j) AS h;
+            ORDER BY given.id FOR UPDATE OF j
+        )
+        SELECT array_agg(h.number ORDER BY h.number), array_agg(h.queue), array_agg(h.limit_key)
+        INTO held, queues, keys
+        FROM (SELECT *, min(number) OVER (PARTITION BY id) AS first FROM locked) AS h
+        WHERE h.number = h.first OR verbs[h.number] = 'extend';
         IF held IS NULL THEN
             RETURN;
         END IF;
@@ -671,11 +684,11 @@ BEGIN
                     (SELECT least(greatest(a.attempts - a.uncounted, 1), 1000) - 1 FROM skein_jobs a
                     WHERE a.id = ids[n]))))::bigint END AS pause) AS p
             WHERE j.id = ids[n]
-            RETURNING n, j.state = 5 AS is_dead, j.leased_until, j.stopping_attempt = j.attempts
+            RETURNING j.id, j.state = 5 AS is_dead, j.leased_until, j.stopping_attempt = j.attempts
                 AS is_stopping
         )
         SELECT n, coalesce(d.is_dead, false), d.leased_until, coalesce(d.is_stopping, false)
-        FROM unnest(held) AS n LEFT JOIN done d USING (n) ORDER BY n;
+        FROM unnest(held) AS n LEFT JOIN done d ON d.id = ids[n] ORDER BY n;
         DELETE FROM skein_jobs j WHERE j.id IN (SELECT o.id FROM skein_jobs o
             WHERE o.state = 4 AND o.kept_until <= moment
             ORDER BY o.kept_until LIMIT cardinality(held) * 2 FOR UPDATE SKIP LOCKED);
@@ -770,6 +783,8 @@ BEGIN
         letter.headers, letter.errors, letter.checkpoint, letter.unique_key,
         letter.is_unique_running, letter.limit_key)
     RETURNING id INTO made;
+    UPDATE skein_jobs j SET is_unique_running = false FROM skein_job_keys k
+    WHERE k.queue = its_queue AND k.key = letter.unique_key AND j.id = k.id AND j.state <> 5;
     UPDATE skein_job_keys k SET id = made, ends_at = CASE WHEN k.id = its_id THEN k.ends_at END,
         look_at = greatest(k.look_at, moment + 60)
     WHERE k.queue = its_queue AND k.key = letter.unique_key;
@@ -816,18 +831,19 @@ DECLARE
     job skein_jobs;
     its_end skein_job_ends;
 BEGIN
-    SELECT r.result INTO result FROM skein_job_results r
-    WHERE r.id = its_id AND (r.expires_at IS NULL OR r.expires_at > moment);
-    IF FOUND THEN
-        outcome := 0;
-        RETURN;
-    END IF;
     SELECT * INTO job FROM skein_jobs j WHERE j.id = its_id;
     IF FOUND AND job.state < 4 AND (job.expires_at <= moment OR job.attempts >= job.max_attempts)
         AND (job.state <> 2 OR job.leased_until < moment)
     THEN
         PERFORM skein_bury_over(job.queue, -9223372036854775808, moment, 500);
         SELECT * INTO job FROM skein_jobs j WHERE j.id = its_id;
+    END IF;
+    -- After the job: an ack may come between the two statements.
+    SELECT r.result INTO result FROM skein_job_results r
+    WHERE r.id = its_id AND (r.expires_at IS NULL OR r.expires_at > moment);
+    IF FOUND THEN
+        outcome := 0;
+        RETURN;
     END IF;
     IF job.state = 5 THEN
         outcome := 1;
@@ -864,6 +880,7 @@ const std::shared_ptr<const schema_part>& queue_schema()
     static const std::shared_ptr<const schema_part> part = [] {
         const auto made = std::make_shared<schema_part>();
         made->name = "queues";
+        made->version = 2;
         made->statements.assign(mark_statements.begin(), mark_statements.end());
         made->statements.insert(made->statements.end(), time_statements.begin(),
                                 time_statements.end());

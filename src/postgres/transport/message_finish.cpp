@@ -136,6 +136,15 @@ void message_finish::awaited() noexcept
     }
 }
 
+/// One statement changes a row once: beside its heartbeat, an ending could be dropped.
+const void* message_finish::kind() const noexcept
+{
+    if (!ended_.empty() && ended_.front().how.what == message_verb::extend) {
+        return &of_->calls->finish; // any other address
+    }
+    return of_->calls->finish.get();
+}
+
 call message_finish::ask(std::span<const std::shared_ptr<verb>> alike) const
 {
     message_endings all;

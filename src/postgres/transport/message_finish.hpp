@@ -20,7 +20,7 @@ public:
                    std::vector<port::ended_message> ended);
 
     void awaited() noexcept override;
-    const void* kind() const noexcept override { return of_->calls->finish.get(); }
+    const void* kind() const noexcept override;
     std::size_t size() const noexcept override { return ended_.size(); }
     call ask(std::span<const std::shared_ptr<verb>> alike) const override;
     void take(rows found) override;

@@ -290,7 +290,8 @@ BEGIN
 END $$)sql",
 
     // What the holders of claims do: ack, release, park, extend, move to another group, or bury
-    // among the dead letters of a queue. Returns the numbers of those whose fence holds.
+    // among the dead letters of a queue. Returns the numbers of those whose fence holds; of two
+    // endings of one message, the first counts. Extensions come in calls of their own.
     R"sql(
 CREATE OR REPLACE FUNCTION skein_harel_finish(moment DOUBLE PRECISION, seqs BIGINT[],
     group_ids TEXT[], tokens TEXT[], verbs TEXT[], lengths DOUBLE PRECISION[],
@@ -304,15 +305,19 @@ DECLARE
     removed BIGINT[];
 BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
-    SELECT array_agg(h.number), array_agg(h.place),
-        array_agg(h.number) FILTER (WHERE h.verb IN ('ack', 'move', 'bury'))
-    INTO held, places, removed
-    FROM (SELECT given.number, given.verb, g.ctid AS place
+    WITH locked AS (
+        SELECT given.number, given.verb, g.ctid AS place
         FROM unnest(group_ids, tokens, verbs) WITH ORDINALITY
             AS given (group_id, token, verb, number)
         JOIN harel_transport_groups g
             ON g.group_id = given.group_id AND g.locked_by = given.token
-        ORDER BY given.group_id FOR UPDATE OF g) AS h;
+        ORDER BY given.group_id FOR UPDATE OF g
+    )
+    SELECT array_agg(h.number), array_agg(h.place),
+        array_agg(h.number) FILTER (WHERE h.verb IN ('ack', 'move', 'bury'))
+    INTO held, places, removed
+    FROM (SELECT *, min(number) OVER (PARTITION BY place) AS first FROM locked) AS h
+    WHERE h.number = h.first OR h.verb = 'extend';
     IF held IS NULL THEN
         RETURN;
     END IF;
@@ -359,6 +364,7 @@ std::shared_ptr<const schema_part> transport_schema(const std::string& prefix)
 {
     const auto part = std::make_shared<schema_part>();
     part->name = "transport " + prefix + '_';
+    part->version = 2;
     part->statements.assign(mark_statements.begin(), mark_statements.end());
     for (const char* each : statements) {
         part->statements.push_back(for_prefix(each, prefix));

@@ -1,0 +1,82 @@
+// What two hosts do at the same moment. An open transaction makes that moment last.
+
+#include "postgres/postgres_fixture.hpp"
+
+#include <skein/postgres/outbox.hpp>
+
+#include <future>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+
+class PostgresRace : public support::postgres_fixture {
+protected:
+    PostgresRace() { other_.sql("SET search_path TO \"" + schema_ + '"'); }
+
+    /// Calls `work` on another thread. Returns once it has ended, or waits for `other_`.
+    template <class Work>
+    auto begin(Work work)
+    {
+        auto running = std::async(std::launch::async, work);
+        while (running.wait_for(1ms) != std::future_status::ready &&
+               other_.sql("SELECT count(*) FROM pg_locks WHERE NOT granted"
+                          " AND pg_backend_pid() = ANY (pg_blocking_pids(pid))") == "0") {
+        }
+        return running;
+    }
+
+    const queue jobs_ = db_.queue("q");
+    const concurrency_options alone_{.key = "k"};
+};
+
+TEST_F(PostgresRace, OfAClaimAndAMoreUrgentJobKeepsTheLimit)
+{
+    const std::int64_t first = sync_wait(jobs_.enqueue("1", {.concurrency = alone_})).id;
+    other_.sql("BEGIN; SELECT * FROM skein_claim(NULL, '{q}', '{300}', '{w}', '{}')");
+    auto urgent =
+        begin([&] { sync_wait(jobs_.enqueue("2", {.priority = 1, .concurrency = alone_})); });
+    other_.sql("COMMIT");
+    urgent.get();
+    EXPECT_FALSE(sync_wait(jobs_.try_claim()));
+    EXPECT_TRUE(sync_wait(sync_wait(jobs_.attach({first, "w", 1})).value().ack()));
+    EXPECT_TRUE(sync_wait(jobs_.try_claim()));
+}
+
+TEST_F(PostgresRace, OfAnAckAndAWaiterLosesNoResult)
+{
+    const postgres::database one = open({.connections = 1});
+    const std::int64_t id = sync_wait(jobs_.enqueue("1")).id;
+    EXPECT_FALSE(sync_wait(one.results().wait_within(0s, id))); // plans its statements
+    other_.sql("BEGIN; LOCK skein_jobs; INSERT INTO skein_job_results SELECT id, '42', 0"
+               " FROM skein_jobs; DELETE FROM skein_jobs");
+    auto end = begin([&] { return sync_wait(one.results().wait(id)); });
+    other_.sql("COMMIT");
+    EXPECT_EQ(end.get().result, "42");
+}
+
+TEST_F(PostgresRace, OfAnAckAndAnOlderSnapshotHoldsNoJobForever)
+{
+    sync_wait(jobs_.enqueue("1", {.concurrency = alone_}));
+    job running = sync_wait(jobs_.claim());
+    other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+    EXPECT_TRUE(sync_wait(running.ack()));
+    const postgres::outbox late(other_.handle(), {.schema = schema_});
+    EXPECT_THAT([&] { late.enqueue("q", "2", {.concurrency = alone_}); },
+                ::testing::ThrowsMessage<error>(::testing::HasSubstr("40001")));
+}
+
+TEST_F(PostgresRace, IsDecidedAlikeWhateverIsolationIsTheDefault)
+{
+    const postgres::database strict(support::postgres_connection() +
+                                        " options=-cdefault_transaction_isolation=serializable",
+                                    {.schema = schema_});
+    sync_wait(jobs_.counts());
+    other_.sql(
+        "ALTER TABLE skein_jobs ADD level TEXT DEFAULT current_setting('transaction_isolation')");
+    sync_wait(strict.queue("q").enqueue("1"));
+    EXPECT_EQ(other_.sql("SELECT level FROM skein_jobs"), "read committed");
+}
+
+} // namespace
