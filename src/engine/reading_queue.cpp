@@ -19,7 +19,7 @@ namespace {
 constexpr std::chrono::milliseconds longest_reading{25};
 
 // Programs that report their counts do so more often, and so keep the connection's cache.
-constexpr std::chrono::seconds longest_idleness{30};
+constexpr std::chrono::seconds idleness_of_thread{30};
 
 } // namespace
 
@@ -32,8 +32,8 @@ reading_queue::reading_queue(const file_engine& owner, const place& strand,
     if (has_threads) {
         const sqlite::connection connection(strand.database.getHandle());
         const sqlite::file_identity file(sqlite::database_file(connection));
-        threads_.emplace_back(owner, file, call, longest_idleness);
-        threads_.emplace_back(owner, file, call, longest_idleness);
+        threads_.emplace_back(owner, file, call, idleness_of_thread);
+        threads_.emplace_back(owner, file, call, idleness_of_thread);
     }
 }
 

@@ -19,6 +19,15 @@ constexpr std::chrono::milliseconds longest_chase{100};
 constexpr int hints_in_a_burst = 16;
 constexpr int looks_until_quiet = 16;
 
+/// Newer versions of SQLite give a shared database in memory no name.
+bool can_be_shared(sqlite::connection connection)
+{
+    sqlite3_vfs* disk = nullptr;
+    sqlite3_file_control(connection.handle(), "main", SQLITE_FCNTL_VFS_POINTER,
+                         static_cast<void*>(&disk));
+    return !sqlite::database_file(connection).empty() || disk == sqlite3_vfs_find("memdb");
+}
+
 } // namespace
 
 watcher::watcher(sqlite::connection connection, const runtime::home_process& home, clock& time,
@@ -27,7 +36,7 @@ watcher::watcher(sqlite::connection connection, const runtime::home_process& hom
                  std::function<void()> changed)
     : version_(connection), home_(home), time_(time), timer_(time.make_alarm(strand)),
       interval_(interval), find_hint_(std::move(find_hint)), changed_(std::move(changed)),
-      has_others_(!sqlite::database_file(connection).empty())
+      has_others_(can_be_shared(connection))
 {
 }
 

@@ -7,7 +7,7 @@ namespace skein::runtime {
 namespace {
 
 // Its copies need no memory for the text.
-const std::system_error cancelled(asio::error::operation_aborted);
+const std::system_error cancellation(asio::error::operation_aborted);
 
 bool has_code(const std::exception_ptr& failure, std::error_code code)
 {
@@ -44,7 +44,7 @@ error inside_callback_error(const std::string& database, std::string_view instea
 
 std::exception_ptr cancelled_failure() noexcept
 {
-    return std::make_exception_ptr(cancelled);
+    return std::make_exception_ptr(cancellation);
 }
 
 std::string text_of(const std::exception_ptr& failure)

@@ -43,23 +43,24 @@ public:
     [[nodiscard]] asio::execution::blocking_t
     query(asio::execution::blocking_t /*what*/) const noexcept
     {
-        return is_direct_ ? asio::execution::blocking_t(asio::execution::blocking.always)
-                          : asio::execution::blocking_t(asio::execution::blocking.never);
+        return blocking_;
     }
     [[nodiscard]] strand require(asio::execution::blocking_t::never_t /*how*/) const noexcept
     {
-        return {state_, false};
+        return {state_, asio::execution::blocking.never};
     }
     /// `asio::dispatch` asks for this just before it executes, which on the strand is then a plain
     /// call. `co_spawn` begins with a dispatch, and a failure there would end the program.
     [[nodiscard]] strand prefer(asio::execution::blocking_t::possibly_t /*how*/) const noexcept
     {
-        return {state_, is_running_here()};
+        return is_running_here() ? strand(state_, asio::execution::blocking.always)
+                                 : strand(state_, asio::execution::blocking.never);
     }
     template <class Function>
     void execute(Function work) const
     {
-        if (is_direct_) {
+        // Newer versions of Asio dispatch without asking.
+        if (blocking_ != asio::execution::blocking.never && is_running_here()) {
             work();
             return;
         }
@@ -119,8 +120,8 @@ private:
         std::shared_ptr<state> state_; ///< null once it has run
     };
 
-    strand(std::shared_ptr<state> shared, bool is_direct) noexcept
-        : state_(std::move(shared)), is_direct_(is_direct)
+    strand(std::shared_ptr<state> shared, asio::execution::blocking_t blocking) noexcept
+        : state_(std::move(shared)), blocking_(blocking)
     {
     }
 
@@ -129,7 +130,7 @@ private:
     static void schedule(const std::shared_ptr<state>& whose) noexcept;
 
     std::shared_ptr<state> state_;
-    bool is_direct_ = false; ///< calls functions at once: it was made where the strand runs
+    asio::execution::blocking_t blocking_ = asio::execution::blocking.possibly;
 };
 
 [[nodiscard]] inline bool is_strand(const asio::any_io_executor& executor) noexcept

@@ -43,7 +43,7 @@ std::string text_of(const std::exception_ptr& failure)
 
 std::string json_string(std::string_view text)
 {
-    using json = nlohmann::json;
+    using nlohmann::json;
     return json(text).dump(-1, ' ', false, json::error_handler_t::replace);
 }
 

@@ -70,8 +70,8 @@ void worker_run::hold(const std::shared_ptr<task>& claimed)
     if (!is_first) {
         return;
     }
-    constexpr duration longest = std::chrono::hours{24 * 365 * 100};
-    const duration third = std::min(source->shortest_lease() / 3, longest);
+    constexpr duration century = std::chrono::hours{24 * 365 * 100};
+    const duration third = std::min(source->shortest_lease() / 3, century);
     std::shared_ptr<runtime::operation> keeper;
     runtime::once_there_is_memory([&] {
         keeper = source->keep(leases_, std::chrono::duration_cast<std::chrono::nanoseconds>(third));

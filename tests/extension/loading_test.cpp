@@ -187,8 +187,8 @@ protected:
     {
         host_connection host(path_);
         ASSERT_EQ(host.load(), "");
-        EXPECT_EQ(host.value("SELECT json_array_length(honker_claim_batch('new', 'w', 9, 60))"
-                             " FROM (SELECT honker_enqueue('new', '1', NULL, NULL, 0, 3, NULL))"),
+        EXPECT_NE(host.value("SELECT honker_enqueue('new', '1', NULL, NULL, 0, 3, NULL)"), "0");
+        EXPECT_EQ(host.value("SELECT json_array_length(honker_claim_batch('new', 'w', 9, 60))"),
                   "1");
         EXPECT_EQ(host.value("PRAGMA integrity_check"), "ok");
         EXPECT_EQ(host.value("SELECT group_concat(name) FROM (SELECT name FROM sqlite_schema WHERE"

@@ -56,9 +56,14 @@ struct told_at_end : asio::execution_context::service {
         : service(owner), told_(told)
     {
     }
-    void shutdown() override { told_.set_value(); }
+    /// Newer versions of Asio call it twice.
+    void shutdown() override
+    {
+        std::call_once(once_, [this] { told_.set_value(); });
+    }
 
     std::promise<void>& told_;
+    std::once_flag once_;
 };
 
 /// Holds a message over another suspension, and a handle of every type.

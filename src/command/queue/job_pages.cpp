@@ -13,12 +13,12 @@ asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> mo
                                        page_reader read)
 {
     constexpr std::size_t usual = 100;
-    constexpr std::size_t largest_page = 500;
+    constexpr std::size_t jobs_of_a_page = 500;
     const std::size_t wanted = most.value_or(usual);
     std::vector<job_info> found;
     std::optional<std::string> next;
     do {
-        const list_options options{std::min(wanted - found.size(), largest_page), next};
+        const list_options options{std::min(wanted - found.size(), jobs_of_a_page), next};
         const list_page<job_info> page = co_await read(options);
         found.insert(found.end(), page.begin(), page.end());
         next = page.next;

@@ -15,7 +15,7 @@ namespace skein::operations {
 namespace {
 
 using port::message_ending;
-using verb = message_ending::verb;
+using message_verb = message_ending::verb;
 
 const file_transport& transport_of(const port::message_lease& lease)
 {
@@ -66,18 +66,18 @@ bool move(engine::batch& batch, const held_message& claim, const message_ending&
 bool run(engine::batch& batch, const held_message& claim, const message_ending& how, double now)
 {
     store::transport& there = claim.transport.ready(batch);
-    if (claim.is_counted && (how.what == verb::snooze || how.is_untried)) {
+    if (claim.is_counted && (how.what == message_verb::snooze || how.is_untried)) {
         there.forget_attempt(claim.fence);
     }
     switch (how.what) {
-    case verb::ack:
+    case message_verb::ack:
         return there.ack(claim.fence);
-    case verb::nack:
-    case verb::snooze:
+    case message_verb::nack:
+    case message_verb::snooze:
         return give_back(there, claim.fence, how.seconds, now);
-    case verb::extend:
+    case message_verb::extend:
         return there.extend(claim.fence, now + how.seconds);
-    case verb::fail:
+    case message_verb::fail:
         break;
     }
     return move(batch, claim, how);
@@ -100,7 +100,7 @@ using ended_messages = std::span<const port::ended_message* const>;
 ended_messages first_acks(ended_messages ended)
 {
     const auto other = std::ranges::find_if(ended, [&](const port::ended_message* each) {
-        return each->how.what != verb::ack ||
+        return each->how.what != message_verb::ack ||
                transport_of(*each->lease).store != transport_of(*ended.front()->lease).store;
     });
     return {ended.begin(), other};
@@ -125,7 +125,7 @@ std::vector<bool> ack_all(engine::batch& batch, ended_messages ended)
 
 void note_success(port::message_lease& lease, const message_ending& how, bool is_ours, double now)
 {
-    if (how.what != verb::extend) {
+    if (how.what != message_verb::extend) {
         lease.is_kept = true;
     } else if (is_ours) {
         lease.leased_until = now + how.seconds;
@@ -168,7 +168,7 @@ void finish_messages_unit::run_together(std::span<unit* const> alike, engine::ba
 void finish_messages_unit::awaited() noexcept
 {
     for (const port::ended_message& each : ended_) {
-        if (each.how.what == verb::ack) {
+        if (each.how.what == message_verb::ack) {
             each.lease->is_kept = true;
         }
     }
@@ -197,7 +197,8 @@ void finish_messages_unit::committed() noexcept
 port::heartbeat extend_message(engine::batch& batch, port::lease& held)
 {
     const auto lease = std::static_pointer_cast<port::message_lease>(held.shared_from_this());
-    const message_ending how{.what = verb::extend, .seconds = lease->visibility, .place = {}};
+    const message_ending how{
+        .what = message_verb::extend, .seconds = lease->visibility, .place = {}};
     const double now = runtime::to_epoch(batch.now());
     const bool is_ours = finish(batch, claim_of(*lease), how, now);
     batch.after_commit([lease, how, is_ours, now] { note_success(*lease, how, is_ours, now); });

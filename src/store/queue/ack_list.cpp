@@ -8,7 +8,7 @@ ack_list::ack_list(sqlite::connection connection)
               "WITH listed (id, attempt) AS MATERIALIZED"
               " (SELECT iif(type = 'array', json_extract(value, '$[0]'), atom),"
               " iif(type = 'array', json_extract(value, '$[1]'), NULL)"
-              " FROM json_each(?1)"
+              " FROM json_each(iif(json_valid(?1), ?1, ''))" // SQLite 3.42 would take JSON5
               " WHERE type <> 'array' OR json_array_length(value) = 2)"
               " DELETE FROM _honker_live WHERE id IN (SELECT id FROM listed) AND worker_id = ?2"
               " AND (claim_expires_at >= ?3"
