@@ -28,6 +28,9 @@ TEST_F(CommandSchedules, AreExplained)
               "at 00:00, on day 13 of the month or on Friday, by the clocks of Europe/Berlin\n");
     EXPECT_EQ(words_of("@hourly"), "at minute 0 of every hour\n");
     EXPECT_EQ(words_of("@every 90s"), "every 90s\n");
+    EXPECT_EQ(words_of("@every90s"), "every 90s\n");
+    EXPECT_EQ(words_of("@every\t90s"), "every 90s\n");
+    EXPECT_EQ(words_of("0\t3\t*\t*\t*"), words_of("0 3 * * *"));
     EXPECT_EQ(words_of("0,30 * * * * *"), "every minute, at second 0 and 30\n");
     EXPECT_THAT(output_of("skein cron '0 3 * * *' --zone Asia/Tokyo -n 1"),
                 MatchesRegex("at 03:00, by the clocks of Asia/Tokyo\n.* 03:00:00 JST  in .*\n"));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <iterator>
 #include <span>
 #include <sstream>
 #include <utility>
@@ -145,14 +146,15 @@ std::string day_words(const std::string& day, const std::string& weekday, bool h
 
 std::string cron_words(std::string_view expression)
 {
-    std::vector<std::string> fields = split(expression, ' ');
+    std::istringstream words{std::string(expression)}; // any white space parts them
+    std::vector<std::string> fields(std::istream_iterator<std::string>(words), {});
     std::string zone;
     if (fields.front().starts_with("CRON_TZ=")) {
         zone = fields.front().substr(fields.front().find('=') + 1);
         fields.erase(fields.begin());
     }
-    if (fields.front() == "@every") {
-        return "every " + fields.back();
+    if (fields.front().starts_with("@every")) { // the space after it may be missing
+        return "every " + fields.back().substr(fields.back().find_first_of("0123456789"));
     }
     for (const auto& [alias, meaning] : aliases) {
         if (fields.front() == alias) {
