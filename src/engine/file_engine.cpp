@@ -305,10 +305,12 @@ void file_engine::work()
 {
     // If the file was replaced, nothing in the old one may be reported or acknowledged.
     file_->files.check();
+    file_->commits_of_others.prepare();
     const bool has_waited = file_->lock.is_awaited();
     const clock::steady_time tried = has_waited ? steady_now() : clock::steady_time();
     const bool is_done = file_->readings.run_some() && (!wants_to_write() || write_batch());
     file_->lines.tell_readers();
+    watch_for_waiters();
     if (is_done && has_waited) {
         tell_wait(tried);
     }
@@ -322,13 +324,20 @@ void file_engine::work()
     }
 }
 
+/// Only for those that found nothing: to begin and to end watching costs more than a claim.
+void file_engine::watch_for_waiters()
+{
+    if (!file_->waiting.has_heedful()) {
+        return;
+    }
+    if (file_->commits_of_others.start()) {
+        file_->waiting.mark_all(); // another process may have committed since they looked
+    }
+    file_->files.start();
+}
+
 bool file_engine::wants_to_write()
 {
-    if (file_->waiting.has_heedful()) {
-        // Before the check that may decide to wait, so that no commit in between is missed.
-        file_->commits_of_others.start();
-        file_->files.start();
-    }
     return !file_->units.empty() ||
            (file_->lines.any_has_work() && !file_->failures.is_pausing(steady_now()));
 }

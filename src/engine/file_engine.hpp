@@ -117,6 +117,7 @@ private:
     bool write_batch();
     void note_outcome();
     int note_failure(const error& reason);
+    void watch_for_waiters();
     [[nodiscard]] bool wants_to_write();
     void wait_for_lock();
     void tell_wait(skein::clock::steady_time end);

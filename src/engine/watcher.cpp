@@ -34,16 +34,23 @@ watcher::watcher(sqlite::connection connection, const runtime::home_process& hom
                  const asio::any_io_executor& strand, std::chrono::microseconds interval,
                  std::function<std::unique_ptr<wal_hint>()> find_hint,
                  std::function<void()> changed)
-    : version_(connection), home_(home), time_(time), timer_(time.make_alarm(strand)),
-      interval_(interval), find_hint_(std::move(find_hint)), changed_(std::move(changed)),
-      has_others_(can_be_shared(connection))
+    : connection_(connection), version_(connection), home_(home), time_(time),
+      timer_(time.make_alarm(strand)), interval_(interval), find_hint_(std::move(find_hint)),
+      changed_(std::move(changed)), has_others_(can_be_shared(connection))
 {
 }
 
-void watcher::start()
+void watcher::prepare() noexcept
+{
+    if (!prepared_at_) {
+        prepared_at_ = sqlite::known_version(connection_);
+    }
+}
+
+bool watcher::start()
 {
     if (seen_ || !has_others_) {
-        return;
+        return false;
     }
     if (find_hint_) {
         hint_ = find_hint_();
@@ -54,17 +61,20 @@ void watcher::start()
         hint_->take(); // what comes later is reported when it listens
     }
     seen_ = version_.read();
+    const bool is_news = prepared_at_ != sqlite::known_version(connection_);
     if (hint_) {
-        go_on(pace::resting);
+        go_on(is_news ? pace::trailing : pace::resting); // see `note_own_commit`
         listen();
     } else {
         go_on(pace::fixed);
     }
     arm();
+    return is_news;
 }
 
 void watcher::stop() noexcept
 {
+    prepared_at_.reset();
     if (seen_) {
         seen_.reset();
         timer_->clear();

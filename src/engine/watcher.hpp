@@ -32,8 +32,12 @@ public:
             const asio::any_io_executor& strand, std::chrono::microseconds interval,
             std::function<std::unique_ptr<wal_hint>()> find_hint, std::function<void()> changed);
 
-    /// Begins to watch, unless it already does. Throws `sqlite::error`, also when busy.
-    void start();
+    /// Call it before a check that may decide to wait. It costs no system call.
+    void prepare() noexcept;
+
+    /// Begins to watch, unless it already does. Returns whether it may have missed a commit since
+    /// `prepare`. Throws `sqlite::error`, also when busy.
+    [[nodiscard]] bool start();
 
     void stop() noexcept;
 
@@ -57,6 +61,7 @@ private:
     [[nodiscard]] bool is_burst();
     void go_on(pace wanted);
 
+    sqlite::connection connection_;
     sqlite::data_version version_;
     const runtime::home_process& home_;
     const clock& time_;
@@ -66,7 +71,8 @@ private:
     std::unique_ptr<wal_hint> hint_;
     std::function<void()> changed_;
     bool has_others_;
-    std::optional<std::int64_t> seen_; ///< set while it watches
+    std::optional<std::int64_t> seen_;        ///< set while it watches
+    std::optional<unsigned int> prepared_at_; ///< see `sqlite::known_version`
 
     pace pace_ = pace::fixed;
     std::chrono::microseconds pause_{}; ///< until the next check

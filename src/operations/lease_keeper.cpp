@@ -64,16 +64,16 @@ engine::serving lease_keeper::serve(std::span<waiter* const> /*line*/, engine::b
 
 void lease_keeper::extend_all(engine::batch& batch) const
 {
+    std::vector<std::shared_ptr<port::lease>> held = book_->entries();
+    std::erase_if(held, [](const auto& each) { return !each->needs_extending(); });
+    const std::vector<port::heartbeat> found = extend(batch, held);
     std::vector<port::lease_news> news;
-    for (const std::shared_ptr<port::lease>& each : book_->entries()) {
-        if (each->needs_extending()) {
-            const port::heartbeat found = extend(batch, *each);
-            const bool is_news =
-                found == port::heartbeat::lost ||
-                (found == port::heartbeat::stop_requested && !each->is_asked_to_stop);
-            if (is_news && each->is_in_hand()) {
-                news.push_back({each, found});
-            }
+    for (std::size_t each = 0; each != held.size(); ++each) {
+        const bool is_news =
+            found[each] == port::heartbeat::lost ||
+            (found[each] == port::heartbeat::stop_requested && !held[each]->is_asked_to_stop);
+        if (is_news && held[each]->is_in_hand()) {
+            news.push_back({held[each], found[each]});
         }
     }
     if (!news.empty()) {
@@ -81,8 +81,8 @@ void lease_keeper::extend_all(engine::batch& batch) const
     }
 }
 
-/// A failed statement undoes only itself, so the other leases are still extended.
-port::heartbeat lease_keeper::extend(engine::batch& batch, port::lease& held) const
+/// A failed statement undoes only itself, so the other leases are still extended, one by one.
+std::vector<port::heartbeat> lease_keeper::extend(engine::batch& batch, leases held) const
 {
     try {
         return extend_(batch, held);
@@ -90,8 +90,12 @@ port::heartbeat lease_keeper::extend(engine::batch& batch, port::lease& held) co
         if (!batch.connection().in_transaction()) {
             throw;
         }
-        return port::heartbeat::failed;
     }
+    std::vector<port::heartbeat> found(held.size(), port::heartbeat::failed);
+    for (std::size_t each = 0; held.size() > 1 && each != held.size(); ++each) {
+        found[each] = extend(batch, held.subspan(each, 1)).front();
+    }
+    return found;
 }
 
 void lease_keeper::failed(const std::exception_ptr& failure) noexcept

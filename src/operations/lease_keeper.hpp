@@ -9,14 +9,16 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 namespace skein::operations {
 
 /// Extends all leases of one worker together, repeatedly, while there are any. Nobody awaits it.
 class lease_keeper final : public engine::waiter {
 public:
-    /// Extends one lease, of a job or of a message, inside a batch.
-    using extend_function = port::heartbeat (*)(engine::batch&, port::lease&);
+    using leases = std::span<const std::shared_ptr<port::lease>>;
+    /// Extends leases, of jobs or of messages, inside a batch. Returns the outcome of each.
+    using extend_function = std::vector<port::heartbeat> (*)(engine::batch&, leases);
 
     /// `pause`: between two heartbeats.
     lease_keeper(std::shared_ptr<engine::file_engine> engine,
@@ -31,7 +33,7 @@ public:
 
 private:
     void extend_all(engine::batch& batch) const;
-    [[nodiscard]] port::heartbeat extend(engine::batch& batch, port::lease& held) const;
+    [[nodiscard]] std::vector<port::heartbeat> extend(engine::batch& batch, leases held) const;
 
     std::shared_ptr<engine::file_engine> engine_;
     std::shared_ptr<engine::source> origin_;

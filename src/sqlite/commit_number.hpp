@@ -15,9 +15,7 @@ public:
     {
         // Only a statement notices what others have committed.
         static_cast<void>(others_.read());
-        unsigned int number = 0;
-        sqlite3_file_control(owner_.handle(), "main", SQLITE_FCNTL_DATA_VERSION, &number);
-        return std::int64_t{number} + 1;
+        return std::int64_t{known_version(owner_)} + 1;
     }
 
 private:

@@ -21,4 +21,13 @@ private:
     statement read_;
 };
 
+/// Also changes when this connection commits. It does not read the file: the commits of others
+/// count once a statement has noticed them.
+[[nodiscard]] inline unsigned int known_version(connection owner) noexcept
+{
+    unsigned int number = 0;
+    sqlite3_file_control(owner.handle(), "main", SQLITE_FCNTL_DATA_VERSION, &number);
+    return number;
+}
+
 } // namespace skein::sqlite

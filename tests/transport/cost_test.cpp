@@ -141,6 +141,14 @@ TEST_F(TransportCostOfUse, WaitingCostsNothingWhileNothingHappens)
     EXPECT_THAT(counter.statements(), Each(HasSubstr("data_version")));
 }
 
+TEST_F(TransportCostOfUse, AClaimThatNeedNotWaitWatchesNothing)
+{
+    database_.run(transport_.publish("g", "m"));
+    const support::statement_counter statements(database_.handle());
+    database_.run(database_.run(transport_.claim()).ack());
+    EXPECT_EQ(statements.count("data_version"), 0U);
+}
+
 TEST_F(TransportCostOfUse, ManyEqualWaitersCostOneQueryPerMessage)
 {
     const auto cost = [&](int waiters) {

@@ -63,12 +63,12 @@ TEST_F(WorkerLease, IsExtendedAfterEachThirdOfItsLength)
     stop(run);
 }
 
-TEST_F(WorkerLease, IsExtendedWithTheOthersInOneCommit)
+TEST_F(WorkerLease, IsExtendedWithTheOthersByOneStatement)
 {
     auto run = start_waiting(8, {.visibility = 30s});
     const support::statement_counter statements(db_.handle());
     db_.advance(10s);
-    EXPECT_EQ(statements.count("SET claim_expires_at"), 8U);
+    EXPECT_EQ(statements.count("SET claim_expires_at"), 1U);
     EXPECT_EQ(statements.count("COMMIT"), 1U);
     gate_.open();
 }

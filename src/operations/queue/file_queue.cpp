@@ -20,7 +20,7 @@ std::shared_ptr<runtime::operation> make_keeper(const port::database_claims& fro
 {
     return std::make_shared<lease_keeper>(
         std::static_pointer_cast<engine::file_engine>(from.engine()), std::move(leases), pause,
-        extend_job);
+        extend_jobs);
 }
 
 /// See `port::queue::attach`.

@@ -329,24 +329,30 @@ void finish_jobs_unit::committed() noexcept
     }
 }
 
-port::heartbeat extend_job(engine::batch& batch, port::lease& held)
+port::heartbeat finish_jobs_unit::heartbeat_of(std::size_t job) const
 {
-    const auto lease = std::static_pointer_cast<port::job_lease>(held.shared_from_this());
-    const held_job claim{queue_of(*lease), lease->fence, lease};
-    const job_ending how{.what = verb::extend, .seconds = lease->visibility};
-    const std::int64_t now = runtime::to_seconds(batch.now());
-    const retry_outcome outcome = finish(batch, claim, how);
-    const bool is_stop_requested = is_asked_to_stop(batch, claim);
-    batch.after_commit([lease, how, outcome, now, is_stop_requested] {
-        note_success(*lease, how, outcome, now);
-        if (is_stop_requested) {
-            lease->is_stop_requested = true;
-        }
-    });
-    if (outcome == retry_outcome::stale) {
+    if (result[job] == retry_outcome::stale) {
         return port::heartbeat::lost;
     }
-    return is_stop_requested ? port::heartbeat::stop_requested : port::heartbeat::extended;
+    const bool is_stopping = std::ranges::count(stopping_, ended_[job].lease.get()) != 0;
+    return is_stopping ? port::heartbeat::stop_requested : port::heartbeat::extended;
+}
+
+std::vector<port::heartbeat> extend_jobs(engine::batch& batch, lease_keeper::leases held)
+{
+    std::vector<port::ended_job> all;
+    for (const std::shared_ptr<port::lease>& each : held) {
+        const auto lease = std::static_pointer_cast<port::job_lease>(each);
+        all.push_back({lease, {.what = verb::extend, .seconds = lease->visibility}});
+    }
+    const auto extending = std::make_shared<finish_jobs_unit>(std::move(all), true);
+    extending->run(batch);
+    batch.after_commit([extending] { extending->committed(); });
+    std::vector<port::heartbeat> found;
+    for (std::size_t each = 0; each != held.size(); ++each) {
+        found.push_back(extending->heartbeat_of(each));
+    }
+    return found;
 }
 
 } // namespace skein::operations

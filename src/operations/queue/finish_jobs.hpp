@@ -1,5 +1,6 @@
 #pragma once
 
+#include "operations/lease_keeper.hpp"
 #include "operations/queue/file_queue.hpp"
 #include "operations/set_unit.hpp"
 #include "port/job_lease.hpp"
@@ -28,6 +29,9 @@ public:
     void committed() noexcept override;
     bool waits_for_lock() const noexcept override { return waits_for_lock_; }
 
+    /// What an extension has found out.
+    [[nodiscard]] port::heartbeat heartbeat_of(std::size_t job) const;
+
     std::vector<retry_outcome> result;
 
 private:
@@ -42,6 +46,7 @@ private:
     std::int64_t done_at_ = 0; ///< epoch seconds
 };
 
-[[nodiscard]] port::heartbeat extend_job(engine::batch& batch, port::lease& held);
+[[nodiscard]] std::vector<port::heartbeat> extend_jobs(engine::batch& batch,
+                                                       lease_keeper::leases held);
 
 } // namespace skein::operations

@@ -102,7 +102,7 @@ std::shared_ptr<runtime::operation> file_transport::keep(std::shared_ptr<port::l
                                                          std::chrono::nanoseconds pause) const
 {
     return std::make_shared<lease_keeper>(std::static_pointer_cast<engine::file_engine>(engine()),
-                                          std::move(leases), pause, extend_message);
+                                          std::move(leases), pause, extend_messages);
 }
 
 runtime::request<bool> file_transport::unpark(std::string group) const

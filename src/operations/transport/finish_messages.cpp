@@ -194,15 +194,19 @@ void finish_messages_unit::committed() noexcept
     }
 }
 
-port::heartbeat extend_message(engine::batch& batch, port::lease& held)
+std::vector<port::heartbeat> extend_messages(engine::batch& batch, lease_keeper::leases held)
 {
-    const auto lease = std::static_pointer_cast<port::message_lease>(held.shared_from_this());
-    const message_ending how{
-        .what = message_verb::extend, .seconds = lease->visibility, .place = {}};
     const double now = runtime::to_epoch(batch.now());
-    const bool is_ours = finish(batch, claim_of(*lease), how, now);
-    batch.after_commit([lease, how, is_ours, now] { note_success(*lease, how, is_ours, now); });
-    return is_ours ? port::heartbeat::extended : port::heartbeat::lost;
+    std::vector<port::heartbeat> found;
+    for (const std::shared_ptr<port::lease>& each : held) {
+        const auto lease = std::static_pointer_cast<port::message_lease>(each);
+        const message_ending how{
+            .what = message_verb::extend, .seconds = lease->visibility, .place = {}};
+        const bool is_ours = finish(batch, claim_of(*lease), how, now);
+        batch.after_commit([lease, how, is_ours, now] { note_success(*lease, how, is_ours, now); });
+        found.push_back(is_ours ? port::heartbeat::extended : port::heartbeat::lost);
+    }
+    return found;
 }
 
 } // namespace skein::operations

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "operations/lease_keeper.hpp"
 #include "operations/set_unit.hpp"
 #include "operations/transport/file_transport.hpp"
 #include "port/lease_book.hpp"
@@ -39,6 +40,7 @@ private:
     double done_at_ = 0; ///< epoch seconds
 };
 
-[[nodiscard]] port::heartbeat extend_message(engine::batch& batch, port::lease& held);
+[[nodiscard]] std::vector<port::heartbeat> extend_messages(engine::batch& batch,
+                                                           lease_keeper::leases held);
 
 } // namespace skein::operations
