@@ -22,7 +22,9 @@ namespace {
 
 using skein::clock;
 
-// How many operations one batch takes: other connections should get some, too.
+// A batch takes its share of the operations that wait, so that all connections work. Below this
+// size, dividing costs more than it saves.
+constexpr std::size_t smallest_share = 128;
 constexpr std::size_t largest_batch = 1000;
 
 // How often an operation is repeated that PostgreSQL ended because of other transactions.
@@ -263,7 +265,9 @@ server_engine::batch server_engine::next_batch()
 void server_engine::take_verbs(batch& to)
 {
     std::map<const void*, std::size_t> parts;
-    for (std::size_t count = 0; count != largest_batch && !arrived_.empty(); ++count) {
+    const std::size_t share =
+        std::clamp(arrived_.size() / options_.connections, smallest_share, largest_batch);
+    for (std::size_t count = 0; count != share && !arrived_.empty(); ++count) {
         if (!to.empty() && !arrived_.front()->turn().empty()) {
             return;
         }

@@ -79,4 +79,34 @@ TEST_F(PostgresRace, IsDecidedAlikeWhateverIsolationIsTheDefault)
     EXPECT_EQ(other_.sql("SELECT level FROM skein_jobs"), "read committed");
 }
 
+TEST_F(PostgresRace, OfEnqueuesLocksKeysInTheOrderOfTheirNames)
+{
+    const std::vector<new_job> limited{{"1", {.concurrency = {.key = "b"}}},
+                                       {"2", {.concurrency = {.key = "a"}}}};
+    const std::vector<new_job> unique{{"1", {.unique = {.key = "b"}}},
+                                      {"2", {.unique = {.key = "a"}}}};
+    const auto race = [&](const std::vector<new_job>& both, const std::string& table) {
+        sync_wait(jobs_.enqueue_many(both));
+        other_.sql("BEGIN; SELECT key FROM " + table + " WHERE key = 'a' FOR UPDATE");
+        auto second = begin([&] { sync_wait(jobs_.enqueue_many(both)); });
+        EXPECT_NO_THROW(
+            other_.sql("SELECT key FROM " + table + " WHERE key = 'b' FOR UPDATE NOWAIT"));
+        other_.sql("ROLLBACK");
+        second.get();
+    };
+    race(limited, "skein_job_limits");
+    race(unique, "skein_job_keys");
+}
+
+TEST_F(PostgresRace, OfAnUpgradeAndAPublisherLetsThePublisherFinish)
+{
+    sync_wait(db_.transport().publish("g", "1"));
+    other_.sql("UPDATE skein_parts SET version = version - 1");
+    other_.sql("BEGIN; LOCK harel_transport_groups IN ROW EXCLUSIVE MODE");
+    auto upgrade = begin([&] { sync_wait(open({}).transport().publish("g", "2")); });
+    EXPECT_NO_THROW(other_.sql("LOCK harel_transport_messages IN ROW EXCLUSIVE MODE NOWAIT"));
+    other_.sql("ROLLBACK");
+    upgrade.get();
+}
+
 } // namespace

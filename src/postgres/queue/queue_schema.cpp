@@ -127,6 +127,16 @@ RETURNS JSONB LANGUAGE sql IMMUTABLE AS $$
     SELECT CASE WHEN jsonb_array_length(errors) >= 10 THEN errors - 0 ELSE errors END
         || jsonb_build_object('attempt', attempt, 'at', moment, 'text', reason)
 $$)sql",
+    // Most calls concern one queue, which spares the sort.
+    R"sql(
+CREATE OR REPLACE FUNCTION skein_announce(queues TEXT[]) RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    IF queues[1] = ALL (queues) THEN
+        PERFORM pg_notify('skein', 'queue ' || queues[1]) WHERE queues <> '{}';
+    ELSE
+        PERFORM pg_notify('skein', 'queue ' || q) FROM (SELECT DISTINCT unnest(queues) AS q) AS n;
+    END IF;
+END $$)sql",
     // Gives the places of a key to the first jobs in the order of claims. Claimed jobs keep theirs.
     R"sql(
 CREATE OR REPLACE FUNCTION skein_share_places(its_queue TEXT, its_key TEXT) RETURNS VOID
@@ -393,6 +403,22 @@ BEGIN
     PERFORM pg_notify('skein', 'queue ' || its_queue);
     RETURN true;
 END $$)sql",
+    // In the order of their names: calls that come to the same keys in other orders would deadlock.
+    R"sql(
+CREATE OR REPLACE FUNCTION skein_lock_keys(moment BIGINT, queues TEXT[], unique_keys TEXT[],
+    limit_keys TEXT[], limits BIGINT[])
+RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    INSERT INTO skein_job_keys AS k (queue, key, id, look_at)
+    SELECT DISTINCT g.queue, g.key, 0, moment + 60
+    FROM unnest(queues, unique_keys) AS g (queue, key) WHERE g.key IS NOT NULL ORDER BY 1, 2
+    ON CONFLICT (queue, key) DO UPDATE SET id = k.id WHERE false;
+    INSERT INTO skein_job_limits AS l
+    SELECT DISTINCT ON (1, 2) g.queue, g.key, g.most, moment + 60
+    FROM unnest(queues, limit_keys, limits) AS g (queue, key, most) WHERE g.key IS NOT NULL
+    ORDER BY 1, 2
+    ON CONFLICT (queue, key) DO UPDATE SET most = l.most WHERE false;
+END $$)sql",
     // Adds a job that has a key of its own or a limit.
     R"sql(
 CREATE OR REPLACE FUNCTION skein_enqueue_keyed(moment BIGINT, given skein_jobs, delay BIGINT,
@@ -454,12 +480,17 @@ DECLARE
     its_transaction CONSTANT XID8 := pg_current_xact_id();
     moment CONSTANT BIGINT := skein_now(clock);
     has_keys CONSTANT BOOLEAN := num_nonnulls(VARIADIC unique_keys || limit_keys) > 0;
+    are_alike CONSTANT BOOLEAN := queues[1] = ALL (queues) AND priorities[1] = ALL (priorities);
+    differing CONSTANT INT := CASE WHEN are_alike THEN 1 ELSE cardinality(queues) END;
     given skein_jobs;
 BEGIN
     PERFORM skein_need_new_numbers();
+    IF has_keys AND cardinality(queues) > 1 THEN
+        PERFORM skein_lock_keys(moment, queues, unique_keys, limit_keys, limits);
+    END IF;
     -- Of a new priority, or if the clock has stepped back.
     PERFORM skein_lower_mark('queue ' || new.queue, new.priority, ARRAY[moment, 0])
-    FROM (SELECT DISTINCT * FROM unnest(queues, priorities) AS given (queue, priority)
+    FROM (SELECT DISTINCT unnest(queues[:differing]) AS queue, unnest(priorities[:differing]) AS priority
         ORDER BY 1, 2) AS new
     WHERE NOT EXISTS (SELECT FROM skein_marks m WHERE m.list = 'queue ' || new.queue
         AND m.level = new.priority AND (greatest(m.first, m.next))[1] <= moment);
@@ -488,15 +519,16 @@ BEGIN
                 moment, skein_add(moment, j.life), j.headers
             FROM (SELECT *, CASE WHEN delay IS NOT NULL THEN skein_add(moment, delay)
                     ELSE coalesce(run_at, moment) END AS due
-                FROM unnest(queues, payloads, priorities, run_ats, delays, all_max_attempts, lives,
-                    all_headers) WITH ORDINALITY AS new (queue, payload, priority, run_at, delay,
-                        max_attempts, life, headers, number)) AS j
-            ORDER BY j.number
+                FROM (SELECT unnest(queues) AS queue, unnest(payloads) AS payload,
+                    unnest(priorities) AS priority, unnest(run_ats) AS run_at,
+                    unnest(delays) AS delay, unnest(all_max_attempts) AS max_attempts,
+                    unnest(lives) AS life, unnest(all_headers) AS headers) AS new) AS j
             RETURNING id
         )
-        SELECT row_number() OVER (ORDER BY a.id), a.id, 'created' FROM added a ORDER BY a.id;
+        SELECT generate_subscripts(a.ids, 1)::bigint, unnest(a.ids), 'created'
+        FROM (SELECT array_agg(id) AS ids FROM added) AS a;
     END IF;
-    PERFORM pg_notify('skein', 'queue ' || q) FROM (SELECT DISTINCT unnest(queues) AS q) AS n;
+    PERFORM skein_announce(queues);
 END $$)sql",
 };
 
@@ -563,8 +595,8 @@ BEGIN
             UPDATE skein_jobs j SET state = 2, worker = workers[c.number], claimed_at = moment,
                 leased_until = skein_add(moment, coalesce(lengths[c.number], visibilities[place])),
                 attempts = j.attempts + 1
-            FROM (SELECT c.tid, c.had_lapsed, done + c.number AS number
-                FROM unnest(chosen, lapses) WITH ORDINALITY AS c (tid, had_lapsed, number)) AS c
+            FROM (SELECT unnest(chosen) AS tid, unnest(lapses) AS had_lapsed,
+                done + generate_subscripts(chosen, 1) AS number) AS c
             WHERE j.ctid = c.tid
             RETURNING c.number, c.had_lapsed, j.id, j.payload, j.attempts, j.max_attempts,
                 j.leased_until, j.run_at, j.headers, j.checkpoint
@@ -621,15 +653,16 @@ BEGIN
     IF 'ack' = ALL (verbs) AND num_nonnulls(VARIADIC kept) + num_nonnulls(VARIADIC results) = 0 THEN
         WITH done AS (
             DELETE FROM skein_jobs j
-            USING (SELECT * FROM unnest(ids, workers, all_attempts) WITH ORDINALITY
-                AS g (id, worker, attempt, number) ORDER BY g.id) AS given
+            USING (SELECT unnest(ids) AS id, unnest(workers) AS worker,
+                unnest(all_attempts) AS attempt, generate_subscripts(ids, 1)::bigint AS number
+                ORDER BY id) AS given
             WHERE j.id = given.id AND j.worker = given.worker AND j.attempts = given.attempt
                 AND j.state IN (0, 2)
             RETURNING given.number, j.queue, j.limit_key
         )
         SELECT array_agg(d.number), array_agg(d.queue), array_agg(d.limit_key)
         INTO held, queues, keys FROM done d;
-        RETURN QUERY SELECT n, false, NULL::BIGINT, false FROM unnest(held) AS n ORDER BY n;
+        RETURN QUERY SELECT unnest(held) AS n, NULL::BOOLEAN, NULL::BIGINT, NULL::BOOLEAN ORDER BY n;
     ELSE
         WITH locked AS (
             SELECT given.id, given.number, j.queue, j.limit_key
@@ -696,7 +729,7 @@ BEGIN
     IF num_nonnulls(VARIADIC keys) > 0 THEN
         PERFORM skein_share_all_places(queues, keys);
     END IF;
-    PERFORM pg_notify('skein', 'queue ' || q) FROM (SELECT DISTINCT unnest(queues) AS q) AS c;
+    PERFORM skein_announce(queues);
 END $$)sql",
     // `lives`: how many seconds each is kept; 0: until it is removed.
     R"sql(
@@ -880,7 +913,7 @@ const std::shared_ptr<const schema_part>& queue_schema()
     static const std::shared_ptr<const schema_part> part = [] {
         const auto made = std::make_shared<schema_part>();
         made->name = "queues";
-        made->version = 2;
+        made->version = 3;
         made->statements.assign(mark_statements.begin(), mark_statements.end());
         made->statements.insert(made->statements.end(), time_statements.begin(),
                                 time_statements.end());

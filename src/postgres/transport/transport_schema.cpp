@@ -19,9 +19,6 @@ CREATE TABLE IF NOT EXISTS harel_transport_messages (
     event TEXT NOT NULL
 ))sql",
     R"sql(
-CREATE INDEX IF NOT EXISTS harel_transport_messages_by_group
-ON harel_transport_messages (group_id, seq))sql",
-    R"sql(
 CREATE TABLE IF NOT EXISTS harel_transport_groups (
     group_id TEXT COLLATE "C" PRIMARY KEY,
     locked_by TEXT,
@@ -34,15 +31,20 @@ CREATE TABLE IF NOT EXISTS harel_transport_groups (
     R"sql(
 CREATE SEQUENCE IF NOT EXISTS skein_harel_turns)sql",
     R"sql(
-ALTER TABLE harel_transport_messages
-    ADD COLUMN IF NOT EXISTS headers TEXT,
-    ADD COLUMN IF NOT EXISTS attempts BIGINT NOT NULL DEFAULT 0)sql",
-    R"sql(
 ALTER TABLE harel_transport_groups
     ADD COLUMN IF NOT EXISTS routing_key TEXT,
     ADD COLUMN IF NOT EXISTS claimed_at DOUBLE PRECISION,
     ADD COLUMN IF NOT EXISTS turn BIGINT NOT NULL
         DEFAULT nextval('skein_harel_turns') - 4611686018427387904)sql",
+    // An upgrade locks the messages after the groups, as all writers do. This index is the
+    // format's.
+    R"sql(
+ALTER TABLE harel_transport_messages
+    ADD COLUMN IF NOT EXISTS headers TEXT,
+    ADD COLUMN IF NOT EXISTS attempts BIGINT NOT NULL DEFAULT 0)sql",
+    R"sql(
+CREATE INDEX IF NOT EXISTS harel_transport_messages_by_group
+ON harel_transport_messages (group_id, seq))sql",
     R"sql(
 CREATE INDEX IF NOT EXISTS skein_harel_free ON harel_transport_groups (least(priority, 4), turn)
 WHERE locked_by IS NULL AND priority >= 0)sql",
@@ -94,7 +96,7 @@ FOR EACH ROW WHEN (NEW.locked_by IS NULL
         AND (OLD.locked_by IS NOT NULL OR NEW.priority <> OLD.priority)
         AND NEW.turn < pg_sequence_last_value('skein_harel_turns') - 2000
     OR NEW.locked_by IS NOT NULL
-        AND NEW.lock_expiry < extract(epoch FROM clock_timestamp()))
+        AND NEW.lock_expiry < date_part('epoch', clock_timestamp()))
 EXECUTE FUNCTION skein_harel_lower_mark())sql",
     R"sql(
 CREATE OR REPLACE FUNCTION skein_harel_raise_mark(its_level BIGINT, moment DOUBLE PRECISION)
@@ -134,16 +136,14 @@ BEGIN
     SELECT DISTINCT ON (new.group_id) new.group_id, new.priority, new.routing_key, new.turn
     FROM (SELECT *, nextval('skein_harel_turns')
                 - CASE WHEN is_last THEN 0 ELSE 4611686018427387904 END AS turn
-        FROM unnest(group_ids, priorities, routing_keys, are_last) WITH ORDINALITY
-            AS given (group_id, priority, routing_key, is_last, number)) AS new
+        FROM (SELECT unnest(group_ids) COLLATE "C" AS group_id, unnest(priorities) AS priority,
+            unnest(routing_keys) AS routing_key, unnest(are_last) AS is_last,
+            generate_subscripts(group_ids, 1) AS number) AS given) AS new
     ORDER BY new.group_id, new.number
     ON CONFLICT (group_id) DO UPDATE SET priority = present.priority;
 
     INSERT INTO harel_transport_messages (group_id, event, headers)
-    SELECT new.group_id, new.event, new.headers
-    FROM unnest(group_ids, events, all_headers) WITH ORDINALITY
-        AS new (group_id, event, headers, number)
-    ORDER BY new.number;
+    SELECT unnest(group_ids), unnest(events), unnest(all_headers);
     PERFORM pg_notify('skein', 'transport harel_');
 END $$)sql",
 
@@ -238,8 +238,7 @@ BEGIN
         PERFORM skein_lower_mark('transport harel_', 10, ARRAY[floor(moment)::bigint - 3600]);
     END IF;
     LOOP
-        SELECT array_agg(c.place ORDER BY c.turn), array_agg(c.group_id ORDER BY c.turn),
-            array_agg(c.had_lapsed ORDER BY c.turn), max(c.level)
+        SELECT array_agg(c.place), array_agg(c.group_id), array_agg(c.had_lapsed), max(c.level)
         INTO places, names, lapses, its_level
         FROM (SELECT * FROM skein_harel_choose(most - done, min_priority, routing_keys,
             or_without_key, moment) ORDER BY turn LIMIT most - done) AS c;
@@ -307,11 +306,11 @@ BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
     WITH locked AS (
         SELECT given.number, given.verb, g.ctid AS place
-        FROM unnest(group_ids, tokens, verbs) WITH ORDINALITY
-            AS given (group_id, token, verb, number)
+        FROM (SELECT unnest(group_ids) AS group_id, unnest(tokens) AS token, unnest(verbs) AS verb,
+            generate_subscripts(group_ids, 1)::bigint AS number) AS given
         JOIN harel_transport_groups g
             ON g.group_id = given.group_id AND g.locked_by = given.token
-        ORDER BY given.group_id FOR UPDATE OF g
+        ORDER BY given.group_id COLLATE "C" FOR UPDATE OF g
     )
     SELECT array_agg(h.number), array_agg(h.place),
         array_agg(h.number) FILTER (WHERE h.verb IN ('ack', 'move', 'bury'))
@@ -364,7 +363,7 @@ std::shared_ptr<const schema_part> transport_schema(const std::string& prefix)
 {
     const auto part = std::make_shared<schema_part>();
     part->name = "transport " + prefix + '_';
-    part->version = 2;
+    part->version = 3;
     part->statements.assign(mark_statements.begin(), mark_statements.end());
     for (const char* each : statements) {
         part->statements.push_back(for_prefix(each, prefix));
