@@ -25,7 +25,7 @@ std::string difference(subject_maker make, const std::vector<step>& steps)
     std::string story;
     for (const step each : steps) {
         const std::string expected = model.play(each);
-        const std::string found = engine.play(each);
+        const std::string found = engine.play(each, model.has_woken());
         story += expected + '\n';
         if (found != expected) {
             return story + "but the engine says\n" + found;
@@ -49,6 +49,11 @@ void compare(subject_maker make, unsigned runs)
 TEST(Model, IsFollowedByAFile)
 {
     compare(on_a_file, skein::support::effort(10));
+}
+
+TEST(Model, IsFollowedByAFileInUtf16)
+{
+    compare(on_a_file_in_utf16, 2);
 }
 
 TEST(Model, IsFollowedByAServer)

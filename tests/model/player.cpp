@@ -14,6 +14,9 @@ namespace {
 
 constexpr std::array<std::string_view, 6> names{"0", "1", "2", "3", "4", "5"};
 
+/// Only a test that fails waits so long.
+constexpr std::chrono::seconds longest_silence{30};
+
 std::string_view name(int number)
 {
     return names.at(static_cast<std::size_t>(number));
@@ -26,9 +29,10 @@ player::player(std::unique_ptr<subject> with) : subject_(std::move(with))
     // A stranger needs the tables.
     run(subject_->messages().publish("first", "0"));
     run(run(subject_->messages().claim()).ack());
+    run(subject_->jobs().enqueue("0"));
 }
 
-std::string player::play(step next)
+std::string player::play(step next, bool should_wake)
 {
     static constexpr std::array verbs{
         &player::enqueue,         &player::enqueue,        &player::enqueue,
@@ -36,7 +40,10 @@ std::string player::play(step next)
         &player::finish_jobs,     &player::finish_jobs,    &player::control_job,
         &player::pause_or_resume, &player::count,          &player::publish,
         &player::claim_messages,  &player::claim_messages, &player::finish_messages,
-        &player::finish_messages, &player::move_clock,     &player::disturb};
+        &player::finish_messages, &player::move_clock,     &player::disturb,
+        &player::schedule,        &player::idle,           &player::write_as_stranger};
+    should_wake_ = should_wake;
+    has_woken_ = false;
     random_.seed(next);
     said_.str("");
     (this->*verbs.at(random_() % verbs.size()))();
@@ -215,16 +222,22 @@ void player::publish()
     const std::string payload = std::to_string(++last_payload_);
     said_ << "publish " << payload;
     const std::string group(name(pick("group", 0, 5)));
-    if (pick(8) == 0) {
-        said_ << " as a stranger";
-        subject_->publish_as_stranger(group, payload);
-        return;
-    }
     publish_options options{.priority = pick("priority", 0, 4)};
     if (pick(2) == 0) {
         options.routing_key = name(pick("key", 0, 2));
     }
     run(subject_->messages().publish(group, payload, options));
+}
+
+void player::write_as_stranger()
+{
+    const std::string payload = std::to_string(++last_payload_);
+    said_ << "a stranger adds " << payload;
+    if (pick(2) == 0) {
+        subject_->publish_as_stranger(std::string(name(pick("group", 0, 5))), payload);
+    } else {
+        subject_->enqueue_as_stranger(payload);
+    }
 }
 
 void player::claim_messages()
@@ -270,6 +283,69 @@ void player::move_clock()
     said_ << "wait";
     const int seconds = pick(20) == 0 ? 3600 * pick("hours", 1, 24) : pick("seconds", 1, 5);
     subject_->time->advance(std::chrono::seconds{seconds});
+}
+
+void player::schedule()
+{
+    said_ << "schedule";
+    if (pick(4) != 0) {
+        if (const std::optional<clock::wall_time> next = subject_->serve_schedule()) {
+            said_ << " next in " << (*next - subject_->time->wall_now()) / std::chrono::seconds{1};
+        }
+        return;
+    }
+    schedule_options options{.priority = pick("priority", -1, 1),
+                             .max_attempts = pick("attempts", 1, 3),
+                             .missed = static_cast<missed_moments>(pick("missed", 0, 1))};
+    if (pick(3) == 0) {
+        options.runs = pick("runs", 1, 4);
+    }
+    enqueue_options keys;
+    choose_keys(keys);
+    options.unique = keys.unique;
+    options.concurrency = keys.concurrency;
+    subject_->set_schedule(std::chrono::seconds{pick("period", 1, 6)}, options);
+}
+
+template <class From, class Fence>
+void player::wait_during(const From& from, std::vector<Fence>& fences,
+                         const std::vector<void (player::*)()>& events)
+{
+    const duration lease = pick_seconds("lease", 1, 9);
+    while (auto held = run(from.try_claim({.visibility = lease}))) {
+        said_ << ' ' << held->payload();
+        fences.push_back(held->detach());
+    }
+    asio::io_context& context = subject_->context;
+    support::operation waiting(context, from.claim({.visibility = lease}));
+    run(from.counts()); // by now it waits
+    said_ << ", then ";
+    (this->*events.at(random_() % events.size()))();
+    support::settle(context);
+    while (should_wake_ && !waiting.is_done() && context.run_one_for(longest_silence) != 0) {
+    }
+    waiting.cancel();
+    support::run_until(context, [&] { return waiting.is_done(); });
+    has_woken_ = waiting.error() != asio::error::operation_aborted;
+    if (has_woken_) {
+        auto held = waiting.result();
+        said_ << ", it gets " << held.payload();
+        fences.push_back(held.detach());
+    }
+}
+
+void player::idle()
+{
+    if (pick(2) == 0) {
+        said_ << "an idle worker of messages";
+        wait_during(subject_->messages(), message_fences_,
+                    {&player::publish, &player::finish_messages, &player::move_clock});
+    } else if (!run(subject_->jobs().is_paused())) {
+        said_ << "an idle worker of jobs";
+        wait_during(subject_->jobs(), job_fences_,
+                    {&player::enqueue, &player::finish_jobs, &player::move_clock});
+        run(subject_->jobs().sweep_expired()); // a waiter may or may not have done it
+    }
 }
 
 /// What must leave no trace.

@@ -24,7 +24,11 @@ public:
     explicit player(std::unique_ptr<subject> with);
 
     /// Returns what it has done, and what the engine has answered.
-    [[nodiscard]] std::string play(step next);
+    /// `should_wake`: an idle worker is waited for, since the model's one has got something.
+    [[nodiscard]] std::string play(step next, bool should_wake = false);
+
+    /// Whether an idle worker has got something in the last step.
+    [[nodiscard]] bool has_woken() const noexcept { return has_woken_; }
 
 private:
     void enqueue();
@@ -34,10 +38,18 @@ private:
     void pause_or_resume();
     void count();
     void publish();
+    void write_as_stranger();
     void claim_messages();
     void finish_messages();
     void move_clock();
     void disturb();
+    void schedule();
+    void idle();
+
+    /// Claims all there is, and lets a worker wait while one of `events` happens.
+    template <class From, class Fence>
+    void wait_during(const From& from, std::vector<Fence>& fences,
+                     const std::vector<void (player::*)()>& events);
 
     void choose_keys(enqueue_options& options);
     void say_job(std::int64_t id);
@@ -66,6 +78,8 @@ private:
     std::minstd_rand random_;
     std::ostringstream said_;
     int last_payload_ = 0;
+    bool should_wake_ = false;
+    bool has_woken_ = false;
     std::vector<std::int64_t> ids_; ///< engines may number their jobs differently
     std::vector<job_fence> job_fences_;
     std::vector<message_fence> message_fences_;

@@ -7,7 +7,10 @@
 
 #include <skein/testing/memory_engine.hpp>
 
+#include <algorithm>
+#include <limits>
 #include <optional>
+#include <stop_token>
 
 namespace skein::model {
 
@@ -25,8 +28,40 @@ public:
         support::run_coroutine(context, messages().publish(group, payload));
     }
 
+    void set_schedule(std::chrono::seconds period, const schedule_options& options) override
+    {
+        period_ = period;
+        schedule_ = options;
+        runs_left_ = options.runs.value_or(std::numeric_limits<std::int64_t>::max());
+        next_ = moment_after_now();
+    }
+
+    std::optional<clock::wall_time> serve_schedule() override
+    {
+        const enqueue_options job{.priority = schedule_.priority,
+                                  .max_attempts = schedule_.max_attempts,
+                                  .unique = schedule_.unique,
+                                  .concurrency = schedule_.concurrency};
+        int in_a_row = schedule_.missed == missed_moments::once ? 1 : 64;
+        for (; runs_left_ != 0 && in_a_row != 0 && next_ <= time->wall_now(); --in_a_row) {
+            runs_left_ -= support::run_coroutine(context, jobs().enqueue("0", job)).is_created();
+            next_ += period_;
+        }
+        next_ = std::max(next_, moment_after_now());
+        return runs_left_ == 0 ? std::nullopt : std::optional(next_);
+    }
+
 private:
+    [[nodiscard]] clock::wall_time moment_after_now() const
+    {
+        return clock::wall_time((time->wall_now().time_since_epoch() / period_ + 1) * period_);
+    }
+
     const testing::memory_engine engine_{context.get_executor(), {.clock = time}};
+    std::chrono::seconds period_{1};
+    schedule_options schedule_;
+    std::int64_t runs_left_ = 0;
+    clock::wall_time next_;
 };
 
 template <class Database>
@@ -62,6 +97,29 @@ public:
                 group + "', '" + payload + "'); COMMIT");
     }
 
+    void set_schedule(std::chrono::seconds period, const schedule_options& options) override
+    {
+        const scheduler schedules = opened().scheduler();
+        const std::string expression = "*/" + std::to_string(period.count()) + " * * * * *";
+        support::run_coroutine(context, schedules.remove("s"));
+        support::run_coroutine(context, schedules.add("s", "q", expression, "0", options));
+    }
+
+    std::optional<clock::wall_time> serve_schedule() override
+    {
+        const scheduler schedules = opened().scheduler();
+        std::stop_source end;
+        support::operation running(context, schedules.run(end.get_token()));
+        std::optional<clock::wall_time> next;
+        do {
+            next = support::run_coroutine(context, schedules.next_due());
+        } while (next && *next <= time->wall_now() && !running.is_done());
+        end.request_stop();
+        support::run_until(context, [&] { return running.is_done(); });
+        running.result();
+        return next;
+    }
+
 private:
     [[nodiscard]] virtual Database open() = 0;
     virtual void run_sql(const std::string& statements) = 0;
@@ -73,7 +131,19 @@ private:
 
 class file_subject final : public lasting_subject<database> {
 public:
+    explicit file_subject(const std::string& encoding)
+    {
+        run_sql("PRAGMA encoding = '" + encoding + "'; CREATE TABLE first (x)");
+    }
     ~file_subject() override { restart(); }
+
+    void enqueue_as_stranger(const std::string& payload) override
+    {
+        const std::string now =
+            std::to_string(time->wall_now().time_since_epoch() / std::chrono::seconds{1});
+        run_sql("INSERT INTO _honker_live (queue, payload, run_at, created_at) VALUES ('q', '" +
+                payload + "', " + now + ", " + now + ')');
+    }
 
 private:
     database open() override
@@ -117,6 +187,11 @@ private:
 
 } // namespace
 
+void subject::enqueue_as_stranger(const std::string& payload)
+{
+    support::run_coroutine(context, jobs().enqueue(payload));
+}
+
 std::unique_ptr<subject> in_memory()
 {
     return std::make_unique<memory_subject>();
@@ -124,7 +199,12 @@ std::unique_ptr<subject> in_memory()
 
 std::unique_ptr<subject> on_a_file()
 {
-    return std::make_unique<file_subject>();
+    return std::make_unique<file_subject>("UTF-8");
+}
+
+std::unique_ptr<subject> on_a_file_in_utf16()
+{
+    return std::make_unique<file_subject>("UTF-16le");
 }
 
 std::unique_ptr<subject> on_a_server()

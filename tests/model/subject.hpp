@@ -1,13 +1,16 @@
 #pragma once
 
 #include <skein/queue.hpp>
+#include <skein/schedule.hpp>
 #include <skein/testing/manual_clock.hpp>
 #include <skein/transport.hpp>
 
 #include <asio/io_context.hpp>
 
+#include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace skein::model {
@@ -29,6 +32,16 @@ public:
     /// Publishes as a program that knows only the shared tables.
     virtual void publish_as_stranger(const std::string& group, const std::string& payload) = 0;
 
+    /// Enqueues as such a program, where jobs have shared tables.
+    virtual void enqueue_as_stranger(const std::string& payload);
+
+    /// Replaces the only schedule by one whose moments are the multiples of `period`, a divisor of
+    /// a minute.
+    virtual void set_schedule(std::chrono::seconds period, const schedule_options& options) = 0;
+
+    /// Runs a scheduler until no moment is due. Returns the next one.
+    virtual std::optional<clock::wall_time> serve_schedule() = 0;
+
     asio::io_context context;
     const std::shared_ptr<testing::manual_clock> time =
         std::make_shared<testing::manual_clock>(clock::wall_time(std::chrono::years{50}));
@@ -36,6 +49,7 @@ public:
 
 [[nodiscard]] std::unique_ptr<subject> in_memory();
 [[nodiscard]] std::unique_ptr<subject> on_a_file();
+[[nodiscard]] std::unique_ptr<subject> on_a_file_in_utf16();
 [[nodiscard]] std::unique_ptr<subject> on_a_server();
 
 } // namespace skein::model
