@@ -282,7 +282,8 @@ public:
     /// for `skein::run`.
     /// Returns: after a stop, once the slice that is being committed is done.
     /// Throws: `errc::invalid_argument` from the call itself for invalid options; `errc::closed`,
-    /// `errc::file_replaced`, `errc::forked` and `errc::schema_too_new`, which are final.
+    /// `errc::file_replaced`, `errc::forked`, `errc::schema_too_new` and `errc::storage_failure`
+    /// for a corrupt file, which are final.
     /// Cost: works in slices of at most 500 rows, each its own commit, so that others do not wait
     /// long.
     [[nodiscard]] asio::awaitable<void> maintain(maintenance_options options = {},

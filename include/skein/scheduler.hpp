@@ -194,8 +194,8 @@ public:
     /// `skein::run`.
     /// Returns: nothing, at once after a stop; a job is then either enqueued or its moment still to
     /// come.
-    /// Throws: `errc::closed`, `errc::file_replaced`, `errc::forked` and `errc::schema_too_new`,
-    /// which are final.
+    /// Throws: `errc::closed`, `errc::file_replaced`, `errc::forked`, `errc::schema_too_new` and
+    /// `errc::storage_failure` for a corrupt file, which are final.
     [[nodiscard]] asio::awaitable<void> run(std::stop_token stop = {}) const;
 
     /// Handles are equal when they belong to the same database object.

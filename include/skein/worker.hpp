@@ -101,8 +101,8 @@ namespace skein::inline v0_2 {
 /// `stop`: without one, only a cancellation stops `run`.
 /// Returns: nothing, after a stop.
 /// Throws: `errc::invalid_argument`, naming the option, and `errc::forked` from the call itself;
-/// `errc::closed`, `errc::file_replaced` and `errc::schema_too_new`, which are final, once the
-/// handlers have ended as after a stop.
+/// `errc::closed`, `errc::file_replaced`, `errc::schema_too_new` and `errc::storage_failure` for a
+/// corrupt file, which are final, once the handlers have ended as after a stop.
 /// Threads: safe from any thread; resumes on the caller's executor.
 template <class Handler>
 [[nodiscard]] asio::awaitable<void> run(const queue& from, Handler&& handler,

@@ -81,4 +81,19 @@ bool is_final(const std::exception_ptr& failure)
     }
 }
 
+bool ends_a_run(const std::exception_ptr& failure)
+{
+    // SQLITE_CORRUPT and SQLITE_NOTADB, which never change.
+    constexpr int corrupt = 11;
+    constexpr int not_a_database = 26;
+    try {
+        std::rethrow_exception(failure);
+    } catch (const error& told) {
+        const int primary = told.sqlite_code() & 0xff;
+        return primary == corrupt || primary == not_a_database || is_final(failure);
+    } catch (...) {
+        return is_final(failure);
+    }
+}
+
 } // namespace skein::runtime

@@ -25,4 +25,8 @@ namespace skein::runtime {
 /// parent process or extended by a newer skein.
 [[nodiscard]] bool is_final(const std::exception_ptr& failure);
 
+/// Whether it is final, or the file is corrupt. What has begun may still be finished in such a
+/// file, but no pause mends it.
+[[nodiscard]] bool ends_a_run(const std::exception_ptr& failure);
+
 } // namespace skein::runtime

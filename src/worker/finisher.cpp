@@ -107,7 +107,7 @@ void finisher::note_failure(std::vector<ended_task> tasks, bool is_retry,
             runtime::once_there_is_memory([&] { stuck_.push_back(std::move(each)); });
         }
     }
-    if (is_final) {
+    if (is_final || runtime::ends_a_run(failure)) {
         run_.note_final_failure(failure);
     }
     set_pause();

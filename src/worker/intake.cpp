@@ -48,7 +48,7 @@ void intake::note_claim(const std::exception_ptr& failure)
         run_.note_claimed(ended.take());
     } else if (runtime::is_cancellation(failure)) {
         run_.note_change();
-    } else if (runtime::is_final(failure) || run_.settings.mode == run_mode::until_empty) {
+    } else if (runtime::ends_a_run(failure) || run_.settings.mode == run_mode::until_empty) {
         run_.note_final_failure(failure);
     } else {
         pause_after(failure);

@@ -1,13 +1,22 @@
+#include "support/effort.hpp"
 #include "support/plain_connection.hpp"
 #include "support/temporary_directory.hpp"
 
 #include <skein/skein.hpp>
+#include <skein/testing/drain.hpp>
 
+#include <SQLiteCpp/Database.h>
 #include <gtest/gtest.h>
+#include <sqlite3.h>
+
+#include <endian.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -24,6 +33,8 @@ using skein::support::plain_connection;
 
 constexpr std::size_t page_size = 4096;
 
+int refusals = 0;
+
 /// Calls a function that may be refused, but only with the library's own errors.
 template <class Work>
 void try_to(Work work)
@@ -31,6 +42,7 @@ void try_to(Work work)
     try {
         work();
     } catch (const skein::error& refusal) {
+        ++refusals;
         EXPECT_NE(refusal.code(), skein::errc::invalid_argument) << refusal.what();
     }
 }
@@ -87,14 +99,51 @@ void use_everything_else(const skein::database& db)
     try_to([&] { static_cast<void>(sync_wait(db.check())); });
 }
 
+asio::awaitable<void> do_nothing(std::string_view /*payload*/)
+{
+    co_return;
+}
+
+/// These go on until nothing is left, so each shows a row that comes back forever.
+void work_off(const skein::database& db)
+{
+    try_to([&] { static_cast<void>(sync_wait(skein::testing::drain(db.queue("q"), do_nothing))); });
+    try_to(
+        [&] { static_cast<void>(sync_wait(skein::testing::drain(db.transport(), do_nothing))); });
+    try_to([&] { static_cast<void>(sync_wait(db.maintain_once())); });
+}
+
+skein::database open_quickly(const std::filesystem::path& path)
+{
+    return skein::database(path,
+                           {.durability = skein::durability::off, .warn_of_wal_reset_bug = false});
+}
+
+void fill(const skein::database& db)
+{
+    use_jobs(db);
+    use_everything_else(db);
+}
+
+std::string bytes_of(const std::filesystem::path& path)
+{
+    std::ifstream file(path, std::ios::binary);
+    return {std::istreambuf_iterator<char>(file), {}};
+}
+
+std::vector<std::string> tables_of(const plain_connection& file)
+{
+    return file.sql(
+        "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'");
+}
+
 /// Returns, whatever the file contains.
 void use(const std::filesystem::path& path)
 {
     try_to([&] {
-        const skein::database db(
-            path, {.durability = skein::durability::off, .warn_of_wal_reset_bug = false});
-        use_jobs(db);
-        use_everything_else(db);
+        const skein::database db = open_quickly(path);
+        fill(db);
+        work_off(db);
     });
 }
 
@@ -102,9 +151,8 @@ class HostileFile : public ::testing::Test {
 protected:
     HostileFile()
     {
-        use(path_);
-        std::ifstream file(path_, std::ios::binary);
-        sound_.assign(std::istreambuf_iterator<char>(file), {});
+        fill(open_quickly(path_));
+        sound_ = bytes_of(path_);
     }
 
     [[nodiscard]] std::size_t pages() const { return sound_.size() / page_size; }
@@ -121,6 +169,18 @@ protected:
         for (const char* const ending : {"", "-wal", "-shm"}) {
             std::filesystem::remove(path.string() + ending);
         }
+    }
+
+    /// `tables`: a pattern of LIKE.
+    skein::database open_with_destroyed(const std::string& tables)
+    {
+        for (const std::string& root : plain_connection(path_).sql(
+                 "SELECT rootpage FROM sqlite_schema WHERE rootpage > 0 AND tbl_name LIKE '" +
+                 tables + "'")) {
+            sound_.replace((std::stoul(root) - 1) * page_size, page_size, page_size, '\0');
+        }
+        std::ofstream(path_, std::ios::binary) << sound_;
+        return open_quickly(path_);
     }
 
     skein::support::temporary_directory directory_;
@@ -141,8 +201,9 @@ TEST_F(HostileFile, MayLackAnyPage)
 TEST_F(HostileFile, MayHaveBitsFlippedInAnyPage)
 {
     std::mt19937 random(7);
-    for (std::size_t page = 0; page < pages(); ++page) {
-        SCOPED_TRACE(page);
+    for (std::size_t round = 0; round < pages() * skein::support::effort(1); ++round) {
+        SCOPED_TRACE(round);
+        const std::size_t page = round % pages();
         use_damaged([&](std::string& bytes) {
             for (int each = 0; each < 40; ++each) {
                 bytes[page * page_size + random() % page_size] ^=
@@ -178,8 +239,7 @@ template <class Make>
 void replace_each_table(const std::filesystem::path& path, Make make)
 {
     const plain_connection file(path);
-    const std::vector<std::string> tables =
-        file.sql("SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'");
+    const std::vector<std::string> tables = tables_of(file);
     EXPECT_GT(tables.size(), 10U);
     for (const std::string& name : tables) {
         SCOPED_TRACE(name);
@@ -208,28 +268,149 @@ TEST_F(HostileFile, MayHaveOtherColumnsInAnyTable)
     });
 }
 
+/// Neither constraints nor triggers keep the file sound.
+void run_unchecked(const std::filesystem::path& path, const std::string& change)
+{
+    SQLite::Database file(path.string(), SQLite::OPEN_READWRITE);
+    sqlite3_db_config(file.getHandle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
+    file.exec("PRAGMA synchronous = off; PRAGMA ignore_check_constraints = on;" + change);
+}
+
 TEST_F(HostileFile, MayHaveOddValuesInEveryColumn)
 {
+    constexpr std::array values{
+        "x'00ff'", "'text'", "9223372036854775807", "-9223372036854775808", "1e999",
+        "-0.5",    "NULL"};
     const plain_connection file(path_);
-    bool is_blob = false;
-    for (const std::string& column :
-         file.sql("SELECT m.name || '.' || c.name FROM sqlite_schema m, pragma_table_info(m.name) c"
-                  " WHERE m.type = 'table' AND m.name NOT LIKE 'sqlite%' AND c.pk = 0")) {
-        SCOPED_TRACE(column);
-        const std::size_t dot = column.find('.');
-        const std::string table = column.substr(0, dot);
-        is_blob = !is_blob;
+    const std::vector<std::string> changes =
+        file.sql("SELECT 'UPDATE OR IGNORE ' || m.name || ' SET ' || c.name || ' = '"
+                 " FROM sqlite_schema m, pragma_table_info(m.name) c"
+                 " WHERE m.type = 'table' AND m.name NOT LIKE 'sqlite%' AND c.pk = 0");
+    const std::size_t rounds = std::min<std::size_t>(values.size(), skein::support::effort(1));
+    for (std::size_t each = 0; each != rounds * changes.size(); ++each) {
+        const std::string change = changes[each / rounds] + values[each % values.size()];
+        SCOPED_TRACE(change);
         const std::filesystem::path copy = directory_ / "odd.db";
-        std::filesystem::remove(copy);
-        file.sql("VACUUM INTO '" + copy.string() + "'");
-        {
-            const plain_connection changed(copy);
-            changed.sql("PRAGMA ignore_check_constraints = on");
-            changed.sql("UPDATE OR IGNORE " + table + " SET " + column.substr(dot + 1) + " = " +
-                        (is_blob ? "x'00ff'" : "'text'"));
-        }
+        std::ofstream(copy, std::ios::binary) << sound_;
+        run_unchecked(copy, change);
         use(copy);
     }
+}
+
+TEST_F(HostileFile, MayHaveACrowdInEveryTable)
+{
+    const std::string rows = std::to_string(skein::support::effort(10'000));
+    const plain_connection file(path_);
+    for (const std::string& table : tables_of(file)) {
+        const std::vector<std::string> values = file.sql(
+            "SELECT group_concat(CASE WHEN pk THEN 'n' WHEN name = 'queue' THEN '''q'''"
+            " WHEN name = 'topic' THEN '''s''' WHEN name = 'state' THEN '''pending''' ELSE 'n' END)"
+            " FROM pragma_table_info('" +
+            table + "')");
+        run_unchecked(
+            path_,
+            "WITH RECURSIVE crowd (n) AS (VALUES (100) UNION ALL SELECT n + 1 FROM crowd LIMIT " +
+                rows + ") INSERT OR IGNORE INTO " + table + " SELECT " + values.at(0) +
+                " FROM crowd");
+        EXPECT_EQ(file.sql("SELECT count(*) >= " + rows + " FROM " + table).at(0), "1") << table;
+    }
+    const skein::database db = open_quickly(path_);
+    fill(db);
+    sync_wait(db.queue("q").enqueue("5", {.priority = 1'000'000'000}));
+    EXPECT_EQ(sync_wait(db.queue("q").claim()).payload(), "5");
+}
+
+TEST_F(HostileFile, MayBeInUtf16OfEitherByteOrder)
+{
+    for (const std::string encoding : {"UTF-16le", "UTF-16be"}) {
+        plain_connection(directory_ / encoding)
+            .sql("PRAGMA encoding = '" + encoding + "'; CREATE TABLE first (x)");
+        const skein::database db = open_quickly(directory_ / encoding);
+        refusals = 0;
+        fill(db);
+        work_off(db);
+        EXPECT_EQ(refusals, 0);
+        const std::string text = "\"żółć 🧶\"";
+        sync_wait(db.queue(text).enqueue(text, {.unique = {.key = text}}));
+        EXPECT_EQ(sync_wait(db.queue(text).claim()).payload(), text);
+        sync_wait(db.transport().publish(text, text));
+        skein::message held = sync_wait(db.transport().claim());
+        EXPECT_EQ(held.group(), text);
+        EXPECT_EQ(held.payload(), text);
+        EXPECT_TRUE(sync_wait(held.ack()));
+        sync_wait(db.stream(text).publish(text));
+        EXPECT_EQ(sync_wait(sync_wait(db.stream(text).consumer(text)).next()).payload, text);
+    }
+}
+
+/// A write-ahead log as a big-endian machine writes it: only the checksums differ. The database
+/// itself is the same on all machines.
+std::string big_endian_log(std::string log)
+{
+    using words = std::array<std::uint32_t, 2>;
+    words sum{};
+    const auto add = [&](std::size_t from, std::size_t size) {
+        for (words next; size != 0; from += sizeof next, size -= sizeof next) {
+            std::memcpy(next.data(), &log[from], sizeof next);
+            sum[0] += be32toh(next[0]) + sum[1];
+            sum[1] += be32toh(next[1]) + sum[0];
+        }
+    };
+    const auto store = [&](std::size_t at) {
+        const words stored{htobe32(sum[0]), htobe32(sum[1])};
+        std::memcpy(&log[at], stored.data(), sizeof stored);
+    };
+    log.at(3) |= 1; // the last bit of the magic number
+    add(0, 24);
+    store(24);
+    for (std::size_t frame = 32; frame + 24 + page_size <= log.size(); frame += 24 + page_size) {
+        add(frame, 8);
+        add(frame + 24, page_size);
+        store(frame + 16);
+    }
+    return log;
+}
+
+TEST_F(HostileFile, MayComeFromACrashOfABigEndianMachine)
+{
+    const skein::database there = open_quickly(path_);
+    sync_wait(there.queue("only in the log").enqueue("5"));
+    std::ofstream(directory_ / "moved.db", std::ios::binary) << sound_;
+    std::ofstream(directory_ / "moved.db-wal", std::ios::binary)
+        << big_endian_log(bytes_of(path_.string() + "-wal"));
+    const skein::database here = open_quickly(directory_ / "moved.db");
+    EXPECT_EQ(sync_wait(here.queue("only in the log").try_claim()).value().payload(), "5");
+}
+
+int ending_of(asio::awaitable<void> run)
+{
+    try {
+        sync_wait(std::move(run));
+    } catch (const skein::error& end) {
+        return end.sqlite_code();
+    }
+    return SQLITE_OK;
+}
+
+TEST_F(HostileFile, LetsAWorkerFinishItsJobIfOnlyResultsAreCorrupt)
+{
+    const skein::database db = open_with_destroyed("_honker_results");
+    const skein::queue jobs = db.queue("with results");
+    const std::int64_t id = sync_wait(jobs.enqueue("1")).id;
+    const auto answer = [](std::string_view) -> asio::awaitable<std::string> { co_return "42"; };
+    EXPECT_EQ(ending_of(skein::run(jobs, answer)), SQLITE_CORRUPT);
+    EXPECT_FALSE(sync_wait(jobs.find(id)));
+}
+
+TEST_F(HostileFile, EndsEveryRunIfItIsCorrupt)
+{
+    const skein::database db = open_with_destroyed("%");
+    const auto sink = [](const skein::relayed_event& /*event*/) { return do_nothing(""); };
+    EXPECT_EQ(ending_of(skein::run(db.queue("q"), do_nothing)), SQLITE_CORRUPT);
+    EXPECT_EQ(ending_of(skein::run(db.transport(), do_nothing)), SQLITE_CORRUPT);
+    EXPECT_EQ(ending_of(db.scheduler().run()), SQLITE_CORRUPT);
+    EXPECT_EQ(ending_of(db.stream("s").relay("r").run(sink)), SQLITE_CORRUPT);
+    EXPECT_EQ(ending_of(db.maintain()), SQLITE_CORRUPT);
 }
 
 } // namespace

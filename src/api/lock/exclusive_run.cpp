@@ -78,7 +78,7 @@ void exclusive_run::finish(std::exception_ptr failure)
 
 bool exclusive_run::is_final(const std::exception_ptr& failure) const
 {
-    return runtime::is_final(failure);
+    return runtime::ends_a_run(failure);
 }
 
 void exclusive_run::require_going_on() const

@@ -51,7 +51,7 @@ asio::awaitable<maintenance_report> make_pass(std::shared_ptr<const upkeep> what
             report.*each.kind = removed;
         } catch (...) {
             const std::exception_ptr failure = std::current_exception();
-            if (runtime::is_final(failure)) {
+            if (runtime::ends_a_run(failure)) {
                 throw;
             }
             first_failure = first_failure ? first_failure : failure;

@@ -63,7 +63,7 @@ private:
     void note_tick(std::exception_ptr failure)
     {
         const auto ended = std::exchange(tick_, std::nullopt);
-        if (failure && !is_stopping_ && runtime::is_final(failure)) {
+        if (failure && !is_stopping_ && runtime::ends_a_run(failure)) {
             caller_->resume(std::move(failure));
         } else {
             tick(*ended->result);

@@ -77,7 +77,7 @@ engine::serving schedule_ticker::serve(std::span<waiter* const> /*line*/, engine
 
 void schedule_ticker::failed(const std::exception_ptr& failure) noexcept
 {
-    if (!runtime::is_final(failure)) {
+    if (!runtime::ends_a_run(failure)) {
         result = failures_.after_failure(failure);
     }
 }
