@@ -78,7 +78,8 @@ namespace skein::inline v0_2 {
 /// - `errc::disk_full`, `errc::storage_failure`: SQLite refused; nothing was done. A failed commit
 ///   fails every operation of its batch. If the disk could not be synced, a crash before the next
 ///   commit may bring all of them back: retrying at once is safe, but after a crash check first
-///   whether they are there;
+///   whether they are there. Each kind of `run` tries again after a pause, unless the file is
+///   corrupt: then it ends with that error;
 /// - `errc::schema_too_new`: a newer skein has extended the file;
 /// - `errc::file_replaced`: something other than SQLite moved, replaced or deleted the file, its
 ///   `-wal` or its `-shm`. This is final, and waiting operations end with it within a second.
