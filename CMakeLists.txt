@@ -18,6 +18,11 @@ endif()
 option(SKEIN_BUILD_COMMAND "Build the program skein, which needs CLI11" ${CLI11_FOUND})
 option(SKEIN_BUILD_WEB "Build skein::web, which needs RESTinio" ${restinio_FOUND})
 
+# Many sources at a time compile several times as fast. A project around skein keeps its own way.
+if(NOT DEFINED CMAKE_UNITY_BUILD)
+    set(CMAKE_UNITY_BUILD ON)
+endif()
+
 include(GenerateExportHeader)
 include(GNUInstallDirs)
 include(cmake/dependencies.cmake)
@@ -56,6 +61,10 @@ endif()
 
 target_compile_features(skein PUBLIC cxx_std_20)
 target_include_directories(skein PRIVATE src)
+# One compiler builds without it, so that a source that forgets an include is noticed.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    target_precompile_headers(skein PRIVATE <precompiled.hpp>)
+endif()
 target_link_libraries(
     skein
     PUBLIC Asio::asio SQLiteCpp SQLite::SQLite3 nlohmann_json::nlohmann_json
@@ -131,11 +140,6 @@ if(PROJECT_IS_TOP_LEVEL)
         skein_interface INTERFACE $<TARGET_PROPERTY:skein,INTERFACE_INCLUDE_DIRECTORIES>
     )
     target_link_libraries(skein_interface INTERFACE $<TARGET_PROPERTY:skein,LINK_LIBRARIES>)
-
-    # One compiler builds without it, so that a source that forgets an include is noticed.
-    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-        target_precompile_headers(skein PRIVATE <precompiled.hpp>)
-    endif()
 
     # The same objects in an archive of their own, for tests of what a shared skein hides.
     # Link this or skein::skein, never both.

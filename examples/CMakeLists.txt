@@ -22,7 +22,7 @@ function(skein_example name)
     endif()
     # g++ 12 takes a std::stop_source for uninitialized when it compiles with -Og.
     target_compile_options(
-        ${name} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
+        ${name} PRIVATE $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-Wno-maybe-uninitialized>
     )
     set_target_properties(
         ${name} PROPERTIES CXX_EXTENSIONS OFF RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}

@@ -16,12 +16,13 @@ file(
 )
 target_sources(skein PRIVATE ${store_sources} ${library_sources})
 
-# Where CMAKE_UNITY_BUILD is on, each folder is compiled as one source, in a tenth of the time.
+# Where CMAKE_UNITY_BUILD is on, each folder here is compiled as one source. Those of the store stay
+# apart: they are quick to compile, and use the same names for their statements.
 function(group_by_folder target)
     foreach(source IN LISTS ARGN)
         cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/src OUTPUT_VARIABLE group)
-        cmake_path(GET group PARENT_PATH group)
-        string(REPLACE "/" "_" group ${group})
+        string(REGEX MATCH "^store/[a-z_]+/|^[a-z]+/" group ${group})
+        string(MAKE_C_IDENTIFIER ${group} group)
         set_source_files_properties(
             ${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${group}
         )

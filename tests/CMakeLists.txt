@@ -155,7 +155,8 @@ target_sources(queue_liveness_tests PRIVATE store/keyed_jobs_model.cpp)
 # With -Og, g++ 12 wrongly reports a std::stop_source as uninitialized.
 set_source_files_properties(
     worker/every_run_test.cpp process/worker_verbs.cpp worker/stop_test.cpp
-    PROPERTIES COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>"
+    PROPERTIES
+        COMPILE_OPTIONS $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-Wno-maybe-uninitialized>
 )
 
 # A program whose only SQLite is the one linked into it.

@@ -32,7 +32,9 @@ skein_consumer_test(install FIXTURES_SETUP installed_skein)
 skein_consumer_test(find_package FIXTURES_REQUIRED installed_skein)
 skein_consumer_test(components FIXTURES_REQUIRED installed_skein)
 skein_consumer_test(pkg_config FIXTURES_REQUIRED installed_skein)
-skein_consumer_test(web FIXTURES_REQUIRED installed_skein)
+if(TARGET skein_web)
+    skein_consumer_test(web FIXTURES_REQUIRED installed_skein)
+endif()
 skein_consumer_test(postgres)
 set_tests_properties(
     consumer.postgres PROPERTIES FIXTURES_REQUIRED "installed_skein;postgres_server"

@@ -19,5 +19,4 @@ endif()
 
 # EVERY_HEADER names a source that includes each public header.
 add_executable(consumer main.cpp mailer.cpp ${EVERY_HEADER})
-set_target_properties(consumer PROPERTIES UNITY_BUILD OFF) # only skein may be built so
 target_link_libraries(consumer PRIVATE skein::skein)

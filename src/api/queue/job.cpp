@@ -21,11 +21,11 @@ namespace skein::inline v0_2 {
 
 namespace {
 
-namespace endings = arguments::job_endings;
+namespace job_endings = arguments::job_endings;
 
-using lease_handle = std::shared_ptr<port::job_lease>;
+using job_lease_handle = std::shared_ptr<port::job_lease>;
 
-runtime::request<std::vector<retry_outcome>> finishing(const lease_handle& lease,
+runtime::request<std::vector<retry_outcome>> finishing(const job_lease_handle& lease,
                                                        port::job_ending how)
 {
     std::vector<port::ended_job> one;
@@ -40,27 +40,28 @@ bool has_acted(const std::vector<retry_outcome>& outcomes) noexcept
 
 /// Returns what `take` makes of the outcome. `instead`: the function to call inside a transaction.
 template <class Take>
-auto finish(const lease_handle& lease, port::job_ending how, std::string_view instead, Take take)
+auto finish(const job_lease_handle& lease, port::job_ending how, std::string_view instead,
+            Take take)
 {
     const std::shared_ptr<runtime::engine>& engine = lease->queue->engine();
     engine->require_outside_callback(instead);
     return runtime::await_request(engine, finishing(lease, std::move(how)), take);
 }
 
-asio::awaitable<bool> settle(const lease_handle& lease, port::job_ending how,
+asio::awaitable<bool> settle(const job_lease_handle& lease, port::job_ending how,
                              std::string_view instead)
 {
     return finish(lease, std::move(how), instead, has_acted);
 }
 
-retry_outcome finish_in(runtime::open_transaction& tx, const lease_handle& lease,
+retry_outcome finish_in(runtime::open_transaction& tx, const job_lease_handle& lease,
                         port::job_ending how)
 {
     return runtime::run_in(tx, *lease->queue->engine(), finishing(lease, std::move(how))).front();
 }
 
 /// Throws `errc::invalid_payload` and `errc::payload_too_large`.
-runtime::request<bool> saving(const lease_handle& lease, std::string_view state)
+runtime::request<bool> saving(const job_lease_handle& lease, std::string_view state)
 {
     arguments::require_room(*lease->queue->engine(), state);
     arguments::checked([&] { rules::require_json(state); });
@@ -71,7 +72,7 @@ runtime::request<bool> saving(const lease_handle& lease, std::string_view state)
 
 job::job() noexcept = default;
 
-job::job(lease_handle lease) noexcept : lease_(std::move(lease)) {}
+job::job(job_lease_handle lease) noexcept : lease_(std::move(lease)) {}
 
 job::job(job&& other) noexcept = default;
 
@@ -96,7 +97,8 @@ void job::drop() noexcept
         return;
     }
     try {
-        port::job_ending how = lease_->is_looked_at ? endings::retry({}, {}) : endings::release();
+        port::job_ending how =
+            lease_->is_looked_at ? job_endings::retry({}, {}) : job_endings::release();
         lease_->queue->engine()->submit(finishing(lease_, std::move(how)).wanted);
     } catch (...) { // NOLINT(bugprone-empty-catch): see above
     }
@@ -170,33 +172,33 @@ void job::set_progress(double fraction, std::string_view text)
 
 asio::awaitable<bool> job::ack()
 {
-    return settle(lease_, endings::ack(), "ack(tx)");
+    return settle(lease_, job_endings::ack(), "ack(tx)");
 }
 
 asio::awaitable<retry_outcome> job::retry(duration delay, std::string_view error)
 {
-    return finish(lease_, endings::retry(delay, error), "retry(tx, delay, error)",
+    return finish(lease_, job_endings::retry(delay, error), "retry(tx, delay, error)",
                   runtime::only_one());
 }
 
 asio::awaitable<bool> job::fail(std::string_view error)
 {
-    return settle(lease_, endings::fail(error), "fail(tx, error)");
+    return settle(lease_, job_endings::fail(error), "fail(tx, error)");
 }
 
 asio::awaitable<bool> job::extend(duration visibility)
 {
-    return settle(lease_, endings::extend(visibility), "extend(tx, visibility)");
+    return settle(lease_, job_endings::extend(visibility), "extend(tx, visibility)");
 }
 
 asio::awaitable<bool> job::release()
 {
-    return settle(lease_, endings::release(), "release(tx)");
+    return settle(lease_, job_endings::release(), "release(tx)");
 }
 
 asio::awaitable<bool> job::snooze(duration delay)
 {
-    return settle(lease_, endings::snooze(delay), "snooze(tx, delay)");
+    return settle(lease_, job_endings::snooze(delay), "snooze(tx, delay)");
 }
 
 asio::awaitable<bool> job::save_checkpoint(const awaited_payload& state)
@@ -207,32 +209,32 @@ asio::awaitable<bool> job::save_checkpoint(const awaited_payload& state)
 
 bool job::ack(transaction& tx)
 {
-    return finish_in(tx.open_, lease_, endings::ack()) != retry_outcome::stale;
+    return finish_in(tx.open_, lease_, job_endings::ack()) != retry_outcome::stale;
 }
 
 retry_outcome job::retry(transaction& tx, duration delay, std::string_view error)
 {
-    return finish_in(tx.open_, lease_, endings::retry(delay, error));
+    return finish_in(tx.open_, lease_, job_endings::retry(delay, error));
 }
 
 bool job::fail(transaction& tx, std::string_view error)
 {
-    return finish_in(tx.open_, lease_, endings::fail(error)) != retry_outcome::stale;
+    return finish_in(tx.open_, lease_, job_endings::fail(error)) != retry_outcome::stale;
 }
 
 bool job::extend(transaction& tx, duration visibility)
 {
-    return finish_in(tx.open_, lease_, endings::extend(visibility)) != retry_outcome::stale;
+    return finish_in(tx.open_, lease_, job_endings::extend(visibility)) != retry_outcome::stale;
 }
 
 bool job::release(transaction& tx)
 {
-    return finish_in(tx.open_, lease_, endings::release()) != retry_outcome::stale;
+    return finish_in(tx.open_, lease_, job_endings::release()) != retry_outcome::stale;
 }
 
 bool job::snooze(transaction& tx, duration delay)
 {
-    return finish_in(tx.open_, lease_, endings::snooze(delay)) != retry_outcome::stale;
+    return finish_in(tx.open_, lease_, job_endings::snooze(delay)) != retry_outcome::stale;
 }
 
 bool job::save_checkpoint(transaction& tx, const new_payload& state)

@@ -17,7 +17,7 @@ namespace skein::inline v0_2 {
 
 namespace {
 
-namespace endings = arguments::job_endings;
+namespace job_endings = arguments::job_endings;
 
 using queue_handle = std::shared_ptr<const port::queue>;
 using outcomes = std::vector<retry_outcome>;
@@ -195,74 +195,74 @@ queue_choice queue::alone() const
 
 asio::awaitable<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const
 {
-    return have_acted(finish_many(*state_, jobs, endings::ack(), "ack_many(tx, jobs)"));
+    return have_acted(finish_many(*state_, jobs, job_endings::ack(), "ack_many(tx, jobs)"));
 }
 
 std::vector<bool> queue::ack_many(transaction& tx, std::span<const job> jobs) const
 {
-    return have_acted(finish_many_in(tx.open_, *state_, jobs, endings::ack()));
+    return have_acted(finish_many_in(tx.open_, *state_, jobs, job_endings::ack()));
 }
 
 asio::awaitable<std::vector<retry_outcome>>
 queue::retry_many(std::span<const job> jobs, duration delay, std::string_view error) const
 {
-    return finish_many(*state_, jobs, endings::retry(delay, error),
+    return finish_many(*state_, jobs, job_endings::retry(delay, error),
                        "retry_many(tx, jobs, delay, error)");
 }
 
 std::vector<retry_outcome> queue::retry_many(transaction& tx, std::span<const job> jobs,
                                              duration delay, std::string_view error) const
 {
-    return finish_many_in(tx.open_, *state_, jobs, endings::retry(delay, error));
+    return finish_many_in(tx.open_, *state_, jobs, job_endings::retry(delay, error));
 }
 
 asio::awaitable<std::vector<bool>> queue::fail_many(std::span<const job> jobs,
                                                     std::string_view error) const
 {
     return have_acted(
-        finish_many(*state_, jobs, endings::fail(error), "fail_many(tx, jobs, error)"));
+        finish_many(*state_, jobs, job_endings::fail(error), "fail_many(tx, jobs, error)"));
 }
 
 std::vector<bool> queue::fail_many(transaction& tx, std::span<const job> jobs,
                                    std::string_view error) const
 {
-    return have_acted(finish_many_in(tx.open_, *state_, jobs, endings::fail(error)));
+    return have_acted(finish_many_in(tx.open_, *state_, jobs, job_endings::fail(error)));
 }
 
 asio::awaitable<std::vector<bool>> queue::extend_many(std::span<const job> jobs,
                                                       duration visibility) const
 {
-    return have_acted(finish_many(*state_, jobs, endings::extend(visibility),
+    return have_acted(finish_many(*state_, jobs, job_endings::extend(visibility),
                                   "extend_many(tx, jobs, visibility)"));
 }
 
 std::vector<bool> queue::extend_many(transaction& tx, std::span<const job> jobs,
                                      duration visibility) const
 {
-    return have_acted(finish_many_in(tx.open_, *state_, jobs, endings::extend(visibility)));
+    return have_acted(finish_many_in(tx.open_, *state_, jobs, job_endings::extend(visibility)));
 }
 
 asio::awaitable<std::vector<bool>> queue::release_many(std::span<const job> jobs) const
 {
-    return have_acted(finish_many(*state_, jobs, endings::release(), "release_many(tx, jobs)"));
+    return have_acted(finish_many(*state_, jobs, job_endings::release(), "release_many(tx, jobs)"));
 }
 
 std::vector<bool> queue::release_many(transaction& tx, std::span<const job> jobs) const
 {
-    return have_acted(finish_many_in(tx.open_, *state_, jobs, endings::release()));
+    return have_acted(finish_many_in(tx.open_, *state_, jobs, job_endings::release()));
 }
 
 asio::awaitable<std::vector<bool>> queue::snooze_many(std::span<const job> jobs,
                                                       duration delay) const
 {
     return have_acted(
-        finish_many(*state_, jobs, endings::snooze(delay), "snooze_many(tx, jobs, delay)"));
+        finish_many(*state_, jobs, job_endings::snooze(delay), "snooze_many(tx, jobs, delay)"));
 }
 
 std::vector<bool> queue::snooze_many(transaction& tx, std::span<const job> jobs,
                                      duration delay) const
 {
-    return have_acted(finish_many_in(tx.open_, *state_, jobs, endings::snooze(delay)));
+    return have_acted(finish_many_in(tx.open_, *state_, jobs, job_endings::snooze(delay)));
 }
 
 asio::awaitable<std::optional<job>> queue::attach(const job_fence& fence) const

@@ -12,11 +12,12 @@ namespace skein::inline v0_2 {
 
 namespace {
 
-namespace endings = arguments::message_endings;
+namespace message_endings = arguments::message_endings;
 
-using lease_handle = std::shared_ptr<port::message_lease>;
+using message_lease_handle = std::shared_ptr<port::message_lease>;
 
-runtime::request<std::vector<bool>> finishing(const lease_handle& lease, port::message_ending how)
+runtime::request<std::vector<bool>> finishing(const message_lease_handle& lease,
+                                              port::message_ending how)
 {
     std::vector<port::ended_message> one;
     one.push_back({lease, std::move(how)});
@@ -24,7 +25,7 @@ runtime::request<std::vector<bool>> finishing(const lease_handle& lease, port::m
 }
 
 /// `instead`: the function to call inside a transaction.
-asio::awaitable<bool> finish(const lease_handle& lease, port::message_ending how,
+asio::awaitable<bool> finish(const message_lease_handle& lease, port::message_ending how,
                              std::string_view instead)
 {
     const std::shared_ptr<runtime::engine>& engine = lease->transport->engine();
@@ -32,7 +33,8 @@ asio::awaitable<bool> finish(const lease_handle& lease, port::message_ending how
     return runtime::await_request(engine, finishing(lease, std::move(how)), runtime::only_one());
 }
 
-bool finish_in(runtime::open_transaction& tx, const lease_handle& lease, port::message_ending how)
+bool finish_in(runtime::open_transaction& tx, const message_lease_handle& lease,
+               port::message_ending how)
 {
     return runtime::run_in(tx, *lease->transport->engine(), finishing(lease, std::move(how)))
         .front();
@@ -41,14 +43,14 @@ bool finish_in(runtime::open_transaction& tx, const lease_handle& lease, port::m
 port::message_ending failing(const port::message_lease& lease, std::string_view error,
                              const message_destination& where)
 {
-    return endings::fail(*lease.transport, lease.fence.group_id, error, where);
+    return message_endings::fail(*lease.transport, lease.fence.group_id, error, where);
 }
 
 } // namespace
 
 message::message() noexcept = default;
 
-message::message(lease_handle lease) noexcept : lease_(std::move(lease)) {}
+message::message(message_lease_handle lease) noexcept : lease_(std::move(lease)) {}
 
 message::message(message&& other) noexcept = default;
 
@@ -73,8 +75,8 @@ void message::drop() noexcept
         return;
     }
     try {
-        port::message_ending how = lease_->is_looked_at ? endings::nack(duration::zero())
-                                                        : endings::snooze(duration::zero());
+        port::message_ending how = lease_->is_looked_at ? message_endings::nack(duration::zero())
+                                                        : message_endings::snooze(duration::zero());
         lease_->transport->engine()->submit(finishing(lease_, std::move(how)).wanted);
     } catch (...) { // NOLINT(bugprone-empty-catch): see above
     }
@@ -113,17 +115,17 @@ clock::wall_time message::leased_until() const noexcept
 
 asio::awaitable<bool> message::ack()
 {
-    return finish(lease_, endings::ack(), "ack(tx)");
+    return finish(lease_, message_endings::ack(), "ack(tx)");
 }
 
 asio::awaitable<bool> message::nack(duration delay)
 {
-    return finish(lease_, endings::nack(delay), "nack(tx, delay)");
+    return finish(lease_, message_endings::nack(delay), "nack(tx, delay)");
 }
 
 asio::awaitable<bool> message::snooze(duration delay)
 {
-    return finish(lease_, endings::snooze(delay), "snooze(tx, delay)");
+    return finish(lease_, message_endings::snooze(delay), "snooze(tx, delay)");
 }
 
 asio::awaitable<bool> message::fail(std::string_view error, message_destination destination)
@@ -133,22 +135,22 @@ asio::awaitable<bool> message::fail(std::string_view error, message_destination 
 
 asio::awaitable<bool> message::extend(duration visibility)
 {
-    return finish(lease_, endings::extend(visibility), "extend(tx, visibility)");
+    return finish(lease_, message_endings::extend(visibility), "extend(tx, visibility)");
 }
 
 bool message::ack(transaction& tx)
 {
-    return finish_in(tx.open_, lease_, endings::ack());
+    return finish_in(tx.open_, lease_, message_endings::ack());
 }
 
 bool message::nack(transaction& tx, duration delay)
 {
-    return finish_in(tx.open_, lease_, endings::nack(delay));
+    return finish_in(tx.open_, lease_, message_endings::nack(delay));
 }
 
 bool message::snooze(transaction& tx, duration delay)
 {
-    return finish_in(tx.open_, lease_, endings::snooze(delay));
+    return finish_in(tx.open_, lease_, message_endings::snooze(delay));
 }
 
 bool message::fail(transaction& tx, std::string_view error, message_destination destination)
@@ -158,7 +160,7 @@ bool message::fail(transaction& tx, std::string_view error, message_destination 
 
 bool message::extend(transaction& tx, duration visibility)
 {
-    return finish_in(tx.open_, lease_, endings::extend(visibility));
+    return finish_in(tx.open_, lease_, message_endings::extend(visibility));
 }
 
 message_fence message::detach()

@@ -12,7 +12,7 @@ namespace skein::operations {
 namespace {
 
 // The longest pause before a retry after a failure; shorter if little time is left.
-constexpr std::chrono::nanoseconds pause_after_failure = std::chrono::seconds{1};
+constexpr std::chrono::nanoseconds pause_after_failed_renewal = std::chrono::seconds{1};
 
 clock::steady_time next_renewal(const held_file_lock& held)
 {
@@ -61,7 +61,7 @@ void lock_keeper::failed(const std::exception_ptr& failure) noexcept
     // Otherwise the lock would be lost.
     runtime::once_there_is_memory([&] {
         auto next = std::make_shared<lock_keeper>(held_);
-        const clock::steady_time soon = held_->engine()->steady_now() + pause_after_failure;
+        const clock::steady_time soon = held_->engine()->steady_now() + pause_after_failed_renewal;
         *next->renew_at_ = std::min(*next->renew_at_, soon);
         held_->engine()->submit(std::move(next));
     });

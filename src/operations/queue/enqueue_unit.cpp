@@ -11,7 +11,7 @@ namespace skein::operations {
 
 namespace {
 
-enqueue_outcome shown(store::enqueue_outcome outcome) noexcept
+enqueue_outcome shown_outcome(store::enqueue_outcome outcome) noexcept
 {
     switch (outcome) {
     case store::enqueue_outcome::created:
@@ -66,7 +66,7 @@ void make_tables_of(engine::batch& batch, queue_features& features, const rules:
 
 enqueued_job shown(const store::enqueued_job& done) noexcept
 {
-    return {done.id, shown(done.outcome)};
+    return {done.id, shown_outcome(done.outcome)};
 }
 
 void enqueue_unit::run_together(std::span<engine::unit* const> alike, engine::batch& batch)

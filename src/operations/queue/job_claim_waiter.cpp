@@ -12,7 +12,7 @@ namespace skein::operations {
 namespace {
 
 // The most that one call serves: the write lock is held meanwhile.
-constexpr std::size_t most_at_once = 1000;
+constexpr std::size_t most_jobs_at_once = 1000;
 
 const job_claim_waiter& claim_of(const engine::waiter* each)
 {
@@ -34,7 +34,7 @@ engine::finding job_claim_waiter::look(sqlite::connection connection, clock::wal
 engine::serving job_claim_waiter::serve(std::span<waiter* const> line, engine::batch* tx)
 {
     // Together the waiters may ask for more than one call takes; each gets at least one.
-    const std::size_t share = std::max<std::size_t>(1, most_at_once / line.size());
+    const std::size_t share = std::max<std::size_t>(1, most_jobs_at_once / line.size());
     engine::serving all;
     while (all.served < line.size()) {
         const auto rest = line.subspan(all.served);

@@ -1,3 +1,4 @@
+#include "operations/count_of.hpp"
 #include "operations/queue/any_queue.hpp"
 #include "operations/queue/file_queue.hpp"
 #include "operations/queue/job_info.hpp"
@@ -71,11 +72,6 @@ list_page<job_info> read_page(queue_statements& there, const store::job_position
         page.next = place_of(*listed.next).text();
     }
     return page;
-}
-
-std::size_t count_of(std::int64_t count) noexcept
-{
-    return static_cast<std::size_t>(count);
 }
 
 queue_counts public_counts(const store::queue_counts& found)

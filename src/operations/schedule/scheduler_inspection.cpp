@@ -10,7 +10,7 @@ namespace skein::operations {
 
 namespace {
 
-scheduled_job shown(store::last_job last)
+scheduled_job shown_job(store::last_job last)
 {
     scheduled_job told{.id = last.id, .is_running = last.is_running};
     if (last.enqueued_at) {
@@ -27,7 +27,7 @@ schedule with_last_job(schedule_statements& there, rules::schedule stored, std::
     std::optional<store::last_job> last = there.last_jobs.find(stored, now);
     schedule told = port::shown_schedule(std::move(stored));
     if (last) {
-        told.last_job = shown(*std::move(last));
+        told.last_job = shown_job(*std::move(last));
     }
     return told;
 }

@@ -13,7 +13,7 @@ namespace skein::operations {
 namespace {
 
 // The most that one call serves: the write lock is held meanwhile.
-constexpr std::size_t most_at_once = 1000;
+constexpr std::size_t most_messages_at_once = 1000;
 
 /// One text for equal filters, another for all others. The length precedes each key, which may
 /// contain any character.
@@ -49,7 +49,7 @@ engine::serving claim_waiter::serve(std::span<waiter* const> line, engine::batch
 {
     engine::batch& batch = *tx;
     // Together the waiters may ask for more than one call takes; each gets at least one.
-    const std::size_t share = std::max<std::size_t>(1, most_at_once / line.size());
+    const std::size_t share = std::max<std::size_t>(1, most_messages_at_once / line.size());
     std::vector<store::claim_request> requests;
     for (const waiter* each : line) {
         static_cast<const claim_waiter*>(each)->ask(share, requests);

@@ -8,8 +8,6 @@
 
 namespace skein::operations {
 
-using verb = port::message_ending::verb;
-
 void note_published(engine::batch& batch, const transport_store& transport, std::string_view group,
                     std::optional<std::string_view> headers)
 {
@@ -40,7 +38,7 @@ void note_lapsed(engine::batch& batch, const transport_store& transport,
 void note_ending(engine::batch& batch, const held_message& claim, const port::message_ending& how,
                  bool is_ours)
 {
-    if (how.what == verb::extend && is_ours) {
+    if (how.what == port::message_ending::verb::extend && is_ours) {
         return; // heartbeats are not reported
     }
     message_event event{.what = message_event::lease_lost,

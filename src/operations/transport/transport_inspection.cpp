@@ -1,3 +1,4 @@
+#include "operations/count_of.hpp"
 #include "operations/table_reading.hpp"
 #include "operations/transport/file_transport.hpp"
 #include "runtime/epoch.hpp"
@@ -21,11 +22,6 @@ auto make_inspection(const file_transport& where, Look look)
         return look(there.inspection, runtime::to_epoch(engine->wall_now()));
     };
     return make_scan(where.engine(), where.store, inspect);
-}
-
-std::size_t count_of(std::int64_t count) noexcept
-{
-    return static_cast<std::size_t>(count);
 }
 
 transport_group public_group(store::inspected_group found)
