@@ -38,8 +38,8 @@ std::int64_t permits_away(const pace& of, std::int64_t arrival, std::int64_t now
 {
     const permit_spacing spacing(of);
     const std::int64_t moment = std::clamp(now, -spacing.farthest, spacing.farthest);
-    const std::int64_t latest = moment + spacing.tolerance + spacing.interval;
-    const std::int64_t left = std::clamp(arrival, moment, latest) - moment;
+    const std::int64_t last = moment + spacing.tolerance + spacing.interval;
+    const std::int64_t left = std::clamp(arrival, moment, last) - moment;
     return left / spacing.interval + (left % spacing.interval == 0 ? 0 : 1);
 }
 

@@ -31,7 +31,7 @@ file_events::file_events(const std::filesystem::path& database)
                           IN_CREATE | IN_DELETE | IN_MOVED_FROM | IN_MOVED_TO | IN_ONLYDIR);
     if (directory_watch_ < 0) {
         const int reason = errno;
-        close(instance_);
+        ::close(instance_);
         throw std::system_error(reason, std::generic_category(), "inotify_add_watch");
     }
     watch_files();
@@ -39,7 +39,7 @@ file_events::file_events(const std::filesystem::path& database)
 
 file_events::~file_events()
 {
-    close(instance_);
+    ::close(instance_);
 }
 
 bool file_events::are_there() noexcept

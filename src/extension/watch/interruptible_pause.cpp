@@ -39,8 +39,8 @@ interruptible_pause::interruptible_pause()
 
 interruptible_pause::~interruptible_pause()
 {
-    close(ends_[0]);
-    close(ends_[1]);
+    ::close(ends_[0]);
+    ::close(ends_[1]);
 }
 
 void interruptible_pause::interrupt() noexcept
