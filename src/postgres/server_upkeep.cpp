@@ -49,9 +49,9 @@ SELECT name FROM names WHERE name IS NOT NULL)sql";
 
 constexpr const char* remove_finished_sql = R"sql(
 WITH gone AS (
-    DELETE FROM skein_jobs WHERE id IN (
-        SELECT id FROM skein_jobs WHERE state = 4 AND kept_until <= skein_now($1)
-        ORDER BY kept_until LIMIT 500 FOR UPDATE SKIP LOCKED)
+    DELETE FROM skein_jobs WHERE id = ANY (ARRAY(
+        SELECT id FROM skein_jobs WHERE state = 4 AND kept_until <= (SELECT skein_now($1))
+        ORDER BY kept_until LIMIT 500 FOR UPDATE SKIP LOCKED))
     RETURNING 1
 )
 SELECT count(*) FROM gone)sql";

@@ -1,7 +1,6 @@
+#include "postgres/page_counter.hpp"
 #include "postgres/postgres_fixture.hpp"
 
-#include <algorithm>
-#include <limits>
 #include <vector>
 
 namespace {
@@ -9,42 +8,18 @@ namespace {
 using namespace std::chrono_literals;
 using namespace skein;
 
-/// What a claim reads, in pages of 8 kB. Time would depend on the machine.
 class PostgresFlatness : public support::postgres_fixture {
 protected:
-    PostgresFlatness()
-    {
-        observer_.sql("SET search_path TO \"" + schema_ +
-                      "\"; SET enable_seqscan = off; SET enable_bitmapscan = off;"
-                      "SET enable_hashjoin = off; SET enable_mergejoin = off;"
-                      "SET plan_cache_mode = force_generic_plan");
-    }
-
     /// Keeps the server from removing rows that are deleted from now on, as a backup does.
     void hold_snapshot() const { other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1"); }
 
-    /// The least of several calls, which are undone: some also do what is due once a second, and
-    /// the first ones of a connection read the system's tables.
-    [[nodiscard]] int pages_of(const std::string& call) const
-    {
-        int least = std::numeric_limits<int>::max();
-        for (int each = 0; each != 10; ++each) {
-            const std::string plan = observer_.sql(
-                "BEGIN; EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) SELECT * FROM " + call);
-            observer_.sql("ROLLBACK");
-            const std::string name = "\"Shared Hit Blocks\": ";
-            least = std::min(least, std::stoi(plan.substr(plan.find(name) + name.size())));
-        }
-        return least;
-    }
-
     [[nodiscard]] int pages_of_job_claim() const
     {
-        return pages_of("skein_claim(NULL, '{q}', '{300}', '{w}', '{NULL}')");
+        return pages_.of("skein_claim(NULL, '{q}', '{300}', '{w}', '{NULL}')");
     }
     [[nodiscard]] int pages_of_message_claim() const
     {
-        return pages_of("skein_harel_claim(0, NULL, false, NULL, '{w}', '{300}', '{true}')");
+        return pages_.of("skein_harel_claim(0, NULL, false, NULL, '{w}', '{300}', '{true}')");
     }
 
     void enqueue(std::size_t count, const enqueue_options& options = {}) const
@@ -79,7 +54,7 @@ protected:
 
     const queue jobs_ = db_.queue("q");
     const transport orders_ = db_.transport();
-    const support::plain_server_connection observer_{support::postgres_connection()};
+    const support::page_counter pages_{schema_};
     int last_group_ = 0;
 };
 
@@ -115,12 +90,12 @@ TEST_F(PostgresFlatness, OfEventsHoldsBesideAnOldSnapshot)
         "skein_publish_events(NULL, 'orders', '{NULL}', '{1}', '{NULL}')";
     sync_wait(events.publish("1"));
     hold_snapshot();
-    const int pages = pages_of(publish_one);
+    const int pages = pages_.of(publish_one);
     for (int each = 0; each != 2'000; ++each) {
         sync_wait(events.publish("1"));
     }
     sync_wait(events.prune({.keep = 0}));
-    EXPECT_LT(pages_of(publish_one), pages + 10);
+    EXPECT_LT(pages_.of(publish_one), pages + 10);
 }
 
 TEST_F(PostgresFlatness, OfJobsHoldsBesideThoseThatCannotBeClaimed)
@@ -151,10 +126,10 @@ TEST_F(PostgresFlatness, OfHeartbeatsHoldsBesideFinishedJobsThatAreKept)
     const std::string extend = "skein_finish(NULL, '{" + std::to_string(held.id()) +
                                "}', '{w}', '{1}', '{extend}', '{60}', '{NULL}', '{NULL}', '{NULL}',"
                                " '{NULL}', '{NULL}', '{NULL}', '{NULL}', '{NULL}', '{NULL}')";
-    const int pages = pages_of(extend);
+    const int pages = pages_.of(extend);
     enqueue(10 * few);
     pass(db_.queue("q", {.keep_finished = 1h}), 10 * few);
-    EXPECT_LT(pages_of(extend), pages + slack);
+    EXPECT_LT(pages_.of(extend), pages + slack);
 }
 
 TEST_F(PostgresFlatness, OfMessagesHoldsBesideThoseThatCannotBeClaimed)

@@ -62,7 +62,7 @@ BEGIN
         SELECT * FROM unnest(names, owners, ttls) WITH ORDINALITY AS g (name, owner, ttl, number)
     ), renewed AS (
         UPDATE skein_locks l SET expires_at = skein_add(ceil(moment)::bigint, g.ttl) FROM given g
-        WHERE l.name = g.name AND l.owner = g.owner AND l.expires_at > moment
+        WHERE l.name = ANY (ARRAY[g.name]) AND l.owner = g.owner AND l.expires_at > moment
         RETURNING l.owner, l.expires_at
     ) -- a lock may be given twice
     SELECT g.number, r.expires_at - moment, r.expires_at FROM given g JOIN renewed r USING (owner)
@@ -74,7 +74,7 @@ constexpr const char* release_lock_sql = R"sql(
 WITH released AS (
     DELETE FROM skein_locks l
     USING unnest($1::text[], $2::text[]) WITH ORDINALITY AS given (name, owner, number)
-    WHERE l.name = given.name AND l.owner = given.owner
+    WHERE l.name = ANY (ARRAY[given.name]) AND l.owner = given.owner
     RETURNING given.number, l.name
 )
 SELECT r.number, pg_notify('skein', 'lock ' || r.name) FROM released r ORDER BY r.number)sql";
@@ -86,6 +86,7 @@ std::shared_ptr<const schema_part> make_lock_schema()
 {
     const auto part = std::make_shared<schema_part>();
     part->name = "locks";
+    part->version = 2;
     part->statements.assign(time_statements.begin(), time_statements.end());
     part->statements.insert(part->statements.end(), number_statements.begin(),
                             number_statements.end());

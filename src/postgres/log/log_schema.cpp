@@ -136,11 +136,11 @@ BEGIN
         WHERE c.topic = its_topic;
     END IF;
     WITH first AS MATERIALIZED (
-        SELECT e.id, e.id <= through OR e.created_at < created_before AS is_over
+        SELECT e.ctid AS place, e.id, e.id <= through OR e.created_at < created_before AS is_over
         FROM skein_events e WHERE e.topic = its_topic AND e.id > since ORDER BY e.id LIMIT 500
     ), gone AS (
         DELETE FROM skein_events e USING first f
-        WHERE e.topic = its_topic AND e.id = f.id AND f.id < coalesce(
+        WHERE e.ctid = f.place AND f.id < coalesce(
             (SELECT min(s.id) FROM first s WHERE s.is_over IS NOT TRUE), 9223372036854775807)
         RETURNING e.id
     )
@@ -167,6 +167,7 @@ const std::shared_ptr<const schema_part>& log_schema()
     static const std::shared_ptr<const schema_part> part = [] {
         const auto made = std::make_shared<schema_part>();
         made->name = "logs";
+        made->version = 2;
         made->statements.assign(time_statements.begin(), time_statements.end());
         made->statements.insert(made->statements.end(), number_statements.begin(),
                                 number_statements.end());

@@ -29,11 +29,11 @@ WHERE p.place IS NOT NULL)sql";
 // Removes at most 500 between two places. Returns how many, and the last of them.
 constexpr const char* prune_notifications_sql = R"sql(
 WITH first AS MATERIALIZED (
-    SELECT channel, id FROM skein_notifications
+    SELECT ctid FROM skein_notifications
     WHERE (created_at, id) > ($1::bigint, $2::bigint) AND (created_at, id) <= ($3::bigint, $4::bigint)
     ORDER BY created_at, id LIMIT 500 FOR UPDATE SKIP LOCKED
 ), gone AS (
-    DELETE FROM skein_notifications n USING first f WHERE n.channel = f.channel AND n.id = f.id
+    DELETE FROM skein_notifications n USING first f WHERE n.ctid = f.ctid
     RETURNING ARRAY[n.created_at, n.id] AS place
 )
 SELECT count(*), (max(place))[1], (max(place))[2] FROM gone)sql";

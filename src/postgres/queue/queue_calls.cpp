@@ -95,15 +95,15 @@ WHERE id = $1 AND worker = $2 AND attempts = $3 AND state IN (0, 2) RETURNING 1)
 
 constexpr std::string_view stop_sql = R"sql(
 UPDATE skein_jobs SET stopping_attempt = attempts
-WHERE queue = $1 AND id = $2 AND state = 2 AND leased_until >= skein_now($3) RETURNING 1)sql";
+WHERE id = $2 AND (queue = $1 AND state = 2 AND leased_until >= skein_now($3)) IS TRUE RETURNING 1)sql";
 
 constexpr std::string_view prune_results_sql = R"sql(
-DELETE FROM skein_job_results WHERE id IN (
+DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
     SELECT id FROM skein_job_results
     WHERE expires_at <= skein_now($1) OR created_at < skein_add(skein_now($1), -$2::bigint)
         OR $3::bigint IS NOT NULL AND (created_at, id) <= (SELECT created_at, id FROM skein_job_results
-            ORDER BY created_at DESC, id DESC OFFSET $3 LIMIT 1)
-    LIMIT 500 FOR UPDATE SKIP LOCKED)
+            WHERE created_at IS NOT NULL ORDER BY created_at DESC, id DESC OFFSET $3 LIMIT 1)
+    LIMIT 500 FOR UPDATE SKIP LOCKED))
 RETURNING 1)sql";
 
 constexpr std::string_view find_end_sql = R"sql(

@@ -68,6 +68,7 @@ WHERE state >= 4)sql",
     R"sql(
 CREATE INDEX IF NOT EXISTS skein_jobs_kept ON skein_jobs (kept_until) WHERE state = 4)sql",
     // `look_at`, here and below: when `skein_forget_keys` looks whether the row is still needed.
+    // An index whose condition always holds is kept from statements that look for a key.
     R"sql(
 CREATE TABLE IF NOT EXISTS skein_job_keys (
     queue TEXT,
@@ -78,7 +79,10 @@ CREATE TABLE IF NOT EXISTS skein_job_keys (
     PRIMARY KEY (queue, key)
 ))sql",
     R"sql(
-CREATE INDEX IF NOT EXISTS skein_job_keys_old ON skein_job_keys (queue, look_at))sql",
+DROP INDEX IF EXISTS skein_job_keys_old)sql",
+    R"sql(
+CREATE INDEX IF NOT EXISTS skein_job_keys_due ON skein_job_keys (queue, look_at)
+WHERE look_at IS NOT NULL)sql",
     R"sql(
 CREATE TABLE IF NOT EXISTS skein_job_limits (
     queue TEXT,
@@ -88,7 +92,10 @@ CREATE TABLE IF NOT EXISTS skein_job_limits (
     PRIMARY KEY (queue, key)
 ))sql",
     R"sql(
-CREATE INDEX IF NOT EXISTS skein_job_limits_old ON skein_job_limits (queue, look_at))sql",
+DROP INDEX IF EXISTS skein_job_limits_old)sql",
+    R"sql(
+CREATE INDEX IF NOT EXISTS skein_job_limits_due ON skein_job_limits (queue, look_at)
+WHERE look_at IS NOT NULL)sql",
     // The last second whose changes `skein_sweep` has made.
     R"sql(
 CREATE TABLE IF NOT EXISTS skein_sweeps (
@@ -116,7 +123,10 @@ CREATE TABLE IF NOT EXISTS skein_job_results (
     R"sql(
 CREATE INDEX IF NOT EXISTS skein_job_results_expiring ON skein_job_results (expires_at))sql",
     R"sql(
-CREATE INDEX IF NOT EXISTS skein_job_results_by_age ON skein_job_results (created_at, id))sql",
+DROP INDEX IF EXISTS skein_job_results_by_age)sql",
+    R"sql(
+CREATE INDEX IF NOT EXISTS skein_job_results_by_time ON skein_job_results (created_at, id)
+WHERE created_at IS NOT NULL)sql",
 };
 
 constexpr std::array helpers{
@@ -137,6 +147,14 @@ BEGIN
         PERFORM pg_notify('skein', 'queue ' || q) FROM (SELECT DISTINCT unnest(queues) AS q) AS n;
     END IF;
 END $$)sql",
+    // Ready and claimed jobs of a key. A condition for both states could also read the held ones.
+    R"sql(
+CREATE OR REPLACE FUNCTION skein_placed_jobs(its_queue TEXT, its_key TEXT)
+RETURNS TABLE (id BIGINT, priority BIGINT, run_at BIGINT, worker TEXT) LANGUAGE sql STABLE AS $$
+    SELECT p.* FROM (VALUES (0), (2)) AS s (state) CROSS JOIN LATERAL (
+        SELECT j.id, j.priority, j.run_at, j.worker FROM skein_jobs j
+        WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state = s.state OFFSET 0) AS p
+$$)sql",
     // Gives the places of a key to the first jobs in the order of claims. Claimed jobs keep theirs.
     R"sql(
 CREATE OR REPLACE FUNCTION skein_share_places(its_queue TEXT, its_key TEXT) RETURNS VOID
@@ -148,12 +166,12 @@ BEGIN
     -- More than a lock: a transaction with an older snapshot must fail, since it would count wrongly.
     UPDATE skein_job_limits l SET most = l.most WHERE l.queue = its_queue AND l.key = its_key
     RETURNING l.most INTO most;
-    SELECT greatest(most - count(*), 0) INTO places FROM skein_jobs j
-    WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state IN (0, 2) AND j.worker IS NOT NULL;
+    SELECT greatest(most - count(*), 0) INTO places FROM skein_placed_jobs(its_queue, its_key) j
+    WHERE j.worker IS NOT NULL;
     -- Claims do not lock the key. So a ready job that is locked may just be claimed, and stays.
     WITH overtaken AS (
-        (SELECT j.id, j.priority, j.run_at FROM skein_jobs j
-        WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state = 0 AND j.worker IS NULL)
+        (SELECT j.id, j.priority, j.run_at FROM skein_placed_jobs(its_queue, its_key) j
+        WHERE j.worker IS NULL)
         UNION ALL
         (SELECT j.id, j.priority, j.run_at FROM skein_jobs j
         WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state = 3
@@ -161,11 +179,10 @@ BEGIN
         ORDER BY priority DESC, run_at, id OFFSET places
     )
     UPDATE skein_jobs SET state = 3 WHERE id = ANY (ARRAY(
-        SELECT j.id FROM overtaken o JOIN skein_jobs j ON j.id = o.id
-        WHERE (j.state = 0 AND j.worker IS NULL) IS TRUE FOR UPDATE OF j SKIP LOCKED));
+        SELECT j.id FROM skein_jobs j WHERE j.id = ANY (ARRAY(SELECT o.id FROM overtaken o))
+            AND (j.state = 0 AND j.worker IS NULL) IS TRUE FOR UPDATE SKIP LOCKED));
     -- No claim changes this count.
-    SELECT greatest(most - count(*), 0) INTO places FROM skein_jobs j
-    WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state IN (0, 2);
+    SELECT greatest(most - count(*), 0) INTO places FROM skein_placed_jobs(its_queue, its_key);
     UPDATE skein_jobs SET state = 0 WHERE id = ANY (ARRAY(
         SELECT j.id FROM skein_jobs j WHERE j.queue = its_queue AND j.limit_key = its_key AND j.state = 3
         ORDER BY j.priority DESC, j.run_at, j.id LIMIT places FOR UPDATE));
@@ -273,28 +290,28 @@ DECLARE
     gone BIGINT;
 BEGIN
     WITH due AS (
-        SELECT k.key, EXISTS (SELECT FROM skein_jobs j
+        SELECT k.ctid AS place, EXISTS (SELECT FROM skein_jobs j
             WHERE j.queue = its_queue AND j.unique_key = k.key AND j.state < 4) AS is_used
         FROM skein_job_keys k WHERE k.queue = its_queue AND k.look_at <= moment
         ORDER BY k.look_at LIMIT 1000 FOR UPDATE SKIP LOCKED
     ), kept AS (
         UPDATE skein_job_keys k SET look_at = moment + 3600 FROM due d
-        WHERE d.is_used AND k.queue = its_queue AND k.key = d.key
+        WHERE d.is_used AND k.ctid = d.place
     )
     DELETE FROM skein_job_keys k USING due d
-    WHERE NOT d.is_used AND k.queue = its_queue AND k.key = d.key;
+    WHERE NOT d.is_used AND k.ctid = d.place;
     GET DIAGNOSTICS gone = ROW_COUNT;
     WITH due AS (
-        SELECT l.key, EXISTS (SELECT FROM skein_jobs j
+        SELECT l.ctid AS place, EXISTS (SELECT FROM skein_jobs j
             WHERE j.queue = its_queue AND j.limit_key = l.key) AS is_used
         FROM skein_job_limits l WHERE l.queue = its_queue AND l.look_at <= moment
         ORDER BY l.look_at LIMIT 1000 FOR UPDATE SKIP LOCKED
     ), kept AS (
         UPDATE skein_job_limits l SET look_at = moment + 3600 FROM due d
-        WHERE d.is_used AND l.queue = its_queue AND l.key = d.key
+        WHERE d.is_used AND l.ctid = d.place
     )
     DELETE FROM skein_job_limits l USING due d
-    WHERE NOT d.is_used AND l.queue = its_queue AND l.key = d.key;
+    WHERE NOT d.is_used AND l.ctid = d.place;
     RETURN gone;
 END $$)sql",
     // What time alone changes: buries jobs that are over, and makes ready what has fallen due or
@@ -323,7 +340,7 @@ BEGIN
     WITH ready AS (
         UPDATE skein_jobs j
         SET state = CASE WHEN j.state = 1 AND j.limit_key IS NOT NULL THEN 3 ELSE 0 END
-        WHERE j.id IN (
+        WHERE j.id = ANY (ARRAY(
             SELECT d.id FROM (SELECT s.id FROM skein_jobs s
                 WHERE s.queue = its_queue AND s.state = 1 AND s.run_at > since
                     AND s.run_at <= moment
@@ -333,7 +350,7 @@ BEGIN
                 WHERE s.queue = its_queue AND s.state = 2 AND s.leased_until > since
                     AND s.leased_until < moment AND s.attempts < s.max_attempts
                     AND (s.expires_at IS NULL OR s.expires_at > moment)
-                ORDER BY s.leased_until LIMIT 1000 FOR UPDATE SKIP LOCKED) AS l)
+                ORDER BY s.leased_until LIMIT 1000 FOR UPDATE SKIP LOCKED) AS l))
         RETURNING j.state, j.limit_key
     )
     SELECT count(*), array_agg(r.limit_key) FILTER (WHERE r.state = 3) INTO made_ready, keys
@@ -390,7 +407,7 @@ BEGIN
         state = CASE WHEN coalesce(due, CASE j.state WHEN 1 THEN j.run_at END) > moment THEN 1
             WHEN j.state = 3 OR j.limit_key IS NOT NULL THEN 3 ELSE 0 END,
         worker = NULL, leased_until = NULL, claimed_at = NULL
-    WHERE j.queue = its_queue AND j.id = its_id AND j.state < 4
+    WHERE j.id = its_id AND (j.queue = its_queue AND j.state < 4) IS TRUE
         AND (j.state <> 2 OR j.leased_until < moment)
         AND j.attempts < j.max_attempts AND (j.expires_at IS NULL OR j.expires_at > moment)
     RETURNING j.limit_key INTO its_limit;
@@ -457,8 +474,8 @@ BEGIN
     RETURNING skein_jobs.id INTO id;
     outcome := 'created';
     IF given.unique_key IS NOT NULL THEN
-        UPDATE skein_jobs j SET is_unique_running = false FROM skein_job_keys k
-        WHERE k.queue = given.queue AND k.key = given.unique_key AND j.id = k.id AND j.state <> 5;
+        UPDATE skein_jobs j SET is_unique_running = false WHERE j.state <> 5 AND j.id = (
+            SELECT k.id FROM skein_job_keys k WHERE k.queue = given.queue AND k.key = given.unique_key);
         UPDATE skein_job_keys k SET id = skein_enqueue_keyed.id, ends_at = skein_add(moment, period),
             look_at = greatest(moment + 60, skein_add(moment, period))
         WHERE k.queue = given.queue AND k.key = given.unique_key;
@@ -493,7 +510,7 @@ BEGIN
     FROM (SELECT DISTINCT unnest(queues[:differing]) AS queue, unnest(priorities[:differing]) AS priority
         ORDER BY 1, 2) AS new
     WHERE NOT EXISTS (SELECT FROM skein_marks m WHERE m.list = 'queue ' || new.queue
-        AND m.level = new.priority AND (greatest(m.first, m.next))[1] <= moment);
+        AND m.level = new.priority AND (greatest(m.first, m.next))[1] <= moment OFFSET 0);
     IF has_keys THEN
         FOR n IN 1 .. cardinality(queues) LOOP
             given.queue := queues[n];
@@ -646,30 +663,37 @@ LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
     moment CONSTANT BIGINT := skein_now(clock);
+    gone BIGINT[];
     held BIGINT[];
     queues TEXT[];
     keys TEXT[];
 BEGIN
-    IF 'ack' = ALL (verbs) AND num_nonnulls(VARIADIC kept) + num_nonnulls(VARIADIC results) = 0 THEN
+    -- The usual call: one statement checks all fences and removes the jobs.
+    IF 'ack' = ALL (verbs) AND num_nonnulls(VARIADIC kept) + num_nonnulls(VARIADIC results) = 0
+        AND workers[1] = ALL (workers) AND all_attempts[1] = ALL (all_attempts)
+    THEN
         WITH done AS (
-            DELETE FROM skein_jobs j
-            USING (SELECT unnest(ids) AS id, unnest(workers) AS worker,
-                unnest(all_attempts) AS attempt, generate_subscripts(ids, 1)::bigint AS number
-                ORDER BY id) AS given
-            WHERE j.id = given.id AND j.worker = given.worker AND j.attempts = given.attempt
-                AND j.state IN (0, 2)
-            RETURNING given.number, j.queue, j.limit_key
+            DELETE FROM skein_jobs j WHERE j.id = ANY (ids) AND j.worker = workers[1]
+                AND j.attempts = all_attempts[1] AND j.state IN (0, 2)
+            RETURNING j.id, j.queue, j.limit_key
         )
-        SELECT array_agg(d.number), array_agg(d.queue), array_agg(d.limit_key)
-        INTO held, queues, keys FROM done d;
-        RETURN QUERY SELECT unnest(held) AS n, NULL::BOOLEAN, NULL::BIGINT, NULL::BOOLEAN ORDER BY n;
+        SELECT array_agg(d.id), array_agg(d.queue), array_agg(d.limit_key)
+        INTO gone, queues, keys FROM done d;
+        IF cardinality(gone) = cardinality(ids) THEN
+            RETURN QUERY
+            SELECT generate_series(1::BIGINT, cardinality(ids)), false, NULL::BIGINT, false;
+        ELSE
+            RETURN QUERY SELECT array_position(ids, g)::BIGINT AS n, false, NULL::BIGINT, false
+            FROM unnest(gone) AS g ORDER BY n;
+        END IF;
     ELSE
         WITH locked AS (
-            SELECT given.id, given.number, j.queue, j.limit_key
-            FROM unnest(ids, workers, all_attempts) WITH ORDINALITY AS given (id, worker, attempt, number)
-            JOIN skein_jobs j ON j.id = given.id AND j.worker = given.worker
-                AND j.attempts = given.attempt AND j.state IN (0, 2)
-            ORDER BY given.id FOR UPDATE OF j
+            SELECT given.id, given.number, l.queue, l.limit_key
+            FROM (SELECT * FROM unnest(ids, workers, all_attempts) WITH ORDINALITY
+                AS g (id, worker, attempt, number) ORDER BY g.id) AS given
+            CROSS JOIN LATERAL (SELECT j.queue, j.limit_key FROM skein_jobs j
+                WHERE j.id = given.id AND j.worker = given.worker AND j.attempts = given.attempt
+                    AND j.state IN (0, 2) FOR UPDATE) AS l
         )
         SELECT array_agg(h.number ORDER BY h.number), array_agg(h.queue), array_agg(h.limit_key)
         INTO held, queues, keys
@@ -681,8 +705,8 @@ BEGIN
         PERFORM skein_save_results(moment, array_agg(ids[n]), array_agg(results[n]),
             array_agg(result_lives[n])) FROM unnest(held) AS n WHERE results[n] IS NOT NULL
             HAVING count(*) > 0;
-        DELETE FROM skein_jobs j USING unnest(held) AS n
-        WHERE verbs[n] = 'ack' AND kept[n] IS NULL AND j.id = ids[n];
+        DELETE FROM skein_jobs j WHERE j.id = ANY (ARRAY(
+            SELECT ids[n] FROM unnest(held) AS n WHERE verbs[n] = 'ack' AND kept[n] IS NULL));
         RETURN QUERY
         WITH done AS (
             UPDATE skein_jobs j SET
@@ -716,15 +740,15 @@ BEGIN
                 ELSE ceil(randoms[n] * least(longest_pauses[n], first_pauses[n] * power(2::float8,
                     (SELECT least(greatest(a.attempts - a.uncounted, 1), 1000) - 1 FROM skein_jobs a
                     WHERE a.id = ids[n]))))::bigint END AS pause) AS p
-            WHERE j.id = ids[n]
+            WHERE j.id = ANY (ARRAY[ids[n]]) AND (verbs[n] <> 'ack' OR kept[n] IS NOT NULL)
             RETURNING j.id, j.state = 5 AS is_dead, j.leased_until, j.stopping_attempt = j.attempts
                 AS is_stopping
         )
         SELECT n, coalesce(d.is_dead, false), d.leased_until, coalesce(d.is_stopping, false)
         FROM unnest(held) AS n LEFT JOIN done d ON d.id = ids[n] ORDER BY n;
-        DELETE FROM skein_jobs j WHERE j.id IN (SELECT o.id FROM skein_jobs o
+        DELETE FROM skein_jobs j WHERE j.id = ANY (ARRAY(SELECT o.id FROM skein_jobs o
             WHERE o.state = 4 AND o.kept_until <= moment
-            ORDER BY o.kept_until LIMIT cardinality(held) * 2 FOR UPDATE SKIP LOCKED);
+            ORDER BY o.kept_until LIMIT cardinality(held) * 2 FOR UPDATE SKIP LOCKED));
     END IF;
     IF num_nonnulls(VARIADIC keys) > 0 THEN
         PERFORM skein_share_all_places(queues, keys);
@@ -740,9 +764,9 @@ BEGIN
     INSERT INTO skein_job_results SELECT r.id, r.result, moment, skein_add(moment, nullif(r.life, 0))
     FROM unnest(ids, results, lives) AS r (id, result, life)
     ON CONFLICT (id) DO UPDATE SET result = EXCLUDED.result, expires_at = EXCLUDED.expires_at;
-    DELETE FROM skein_job_results WHERE id IN (SELECT id FROM skein_job_results
+    DELETE FROM skein_job_results WHERE id = ANY (ARRAY(SELECT id FROM skein_job_results
         WHERE expires_at <= moment ORDER BY expires_at LIMIT cardinality(ids) * 2
-        FOR UPDATE SKIP LOCKED);
+        FOR UPDATE SKIP LOCKED));
 END $$)sql",
 };
 
@@ -792,7 +816,7 @@ DECLARE
     holder BIGINT;
 BEGIN
     PERFORM skein_need_new_numbers();
-    DELETE FROM skein_jobs j WHERE j.queue = its_queue AND j.id = its_id AND j.state = 5
+    DELETE FROM skein_jobs j WHERE j.id = its_id AND (j.queue = its_queue AND j.state = 5) IS TRUE
     RETURNING * INTO letter;
     IF NOT FOUND THEN
         RETURN;
@@ -816,8 +840,8 @@ BEGIN
         letter.headers, letter.errors, letter.checkpoint, letter.unique_key,
         letter.is_unique_running, letter.limit_key)
     RETURNING id INTO made;
-    UPDATE skein_jobs j SET is_unique_running = false FROM skein_job_keys k
-    WHERE k.queue = its_queue AND k.key = letter.unique_key AND j.id = k.id AND j.state <> 5;
+    UPDATE skein_jobs j SET is_unique_running = false WHERE j.state <> 5 AND j.id = (
+        SELECT k.id FROM skein_job_keys k WHERE k.queue = its_queue AND k.key = letter.unique_key);
     UPDATE skein_job_keys k SET id = made, ends_at = CASE WHEN k.id = its_id THEN k.ends_at END,
         look_at = greatest(k.look_at, moment + 60)
     WHERE k.queue = its_queue AND k.key = letter.unique_key;
@@ -835,7 +859,8 @@ DECLARE
     times BIGINT[];
 BEGIN
     WITH removed AS (
-        DELETE FROM skein_jobs j WHERE j.id = ANY (ids) AND j.state = 5 RETURNING j.id, j.ended_at
+        DELETE FROM skein_jobs j WHERE j.id = ANY (ids) AND (j.state = 5) IS TRUE
+        RETURNING j.id, j.ended_at
     )
     SELECT array_agg(r.id), array_agg(r.ended_at) INTO gone, times FROM removed r;
     IF gone IS NOT NULL THEN
@@ -913,7 +938,7 @@ const std::shared_ptr<const schema_part>& queue_schema()
     static const std::shared_ptr<const schema_part> part = [] {
         const auto made = std::make_shared<schema_part>();
         made->name = "queues";
-        made->version = 3;
+        made->version = 4;
         made->statements.assign(mark_statements.begin(), mark_statements.end());
         made->statements.insert(made->statements.end(), time_statements.begin(),
                                 time_statements.end());

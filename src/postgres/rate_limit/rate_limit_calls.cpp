@@ -18,7 +18,10 @@ CREATE TABLE IF NOT EXISTS skein_rate_windows (
     PRIMARY KEY (name, starts_at)
 ))sql",
     R"sql(
-CREATE INDEX IF NOT EXISTS skein_rate_windows_by_time ON skein_rate_windows (starts_at))sql",
+DROP INDEX IF EXISTS skein_rate_windows_by_time)sql",
+    // An expression, so that no statement takes this index to find the window of one name.
+    R"sql(
+CREATE INDEX IF NOT EXISTS skein_rate_windows_by_start ON skein_rate_windows ((starts_at + 0)))sql",
     // `arrival`, in epoch microseconds, is when the whole burst is available again.
     R"sql(
 CREATE TABLE IF NOT EXISTS skein_paced_limits (
@@ -93,14 +96,14 @@ DECLARE
     windows BIGINT;
     paced BIGINT;
 BEGIN
-    DELETE FROM skein_rate_windows WHERE (name, starts_at) IN (
-        SELECT w.name, w.starts_at FROM skein_rate_windows w
-        WHERE w.starts_at < skein_add(skein_now(clock), -age)
-        ORDER BY w.starts_at LIMIT 500 FOR UPDATE SKIP LOCKED);
+    DELETE FROM skein_rate_windows WHERE ctid = ANY (ARRAY(
+        SELECT w.ctid FROM skein_rate_windows w
+        WHERE w.starts_at + 0 < (SELECT skein_add(skein_now(clock), -age))
+        ORDER BY w.starts_at + 0 LIMIT 500 FOR UPDATE SKIP LOCKED));
     GET DIAGNOSTICS windows = ROW_COUNT;
-    DELETE FROM skein_paced_limits WHERE key IN (
-        SELECT l.key FROM skein_paced_limits l WHERE l.arrival <= skein_microsecond(clock)
-        ORDER BY l.arrival LIMIT 500 - windows FOR UPDATE SKIP LOCKED);
+    DELETE FROM skein_paced_limits WHERE key = ANY (ARRAY(
+        SELECT l.key FROM skein_paced_limits l WHERE l.arrival <= (SELECT skein_microsecond(clock))
+        ORDER BY l.arrival LIMIT 500 - windows FOR UPDATE SKIP LOCKED));
     GET DIAGNOSTICS paced = ROW_COUNT;
     IF windows > 0 THEN
         PERFORM pg_notify('skein', 'rate limits'); -- the current window may be among them
@@ -113,6 +116,7 @@ std::shared_ptr<const schema_part> make_rate_limit_schema()
 {
     const auto part = std::make_shared<schema_part>();
     part->name = "rate limits";
+    part->version = 2;
     part->statements.assign(time_statements.begin(), time_statements.end());
     part->statements.insert(part->statements.end(), rate_limit_statements.begin(),
                             rate_limit_statements.end());

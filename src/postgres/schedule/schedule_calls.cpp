@@ -155,14 +155,14 @@ FROM (SELECT coalesce($1::float8, extract(epoch FROM clock_timestamp())::float8)
             = $3::bigint
         THEN (SELECT min(next_at) FROM skein_schedules WHERE is_enabled AND next_at > $2)
         ELSE (SELECT min(next_at) FROM skein_schedules WHERE is_enabled) END AS next) AS l
-LEFT JOIN skein_schedules s ON l.next <= l.moment AND s.is_enabled AND s.next_at <= l.moment
-ORDER BY s.name)sql";
+LEFT JOIN skein_schedules s ON l.next <= l.moment AND s.is_enabled AND s.next_at <= floor(l.moment)::bigint
+ORDER BY s.name || '')sql";
 
 // With the state of the last job.
 constexpr std::string_view shown_sql = R"sql(
 SELECT <columns>, j.state = 2 AND j.leased_until >= skein_now($1), e.outcome, e.result, e.last_error,
     e.died_at
-FROM skein_schedules s LEFT JOIN skein_jobs j ON j.id = s.last_job
+FROM skein_schedules s LEFT JOIN skein_jobs j ON j.id = ANY (ARRAY[s.last_job])
 LEFT JOIN LATERAL skein_find_end($1, s.last_job) e ON s.last_job IS NOT NULL)sql";
 
 constexpr std::string_view list_sql_end = R"sql(

@@ -11,7 +11,7 @@ namespace {
 constexpr std::string_view attach_message_sql = R"sql(
 SELECT m.event, g.lock_expiry, m.headers, m.attempts
 FROM harel_transport_messages m JOIN harel_transport_groups g ON g.group_id = m.group_id
-WHERE m.seq = $1 AND m.group_id = $2 AND g.locked_by = $3)sql";
+WHERE m.seq = $1 AND m.group_id = $2 AND (g.locked_by = $3) IS TRUE)sql";
 
 constexpr std::string_view unpark_sql = R"sql(
 UPDATE harel_transport_groups SET locked_by = NULL, lock_expiry = NULL

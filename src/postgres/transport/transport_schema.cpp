@@ -250,9 +250,11 @@ BEGIN
             FROM (SELECT c.place, c.group_id, c.had_lapsed, m.*
                 FROM unnest(places, names, lapses) WITH ORDINALITY
                     AS c (place, group_id, had_lapsed, number)
-                CROSS JOIN LATERAL (SELECT m.seq, m.event, m.headers, m.attempts
-                    FROM harel_transport_messages m WHERE m.group_id = c.group_id
-                    ORDER BY m.seq LIMIT 1) AS m
+                CROSS JOIN LATERAL (SELECT m.ctid AS head, m.seq, m.event, m.headers, m.attempts
+                    FROM harel_transport_messages m
+                    -- With an equality, the index of all messages could give the order, too.
+                    WHERE m.group_id BETWEEN c.group_id AND c.group_id
+                    ORDER BY m.group_id, m.seq LIMIT 1) AS m
                 ORDER BY c.number) AS h
         ), leased AS (
             UPDATE harel_transport_groups g
@@ -261,7 +263,7 @@ BEGIN
             FROM heads h WHERE g.ctid = h.place
         ), counted AS (
             UPDATE harel_transport_messages m SET attempts = m.attempts + 1
-            FROM heads h WHERE m.seq = h.seq AND are_counted[h.number]
+            FROM heads h WHERE m.ctid = h.head AND are_counted[h.number]
         )
         SELECT h.number, NULL::DOUBLE PRECISION, h.seq, h.group_id, h.event,
             moment + lengths[h.number], h.had_lapsed, h.headers,
@@ -276,8 +278,8 @@ BEGIN
             PERFORM skein_harel_raise_mark(10, moment);
         END IF;
         EXIT WHEN served = cardinality(names);
-        DELETE FROM harel_transport_groups g WHERE g.group_id = ANY (names)
-            AND NOT EXISTS (SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id);
+        DELETE FROM harel_transport_groups g WHERE g.group_id = ANY (names) AND NOT EXISTS (
+            SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id OFFSET 0);
     END LOOP;
     IF done < most THEN
         RETURN QUERY
@@ -288,6 +290,13 @@ BEGIN
     END IF;
 END $$)sql",
 
+    // Where messages are. Without the order, a plan could read all of the index by group instead.
+    R"sql(
+CREATE OR REPLACE FUNCTION skein_harel_places(seqs BIGINT[]) RETURNS TID[] LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN ARRAY(SELECT m.ctid FROM harel_transport_messages m WHERE m.seq = ANY (seqs)
+        ORDER BY m.seq);
+END $$)sql",
     // What the holders of claims do: ack, release, park, extend, move to another group, or bury
     // among the dead letters of a queue. Returns the numbers of those whose fence holds; of two
     // endings of one message, the first counts. Extensions come in calls of their own.
@@ -302,33 +311,34 @@ DECLARE
     held BIGINT[];
     places TID[];
     removed BIGINT[];
+    messages TID[]; -- they stay where they are, since their groups are locked
 BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
-    WITH locked AS (
-        SELECT given.number, given.verb, g.ctid AS place
-        FROM (SELECT unnest(group_ids) AS group_id, unnest(tokens) AS token, unnest(verbs) AS verb,
-            generate_subscripts(group_ids, 1)::bigint AS number) AS given
-        JOIN harel_transport_groups g
-            ON g.group_id = given.group_id AND g.locked_by = given.token
-        ORDER BY given.group_id COLLATE "C" FOR UPDATE OF g
-    )
-    SELECT array_agg(h.number), array_agg(h.place),
-        array_agg(h.number) FILTER (WHERE h.verb IN ('ack', 'move', 'bury'))
+    SELECT array_agg(given.number), array_agg(l.place),
+        array_agg(given.number) FILTER (WHERE given.verb IN ('ack', 'move', 'bury'))
     INTO held, places, removed
-    FROM (SELECT *, min(number) OVER (PARTITION BY place) AS first FROM locked) AS h
-    WHERE h.number = h.first OR h.verb = 'extend';
+    FROM (SELECT DISTINCT ON (group_id COLLATE "C", token, extension) *
+        FROM (SELECT *, CASE verb WHEN 'extend' THEN number END AS extension
+            FROM (SELECT unnest(group_ids) AS group_id, unnest(tokens) AS token, unnest(verbs) AS verb,
+                generate_subscripts(group_ids, 1)::bigint AS number) AS numbered) AS all_given
+        ORDER BY group_id COLLATE "C", token, extension, number) AS given
+    CROSS JOIN LATERAL (SELECT g.ctid AS place FROM harel_transport_groups g
+        WHERE g.group_id = given.group_id AND (g.locked_by = given.token) IS TRUE FOR UPDATE) AS l;
     IF held IS NULL THEN
         RETURN;
     END IF;
     IF true = ANY (are_untried) THEN
+        messages := skein_harel_places(
+            ARRAY(SELECT seqs[n] FROM unnest(held) AS n WHERE are_untried[n]));
         UPDATE harel_transport_messages m SET attempts = m.attempts - 1
-        FROM unnest(held) AS n WHERE m.seq = seqs[n] AND are_untried[n] AND m.attempts > 0;
+        WHERE m.ctid = ANY (messages) AND m.attempts > 0;
     END IF;
     IF removed IS NOT NULL THEN
-        DELETE FROM harel_transport_messages m USING unnest(removed) AS n WHERE m.seq = seqs[n];
+        messages := skein_harel_places(ARRAY(SELECT seqs[n] FROM unnest(removed) AS n));
+        DELETE FROM harel_transport_messages m WHERE m.ctid = ANY (messages);
         DELETE FROM harel_transport_groups g USING unnest(held, places) AS h (n, place)
         WHERE g.ctid = h.place AND verbs[n] IN ('ack', 'move', 'bury') AND NOT EXISTS (
-            SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id);
+            SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id OFFSET 0);
     END IF;
     UPDATE harel_transport_groups g
     SET locked_by = CASE verbs[n] WHEN 'extend' THEN g.locked_by WHEN 'park' THEN '__parked__' END,
@@ -363,7 +373,7 @@ std::shared_ptr<const schema_part> transport_schema(const std::string& prefix)
 {
     const auto part = std::make_shared<schema_part>();
     part->name = "transport " + prefix + '_';
-    part->version = 3;
+    part->version = 4;
     part->statements.assign(mark_statements.begin(), mark_statements.end());
     for (const char* each : statements) {
         part->statements.push_back(for_prefix(each, prefix));

@@ -1,0 +1,123 @@
+// A session keeps its plans while the tables grow, and those of a queue are often empty. So a call
+// must not depend on what the planner believed about their size.
+
+#include "postgres/page_counter.hpp"
+#include "postgres/postgres_fixture.hpp"
+
+#include <skein/postgres/schema_text.hpp>
+
+#include <array>
+#include <map>
+
+namespace {
+
+using namespace skein;
+
+/// What the calls work on: jobs 1 to 4 are claimed, 5 is dead, 6 is due and 7 is held.
+constexpr const char* few_rows = R"sql(
+INSERT INTO skein_jobs (queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
+    worker, leased_until, limit_key, unique_key, ended_at, last_error)
+SELECT 'q', state, '1', 0, 900, 1, 3, 900, CASE state WHEN 2 THEN 'w' END, 2000,
+    CASE WHEN n >= 4 THEN 'tenant' END, CASE n WHEN 5 THEN 'dead' END, 900, 'why'
+FROM unnest('{2,2,2,2,5,1,3}'::int[]) WITH ORDINALITY AS s (state, n);
+INSERT INTO skein_job_limits VALUES ('q', 'tenant', 1, 5000), ('q', 'forgotten', 1, 900);
+INSERT INTO skein_job_keys VALUES ('q', 'forgotten', 0, NULL, 900);
+INSERT INTO skein_job_results VALUES (100, '1', 900, 950);
+INSERT INTO harel_transport_groups VALUES ('g', 'w', 2000), ('h', 'w', 2000), ('free', NULL, NULL);
+INSERT INTO harel_transport_messages (group_id, event) VALUES ('g', '1'), ('h', '1'), ('free', '1');
+INSERT INTO skein_locks VALUES ('l', 'w', 2000, 1);
+INSERT INTO skein_rate_windows VALUES ('old', 0, 1);
+INSERT INTO skein_paced_limits VALUES ('old', 0);
+INSERT INTO skein_events (topic, id, payload, created_at) VALUES ('t', 1, '1', 900))sql";
+
+/// Rows that no call is about, in each state and in front of the others where an index allows it.
+constexpr const char* crowd = R"sql(
+CREATE TEMPORARY TABLE crowd AS SELECT n, 'a' || n AS name FROM generate_series(1000, 21000) AS n;
+INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, max_attempts, created_at,
+    leased_until, kept_until, ended_at, limit_key)
+SELECT -(n * 6 + state), 'q', state, '1', -1, 5000, 3, 900, 5000, 5000, 0,
+    CASE WHEN state IN (1, 3) THEN 'tenant' END
+FROM crowd, generate_series(0, 5) AS state;
+INSERT INTO skein_job_limits SELECT 'q', name, 1, 5000 FROM crowd;
+INSERT INTO skein_job_keys SELECT 'q', name, 0, NULL, 5000 FROM crowd;
+INSERT INTO skein_job_results SELECT -n, '1', 0, 5000 FROM crowd;
+INSERT INTO skein_marks (list, level) SELECT name, 0 FROM crowd;
+INSERT INTO harel_transport_groups SELECT name, 'w', 5000 FROM crowd;
+INSERT INTO harel_transport_messages (seq, group_id, event) SELECT -n, name, '1' FROM crowd;
+INSERT INTO skein_locks SELECT name, 'w', 5000, 1 FROM crowd;
+INSERT INTO skein_rate_windows SELECT name, 1000, 1 FROM crowd;
+INSERT INTO skein_paced_limits SELECT name, 5000000000 FROM crowd;
+INSERT INTO skein_events (topic, id, payload, created_at) SELECT 'a', n, '1', 900 FROM crowd)sql";
+
+constexpr std::array calls{
+    "skein_enqueue(1000, '{q}', '{1}', '{0}', '{}', '{}', '{3}', '{}', '{}', '{key}', '{true}',"
+    " '{}', '{skip}', '{tenant}', '{1}')",
+    "skein_claim(1000, '{q}', '{300}', '{w}', '{}')",
+    "skein_finish(1000, '{1,4}', '{w,w}', '{1,1}', '{ack,ack}', '{}', '{}', '{}', '{}', '{}', '{}',"
+    " '{}', '{}', '{}', '{}')",
+    "skein_finish(1000, '{1,2,3}', '{w,w,w}', '{1,1,1}', '{ack,retry,fail}', '{0,5,0}', '{}', '{}',"
+    " '{}', '{}', '{}', '{1}', '{60}', '{}', '{}')",
+    "skein_change('q', 6, 1000, '2', NULL, NULL, 5)",
+    "skein_cancel('q', '{6}')",
+    "skein_redrive(1000, 'q', 5)",
+    "skein_remove_letters('{5}')",
+    "skein_find_end(1000, 1)",
+    "skein_harel_publish('{g}', '{1}', '{0}', '{}', '{true}', '{}')",
+    "skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",
+    "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{ack,release}', '{}', '{false,true}',"
+    " '{}', '{}', '{}', '{}', '{}', '{}', '{}')",
+    "skein_renew_locks(1000, '{l}', '{w}', '{60}')",
+    "skein_take_in_window(1000, 'r', 5, 10, 1)",
+    "skein_take_paced(1000, 'r', 5, 10, 1)",
+    "skein_prune_rate_limits(1000, 500)",
+    "skein_prune_events('t', 0, 1, NULL, false)",
+};
+
+struct belief {
+    const char* name;
+    const char* statement; ///< for each table, whose name replaces %s
+};
+
+class PostgresPlans : public support::postgres_fixture,
+                      public ::testing::WithParamInterface<belief> {
+protected:
+    PostgresPlans()
+    {
+        other_.sql("CREATE SCHEMA \"" + schema_ + "\"; SET search_path TO \"" + schema_ + "\";" +
+                   postgres::schema_text());
+        for_each_table("ALTER TABLE %s SET (autovacuum_enabled = false)");
+        other_.sql(few_rows);
+    }
+
+    void for_each_table(const std::string& statement) const
+    {
+        other_.sql("DO $$ DECLARE name TEXT; BEGIN FOR name IN SELECT tablename FROM pg_tables"
+                   " WHERE schemaname = current_schema() LOOP EXECUTE format($s$" +
+                   statement + "$s$, name); END LOOP; END $$");
+    }
+};
+
+TEST_P(PostgresPlans, ReadNoMoreOnceTheTablesHaveGrown)
+{
+    for_each_table(GetParam().statement);
+    const support::page_counter pages(schema_);
+    std::map<std::string, int> before;
+    for (const char* const each : calls) {
+        before[each] = pages.of(each);
+    }
+    other_.sql(crowd);
+    for (const char* const each : calls) {
+        // Each index is up to two pages deeper.
+        EXPECT_LT(pages.of(each), 2 * before[each] + 25) << each;
+    }
+}
+
+INSTANTIATE_TEST_SUITE_P(OfTables, PostgresPlans,
+                         ::testing::Values(belief{"ThatAreNew", "SELECT '%s'"},
+                                           belief{"ThatAreSmall", "ANALYZE %s"},
+                                           belief{"ThatWereDrained",
+                                                  "UPDATE pg_class SET relpages = 1, reltuples = 0"
+                                                  " WHERE oid = '%s'::regclass"}),
+                         [](const auto& each) { return each.param.name; });
+
+} // namespace
