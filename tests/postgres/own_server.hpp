@@ -16,6 +16,11 @@ namespace skein::support {
 class own_server {
 public:
     own_server() { control("start"); }
+    /// Instead of a server, pgbouncer in front of the one of all tests.
+    explicit own_server(const std::string& pool_mode)
+    {
+        control("pooler", paths::postgres_server + (' ' + pool_mode));
+    }
     ~own_server() { control("stop"); }
 
     /// Kills its processes, and starts it again.
@@ -30,10 +35,10 @@ public:
     }
 
 private:
-    void control(const std::string& command) const
+    void control(const std::string& command, const std::string& arguments = "") const
     {
-        const std::string line =
-            std::string(paths::postgres_server_program) + ' ' + command + ' ' + file_.string();
+        const std::string line = std::string(paths::postgres_server_program) + ' ' + command + ' ' +
+                                 file_.string() + ' ' + arguments;
         EXPECT_EQ(std::system(line.c_str()), 0);
     }
 

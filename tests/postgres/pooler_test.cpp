@@ -1,0 +1,56 @@
+// What works through pgbouncer.
+
+#include "postgres/own_server.hpp"
+#include "postgres/postgres_fixture.hpp"
+
+#include <skein/postgres/outbox.hpp>
+
+#include <future>
+
+namespace {
+
+using namespace skein;
+
+class PostgresPooler : public support::postgres_fixture {};
+
+TEST_F(PostgresPooler, InSessionModeServesADatabase)
+{
+    const support::own_server pooler("session");
+    // The later ones get the sessions that the first has left.
+    for (int start = 0; start != 3; ++start) {
+        const postgres::database pooled(pooler.connection(), {.schema = schema_});
+        const queue jobs = pooled.queue("q");
+        auto claimed = std::async(std::launch::async, [&] { return sync_wait(jobs.claim()); });
+        sync_wait(db_.queue("q").enqueue("1"));
+        job held = claimed.get();
+        const auto finish = [&](postgres::transaction& tx) { return held.ack(tx); };
+        EXPECT_TRUE(sync_wait(pooled.transaction(finish)));
+    }
+}
+
+TEST_F(PostgresPooler, InTransactionModeServesAnOutbox)
+{
+    sync_wait(db_.queue("q").counts()); // makes the tables
+    const support::own_server pooler("transaction");
+    const support::plain_server_connection first(pooler.connection());
+    const support::plain_server_connection second(pooler.connection());
+    for (const support::plain_server_connection* each : {&first, &second, &first}) {
+        each->sql("BEGIN");
+        postgres::outbox(each->handle(), {.schema = schema_}).enqueue("q", "1");
+        each->sql("COMMIT");
+    }
+    EXPECT_EQ(sync_wait(db_.queue("q").counts()).pending, 3U);
+}
+
+TEST_F(PostgresPooler, InTransactionModeIsNamedByTheErrorsOfADatabase)
+{
+    const support::own_server pooler("transaction");
+    const postgres::database first(pooler.connection(), {.schema = schema_});
+    const postgres::database second(pooler.connection(), {.schema = schema_});
+    sync_wait(first.queue("q").enqueue("1"));
+    EXPECT_THAT([&] { sync_wait(second.queue("q").enqueue("2")); },
+                ::testing::ThrowsMessage<error>(::testing::HasSubstr("in session mode")));
+    EXPECT_EQ(sync_wait(db_.queue("q").counts()).pending, 1U);
+}
+
+} // namespace
