@@ -120,6 +120,10 @@ if(Asio_VERSION VERSION_LESS 1.26)
     # FindAsio.cmake sets this for clang alone; g++ finds the same by itself.
     list(APPEND skein_pc_cflags -DASIO_HAS_CO_AWAIT=1)
 endif()
+if(Asio_INCLUDE_DIR AND NOT Asio_INCLUDE_DIR IN_LIST CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES)
+    # A program must use the Asio that the library was built with.
+    list(APPEND skein_pc_cflags -isystem${Asio_INCLUDE_DIR})
+endif()
 set(skein_pc_libs "")
 if(skein_type STREQUAL STATIC_LIBRARY)
     list(APPEND skein_pc_cflags -DSKEIN_STATIC_DEFINE)

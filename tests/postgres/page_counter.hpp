@@ -8,16 +8,18 @@
 
 namespace skein::support {
 
-/// A session that plans as skein's do. It counts what calls read, in pages of 8 kB: time would
-/// depend on the machine.
+/// A session that counts what calls read, in pages of 8 kB: time would depend on the machine.
 class page_counter {
 public:
-    explicit page_counter(const std::string& schema)
+    /// How skein's own sessions plan.
+    static constexpr const char* by_index =
+        "SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_hashjoin = off;"
+        "SET enable_mergejoin = off; SET jit = off";
+
+    explicit page_counter(const std::string& schema, const std::string& settings = by_index)
     {
-        session_.sql("SET search_path TO \"" + schema +
-                     "\"; SET enable_seqscan = off; SET enable_bitmapscan = off;"
-                     "SET enable_hashjoin = off; SET enable_mergejoin = off; SET jit = off;"
-                     "SET plan_cache_mode = force_generic_plan; SET statement_timeout = 120000");
+        session_.sql("SET search_path TO \"" + schema + "\"; SET statement_timeout = 120000;" +
+                     "SET plan_cache_mode = force_generic_plan;" + settings);
     }
 
     /// The least of several calls, which are undone: some also do what is due once a second, and
@@ -34,6 +36,8 @@ public:
         }
         return least;
     }
+
+    void plan_again() const { session_.sql("DISCARD PLANS"); }
 
 private:
     const plain_server_connection session_{postgres_connection()};

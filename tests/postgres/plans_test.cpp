@@ -7,7 +7,9 @@
 #include <skein/postgres/schema_text.hpp>
 
 #include <array>
-#include <map>
+#include <string>
+#include <tuple>
+#include <vector>
 
 namespace {
 
@@ -49,10 +51,10 @@ INSERT INTO skein_rate_windows SELECT name, 1000, 1 FROM crowd;
 INSERT INTO skein_paced_limits SELECT name, 5000000000 FROM crowd;
 INSERT INTO skein_events (topic, id, payload, created_at) SELECT 'a', n, '1', 900 FROM crowd)sql";
 
-constexpr std::array calls{
+/// These also run in sessions of users, which plan as they like.
+constexpr std::array calls_in_transactions{
     "skein_enqueue(1000, '{q}', '{1}', '{0}', '{}', '{}', '{3}', '{}', '{}', '{key}', '{true}',"
     " '{}', '{skip}', '{tenant}', '{1}')",
-    "skein_claim(1000, '{q}', '{300}', '{w}', '{}')",
     "skein_finish(1000, '{1,4}', '{w,w}', '{1,1}', '{ack,ack}', '{}', '{}', '{}', '{}', '{}', '{}',"
     " '{}', '{}', '{}', '{}')",
     "skein_finish(1000, '{1,2,3}', '{w,w,w}', '{1,1,1}', '{ack,retry,fail}', '{0,5,0}', '{}', '{}',"
@@ -60,18 +62,27 @@ constexpr std::array calls{
     "skein_change('q', 6, 1000, '2', NULL, NULL, 5)",
     "skein_cancel('q', '{6}')",
     "skein_redrive(1000, 'q', 5)",
-    "skein_remove_letters('{5}')",
-    "skein_find_end(1000, 1)",
     "skein_harel_publish('{g}', '{1}', '{0}', '{}', '{true}', '{}')",
-    "skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",
     "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{ack,release}', '{}', '{false,true}',"
     " '{}', '{}', '{}', '{}', '{}', '{}', '{}')",
     "skein_renew_locks(1000, '{l}', '{w}', '{60}')",
     "skein_take_in_window(1000, 'r', 5, 10, 1)",
     "skein_take_paced(1000, 'r', 5, 10, 1)",
+};
+
+constexpr std::array other_calls{
+    "skein_claim(1000, '{q}', '{300}', '{w}', '{}')",
+    "skein_remove_letters('{5}')",
+    "skein_find_end(1000, 1)",
+    "skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",
     "skein_prune_rate_limits(1000, 500)",
     "skein_prune_events('t', 0, 1, NULL, false)",
 };
+
+int with_deeper_indexes(int pages)
+{
+    return 2 * pages + 25;
+}
 
 struct belief {
     const char* name;
@@ -100,15 +111,24 @@ protected:
 TEST_P(PostgresPlans, ReadNoMoreOnceTheTablesHaveGrown)
 {
     for_each_table(GetParam().statement);
-    const support::page_counter pages(schema_);
-    std::map<std::string, int> before;
-    for (const char* const each : calls) {
-        before[each] = pages.of(each);
+    const support::page_counter of_skein(schema_);
+    const support::page_counter of_user(schema_, "");
+    std::vector<std::tuple<const support::page_counter*, const char*, int>> before;
+    for (const char* const each : calls_in_transactions) {
+        before.emplace_back(&of_user, each, of_user.of(each));
+    }
+    for (const char* const each : other_calls) {
+        before.emplace_back(&of_skein, each, of_skein.of(each));
     }
     other_.sql(crowd);
-    for (const char* const each : calls) {
-        // Each index is up to two pages deeper.
-        EXPECT_LT(pages.of(each), 2 * before[each] + 25) << each;
+    for (const auto& [session, call, pages] : before) {
+        EXPECT_LT(session->of(call), with_deeper_indexes(pages)) << call;
+    }
+    // New plans know the size of the tables, but nothing of their new rows.
+    of_skein.plan_again();
+    of_user.plan_again();
+    for (const auto& [session, call, pages] : before) {
+        EXPECT_LT(session->of(call), with_deeper_indexes(pages)) << "planned again: " << call;
     }
 }
 

@@ -78,6 +78,21 @@ TEST_F(PostgresSharing, GivesEachMessageToOneWorkerInOrder)
     EXPECT_EQ(done, groups * messages);
 }
 
+/// The first rows of two partitions have the same place.
+TEST_F(PostgresSharing, AcknowledgesOneMessageOfATableThatAnotherProgramHasPartitioned)
+{
+    other_.sql(
+        "CREATE TABLE parted_transport_messages (seq BIGSERIAL PRIMARY KEY,"
+        " group_id TEXT NOT NULL, event TEXT NOT NULL) PARTITION BY RANGE (seq);"
+        "CREATE TABLE early PARTITION OF parted_transport_messages FOR VALUES FROM (1) TO (2);"
+        "CREATE TABLE late PARTITION OF parted_transport_messages DEFAULT");
+    const transport parted = db_.transport({.prefix = "parted"});
+    sync_wait(parted.publish("a", "1"));
+    sync_wait(parted.publish("b", "2"));
+    EXPECT_TRUE(sync_wait(sync_wait(parted.claim()).ack()));
+    EXPECT_EQ(sync_wait(parted.counts()).messages, 1U);
+}
+
 // What programs do that know only the format.
 TEST_F(PostgresSharing, WorksBesideProgramsThatKnowOnlyTheFormat)
 {

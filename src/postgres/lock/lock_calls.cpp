@@ -26,7 +26,8 @@ CREATE SEQUENCE IF NOT EXISTS skein_fences)sql",
 CREATE OR REPLACE FUNCTION skein_acquire_lock(clock DOUBLE PRECISION, its_name TEXT, its_owner TEXT,
     ttl BIGINT)
 RETURNS TABLE (number BIGINT, left_s DOUBLE PRECISION, expires_at BIGINT, fence BIGINT)
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
     moment CONSTANT DOUBLE PRECISION := coalesce(clock, extract(epoch FROM clock_timestamp()));
@@ -52,7 +53,8 @@ END $$)sql",
 CREATE OR REPLACE FUNCTION skein_renew_locks(clock DOUBLE PRECISION, names TEXT[], owners TEXT[],
     ttls BIGINT[])
 RETURNS TABLE (number BIGINT, left_s DOUBLE PRECISION, expires_at BIGINT)
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
     moment CONSTANT DOUBLE PRECISION := coalesce(clock, extract(epoch FROM clock_timestamp()));

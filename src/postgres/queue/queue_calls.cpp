@@ -99,11 +99,19 @@ WHERE id = $2 AND (queue = $1 AND state = 2 AND leased_until >= skein_now($3)) I
 
 constexpr std::string_view prune_results_sql = R"sql(
 DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
-    SELECT id FROM skein_job_results
-    WHERE expires_at <= skein_now($1) OR created_at < skein_add(skein_now($1), -$2::bigint)
-        OR $3::bigint IS NOT NULL AND (created_at, id) <= (SELECT created_at, id FROM skein_job_results
-            WHERE created_at IS NOT NULL ORDER BY created_at DESC, id DESC OFFSET $3 LIMIT 1)
-    LIMIT 500 FOR UPDATE SKIP LOCKED))
+    SELECT id FROM (SELECT id FROM skein_job_results WHERE expires_at <= (SELECT skein_now($1))
+        ORDER BY expires_at LIMIT 500 FOR UPDATE SKIP LOCKED) AS expired
+    UNION
+    SELECT id FROM (SELECT id FROM skein_job_results
+        WHERE created_at < (SELECT skein_add(skein_now($1), -$2::bigint))
+        ORDER BY created_at, id LIMIT 500 FOR UPDATE SKIP LOCKED) AS too_old
+    UNION
+    SELECT id FROM (SELECT id FROM skein_job_results
+        WHERE $3::bigint IS NOT NULL AND created_at IS NOT NULL
+            AND (created_at, id) <= (SELECT created_at, id FROM skein_job_results
+                WHERE created_at IS NOT NULL ORDER BY created_at DESC, id DESC OFFSET $3 LIMIT 1)
+        ORDER BY created_at, id LIMIT 500 FOR UPDATE SKIP LOCKED) AS too_many
+    LIMIT 500))
 RETURNING 1)sql";
 
 constexpr std::string_view find_end_sql = R"sql(

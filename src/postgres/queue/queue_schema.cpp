@@ -68,7 +68,8 @@ WHERE state >= 4)sql",
     R"sql(
 CREATE INDEX IF NOT EXISTS skein_jobs_kept ON skein_jobs (kept_until) WHERE state = 4)sql",
     // `look_at`, here and below: when `skein_forget_keys` looks whether the row is still needed.
-    // An index whose condition always holds is kept from statements that look for a key.
+    // Its index has another collation than the primary key, so that no plan takes one for the
+    // other.
     R"sql(
 CREATE TABLE IF NOT EXISTS skein_job_keys (
     queue TEXT,
@@ -79,10 +80,7 @@ CREATE TABLE IF NOT EXISTS skein_job_keys (
     PRIMARY KEY (queue, key)
 ))sql",
     R"sql(
-DROP INDEX IF EXISTS skein_job_keys_old)sql",
-    R"sql(
-CREATE INDEX IF NOT EXISTS skein_job_keys_due ON skein_job_keys (queue, look_at)
-WHERE look_at IS NOT NULL)sql",
+CREATE INDEX IF NOT EXISTS skein_job_keys_due ON skein_job_keys (queue COLLATE "C", look_at))sql",
     R"sql(
 CREATE TABLE IF NOT EXISTS skein_job_limits (
     queue TEXT,
@@ -92,10 +90,7 @@ CREATE TABLE IF NOT EXISTS skein_job_limits (
     PRIMARY KEY (queue, key)
 ))sql",
     R"sql(
-DROP INDEX IF EXISTS skein_job_limits_old)sql",
-    R"sql(
-CREATE INDEX IF NOT EXISTS skein_job_limits_due ON skein_job_limits (queue, look_at)
-WHERE look_at IS NOT NULL)sql",
+CREATE INDEX IF NOT EXISTS skein_job_limits_due ON skein_job_limits (queue COLLATE "C", look_at))sql",
     // The last second whose changes `skein_sweep` has made.
     R"sql(
 CREATE TABLE IF NOT EXISTS skein_sweeps (
@@ -122,10 +117,9 @@ CREATE TABLE IF NOT EXISTS skein_job_results (
 ))sql",
     R"sql(
 CREATE INDEX IF NOT EXISTS skein_job_results_expiring ON skein_job_results (expires_at))sql",
+    // The condition always holds. It keeps statements that look for an id from this index.
     R"sql(
-DROP INDEX IF EXISTS skein_job_results_by_age)sql",
-    R"sql(
-CREATE INDEX IF NOT EXISTS skein_job_results_by_time ON skein_job_results (created_at, id)
+CREATE INDEX IF NOT EXISTS skein_job_results_by_age ON skein_job_results (created_at, id)
 WHERE created_at IS NOT NULL)sql",
 };
 
@@ -291,8 +285,8 @@ DECLARE
 BEGIN
     WITH due AS (
         SELECT k.ctid AS place, EXISTS (SELECT FROM skein_jobs j
-            WHERE j.queue = its_queue AND j.unique_key = k.key AND j.state < 4) AS is_used
-        FROM skein_job_keys k WHERE k.queue = its_queue AND k.look_at <= moment
+            WHERE j.queue = its_queue AND j.unique_key = k.key AND j.state < 4 OFFSET 0) AS is_used
+        FROM skein_job_keys k WHERE k.queue COLLATE "C" = its_queue AND k.look_at <= moment
         ORDER BY k.look_at LIMIT 1000 FOR UPDATE SKIP LOCKED
     ), kept AS (
         UPDATE skein_job_keys k SET look_at = moment + 3600 FROM due d
@@ -303,8 +297,8 @@ BEGIN
     GET DIAGNOSTICS gone = ROW_COUNT;
     WITH due AS (
         SELECT l.ctid AS place, EXISTS (SELECT FROM skein_jobs j
-            WHERE j.queue = its_queue AND j.limit_key = l.key) AS is_used
-        FROM skein_job_limits l WHERE l.queue = its_queue AND l.look_at <= moment
+            WHERE j.queue = its_queue AND j.limit_key = l.key OFFSET 0) AS is_used
+        FROM skein_job_limits l WHERE l.queue COLLATE "C" = its_queue AND l.look_at <= moment
         ORDER BY l.look_at LIMIT 1000 FOR UPDATE SKIP LOCKED
     ), kept AS (
         UPDATE skein_job_limits l SET look_at = moment + 3600 FROM due d
@@ -394,7 +388,8 @@ END $$)sql",
     R"sql(
 CREATE OR REPLACE FUNCTION skein_change(its_queue TEXT, its_id BIGINT, moment BIGINT, new_payload TEXT,
     new_priority BIGINT, new_run_at BIGINT, delay BIGINT)
-RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+RETURNS BOOLEAN LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     due CONSTANT BIGINT := CASE WHEN delay IS NOT NULL THEN skein_add(moment, delay)
         ELSE new_run_at END;
@@ -490,7 +485,8 @@ CREATE OR REPLACE FUNCTION skein_enqueue(clock DOUBLE PRECISION, queues TEXT[], 
     lives BIGINT[], all_headers TEXT[], unique_keys TEXT[], are_unique_running BOOLEAN[],
     periods BIGINT[], conflicts TEXT[], limit_keys TEXT[], limits BIGINT[])
 RETURNS TABLE (number BIGINT, id BIGINT, outcome TEXT)
-LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+LANGUAGE plpgsql SET search_path FROM CURRENT
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
     -- Before the clock is read: see skein_marks.
@@ -659,7 +655,8 @@ CREATE OR REPLACE FUNCTION skein_finish(clock DOUBLE PRECISION, ids BIGINT[], wo
     kept BIGINT[], results TEXT[], result_lives BIGINT[], progresses DOUBLE PRECISION[],
     progress_texts TEXT[])
 RETURNS TABLE (number BIGINT, is_dead BOOLEAN, lease_end BIGINT, is_stopping BOOLEAN)
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
     moment CONSTANT BIGINT := skein_now(clock);
@@ -788,7 +785,8 @@ FROM (SELECT h.*, CASE WHEN h.state >= 4 THEN h.state - 1 WHEN h.is_claimed THEN
             FROM skein_jobs j) AS c) AS h) AS s)sql",
     R"sql(
 CREATE OR REPLACE FUNCTION skein_cancel(its_queue TEXT, wanted BIGINT[]) RETURNS SETOF BIGINT
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     gone BIGINT[];
     keys TEXT[];
@@ -809,7 +807,8 @@ END $$)sql",
     // Makes a new job of a dead letter, if there is one.
     R"sql(
 CREATE OR REPLACE FUNCTION skein_redrive(clock DOUBLE PRECISION, its_queue TEXT, its_id BIGINT,
-    OUT made BIGINT, OUT its_headers TEXT) LANGUAGE plpgsql AS $$
+    OUT made BIGINT, OUT its_headers TEXT) LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     moment CONSTANT BIGINT := skein_now(clock);
     letter skein_jobs;

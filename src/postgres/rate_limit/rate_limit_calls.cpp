@@ -17,8 +17,6 @@ CREATE TABLE IF NOT EXISTS skein_rate_windows (
     taken BIGINT NOT NULL,
     PRIMARY KEY (name, starts_at)
 ))sql",
-    R"sql(
-DROP INDEX IF EXISTS skein_rate_windows_by_time)sql",
     // An expression, so that no statement takes this index to find the window of one name.
     R"sql(
 CREATE INDEX IF NOT EXISTS skein_rate_windows_by_start ON skein_rate_windows ((starts_at + 0)))sql",
@@ -37,7 +35,8 @@ CREATE INDEX IF NOT EXISTS skein_paced_limits_by_time ON skein_paced_limits (arr
     R"sql(
 CREATE OR REPLACE FUNCTION skein_take_in_window(clock DOUBLE PRECISION, its_name TEXT, permits BIGINT,
     per BIGINT, wanted BIGINT)
-RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION) LANGUAGE plpgsql AS $$
+RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION) LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     moment CONSTANT DOUBLE PRECISION := coalesce(clock, extract(epoch FROM clock_timestamp()));
     start CONSTANT BIGINT := floor(moment)::bigint / per * per;
@@ -60,7 +59,8 @@ END $$)sql",
     R"sql(
 CREATE OR REPLACE FUNCTION skein_take_paced(clock DOUBLE PRECISION, its_key TEXT, step BIGINT,
     tolerance BIGINT, wanted BIGINT)
-RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION) LANGUAGE plpgsql AS $$
+RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION) LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     moment BIGINT := skein_microsecond(clock);
     next BIGINT := (SELECT l.arrival FROM skein_paced_limits l WHERE l.key = its_key);

@@ -263,7 +263,7 @@ BEGIN
             FROM heads h WHERE g.ctid = h.place
         ), counted AS (
             UPDATE harel_transport_messages m SET attempts = m.attempts + 1
-            FROM heads h WHERE m.ctid = h.head AND are_counted[h.number]
+            FROM heads h WHERE m.ctid = h.head AND (m.seq = h.seq) IS TRUE AND are_counted[h.number]
         )
         SELECT h.number, NULL::DOUBLE PRECISION, h.seq, h.group_id, h.event,
             moment + lengths[h.number], h.had_lapsed, h.headers,
@@ -290,7 +290,8 @@ BEGIN
     END IF;
 END $$)sql",
 
-    // Where messages are. Without the order, a plan could read all of the index by group instead.
+    // Where messages are, and stay while their groups are locked. Without the order, a plan could
+    // read all of the index by group. Callers compare `seq`, too: partitions repeat their places.
     R"sql(
 CREATE OR REPLACE FUNCTION skein_harel_places(seqs BIGINT[]) RETURNS TID[] LANGUAGE plpgsql AS $$
 BEGIN
@@ -305,13 +306,14 @@ CREATE OR REPLACE FUNCTION skein_harel_finish(moment DOUBLE PRECISION, seqs BIGI
     group_ids TEXT[], tokens TEXT[], verbs TEXT[], lengths DOUBLE PRECISION[],
     are_untried BOOLEAN[], new_groups TEXT[], new_keys TEXT[], new_events TEXT[],
     new_headers TEXT[], letters_of TEXT[], all_errors TEXT[], all_attempts BIGINT[])
-RETURNS TABLE (number BIGINT, lease_end DOUBLE PRECISION) LANGUAGE plpgsql AS $$
+RETURNS TABLE (number BIGINT, lease_end DOUBLE PRECISION) LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
     held BIGINT[];
     places TID[];
     removed BIGINT[];
-    messages TID[]; -- they stay where they are, since their groups are locked
+    wanted BIGINT[];
 BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
     SELECT array_agg(given.number), array_agg(l.place),
@@ -328,14 +330,16 @@ BEGIN
         RETURN;
     END IF;
     IF true = ANY (are_untried) THEN
-        messages := skein_harel_places(
-            ARRAY(SELECT seqs[n] FROM unnest(held) AS n WHERE are_untried[n]));
+        wanted := ARRAY(SELECT seqs[n] FROM unnest(held) AS n WHERE are_untried[n]);
         UPDATE harel_transport_messages m SET attempts = m.attempts - 1
-        WHERE m.ctid = ANY (messages) AND m.attempts > 0;
+        WHERE m.ctid = ANY ((SELECT skein_harel_places(wanted))::TID[])
+            AND (m.seq = ANY (wanted)) IS TRUE AND m.attempts > 0;
     END IF;
     IF removed IS NOT NULL THEN
-        messages := skein_harel_places(ARRAY(SELECT seqs[n] FROM unnest(removed) AS n));
-        DELETE FROM harel_transport_messages m WHERE m.ctid = ANY (messages);
+        wanted := ARRAY(SELECT seqs[n] FROM unnest(removed) AS n);
+        DELETE FROM harel_transport_messages m
+        WHERE m.ctid = ANY ((SELECT skein_harel_places(wanted))::TID[])
+            AND (m.seq = ANY (wanted)) IS TRUE;
         DELETE FROM harel_transport_groups g USING unnest(held, places) AS h (n, place)
         WHERE g.ctid = h.place AND verbs[n] IN ('ack', 'move', 'bury') AND NOT EXISTS (
             SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id OFFSET 0);
