@@ -95,6 +95,11 @@ if(SKEIN_BUILD_POSTGRES)
         target_compile_options(
             skein PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>
         )
+        if(UNIX AND NOT APPLE)
+            set(hidden ${PROJECT_SOURCE_DIR}/src/hidden.map)
+            target_link_options(skein PRIVATE LINKER:--version-script=${hidden})
+            set_target_properties(skein PROPERTIES LINK_DEPENDS ${hidden})
+        endif()
     endif()
     add_subdirectory(src/postgres)
 endif()

@@ -5,7 +5,8 @@
 
 A program that was linked against skein needs all that symbols.txt lists. What disappears from there
 breaks it, so SOVERSION must rise; new lines are harmless. `--update` records the present ones.
-Inline functions and templates are not listed: each program has its own.
+Inline functions and templates are not listed: each program has its own. Neither is what a skein that
+was built with skein::postgres exports beyond that, for this library alone; update from one without.
 """
 import re
 import subprocess
@@ -14,6 +15,7 @@ from pathlib import Path
 
 RECORD = Path(__file__).parent / "symbols.txt"
 PUBLIC = re.compile(r"skein::(v\d+_\d+|schema|testing|worker|api)::")
+INTERNAL = ("skein::worker::", "skein::api::")  # the templates of public headers call a few
 
 # Types as the headers write them.
 SHORTER = [
@@ -50,6 +52,7 @@ def main():
         RECORD.write_text("\n".join(present) + "\n")
         return
     known = RECORD.read_text().splitlines()
+    present = [name for name in present if name in known or not name.startswith(INTERNAL)]
     for name in sorted(set(known) - set(present)):
         print("gone:", name)
     for name in sorted(set(present) - set(known)):
