@@ -21,6 +21,8 @@ option(SKEIN_BUILD_WEB "Build skein::web, which needs RESTinio" ${restinio_FOUND
 # Many sources at a time compile several times as fast. A project around skein keeps its own way.
 if(NOT DEFINED CMAKE_UNITY_BUILD)
     set(CMAKE_UNITY_BUILD ON)
+    # g++ takes the sources for headers then, in which an anonymous namespace would be a mistake.
+    add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endif()
 
 include(GenerateExportHeader)

@@ -197,8 +197,8 @@ skein_test_program(
     instructions ${PROJECT_SOURCE_DIR}/benchmarks/instructions.cpp skein::skein
 )
 target_include_directories(instructions PRIVATE ${PROJECT_SOURCE_DIR}/benchmarks)
-if(NOT sanitized AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    cmake_path(GET PROJECT_BINARY_DIR FILENAME preset)
+cmake_path(GET PROJECT_BINARY_DIR FILENAME preset)
+if(preset MATCHES "^(dev|release)$") # only these have a record
     add_test(NAME instructions COMMAND ${PROJECT_SOURCE_DIR}/benchmarks/instructions ${preset})
     set_tests_properties(instructions PROPERTIES TIMEOUT 600)
 endif()
