@@ -203,6 +203,17 @@ if(preset MATCHES "^(dev|release)$") # only these have a record
     set_tests_properties(instructions PROPERTIES TIMEOUT 600)
 endif()
 
+# Each public header compiles alone.
+if(NOT sanitized)
+    add_test(
+        NAME headers
+        COMMAND
+            ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --parallel 2
+            --target all_verify_interface_header_sets
+    )
+    set_tests_properties(headers PROPERTIES TIMEOUT 600 PROCESSORS 2)
+endif()
+
 # What a shared skein exports. Where skein is static, its objects are linked into a shared library
 # for this test alone. Sanitizers add symbols of their own.
 if(NOT sanitized)
@@ -221,6 +232,8 @@ if(NOT sanitized)
             -DLIBRARY=$<TARGET_FILE:${shared_skein}> -DNM=${CMAKE_NM}
             -P ${CMAKE_CURRENT_SOURCE_DIR}/exports.cmake
     )
+    # Both build in the tree in which they run.
+    set_tests_properties(headers exports PROPERTIES RESOURCE_LOCK build_tree)
 endif()
 
 if(TARGET skein_web)

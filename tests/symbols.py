@@ -39,7 +39,11 @@ def exported(library):
     listed = subprocess.run(["nm", "--dynamic", "--defined-only", "--demangle", library],
                             check=True, text=True, stdout=subprocess.PIPE).stdout
     functions = (line.split(" ", 2)[2] for line in listed.splitlines() if " T " in line)
-    return sorted({readable(name) for name in functions if PUBLIC.match(name)})
+    names = sorted({readable(name) for name in functions if PUBLIC.match(name)})
+    if " T skein::engine::" not in listed:
+        return names
+    known = RECORD.read_text().splitlines()  # it was built with skein::postgres
+    return [name for name in names if name in known or not name.startswith(INTERNAL)]
 
 
 def main():
@@ -52,7 +56,6 @@ def main():
         RECORD.write_text("\n".join(present) + "\n")
         return
     known = RECORD.read_text().splitlines()
-    present = [name for name in present if name in known or not name.startswith(INTERNAL)]
     for name in sorted(set(known) - set(present)):
         print("gone:", name)
     for name in sorted(set(present) - set(known)):
