@@ -10,9 +10,10 @@ namespace skein::postgres {
 ///
 /// The places of a list are ordered numbers. No row that can be claimed is before `first`. A mark
 /// rises in two steps, since open transactions may still add rows in front of what others see.
-/// `next` is the first row that was seen. It takes the place of `first` once all transactions have
-/// ended that began before it was committed: those that begin later add rows behind it, or else
-/// they lower the mark.
+/// `next` is the first row that was seen. It takes the place of `first` once all writers have ended
+/// that began before it was committed: those that begin later add rows behind it, or else they
+/// lower the mark. A transaction becomes a writer with its first use of the marks or of the list's
+/// table. It must have its number by then.
 ///
 /// The functions are in PL/pgSQL, which keeps the plans of its statements.
 inline constexpr std::array mark_statements{
@@ -35,16 +36,32 @@ BEGIN
     UPDATE skein_marks m SET first = least(m.first, place), next = NULL, is_known = false
     WHERE m.list = its_list AND m.level = its_level AND place < greatest(m.first, m.next);
 END $$)sql",
+    // Whether a writer is open whose number is lower than `version`.
+    R"sql(
+CREATE OR REPLACE FUNCTION skein_has_older_writer(its_table REGCLASS, version XID)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN EXISTS (SELECT FROM pg_locks l GROUP BY l.virtualtransaction
+        HAVING bool_or(l.relation IN (its_table, 'skein_marks'::regclass))
+            AND bool_or(age(l.transactionid) > age(version)));
+END $$)sql",
     // Returns the first place of a mark that can take a step now, and keeps others from doing it.
     // Call it in a block with an exception clause. That is a transaction of its own, whose number,
     // later `xmin`, is higher than those of all that have begun.
     R"sql(
-CREATE OR REPLACE FUNCTION skein_lock_mark(its_list TEXT, its_level BIGINT)
+CREATE OR REPLACE FUNCTION skein_lock_mark(its_list TEXT, its_level BIGINT, its_table REGCLASS)
 RETURNS BIGINT[] LANGUAGE plpgsql AS $$
+DECLARE
+    oldest CONSTANT INT := age(pg_snapshot_xmin(pg_current_snapshot())::xid);
 BEGIN
     RETURN (SELECT m.first FROM skein_marks m WHERE m.list = its_list AND m.level = its_level
-        AND (NOT m.is_known
-            OR age(m.xmin) >= age(pg_snapshot_xmin(pg_current_snapshot())::xid))
+        AND CASE
+            WHEN m.next IS NULL THEN true
+            WHEN NOT m.is_known THEN age(m.xmin) > 0 -- or else this transaction may have written it
+            WHEN age(m.xmin) >= oldest THEN true
+            -- A long transaction may have nothing to do with skein. To find out is expensive.
+            WHEN oldest > 50 AND random() < 0.25 THEN NOT skein_has_older_writer(its_table, m.xmin)
+            END
         FOR UPDATE SKIP LOCKED);
 END $$)sql",
     // `seen`: the first row now, searched after `skein_lock_mark`, in the same block.

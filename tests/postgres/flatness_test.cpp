@@ -1,6 +1,8 @@
+#include "postgres/own_server.hpp"
 #include "postgres/page_counter.hpp"
 #include "postgres/postgres_fixture.hpp"
 
+#include <algorithm>
 #include <vector>
 
 namespace {
@@ -8,18 +10,28 @@ namespace {
 using namespace std::chrono_literals;
 using namespace skein;
 
-class PostgresFlatness : public support::postgres_fixture {
+constexpr int few = 1'000;
+constexpr int many = 20'000;
+// Claims begin with newer rows from time to time, not each time.
+constexpr int slack = 100;
+
+constexpr const char* job_claim = "skein_claim(NULL, '{q}', '{300}', '{w}', '{NULL}')";
+constexpr const char* message_claim =
+    "skein_harel_claim(0, NULL, false, NULL, '{w}', '{300}', '{true}')";
+
+/// On a server of its own, since the transactions of other tests would change the counts.
+class PostgresFlatness : private support::own_server, public support::postgres_fixture {
 protected:
+    PostgresFlatness() : postgres_fixture(connection()) {}
+
     /// Keeps the server from removing rows that are deleted from now on, as a backup does.
     void hold_snapshot() const { other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1"); }
 
-    [[nodiscard]] int pages_of_job_claim() const
+    /// The same, and it has a number, as a migration of the user's tables has.
+    void hold_writing_transaction() const
     {
-        return pages_.of("skein_claim(NULL, '{q}', '{300}', '{w}', '{NULL}')");
-    }
-    [[nodiscard]] int pages_of_message_claim() const
-    {
-        return pages_.of("skein_harel_claim(0, NULL, false, NULL, '{w}', '{300}', '{true}')");
+        hold_snapshot();
+        other_.sql("CREATE TABLE customers (name TEXT)");
     }
 
     void enqueue(std::size_t count, const enqueue_options& options = {}) const
@@ -52,35 +64,53 @@ protected:
         }
     }
 
+    /// Marks move at random moments, so the best look in the second half counts.
+    template <class Handle>
+    void expect_flat_claims(const Handle& from, const char* claim) const
+    {
+        pass(from, few);
+        const int pages = pages_.of(claim);
+        pass(from, many / 2);
+        std::vector<int> later;
+        for (int passed = many / 2; passed != many; passed += few) {
+            pass(from, few);
+            later.push_back(pages_.of(claim));
+        }
+        EXPECT_LT(std::ranges::min(later), pages + slack) << ::testing::PrintToString(later);
+    }
+
     const queue jobs_ = db_.queue("q");
     const transport orders_ = db_.transport();
-    const support::page_counter pages_{schema_};
-    int last_group_ = 0;
+    const support::page_counter pages_{server_, schema_};
+    int last_group_ = 100'000; ///< so that names, which order the table, sort as turns do
 };
-
-constexpr int few = 1'000;
-constexpr int many = 20'000;
-// Claims begin with newer rows from time to time, not each time.
-constexpr int slack = 100;
 
 TEST_F(PostgresFlatness, OfJobsHoldsBesideAnOldSnapshot)
 {
     enqueue(few + many + 100);
     hold_snapshot();
-    pass(jobs_, few);
-    const int pages = pages_of_job_claim();
-    pass(jobs_, many);
-    EXPECT_LT(pages_of_job_claim(), pages + slack);
+    expect_flat_claims(jobs_, job_claim);
 }
 
 TEST_F(PostgresFlatness, OfMessagesHoldsBesideAnOldSnapshot)
 {
     publish(few + many + 100);
     hold_snapshot();
-    pass(orders_, few);
-    const int pages = pages_of_message_claim();
-    pass(orders_, many);
-    EXPECT_LT(pages_of_message_claim(), pages + slack);
+    expect_flat_claims(orders_, message_claim);
+}
+
+TEST_F(PostgresFlatness, OfJobsHoldsBesideALongWriterOfOtherTables)
+{
+    enqueue(few + many + 100);
+    hold_writing_transaction();
+    expect_flat_claims(jobs_, job_claim);
+}
+
+TEST_F(PostgresFlatness, OfMessagesHoldsBesideALongWriterOfOtherTables)
+{
+    publish(few + many + 100);
+    hold_writing_transaction();
+    expect_flat_claims(orders_, message_claim);
 }
 
 TEST_F(PostgresFlatness, OfEventsHoldsBesideAnOldSnapshot)
@@ -111,12 +141,12 @@ TEST_F(PostgresFlatness, OfJobsHoldsBesideThoseThatCannotBeClaimed)
     };
     add(few / 10);
     enqueue(10);
-    const int pages = pages_of_job_claim();
+    const int pages = pages_.of(job_claim);
     for (int each = 0; each != 10; ++each) {
         add(few);
     }
     enqueue(10);
-    EXPECT_LT(pages_of_job_claim(), pages + slack);
+    EXPECT_LT(pages_.of(job_claim), pages + slack);
 }
 
 TEST_F(PostgresFlatness, OfHeartbeatsHoldsBesideFinishedJobsThatAreKept)
@@ -145,12 +175,12 @@ TEST_F(PostgresFlatness, OfMessagesHoldsBesideThoseThatCannotBeClaimed)
     };
     add(few / 10);
     publish(10);
-    const int pages = pages_of_message_claim();
+    const int pages = pages_.of(message_claim);
     for (int each = 0; each != 10; ++each) {
         add(few);
     }
     publish(10);
-    EXPECT_LT(pages_of_message_claim(), pages + slack);
+    EXPECT_LT(pages_.of(message_claim), pages + slack);
 }
 
 } // namespace

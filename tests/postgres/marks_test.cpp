@@ -68,6 +68,28 @@ protected:
     static void give_back(job& unwanted) { EXPECT_TRUE(sync_wait(unwanted.release())); }
     static void give_back(message& unwanted) { EXPECT_TRUE(sync_wait(unwanted.nack())); }
 
+    /// One transaction writes number 0 early, and commits after thousands of others have passed.
+    template <class Handle, class Write>
+    void expect_the_slowest(const Handle& from, Write write) const
+    {
+        sync_wait(from.counts()); // makes the tables
+        const support::plain_server_connection quick(server_);
+        const postgres::outbox others(quick.handle(), {.schema = schema_});
+        write(others, 1); // makes the mark
+        other_.sql("BEGIN");
+        write(postgres::outbox(other_.handle(), {.schema = schema_}), 0);
+        for (int number = 2; number <= 6'000; ++number) {
+            write(others, number);
+            if (number % 100 == 0) {
+                sync_wait(from.ack_many(sync_wait(from.claim_many(100))));
+            }
+        }
+        other_.sql("COMMIT");
+        const auto slowest = sync_wait(from.try_claim());
+        ASSERT_TRUE(slowest);
+        EXPECT_EQ(slowest->payload(), "0");
+    }
+
     template <class Handle, class Write>
     void expect_all(const Handle& from, Write write) const
     {
@@ -85,18 +107,34 @@ protected:
     }
 };
 
+void enqueue_number(const postgres::outbox& to, int number)
+{
+    to.enqueue("q", std::to_string(number));
+}
+
+void publish_number(const postgres::outbox& to, int number)
+{
+    to.publish("group " + std::to_string(number), std::to_string(number));
+}
+
 TEST_F(PostgresMarks, HideNoJob)
 {
-    expect_all(db_.queue("q"), [](const postgres::outbox& to, int number) {
-        to.enqueue("q", std::to_string(number));
-    });
+    expect_all(db_.queue("q"), enqueue_number);
 }
 
 TEST_F(PostgresMarks, HideNoMessage)
 {
-    expect_all(db_.transport(), [](const postgres::outbox& to, int number) {
-        to.publish("group " + std::to_string(number), std::to_string(number));
-    });
+    expect_all(db_.transport(), publish_number);
+}
+
+TEST_F(PostgresMarks, WaitForALongTransactionThatHasEnqueued)
+{
+    expect_the_slowest(db_.queue("q"), enqueue_number);
+}
+
+TEST_F(PostgresMarks, WaitForALongTransactionThatHasPublished)
+{
+    expect_the_slowest(db_.transport(), publish_number);
 }
 
 } // namespace

@@ -16,7 +16,9 @@ public:
         "SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_hashjoin = off;"
         "SET enable_mergejoin = off; SET jit = off";
 
-    explicit page_counter(const std::string& schema, const std::string& settings = by_index)
+    page_counter(const std::string& server, const std::string& schema,
+                 const std::string& settings = by_index)
+        : session_(server)
     {
         session_.sql("SET search_path TO \"" + schema + "\"; SET statement_timeout = 120000;" +
                      "SET plan_cache_mode = force_generic_plan;" + settings);
@@ -40,7 +42,7 @@ public:
     void plan_again() const { session_.sql("DISCARD PLANS"); }
 
 private:
-    const plain_server_connection session_{postgres_connection()};
+    const plain_server_connection session_;
 };
 
 } // namespace skein::support

@@ -111,8 +111,8 @@ protected:
 TEST_P(PostgresPlans, ReadNoMoreOnceTheTablesHaveGrown)
 {
     for_each_table(GetParam().statement);
-    const support::page_counter of_skein(schema_);
-    const support::page_counter of_user(schema_, "");
+    const support::page_counter of_skein(server_, schema_);
+    const support::page_counter of_user(server_, schema_, "");
     std::vector<std::tuple<const support::page_counter*, const char*, int>> before;
     for (const char* const each : calls_in_transactions) {
         before.emplace_back(&of_user, each, of_user.of(each));

@@ -44,15 +44,21 @@ private:
 /// A database in a schema of its own, on its own thread.
 class postgres_fixture : public ::testing::Test {
 protected:
+    explicit postgres_fixture(std::string server = postgres_connection())
+        : server_(std::move(server))
+    {
+    }
+
     [[nodiscard]] postgres::database open(postgres::database_options options = {}) const
     {
         options.schema = schema_;
-        return postgres::database(postgres_connection(), options);
+        return postgres::database(server_, options);
     }
 
+    const std::string server_;
     const std::string schema_ = new_schema_name();
     const postgres::database db_ = open();
-    const plain_server_connection other_{postgres_connection()};
+    const plain_server_connection other_{server_};
 };
 
 } // namespace skein::support

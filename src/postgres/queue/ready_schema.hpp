@@ -30,7 +30,7 @@ RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     first BIGINT[];
 BEGIN
-    first := skein_lock_mark('queue ' || its_queue, its_priority);
+    first := skein_lock_mark('queue ' || its_queue, its_priority, 'skein_jobs');
     IF first IS NOT NULL THEN
         PERFORM skein_raise_mark('queue ' || its_queue, its_priority, coalesce((
             SELECT ARRAY[j.run_at, j.id] FROM skein_jobs j

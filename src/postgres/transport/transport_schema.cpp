@@ -107,7 +107,7 @@ DECLARE
         pg_sequence_last_value('skein_harel_turns')
             - CASE WHEN its_level < 5 THEN 4611686018427387904 ELSE 2000 END END;
 BEGIN
-    first := (skein_lock_mark('transport harel_', its_level))[1];
+    first := (skein_lock_mark('transport harel_', its_level, 'harel_transport_groups'))[1];
     IF first IS NULL THEN
         RETURN;
     ELSIF its_level = 10 THEN
@@ -377,7 +377,7 @@ std::shared_ptr<const schema_part> transport_schema(const std::string& prefix)
 {
     const auto part = std::make_shared<schema_part>();
     part->name = "transport " + prefix + '_';
-    part->version = 4;
+    part->version = 5;
     part->statements.assign(mark_statements.begin(), mark_statements.end());
     for (const char* each : statements) {
         part->statements.push_back(for_prefix(each, prefix));
