@@ -1,3 +1,5 @@
+#include "faults/machine_time.hpp"
+#include "postgres/own_server.hpp"
 #include "postgres/postgres_fixture.hpp"
 #include "support/stepped_clock.hpp"
 #include "support/temporary_directory.hpp"
@@ -5,8 +7,10 @@
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace {
@@ -19,8 +23,9 @@ class WildClock : public ::testing::TestWithParam<std::chrono::seconds> {
 protected:
     static constexpr int rounds = 150; // enough for PostgreSQL's marks to rise
 
+    /// `at_calm` is called once the jumps are over.
     template <class Database>
-    void expect_nothing_lost(const Database& db)
+    void expect_nothing_lost(const Database& db, const std::function<void()>& at_calm = [] {})
     {
         const skein::queue jobs = db.queue("q", {.max_attempts = 1000});
         const skein::transport messages = db.transport();
@@ -37,6 +42,7 @@ protected:
             static_cast<void>(sync_wait(guard.release()));
         }
         is_calm_ = true;
+        at_calm();
         for (int each = 0; each != rounds; ++each) {
             take(jobs, done_jobs_, false);
             take(messages, done_messages_, false);
@@ -84,6 +90,35 @@ TEST_P(WildClock, LosesNothingOnAServer)
     expect_nothing_lost(
         skein::postgres::database(skein::support::postgres_connection(),
                                   {.schema = skein::support::new_schema_name(), .clock = clock_}));
+}
+
+TEST_P(WildClock, OfTheMachineLosesNothingInAFile)
+{
+    const skein::support::temporary_directory directory;
+    const skein::support::machine_time wild([this] { return read(); });
+    expect_nothing_lost(
+        skein::database(directory / "test.db", {.durability = skein::durability::off}));
+}
+
+/// The two machines never agree for long.
+TEST_P(WildClock, OfClientAndServerLosesNothing)
+{
+    using skein::support::own_server;
+    const own_server server(own_server::with_settable_clock{});
+    const auto jump = [&] {
+        server.set_clock(std::chrono::seconds{read().time_since_epoch() / 1s});
+    };
+    jump();
+    const skein::support::machine_time wild([this] { return read(); });
+    std::jthread jumping([&](const std::stop_token& stop) {
+        while (!stop.stop_requested()) {
+            jump();
+        }
+    });
+    expect_nothing_lost(skein::postgres::database(server.connection()), [&] {
+        jumping = {};
+        jump();
+    });
 }
 
 INSTANTIATE_TEST_SUITE_P(, WildClock, ::testing::Values(0s, 1s, 1h, std::chrono::years{10}),

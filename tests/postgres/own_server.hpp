@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -15,7 +16,10 @@ namespace skein::support {
 /// A PostgreSQL server that no other test uses, so that it may be killed.
 class own_server {
 public:
+    struct with_settable_clock {};
+
     own_server() { control("start"); }
+    explicit own_server(with_settable_clock /*tag*/) { control("faketime"); }
     /// Instead of a server, pgbouncer in front of the one of all tests.
     explicit own_server(const std::string& pool_mode)
     {
@@ -25,6 +29,12 @@ public:
 
     /// Kills its processes, and starts it again.
     void crash() const { control("crash"); }
+
+    /// Needs `with_settable_clock`. The clock then stands still.
+    void set_clock(std::chrono::seconds since_1970) const
+    {
+        control("clock", std::to_string(since_1970.count()));
+    }
 
     [[nodiscard]] std::string connection() const
     {
