@@ -114,6 +114,7 @@ host::host(const std::string& extension)
 
 host::~host()
 {
+    queries_.clear();
     sqlite3_close_v2(connection_);
 }
 
@@ -183,7 +184,10 @@ void host::run(const std::string& statements)
 
 std::vector<std::string> host::rows(const std::string& query)
 {
-    const statement prepared = prepare(query);
+    statement& prepared = queries_[query];
+    if (!prepared) {
+        prepared = prepare(query);
+    }
     std::vector<std::string> all;
     while (sqlite3_step(prepared.get()) == SQLITE_ROW) {
         std::string row;
@@ -192,6 +196,7 @@ std::vector<std::string> host::rows(const std::string& query)
         }
         all.push_back(std::move(row));
     }
+    sqlite3_reset(prepared.get());
     return all;
 }
 

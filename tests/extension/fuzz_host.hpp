@@ -68,6 +68,7 @@ private:
     [[noreturn]] void complain(const std::string& problem) const;
 
     sqlite3* connection_ = nullptr;
+    std::map<std::string, statement> queries_; ///< by their text
     std::vector<function> functions_;
     std::map<std::string, int> successes_;
     std::string last_call_;

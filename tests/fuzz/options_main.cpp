@@ -91,12 +91,24 @@ void maintain(const database& db, choices& any)
     sync_wait(db.check());
 }
 
+/// To make the tables takes far longer than the calls of an input. So a hundred share them, and a
+/// failure may need the inputs before it, too.
+const database& shared_database()
+{
+    static std::optional<database> db;
+    static int uses = 0;
+    if (uses++ % 100 == 0) {
+        db.emplace(":memory:");
+    }
+    return *db;
+}
+
 } // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size)
 {
     choices any(bytes, size);
-    const database db(":memory:");
+    const database& db = shared_database();
     for (int left = 8; left != 0 && any.remaining_bytes() != 0; --left) {
         try {
             any.PickValueInArray({use_queue, use_transport, use_scheduler, use_lock, use_rate_limit,
