@@ -1,5 +1,6 @@
 #include "port/diagnosis.hpp"
 
+#include "runtime/epoch.hpp"
 #include "runtime/one_line.hpp"
 
 #include <chrono>
@@ -32,7 +33,13 @@ std::string counted(std::size_t count, const std::string& thing)
     return std::to_string(count) + ' ' + thing + (count == 1 ? "" : "s");
 }
 
-std::string text_of(clock::wall_time::duration length)
+/// In nanoseconds, the difference of two moments may overflow.
+duration between(clock::wall_time earlier, clock::wall_time later)
+{
+    return duration(runtime::to_epoch(later) - runtime::to_epoch(earlier));
+}
+
+std::string text_of(duration length)
 {
     const std::int64_t seconds = std::chrono::floor<std::chrono::seconds>(length).count();
     if (seconds < 120) {
@@ -108,20 +115,20 @@ private:
                 "in the queue " + quoted(name) + ", the lease of " + counted(counts.lapsed, "job") +
                     " has lapsed, and no worker takes over",
                 "start a worker for the queue");
-        } else if (counts.oldest_ready && of_.at - *counts.oldest_ready > longest_wait &&
+        } else if (counts.oldest_ready && between(*counts.oldest_ready, of_.at) > longest_wait &&
                    counts.processing == 0) {
             add(severity::warning,
                 "nobody works on the queue " + quoted(name) + ": a job has waited for " +
-                    text_of(of_.at - *counts.oldest_ready),
+                    text_of(between(*counts.oldest_ready, of_.at)),
                 "start a worker for the queue");
         }
     }
 
     void check_clock()
     {
-        if (of_.newest && *of_.newest - of_.at > smallest_lag) {
+        if (of_.newest && between(of_.at, *of_.newest) > smallest_lag) {
             add(severity::warning,
-                "the clock is " + text_of(*of_.newest - of_.at) +
+                "the clock is " + text_of(between(of_.at, *of_.newest)) +
                     " behind the newest job, event or notification",
                 "set the clock, and keep it right with NTP: leases and delays depend on it");
         }

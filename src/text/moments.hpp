@@ -2,6 +2,7 @@
 
 #include <skein/clock.hpp>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -27,6 +28,20 @@ namespace skein::text {
     return {moment.data(), std::strftime(moment.data(), moment.size(), format, &parts)};
 }
 
+/// Returns how long it is until a moment. In nanoseconds, that may overflow.
+[[nodiscard]] inline duration from_now(clock::wall_time at,
+                                       clock::wall_time now = std::chrono::system_clock::now())
+{
+    return duration(at.time_since_epoch()) - duration(now.time_since_epoch());
+}
+
+/// Returns the moment that has this age, or as much of it as a moment can have: 250 years.
+[[nodiscard]] inline clock::wall_time ago(std::chrono::seconds age)
+{
+    return std::chrono::system_clock::now() -
+           std::min<std::chrono::seconds>(age, std::chrono::years{250});
+}
+
 /// Returns a moment as people read it, from `now` on: "in 5 min", "3 h ago", "now".
 ///
 /// web/assets/live.js does the same.
@@ -35,9 +50,8 @@ namespace skein::text {
 {
     constexpr std::array<std::pair<std::int64_t, std::string_view>, 4> units{
         {{86400, " days"}, {3600, " h"}, {60, " min"}, {1, " s"}}};
-    // In nanoseconds, the difference of two moments may overflow.
-    const duration apart = duration(at.time_since_epoch()) - duration(now.time_since_epoch());
-    const std::int64_t seconds = std::chrono::round<std::chrono::seconds>(apart).count();
+    const std::int64_t seconds =
+        std::chrono::round<std::chrono::seconds>(from_now(at, now)).count();
     const std::int64_t length = seconds < 0 ? -seconds : seconds;
     for (const auto& [size, name] : units) {
         if (length >= 2 * size) {

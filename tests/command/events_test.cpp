@@ -58,6 +58,13 @@ TEST_F(CommandEvents, AreHandedToACommandUntilItSucceeds)
     EXPECT_EQ(run("skein stream tail t -- cat").code, 2);
 }
 
+TEST_F(CommandEvents, MayBeOlderThanNanosecondsCanSay)
+{
+    output_of("seq 2 | skein stream publish t; skein stream tail t --consumer c -n 1;"
+              R"(sqlite3 "$SKEIN_DB" 'UPDATE _honker_stream SET created_at = -10000000000')");
+    EXPECT_THAT(output_of("skein stream consumers t"), ::testing::HasSubstr("91311 days ago"));
+}
+
 TEST_F(CommandEvents, AreRemovedOnceAllHaveReadThem)
 {
     EXPECT_EQ(output_of("seq 5 | skein stream publish t; skein stream tail t --consumer c -n 3 > "

@@ -66,6 +66,12 @@ echo '{"group":"g","payload":"any text"}' | skein import)sh"),
               "2500\n");
 }
 
+TEST_F(CommandTransfer, ImportsAJobThatExpiredCenturiesAgoAsExpired)
+{
+    output_of(R"(echo '{"queue":"q","payload":1,"expires_at":"1700-01-01"}' | skein import)");
+    EXPECT_EQ(run("skein claim q").code, 1);
+}
+
 TEST_F(CommandTransfer, ImportsWhatComesBeforeABadLine)
 {
     EXPECT_EQ(

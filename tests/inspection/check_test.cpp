@@ -62,6 +62,12 @@ TEST_F(Check, FindsAQueueThatNobodyWorksOn)
                 ElementsAre(found(severity::note, "\"mails\" is paused, and 1 job in it")));
 }
 
+TEST_F(Check, FindsAJobThatHasWaitedLongerThanNanosecondsCanSay)
+{
+    db_.run(mails_.enqueue("1", {.run_at = skein::clock::wall_time::min()}));
+    EXPECT_THAT(check(), ElementsAre(found(severity::warning, "has waited for 106751 days")));
+}
+
 TEST_F(Check, FindsLeasesThatHaveLapsed)
 {
     plain_connection other(db_.path());

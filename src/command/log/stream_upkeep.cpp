@@ -2,6 +2,7 @@
 #include "command/file_copy.hpp"
 #include "command/log/stream_commands.hpp"
 #include "command/values.hpp"
+#include "text/moments.hpp"
 
 #include <memory>
 
@@ -37,8 +38,7 @@ asio::awaitable<exit_code> list_consumers(session here, topic_arguments given)
                 .add("age", backlog.age.count());
             here.out.print(object);
         } else {
-            const std::string since =
-                backlog.events > 0 ? distance(std::chrono::system_clock::now() - backlog.age) : "";
+            const std::string since = backlog.events > 0 ? distance(text::ago(backlog.age)) : "";
             rows.add({each.name, each.offset, grouped(backlog.events), since});
         }
     }

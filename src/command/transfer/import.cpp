@@ -5,6 +5,7 @@
 #include "command/schedule/schedule_object.hpp"
 #include "command/transfer/json_member.hpp"
 #include "command/values.hpp"
+#include "text/moments.hpp"
 
 #include <skein/json.hpp>
 
@@ -114,7 +115,7 @@ asio::awaitable<void> import_jobs(skein::queue queue, std::span<const record> re
         options.run_at = each.moment("run_at");
         options.headers = each.headers();
         if (const auto expires_at = each.moment("expires_at")) {
-            options.expires_in = *expires_at - std::chrono::system_clock::now();
+            options.expires_in = text::from_now(*expires_at);
         }
         if (each.is_dead()) {
             options.expires_in = duration::zero();

@@ -99,7 +99,7 @@ markup next_moment(const schedule& each)
     if (each.is_paused || !each.next_at) {
         return html(R"(<span class="badge">{}</span>)", each.is_paused ? "paused" : "ended");
     }
-    const bool is_late = std::chrono::system_clock::now() - *each.next_at > longest_delay;
+    const bool is_late = *each.next_at < std::chrono::system_clock::now() - longest_delay;
     return html("{}{}", moment(each.next_at),
                 is_late ? html(R"( <span class="badge warning">nobody runs it</span>)") : markup());
 }

@@ -1,3 +1,4 @@
+#include "text/moments.hpp"
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/page.hpp"
@@ -31,8 +32,7 @@ asio::awaitable<markup> consumer_rows(skein::stream stream)
     const std::vector<stream_consumer> consumers = co_await stream.consumers();
     for (const stream_consumer& each : consumers) {
         const stream_backlog backlog = co_await stream.backlog(each.name);
-        const markup since =
-            backlog.events == 0 ? markup() : moment(std::chrono::system_clock::now() - backlog.age);
+        const markup since = backlog.events == 0 ? markup() : moment(text::ago(backlog.age));
         rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>{}<td>{}</td></tr>)",
                      preview(each.name), each.offset, number_cell(backlog.events), since);
     }

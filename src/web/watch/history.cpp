@@ -55,8 +55,11 @@ sample messages_since(const transport_inventory& now, const transport_inventory&
 /// What was counted of a queue since an earlier look. What was not counted then has come since.
 float growth(const std::optional<std::int64_t>& now, const std::optional<std::int64_t>& before)
 {
-    return now ? static_cast<float>(std::max<std::int64_t>(0, *now - before.value_or(0)))
-               : sample::unknown;
+    if (!now) {
+        return sample::unknown;
+    }
+    const double more = static_cast<double>(*now) - static_cast<double>(before.value_or(0));
+    return static_cast<float>(std::max(0.0, more));
 }
 
 sample jobs_since(const queue_inventory& now, const queue_inventory& before)
