@@ -13,7 +13,7 @@ namespace skein::postgres {
 /// `next` is the first row that was seen. It takes the place of `first` once all writers have ended
 /// that began before it was committed: those that begin later add rows behind it, or else they
 /// lower the mark. A transaction becomes a writer with its first use of the marks or of the list's
-/// table. It must have its number by then.
+/// table. It must have its number by then, and choose the places of its rows afterwards.
 ///
 /// The functions are in PL/pgSQL, which keeps the plans of its statements.
 inline constexpr std::array mark_statements{
@@ -44,6 +44,8 @@ BEGIN
     RETURN EXISTS (SELECT FROM pg_locks l GROUP BY l.virtualtransaction
         HAVING bool_or(l.relation IN (its_table, 'skein_marks'::regclass))
             AND bool_or(age(l.transactionid) > age(version)));
+EXCEPTION WHEN insufficient_privilege THEN
+    RETURN true;
 END $$)sql",
     // Returns the first place of a mark that can take a step now, and keeps others from doing it.
     // Call it in a block with an exception clause. That is a transaction of its own, whose number,

@@ -1,6 +1,7 @@
 #include "postgres/postgres_fixture.hpp"
 
 #include <skein/postgres/outbox.hpp>
+#include <skein/testing/manual_clock.hpp>
 
 #include <atomic>
 #include <set>
@@ -44,16 +45,14 @@ protected:
         }
     }
 
-    /// Works until nothing has come for a while. Gives back each third one once.
+    /// Works until all is done, or nothing has come for long. Gives back each third one once.
     template <class Handle>
     static void work(const Handle& from, std::atomic<int>& done)
     {
         std::set<std::string> seen;
-        while (true) {
-            auto claimed = sync_wait(from.claim_many_within(3s, 20));
-            if (claimed.empty()) {
-                return;
-            }
+        for (int in_vain = 0; done != writers * transactions * together && in_vain != 150;) {
+            auto claimed = sync_wait(from.claim_many_within(200ms, 20));
+            in_vain = claimed.empty() ? in_vain + 1 : 0;
             for (auto& each : claimed) {
                 const std::string payload(each.payload());
                 if (std::stoi(payload) % 3 == 0 && seen.insert(payload).second) {
@@ -135,6 +134,35 @@ TEST_F(PostgresMarks, WaitForALongTransactionThatHasEnqueued)
 TEST_F(PostgresMarks, WaitForALongTransactionThatHasPublished)
 {
     expect_the_slowest(db_.transport(), publish_number);
+}
+
+TEST_F(PostgresMarks, HideAJobThatGotBeforeThemForAMinuteAtMost)
+{
+    const auto time = std::make_shared<skein::testing::manual_clock>(clock::wall_time(1000s));
+    const postgres::database db = open({.clock = time});
+    const queue jobs = db.queue("q");
+    sync_wait(jobs.enqueue("1"));
+    sync_wait(sync_wait(jobs.claim()).ack());
+    sync_wait(jobs.enqueue("2"));
+    other_.sql("UPDATE \"" + schema_ + "\".skein_marks SET first = '{1001,0}'");
+    EXPECT_FALSE(sync_wait(jobs.try_claim()));
+    time->advance(60s);
+    EXPECT_TRUE(sync_wait(jobs.try_claim()));
+}
+
+TEST_F(PostgresMarks, HideNoGroupThatWasParkedWhileTheClockWasBehind)
+{
+    const clock::wall_time now(5'000'000'000s); // later than the server's own
+    const auto time = std::make_shared<skein::testing::manual_clock>(now);
+    const postgres::database db = open({.clock = time});
+    sync_wait(db.transport().publish("g", "1"));
+    message held = sync_wait(db.transport().claim());
+    other_.sql("UPDATE \"" + schema_ +
+               "\".skein_marks SET first = '{5000000000}' WHERE level = 10");
+    time->set_wall(now - 24h);
+    EXPECT_TRUE(sync_wait(held.nack(10s)));
+    time->set_wall(now);
+    EXPECT_TRUE(sync_wait(db.transport().try_claim()));
 }
 
 } // namespace

@@ -31,6 +31,28 @@ protected:
     const concurrency_options alone_{.key = "k"};
 };
 
+/// It has read the clock, and its snapshot will not show how far the mark has come since.
+TEST_F(PostgresRace, OfAMarkAndAnEnqueueThatWaitsForAKeyHidesNoJob)
+{
+    sync_wait(jobs_.enqueue("1"));
+    other_.sql("BEGIN; INSERT INTO skein_job_keys VALUES ('q', 'a', 0, NULL, 0)");
+    auto stalled = begin([&] {
+        const support::plain_server_connection own(server_);
+        const std::vector<new_job> two{{"2", {.unique = {.key = "a"}}}, {"2"}};
+        own.sql("BEGIN ISOLATION LEVEL REPEATABLE READ");
+        postgres::outbox(own.handle(), {.schema = schema_}).enqueue_many("q", two);
+        own.sql("COMMIT");
+    });
+    other_.sql("SELECT pg_sleep(1)"); // the next jobs are of a later second
+    for (int round = 0; round != 60; ++round) {
+        sync_wait(jobs_.enqueue_many(std::vector<new_job>(50, new_job{"1"})));
+        sync_wait(jobs_.ack_many(sync_wait(jobs_.claim_many(100))));
+    }
+    other_.sql("ROLLBACK");
+    stalled.get();
+    EXPECT_EQ(sync_wait(jobs_.try_claim_many(100)).size(), 2U);
+}
+
 TEST_F(PostgresRace, OfAClaimAndAMoreUrgentJobKeepsTheLimit)
 {
     const std::int64_t first = sync_wait(jobs_.enqueue("1", {.concurrency = alone_})).id;

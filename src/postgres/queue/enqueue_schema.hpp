@@ -134,8 +134,9 @@ LANGUAGE plpgsql SET search_path FROM CURRENT
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
-    -- Before the clock is read: see skein_marks.
+    -- These two make it a writer before the clock is read: see skein_marks.
     its_transaction CONSTANT XID8 := pg_current_xact_id();
+    uses_marks CONSTANT BOOLEAN := NOT EXISTS (SELECT FROM skein_marks LIMIT 0);
     moment CONSTANT BIGINT := skein_now(clock);
     has_keys CONSTANT BOOLEAN := num_nonnulls(VARIADIC unique_keys || limit_keys) > 0;
     are_alike CONSTANT BOOLEAN := queues[1] = ALL (queues) AND priorities[1] = ALL (priorities);

@@ -41,6 +41,18 @@ BEGIN
 EXCEPTION WHEN no_data_found THEN
     RETURN; -- does not happen: see `skein_lock_mark`
 END $$)sql",
+    // Lowers marks to the ready jobs that are before them. A transaction with an old snapshot can
+    // add one there, if the clock steps back meanwhile.
+    R"sql(
+CREATE OR REPLACE FUNCTION skein_uncover_jobs(its_queue TEXT) RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM skein_lower_mark(m.list, m.level, ARRAY[hidden.run_at, hidden.id])
+    FROM skein_marks m CROSS JOIN LATERAL (SELECT j.run_at, j.id FROM skein_jobs j
+        WHERE j.queue = its_queue AND j.state = 0 AND j.priority = m.level
+            AND (j.run_at, j.id) < (m.first[1], m.first[2])
+        ORDER BY j.run_at, j.id LIMIT 1) AS hidden
+    WHERE m.list = 'queue ' || its_queue;
+END $$)sql",
     // Removes the rows of keys without jobs. Whoever adds a job moves `look_at` into the
     // future first, so a row that is due here has no job that this statement cannot see.
     // Returns how many unique keys are gone.
@@ -96,6 +108,9 @@ BEGIN
     END IF;
     IF last / 10 = moment / 10 THEN
         since := least(last, moment) - 1;
+    END IF;
+    IF last / 60 <> moment / 60 THEN
+        PERFORM skein_uncover_jobs(its_queue);
     END IF;
     buried := skein_bury_over(its_queue, since, moment, 500);
     WITH ready AS (

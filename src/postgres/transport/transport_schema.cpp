@@ -98,6 +98,17 @@ FOR EACH ROW WHEN (NEW.locked_by IS NULL
     OR NEW.locked_by IS NOT NULL
         AND NEW.lock_expiry < date_part('epoch', clock_timestamp()))
 EXECUTE FUNCTION skein_harel_lower_mark())sql",
+    // Before a lease is written: if the clock has stepped back, it would end before its mark.
+    R"sql(
+CREATE OR REPLACE FUNCTION skein_harel_follow_clock(moment DOUBLE PRECISION) RETURNS VOID
+LANGUAGE plpgsql AS $$
+BEGIN
+    IF EXISTS (SELECT FROM skein_marks m WHERE m.list = 'transport harel_' AND m.level = 10
+        AND (greatest(m.first, m.next))[1] > moment)
+    THEN
+        PERFORM skein_lower_mark('transport harel_', 10, ARRAY[floor(moment)::bigint - 3600]);
+    END IF;
+END $$)sql",
     R"sql(
 CREATE OR REPLACE FUNCTION skein_harel_raise_mark(its_level BIGINT, moment DOUBLE PRECISION)
 RETURNS VOID LANGUAGE plpgsql AS $$
@@ -232,11 +243,7 @@ DECLARE
     its_level BIGINT;
 BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
-    IF EXISTS (SELECT FROM skein_marks m WHERE m.list = 'transport harel_' AND m.level = 10
-        AND (greatest(m.first, m.next))[1] > moment)
-    THEN -- the clock has stepped back
-        PERFORM skein_lower_mark('transport harel_', 10, ARRAY[floor(moment)::bigint - 3600]);
-    END IF;
+    PERFORM skein_harel_follow_clock(moment);
     LOOP
         SELECT array_agg(c.place), array_agg(c.group_id), array_agg(c.had_lapsed), max(c.level)
         INTO places, names, lapses, its_level
@@ -343,6 +350,9 @@ BEGIN
         DELETE FROM harel_transport_groups g USING unnest(held, places) AS h (n, place)
         WHERE g.ctid = h.place AND verbs[n] IN ('ack', 'move', 'bury') AND NOT EXISTS (
             SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id OFFSET 0);
+    END IF;
+    IF verbs && '{extend,park}' THEN
+        PERFORM skein_harel_follow_clock(moment);
     END IF;
     UPDATE harel_transport_groups g
     SET locked_by = CASE verbs[n] WHEN 'extend' THEN g.locked_by WHEN 'park' THEN '__parked__' END,
