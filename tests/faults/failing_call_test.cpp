@@ -1,4 +1,5 @@
 #include "faults/job_ledger.hpp"
+#include "support/effort.hpp"
 #include "support/failing_disk.hpp"
 #include "support/plain_connection.hpp"
 #include "support/temporary_directory.hpp"
@@ -27,6 +28,7 @@ struct failing_call {
 
 const failing_call calls[] = {
     {"Open", disk_call::open, SQLITE_CANTOPEN, 1},
+    {"ManyOpens", disk_call::open, SQLITE_CANTOPEN, 20},
     {"Look", disk_call::look, SQLITE_IOERR_ACCESS, 1},
     {"Remove", disk_call::remove, SQLITE_IOERR_DELETE, 1},
     {"Read", disk_call::read, SQLITE_IOERR_READ, 1},
@@ -35,8 +37,10 @@ const failing_call calls[] = {
     {"ManyWrites", disk_call::write, SQLITE_FULL, 20},
     {"Truncate", disk_call::truncate, SQLITE_IOERR_TRUNCATE, 1},
     {"Sync", disk_call::sync, SQLITE_IOERR_FSYNC, 1},
+    {"ManySyncs", disk_call::sync, SQLITE_IOERR_FSYNC, 20},
     {"Measure", disk_call::measure, SQLITE_IOERR_FSTAT, 1},
     {"Lock", disk_call::lock, SQLITE_IOERR_LOCK, 1},
+    {"ManyLocks", disk_call::lock, SQLITE_IOERR_LOCK, 20},
     {"Map", disk_call::map, SQLITE_IOERR_SHMMAP, 1},
     {"Share", disk_call::share, SQLITE_IOERR_SHMLOCK, 1},
 };
@@ -133,8 +137,9 @@ TEST_P(FailingCall, LosesNothingThatWasAcknowledgedWhicheverItIs)
     const failing_call& how = GetParam();
     failing_disk disk;
     int refused_before = -1;
-    // All of the first calls, and ever fewer of the later ones.
-    for (int which = 1; disk.refusals() != refused_before; which += 1 + which / 20) {
+    // All of the first calls, and ever fewer of the later ones; with enough effort, all.
+    const auto patience = static_cast<int>(skein::support::effort(20));
+    for (int which = 1; disk.refusals() != refused_before; which += 1 + which / patience) {
         SCOPED_TRACE("call " + std::to_string(which));
         refused_before = disk.refusals();
         const std::filesystem::path path = directory_ / (std::to_string(which) + ".db");

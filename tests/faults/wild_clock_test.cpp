@@ -40,6 +40,9 @@ protected:
             skein::lock_guard guard = sync_wait(db.lock("l").try_acquire()).value();
             EXPECT_LT(std::exchange(fence, *guard.fence()), *guard.fence());
             static_cast<void>(sync_wait(guard.release()));
+            if (each % 10 == 0) {
+                use_the_rest(db);
+            }
         }
         is_calm_ = true;
         at_calm();
@@ -51,12 +54,30 @@ protected:
         EXPECT_EQ(done_messages_, all);
     }
 
+    /// None of this may fail, and a reader misses no event.
+    template <class Database>
+    static void use_the_rest(const Database& db)
+    {
+        const skein::stream events = db.stream("s");
+        const std::int64_t offset = sync_wait(events.publish("1"));
+        skein::consumer reader = sync_wait(events.consumer("c"));
+        EXPECT_EQ(sync_wait(reader.try_next()).value().offset, offset);
+        sync_wait(reader.save());
+        sync_wait(db.channel("c").notify("1"));
+        static_cast<void>(sync_wait(db.rate_limit("r", {.permits = 2, .per = 60s}).try_take()));
+        sync_wait(db.scheduler().add("n", "nightly", "@daily", "1"));
+        EXPECT_TRUE(sync_wait(db.scheduler().next_due()));
+        sync_wait(db.maintain_once());
+        static_cast<void>(sync_wait(db.check()));
+    }
+
     static void take(const auto& from, std::vector<std::string>& done, bool dies)
     {
         auto held = sync_wait(from.try_claim());
         if (held && dies) {
             static_cast<void>(held->detach());
         } else if (held) {
+            EXPECT_TRUE(sync_wait(held->extend(60s)));
             EXPECT_TRUE(sync_wait(held->ack()));
             done.emplace_back(held->payload());
         }
@@ -113,6 +134,7 @@ TEST_P(WildClock, OfClientAndServerLosesNothing)
     std::jthread jumping([&](const std::stop_token& stop) {
         while (!stop.stop_requested()) {
             jump();
+            std::this_thread::sleep_for(5ms);
         }
     });
     expect_nothing_lost(skein::postgres::database(server.connection()), [&] {
