@@ -616,6 +616,10 @@ void server_engine::finish() noexcept
     if (listener_) {
         listener_->close();
     }
+    // Their sockets belong to the context, which this object may outlive.
+    connections_.clear();
+    free_.clear();
+    listener_.reset();
     for (const std::shared_ptr<runtime::operation>& each : rest.closings) {
         each->complete();
     }

@@ -9,6 +9,13 @@
 #include <chrono>
 #include <stdexcept>
 
+// Copies of an error share their text, so that a copy needs no memory. libstdc++ counts them with
+// atomic operations that ThreadSanitizer cannot see, so the last one's end looks like a race.
+extern "C" const char* __tsan_default_suppressions() // NOLINT(bugprone-reserved-identifier)
+{
+    return "race:^std::runtime_error::~runtime_error()$";
+}
+
 namespace skein::support {
 
 void short_of_memory::open()

@@ -1,5 +1,6 @@
 #include "postgres/own_server.hpp"
 #include "postgres/postgres_fixture.hpp"
+#include "support/run_coroutine.hpp"
 
 #include <skein/postgres/schema_text.hpp>
 
@@ -80,6 +81,18 @@ TEST(PostgresFaults, RefuseToUseNoConnection)
 {
     EXPECT_EQ(refusal_of([] { postgres::database("", {.connections = 0}); }).code(),
               errc::invalid_argument);
+}
+
+class PostgresContext : public support::postgres_fixture {};
+
+/// Only AddressSanitizer can tell whether its sockets have gone with the context.
+TEST_F(PostgresContext, MayEndBeforeItsDatabase)
+{
+    auto context = std::make_unique<asio::io_context>();
+    const postgres::database db(context->get_executor(), server_, {.schema = schema_});
+    support::run_coroutine(*context, db.queue("q").enqueue("1"));
+    context.reset();
+    EXPECT_THROW(sync_wait(db.queue("q").counts()), error);
 }
 
 class PostgresSchema : public support::postgres_fixture {};
