@@ -1,4 +1,5 @@
 #include "stress/contexts.hpp"
+#include "stress/rival_times.hpp"
 #include "support/temporary_directory.hpp"
 
 #include <skein/skein.hpp>
@@ -63,9 +64,11 @@ asio::awaitable<void> race(skein::queue_choice queues, unsigned seed, job_tally&
 {
     std::minstd_rand random(seed);
     asio::steady_timer timer(co_await asio::this_coro::executor);
+    skein::stress::rival_times times;
     while (counts.acknowledged < counts.wanted) {
-        timer.expires_after(std::chrono::microseconds(random() % 3000));
+        timer.expires_after(times.next(random));
         auto first = co_await (queues.claim() || timer.async_wait(asio::use_awaitable));
+        times.note(first.index() == 0);
         if (first.index() == 0) {
             job held = std::get<0>(std::move(first));
             co_await handle(std::move(held), random, counts);
