@@ -196,7 +196,9 @@ std::vector<std::string> host::rows(const std::string& query)
         }
         all.push_back(std::move(row));
     }
-    sqlite3_reset(prepared.get());
+    if (sqlite3_reset(prepared.get()) != SQLITE_OK) {
+        prepared = prepare(query); // complains if the tables no longer fit it
+    }
     return all;
 }
 

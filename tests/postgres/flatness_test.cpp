@@ -64,19 +64,21 @@ protected:
         }
     }
 
-    /// Marks move at random moments, so the best look in the second half counts.
+    /// Lets `many` pass. Returns how many more pages a claim reads than before, at each of the
+    /// last five thousands.
     template <class Handle>
-    void expect_flat_claims(const Handle& from, const char* claim) const
+    [[nodiscard]] std::vector<int> growth(const Handle& from, const char* claim) const
     {
+        constexpr int looks = 5;
         pass(from, few);
         const int pages = pages_.of(claim);
-        pass(from, many / 2);
-        std::vector<int> later;
-        for (int passed = many / 2; passed != many; passed += few) {
+        pass(from, many - looks * few);
+        std::vector<int> more;
+        for (int each = 0; each != looks; ++each) {
             pass(from, few);
-            later.push_back(pages_.of(claim));
+            more.push_back(pages_.of(claim) - pages);
         }
-        EXPECT_LT(std::ranges::min(later), pages + slack) << ::testing::PrintToString(later);
+        return more;
     }
 
     const queue jobs_ = db_.queue("q");
@@ -89,28 +91,29 @@ TEST_F(PostgresFlatness, OfJobsHoldsBesideAnOldSnapshot)
 {
     enqueue(few + many + 100);
     hold_snapshot();
-    expect_flat_claims(jobs_, job_claim);
+    EXPECT_LT(growth(jobs_, job_claim).back(), slack);
 }
 
 TEST_F(PostgresFlatness, OfMessagesHoldsBesideAnOldSnapshot)
 {
     publish(few + many + 100);
     hold_snapshot();
-    expect_flat_claims(orders_, message_claim);
+    EXPECT_LT(growth(orders_, message_claim).back(), slack);
 }
 
+/// Here marks move seldom, and at random moments. So the best look counts.
 TEST_F(PostgresFlatness, OfJobsHoldsBesideALongWriterOfOtherTables)
 {
     enqueue(few + many + 100);
     hold_writing_transaction();
-    expect_flat_claims(jobs_, job_claim);
+    EXPECT_LT(std::ranges::min(growth(jobs_, job_claim)), slack);
 }
 
 TEST_F(PostgresFlatness, OfMessagesHoldsBesideALongWriterOfOtherTables)
 {
     publish(few + many + 100);
     hold_writing_transaction();
-    expect_flat_claims(orders_, message_claim);
+    EXPECT_LT(std::ranges::min(growth(orders_, message_claim)), slack);
 }
 
 TEST_F(PostgresFlatness, OfEventsHoldsBesideAnOldSnapshot)
