@@ -3,7 +3,7 @@
 #include <skein/export.hpp>
 
 #include <cstdint>
-#include <stdexcept>
+#include <memory>
 #include <string>
 #include <system_error>
 
@@ -44,7 +44,10 @@ public:
 
     /// Returns the message alone, which names the file or the argument concerned. For the general
     /// description of the code, use `code().message()`.
-    [[nodiscard]] const char* what() const noexcept override { return message_.what(); }
+    [[nodiscard]] const char* what() const noexcept override
+    {
+        return message_ ? message_->c_str() : "";
+    }
 
     /// Returns SQLite's extended result code, such as 517 for SQLITE_BUSY_SNAPSHOT; 0 if the error
     /// is not from SQLite.
@@ -54,7 +57,7 @@ public:
     [[nodiscard]] bool is_retryable() const noexcept;
 
 private:
-    std::runtime_error message_; // its copies share the text, and so do not throw
+    std::shared_ptr<const std::string> message_; // shared, so that copies do not throw
     int sqlite_code_;
 };
 

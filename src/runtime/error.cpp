@@ -58,7 +58,8 @@ std::error_code make_error_code(errc code) noexcept
 }
 
 error::error(errc code, const std::string& message, int sqlite_code)
-    : std::system_error(make_error_code(code)), message_(message), sqlite_code_(sqlite_code)
+    : std::system_error(make_error_code(code)), message_(std::make_shared<std::string>(message)),
+      sqlite_code_(sqlite_code)
 {
 }
 
