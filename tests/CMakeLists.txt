@@ -84,10 +84,6 @@ function(skein_suite folder)
         target_link_libraries(${target} PRIVATE skein::postgres PostgreSQL::PostgreSQL)
         set(fixtures FIXTURES_REQUIRED postgres_server)
     endif()
-    if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread" AND folder IN_LIST suites_of_one_thread)
-        set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
-        return()
-    endif()
     if(sanitized)
         skein_suite_in_parts(${folder} "${fixtures}")
         return()
@@ -131,9 +127,7 @@ set_tests_properties(postgres_server.stop PROPERTIES FIXTURES_CLEANUP postgres_s
 # These may also include files of src/; this one links only the module that SQLite loads.
 set(suites_with_internals queue_liveness runtime_internals sqlite store)
 set(suites_without_library extension)
-set(suites_with_postgres command conformance crash faults model postgres)
-# ThreadSanitizer finds nothing in these.
-set(suites_of_one_thread command crash sqlite store)
+set(suites_with_postgres command conformance crash faults memory model postgres stress)
 
 # Each folder with tests in it is a suite.
 file(

@@ -1,16 +1,17 @@
 #include "postgres/connection.hpp"
 
+#include "postgres/coroutines.hpp"
 #include "postgres/failure.hpp"
+#include "runtime/strand.hpp"
 
-#include <asio/redirect_error.hpp>
-#include <asio/steady_timer.hpp>
-#include <asio/use_awaitable.hpp>
+#include <skein/clock.hpp>
 
 #include <poll.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <new>
 #include <string_view>
 #include <utility>
 
@@ -42,7 +43,7 @@ void require_success(const std::vector<outcome>& found)
 }
 
 connection::connection(const asio::any_io_executor& strand, std::string settings)
-    : socket_(strand), settings_(std::move(settings))
+    : strand_(strand), socket_(runtime::waiting_place(strand)), settings_(std::move(settings))
 {
 }
 
@@ -86,20 +87,17 @@ asio::awaitable<void> connection::open(std::chrono::nanoseconds time)
     begin_opening();
     const host_list hosts(handle_.get());
     const std::chrono::nanoseconds share = time / static_cast<std::int64_t>(hosts.size());
-    asio::steady_timer patience(socket_.get_executor(),
-                                std::min(time, connect_timeout_of(handle_.get()).value_or(share)));
-    patience.async_wait([self](const asio::error_code& cancelled) {
-        if (!cancelled && self->socket_.is_open()) {
-            self->socket_.cancel(); // the loop below looks at the time
-        }
-    });
+    const auto patience = std::min(time, connect_timeout_of(handle_.get()).value_or(share));
+    const auto give_up = std::chrono::steady_clock::now() + patience;
+    const std::unique_ptr<alarm> late = system_clock()->make_alarm(strand_);
+    late->set(patience, [this] { end_waits(); }); // the loop below looks at the time
     PostgresPollingStatusType next = PGRES_POLLING_WRITING;
     while (next != PGRES_POLLING_OK) {
         require(next != PGRES_POLLING_FAILED);
         attach_socket();
         co_await wait(next == PGRES_POLLING_READING ? stream_descriptor::wait_read
                                                     : stream_descriptor::wait_write);
-        if (patience.expiry() <= std::chrono::steady_clock::now()) {
+        if (give_up <= std::chrono::steady_clock::now()) {
             leave_silent_host(hosts);
         }
         next = PQconnectPoll(handle_.get());
@@ -148,6 +146,12 @@ void connection::attach_socket()
     socket_.assign(PQsocket(handle_.get()));
 }
 
+void connection::end_waits() noexcept
+{
+    asio::error_code is_closed;
+    socket_.cancel(is_closed);
+}
+
 void connection::require(bool has_worked)
 {
     if (!has_worked) {
@@ -157,12 +161,21 @@ void connection::require(bool has_worked)
     }
 }
 
+/// An error without a SQLSTATE is libpq's own, such as a lack of memory. The server may have
+/// committed, so that counts as a lost connection.
+std::exception_ptr connection::refusal(const PGresult* failed)
+{
+    require(PQstatus(handle_.get()) == CONNECTION_OK &&
+            PQresultErrorField(failed, PG_DIAG_SQLSTATE) != nullptr);
+    return std::make_exception_ptr(server_error(failed));
+}
+
 /// May return early: the caller looks again.
 asio::awaitable<void> connection::wait(stream_descriptor::wait_type what)
 {
     const std::shared_ptr<connection> self = shared_from_this();
-    asio::error_code ignored;
-    co_await socket_.async_wait(what, asio::redirect_error(asio::use_awaitable, ignored));
+    const auto begin = [this, what](auto then) { socket_.async_wait(what, std::move(then)); };
+    co_await await_event(begin);
     if (!is_open()) {
         throw connection_error("the connection was closed");
     }
@@ -176,11 +189,11 @@ asio::awaitable<void> connection::send_all()
         socket_.async_wait(stream_descriptor::wait_read,
                            [self = shared_from_this()](const asio::error_code& failure) {
                                if (!failure) {
-                                   self->socket_.cancel();
+                                   runtime::go_on_at(self->strand_, [self] { self->end_waits(); });
                                }
                            });
         co_await wait(stream_descriptor::wait_write);
-        socket_.cancel();
+        end_waits();
         require(PQconsumeInput(handle_.get()) == 1);
         left = PQflush(handle_.get());
     }
@@ -207,8 +220,7 @@ asio::awaitable<outcome> connection::next_outcome()
         }
         const ExecStatusType status = PQresultStatus(next.get());
         if (status == PGRES_FATAL_ERROR) {
-            require(PQstatus(handle_.get()) == CONNECTION_OK);
-            found.failure = std::make_exception_ptr(server_error(next.get()));
+            found.failure = refusal(next.get());
         } else if (status != PGRES_PIPELINE_ABORTED) {
             found.result = std::move(next);
         }
@@ -226,8 +238,7 @@ asio::awaitable<std::exception_ptr> connection::next_end()
             co_return failure;
         }
         if (next != nullptr && status == PGRES_FATAL_ERROR) {
-            require(PQstatus(handle_.get()) == CONNECTION_OK);
-            failure = std::make_exception_ptr(server_error(next.get()));
+            failure = refusal(next.get());
         }
     }
 }
@@ -260,6 +271,18 @@ bool connection::send(const call& wanted)
 asio::awaitable<std::vector<outcome>> connection::run(std::vector<call> calls)
 {
     const std::shared_ptr<connection> self = shared_from_this();
+    asio::awaitable<std::vector<outcome>> work = exchange(std::move(calls));
+    try {
+        std::vector<outcome> outcomes = co_await std::move(work);
+        co_return outcomes;
+    } catch (const std::bad_alloc&) {
+        close();
+        std::rethrow_exception(given_up_connection());
+    }
+}
+
+asio::awaitable<std::vector<outcome>> connection::exchange(std::vector<call> calls)
+{
     std::vector<bool> are_new;
     are_new.reserve(calls.size());
     for (const call& each : calls) {
@@ -298,8 +321,8 @@ asio::awaitable<std::vector<connection::notice>> connection::next_notices()
         co_await wait(stream_descriptor::wait_read);
         require(PQconsumeInput(handle_.get()) == 1);
         while (PGnotify* const next = PQnotifies(handle_.get())) {
+            const std::unique_ptr<PGnotify, void (*)(void*)> owned(next, PQfreemem);
             found.push_back({next->extra, next->be_pid});
-            PQfreemem(next);
         }
     }
     co_return found;

@@ -29,10 +29,10 @@ struct outcome {
 void require_success(const std::vector<outcome>& found);
 
 /// A connection to the server, driven by Asio: nothing blocks, except that libpq looks up a host
-/// name when it connects. Used on one strand. One coroutine uses it at a time.
+/// name when it connects. Used on one `runtime::strand`. One coroutine uses it at a time.
 ///
 /// All functions throw `connection_error` when the connection is lost. It is closed then, and
-/// `open` makes a new one.
+/// `open` makes a new one. After `std::bad_alloc`, close it.
 class connection : public std::enable_shared_from_this<connection> {
 public:
     /// `settings`: as libpq takes them, "host=db dbname=app" or "postgresql://db/app".
@@ -57,6 +57,10 @@ public:
 
     /// Runs the calls one after the other, each in a transaction of its own unless one of them
     /// begins a longer one. They are sent together, without waiting for answers.
+    ///
+    /// If memory runs out once it has begun, the connection counts as lost: the answers that are
+    /// left would pass for those of the next calls. So `std::bad_alloc` means that nothing was
+    /// sent.
     [[nodiscard]] asio::awaitable<std::vector<outcome>> run(std::vector<call> calls);
 
     /// A notification, and the process of the server that has sent it.
@@ -79,14 +83,18 @@ private:
     void begin_opening();
     [[noreturn]] void leave_silent_host(host_list hosts);
     void attach_socket();
+    void end_waits() noexcept;
     [[nodiscard]] asio::awaitable<void> wait(asio::posix::stream_descriptor::wait_type what);
+    [[nodiscard]] asio::awaitable<std::vector<outcome>> exchange(std::vector<call> calls);
     [[nodiscard]] asio::awaitable<void> send_all();
     [[nodiscard]] asio::awaitable<shared_result> next_result();
     [[nodiscard]] asio::awaitable<outcome> next_outcome();
     [[nodiscard]] asio::awaitable<std::exception_ptr> next_end();
     [[nodiscard]] bool send(const call& wanted);
     void require(bool has_worked);
+    [[nodiscard]] std::exception_ptr refusal(const PGresult* failed);
 
+    const asio::any_io_executor strand_;
     asio::posix::stream_descriptor socket_;
     const std::string settings_;
     std::unique_ptr<PGconn, closer> handle_;

@@ -1,10 +1,11 @@
 #include "postgres/connector.hpp"
 
+#include "postgres/coroutines.hpp"
 #include "postgres/failure.hpp"
 
-#include <asio/steady_timer.hpp>
+#include <skein/clock.hpp>
+
 #include <asio/this_coro.hpp>
-#include <asio/use_awaitable.hpp>
 
 #include <algorithm>
 #include <chrono>
@@ -41,7 +42,6 @@ constexpr const char* its_schema_first =
 asio::awaitable<void> connector::open(shared_connection with, session kind) const
 {
     const asio::any_io_executor here = co_await asio::this_coro::executor;
-    asio::steady_timer timer(here);
     const auto give_up = std::chrono::steady_clock::now() +
                          std::chrono::duration_cast<std::chrono::nanoseconds>(options_.timeout);
     std::chrono::milliseconds pause = first_pause;
@@ -50,12 +50,8 @@ asio::awaitable<void> connector::open(shared_connection with, session kind) cons
         std::exception_ptr failure;
         try {
             co_await with->open(give_up - std::chrono::steady_clock::now());
-            timer.expires_at(give_up);
-            timer.async_wait([with](const asio::error_code& cancelled) {
-                if (!cancelled) {
-                    with->close(); // the server has stopped answering
-                }
-            });
+            const std::unique_ptr<alarm> silence = system_clock()->make_alarm(here);
+            silence->set(give_up - std::chrono::steady_clock::now(), [with] { with->close(); });
             co_await set_up(with, kind);
         } catch (const connection_error&) {
             failure = std::current_exception();
@@ -63,13 +59,11 @@ asio::awaitable<void> connector::open(shared_connection with, session kind) cons
             with->close(); // it lacks its settings
             throw;
         }
-        timer.cancel();
         if (failure) {
             if (has_stopped_ || std::chrono::steady_clock::now() + pause > give_up) {
                 std::rethrow_exception(failure);
             }
-            timer.expires_after(pause);
-            co_await timer.async_wait(asio::use_awaitable);
+            co_await rest_for(pause);
             pause = std::min(2 * pause, longest_pause);
         }
     }

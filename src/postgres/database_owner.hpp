@@ -15,9 +15,9 @@ class database_owner {
 public:
     database_owner(std::string connection, database_options options)
         : thread_(std::make_unique<runtime::own_thread>()),
-          // A single thread needs no strand.
           engine_(std::make_unique<std::shared_ptr<server_engine>>(
-              server_engine::open(thread_->executor(), std::move(connection), std::move(options))))
+              server_engine::open(runtime::strand(asio::any_io_executor(thread_->executor())),
+                                  std::move(connection), std::move(options))))
     {
     }
 
@@ -43,12 +43,14 @@ public:
         if (thread_ && engine()->running_callback() != runtime::callback_mode::off) {
             thread_->let_go(); // we are inside the callback that the closing waits for
         }
-        engine()->close(std::make_shared<runtime::operation>());
+        engine()->close(std::move(closing_));
     }
 
     [[nodiscard]] const std::shared_ptr<server_engine>& engine() const noexcept { return *engine_; }
 
 private:
+    // Allocated here, since a destructor could not report a lack of memory.
+    std::shared_ptr<runtime::operation> closing_ = std::make_shared<runtime::operation>();
     // Destroyed last: the thread runs the closing.
     std::unique_ptr<runtime::own_thread> thread_;
     std::unique_ptr<std::shared_ptr<server_engine>> engine_;

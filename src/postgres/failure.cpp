@@ -1,5 +1,9 @@
 #include "postgres/failure.hpp"
 
+#include "runtime/failure.hpp"
+#include "runtime/memory.hpp"
+
+#include <new>
 #include <string_view>
 
 namespace skein::postgres {
@@ -63,20 +67,8 @@ std::string advice(std::string_view state)
                             : "";
 }
 
-} // namespace
-
-server_error::server_error(const PGresult* refused)
-    : std::runtime_error(message_of(refused)), state_(field(refused, PG_DIAG_SQLSTATE))
-{
-}
-
-connection_error::connection_error(const PGconn* lost)
-    : std::runtime_error(without_newline(lost != nullptr ? PQerrorMessage(lost) : "out of memory"))
-{
-}
-
-std::exception_ptr translated(const std::exception_ptr& failure, const std::string& database,
-                              bool has_begun)
+std::exception_ptr translation_of(const std::exception_ptr& failure, const std::string& database,
+                                  bool has_begun)
 {
     try {
         std::rethrow_exception(failure);
@@ -95,9 +87,64 @@ std::exception_ptr translated(const std::exception_ptr& failure, const std::stri
             error(errc::outcome_unknown, database + ": " + doubtful.what()));
     } catch (const error& known) {
         return std::make_exception_ptr(known); // each caller gets its own
+    } catch (const std::bad_alloc&) {
+        return std::make_exception_ptr(std::bad_alloc());
     } catch (...) {
         return failure;
     }
+}
+
+} // namespace
+
+server_error::server_error(const PGresult* refused)
+    : std::runtime_error(message_of(refused)), state_(field(refused, PG_DIAG_SQLSTATE))
+{
+}
+
+connection_error::connection_error(const PGconn* lost)
+    : std::runtime_error(without_newline(lost != nullptr ? PQerrorMessage(lost) : "out of memory"))
+{
+}
+
+bool is_out_of_memory(const std::exception_ptr& failure) noexcept
+{
+    try {
+        std::rethrow_exception(failure);
+    } catch (const std::bad_alloc&) {
+        return true;
+    } catch (...) {
+        return false;
+    }
+}
+
+std::exception_ptr given_up_connection()
+{
+    return runtime::once_there_is_memory(
+        [] { return std::make_exception_ptr(connection_error("this process is out of memory")); });
+}
+
+std::exception_ptr closed_failure(const std::string& database)
+{
+    return runtime::once_there_is_memory(
+        [&] { return std::make_exception_ptr(runtime::closed_error(database)); });
+}
+
+std::exception_ptr unread_answer(const std::exception_ptr& failure, const std::string& database)
+{
+    if (!is_out_of_memory(failure)) {
+        return failure;
+    }
+    return runtime::once_there_is_memory([&] {
+        return std::make_exception_ptr(
+            error(errc::outcome_unknown, database + ": no memory for the server's answer"));
+    });
+}
+
+std::exception_ptr translated(const std::exception_ptr& failure, const std::string& database,
+                              bool has_begun)
+{
+    return runtime::once_there_is_memory(
+        [&] { return translation_of(failure, database, has_begun); });
 }
 
 } // namespace skein::postgres

@@ -47,6 +47,22 @@ public:
     }
 };
 
+[[nodiscard]] bool is_out_of_memory(const std::exception_ptr& failure) noexcept;
+
+// These wait for the memory that they need. Each call makes an exception of its own, since each
+// caller throws it on its own thread.
+
+/// A `connection_error` for a connection that skein has closed, since it had no memory to go on.
+[[nodiscard]] std::exception_ptr given_up_connection();
+
+/// `errc::closed`. `database`: its name.
+[[nodiscard]] std::exception_ptr closed_failure(const std::string& database);
+
+/// What callers get for an exception that was thrown once a call may have been committed.
+/// `std::bad_alloc` would say that nothing was done, so it becomes `errc::outcome_unknown`.
+[[nodiscard]] std::exception_ptr unread_answer(const std::exception_ptr& failure,
+                                               const std::string& database);
+
 /// What callers get for an exception of this folder; other exceptions stay as they are.
 ///
 /// `database`: its name. `has_begun`: whether the server may have got the operation, so that a lost

@@ -1,9 +1,9 @@
 #include "postgres/lease_keeper.hpp"
 
+#include "postgres/coroutines.hpp"
 #include "runtime/awaiting.hpp"
 
-#include <asio/co_spawn.hpp>
-
+#include <new>
 #include <utility>
 
 namespace skein::postgres {
@@ -17,24 +17,30 @@ lease_keeper::lease_keeper(std::shared_ptr<port::lease_book> book, std::chrono::
 void lease_keeper::arrive(server_engine& here, std::shared_ptr<step> self)
 {
     const auto keeper = std::static_pointer_cast<lease_keeper>(std::move(self));
-    asio::co_spawn(here.strand(), keep(here.shared_from_this(), keeper),
-                   [keeper](const std::exception_ptr& failure) { keeper->complete(failure); });
+    spawn(here.strand(),
+          [engine = here.shared_from_this(), keeper] { return keep(engine, keeper); });
 }
 
 asio::awaitable<void> lease_keeper::keep(std::shared_ptr<runtime::engine> here,
                                          std::shared_ptr<lease_keeper> self)
 {
-    while (true) {
-        const std::shared_ptr<runtime::operation> pause = here->make_pause({self->pause_}, {});
-        co_await runtime::await_operation(here, pause);
-        if (self->is_unwanted() || self->book_->end_if_empty()) {
-            co_return;
+    while (!self->is_complete()) {
+        try {
+            const std::shared_ptr<runtime::operation> pause = here->make_pause({self->pause_}, {});
+            co_await runtime::await_operation(here, pause);
+            if (self->is_unwanted() || self->book_->end_if_empty()) {
+                self->complete();
+            } else {
+                co_await self->extend_all();
+            }
+        } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): see `extend_all`
+        } catch (...) {
+            self->complete(std::current_exception());
         }
-        co_await self->extend_all();
     }
 }
 
-/// A failure of the server is not the end: the next heartbeat tries again.
+/// A failure of the server, or a lack of memory, is not the end: the next heartbeat tries again.
 asio::awaitable<void> lease_keeper::extend_all()
 {
     leases held;

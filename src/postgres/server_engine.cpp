@@ -1,19 +1,17 @@
 #include "postgres/server_engine.hpp"
 
 #include "postgres/answers.hpp"
+#include "postgres/coroutines.hpp"
 #include "postgres/transaction/server_transaction.hpp"
 #include "runtime/epoch.hpp"
 #include "runtime/failure.hpp"
 #include "runtime/memory.hpp"
 
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
 #include <asio/post.hpp>
-#include <asio/steady_timer.hpp>
-#include <asio/use_awaitable.hpp>
 
 #include <algorithm>
 #include <chrono>
+#include <new>
 #include <span>
 
 namespace skein::postgres {
@@ -21,11 +19,6 @@ namespace skein::postgres {
 namespace {
 
 using skein::clock;
-
-// A batch takes its share of the operations that wait, so that all connections work. Below this
-// size, dividing costs more than it saves.
-constexpr std::size_t smallest_share = 128;
-constexpr std::size_t largest_batch = 1000;
 
 // How often an operation is repeated that PostgreSQL ended because of other transactions.
 constexpr int most_attempts = 10;
@@ -45,6 +38,24 @@ public:
 
 private:
     const std::string nothing_;
+};
+
+/// A line for the log, which is written on the strand.
+class log_line final : public step {
+public:
+    log_line(log_level level, std::string text)
+        : step(nullptr), level_(level), text_(std::move(text))
+    {
+    }
+
+    void arrive(server_engine& here, std::shared_ptr<step> /*self*/) override
+    {
+        here.log(level_, text_);
+    }
+
+private:
+    const log_level level_;
+    const std::string text_;
 };
 
 bool is_committed(const std::exception_ptr& failure)
@@ -105,7 +116,7 @@ void server_engine::submit(std::shared_ptr<runtime::operation> wanted)
     bool is_taken = false;
     runtime::once_there_is_memory([&] { is_taken = inbox_.put(wanted); });
     if (!is_taken) {
-        refuse(*wanted);
+        wanted->complete(closed_failure(name()));
     }
 }
 
@@ -130,7 +141,7 @@ void server_engine::close(std::shared_ptr<runtime::operation> closing)
 
 void server_engine::log_soon(log_level level, std::string text)
 {
-    asio::post(strand_, [self = self(), level, line = std::move(text)] { self->log(level, line); });
+    submit(std::make_shared<log_line>(level, std::move(text)));
 }
 
 std::shared_ptr<runtime::operation> server_engine::make_pause(runtime::patience length,
@@ -160,12 +171,6 @@ parameter server_engine::moment() const
     return has_system_clock() ? std::nullopt : value_of(runtime::to_epoch(wall_now()));
 }
 
-/// Each operation gets its own exception, since it is thrown on its own thread.
-void server_engine::refuse(runtime::operation& late) const noexcept
-{
-    late.complete(std::make_exception_ptr(runtime::closed_error(name())));
-}
-
 /// Called under the inbox's lock, so never after the context has ended.
 void server_engine::wake()
 {
@@ -180,20 +185,7 @@ void server_engine::drain()
         return;
     }
     const runtime::inbox::contents news = inbox_.take();
-    for (const std::shared_ptr<runtime::operation>& each : news.arrived) {
-        const auto arrived = std::static_pointer_cast<step>(each);
-        arrived->arrive(*this, arrived);
-    }
-    for (const std::weak_ptr<runtime::operation>& each : news.cancelled) {
-        const std::shared_ptr<runtime::operation> unwanted = each.lock();
-        if (const auto waiting = std::dynamic_pointer_cast<waiter>(unwanted)) {
-            lines_.cancel(waiting);
-        } else if (const auto late = std::dynamic_pointer_cast<verb>(unwanted)) {
-            leave_turn(late);
-        } else if (const auto tx = std::dynamic_pointer_cast<user_transaction>(unwanted)) {
-            transactions_.cancel(tx);
-        }
-    }
+    take_in(news);
     is_closing_ = news.is_closing;
     if (is_closing_) {
         connector_.stop_trying();
@@ -202,16 +194,26 @@ void server_engine::drain()
     work();
 }
 
-void server_engine::add(std::shared_ptr<verb> arrived)
+void server_engine::take_in(const runtime::inbox::contents& news)
 {
-    if (!arrived->turn().empty()) {
-        const auto [turn, is_first] = turns_.try_emplace(arrived->turn());
-        if (!is_first) {
-            turn->second.push_back(std::move(arrived));
-            return;
+    for (const std::shared_ptr<runtime::operation>& each : news.arrived) {
+        const auto arrived = std::static_pointer_cast<step>(each);
+        try {
+            arrived->arrive(*this, arrived);
+        } catch (const std::bad_alloc&) {
+            arrived->complete(std::make_exception_ptr(std::bad_alloc()));
         }
     }
-    arrived_.push_back(std::move(arrived));
+    for (const std::weak_ptr<runtime::operation>& each : news.cancelled) {
+        const std::shared_ptr<runtime::operation> unwanted = each.lock();
+        if (const auto waiting = std::dynamic_pointer_cast<waiter>(unwanted)) {
+            lines_.cancel(waiting);
+        } else if (const auto late = std::dynamic_pointer_cast<verb>(unwanted)) {
+            verbs_.cancel(late);
+        } else if (const auto tx = std::dynamic_pointer_cast<user_transaction>(unwanted)) {
+            transactions_.cancel(tx);
+        }
+    }
 }
 
 void server_engine::add(std::shared_ptr<waiter> arrived)
@@ -220,19 +222,18 @@ void server_engine::add(std::shared_ptr<waiter> arrived)
         arrived->complete();
         return;
     }
-    const bool waits_for_others = !arrived->sources().empty();
-    lines_.add(std::move(arrived), steady_now());
-    if (waits_for_others && !listener_) {
+    if (!listener_ && !arrived->sources().empty()) {
         listener_ = connector_.make(strand_);
-        asio::co_spawn(strand_, listen(listener_), asio::detached);
+        spawn(strand_, [self = self(), with = listener_] { return self->listen(with); });
     }
+    lines_.add(std::move(arrived), steady_now());
 }
 
 /// Begins batches and transactions while there is work and a connection for it.
 void server_engine::work()
 {
-    while (std::shared_ptr<user_transaction> next = transactions_.take_next()) {
-        asio::co_spawn(strand_, run(std::move(next)), asio::detached);
+    while (const std::shared_ptr<user_transaction> next = transactions_.take_next()) {
+        spawn(strand_, [self = self(), next] { return self->run(next); });
     }
     while (running_ < options_.connections) {
         batch next = next_batch();
@@ -248,87 +249,15 @@ void server_engine::work()
     }
 }
 
-server_engine::batch server_engine::next_batch()
+batch server_engine::next_batch()
 {
-    batch next;
-    take_verbs(next);
-    if (!next.empty() && !next.front().turn().empty()) {
-        return next;
-    }
-    for (waiting_lines::waiters& each : lines_.take_due()) {
-        next.push_back({{}, std::move(each)});
+    batch next = verbs_.take(options_.connections);
+    if (first_of_turn(next) == nullptr) {
+        for (waiting_lines::waiters& each : lines_.take_due()) {
+            runtime::append(next, {{}, std::move(each)});
+        }
     }
     return next;
-}
-
-/// A turn is a batch of its own.
-void server_engine::take_verbs(batch& to)
-{
-    std::map<const void*, std::size_t> parts;
-    const std::size_t share =
-        std::clamp(arrived_.size() / options_.connections, smallest_share, largest_batch);
-    for (std::size_t count = 0; count != share && !arrived_.empty(); ++count) {
-        if (!to.empty() && !arrived_.front()->turn().empty()) {
-            return;
-        }
-        const std::shared_ptr<verb> next = std::move(arrived_.front());
-        arrived_.pop_front();
-        if (next->is_unwanted()) {
-            next->complete(runtime::cancelled_failure());
-            end_turn(next->turn());
-            continue;
-        }
-        if (!next->turn().empty()) {
-            to.push_back(take_turn(next));
-            return;
-        }
-        const auto [place, is_new] = parts.try_emplace(next->kind(), to.size());
-        if (is_new || next->kind() == nullptr) {
-            place->second = to.size();
-            to.emplace_back();
-        }
-        to[place->second].verbs.push_back(next);
-    }
-}
-
-server_engine::part server_engine::take_turn(std::shared_ptr<verb> first)
-{
-    std::deque<std::shared_ptr<verb>>& others = turns_[first->turn()];
-    part taken{{std::move(first)}, {}};
-    while (taken.size() != largest_batch && !others.empty()) {
-        taken.verbs.push_back(std::move(others.front()));
-        others.pop_front();
-    }
-    return taken;
-}
-
-/// Its turn may be long in coming.
-void server_engine::leave_turn(const std::shared_ptr<verb>& unwanted)
-{
-    const auto turn = turns_.find(unwanted->turn());
-    if (turn != turns_.end() && std::erase(turn->second, unwanted) != 0) {
-        unwanted->complete(runtime::cancelled_failure());
-    }
-}
-
-/// The next verb of the turn, if there is one, queues up with the others.
-void server_engine::end_turn(const std::string& turn)
-{
-    const auto ended = turns_.find(turn);
-    if (ended == turns_.end()) {
-        return;
-    }
-    if (ended->second.empty()) {
-        turns_.erase(ended);
-    } else {
-        arrived_.push_back(std::move(ended->second.front()));
-        ended->second.pop_front();
-    }
-}
-
-call server_engine::part::ask() const
-{
-    return verbs.empty() ? waiters.front()->ask(waiters) : verbs.front()->ask(verbs);
 }
 
 std::vector<std::shared_ptr<const schema_part>>
@@ -346,57 +275,31 @@ server_engine::missing_parts(const batch& wanted) const
             }
         }
     };
-    for (const part& each : wanted) {
+    for (const batch_part& each : wanted) {
         std::ranges::for_each(each.verbs, [&](const auto& one) { add(*one); });
         std::ranges::for_each(each.waiters, [&](const auto& one) { add(*one); });
     }
     return missing;
 }
 
-void server_engine::part::split(batch& to) const
-{
-    for (const std::shared_ptr<verb>& each : verbs) {
-        to.push_back({{each}, {}});
-    }
-    for (const std::shared_ptr<waiter>& each : waiters) {
-        to.push_back({{}, {each}});
-    }
-}
-
 void server_engine::begin(batch wanted)
 {
     if (free_.empty()) {
-        connections_.push_back(connector_.make(strand_));
-        free_.push_back(connections_.back());
+        runtime::once_there_is_memory([&] { connections_.push_back(connector_.make(strand_)); });
+        runtime::append(free_, connections_.back());
     }
-    shared_connection with = std::move(free_.back());
+    const shared_connection with = std::move(free_.back());
     free_.pop_back();
     ++running_;
-    const auto at_end = [self = self(), with,
-                         turn = wanted.front().turn()](const std::exception_ptr& /*told*/) {
-        --self->running_;
-        if (self->alarm_) {
-            self->free_.push_back(with);
-            self->end_turn(turn);
-            self->work();
-        }
-    };
-    asio::co_spawn(strand_, run(with, std::make_shared<batch>(std::move(wanted))), at_end);
-}
-
-std::size_t server_engine::count(const batch& all) noexcept
-{
-    std::size_t count = 0;
-    for (const part& each : all) {
-        count += each.size();
-    }
-    return count;
+    const auto shared =
+        runtime::once_there_is_memory([&] { return std::make_shared<batch>(std::move(wanted)); });
+    spawn(strand_, [self = self(), with, shared] { return self->run(with, shared); });
 }
 
 /// Runs a batch and settles its operations, whatever happens.
 asio::awaitable<void> server_engine::run(shared_connection with, std::shared_ptr<batch> wanted)
 {
-    const std::shared_ptr<server_engine> here = self();
+    const std::shared_ptr<const verb> first = first_of_turn(*wanted);
     std::exception_ptr failure;
     bool has_begun = false;
     try {
@@ -411,10 +314,24 @@ asio::awaitable<void> server_engine::run(shared_connection with, std::shared_ptr
         failure = std::current_exception();
     }
     if (failure) {
-        for (part& each : *wanted) {
+        with->close(); // it may be in the transaction that creates tables
+        for (const batch_part& each : *wanted) {
             fail(each, failure, has_begun);
         }
         report_failure(*wanted, failure, has_begun);
+    }
+    end(with, first.get());
+}
+
+void server_engine::end(const shared_connection& with, const verb* first_of_turn)
+{
+    --running_;
+    if (alarm_) {
+        runtime::append(free_, with);
+        if (first_of_turn != nullptr) {
+            verbs_.end_turn(first_of_turn->turn());
+        }
+        inbox_.call_again(); // not `work`, which may be the caller
     }
 }
 
@@ -425,7 +342,8 @@ void server_engine::report_failure(const batch& lost, const std::exception_ptr& 
         try {
             std::rethrow_exception(translated(failure, name(), has_begun));
         } catch (const error& reason) {
-            who.on_batch_finished({.operations = count(lost), .failure = &reason});
+            who.on_batch_finished({.operations = count_operations(lost), .failure = &reason});
+        } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): no batch was sent
         }
     });
 }
@@ -437,7 +355,7 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
 {
     for (int attempt = 1; !wanted->empty(); ++attempt) {
         std::vector<call> calls;
-        for (const part& each : *wanted) {
+        for (const batch_part& each : *wanted) {
             calls.push_back(each.ask());
         }
         const clock::steady_time began = steady_now();
@@ -446,7 +364,7 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
         const batch tried = std::exchange(*wanted, {});
         std::size_t failed = 0;
         for (std::size_t each = 0; each != tried.size(); ++each) {
-            part done = tried[each];
+            const batch_part& done = tried[each];
             if (!found[each].failure) {
                 settle(done, found[each].result);
             } else if (is_committed(found[each].failure)) {
@@ -459,7 +377,7 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
                 done.split(*wanted);
             }
         }
-        const std::size_t settled = count(tried) - count(*wanted);
+        const std::size_t settled = count_operations(tried) - count_operations(*wanted);
         events().tell([&](observer& who) {
             who.on_batch_finished({.operations = settled, .failed = failed, .duration = taken});
         });
@@ -469,13 +387,14 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
 /// Runs a user's transaction on a thread of its own, and settles it here.
 asio::awaitable<void> server_engine::run(std::shared_ptr<user_transaction> wanted)
 {
-    const std::shared_ptr<server_engine> here = self();
-    co_await transactions_.run(wanted);
+    asio::awaitable<void> running =
+        runtime::once_there_is_memory([&] { return transactions_.run(wanted); });
+    co_await std::move(running);
     settle(*wanted);
-    work();
+    inbox_.call_again();
 }
 
-void server_engine::settle(part& done, const shared_result& found)
+void server_engine::settle(const batch_part& done, const shared_result& found)
 {
     if (done.verbs.empty()) {
         lines_.settle(done.waiters, found, steady_now());
@@ -488,9 +407,10 @@ void server_engine::settle(part& done, const shared_result& found)
         try {
             each->take(each->kind() == nullptr ? all.rest() : all.next(each->size()));
             each->committed();
-            announce(*each);
+            lines_.announce(*each);
         } catch (...) {
-            failure = std::current_exception();
+            failure = unread_answer(std::current_exception(), name());
+            lines_.touch_all(); // it was committed all the same
         }
         each->complete(std::move(failure), together);
     }
@@ -502,7 +422,7 @@ void server_engine::settle(user_transaction& done)
     for (const std::shared_ptr<step>& each : done.steps) {
         if (!done.failure) {
             each->committed();
-            runtime::once_there_is_memory([&] { announce(*each); });
+            lines_.announce(*each);
         }
         each->set_in_transaction(false);
     }
@@ -512,19 +432,8 @@ void server_engine::settle(user_transaction& done)
     done.complete(std::move(failure));
 }
 
-/// Tells the observer and those who wait for it.
-void server_engine::announce(const step& done)
-{
-    if (events().is_heard()) {
-        done.report(events());
-    }
-    for (const std::string& changed : done.changed()) {
-        lines_.touch(changed);
-    }
-}
-
 /// `has_begun`: whether the server may have got the operations.
-void server_engine::fail(part& done, const std::exception_ptr& failure, bool has_begun)
+void server_engine::fail(const batch_part& done, const std::exception_ptr& failure, bool has_begun)
 {
     for (const std::shared_ptr<verb>& each : done.verbs) {
         each->complete(translated(failure, name(), has_begun));
@@ -537,31 +446,37 @@ void server_engine::fail(part& done, const std::exception_ptr& failure, bool has
 /// Learns what other processes change, and connects again whenever that fails.
 asio::awaitable<void> server_engine::listen(shared_connection with)
 {
-    const std::shared_ptr<server_engine> here = self();
-    asio::steady_timer timer(strand_);
     while (!is_closing_ && alarm_) {
         try {
-            co_await connector_.open(with, session::of_skein);
-            std::vector<call> calls{make_call("LISTEN skein")};
-            const std::vector<outcome> found = co_await with->run(std::move(calls));
-            require_success(found);
-            lines_.touch_all(); // what came before was not announced
-            while (alarm_) {
-                work();
-                const std::vector<connection::notice> notices = co_await with->next_notices();
-                note(notices);
-            }
-        } catch (const connection_error&) { // NOLINT(bugprone-empty-catch)
-            // It tries again.
+            co_await listen_until_lost(with);
+        } catch (const connection_error&) { // NOLINT(bugprone-empty-catch): it tries again
+        } catch (const std::bad_alloc&) {
+            with->close();
         } catch (const std::exception& failure) {
             log(log_level::warning,
                 std::string("cannot listen, so waiters look every 5 s: ") + failure.what());
             co_return;
         }
-        if (!is_closing_ && alarm_) { // with a short `timeout`, `open` makes no pause
-            timer.expires_after(pause_before_listening);
-            co_await timer.async_wait(asio::use_awaitable);
+        try {
+            if (!is_closing_ && alarm_) { // with a short `timeout`, `open` makes no pause
+                co_await rest_for(pause_before_listening);
+            }
+        } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): then without a pause
         }
+    }
+}
+
+asio::awaitable<void> server_engine::listen_until_lost(shared_connection with)
+{
+    co_await connector_.open(with, session::of_skein);
+    std::vector<call> calls{make_call("LISTEN skein")};
+    const std::vector<outcome> found = co_await with->run(std::move(calls));
+    require_success(found);
+    lines_.touch_all(); // what came before was not announced
+    while (alarm_) {
+        work();
+        const std::vector<connection::notice> notices = co_await with->next_notices();
+        note(notices);
     }
 }
 
@@ -599,17 +514,10 @@ void server_engine::finish() noexcept
     for (const std::shared_ptr<user_transaction>& each : transactions_.finish()) {
         settle(*each);
     }
-    for (const std::shared_ptr<verb>& each : arrived_) {
-        refuse(*each);
-    }
-    for (const auto& [turn, others] : turns_) {
-        std::ranges::for_each(others, [this](const auto& each) { refuse(*each); });
-    }
+    verbs_.close(name());
     for (const std::shared_ptr<runtime::operation>& each : rest.arrived) {
-        refuse(*each);
+        each->complete(closed_failure(name()));
     }
-    arrived_.clear();
-    turns_.clear();
     for (const shared_connection& each : connections_) {
         each->close();
     }

@@ -1,11 +1,13 @@
 #pragma once
 
+#include "postgres/batch.hpp"
 #include "postgres/connector.hpp"
 #include "postgres/failure.hpp"
 #include "postgres/schema_maker.hpp"
 #include "postgres/step.hpp"
 #include "postgres/transaction/transaction_threads.hpp"
 #include "postgres/waiting_lines.hpp"
+#include "postgres/waiting_verbs.hpp"
 #include "runtime/context_life.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/inbox.hpp"
@@ -16,13 +18,8 @@
 #include <asio/awaitable.hpp>
 
 #include <cstddef>
-#include <cstdint>
-#include <deque>
 #include <exception>
-#include <map>
 #include <memory>
-#include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,9 +28,12 @@ namespace skein::postgres {
 
 /// One PostgreSQL database. Operations of one kind that come together share a call and a commit.
 /// Several connections work at the same time; one more listens for what other processes change.
+///
+/// An operation that ends with `std::bad_alloc` was not sent. What keeps track of operations waits
+/// for memory instead, or they would never end.
 class server_engine final : public runtime::engine, public runtime::context_user {
 public:
-    /// `strand` must run its work one at a time. `settings`: see `connection`.
+    /// `strand`: a `runtime::strand`. `settings`: see `connection`.
     [[nodiscard]] static std::shared_ptr<server_engine>
     open(const asio::any_io_executor& strand, std::string settings, database_options options);
     ~server_engine() override = default;
@@ -56,7 +56,7 @@ public:
 
     // For operations, on the strand.
 
-    void add(std::shared_ptr<verb> arrived);
+    void add(std::shared_ptr<verb> arrived) { verbs_.add(std::move(arrived)); }
     void add(std::shared_ptr<waiter> arrived);
     void add(std::shared_ptr<user_transaction> arrived) { transactions_.add(std::move(arrived)); }
     /// See `waiting_lines`.
@@ -64,59 +64,36 @@ public:
     [[nodiscard]] const asio::any_io_executor& strand() const noexcept { return strand_; }
 
 private:
-    struct part;
-    using batch = std::vector<part>;
-
-    /// The operations of one call: verbs of one kind, or the first waiters of a line.
-    struct part {
-        std::vector<std::shared_ptr<verb>> verbs;
-        std::vector<std::shared_ptr<waiter>> waiters;
-
-        [[nodiscard]] std::size_t size() const noexcept { return verbs.size() + waiters.size(); }
-        /// See `verb::turn`.
-        [[nodiscard]] std::string turn() const
-        {
-            return verbs.empty() ? "" : verbs.front()->turn();
-        }
-        [[nodiscard]] call ask() const;
-        /// Adds a part for each operation.
-        void split(batch& to) const;
-    };
-
     server_engine(asio::any_io_executor strand, std::string settings, database_options options);
 
     [[nodiscard]] std::shared_ptr<server_engine> self();
-    void refuse(runtime::operation& late) const noexcept;
     void wake();
     void drain();
+    void take_in(const runtime::inbox::contents& news);
 
     void work();
     [[nodiscard]] bool is_idle() const noexcept
     {
-        return running_ == 0 && arrived_.empty() && transactions_.is_idle();
+        return running_ == 0 && verbs_.is_empty() && transactions_.is_idle();
     }
     [[nodiscard]] batch next_batch();
-    void take_verbs(batch& to);
-    [[nodiscard]] part take_turn(std::shared_ptr<verb> first);
-    void leave_turn(const std::shared_ptr<verb>& unwanted);
-    void end_turn(const std::string& turn);
     void begin(batch wanted);
     [[nodiscard]] asio::awaitable<void> run(shared_connection with, std::shared_ptr<batch> wanted);
+    void end(const shared_connection& with, const verb* first_of_turn);
     [[nodiscard]] asio::awaitable<void> run_parts(shared_connection with,
                                                   std::shared_ptr<batch> wanted);
     [[nodiscard]] std::vector<std::shared_ptr<const schema_part>>
     missing_parts(const batch& wanted) const;
     [[nodiscard]] asio::awaitable<void> run(std::shared_ptr<user_transaction> wanted);
 
-    void settle(part& done, const shared_result& found);
+    void settle(const batch_part& done, const shared_result& found);
     void settle(user_transaction& done);
-    void announce(const step& done);
     void report_failure(const batch& lost, const std::exception_ptr& failure,
                         bool has_begun) noexcept;
-    [[nodiscard]] static std::size_t count(const batch& all) noexcept;
-    void fail(part& done, const std::exception_ptr& failure, bool has_begun);
+    void fail(const batch_part& done, const std::exception_ptr& failure, bool has_begun);
 
     [[nodiscard]] asio::awaitable<void> listen(shared_connection with);
+    [[nodiscard]] asio::awaitable<void> listen_until_lost(shared_connection with);
     void note(const std::vector<connection::notice>& notices);
 
     void set_alarm();
@@ -127,9 +104,7 @@ private:
     connector connector_;
     runtime::inbox inbox_;
     std::unique_ptr<skein::alarm> alarm_; ///< null once the engine has ended
-    std::deque<std::shared_ptr<verb>> arrived_;
-    /// Each turn whose first verb has arrived or runs, with those that wait behind it.
-    std::map<std::string, std::deque<std::shared_ptr<verb>>> turns_;
+    waiting_verbs verbs_;
     schema_maker schema_;
     waiting_lines lines_;
     std::vector<shared_connection> connections_;

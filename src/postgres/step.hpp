@@ -127,6 +127,8 @@ public:
     skein::clock::steady_time end = skein::clock::steady_time::max();
     /// For the engine: rises with each waiter.
     std::uint64_t number = 0;
+    /// For the engine: whether the answer to an earlier call was lost, which may have taken effect.
+    bool has_lost_answer = false;
 
 private:
     const runtime::patience patience_;

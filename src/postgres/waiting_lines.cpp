@@ -2,10 +2,12 @@
 
 #include "postgres/failure.hpp"
 #include "runtime/failure.hpp"
+#include "runtime/memory.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <new>
 #include <optional>
 #include <utility>
 
@@ -68,16 +70,11 @@ void waiting_lines::end(const std::string& accepts)
 {
     const auto found = lines_.find(accepts);
     if (found != lines_.end()) {
-        for (const std::shared_ptr<waiter>& each : std::exchange(found->second.waiting, {})) {
+        for (const std::shared_ptr<waiter>& each : found->second.waiting) {
             each->complete();
         }
+        found->second.waiting.clear();
     }
-}
-
-/// Each waiter gets its own exception, since it is thrown on its own thread.
-void waiting_lines::refuse(waiter& late) const
-{
-    late.complete(std::make_exception_ptr(runtime::closed_error(database_)));
 }
 
 void waiting_lines::close()
@@ -85,7 +82,7 @@ void waiting_lines::close()
     is_closed_ = true;
     for (auto& [key, each] : lines_) {
         for (const std::shared_ptr<waiter>& waiting : each.waiting) {
-            refuse(*waiting);
+            waiting->complete(closed_failure(database_));
         }
         each.waiting.clear();
     }
@@ -99,14 +96,13 @@ std::vector<waiting_lines::waiters> waiting_lines::take_due()
     std::vector<line*> due;
     for (auto& [key, each] : lines_) {
         if (each.is_due && !each.is_running && !each.waiting.empty()) {
-            due.push_back(&each);
+            runtime::append(due, &each);
         }
     }
     std::ranges::sort(due, {}, [](const line* each) { return each->waiting.front()->number; });
     std::vector<waiters> taken;
-    taken.reserve(due.size());
     for (line* const each : due) {
-        taken.push_back(take_first(*each));
+        runtime::append(taken, take_first(*each));
     }
     return taken;
 }
@@ -115,7 +111,7 @@ waiting_lines::waiters waiting_lines::take_first(line& from) const
 {
     waiters taken;
     while (taken.size() != tried_together && !from.waiting.empty()) {
-        taken.push_back(std::move(from.waiting.front()));
+        runtime::append(taken, std::move(from.waiting.front()));
         from.waiting.pop_front();
     }
     from.is_due = false;
@@ -124,9 +120,21 @@ waiting_lines::waiters waiting_lines::take_first(line& from) const
     return taken;
 }
 
+/// It may be gone, if their call was split and the first parts have ended.
+waiting_lines::line& waiting_lines::line_of(const waiters& asked)
+{
+    return *runtime::once_there_is_memory([&] { return &lines_[asked.front()->accepts()]; });
+}
+
+void waiting_lines::put_back(line& into, const waiters& first)
+{
+    runtime::once_there_is_memory(
+        [&] { into.waiting.insert(into.waiting.begin(), first.begin(), first.end()); });
+}
+
 void waiting_lines::settle(const waiters& asked, const shared_result& found, moment now)
 {
-    line& from = lines_[asked.front()->accepts()];
+    line& from = line_of(asked);
     from.is_running = false;
     answers all(found);
     if (const std::optional<double> wait = all.take_pause()) {
@@ -142,25 +150,23 @@ void waiting_lines::settle(const waiters& asked, const shared_result& found, mom
             is_enough = each->take(all.next(each->size()));
             each->committed();
         } catch (...) {
-            failure = std::current_exception();
+            failure = unread_answer(std::current_exception(), database_);
         }
-        if (told_.is_heard()) {
-            each->report(told_);
-        }
-        std::ranges::for_each(each->changed(), [&](const std::string& source) { touch(source); });
+        announce(*each);
         if (is_enough) {
             each->complete(std::move(failure), together);
         } else {
-            left.push_back(each);
+            runtime::append(left, each);
         }
     }
     if (left.empty()) {
         from.is_due = true; // there may be more
         return;
     }
-    from.sources = left.front()->sources(); // the answer may have changed them
+    // The answer may have changed them.
+    from.sources = runtime::once_there_is_memory([&] { return left.front()->sources(); });
     from.is_due = from.is_due || left.front()->has_question();
-    from.waiting.insert(from.waiting.begin(), left.begin(), left.end());
+    put_back(from, left);
     end_late(from, now);
 }
 
@@ -168,32 +174,34 @@ void waiting_lines::settle(const waiters& asked, const shared_result& found, mom
 /// it was asked.
 void waiting_lines::end_late(line& exhausted, moment now) const
 {
-    std::deque<std::shared_ptr<waiter>> staying;
-    for (std::shared_ptr<waiter>& each : exhausted.waiting) {
+    for (const std::shared_ptr<waiter>& each : exhausted.waiting) {
         if (is_closed_) {
-            refuse(*each);
+            each->complete(closed_failure(database_));
         } else if (each->is_unwanted()) {
             each->complete(runtime::cancelled_failure());
         } else if (each->end <= now && each->number <= exhausted.asked_until) {
             each->complete();
-        } else {
-            staying.push_back(std::move(each));
         }
     }
-    exhausted.waiting = std::move(staying);
+    std::erase_if(exhausted.waiting, [](const auto& each) { return each->is_complete(); });
 }
 
 void waiting_lines::fail(const waiters& asked, const std::exception_ptr& failure, bool has_begun)
 {
-    line& from = lines_[asked.front()->accepts()];
+    line& from = line_of(asked);
     from.is_running = false;
-    if (has_begun && !is_closed_) {
-        from.waiting.insert(from.waiting.begin(), asked.begin(), asked.end());
+    const bool was_sent = has_begun && !is_out_of_memory(failure);
+    for (const std::shared_ptr<waiter>& each : asked) {
+        each->has_lost_answer = each->has_lost_answer || was_sent;
+    }
+    if (was_sent && !is_closed_) {
+        put_back(from, asked);
         from.is_due = true;
         return;
     }
     for (const std::shared_ptr<waiter>& each : asked) {
-        each->complete(translated(failure, database_, false));
+        const std::exception_ptr own = translated(failure, database_, false);
+        each->complete(each->has_lost_answer ? unread_answer(own, database_) : own);
     }
 }
 
@@ -208,6 +216,19 @@ void waiting_lines::touch_all()
 {
     for (auto& [key, each] : lines_) {
         each.is_due = !each.sources.empty();
+    }
+}
+
+void waiting_lines::announce(const step& done)
+{
+    try {
+        if (told_.is_heard()) {
+            done.report(told_);
+        }
+    } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the observer misses it
+    }
+    for (const std::string& each : runtime::once_there_is_memory([&] { return done.changed(); })) {
+        touch(each);
     }
 }
 

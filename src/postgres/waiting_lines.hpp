@@ -20,6 +20,8 @@ namespace skein::postgres {
 /// Those that wait for the same stand in one line, in the order of their arrival. The server is
 /// asked for the first ones of a line together, and asked again once something may have changed for
 /// them.
+///
+/// Only `add` fails for want of memory; the other functions wait for it.
 class waiting_lines {
 public:
     using waiters = std::vector<std::shared_ptr<waiter>>;
@@ -56,6 +58,9 @@ public:
     void touch(const std::string& source);
     void touch_all();
 
+    /// Tells the observer and the waiters what a step has committed.
+    void announce(const step& done);
+
     /// When `ring` must be called, at the latest.
     [[nodiscard]] moment next_alarm() const;
 
@@ -78,7 +83,8 @@ private:
     [[nodiscard]] waiters take_first(line& from) const;
     void leave(const std::shared_ptr<waiter>& leaving, const std::exception_ptr& failure);
     void end_late(line& exhausted, moment now) const;
-    void refuse(waiter& late) const;
+    [[nodiscard]] line& line_of(const waiters& asked);
+    static void put_back(line& into, const waiters& first);
 
     const std::string database_;
     runtime::event_sink& told_;

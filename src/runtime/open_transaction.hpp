@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/memory.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/request.hpp"
 
@@ -48,7 +49,8 @@ Result run_in(open_transaction& tx, const engine& database, const request<Result
     tx.run(verb.wanted);
     if constexpr (!std::is_void_v<Result>) {
         if constexpr (std::is_copy_constructible_v<Result>) {
-            return *verb.result; // the operation may read it after the commit
+            // The operation may read it after the commit. It has happened, so nothing may throw.
+            return once_there_is_memory([&] { return *verb.result; });
         } else {
             return std::move(*verb.result);
         }

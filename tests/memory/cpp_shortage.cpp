@@ -17,7 +17,8 @@ std::atomic<bool> is_skein = false; ///< that runs on the first thread
 
 bool is_refused() noexcept
 {
-    if (!is_short.load(std::memory_order_relaxed) || (gettid() == getpid() && !is_skein)) {
+    thread_local const bool is_first_thread = gettid() == getpid();
+    if (!is_short.load(std::memory_order_relaxed) || (is_first_thread && !is_skein)) {
         return false;
     }
     const int left = until_first.fetch_sub(1);

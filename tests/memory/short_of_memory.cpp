@@ -1,33 +1,31 @@
 #include "memory/short_of_memory.hpp"
 
-#include "support/plain_connection.hpp"
-
-#include <skein/error.hpp>
-
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <stdexcept>
 
-// Copies of an error share their text, so that a copy needs no memory. libstdc++ counts them with
-// atomic operations that ThreadSanitizer cannot see, so the last one's end looks like a race.
-extern "C" const char* __tsan_default_suppressions() // NOLINT(bugprone-reserved-identifier)
-{
-    return "race:^std::runtime_error::~runtime_error()$";
-}
-
 namespace skein::support {
+
+void short_of_memory::begin_round()
+{
+    name_ = std::to_string(++round_);
+    has_doubts_ = false;
+    check_ = nullptr;
+}
 
 void short_of_memory::open()
 {
+    if (db().is_open()) {
+        return;
+    }
+    std::optional<asio::any_io_executor> executor;
+    if (home_ == home::callers_executor) {
+        executor = context_.get_executor();
+    }
     try {
         const skein_code here;
-        const database_options quick{.durability = durability::off};
-        if (home_ == home::thread_of_its_own) {
-            database_.emplace(directory_ / "app.db", quick);
-        } else {
-            database_.emplace(context_.get_executor(), directory_ / "app.db", quick);
-        }
+        db().open(executor);
     } catch (const std::bad_alloc&) {
     } catch (const error&) {
     }
@@ -36,7 +34,17 @@ void short_of_memory::open()
 void short_of_memory::end()
 {
     const skein_code here;
-    database_.reset();
+    db().drop();
+}
+
+void short_of_memory::note_failure(const std::function<void()>& rethrow)
+{
+    try {
+        rethrow();
+    } catch (const error& failure) {
+        has_doubts_ = has_doubts_ || failure.code() == errc::outcome_unknown;
+    } catch (const std::exception&) {
+    }
 }
 
 void short_of_memory::wait_for(const std::function<bool()>& is_over)
@@ -51,25 +59,31 @@ void short_of_memory::wait_for(const std::function<bool()>& is_over)
 
 void short_of_memory::expect_all_is_well()
 {
-    if (!is_open()) {
-        open();
+    open();
+    ASSERT_TRUE(db().is_open());
+    if (check_) {
+        check_();
     }
-    ASSERT_TRUE(is_open());
-    const plain_connection other(directory_ / "app.db");
-    EXPECT_NO_THROW(other.sql("BEGIN IMMEDIATE; COMMIT"));
-
-    const skein::transport transport = db().transport();
-    EXPECT_TRUE(run([&] { return transport.publish("afterwards", "1"); }));
-    const auto is_last = [&](const std::optional<message>& found) {
-        return found->group() == "afterwards";
-    };
+    // No transaction is left open: others can write to a file, and see what is written to a server.
+    if (!db().is_server()) {
+        EXPECT_NO_THROW(db().sql("BEGIN IMMEDIATE; COMMIT"));
+    }
+    const std::string group = "after " + name_;
+    const skein::transport transport = db().transport({});
+    EXPECT_TRUE(run([&] { return transport.publish(group, "1"); }));
+    if (db().is_server()) {
+        const std::string of_group = " WHERE group_id = '" + group + "'";
+        EXPECT_EQ(db().sql("SELECT count(*) FROM harel_transport_messages" + of_group), "1");
+    }
     std::optional<message> found;
     do {
         found = run([&] { return transport.claim(); });
         ASSERT_TRUE(found);
         EXPECT_EQ(run([&] { return found->ack(); }), true);
-    } while (!is_last(found));
-    EXPECT_TRUE(run([&] { return db().close(); }));
+    } while (found->group() != group);
+    if (!db().is_server()) {
+        EXPECT_TRUE(run([&] { return db().close(); }));
+    }
 }
 
 } // namespace skein::support

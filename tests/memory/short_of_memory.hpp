@@ -1,19 +1,19 @@
 #pragma once
 
 #include "memory/cpp_shortage.hpp"
+#include "memory/storage.hpp"
 #include "support/operation.hpp"
-#include "support/temporary_directory.hpp"
 
-#include <skein/database.hpp>
-#include <skein/queue.hpp>
-#include <skein/transport.hpp>
+#include <skein/error.hpp>
 
 #include <asio/awaitable.hpp>
 #include <asio/io_context.hpp>
 
 #include <functional>
+#include <memory>
 #include <new>
 #include <optional>
+#include <string>
 #include <type_traits>
 #include <utility>
 
@@ -25,16 +25,30 @@ enum class home { thread_of_its_own, callers_executor };
 /// A program with a database of its own, which may run out of memory at any moment.
 class short_of_memory {
 public:
-    explicit short_of_memory(home where) : home_(where) {}
+    short_of_memory(std::unique_ptr<storage> what, home where)
+        : home_(where), storage_(std::move(what))
+    {
+    }
 
-    /// Opens the database, if there is memory for it.
+    /// Starts afresh, with the database as it is.
+    void begin_round();
+
+    /// Opens the database, if it is closed and there is memory for it.
     void open();
 
     /// Drops the database.
     void end();
 
-    [[nodiscard]] skein::database& db() { return *database_; }
-    [[nodiscard]] bool is_open() const noexcept { return database_.has_value(); }
+    [[nodiscard]] storage& db() { return *storage_; }
+
+    /// A name that no earlier round has used.
+    [[nodiscard]] const std::string& name() const noexcept { return name_; }
+
+    /// Whether an operation of this round has ended with `errc::outcome_unknown`.
+    [[nodiscard]] bool has_doubts() const noexcept { return has_doubts_; }
+
+    /// Sets what `expect_all_is_well` checks first.
+    void afterwards(std::function<void()> check) { check_ = std::move(check); }
 
     /// Starts an operation: `call()` returns the awaitable. Returns nothing if there is no memory
     /// even for that.
@@ -62,6 +76,9 @@ public:
             wait_for([&] { return started->is_done(); });
         }
         const bool is_good = started && !started->has_failed();
+        if (started && !is_good) {
+            note_failure([&] { started->result(); });
+        }
         if constexpr (std::is_void_v<Result>) {
             return is_good;
         } else {
@@ -88,11 +105,15 @@ private:
     }
 
     void wait_for(const std::function<bool()>& is_over);
+    void note_failure(const std::function<void()>& rethrow);
 
     const home home_;
-    temporary_directory directory_;
     asio::io_context context_;
-    std::optional<skein::database> database_;
+    const std::unique_ptr<storage> storage_;
+    int round_ = 0;
+    std::string name_;
+    bool has_doubts_ = false;
+    std::function<void()> check_;
 };
 
 } // namespace skein::support

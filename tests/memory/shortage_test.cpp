@@ -1,18 +1,20 @@
 // Memory runs out at every place in turn, once or for a while. Every operation ends, what has
-// failed has not happened, and afterwards everything goes on.
+// failed has not happened unless it says that it may have, and afterwards everything goes on.
 
 #include "memory/short_of_memory.hpp"
+#include "postgres/postgres_fixture.hpp"
 #include "support/sqlite_shortage.hpp"
+#include "support/test_name.hpp"
 
 #include <skein/error.hpp>
 #include <skein/listener.hpp>
 #include <skein/named_lock.hpp>
+#include <skein/postgres/outbox.hpp>
 #include <skein/relay.hpp>
 #include <skein/stream.hpp>
 #include <skein/transaction.hpp>
 #include <skein/worker.hpp>
 
-#include <SQLiteCpp/Database.h>
 #include <gtest/gtest.h>
 #include <sqlite3.h>
 
@@ -21,6 +23,8 @@
 #include <cstddef>
 #include <cstdlib>
 #include <functional>
+#include <new>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -43,104 +47,152 @@ int next_after(int place)
     return place + (is_thorough ? 1 : 1 + place / 4);
 }
 
-template <class Shortage>
-void run_with(home where, const scenario& prepare, const scenario& run, int length)
-{
-    bool is_felt = true;
-    for (int first = 1; is_felt; first = next_after(first)) {
-        SCOPED_TRACE("allocation " + std::to_string(first) + ", " + std::to_string(length));
-        short_of_memory program(where);
-        prepare(program);
-        {
-            const Shortage shortage(first, length);
-            run(program);
-            is_felt = shortage.was_felt();
-        }
-        program.expect_all_is_well();
-        if (::testing::Test::HasFailure()) {
-            return;
+/// The parameter says whether it runs on the server.
+class MemoryShortage : public ::testing::TestWithParam<bool> {
+protected:
+    void run_short_of_memory(const scenario& prepare, const scenario& run) const
+    {
+        for (const int length : {1, 40}) {
+            run_with<cpp_shortage>(home::thread_of_its_own, prepare, run, length);
+            run_with<cpp_shortage>(home::callers_executor, prepare, run, length);
+            if (!GetParam() && length <= longest_of_sqlite_) {
+                run_with<sqlite_shortage>(home::thread_of_its_own, prepare, run, length);
+            }
         }
     }
-}
 
-void run_short_of_cpp_memory(const scenario& prepare, const scenario& run, int length)
-{
-    run_with<cpp_shortage>(home::thread_of_its_own, prepare, run, length);
-    run_with<cpp_shortage>(home::callers_executor, prepare, run, length);
-}
-
-void run_short_of_memory(const scenario& prepare, const scenario& run)
-{
-    for (const int length : {1, 40}) {
-        run_short_of_cpp_memory(prepare, run, length);
-        run_with<sqlite_shortage>(home::thread_of_its_own, prepare, run, length);
+    void run_short_of_memory(const scenario& run) const
+    {
+        run_short_of_memory(&short_of_memory::open, run);
     }
+
+    /// If the server's answer to a claim is lost, others wait for the end of its lease.
+    [[nodiscard]] static std::chrono::seconds lease() { return GetParam() ? 1s : 1h; }
+
+    /// A loop that runs by itself pauses longer after each failure of the database.
+    int longest_of_sqlite_ = 40;
+
+    /// Otherwise, all rounds on a server share one database: each would take ten times as long.
+    bool needs_new_tables_ = !GetParam();
+
+private:
+    template <class Shortage>
+    void run_with(home where, const scenario& prepare, const scenario& run, int length) const
+    {
+        std::optional<short_of_memory> program;
+        bool is_felt = true;
+        for (int first = 1; is_felt && !HasFailure(); first = next_after(first)) {
+            SCOPED_TRACE("allocation " + std::to_string(first) + ", " + std::to_string(length));
+            if (!program || needs_new_tables_) {
+                program.emplace(
+                    GetParam() ? skein::support::new_schema() : skein::support::new_file(), where);
+            }
+            program->begin_round();
+            prepare(*program);
+            {
+                const Shortage shortage(first, length);
+                run(*program);
+                is_felt = shortage.was_felt();
+            }
+            program->expect_all_is_well();
+        }
+    }
+};
+
+INSTANTIATE_TEST_SUITE_P(On, MemoryShortage, ::testing::Bool(),
+                         skein::support::named({"File", "Server"}));
+
+asio::awaitable<std::int64_t> notify(short_of_memory& program)
+{
+    return program.db().channel(program.name()).notify("1");
 }
 
-/// For loops that run by themselves and pause longer after each failure of the database: SQLite
-/// fails only once.
-void run_on_short_of_memory(const scenario& prepare, const scenario& run)
+/// For scenarios that only use a channel: another one covers the creation of its tables.
+void open_with_channels(short_of_memory& program)
 {
-    run_short_of_cpp_memory(prepare, run, 1);
-    run_short_of_cpp_memory(prepare, run, 40);
-    run_with<sqlite_shortage>(home::thread_of_its_own, prepare, run, 1);
+    program.open();
+    ASSERT_TRUE(program.run([&] { return notify(program); }));
 }
 
-void run_short_of_memory(const scenario& run)
+std::size_t count_jobs(short_of_memory& program, const skein::queue& queue)
 {
-    run_short_of_memory(&short_of_memory::open, run);
+    const skein::queue_counts counts = program.run([&] { return queue.counts(); }).value();
+    return counts.pending + counts.scheduled + counts.processing;
 }
 
-TEST(MemoryShortage, WhileOpening)
+TEST_P(MemoryShortage, WhileOpening)
 {
-    run_short_of_memory([](short_of_memory&) {}, &short_of_memory::open);
+    run_short_of_memory(&short_of_memory::end, &short_of_memory::open);
 }
 
-TEST(MemoryShortage, WhileClosing)
+TEST_P(MemoryShortage, InTheFirstUseAndWhileClosing)
 {
+    needs_new_tables_ = true;
     run_short_of_memory([](short_of_memory& program) {
-        program.run([&] { return program.db().transport().publish("g", "1"); });
+        program.run([&] { return program.db().transport({}).publish("g", "1"); });
         program.run([&] { return program.db().close(); });
         program.end();
     });
 }
 
-TEST(MemoryShortage, InATransport)
+/// The next operation comes on the connection that was to create the tables.
+TEST_P(MemoryShortage, UnderALock)
 {
+    needs_new_tables_ = true;
     run_short_of_memory([](short_of_memory& program) {
-        const skein::transport transport = program.db().transport();
-        const bool is_there = program.run([&] { return transport.publish("g", "1"); });
+        const skein::named_lock lock = program.db().lock("l", {.ttl = lease()});
+        auto guard = program.run([&] { return lock.acquire(); });
+        if (guard) {
+            program.run([&] { return guard->renew(); });
+            program.run([&] { return guard->release(); });
+        }
+    });
+}
+
+TEST_P(MemoryShortage, InATransport)
+{
+    const auto prepare = [](short_of_memory& program) {
+        program.open();
+        ASSERT_TRUE(program.run([&] { return program.db().transport({}).try_claim(); }));
+    };
+    run_short_of_memory(prepare, [](short_of_memory& program) {
+        const skein::transport transport = program.db().transport({.visibility = 1h});
+        const bool is_there = program.run([&] { return transport.publish(program.name(), "1"); });
         auto found = program.run([&] { return transport.try_claim(); });
-        if (found && *found) {
-            EXPECT_TRUE(is_there);
+        if (found && *found && (*found)->group() == program.name()) {
+            EXPECT_TRUE(is_there || program.has_doubts());
             EXPECT_EQ((*found)->payload(), "1");
             program.run([&] { return (*found)->ack(); });
         }
     });
 }
 
-TEST(MemoryShortage, InAQueue)
+TEST_P(MemoryShortage, InAQueue)
 {
     run_short_of_memory([](short_of_memory& program) {
-        const skein::queue queue = program.db().queue("q");
-        const bool is_there = program.run([&] { return queue.enqueue(R"("a job")"); }).has_value();
+        const skein::queue queue = program.db().queue(program.name());
+        bool is_there = program.run([&] { return queue.enqueue(R"("a job")"); }).has_value();
         auto found = program.run([&] { return queue.try_claim(); });
         if (found && *found) {
-            EXPECT_TRUE(is_there);
+            EXPECT_TRUE(is_there || program.has_doubts());
             EXPECT_EQ((*found)->payload(), R"("a job")");
             program.run([&] { return (*found)->retry(); });
         }
         found = program.run([&] { return queue.try_claim(); });
-        if (found && *found) {
-            program.run([&] { return (*found)->ack(); });
+        if (found && *found && program.run([&] { return queue.ack_many({&**found, 1}); })) {
+            is_there = false;
         }
+        program.afterwards([&program, queue, is_there] {
+            EXPECT_TRUE(count_jobs(program, queue) == (is_there ? 1 : 0) || program.has_doubts());
+        });
     });
 }
 
-TEST(MemoryShortage, OfWhoWaits)
+TEST_P(MemoryShortage, OfWhoWaits)
 {
     run_short_of_memory([](short_of_memory& program) {
-        const skein::queue queue = program.db().queue("q");
+        const skein::queue queue =
+            program.db().queue(program.name(), {.visibility = lease(), .max_attempts = 1000});
         auto waiting = program.start([&] { return queue.claim_within(1h); });
         const bool is_there = program.run([&] { return queue.enqueue("1"); }).has_value();
         if (!is_there && waiting) {
@@ -150,12 +202,11 @@ TEST(MemoryShortage, OfWhoWaits)
     });
 }
 
-TEST(MemoryShortage, OfAListener)
+TEST_P(MemoryShortage, OfAListener)
 {
     run_short_of_memory([](short_of_memory& program) {
-        auto listener = program.run([&] { return program.db().channel("c").listen(); });
-        const bool is_told =
-            program.run([&] { return program.db().channel("c").notify("1"); }).has_value();
+        auto listener = program.run([&] { return program.db().channel(program.name()).listen(); });
+        const bool is_told = program.run([&] { return notify(program); }).has_value();
         if (listener && is_told) {
             bool is_heard = false;
             for (int tries = 0; tries < 50 && !is_heard; ++tries) {
@@ -166,59 +217,58 @@ TEST(MemoryShortage, OfAListener)
     });
 }
 
-TEST(MemoryShortage, UnderALock)
-{
-    run_short_of_memory([](short_of_memory& program) {
-        const skein::named_lock lock = program.db().lock("l");
-        auto guard = program.run([&] { return lock.acquire(); });
-        if (guard) {
-            program.run([&] { return guard->renew(); });
-            program.run([&] { return guard->release(); });
-        }
-    });
-}
-
-TEST(MemoryShortage, InATransaction)
+/// The callback goes on after a failure, and keeps what it has done before.
+TEST_P(MemoryShortage, InATransaction)
 {
     const auto prepare = [](short_of_memory& program) {
         program.open();
-        const auto make = [](skein::transaction& tx) { tx.database().exec("CREATE TABLE t (v)"); };
-        ASSERT_TRUE(program.run([&] { return program.db().transaction(make); }));
+        program.db().sql("CREATE TABLE IF NOT EXISTS own (v INTEGER); DELETE FROM own");
     };
     run_short_of_memory(prepare, [](short_of_memory& program) {
-        const skein::queue queue = program.db().queue("q");
-        const auto work = [&](skein::transaction& tx) {
-            tx.database().exec("INSERT INTO t VALUES (1)");
-            queue.enqueue(tx, "1");
+        const skein::queue queue = program.db().queue(program.name());
+        std::size_t jobs = 0;
+        const std::function<void(skein::transaction&)> work = [&](skein::transaction& tx) {
+            for (int each = 0; each != 2; ++each) {
+                try {
+                    queue.enqueue(tx, "1");
+                    ++jobs;
+                } catch (const std::bad_alloc&) {
+                }
+            }
         };
-        program.run([&] { return program.db().transaction(work); });
-        int rows = 0;
-        const auto count = [&](const SQLite::Database& file) {
-            rows = SQLite::Statement(file, "SELECT count(*) FROM t").getColumn(0);
-        };
-        program.run([&] { return program.db().read(count); });
+        const bool is_done = program.run([&] { return program.db().add_row_and(work); });
+        program.run([&] { return program.db().read_rows(); });
+        program.afterwards([&program, queue, jobs, is_done] {
+            EXPECT_TRUE(program.run([&] { return program.db().read_rows(); }));
+            const bool has_row = program.db().sql("SELECT count(*) FROM own") == "1";
+            EXPECT_TRUE(has_row == is_done || program.has_doubts());
+            EXPECT_TRUE(count_jobs(program, queue) == (has_row ? jobs : 0) || program.has_doubts());
+        });
     });
 }
 
 /// A failure of the handler is the test's doing; one of skein's own is no failure of a job.
-TEST(MemoryShortage, InAWorker)
+TEST_P(MemoryShortage, InAWorker)
 {
-    const auto prepare = [](short_of_memory& program) {
-        program.open();
-        const skein::queue queue = program.db().queue("q", {.max_attempts = 1000});
+    longest_of_sqlite_ = 1;
+    const skein::queue_options patient{.visibility = lease(), .max_attempts = 1000};
+    const auto prepare = [&](short_of_memory& program) {
+        open_with_channels(program);
+        const skein::queue queue = program.db().queue(program.name(), patient);
         for (const char* const payload : {"0", "1", "2"}) {
             ASSERT_TRUE(program.run([&] { return queue.enqueue(payload); }));
         }
     };
-    run_on_short_of_memory(prepare, [](short_of_memory& program) {
-        const skein::queue queue = program.db().queue("q", {.max_attempts = 1000});
+    run_short_of_memory(prepare, [&](short_of_memory& program) {
+        const skein::queue queue = program.db().queue(program.name(), patient);
         std::bitset<3> handled;
         while (!handled.all()) {
             std::stop_source stopper;
             const auto handler = [&](std::string_view payload) -> asio::awaitable<void> {
-                co_await program.db().channel("c").notify("1");
+                co_await notify(program);
                 const auto which = static_cast<std::size_t>(payload.front() - '0');
-                EXPECT_FALSE(handled[which]) << "its end was forgotten";
+                // The short lease on a server may lapse.
+                EXPECT_FALSE(handled[which] && !GetParam()) << "its end was forgotten";
                 handled.set(which);
                 if (handled.all()) {
                     stopper.request_stop();
@@ -230,23 +280,24 @@ TEST(MemoryShortage, InAWorker)
     });
 }
 
-TEST(MemoryShortage, InARelay)
+TEST_P(MemoryShortage, InARelay)
 {
+    longest_of_sqlite_ = 1;
     const auto prepare = [](short_of_memory& program) {
-        program.open();
-        const skein::stream events = program.db().stream("s");
+        open_with_channels(program);
+        const skein::stream events = program.db().stream(program.name());
         for (const char* const payload : {"0", "1", "2"}) {
             ASSERT_TRUE(program.run([&] { return events.publish(payload); }));
         }
     };
-    run_on_short_of_memory(prepare, [](short_of_memory& program) {
+    run_short_of_memory(prepare, [](short_of_memory& program) {
         const skein::relay_options quick{.initial_pause = 1ms, .max_pause = 1ms, .lock_ttl = 1s};
-        const skein::relay relay = program.db().stream("s").relay("r", quick);
+        const skein::relay relay = program.db().stream(program.name()).relay("r", quick);
         int taken = 0;
         while (taken != 3) {
             std::stop_source stopper;
             const auto sink = [&](const skein::relayed_event& each) -> asio::awaitable<void> {
-                co_await program.db().channel("c").notify("1");
+                co_await notify(program);
                 EXPECT_EQ(each.event.payload.front() - '0', taken);
                 if (++taken == 3) {
                     stopper.request_stop();
@@ -257,15 +308,19 @@ TEST(MemoryShortage, InARelay)
     });
 }
 
-TEST(MemoryShortage, OfWorkUnderALock)
+TEST_P(MemoryShortage, OfWorkUnderALock)
 {
-    run_short_of_memory([](short_of_memory& program) {
-        const skein::named_lock lock = program.db().lock("l");
+    const auto prepare = [](short_of_memory& program) {
+        open_with_channels(program);
+        ASSERT_TRUE(program.run([&] { return program.db().lock("first", {}).try_acquire(); }));
+    };
+    run_short_of_memory(prepare, [](short_of_memory& program) {
+        const skein::named_lock lock = program.db().lock(program.name(), {.ttl = lease()});
         auto guard = program.run([&] { return lock.acquire(); });
         if (guard) {
             bool is_done = false;
             const auto work = [&]() -> asio::awaitable<void> {
-                co_await program.db().channel("c").notify("1");
+                co_await notify(program);
                 is_done = true;
             };
             const bool is_good = program.run([&] { return guard->run(work()); });
@@ -274,13 +329,13 @@ TEST(MemoryShortage, OfWorkUnderALock)
     });
 }
 
-TEST(MemoryShortage, InAScheduler)
+TEST_P(MemoryShortage, InAScheduler)
 {
-    run_short_of_memory([](short_of_memory& program) {
+    run_short_of_memory(open_with_channels, [](short_of_memory& program) {
         const skein::scheduler scheduler = program.db().scheduler();
         std::stop_source stopper;
         auto running = program.start([&] { return scheduler.run(stopper.get_token()); });
-        program.run([&] { return program.db().channel("c").notify("1"); });
+        program.run([&] { return notify(program); });
         {
             const skein_code here;
             stopper.request_stop();
@@ -289,16 +344,39 @@ TEST(MemoryShortage, InAScheduler)
     });
 }
 
+TEST(MemoryShortageOfAnOutbox, OnAServerWritesNothingIfItThrows)
+{
+    const auto server = skein::support::new_schema();
+    server->open(std::nullopt);
+    skein::sync_wait(server->queue("q").enqueue("1"));
+    const std::string schema = server->sql("SELECT current_schema()");
+    const skein::support::plain_server_connection own(skein::support::postgres_connection());
+    const skein::postgres::outbox outbox(own.handle(), {.schema = schema});
+    std::size_t jobs = 1;
+    bool is_felt = true;
+    for (int first = 1; is_felt; ++first) {
+        const cpp_shortage shortage(first);
+        try {
+            const skein_code here;
+            outbox.enqueue("q", "1");
+            ++jobs;
+        } catch (const std::bad_alloc&) {
+        }
+        is_felt = shortage.was_felt();
+    }
+    EXPECT_EQ(skein::sync_wait(server->queue("q").counts()).pending, jobs);
+}
+
 // Reaching a memory limit fails more than a few allocations: none succeeds until something is
 // freed.
-TEST(MemoryShortage, BySQLitesOwnLimit)
+TEST(MemoryLimit, OfSQLiteLosesNothing)
 {
     const std::string large(300'000, 'x');
     for (sqlite3_int64 left = 1000; left < 2'000'000; left += left / 8) {
         SCOPED_TRACE(left);
-        short_of_memory program(home::thread_of_its_own);
+        short_of_memory program(skein::support::new_file(), home::thread_of_its_own);
         program.open();
-        const skein::transport transport = program.db().transport();
+        const skein::transport transport = program.db().transport({});
         sqlite3_hard_heap_limit64(sqlite3_memory_used() + left);
         program.run([&] { return transport.publish("g", large); });
         program.run([&] { return transport.try_claim(); });

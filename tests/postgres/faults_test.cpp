@@ -2,6 +2,7 @@
 #include "postgres/postgres_fixture.hpp"
 #include "support/run_coroutine.hpp"
 
+#include <skein/json.hpp>
 #include <skein/postgres/schema_text.hpp>
 
 #include <asio/co_spawn.hpp>
@@ -43,6 +44,36 @@ TEST(PostgresFaults, NameAServerThatCannotBeReachedAndKeepPasswordsToThemselves)
     EXPECT_TRUE(refusal.is_retryable());
     EXPECT_THAT(refusal.what(), HasSubstr("/nowhere"));
     EXPECT_THAT(refusal.what(), Not(HasSubstr("secret")));
+}
+
+/// The worker warns that it cannot keep the result, perhaps once the database's thread is gone.
+TEST(PostgresFaults, LetAWorkerWarnWhereverItsDatabaseIsDropped)
+{
+    const postgres::database_options own{.schema = support::new_schema_name()};
+    const auto no_json = [](job&) -> asio::awaitable<std::vector<std::string>> {
+        co_return std::vector<std::string>(1, "\xff");
+    };
+    bool has_warned = false;
+    for (int handlers = 0; !has_warned; ++handlers) {
+        std::atomic<bool> is_told = false;
+        postgres::database_options options = own;
+        options.log = [&](log_level, std::string_view line) {
+            is_told = is_told || line.find("is not kept") != std::string_view::npos;
+        };
+        asio::io_context context;
+        std::optional<postgres::database> db(std::in_place, support::postgres_connection(),
+                                             options);
+        const queue jobs = db->queue(std::to_string(handlers));
+        sync_wait(jobs.enqueue("1"));
+        support::operation working(context, run(jobs, no_json));
+        for (int left = handlers; left != 0 && !is_told; --left) {
+            context.run_one_for(1s);
+        }
+        db.reset();
+        has_warned = is_told;
+        support::run_until(context, [&] { return working.is_done(); });
+        EXPECT_EQ(working.error(), errc::closed);
+    }
 }
 
 /// Accepts connections and never answers.

@@ -1,7 +1,9 @@
 #include "stress/contexts.hpp"
 #include "stress/rival_times.hpp"
+#include "support/postgres_server.hpp"
 #include "support/temporary_directory.hpp"
 
+#include <skein/postgres/database.hpp>
 #include <skein/skein.hpp>
 
 #include <asio/experimental/awaitable_operators.hpp>
@@ -117,7 +119,7 @@ class JobConservation : public ::testing::Test {
 protected:
     /// Leases far longer than the test, so that a job leased to nobody would be missing at the end;
     /// and unlimited attempts.
-    static skein::queue open(const skein::database& database, const char* name)
+    static skein::queue open(const auto& database, const char* name)
     {
         return database.queue(name, {.visibility = 1h, .max_attempts = 1'000'000});
     }
@@ -131,28 +133,39 @@ protected:
         EXPECT_GT(counts.claimed, counts.acknowledged) << "nothing was ever given back";
     }
 
+    static void race_on_many_threads(const auto& database)
+    {
+        const skein::queue first = open(database, "first");
+        const skein::queue second = open(database, "second");
+        const skein::queue_choice both{first, second};
+        job_tally counts;
+        counts.wanted = 1500;
+        contexts threads(3);
+        for (int each = 0; each < 3; ++each) {
+            for (unsigned seed = 0; seed < 6; ++seed) {
+                asio::co_spawn(threads[each], race(both, seed + 1, counts), rethrow);
+                asio::co_spawn(threads[each], limit(first, seed + 100, counts), rethrow);
+            }
+            asio::co_spawn(threads[each], enqueue(first, 400, counts), rethrow);
+            asio::co_spawn(threads[each], enqueue(second, 150, counts), rethrow);
+        }
+        threads.run();
+        expect_conserved(both, counts);
+    }
+
     skein::support::temporary_directory directory_;
 };
 
 TEST_F(JobConservation, HoldsWhenClaimsRaceWithTimersOnManyThreads)
 {
-    const skein::database database(directory_ / "test.db", quick());
-    const skein::queue first = open(database, "first");
-    const skein::queue second = open(database, "second");
-    const skein::queue_choice both{first, second};
-    job_tally counts;
-    counts.wanted = 1500;
-    contexts threads(3);
-    for (int each = 0; each < 3; ++each) {
-        for (unsigned seed = 0; seed < 6; ++seed) {
-            asio::co_spawn(threads[each], race(both, seed + 1, counts), rethrow);
-            asio::co_spawn(threads[each], limit(first, seed + 100, counts), rethrow);
-        }
-        asio::co_spawn(threads[each], enqueue(first, 400, counts), rethrow);
-        asio::co_spawn(threads[each], enqueue(second, 150, counts), rethrow);
-    }
-    threads.run();
-    expect_conserved(both, counts);
+    race_on_many_threads(skein::database(directory_ / "test.db", quick()));
+}
+
+TEST_F(JobConservation, HoldsOnAServerWhenClaimsRaceWithTimersOnManyThreads)
+{
+    race_on_many_threads(skein::postgres::database(
+        skein::support::postgres_connection(),
+        {.schema = skein::support::new_schema_name(), .durability = skein::durability::off}));
 }
 
 TEST_F(JobConservation, HoldsWhenAClaimAsksTwoFiles)

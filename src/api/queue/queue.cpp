@@ -5,6 +5,7 @@
 #include "port/job_lease.hpp"
 #include "port/queue.hpp"
 #include "runtime/awaiting.hpp"
+#include "runtime/memory.hpp"
 #include "runtime/open_transaction.hpp"
 
 #include <skein/error.hpp>
@@ -68,7 +69,7 @@ outcomes finish_many_in(runtime::open_transaction& tx, const port::queue& where,
 std::vector<bool> have_acted(const outcomes& finished)
 {
     std::vector<bool> acted;
-    acted.reserve(finished.size());
+    runtime::once_there_is_memory([&] { acted.reserve(finished.size()); }); // it has happened
     for (const retry_outcome each : finished) {
         acted.push_back(each != retry_outcome::stale);
     }

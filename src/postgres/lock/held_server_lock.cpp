@@ -1,16 +1,15 @@
 #include "postgres/lock/held_server_lock.hpp"
 
+#include "postgres/coroutines.hpp"
 #include "postgres/lock/lock_calls.hpp"
 #include "postgres/step.hpp"
 #include "runtime/awaiting.hpp"
 #include "runtime/memory.hpp"
 
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
-
 #include <algorithm>
 #include <chrono>
 #include <exception>
+#include <new>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -131,13 +130,11 @@ held_server_lock::held_server_lock(std::shared_ptr<const server_lock> lock)
 void held_server_lock::start(port::lock_time until) noexcept
 {
     set_time(until);
-    runtime::once_there_is_memory([&] {
-        if (begin()) {
-            asio::co_spawn(lock().server().strand(), keep(self()), asio::detached);
-        } else { // its guard was dropped before the commit, when there was nothing to release
-            engine()->submit(release().wanted);
-        }
-    });
+    if (begin()) {
+        spawn(lock().server().strand(), [held = self()] { return keep(held); });
+    } else { // its guard was dropped before the commit, when there was nothing to release
+        runtime::once_there_is_memory([&] { engine()->submit(release().wanted); });
+    }
 }
 
 void held_server_lock::lose() noexcept
@@ -153,14 +150,17 @@ asio::awaitable<void> held_server_lock::keep(std::shared_ptr<held_server_lock> h
     std::chrono::nanoseconds pause = held->renewal_pause();
     while (held->is_held()) {
         const runtime::patience length{std::min(pause, held->held_until() - here->steady_now())};
-        const auto loss = std::make_shared<lock_loss>(held, held->line_, length);
-        co_await runtime::await_operation(here, loss);
+        try {
+            const auto loss = std::make_shared<lock_loss>(held, held->line_, length);
+            co_await runtime::await_operation(here, loss);
+        } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): it renews early
+        }
         if (!held->is_held()) {
             break;
         }
         pause = held->renewal_pause();
-        const runtime::request<bool> renewal = held->renew();
         try {
+            const runtime::request<bool> renewal = held->renew();
             co_await runtime::await_request(here, renewal);
         } catch (const std::exception&) {
             pause = std::min(pause, pause_after_failure); // if it is closed, the next wait throws

@@ -5,6 +5,7 @@
 #include "postgres/log/log_schema.hpp"
 #include "postgres/log/read_page.hpp"
 #include "postgres/step.hpp"
+#include "runtime/memory.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -47,7 +48,9 @@ public:
     bool take(rows found) override
     {
         if (*answer_ == nullptr) {
-            *answer_ = std::make_shared<page>(read_page<Entry>(std::move(found)));
+            // The others of the line would take the page for empty.
+            *answer_ = runtime::once_there_is_memory(
+                [&] { return std::make_shared<page>(read_page<Entry>(found)); });
         }
         result = *answer_;
         return !result->entries.empty() || result->has_gap_behind(from_);

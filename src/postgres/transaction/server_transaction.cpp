@@ -1,13 +1,15 @@
 #include "postgres/transaction/server_transaction.hpp"
 
+#include "postgres/coroutines.hpp"
 #include "postgres/failure.hpp"
 #include "postgres/server_engine.hpp"
+#include "runtime/memory.hpp"
+#include "runtime/strand.hpp"
 
 #include <skein/error.hpp>
 
-#include <asio/co_spawn.hpp>
-
 #include <exception>
+#include <new>
 #include <stdexcept>
 #include <utility>
 
@@ -24,10 +26,21 @@ asio::awaitable<void> run_calls(shared_connection with, std::vector<call> calls,
     *found = co_await with->run(std::move(calls));
 }
 
+/// Likewise.
+asio::awaitable<void> keep_failure(asio::awaitable<void>* work, std::exception_ptr* failure)
+{
+    try {
+        co_await std::move(*work);
+    } catch (...) {
+        *failure = std::current_exception();
+    }
+}
+
 } // namespace
 
 server_transaction::server_transaction(server_engine& owner)
-    : owner_(owner), connection_(owner.its_connector().make(context_.get_executor()))
+    : owner_(owner), strand_(runtime::strand(asio::any_io_executor(context_.get_executor()))),
+      connection_(owner.its_connector().make(strand_))
 {
 }
 
@@ -90,6 +103,9 @@ void server_transaction::commit()
     const bool can_commit = connection_->is_open();
     try {
         static_cast<void>(ask(make_call("COMMIT")));
+    } catch (const std::bad_alloc&) {
+        connection_->close(); // or the next transaction would commit this one
+        throw;
     } catch (...) {
         std::rethrow_exception(translated(std::current_exception(), owner_.name(), can_commit));
     }
@@ -166,7 +182,7 @@ void server_transaction::make_tables(const step& wanted)
     if (missing.empty()) {
         return;
     }
-    const shared_connection other = owner_.its_connector().make(context_.get_executor());
+    const shared_connection other = owner_.its_connector().make(strand_);
     run_here(owner_.its_connector().open(other, session::of_skein));
     for (const std::shared_ptr<const schema_part>& each : missing) {
         run_here(owner_.its_schema().make(other, each));
@@ -187,7 +203,12 @@ std::vector<outcome> server_transaction::send(std::vector<call> calls)
         throw connection_error("the connection was lost, and the transaction with it");
     }
     std::vector<outcome> found;
-    run_here(run_calls(connection_, std::move(calls), &found));
+    try {
+        run_here(run_calls(connection_, std::move(calls), &found));
+    } catch (const std::bad_alloc&) {
+        connection_->close(); // a savepoint may be among the calls: `undo` would go back too far
+        throw;
+    }
     return found;
 }
 
@@ -195,8 +216,8 @@ std::vector<outcome> server_transaction::send(std::vector<call> calls)
 void server_transaction::run_here(asio::awaitable<void> work)
 {
     std::exception_ptr failure;
-    asio::co_spawn(context_, std::move(work),
-                   [&](const std::exception_ptr& thrown) { failure = thrown; });
+    runtime::go_on_at(strand_,
+                      [&] { spawn(strand_, [&] { return keep_failure(&work, &failure); }); });
     context_.restart();
     context_.run();
     if (failure) {

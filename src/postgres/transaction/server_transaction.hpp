@@ -4,6 +4,7 @@
 #include "postgres/step.hpp"
 #include "runtime/open_transaction.hpp"
 
+#include <asio/any_io_executor.hpp>
 #include <asio/awaitable.hpp>
 #include <asio/io_context.hpp>
 
@@ -62,6 +63,7 @@ private:
 
     server_engine& owner_;
     asio::io_context context_{1};
+    const asio::any_io_executor strand_;
     const shared_connection connection_;
     std::vector<call> waiting_; ///< sent with the next question
     std::vector<std::shared_ptr<step>> steps_;

@@ -1,5 +1,6 @@
 #include "postgres/transaction/transaction_threads.hpp"
 
+#include "postgres/failure.hpp"
 #include "postgres/server_engine.hpp"
 #include "postgres/transaction/server_transaction.hpp"
 #include "runtime/await_run.hpp"
@@ -80,20 +81,21 @@ std::shared_ptr<user_transaction> transaction_threads::take_next()
     if (waiting_.empty() || running_.size() == most_) {
         return nullptr;
     }
-    running_.push_back(std::move(waiting_.front()));
+    runtime::append(running_, std::move(waiting_.front()));
     waiting_.pop_front();
     return running_.back();
 }
 
 asio::awaitable<void> transaction_threads::run(std::shared_ptr<user_transaction> wanted)
 {
-    // Meanwhile, the strand has nothing to do, and its context might end.
-    const auto busy = asio::make_work_guard(runtime::waiting_place(owner_.strand()));
     try {
+        // Meanwhile, the strand has nothing to do, and its context might end.
+        const auto busy = asio::make_work_guard(runtime::waiting_place(owner_.strand()));
         transaction_thread& on = free_thread();
         const auto running = std::make_shared<transaction_run>(transaction_run{on, *wanted});
+        asio::awaitable<void> work = runtime::await_run(running);
         free_.pop_back();
-        co_await runtime::await_run(running);
+        co_await std::move(work);
         free_.push_back(&on);
     } catch (...) {
         wanted->failure = std::current_exception(); // no thread could be started
@@ -117,7 +119,7 @@ std::vector<std::shared_ptr<user_transaction>> transaction_threads::finish() noe
     threads_.clear();
     free_.clear();
     for (const std::shared_ptr<user_transaction>& each : waiting_) {
-        each->failure = std::make_exception_ptr(runtime::closed_error(owner_.name()));
+        each->failure = closed_failure(owner_.name());
     }
     runtime::once_there_is_memory(
         [&] { running_.insert(running_.end(), waiting_.begin(), waiting_.end()); });

@@ -1,0 +1,109 @@
+#include "postgres/waiting_verbs.hpp"
+
+#include "postgres/failure.hpp"
+#include "runtime/failure.hpp"
+#include "runtime/memory.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace skein::postgres {
+
+namespace {
+
+// A batch takes its share of the operations that wait, so that all connections work. Below this
+// size, dividing costs more than it saves.
+constexpr std::size_t smallest_share = 128;
+constexpr std::size_t largest_batch = 1000;
+
+} // namespace
+
+void waiting_verbs::add(std::shared_ptr<verb> arrived)
+{
+    line* where = &arrived_;
+    if (!arrived->turn().empty()) {
+        const auto [turn, is_first] =
+            runtime::once_there_is_memory([&] { return turns_.try_emplace(arrived->turn()); });
+        where = is_first ? where : &turn->second;
+    }
+    runtime::append(*where, std::move(arrived));
+}
+
+void waiting_verbs::cancel(const std::shared_ptr<verb>& unwanted)
+{
+    const auto turn = turns_.find(unwanted->turn());
+    if (turn != turns_.end() && std::erase(turn->second, unwanted) != 0) {
+        unwanted->complete(runtime::cancelled_failure());
+    }
+}
+
+batch waiting_verbs::take(std::size_t connections)
+{
+    batch taken;
+    std::map<const void*, std::size_t> places; // of the parts, by kind
+    const std::size_t share =
+        std::clamp(arrived_.size() / connections, smallest_share, largest_batch);
+    for (std::size_t count = 0; count != share && !arrived_.empty(); ++count) {
+        if (!taken.empty() && !arrived_.front()->turn().empty()) {
+            break;
+        }
+        std::shared_ptr<verb> next = std::move(arrived_.front());
+        arrived_.pop_front();
+        if (next->is_unwanted()) {
+            next->complete(runtime::cancelled_failure());
+            end_turn(next->turn());
+            continue;
+        }
+        if (!next->turn().empty()) {
+            runtime::append(taken, take_turn(std::move(next)));
+            break;
+        }
+        const auto [place, is_new] =
+            runtime::once_there_is_memory([&] { return places.try_emplace(next->kind()); });
+        if (is_new || next->kind() == nullptr) {
+            place->second = taken.size();
+            runtime::append(taken, {});
+        }
+        runtime::append(taken[place->second].verbs, std::move(next));
+    }
+    return taken;
+}
+
+batch_part waiting_verbs::take_turn(std::shared_ptr<verb> first)
+{
+    line& others = turns_.at(first->turn());
+    batch_part taken;
+    runtime::append(taken.verbs, std::move(first));
+    while (taken.size() != largest_batch && !others.empty()) {
+        runtime::append(taken.verbs, std::move(others.front()));
+        others.pop_front();
+    }
+    return taken;
+}
+
+void waiting_verbs::end_turn(const std::string& turn)
+{
+    const auto ended = turns_.find(turn);
+    if (ended == turns_.end()) {
+        return;
+    }
+    if (ended->second.empty()) {
+        turns_.erase(ended);
+    } else {
+        runtime::append(arrived_, std::move(ended->second.front()));
+        ended->second.pop_front();
+    }
+}
+
+void waiting_verbs::close(const std::string& database)
+{
+    const auto refuse = [&](const auto& late) { late->complete(closed_failure(database)); };
+    std::ranges::for_each(arrived_, refuse);
+    for (const auto& [turn, others] : turns_) {
+        std::ranges::for_each(others, refuse);
+    }
+    arrived_.clear();
+    turns_.clear();
+}
+
+} // namespace skein::postgres
