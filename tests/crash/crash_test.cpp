@@ -110,6 +110,40 @@ TYPED_TEST(Crash, OfTheCommandAddsAllOfItsJobsOrNone)
     here.expect_sound();
 }
 
+/// Its result and its end are one commit.
+TYPED_TEST(Crash, OfTheCommandThatWorksLeavesAJobOrItsResult)
+{
+    scene<TypeParam> here;
+    const std::vector<std::string> command{support::paths::command,
+                                           "--db",
+                                           here.place.address(),
+                                           "work",
+                                           "one",
+                                           "--until-empty",
+                                           "--result",
+                                           "--",
+                                           "cat"};
+    const auto work_until = [&](long fatal) {
+        // The command has the machine's clock.
+        const auto db = here.place.open_now();
+        const std::int64_t id = sync_wait(db.queue("one").enqueue("7")).id;
+        sync_wait(db.close());
+        const ending end = kill_at(fatal, command);
+        here.place.wait_for_the_dead();
+        const auto later = here.place.open_now();
+        const bool has_result = sync_wait(later.results().get(id)).has_value();
+        EXPECT_NE(sync_wait(later.queue("one").cancel(id)), has_result) << fatal;
+        EXPECT_TRUE(has_result || end.is_killed) << fatal;
+        return end;
+    };
+    const long calls = work_until(never).calls;
+    for (long call = 0; call < calls; call += stride_for(calls, 6)) {
+        this->kills_ += work_until(call).is_killed;
+    }
+    EXPECT_GT(this->kills_, 0);
+    here.place.close();
+}
+
 TEST(ServerCrash, UnderAServiceBreaksNoPromise)
 {
     const support::own_server server;

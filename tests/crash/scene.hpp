@@ -22,6 +22,10 @@ public:
     {
         return database(path_, {.durability = durability::off, .clock = clock_of(life)});
     }
+    [[nodiscard]] database open_now() const
+    {
+        return database(path_, {.durability = durability::off});
+    }
     [[nodiscard]] std::vector<std::string> arguments() const { return {path_}; }
     [[nodiscard]] std::string address() const { return path_; }
 
@@ -50,6 +54,10 @@ public:
     [[nodiscard]] postgres::database open(int life) const
     {
         return postgres::database(connection_, {.schema = schema_, .clock = clock_of(life)});
+    }
+    [[nodiscard]] postgres::database open_now() const
+    {
+        return postgres::database(connection_, {.schema = schema_});
     }
     [[nodiscard]] std::vector<std::string> arguments() const { return {address(), schema_}; }
     [[nodiscard]] std::string address() const

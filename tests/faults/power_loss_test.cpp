@@ -11,8 +11,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
+#include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <set>
 #include <string>
 #include <thread>
@@ -46,7 +49,7 @@ protected:
         asio::io_context context;
         std::atomic<bool> is_over = false;
         for (int each = 0; each < workers; ++each) {
-            asio::co_spawn(context, work(db.queue("q"), jobs_, is_over), asio::detached);
+            asio::co_spawn(context, work(db, jobs_, is_over), asio::detached);
         }
         std::thread thread([&] { context.run(); });
         for (int each = 0; each < cuts; ++each) {
@@ -111,9 +114,10 @@ asio::awaitable<void> finish_one(skein::queue queue, job_ledger& jobs)
     jobs.note(job, job_ledger::step::acknowledged);
 }
 
-asio::awaitable<void> enqueue_and_finish(skein::queue queue, job_ledger& jobs,
+asio::awaitable<void> enqueue_and_finish(skein::database db, job_ledger& jobs,
                                          std::atomic<bool>& is_over)
 {
+    const skein::queue queue = db.queue("q");
     while (!is_over) {
         co_await enqueue_next(queue, jobs);
         co_await enqueue_next(queue, jobs);
@@ -153,6 +157,67 @@ TEST_F(PowerLoss, LosesOnlyTheLastCommitsWhereTheyAreNotSynced)
         SCOPED_TRACE(cut.folder.filename().string());
         EXPECT_THAT(histories(cut.after.size()), ::testing::Contains(jobs_left(cut)));
         expect_usable(cut);
+    }
+}
+
+/// Each round has a commit of each feature, and its job is the last one.
+asio::awaitable<void> use_everything(skein::database db, job_ledger& jobs,
+                                     std::atomic<bool>& is_over)
+{
+    const skein::stream events = db.stream("s");
+    skein::consumer reader = co_await events.consumer("c");
+    for (std::int64_t round = 1; !is_over; ++round) {
+        const std::string number = std::to_string(round);
+        co_await db.transport().publish(number, "1");
+        const std::int64_t offset = co_await events.publish("1");
+        co_await reader.save(offset);
+        co_await db.channel("c").notify("1");
+        co_await db.scheduler().add(number, "other", "@daily", "1");
+        co_await db.results().save(1, number);
+        co_await enqueue_next(db.queue("q"), jobs);
+    }
+}
+
+/// How many rounds of `use_everything` each of its commits has survived, in their order.
+std::vector<std::int64_t> rounds_left(const power_cut& cut)
+{
+    const skein::database db(cut.folder / "test.db", {.warn_of_wal_reset_bug = false});
+    skein::inventory all = skein::sync_wait(db.inspect());
+    const skein::transport_counts messages = all.transports["harel"].counts;
+    EXPECT_EQ(messages.orphans + messages.ghosts, 0U);
+    const std::vector<skein::stream_consumer> readers =
+        skein::sync_wait(db.stream("s").consumers());
+    return {static_cast<std::int64_t>(messages.messages),
+            all.streams["s"].last_offset,
+            readers.empty() ? 0 : readers.front().offset,
+            static_cast<std::int64_t>(all.channels["c"]),
+            static_cast<std::int64_t>(all.schedules.active),
+            std::stoll(skein::sync_wait(db.results().get(1)).value_or("0")),
+            static_cast<std::int64_t>(all.queues["q"].counts.pending)};
+}
+
+void expect_no_gap(const std::vector<std::int64_t>& rounds)
+{
+    EXPECT_TRUE(std::ranges::is_sorted(rounds, std::greater{}) &&
+                rounds.front() <= rounds.back() + 1)
+        << ::testing::PrintToString(rounds);
+}
+
+TEST_F(PowerLoss, LosesNothingOfAnyFeature)
+{
+    for (const power_cut& cut : cut_during(skein::durability::full, 1, &use_everything)) {
+        SCOPED_TRACE(cut.folder.filename().string());
+        skein::faults::expect_kept(jobs_left(cut), cut.before, cut.after);
+        expect_no_gap(rounds_left(cut));
+    }
+}
+
+TEST_F(PowerLoss, LosesTheCommitsOfAllFeaturesFromOnePointOnWhereTheyAreNotSynced)
+{
+    for (const power_cut& cut : cut_during(skein::durability::normal, 1, &use_everything)) {
+        SCOPED_TRACE(cut.folder.filename().string());
+        EXPECT_LE(jobs_left(cut).size(), cut.after.size());
+        expect_no_gap(rounds_left(cut));
     }
 }
 

@@ -41,7 +41,8 @@ std::string player::play(step next, bool should_wake)
         &player::pause_or_resume, &player::count,          &player::publish,
         &player::claim_messages,  &player::claim_messages, &player::finish_messages,
         &player::finish_messages, &player::move_clock,     &player::disturb,
-        &player::schedule,        &player::idle,           &player::write_as_stranger};
+        &player::schedule,        &player::idle,           &player::write_as_stranger,
+        &player::work_as_stranger};
     should_wake_ = should_wake;
     has_woken_ = false;
     random_.seed(next);
@@ -240,6 +241,24 @@ void player::write_as_stranger()
     }
 }
 
+void player::work_as_stranger()
+{
+    if (pick(2) == 0 && !job_fences_.empty()) {
+        said_ << "a stranger acknowledges";
+        say_job(job_fences_.back().id());
+        run(subject_->jobs().sweep_expired());
+        said_ << ": " << subject_->ack_as_stranger(job_fences_.back());
+        job_fences_.pop_back();
+        return;
+    }
+    said_ << "a stranger claims";
+    // It orders the turns of groups by the clock alone.
+    subject_->time->advance(std::chrono::seconds{1});
+    const duration lease = pick_seconds("lease", 1, 9);
+    const bool dies = pick("dies", 0, 1) == 1;
+    said_ << ": " << subject_->claim_as_stranger(lease, dies);
+}
+
 void player::claim_messages()
 {
     said_ << "claim messages";
@@ -353,7 +372,7 @@ void player::disturb()
 {
     if (pick(8) == 0) {
         said_ << "restart";
-        subject_->restart();
+        pick("killed", 0, 1) == 1 ? subject_->kill() : subject_->restart();
         return;
     }
     said_ << "roll back";

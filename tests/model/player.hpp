@@ -39,6 +39,7 @@ private:
     void count();
     void publish();
     void write_as_stranger();
+    void work_as_stranger();
     void claim_messages();
     void finish_messages();
     void move_clock();

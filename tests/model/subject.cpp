@@ -1,6 +1,7 @@
 #include "model/subject.hpp"
 
 #include "postgres/postgres_fixture.hpp"
+#include "support/older_program.hpp"
 #include "support/plain_connection.hpp"
 #include "support/run_coroutine.hpp"
 #include "support/temporary_directory.hpp"
@@ -8,6 +9,7 @@
 #include <skein/testing/memory_engine.hpp>
 
 #include <algorithm>
+#include <filesystem>
 #include <limits>
 #include <optional>
 #include <stop_token>
@@ -26,6 +28,18 @@ public:
     void publish_as_stranger(const std::string& group, const std::string& payload) override
     {
         support::run_coroutine(context, messages().publish(group, payload));
+    }
+
+    std::string claim_as_stranger(duration lease, bool dies) override
+    {
+        auto held = support::run_coroutine(context, messages().try_claim({.visibility = lease}));
+        const std::string payload(held ? held->payload() : "nothing");
+        if (held && dies) {
+            static_cast<void>(held->detach());
+        } else if (held) {
+            support::run_coroutine(context, held->ack());
+        }
+        return payload;
     }
 
     void set_schedule(std::chrono::seconds period, const schedule_options& options) override
@@ -120,6 +134,12 @@ public:
         return next;
     }
 
+protected:
+    [[nodiscard]] std::int64_t epoch_now() const
+    {
+        return time->wall_now().time_since_epoch() / std::chrono::seconds{1};
+    }
+
 private:
     [[nodiscard]] virtual Database open() = 0;
     virtual void run_sql(const std::string& statements) = 0;
@@ -139,10 +159,42 @@ public:
 
     void enqueue_as_stranger(const std::string& payload) override
     {
-        const std::string now =
-            std::to_string(time->wall_now().time_since_epoch() / std::chrono::seconds{1});
+        const std::string now = std::to_string(epoch_now());
         run_sql("INSERT INTO _honker_live (queue, payload, run_at, created_at) VALUES ('q', '" +
                 payload + "', " + now + ", " + now + ')');
+    }
+
+    /// The log is copied before closing empties it.
+    void kill() override
+    {
+        const std::filesystem::path next = directory_ / (std::to_string(++lives_) + ".db");
+        for (const char* const ending : {"", "-wal"}) {
+            if (std::filesystem::exists(path_.string() + ending)) {
+                std::filesystem::copy_file(path_.string() + ending, next.string() + ending);
+            }
+        }
+        restart();
+        path_ = next;
+    }
+
+    std::string claim_as_stranger(duration lease, bool dies) override
+    {
+        store::older_program stranger(path_);
+        const auto held =
+            stranger.claim("stranger", static_cast<double>(epoch_now()), lease.count());
+        if (held && !dies) {
+            stranger.ack(*held);
+        }
+        return held ? held->event : "nothing";
+    }
+
+    bool ack_as_stranger(const job_fence& fence) override
+    {
+        return !support::plain_connection(path_)
+                    .sql("PRAGMA synchronous = off; DELETE FROM _honker_live WHERE id = " +
+                         std::to_string(fence.id()) + " AND state = 'processing' AND attempts = " +
+                         std::to_string(fence.attempt()) + " RETURNING id")
+                    .empty();
     }
 
 private:
@@ -157,15 +209,43 @@ private:
     }
 
     support::temporary_directory directory_;
-    const std::filesystem::path path_ = directory_ / "test.db";
+    int lives_ = 0;
+    std::filesystem::path path_ = directory_ / "test.db";
 };
 
 class server_subject final : public lasting_subject<postgres::database> {
 public:
+    server_subject() { other_.sql("SET search_path = \"" + schema_ + '"'); }
     ~server_subject() override
     {
         restart();
         other_.sql("DROP SCHEMA \"" + schema_ + "\" CASCADE");
+    }
+
+    /// The format leaves the order of groups open. It takes skein's, and writes only what the
+    /// format has.
+    std::string claim_as_stranger(duration lease, bool dies) override
+    {
+        const std::string now = std::to_string(epoch_now());
+        const std::string group =
+            other_.sql("UPDATE harel_transport_groups SET locked_by = 'stranger " + now +
+                       "', lock_expiry = " + now + " + " + std::to_string(lease.count()) +
+                       " WHERE group_id = (SELECT group_id FROM harel_transport_groups"
+                       " WHERE locked_by IS NULL OR lock_expiry < " +
+                       now + " ORDER BY turn LIMIT 1) RETURNING group_id");
+        if (group.empty()) {
+            return "nothing";
+        }
+        const std::string of_group = " WHERE group_id = '" + group + "'";
+        const std::string all = " FROM harel_transport_messages" + of_group;
+        const std::string payload = other_.sql("SELECT event" + all + " ORDER BY seq LIMIT 1");
+        if (!dies) {
+            run_sql("DELETE" + all + " AND seq = (SELECT min(seq)" + all +
+                    "); DELETE FROM harel_transport_groups" + of_group + " AND NOT EXISTS (SELECT" +
+                    all + "); UPDATE harel_transport_groups SET locked_by = NULL, lock_expiry = " +
+                    now + of_group);
+        }
+        return payload;
     }
 
 private:
@@ -176,10 +256,7 @@ private:
                 {.schema = schema_, .connections = 1, .clock = time}};
     }
 
-    void run_sql(const std::string& statements) override
-    {
-        other_.sql("SET search_path = \"" + schema_ + "\";" + statements);
-    }
+    void run_sql(const std::string& statements) override { other_.sql(statements); }
 
     const std::string schema_ = support::new_schema_name();
     const support::plain_server_connection other_{support::postgres_connection()};
@@ -190,6 +267,12 @@ private:
 void subject::enqueue_as_stranger(const std::string& payload)
 {
     support::run_coroutine(context, jobs().enqueue(payload));
+}
+
+bool subject::ack_as_stranger(const job_fence& fence)
+{
+    std::optional<job> held = support::run_coroutine(context, jobs().attach(fence));
+    return held && support::run_coroutine(context, held->ack());
 }
 
 std::unique_ptr<subject> in_memory()

@@ -26,6 +26,9 @@ public:
     /// Goes on as a new process would: with what is stored, and nothing else.
     virtual void restart() = 0;
 
+    /// The same, from what a process leaves behind that has not closed its database.
+    virtual void kill() { restart(); }
+
     /// Runs `work` in a transaction that is then rolled back.
     virtual void roll_back(const std::function<void(transaction&)>& work) = 0;
 
@@ -34,6 +37,13 @@ public:
 
     /// Enqueues as such a program, where jobs have shared tables.
     virtual void enqueue_as_stranger(const std::string& payload);
+
+    /// Claims a message as such a program. Then it acknowledges it, or dies.
+    /// Returns the payload; "nothing" if there is no message.
+    virtual std::string claim_as_stranger(duration lease, bool dies) = 0;
+
+    /// Acknowledges a job as such a program. Returns whether the claim still held.
+    virtual bool ack_as_stranger(const job_fence& fence);
 
     /// Replaces the only schedule by one whose moments are the multiples of `period`, a divisor of
     /// a minute.

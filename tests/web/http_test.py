@@ -95,6 +95,16 @@ class Pages(Dashboard):
         self.assertEqual(stored.body, b"\0\xff<b\0>")
         self.assertIn("attachment", stored.headers["Content-Disposition"])
 
+    def test_take_very_old_moments_for_past_ones(self):
+        self.skein("schedule", "add", "nightly", "reports", "0 3 * * *", "{}")
+        self.skein("stream", "publish", "orders", "1")
+        with sqlite3.connect(self.environment["SKEIN_DB"]) as file:
+            file.execute("UPDATE _honker_scheduler_tasks SET next_fire_at = -9000000000")
+            file.execute("UPDATE _honker_stream SET created_at = -99000000000")
+            file.execute("INSERT INTO _honker_stream_consumers (name, topic, offset) VALUES ('c', 'orders', 0)")
+        self.assertIn("nobody runs it", self.get("schedules").page.text)
+        self.assertNotRegex(self.get("stream?topic=orders").page.text, r"in \d+ days")
+
 
 class Forms(Dashboard):
     def test_ask_before_they_cancel_jobs(self):
