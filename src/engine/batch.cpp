@@ -24,8 +24,12 @@ const runtime::engine& batch::owner() const noexcept
 void batch::run(const std::shared_ptr<runtime::operation>& verb)
 {
     static_cast<file_operation&>(*verb).run_inside(*this);
-    at_end([this, verb] { static_cast<file_operation&>(*verb).transaction_ends(*this); });
-    after_commit([verb] { static_cast<file_operation&>(*verb).committed(); });
+    // It has happened, so nothing may throw.
+    runtime::once_there_is_memory([&] {
+        at_end([this, verb] { static_cast<file_operation&>(*verb).transaction_ends(*this); });
+    });
+    runtime::once_there_is_memory(
+        [&] { after_commit([verb] { static_cast<file_operation&>(*verb).committed(); }); });
 }
 
 sqlite::connection batch::connection() const noexcept

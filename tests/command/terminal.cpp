@@ -26,6 +26,7 @@ terminal::terminal(const std::vector<std::string>& arguments)
         throw std::runtime_error("forkpty failed");
     }
     if (id_ == 0) {
+        ::signal(SIGINT, SIG_DFL);    // tests in the background of a script inherit it ignored
         ::setenv("TERM", "xterm", 1); // NOLINT(concurrency-mt-unsafe)
         ::execv(program.c_str(), pointers.data());
         ::_exit(127);

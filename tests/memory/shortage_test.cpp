@@ -114,6 +114,13 @@ void open_with_channels(short_of_memory& program)
     ASSERT_TRUE(program.run([&] { return notify(program); }));
 }
 
+/// Likewise.
+void open_with_queues(short_of_memory& program)
+{
+    program.open();
+    ASSERT_TRUE(program.run([&] { return program.db().queue("first").enqueue("1"); }));
+}
+
 std::size_t count_jobs(short_of_memory& program, const skein::queue& queue)
 {
     const skein::queue_counts counts = program.run([&] { return queue.counts(); }).value();
@@ -190,7 +197,7 @@ TEST_P(MemoryShortage, InAQueue)
 
 TEST_P(MemoryShortage, OfWhoWaits)
 {
-    run_short_of_memory([](short_of_memory& program) {
+    run_short_of_memory(open_with_queues, [](short_of_memory& program) {
         const skein::queue queue =
             program.db().queue(program.name(), {.visibility = lease(), .max_attempts = 1000});
         auto waiting = program.start([&] { return queue.claim_within(1h); });
@@ -221,7 +228,7 @@ TEST_P(MemoryShortage, OfAListener)
 TEST_P(MemoryShortage, InATransaction)
 {
     const auto prepare = [](short_of_memory& program) {
-        program.open();
+        open_with_queues(program);
         program.db().sql("CREATE TABLE IF NOT EXISTS own (v INTEGER); DELETE FROM own");
     };
     run_short_of_memory(prepare, [](short_of_memory& program) {
@@ -243,6 +250,27 @@ TEST_P(MemoryShortage, InATransaction)
             const bool has_row = program.db().sql("SELECT count(*) FROM own") == "1";
             EXPECT_TRUE(has_row == is_done || program.has_doubts());
             EXPECT_TRUE(count_jobs(program, queue) == (has_row ? jobs : 0) || program.has_doubts());
+        });
+    });
+}
+
+TEST_P(MemoryShortage, InATransactionThatCreatesTables)
+{
+    needs_new_tables_ = true;
+    const auto prepare = [](short_of_memory& program) {
+        program.open();
+        program.db().sql("CREATE TABLE own (v INTEGER)");
+    };
+    run_short_of_memory(prepare, [](short_of_memory& program) {
+        const skein::rate_limit once =
+            program.db().rate_limit("r", {.permits = 1, .per = 1'000'000h});
+        const std::function<void(skein::transaction&)> work = [&](skein::transaction& tx) {
+            EXPECT_TRUE(once.try_take(tx));
+        };
+        const bool is_done = program.run([&] { return program.db().add_row_and(work); });
+        program.afterwards([&program, once, is_done] {
+            EXPECT_TRUE(program.run([&] { return once.try_take(); }) == !is_done ||
+                        program.has_doubts());
         });
     });
 }

@@ -35,6 +35,10 @@ public:
     {
         return database_->lock(name, options);
     }
+    skein::rate_limit rate_limit(std::string_view name, const rate_limit_options& options) final
+    {
+        return database_->rate_limit(name, options);
+    }
     skein::scheduler scheduler() final { return database_->scheduler(); }
     asio::awaitable<void> close() final { return database_->close(); }
 
