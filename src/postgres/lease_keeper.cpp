@@ -24,20 +24,21 @@ void lease_keeper::arrive(server_engine& here, std::shared_ptr<step> self)
 asio::awaitable<void> lease_keeper::keep(std::shared_ptr<runtime::engine> here,
                                          std::shared_ptr<lease_keeper> self)
 {
-    while (!self->is_complete()) {
+    std::exception_ptr failure;
+    while (!failure) {
         try {
             const std::shared_ptr<runtime::operation> pause = here->make_pause({self->pause_}, {});
             co_await runtime::await_operation(here, pause);
             if (self->is_unwanted() || self->book_->end_if_empty()) {
-                self->complete();
-            } else {
-                co_await self->extend_all();
+                break;
             }
+            co_await self->extend_all();
         } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): see `extend_all`
         } catch (...) {
-            self->complete(std::current_exception());
+            failure = std::current_exception();
         }
     }
+    self->complete(std::move(failure));
 }
 
 /// A failure of the server, or a lack of memory, is not the end: the next heartbeat tries again.

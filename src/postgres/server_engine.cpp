@@ -418,9 +418,9 @@ void server_engine::settle(const batch_part& done, const shared_result& found)
 
 void server_engine::settle(user_transaction& done)
 {
-    std::exception_ptr failure = done.failure;
+    std::exception_ptr failure = std::exchange(done.failure, nullptr); // the caller's alone
     for (const std::shared_ptr<step>& each : done.steps) {
-        if (!done.failure) {
+        if (!failure) {
             each->committed();
             lines_.announce(*each);
         }

@@ -200,8 +200,9 @@ void waiting_lines::fail(const waiters& asked, const std::exception_ptr& failure
         return;
     }
     for (const std::shared_ptr<waiter>& each : asked) {
-        const std::exception_ptr own = translated(failure, database_, false);
-        each->complete(each->has_lost_answer ? unread_answer(own, database_) : own);
+        const bool may_have_happened = each->has_lost_answer && is_out_of_memory(failure);
+        each->complete(may_have_happened ? unread_answer(failure, database_)
+                                         : translated(failure, database_, false));
     }
 }
 
