@@ -146,10 +146,11 @@ void connection::attach_socket()
     socket_.assign(PQsocket(handle_.get()));
 }
 
-void connection::end_waits() noexcept
+void connection::end_waits()
 {
-    asio::error_code is_closed;
-    socket_.cancel(is_closed);
+    if (socket_.is_open()) {
+        socket_.cancel();
+    }
 }
 
 void connection::require(bool has_worked)

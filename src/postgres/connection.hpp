@@ -83,7 +83,7 @@ private:
     void begin_opening();
     [[noreturn]] void leave_silent_host(host_list hosts);
     void attach_socket();
-    void end_waits() noexcept;
+    void end_waits();
     [[nodiscard]] asio::awaitable<void> wait(asio::posix::stream_descriptor::wait_type what);
     [[nodiscard]] asio::awaitable<std::vector<outcome>> exchange(std::vector<call> calls);
     [[nodiscard]] asio::awaitable<void> send_all();
