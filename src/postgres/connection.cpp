@@ -162,12 +162,9 @@ void connection::require(bool has_worked)
     }
 }
 
-/// An error without a SQLSTATE is libpq's own, such as a lack of memory. The server may have
-/// committed, so that counts as a lost connection.
 std::exception_ptr connection::refusal(const PGresult* failed)
 {
-    require(PQstatus(handle_.get()) == CONNECTION_OK &&
-            PQresultErrorField(failed, PG_DIAG_SQLSTATE) != nullptr);
+    require(is_refusal(handle_.get(), failed));
     return std::make_exception_ptr(server_error(failed));
 }
 

@@ -106,6 +106,12 @@ connection_error::connection_error(const PGconn* lost)
 {
 }
 
+bool is_refusal(const PGconn* connection, const PGresult* failed) noexcept
+{
+    return PQstatus(connection) == CONNECTION_OK &&
+           PQresultErrorField(failed, PG_DIAG_SQLSTATE) != nullptr;
+}
+
 bool is_out_of_memory(const std::exception_ptr& failure) noexcept
 {
     try {

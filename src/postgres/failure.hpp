@@ -47,6 +47,10 @@ public:
     }
 };
 
+/// Whether the server has refused a call. An error without a SQLSTATE is libpq's own, such as a
+/// lack of memory. The server may have committed then, so that counts as a lost connection.
+[[nodiscard]] bool is_refusal(const PGconn* connection, const PGresult* failed) noexcept;
+
 [[nodiscard]] bool is_out_of_memory(const std::exception_ptr& failure) noexcept;
 
 // These wait for the memory that they need. Each call makes an exception of its own, since each

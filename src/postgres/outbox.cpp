@@ -43,7 +43,7 @@ shared_result call_function(PGconn* connection, const std::string& name,
         return runtime::once_there_is_memory([&] { return shared_result(std::move(found)); });
     }
     const std::exception_ptr failure = runtime::once_there_is_memory([&] {
-        return PQstatus(connection) == CONNECTION_OK
+        return is_refusal(connection, found.get())
                    ? std::make_exception_ptr(server_error(found.get()))
                    : std::make_exception_ptr(connection_error(connection));
     });

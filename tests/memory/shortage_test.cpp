@@ -166,7 +166,8 @@ TEST_P(MemoryShortage, InATransport)
         const skein::transport transport = program.db().transport({.visibility = 1h});
         const bool is_there = program.run([&] { return transport.publish(program.name(), "1"); });
         auto found = program.run([&] { return transport.try_claim(); });
-        if (found && *found && (*found)->group() == program.name()) {
+        // On a server, an earlier round may give its message back late.
+        if (found && *found && (!GetParam() || (*found)->group() == program.name())) {
             EXPECT_TRUE(is_there || program.has_doubts());
             EXPECT_EQ((*found)->payload(), "1");
             program.run([&] { return (*found)->ack(); });

@@ -95,8 +95,8 @@ struct database_options {
 /// All operations of all handles throw `skein::error` when awaited:
 /// - `errc::closed`: the database was closed, or its executor is gone;
 /// - `errc::unavailable`: the server could not be reached; nothing was done;
-/// - `errc::outcome_unknown`: the connection was lost before the server answered, so that the
-///   operation may have happened or not;
+/// - `errc::outcome_unknown`: the connection was lost before the server answered, or there was no
+///   memory for the answer, so that the operation may have happened or not;
 /// - `errc::busy`: the server ended it because of other transactions, as after a deadlock;
 ///   nothing was done, and it can be tried again;
 /// - `errc::disk_full`, `errc::storage_failure`: the server refused, with its reason and SQLSTATE;
