@@ -70,7 +70,7 @@ endif()
 target_link_libraries(
     skein
     PUBLIC Asio::asio SQLiteCpp SQLite::SQLite3 nlohmann_json::nlohmann_json
-    PRIVATE absl::strings absl::time
+    PRIVATE absl::inlined_vector absl::strings absl::time
 )
 if(UNIX AND NOT APPLE)
     # A program that uses SQLiteCpp itself has its own: a shared skein hides the static one in it.

@@ -9,6 +9,12 @@ include(GoogleTest)
 # Each source pays some seconds for the templates of Asio and GoogleTest.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
 
+# g++ 12 gives the temporaries in a coroutine's frame other names in each source. If the coroutine is
+# in a header, it then takes the frames for different types.
+if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+    add_link_options($<$<CXX_COMPILER_ID:GNU>:-Wno-odr>)
+endif()
+
 # What the suites share, and the headers that nearly all of them include, compiled once. Each suite
 # chooses how it links skein.
 file(GLOB support_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cpp)

@@ -14,10 +14,10 @@
 
 namespace skein::arguments {
 
-std::vector<port::new_event>
-checked_events(std::string_view topic, std::span<const new_event> events, std::size_t length_limit)
+port::new_events checked_events(std::string_view topic, std::span<const new_event> events,
+                                std::size_t length_limit)
 {
-    std::vector<port::new_event> all;
+    port::new_events all;
     all.reserve(events.size());
     for (const new_event& each : events) {
         require_room(length_limit, each.payload,

@@ -17,7 +17,7 @@ namespace skein::arguments {
 
 /// Also throws `errc::invalid_payload` and `errc::payload_too_large`. `length_limit`: of a row, in
 /// bytes.
-[[nodiscard]] std::vector<port::new_event>
+[[nodiscard]] port::new_events
 checked_events(std::string_view topic, std::span<const new_event> events, std::size_t length_limit);
 
 /// The same for a notification, which has no key.

@@ -63,10 +63,10 @@ double checked_lease(duration visibility)
     return checked_length("visibility", visibility, accepted_length::zero_or_more).count();
 }
 
-std::vector<port::new_message> checked_messages(std::span<const publication> publications,
-                                                bool fair_turns, std::size_t length_limit)
+port::new_messages checked_messages(std::span<const publication> publications, bool fair_turns,
+                                    std::size_t length_limit)
 {
-    std::vector<port::new_message> messages;
+    port::new_messages messages;
     messages.reserve(publications.size());
     for (const publication& each : publications) {
         const publish_options& options = each.options;

@@ -21,9 +21,8 @@ namespace skein::arguments {
 [[nodiscard]] double checked_lease(duration visibility);
 
 /// Also throws `errc::payload_too_large`. `length_limit`: of a row, in bytes.
-[[nodiscard]] std::vector<port::new_message>
-checked_messages(std::span<const publication> publications, bool fair_turns,
-                 std::size_t length_limit);
+[[nodiscard]] port::new_messages checked_messages(std::span<const publication> publications,
+                                                  bool fair_turns, std::size_t length_limit);
 
 [[nodiscard]] port::message_wish checked_wish(const port::transport& from, std::size_t max_count,
                                               const claim_options& options);

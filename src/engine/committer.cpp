@@ -1,5 +1,6 @@
 #include "engine/committer.hpp"
 
+#include "engine/file_engine.hpp"
 #include "engine/opening.hpp"
 #include "engine/refusal.hpp"
 #include "runtime/failure.hpp"
@@ -76,8 +77,12 @@ bool committer::run_begun(std::deque<std::shared_ptr<unit>>& queue, waitlist& wa
     if (lines_come_first_) {
         serve_lines(waiting, current);
     }
-    run_units(queue, current);
-    serve_lines(waiting, current);
+    // Those that come meanwhile share this commit. Otherwise the callers whom the last one has
+    // resumed would need two, since the first of them wakes the strand.
+    do {
+        run_units(queue, current);
+        serve_lines(waiting, current);
+    } while (goes_on() && !first_ && owner_.take_latecomers());
     do_first(queue, current);
     if (has_lost_lock_) {
         give_back(queue);
@@ -181,21 +186,21 @@ void committer::take_alike(std::deque<std::shared_ptr<unit>>& queue)
 {
     alike_.clear();
     while (!queue.empty() && alike_.size() < largest_set && members_.size() < largest_batch) {
-        const std::shared_ptr<unit> next = queue.front();
-        if (!alike_.empty() &&
-            (next->kind() == nullptr || next->kind() != alike_.front()->kind())) {
+        unit& next = *queue.front();
+        if (!alike_.empty() && (next.kind() == nullptr || next.kind() != alike_.front()->kind())) {
             return;
         }
-        if (next->is_unwanted()) {
-            next->complete(runtime::cancelled_failure());
+        if (next.is_unwanted()) {
+            next.complete(runtime::cancelled_failure());
         }
-        if (next->is_complete()) {
+        if (next.is_complete()) {
             queue.pop_front();
             return; // the next one may be a callback
         }
         make_room(alike_, 1);
-        members_.push_back({next, nullptr}); // before it leaves the queue: it must not be lost
-        alike_.push_back(next.get());
+        make_room(members_, 1);
+        members_.push_back({std::move(queue.front()), nullptr});
+        alike_.push_back(&next);
         queue.pop_front();
     }
 }

@@ -217,7 +217,8 @@ void file_engine::drain()
         std::this_thread::yield();
     }
     const runtime::inbox::contents news = inbox_.take();
-    take_in(news);
+    take_in(news.arrived);
+    withdraw(news.cancelled);
     if (news.is_closing) {
         end();
     } else {
@@ -248,9 +249,19 @@ void file_engine::finish_units()
              !file_->lock.is_pausing());
 }
 
-void file_engine::take_in(const runtime::inbox::contents& news)
+bool file_engine::take_latecomers()
 {
-    for (const std::shared_ptr<runtime::operation>& each : news.arrived) {
+    if (file_->lock.is_awaited()) {
+        return false; // some would be refused
+    }
+    const std::vector<std::shared_ptr<runtime::operation>> arrived = inbox_.take_arrived();
+    take_in(arrived);
+    return !arrived.empty();
+}
+
+void file_engine::take_in(const std::vector<std::shared_ptr<runtime::operation>>& arrived)
+{
+    for (const std::shared_ptr<runtime::operation>& each : arrived) {
         if (each->is_unwanted()) {
             each->complete(runtime::cancelled_failure());
             continue;
@@ -262,7 +273,11 @@ void file_engine::take_in(const runtime::inbox::contents& news)
             each->complete(std::make_exception_ptr(std::bad_alloc()));
         }
     }
-    for (const std::weak_ptr<runtime::operation>& each : news.cancelled) {
+}
+
+void file_engine::withdraw(const std::vector<std::weak_ptr<runtime::operation>>& cancelled)
+{
+    for (const std::weak_ptr<runtime::operation>& each : cancelled) {
         const auto unwanted = std::static_pointer_cast<file_operation>(each.lock());
         if (unwanted && !unwanted->is_complete() && unwanted->withdraw(*this)) {
             unwanted->complete(runtime::cancelled_failure());

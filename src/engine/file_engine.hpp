@@ -78,6 +78,10 @@ public:
     [[nodiscard]] bool remove(const reading& leaving);
     void remove(waiter& leaving);
 
+    /// During a batch: lets what was submitted since it began enter the queues. Returns whether
+    /// there was anything.
+    bool take_latecomers();
+
     /// The strand's context is being destroyed: it runs nothing more, and takes no posts.
     void context_ended() noexcept override;
 
@@ -108,7 +112,8 @@ private:
 
     void wake();
     void drain();
-    void take_in(const runtime::inbox::contents& news);
+    void take_in(const std::vector<std::shared_ptr<runtime::operation>>& arrived);
+    void withdraw(const std::vector<std::weak_ptr<runtime::operation>>& cancelled);
     void end();
     void finish_units();
     void pump();

@@ -49,7 +49,7 @@ port::heartbeat extend_job(port::lease& held)
     return lease.is_stop_requested ? port::heartbeat::stop_requested : port::heartbeat::extended;
 }
 
-job_finish::job_finish(std::vector<port::ended_job> ended) : ended_(std::move(ended)) {}
+job_finish::job_finish(port::ended_jobs ended) : ended_(std::move(ended)) {}
 
 /// An acknowledged job must not be repeated, even if the acknowledgement fails.
 void job_finish::awaited() noexcept

@@ -19,7 +19,7 @@ port::heartbeat extend_job(port::lease& held);
 
 class job_finish final : public step {
 public:
-    explicit job_finish(std::vector<port::ended_job> ended);
+    explicit job_finish(port::ended_jobs ended);
 
     void awaited() noexcept override;
     tried attempt(plain_engine& here) override;
@@ -27,7 +27,7 @@ public:
     std::vector<retry_outcome> result;
 
 private:
-    const std::vector<port::ended_job> ended_;
+    const port::ended_jobs ended_;
 };
 
 } // namespace skein::memory

@@ -122,7 +122,7 @@ bool finish_one(port::message_lease& lease, const message_ending& how)
 
 class message_finish final : public step {
 public:
-    explicit message_finish(std::vector<port::ended_message> ended) : ended_(std::move(ended)) {}
+    explicit message_finish(port::ended_messages ended) : ended_(std::move(ended)) {}
 
     /// An acknowledged message must not be repeated, even if the acknowledgement fails.
     void awaited() noexcept override
@@ -145,7 +145,7 @@ public:
     std::vector<bool> result;
 
 private:
-    const std::vector<port::ended_message> ended_;
+    const port::ended_messages ended_;
 };
 
 port::heartbeat extend_message(port::lease& held)
@@ -164,7 +164,7 @@ bool plain_transport::is_like(const port::transport& other) const noexcept
            &groups_ == &static_cast<const plain_transport&>(other).groups_;
 }
 
-runtime::request<void> plain_transport::publish(std::vector<port::new_message> messages) const
+runtime::request<void> plain_transport::publish(port::new_messages messages) const
 {
     return make_step([to = self(), all = std::move(messages)] {
         for (const port::new_message& each : all) {
@@ -180,7 +180,7 @@ runtime::request<std::vector<message>> plain_transport::claim(port::message_wish
     return std::make_shared<message_claim>(self(), std::move(wish), how_long);
 }
 
-runtime::request<std::vector<bool>> plain_transport::finish(std::vector<port::ended_message> ended,
+runtime::request<std::vector<bool>> plain_transport::finish(port::ended_messages ended,
                                                             bool /*waits_for_lock*/) const
 {
     return std::make_shared<message_finish>(std::move(ended));

@@ -27,10 +27,10 @@ public:
     [[nodiscard]] double now() const noexcept { return runtime::to_epoch(engine()->wall_now()); }
 
     bool is_like(const port::transport& other) const noexcept override;
-    runtime::request<void> publish(std::vector<port::new_message> messages) const override;
+    runtime::request<void> publish(port::new_messages messages) const override;
     runtime::request<std::vector<message>> claim(port::message_wish wish,
                                                  runtime::patience how_long) const override;
-    runtime::request<std::vector<bool>> finish(std::vector<port::ended_message> ended,
+    runtime::request<std::vector<bool>> finish(port::ended_messages ended,
                                                bool waits_for_lock) const override;
     runtime::request<std::shared_ptr<port::message_lease>>
     attach(rules::message_fence fence) const override;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "rules/jobs.hpp"
+#include "runtime/small_vector.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -51,7 +52,7 @@ public:
         return {texts_.data() + start, text.size()};
     }
 
-    std::vector<job_request> jobs;
+    runtime::small_vector<job_request> jobs;
 
 private:
     std::vector<char> texts_; ///< never grows beyond the reserved size

@@ -9,6 +9,7 @@
 #include "runtime/engine.hpp"
 #include "runtime/patience.hpp"
 #include "runtime/request.hpp"
+#include "runtime/small_vector.hpp"
 
 #include <skein/clock.hpp>
 #include <skein/dead_letters.hpp>
@@ -59,6 +60,9 @@ public:
     /// Its part in each database; at least one.
     [[nodiscard]] virtual std::vector<std::shared_ptr<const database_claims>>
     by_database() const = 0;
+
+    /// That part, if it has only one; otherwise null.
+    [[nodiscard]] virtual const database_claims* only_part() const noexcept { return nullptr; }
 };
 
 /// A source of claims in one database: one queue, or several by order of preference.
@@ -68,6 +72,7 @@ public:
     {
         return {shared_from_this()};
     }
+    [[nodiscard]] const database_claims* only_part() const noexcept final { return this; }
 
     [[nodiscard]] const std::shared_ptr<runtime::engine>& engine() const noexcept
     {
@@ -100,6 +105,7 @@ struct ended_job {
     std::shared_ptr<job_lease> lease;
     job_ending how;
 };
+using ended_jobs = runtime::small_vector<ended_job>;
 
 /// A change of jobs; owns its payload.
 struct job_change {
@@ -149,7 +155,7 @@ public:
     // database.
 
     [[nodiscard]] virtual runtime::request<std::vector<retry_outcome>>
-    finish(std::vector<ended_job> ended, bool waits_for_lock = true) const = 0;
+    finish(ended_jobs ended, bool waits_for_lock = true) const = 0;
     /// Reads the lease of a claim. Null if the fence is stale or the job is in another queue.
     [[nodiscard]] virtual runtime::request<std::shared_ptr<job_lease>>
     attach(rules::job_fence fence) const = 0;

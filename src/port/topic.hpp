@@ -2,6 +2,7 @@
 
 #include "port/followed_log.hpp"
 #include "port/named_lock.hpp"
+#include "runtime/small_vector.hpp"
 
 #include <skein/consumer.hpp>
 #include <skein/stream.hpp>
@@ -24,6 +25,7 @@ struct new_event {
     std::string payload;
     std::optional<std::string> headers; ///< as stored, see `header_text`
 };
+using new_events = runtime::small_vector<new_event>;
 
 /// Selects events; owns its text.
 struct event_filter {
@@ -53,7 +55,7 @@ public:
 
     /// Appends events, all or none. The result is their offsets.
     [[nodiscard]] virtual runtime::request<std::vector<std::int64_t>>
-    publish(std::vector<new_event> events) const = 0;
+    publish(new_events events) const = 0;
 
     // Reading.
 

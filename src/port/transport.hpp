@@ -7,6 +7,7 @@
 #include "runtime/engine.hpp"
 #include "runtime/patience.hpp"
 #include "runtime/request.hpp"
+#include "runtime/small_vector.hpp"
 
 #include <skein/message.hpp>
 #include <skein/transport.hpp>
@@ -39,6 +40,7 @@ struct new_message {
     bool takes_last_turn = false;
     std::optional<std::string> headers; ///< as stored, see `header_text`
 };
+using new_messages = runtime::small_vector<new_message>;
 
 /// Which messages a caller wants to claim, and how.
 struct message_wish {
@@ -55,6 +57,7 @@ struct ended_message {
     std::shared_ptr<message_lease> lease;
     message_ending how;
 };
+using ended_messages = runtime::small_vector<ended_message>;
 
 /// Which groups to list; see `group_filter`.
 struct group_wish {
@@ -93,8 +96,7 @@ public:
     [[nodiscard]] virtual bool is_like(const transport& other) const noexcept = 0;
 
     /// Appends messages, all or none.
-    [[nodiscard]] virtual runtime::request<void>
-    publish(std::vector<new_message> messages) const = 0;
+    [[nodiscard]] virtual runtime::request<void> publish(new_messages messages) const = 0;
 
     /// Claims at least one message, or none if the time limit is reached. The results are handles
     /// from the commit on, so a message whose caller is gone gives itself back.
@@ -106,7 +108,7 @@ public:
     /// the outcome. `waits_for_lock`: if false, fails at once while somebody else writes. The
     /// result says for each message whether its fence was valid.
     [[nodiscard]] virtual runtime::request<std::vector<bool>>
-    finish(std::vector<ended_message> ended, bool waits_for_lock = true) const = 0;
+    finish(ended_messages ended, bool waits_for_lock = true) const = 0;
 
     /// Reads the lease of a claim. Null if the fence is stale.
     [[nodiscard]] virtual runtime::request<std::shared_ptr<message_lease>>

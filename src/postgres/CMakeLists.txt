@@ -4,7 +4,9 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 add_library(skein_postgres ${sources})
 add_library(skein::postgres ALIAS skein_postgres)
 target_include_directories(skein_postgres PRIVATE ${PROJECT_SOURCE_DIR}/src)
-target_link_libraries(skein_postgres PUBLIC skein PRIVATE PostgreSQL::PostgreSQL absl::strings)
+target_link_libraries(
+    skein_postgres PUBLIC skein PRIVATE PostgreSQL::PostgreSQL absl::inlined_vector absl::strings
+)
 set_target_properties(
     skein_postgres
     PROPERTIES

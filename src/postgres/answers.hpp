@@ -42,9 +42,7 @@ public:
 private:
     [[nodiscard]] std::int64_t number(int row) const noexcept
     {
-        rows found(result_, row, row + 1);
-        found.next();
-        return found.integer(0);
+        return rows::number<std::int64_t>(result_.get(), row, 0);
     }
 
     shared_result result_;

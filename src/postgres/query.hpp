@@ -1,6 +1,7 @@
 #pragma once
 
 #include "postgres/step.hpp"
+#include "postgres/waiting_lines.hpp"
 
 #include <functional>
 #include <memory>
@@ -28,7 +29,13 @@ public:
     std::size_t size() const noexcept override { return 1; }
     call ask(std::span<const std::shared_ptr<verb>> /*alike*/) const override { return wanted_; }
     void take(rows found) override { result = read_(std::move(found)); }
-    std::vector<std::string> changed() const override { return changed_; }
+
+    void touch(waiting_lines& lines) const override
+    {
+        for (const std::string& each : changed_) {
+            lines.touch(each);
+        }
+    }
 
     void report(runtime::event_sink& to) const override
     {
@@ -48,7 +55,7 @@ private:
     const std::vector<std::string> changed_;
 };
 
-/// `changed`: see `verb::changed`.
+/// `changed`: the sources that it touches.
 template <class Read>
 [[nodiscard]] std::shared_ptr<query<Read>> make_query(std::shared_ptr<const schema_part> needed,
                                                       call wanted, Read read,

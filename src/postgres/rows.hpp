@@ -49,13 +49,16 @@ public:
     [[nodiscard]] bool flag(int column) const noexcept { return text(column) == "t"; }
     [[nodiscard]] std::int64_t integer(int column) const noexcept
     {
-        return number<std::int64_t>(column);
+        return number<std::int64_t>(result_.get(), row_, column);
     }
     [[nodiscard]] std::size_t count(int column) const noexcept
     {
-        return number<std::size_t>(column);
+        return number<std::size_t>(result_.get(), row_, column);
     }
-    [[nodiscard]] double real(int column) const noexcept { return number<double>(column); }
+    [[nodiscard]] double real(int column) const noexcept
+    {
+        return number<double>(result_.get(), row_, column);
+    }
 
     [[nodiscard]] std::optional<std::string> optional_text(int column) const
     {
@@ -66,17 +69,17 @@ public:
         return is_null(column) ? std::nullopt : std::optional(integer(column));
     }
 
-private:
-    /// Zero for NULL.
+    /// Of any row. Zero for NULL.
     template <class Number>
-    [[nodiscard]] Number number(int column) const noexcept
+    [[nodiscard]] static Number number(const PGresult* of, int row, int column) noexcept
     {
-        const std::string_view from = text(column);
+        const char* const text = PQgetvalue(of, row, column);
         Number value{};
-        std::from_chars(from.data(), from.data() + from.size(), value);
+        std::from_chars(text, text + PQgetlength(of, row, column), value);
         return value;
     }
 
+private:
     shared_result result_;
     int row_;
     int last_;

@@ -18,6 +18,7 @@ namespace skein::postgres {
 
 class server_engine;
 class server_transaction;
+class waiting_lines;
 
 struct schema_part;
 
@@ -52,8 +53,8 @@ public:
     /// Reports it to the user's observer. Called only if there is one.
     virtual void report(runtime::event_sink& /*to*/) const {}
 
-    /// Returns in what others may now find something, see `waiter::sources`.
-    [[nodiscard]] virtual std::vector<std::string> changed() const { return {}; }
+    /// Touches the sources in which others may now find something, see `waiter::sources`.
+    virtual void touch(waiting_lines& /*lines*/) const {}
 
 private:
     const std::shared_ptr<const schema_part> needed_;

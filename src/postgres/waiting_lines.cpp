@@ -43,7 +43,9 @@ waiting_lines::waiting_lines(std::string database, runtime::event_sink& told, mo
 void waiting_lines::add(std::shared_ptr<waiter> arrived, moment now)
 {
     line& where = lines_[arrived->accepts()];
-    where.sources = arrived->sources();
+    if (where.waiting.empty()) {
+        where.sources = arrived->sources();
+    }
     where.is_due = where.is_due || !where.sources.empty();
     arrived->number = ++last_number_;
     arrived->end = end_of(arrived->how_long(), now);
@@ -228,9 +230,7 @@ void waiting_lines::announce(const step& done)
         }
     } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the observer misses it
     }
-    for (const std::string& each : runtime::once_there_is_memory([&] { return done.changed(); })) {
-        touch(each);
-    }
+    runtime::once_there_is_memory([&] { done.touch(*this); });
 }
 
 moment waiting_lines::next_alarm() const

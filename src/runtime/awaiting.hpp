@@ -102,13 +102,13 @@ private:
             refuse(std::move(handler), forked_error(where.name()));
             return;
         }
-        const cancel_operation cancel{where.weak_from_this(), wanted};
+        cancel_operation cancel{where.weak_from_this(), wanted};
         if (slot.is_connected()) {
             once_there_is_memory(
                 [&] { slot.assign([cancel](asio::cancellation_type /*any*/) { cancel(); }); });
         }
         wanted->awaited();
-        wanted->set_caller(std::move(handler), cancel);
+        wanted->set_caller(std::move(handler), std::move(cancel));
         where.submit(std::move(wanted));
     }
 };

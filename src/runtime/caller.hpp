@@ -35,7 +35,7 @@ public:
     ///
     /// Waits for memory if need be: a coroutine that cannot be kept cannot be notified either.
     template <class Handler, class GiveUp>
-    void set(Handler handler, const GiveUp& give_up);
+    void set(Handler handler, GiveUp give_up);
 
     [[nodiscard]] bool is_waiting() const noexcept { return life_ != nullptr; }
 
@@ -119,7 +119,7 @@ inline void caller::resume(std::exception_ptr failure) noexcept
 template <class Handler, class GiveUp>
 class handler_resumption final : public resumption {
 public:
-    handler_resumption(Handler&& handler, GiveUp give_up)
+    handler_resumption(Handler&& handler, GiveUp&& give_up)
         : resumption(asio::any_io_executor(asio::get_associated_executor(handler))),
           handler_(std::move(handler)), give_up_(std::move(give_up))
     {
@@ -141,13 +141,13 @@ private:
 };
 
 template <class Handler, class GiveUp>
-void caller::set(Handler handler, const GiveUp& give_up)
+void caller::set(Handler handler, GiveUp give_up)
 {
     once_there_is_memory([&] {
         life_ = context_life::of(asio::get_associated_executor(handler).context());
-        // Without memory, it throws before it takes the handler.
-        continuation_ =
-            std::make_unique<handler_resumption<Handler, GiveUp>>(std::move(handler), give_up);
+        // Without memory, it throws before it takes its arguments.
+        continuation_ = std::make_unique<handler_resumption<Handler, GiveUp>>(std::move(handler),
+                                                                              std::move(give_up));
     });
     life_->add(*this);
 }

@@ -4,7 +4,7 @@
 
 namespace skein::runtime {
 
-bool inbox::put(std::shared_ptr<operation> arrived)
+bool inbox::put(std::shared_ptr<operation>& arrived)
 {
     const std::lock_guard lock(mutex_);
     if (is_shut_) {
@@ -51,6 +51,16 @@ inbox::contents inbox::take()
     contents taken = std::exchange(contents_, {});
     taken.is_closing = is_shut_;
     taken.closings.swap(contents_.closings); // they wait for `finish`
+    return taken;
+}
+
+std::vector<std::shared_ptr<operation>> inbox::take_arrived()
+{
+    std::vector<std::shared_ptr<operation>> taken;
+    const std::lock_guard lock(mutex_);
+    if (!is_shut_) {
+        taken.swap(contents_.arrived);
+    }
     return taken;
 }
 

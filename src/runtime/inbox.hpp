@@ -23,8 +23,8 @@ public:
     /// arrival after a `take`, and never after `finish`.
     explicit inbox(std::function<void()> wake) : wake_(std::move(wake)) {}
 
-    /// Returns false if the inbox is shut: the operation was not taken.
-    bool put(std::shared_ptr<operation> arrived);
+    /// Takes the operation. Returns false, and leaves it, if the inbox is shut.
+    bool put(std::shared_ptr<operation>& arrived);
     void put_cancellation(std::weak_ptr<operation> cancelled);
 
     /// Requests closing, and shuts the inbox. Returns false after `finish`.
@@ -34,6 +34,10 @@ public:
     void call_again();
 
     [[nodiscard]] contents take();
+
+    /// Only the operations, while the strand works; none once it is shut. The rest waits for
+    /// `take`.
+    [[nodiscard]] std::vector<std::shared_ptr<operation>> take_arrived();
 
     /// The last `take`: the strand is gone.
     [[nodiscard]] contents finish();

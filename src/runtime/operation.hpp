@@ -22,9 +22,9 @@ public:
 
     /// Sets whom to resume at the end, if anybody; see `caller::set`.
     template <class Handler, class GiveUp>
-    void set_caller(Handler handler, const GiveUp& give_up)
+    void set_caller(Handler handler, GiveUp give_up)
     {
-        caller_.set(std::move(handler), give_up);
+        caller_.set(std::move(handler), std::move(give_up));
     }
 
     /// Safe from any thread. The strand checks it before the operation begins.

@@ -30,8 +30,8 @@ void perform(engine& where, const asio::any_io_executor& executor,
         });
         return;
     }
-    const cancel_operation cancel{where.weak_from_this(), wanted};
-    wanted->set_caller(asio::bind_executor(executor, std::move(then)), cancel);
+    cancel_operation cancel{where.weak_from_this(), wanted};
+    wanted->set_caller(asio::bind_executor(executor, std::move(then)), std::move(cancel));
     where.submit(std::move(wanted));
 }
 

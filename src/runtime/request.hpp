@@ -12,26 +12,26 @@ template <class Result>
 struct request {
     /// For an operation with a member `result`.
     template <class Operation>
-    request(const std::shared_ptr<Operation>& made) // NOLINT(google-explicit-constructor)
-        : wanted(made), result(&made->result)
+    request(std::shared_ptr<Operation> made) // NOLINT(google-explicit-constructor)
+        : result(&made->result), wanted(std::move(made))
     {
     }
 
     /// `where` is a part of the operation.
     request(std::shared_ptr<operation> made, Result& where)
-        : wanted(std::move(made)), result(&where)
+        : result(&where), wanted(std::move(made))
     {
     }
 
-    std::shared_ptr<operation> wanted;
     Result* result;
+    std::shared_ptr<operation> wanted;
 };
 
 template <>
 struct request<void> {
     template <class Operation>
-    request(const std::shared_ptr<Operation>& made) // NOLINT(google-explicit-constructor)
-        : wanted(made)
+    request(std::shared_ptr<Operation> made) // NOLINT(google-explicit-constructor)
+        : wanted(std::move(made))
     {
     }
 

@@ -92,7 +92,7 @@ port::job_ending job_source::ending_of(const verdict& how) const
 
 task_finishing job_source::finish(const std::vector<ended_task>& ended, bool waits_for_lock) const
 {
-    std::vector<port::ended_job> jobs;
+    port::ended_jobs jobs;
     std::vector<verdict::kind> kinds;
     for (const ended_task& each : ended) {
         jobs.push_back({lease_of(*each.what), ending_of(each.how)});

@@ -144,7 +144,7 @@ asio::awaitable<handled> message_source::handle(task& claimed)
 task_finishing message_source::finish(const std::vector<ended_task>& ended,
                                       bool waits_for_lock) const
 {
-    std::vector<port::ended_message> messages;
+    port::ended_messages messages;
     std::vector<task_end> ends; ///< if the fence holds
     for (const ended_task& each : ended) {
         const message_task& held = message_of(*each.what);

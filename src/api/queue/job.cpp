@@ -28,7 +28,7 @@ using job_lease_handle = std::shared_ptr<port::job_lease>;
 runtime::request<std::vector<retry_outcome>> finishing(const job_lease_handle& lease,
                                                        port::job_ending how)
 {
-    std::vector<port::ended_job> one;
+    port::ended_jobs one;
     one.push_back({lease, std::move(how)});
     return lease->queue->finish(std::move(one));
 }

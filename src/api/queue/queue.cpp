@@ -37,7 +37,7 @@ asio::awaitable<std::optional<job>> attached(asio::awaitable<std::shared_ptr<por
 runtime::request<outcomes> finishing(const port::queue& where, std::span<const job> jobs,
                                      const port::job_ending& how)
 {
-    std::vector<port::ended_job> ended;
+    port::ended_jobs ended;
     ended.reserve(jobs.size());
     for (const job& each : jobs) {
         const std::shared_ptr<port::job_lease>& lease = port::job_lease::of(each);

@@ -91,17 +91,18 @@ template <class Take>
 auto claim_from(const port::job_claims& claims, std::size_t max_count,
                 const job_claim_options& options, runtime::patience how_long, Take take)
 {
+    const auto wish_for = [&](const port::database_claims& part) {
+        part.engine()->require_outside_callback();
+        return arguments::checked_wish(*part.engine(), max_count, options);
+    };
+    if (const port::database_claims* const only = claims.only_part()) {
+        return runtime::await_request(only->engine(), only->claim(wish_for(*only), how_long), take);
+    }
     std::vector<api::claim_part> parts;
     for (const auto& each : claims.by_database()) {
-        each->engine()->require_outside_callback();
-        parts.push_back({each, arguments::checked_wish(*each->engine(), max_count, options)});
+        parts.push_back({each, wish_for(*each)});
     }
-    if (parts.size() > 1) {
-        return race(std::move(parts), how_long, take);
-    }
-    const port::database_claims& only = *parts.front().from;
-    return runtime::await_request(only.engine(),
-                                  only.claim(std::move(parts.front().wish), how_long), take);
+    return race(std::move(parts), how_long, take);
 }
 
 std::vector<job> take_all(std::vector<job>&& claimed) noexcept

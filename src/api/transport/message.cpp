@@ -19,7 +19,7 @@ using message_lease_handle = std::shared_ptr<port::message_lease>;
 runtime::request<std::vector<bool>> finishing(const message_lease_handle& lease,
                                               port::message_ending how)
 {
-    std::vector<port::ended_message> one;
+    port::ended_messages one;
     one.push_back({lease, std::move(how)});
     return lease->transport->finish(std::move(one));
 }

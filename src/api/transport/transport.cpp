@@ -40,7 +40,7 @@ runtime::request<std::vector<bool>> finishing(const port::transport& where,
                                               std::span<const message> messages,
                                               const port::message_ending& how)
 {
-    std::vector<port::ended_message> ended;
+    port::ended_messages ended;
     ended.reserve(messages.size());
     for (const message& each : messages) {
         const std::shared_ptr<port::message_lease>& lease = port::message_lease::of(each);

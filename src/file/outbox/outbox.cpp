@@ -89,7 +89,7 @@ void outbox::publish(std::string_view group, const new_payload& payload, publish
 
 void outbox::publish_many(std::span<const publication> publications)
 {
-    const std::vector<port::new_message> messages =
+    const port::new_messages messages =
         arguments::checked_messages(publications, state_->fair_turns(), state_->length_limit());
     const bool have_headers = std::ranges::any_of(
         messages, [](const port::new_message& each) { return each.headers.has_value(); });
@@ -135,7 +135,7 @@ std::int64_t outbox::publish_event(std::string_view topic, std::optional<std::st
 std::vector<std::int64_t> outbox::publish_events(std::string_view topic,
                                                  std::span<const new_event> events)
 {
-    const std::vector<port::new_event> checked =
+    const port::new_events checked =
         arguments::checked_events(topic, events, state_->length_limit());
     return state_->write(state_->streams, [&](store::streams& there, std::int64_t now) {
         std::vector<std::int64_t> offsets;

@@ -30,8 +30,7 @@ runtime::request<file_topic::page_handle> file_topic::next_page(const port::log_
     return std::make_shared<log_waiter<file_topic>>(self(), from, most, how_long);
 }
 
-runtime::request<std::vector<std::int64_t>>
-file_topic::publish(std::vector<port::new_event> events) const
+runtime::request<std::vector<std::int64_t>> file_topic::publish(port::new_events events) const
 {
     return std::make_shared<publish_events>(self(), std::move(events));
 }

@@ -12,6 +12,7 @@ namespace skein::operations {
 void publish_events::run_together(std::span<engine::unit* const> alike, engine::batch& batch)
 {
     std::vector<store::new_event> all;
+    all.reserve(alike.size());
     for (const engine::unit* each : alike) {
         const auto& one = static_cast<const publish_events&>(*each);
         for (const port::new_event& event : one.events_) {

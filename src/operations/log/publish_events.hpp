@@ -14,9 +14,10 @@ namespace skein::operations {
 /// Appends events to a topic, all or none. The result is their offsets.
 class publish_events final : public set_unit {
 public:
-    publish_events(std::shared_ptr<const file_topic> where, std::vector<port::new_event> events)
+    publish_events(std::shared_ptr<const file_topic> where, port::new_events events)
         : where_(std::move(where)), events_(std::move(events))
     {
+        result.reserve(events_.size());
     }
 
     void run_together(std::span<engine::unit* const> alike, engine::batch& batch) override;
@@ -28,7 +29,7 @@ private:
     void note(engine::batch& batch) const;
 
     std::shared_ptr<const file_topic> where_;
-    std::vector<port::new_event> events_;
+    port::new_events events_;
 };
 
 } // namespace skein::operations

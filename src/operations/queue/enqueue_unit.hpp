@@ -22,6 +22,7 @@ public:
     enqueue_unit(std::shared_ptr<const file_queue> where, port::new_jobs wanted)
         : where_(std::move(where)), wanted_(std::move(wanted))
     {
+        result.reserve(wanted_.jobs.size());
     }
 
     void run_together(std::span<engine::unit* const> alike, engine::batch& batch) override;

@@ -340,7 +340,7 @@ port::heartbeat finish_jobs_unit::heartbeat_of(std::size_t job) const
 
 std::vector<port::heartbeat> extend_jobs(engine::batch& batch, lease_keeper::leases held)
 {
-    std::vector<port::ended_job> all;
+    port::ended_jobs all;
     for (const std::shared_ptr<port::lease>& each : held) {
         const auto lease = std::static_pointer_cast<port::job_lease>(each);
         all.push_back({lease, {.what = verb::extend, .seconds = lease->visibility}});

@@ -18,9 +18,10 @@ namespace skein::operations {
 /// Finishes jobs of one file by their leases. Neighbours that end alike share a statement.
 class finish_jobs_unit final : public set_unit {
 public:
-    finish_jobs_unit(std::vector<port::ended_job> ended, bool waits_for_lock)
+    finish_jobs_unit(port::ended_jobs ended, bool waits_for_lock)
         : ended_(std::move(ended)), waits_for_lock_(waits_for_lock)
     {
+        result.reserve(ended_.size());
     }
 
     void run_together(std::span<engine::unit* const> alike, engine::batch& batch) override;
@@ -37,7 +38,7 @@ public:
 private:
     void find_stopping(engine::batch& batch);
 
-    std::vector<port::ended_job> ended_;
+    port::ended_jobs ended_;
     std::vector<port::job_lease*> stopping_; ///< those that were asked to stop
     bool waits_for_lock_;
     /// Until when each job is still leased, because it was extended or a user's savepoint undid its

@@ -114,6 +114,7 @@ job_claim_waiter::found_jobs job_claim_waiter::claim(engine::batch& batch, std::
         }
         note_buried(batch, *queue.source, claimer.buried());
         note_lapsed(batch, *queue.source, claimed.jobs);
+        found.jobs.reserve(found.jobs.size() + claimed.jobs.size());
         for (rules::claimed_job& each : claimed.jobs) {
             found.jobs.push_back({place, std::move(each)});
         }

@@ -4,6 +4,7 @@
 #include "operations/queue/file_queue.hpp"
 #include "port/job_lease.hpp"
 #include "runtime/event_sink.hpp"
+#include "runtime/small_vector.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -22,6 +23,7 @@ public:
                      port::job_wish wish, runtime::patience how_long)
         : waiter(kind::taker, how_long), from_(std::move(from)), line_(line), wish_(std::move(wish))
     {
+        result.reserve(1);
     }
 
     engine::source& origin() const noexcept override { return *line_.source; }
@@ -56,7 +58,7 @@ private:
     const std::shared_ptr<const port::database_claims> from_;
     const claim_line& line_;
     const port::job_wish wish_;
-    std::vector<std::shared_ptr<port::job_lease>> claimed_;
+    runtime::small_vector<std::shared_ptr<port::job_lease>> claimed_;
 };
 
 } // namespace skein::operations

@@ -37,6 +37,7 @@ claim_waiter::claim_waiter(std::shared_ptr<const file_transport> where, port::me
     : waiter(kind::taker, how_long), where_(std::move(where)), wish_(std::move(wish)),
       accepts_(describe(where_->name(), wish_.filter))
 {
+    result.reserve(1);
 }
 
 engine::finding claim_waiter::look(sqlite::connection connection, clock::wall_time now)
@@ -51,6 +52,7 @@ engine::serving claim_waiter::serve(std::span<waiter* const> line, engine::batch
     // Together the waiters may ask for more than one call takes; each gets at least one.
     const std::size_t share = std::max<std::size_t>(1, most_messages_at_once / line.size());
     std::vector<store::claim_request> requests;
+    requests.reserve(line.size());
     for (const waiter* each : line) {
         static_cast<const claim_waiter*>(each)->ask(share, requests);
     }

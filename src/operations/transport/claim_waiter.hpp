@@ -4,6 +4,7 @@
 #include "operations/transport/file_transport.hpp"
 #include "port/message_lease.hpp"
 #include "runtime/event_sink.hpp"
+#include "runtime/small_vector.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -36,7 +37,7 @@ private:
     std::shared_ptr<const file_transport> where_;
     port::message_wish wish_;
     std::string accepts_;
-    std::vector<std::shared_ptr<port::message_lease>> claimed_;
+    runtime::small_vector<std::shared_ptr<port::message_lease>> claimed_;
 };
 
 } // namespace skein::operations

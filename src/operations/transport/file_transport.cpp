@@ -66,7 +66,7 @@ bool file_transport::is_like(const port::transport& other) const noexcept
     return engine() == other.engine() && store == static_cast<const file_transport&>(other).store;
 }
 
-runtime::request<void> file_transport::publish(std::vector<port::new_message> messages) const
+runtime::request<void> file_transport::publish(port::new_messages messages) const
 {
     return std::make_shared<publish_unit>(self(), std::move(messages));
 }
@@ -77,7 +77,7 @@ runtime::request<std::vector<message>> file_transport::claim(port::message_wish 
     return std::make_shared<claim_waiter>(self(), std::move(wish), how_long);
 }
 
-runtime::request<std::vector<bool>> file_transport::finish(std::vector<port::ended_message> ended,
+runtime::request<std::vector<bool>> file_transport::finish(port::ended_messages ended,
                                                            bool waits_for_lock) const
 {
     return std::make_shared<finish_messages_unit>(std::move(ended), waits_for_lock);

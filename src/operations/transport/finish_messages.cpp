@@ -94,10 +94,10 @@ bool finish(engine::batch& batch, const held_message& claim, const message_endin
     return is_ours;
 }
 
-using ended_messages = std::span<const port::ended_message* const>;
+using listed_endings = std::span<const port::ended_message* const>;
 
 /// The acknowledgements at the beginning that concern one transport.
-ended_messages first_acks(ended_messages ended)
+listed_endings first_acks(listed_endings ended)
 {
     const auto other = std::ranges::find_if(ended, [&](const port::ended_message* each) {
         return each->how.what != message_verb::ack ||
@@ -107,7 +107,7 @@ ended_messages first_acks(ended_messages ended)
 }
 
 /// Like `finish`, for several acknowledgements on one transport.
-std::vector<bool> ack_all(engine::batch& batch, ended_messages ended)
+std::vector<bool> ack_all(engine::batch& batch, listed_endings ended)
 {
     std::vector<const rules::message_fence*> fences;
     fences.reserve(ended.size());
@@ -146,8 +146,8 @@ void finish_messages_unit::run_together(std::span<unit* const> alike, engine::ba
     }
     std::vector<bool> are_ours;
     while (are_ours.size() < ended.size()) {
-        const ended_messages left = ended_messages(ended).subspan(are_ours.size());
-        if (const ended_messages acks = first_acks(left); acks.size() > 1) {
+        const listed_endings left = listed_endings(ended).subspan(are_ours.size());
+        if (const listed_endings acks = first_acks(left); acks.size() > 1) {
             std::ranges::copy(ack_all(batch, acks), std::back_inserter(are_ours));
         } else {
             const port::ended_message& next = *left.front();

@@ -18,9 +18,10 @@ namespace skein::operations {
 /// Finishes messages of one file by their leases. The result says for each if its fence was valid.
 class finish_messages_unit final : public set_unit {
 public:
-    finish_messages_unit(std::vector<port::ended_message> ended, bool waits_for_lock)
+    finish_messages_unit(port::ended_messages ended, bool waits_for_lock)
         : ended_(std::move(ended)), waits_for_lock_(waits_for_lock)
     {
+        result.reserve(ended_.size());
     }
 
     void run_together(std::span<engine::unit* const> alike, engine::batch& batch) override;
@@ -32,7 +33,7 @@ public:
     std::vector<bool> result;
 
 private:
-    std::vector<port::ended_message> ended_;
+    port::ended_messages ended_;
     bool waits_for_lock_;
     /// Until when each message is still leased, because it was extended or a user's savepoint undid
     /// its end. Empty unless a user's transaction has ended.

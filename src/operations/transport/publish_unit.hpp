@@ -14,8 +14,7 @@ namespace skein::operations {
 /// Appends messages, all or none.
 class publish_unit final : public set_unit {
 public:
-    publish_unit(std::shared_ptr<const file_transport> where,
-                 std::vector<port::new_message> messages)
+    publish_unit(std::shared_ptr<const file_transport> where, port::new_messages messages)
         : where_(std::move(where)), messages_(std::move(messages))
     {
     }
@@ -25,7 +24,7 @@ public:
 
 private:
     std::shared_ptr<const file_transport> where_;
-    std::vector<port::new_message> messages_;
+    port::new_messages messages_;
 };
 
 } // namespace skein::operations

@@ -3,6 +3,7 @@
 #include "postgres/coroutines.hpp"
 #include "postgres/lock/lock_calls.hpp"
 #include "postgres/step.hpp"
+#include "postgres/waiting_lines.hpp"
 #include "runtime/awaiting.hpp"
 #include "runtime/memory.hpp"
 
@@ -67,10 +68,11 @@ public:
 
     void committed() noexcept override { until_ ? held_->set_time(*until_) : held_->lose(); }
 
-    std::vector<std::string> changed() const override
+    void touch(waiting_lines& lines) const override
     {
-        return what_ == kind_of::release ? std::vector{source_of_lock(held_->name())}
-                                         : std::vector<std::string>();
+        if (what_ == kind_of::release) {
+            lines.touch(source_of_lock(held_->name()));
+        }
     }
 
     bool result = false; ///< whether it was still held

@@ -8,7 +8,7 @@
 namespace skein::postgres {
 
 log_publish::log_publish(std::shared_ptr<const server_engine> here, const log_calls& calls,
-                         std::string log, std::vector<port::new_event> entries)
+                         std::string log, port::new_events entries)
     : verb(log_schema()), result(entries.size()), here_(std::move(here)), calls_(calls),
       log_(std::move(log)), source_(calls.source_of(log_)), entries_(std::move(entries))
 {

@@ -15,12 +15,12 @@ namespace skein::postgres {
 class log_publish final : public verb {
 public:
     log_publish(std::shared_ptr<const server_engine> here, const log_calls& calls, std::string log,
-                std::vector<port::new_event> entries);
+                port::new_events entries);
 
     const std::string& turn() const noexcept override { return source_; }
     const void* kind() const noexcept override { return calls_.publish.get(); }
     std::size_t size() const noexcept override { return entries_.size(); }
-    std::vector<std::string> changed() const override { return {source_}; }
+    void touch(waiting_lines& lines) const override { lines.touch(source_); }
     call ask(std::span<const std::shared_ptr<verb>> alike) const override;
     void take(rows found) override;
     void report(runtime::event_sink& to) const override;
@@ -32,7 +32,7 @@ private:
     const log_calls& calls_;
     const std::string log_;
     const std::string source_;
-    const std::vector<port::new_event> entries_;
+    const port::new_events entries_;
 };
 
 } // namespace skein::postgres

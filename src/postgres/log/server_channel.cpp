@@ -82,7 +82,7 @@ server_channel::next_page(const port::log_place& from, std::size_t most,
 runtime::request<std::int64_t> server_channel::notify(std::string payload,
                                                       std::optional<std::string> headers) const
 {
-    std::vector<port::new_event> one;
+    port::new_events one;
     one.push_back({std::nullopt, std::move(payload), std::move(headers)});
     const auto notifying =
         std::make_shared<log_publish>(here_, log_calls::notifications(), name(), std::move(one));

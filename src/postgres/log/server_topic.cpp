@@ -119,8 +119,7 @@ server_topic::next_page(const port::log_place& from, std::size_t most,
                                                     how_long);
 }
 
-runtime::request<std::vector<std::int64_t>>
-server_topic::publish(std::vector<port::new_event> events) const
+runtime::request<std::vector<std::int64_t>> server_topic::publish(port::new_events events) const
 {
     return std::make_shared<log_publish>(here_, log_calls::events(), name(), std::move(events));
 }

@@ -9,22 +9,28 @@
 
 namespace skein::postgres {
 
-job_claim::job_claim(queue_handles from, port::job_wish wish, runtime::patience how_long)
-    : waiter(queue_calls::all().schema, how_long), from_(std::move(from)), wish_(std::move(wish)),
-      accepts_("jobs")
+/// Handles of one queue may lease for different times.
+void claim_line::add(const server_queue& next)
 {
-    // Handles of one queue may lease for different times.
-    for (const std::shared_ptr<const server_queue>& each : from_) {
-        accepts_ += ' ' + std::to_string(each->settings().visibility) + ' ' +
-                    std::to_string(each->name().size()) + ':' + each->name();
-    }
+    queues.push_back(&next);
+    accepts += ' ' + std::to_string(next.settings().visibility) + ' ' +
+               std::to_string(next.name().size()) + ':' + next.name();
+}
+
+job_claim::job_claim(std::shared_ptr<const port::database_claims> from, const claim_line& line,
+                     port::job_wish wish, runtime::patience how_long)
+    : waiter(queue_calls::all().schema, how_long), from_(std::move(from)), line_(line),
+      wish_(std::move(wish))
+{
+    result.reserve(1);
 }
 
 std::vector<std::string> job_claim::sources() const
 {
     std::vector<std::string> all;
-    for (const std::shared_ptr<const server_queue>& each : from_) {
-        all.push_back(source_of(each->name()));
+    all.reserve(line_.queues.size());
+    for (const server_queue* const each : line_.queues) {
+        all.push_back(each->source());
     }
     return all;
 }
@@ -33,7 +39,7 @@ call job_claim::ask(std::span<const std::shared_ptr<waiter>> line) const
 {
     array<std::string_view> queues;
     array<std::int64_t> visibilities;
-    for (const std::shared_ptr<const server_queue>& each : from_) {
+    for (const server_queue* const each : line_.queues) {
         queues.add(each->name());
         visibilities.add(each->settings().visibility);
     }
@@ -47,7 +53,7 @@ call job_claim::ask(std::span<const std::shared_ptr<waiter>> line) const
         }
     }
     return {queue_calls::all().claim,
-            {from_.front()->moment(), queues.take(), visibilities.take(), workers.take(),
+            {line_.queues.front()->moment(), queues.take(), visibilities.take(), workers.take(),
              lengths.take()}};
 }
 
@@ -59,7 +65,7 @@ bool job_claim::take(rows found)
             take_death(found);
             continue;
         }
-        const std::shared_ptr<const server_queue>& queue = queue_of(found);
+        const server_queue& queue = queue_of(found);
         rules::claimed_job claimed{.fence = {found.integer(3), wish_.worker, found.integer(5)},
                                    .payload = std::string(found.text(4)),
                                    .max_attempts = found.integer(6),
@@ -70,27 +76,27 @@ bool job_claim::take(rows found)
                                    .note = {found.optional_text(10), found.optional_text(11)},
                                    .has_notes = true};
         if (claimed.had_lapsed) {
-            lapsed_.push_back({job_event::lease_lapsed, queue->name(), claimed.fence.id,
+            lapsed_.push_back({job_event::lease_lapsed, queue.name(), claimed.fence.id,
                                *claimed.fence.attempts - 1});
         }
-        const std::int64_t length = wish_.visibility.value_or(queue->settings().visibility);
-        const auto lease =
-            std::make_shared<port::job_lease>(queue, std::move(claimed), length, true);
-        lease->held_since = queue->engine()->observed_now();
-        result.push_back(port::job_lease::make_job(lease));
+        const std::int64_t length = wish_.visibility.value_or(queue.settings().visibility);
+        auto lease =
+            std::make_shared<port::job_lease>(queue.self(), std::move(claimed), length, true);
+        lease->held_since = queue.engine()->observed_now();
+        result.push_back(port::job_lease::make_job(std::move(lease)));
     }
     return !result.empty();
 }
 
-const std::shared_ptr<const server_queue>& job_claim::queue_of(const rows& found) const
+const server_queue& job_claim::queue_of(const rows& found) const
 {
-    return from_[static_cast<std::size_t>(found.integer(2) - 1)];
+    return *line_.queues[static_cast<std::size_t>(found.integer(2) - 1)];
 }
 
 /// A job that the claim has found to be over.
 void job_claim::take_death(const rows& found)
 {
-    const std::string& queue = queue_of(found)->name();
+    const std::string& queue = queue_of(found).name();
     const std::int64_t id = found.integer(3);
     if (const std::int64_t attempt = found.integer(5); attempt != 0) {
         deaths_.push_back({job_event::lease_lapsed, queue, id, attempt});
@@ -115,18 +121,18 @@ void job_claim::report(runtime::event_sink& to) const
     }
 }
 
-server_choice::server_choice(const std::vector<std::shared_ptr<const port::queue>>& all)
-    : database_claims(all.front()->engine())
+server_choice::server_choice(std::vector<std::shared_ptr<const port::queue>> all)
+    : database_claims(all.front()->engine()), kept_(std::move(all))
 {
-    for (const std::shared_ptr<const port::queue>& each : all) {
-        queues_.push_back(std::static_pointer_cast<const server_queue>(each));
+    for (const std::shared_ptr<const port::queue>& each : kept_) {
+        line_.add(static_cast<const server_queue&>(*each));
     }
 }
 
 std::int64_t server_choice::shortest_visibility() const noexcept
 {
-    std::int64_t shortest = queues_.front()->shortest_visibility();
-    for (const std::shared_ptr<const server_queue>& each : queues_) {
+    std::int64_t shortest = kept_.front()->shortest_visibility();
+    for (const std::shared_ptr<const port::queue>& each : kept_) {
         shortest = std::min(shortest, each->shortest_visibility());
     }
     return shortest;
@@ -135,13 +141,13 @@ std::int64_t server_choice::shortest_visibility() const noexcept
 runtime::request<std::vector<job>> server_choice::claim(port::job_wish wish,
                                                         runtime::patience how_long) const
 {
-    return std::make_shared<job_claim>(queues_, std::move(wish), how_long);
+    return std::make_shared<job_claim>(shared_from_this(), line_, std::move(wish), how_long);
 }
 
 std::shared_ptr<runtime::operation> server_choice::keep(std::shared_ptr<port::lease_book> leases,
                                                         std::chrono::nanoseconds pause) const
 {
-    return queues_.front()->keep(std::move(leases), pause);
+    return kept_.front()->keep(std::move(leases), pause);
 }
 
 } // namespace skein::postgres

@@ -14,12 +14,12 @@ namespace skein::postgres {
 /// A claim of at least one job from one queue, or from several by order of preference.
 class job_claim final : public waiter {
 public:
-    using queue_handles = std::vector<std::shared_ptr<const server_queue>>;
-
-    job_claim(queue_handles from, port::job_wish wish, runtime::patience how_long);
+    /// `line`: a part of `from`.
+    job_claim(std::shared_ptr<const port::database_claims> from, const claim_line& line,
+              port::job_wish wish, runtime::patience how_long);
 
     std::vector<std::string> sources() const override;
-    const std::string& accepts() const noexcept override { return accepts_; }
+    const std::string& accepts() const noexcept override { return line_.accepts; }
     std::size_t size() const noexcept override { return wish_.most; }
     call ask(std::span<const std::shared_ptr<waiter>> line) const override;
     bool take(rows found) override;
@@ -28,12 +28,12 @@ public:
     std::vector<job> result;
 
 private:
-    [[nodiscard]] const std::shared_ptr<const server_queue>& queue_of(const rows& found) const;
+    [[nodiscard]] const server_queue& queue_of(const rows& found) const;
     void take_death(const rows& found);
 
-    const queue_handles from_;
+    const std::shared_ptr<const port::database_claims> from_;
+    const claim_line& line_;
     const port::job_wish wish_;
-    std::string accepts_;
     std::vector<job_event> deaths_; ///< of jobs that were over; their errors are literals
     std::vector<job_event> lapsed_; ///< of claims before this one
 };
@@ -41,7 +41,7 @@ private:
 /// Several queues by order of preference.
 class server_choice final : public port::database_claims {
 public:
-    explicit server_choice(const std::vector<std::shared_ptr<const port::queue>>& all);
+    explicit server_choice(std::vector<std::shared_ptr<const port::queue>> all);
 
     std::int64_t shortest_visibility() const noexcept override;
     runtime::request<std::vector<job>> claim(port::job_wish wish,
@@ -50,7 +50,8 @@ public:
                                              std::chrono::nanoseconds pause) const override;
 
 private:
-    job_claim::queue_handles queues_;
+    const std::vector<std::shared_ptr<const port::queue>> kept_;
+    claim_line line_;
 };
 
 } // namespace skein::postgres

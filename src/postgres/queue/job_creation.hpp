@@ -26,7 +26,7 @@ public:
 
     const void* kind() const noexcept override { return queue_calls::all().enqueue.get(); }
     std::size_t size() const noexcept override { return wanted_.jobs.size(); }
-    std::vector<std::string> changed() const override { return {source_of(to_->name())}; }
+    void touch(waiting_lines& lines) const override { lines.touch(to_->source()); }
     call ask(std::span<const std::shared_ptr<verb>> alike) const override;
     void take(rows found) override;
     void report(runtime::event_sink& to) const override;
@@ -45,7 +45,7 @@ public:
 
     const void* kind() const noexcept override { return nullptr; }
     std::size_t size() const noexcept override { return 1; }
-    std::vector<std::string> changed() const override { return {source_of(of_->name())}; }
+    void touch(waiting_lines& lines) const override { lines.touch(of_->source()); }
     call ask(std::span<const std::shared_ptr<verb>> alike) const override;
     void take(rows found) override;
     void report(runtime::event_sink& to) const override;

@@ -74,7 +74,7 @@ job_event lost_event(const port::job_lease& lease)
     return event;
 }
 
-job_finish::job_finish(const runtime::engine& here, std::vector<port::ended_job> ended)
+job_finish::job_finish(const runtime::engine& here, port::ended_jobs ended)
     : verb(queue_calls::all().schema), result(ended.size(), retry_outcome::stale),
       engine_(static_cast<const server_engine&>(here)), ended_(std::move(ended)),
       extended_(ended_.size())
@@ -150,14 +150,11 @@ void job_finish::committed() noexcept
     }
 }
 
-std::vector<std::string> job_finish::changed() const
+void job_finish::touch(waiting_lines& lines) const
 {
-    std::vector<std::string> queues;
-    queues.reserve(ended_.size());
     for (const port::ended_job& each : ended_) {
-        queues.push_back(source_of(each.lease->queue->name()));
+        lines.touch(static_cast<const server_queue&>(*each.lease->queue).source());
     }
-    return queues;
 }
 
 void job_finish::report(runtime::event_sink& to) const
@@ -176,7 +173,7 @@ void job_finish::report(runtime::event_sink& to) const
 asio::awaitable<std::vector<port::heartbeat>> extend_jobs(std::shared_ptr<runtime::engine> here,
                                                           lease_keeper::leases held)
 {
-    std::vector<port::ended_job> all;
+    port::ended_jobs all;
     for (const std::shared_ptr<port::lease>& each : held) {
         const auto lease = std::static_pointer_cast<port::job_lease>(each);
         all.push_back({lease, {.what = job_verb::extend, .seconds = lease->visibility}});

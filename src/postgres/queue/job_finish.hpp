@@ -5,6 +5,7 @@
 #include "postgres/lease_keeper.hpp"
 #include "postgres/queue/server_queue.hpp"
 #include "postgres/step.hpp"
+#include "runtime/small_vector.hpp"
 
 #include <skein/observer.hpp>
 
@@ -19,7 +20,7 @@ namespace skein::postgres {
 /// Records what the holders of jobs do with them. The jobs may be of any queue.
 class job_finish final : public verb {
 public:
-    job_finish(const runtime::engine& here, std::vector<port::ended_job> ended);
+    job_finish(const runtime::engine& here, port::ended_jobs ended);
 
     void awaited() noexcept override;
     const void* kind() const noexcept override;
@@ -28,7 +29,7 @@ public:
     void take(rows found) override;
     void set_in_transaction(bool is_inside) noexcept override;
     void committed() noexcept override;
-    std::vector<std::string> changed() const override;
+    void touch(waiting_lines& lines) const override;
     void report(runtime::event_sink& to) const override;
 
     std::vector<retry_outcome> result;
@@ -40,9 +41,9 @@ private:
     };
 
     const server_engine& engine_; ///< only `ask` uses it, which the engine calls
-    const std::vector<port::ended_job> ended_;
-    std::vector<port::unwritten_progress::value> written_; ///< with each extension
-    std::vector<extension> extended_;                      ///< as many as `ended_`
+    const port::ended_jobs ended_;
+    runtime::small_vector<port::unwritten_progress::value> written_; ///< with each extension
+    runtime::small_vector<extension> extended_;                      ///< as many as `ended_`
 };
 
 /// That the lease of a job was lost; it refers to `lease`.

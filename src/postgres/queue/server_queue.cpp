@@ -110,13 +110,13 @@ bool server_queue::is_like(const port::queue& other) const noexcept
 std::shared_ptr<const port::database_claims>
 server_queue::choice(std::vector<std::shared_ptr<const port::queue>> all) const
 {
-    return std::make_shared<server_choice>(all);
+    return std::make_shared<server_choice>(std::move(all));
 }
 
 runtime::request<std::vector<job>> server_queue::claim(port::job_wish wish,
                                                        runtime::patience how_long) const
 {
-    return std::make_shared<job_claim>(job_claim::queue_handles{self()}, std::move(wish), how_long);
+    return std::make_shared<job_claim>(shared_from_this(), line_, std::move(wish), how_long);
 }
 
 std::shared_ptr<runtime::operation> server_queue::keep(std::shared_ptr<port::lease_book> leases,
@@ -133,8 +133,8 @@ runtime::request<std::vector<enqueued_job>> server_queue::enqueue(port::new_jobs
     return std::make_shared<job_enqueue>(self(), std::move(jobs));
 }
 
-runtime::request<std::vector<retry_outcome>>
-server_queue::finish(std::vector<port::ended_job> ended, bool /*waits_for_lock*/) const
+runtime::request<std::vector<retry_outcome>> server_queue::finish(port::ended_jobs ended,
+                                                                  bool /*waits_for_lock*/) const
 {
     return std::make_shared<job_finish>(*engine(), std::move(ended));
 }
@@ -256,7 +256,7 @@ runtime::request<std::optional<clock::wall_time>> server_queue::next_due() const
 runtime::request<bool> server_queue::cancel(std::int64_t id) const
 {
     const auto cancelling = make_query(calls().schema, {calls().cancel, {its_name(), ids_of({id})}},
-                                       has_row, {source_of(name_)});
+                                       has_row, {source_});
     cancelling->say = [of = self(), id](runtime::event_sink& to, bool is_cancelled) {
         if (is_cancelled) {
             tell_cancelled(to, of->name(), {id});
@@ -294,7 +294,7 @@ asio::awaitable<std::size_t> server_queue::cancel_selected(queue_handle of, port
         last = ids.back();
         const auto cancelling =
             make_query(calls().schema, {calls().cancel, {of->its_name(), ids_of(ids)}}, read_ids,
-                       {source_of(of->name_)});
+                       {of->source_});
         cancelling->say = [of](runtime::event_sink& to, const std::vector<std::int64_t>& gone) {
             tell_cancelled(to, of->name(), gone);
         };
@@ -311,7 +311,7 @@ runtime::request<bool> server_queue::change(std::int64_t id, port::job_change wa
         {calls().change,
          {its_name(), value_of(id), moment(), value_of(change.payload), value_of(change.priority),
           value_of(change.run_at), value_of(change.delay)}},
-        [](rows found) { return found.next() && found.flag(0); }, {source_of(name_)});
+        [](rows found) { return found.next() && found.flag(0); }, {source_});
 }
 
 asio::awaitable<std::size_t> server_queue::change_many(port::job_filter filter,
@@ -353,8 +353,8 @@ asio::awaitable<bool> server_queue::pause() const
 
 asio::awaitable<bool> server_queue::resume() const
 {
-    return await_result(engine(), make_query(calls().schema, {calls().resume, {its_name()}},
-                                             has_row, {source_of(name_)}));
+    return await_result(
+        engine(), make_query(calls().schema, {calls().resume, {its_name()}}, has_row, {source_}));
 }
 
 asio::awaitable<std::size_t> server_queue::sweep() const
@@ -384,7 +384,7 @@ runtime::request<std::size_t> server_queue::sweep(std::int64_t most) const
     return make_query(
         calls().schema, {calls().sweep, {its_name(), moment(), value_of(most)}},
         [](rows found) { return static_cast<std::size_t>(read_number(std::move(found))); },
-        {source_of(name_)});
+        {source_});
 }
 
 runtime::request<std::optional<job_info>> server_queue::find_letter(std::int64_t id) const

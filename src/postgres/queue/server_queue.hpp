@@ -13,15 +13,34 @@
 
 namespace skein::postgres {
 
+class server_queue;
+
+/// Which queues a line of claims is for, by order of preference.
+struct claim_line {
+    void add(const server_queue& next);
+
+    std::vector<const server_queue*> queues;
+    std::string accepts = "jobs"; ///< see `waiter::accepts`
+};
+
 class server_queue final : public port::queue {
 public:
+    using queue_handle = std::shared_ptr<const server_queue>;
+
     server_queue(const std::shared_ptr<server_engine>& engine, std::string_view name,
                  port::queue_settings settings)
-        : queue(engine, settings), name_(name)
+        : queue(engine, settings), name_(name), source_(source_of(name))
     {
+        line_.add(*this);
     }
 
     [[nodiscard]] const std::string& name() const noexcept override { return name_; }
+    [[nodiscard]] const std::string& source() const noexcept { return source_; }
+
+    [[nodiscard]] queue_handle self() const
+    {
+        return std::static_pointer_cast<const server_queue>(shared_from_this());
+    }
 
     /// See `server_engine::moment`.
     [[nodiscard]] parameter moment() const
@@ -38,7 +57,7 @@ public:
     std::shared_ptr<runtime::operation> keep(std::shared_ptr<port::lease_book> leases,
                                              std::chrono::nanoseconds pause) const override;
     runtime::request<std::vector<enqueued_job>> enqueue(port::new_jobs jobs) const override;
-    runtime::request<std::vector<retry_outcome>> finish(std::vector<port::ended_job> ended,
+    runtime::request<std::vector<retry_outcome>> finish(port::ended_jobs ended,
                                                         bool waits_for_lock) const override;
     runtime::request<std::shared_ptr<port::job_lease>>
     attach(rules::job_fence fence) const override;
@@ -79,13 +98,6 @@ public:
                                                 rules::dead_letter_limits limits) const override;
 
 private:
-    using queue_handle = std::shared_ptr<const server_queue>;
-
-    [[nodiscard]] queue_handle self() const
-    {
-        return std::static_pointer_cast<const server_queue>(shared_from_this());
-    }
-
     // Coroutines, which begin when they are awaited: they own the queue.
     static asio::awaitable<std::size_t> cancel_selected(queue_handle of, port::job_filter filter);
     static asio::awaitable<std::size_t> change_selected(queue_handle of, port::job_filter filter,
@@ -108,6 +120,8 @@ private:
               std::int64_t limit) const;
 
     const std::string name_;
+    const std::string source_;
+    claim_line line_;
 };
 
 } // namespace skein::postgres

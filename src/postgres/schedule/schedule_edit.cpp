@@ -52,9 +52,11 @@ bool schedule_edit::take_present(rows found)
     return !wanted_;
 }
 
-std::vector<std::string> schedule_edit::changed() const
+void schedule_edit::touch(waiting_lines& lines) const
 {
-    return result ? std::vector<std::string>{schedules_source} : std::vector<std::string>();
+    if (result) {
+        lines.touch(schedules_source);
+    }
 }
 
 } // namespace skein::postgres

@@ -33,7 +33,7 @@ public:
     call ask(std::span<const std::shared_ptr<waiter>> line) const override;
     bool take(rows found) override;
     bool has_question() const noexcept override { return true; }
-    std::vector<std::string> changed() const override;
+    void touch(waiting_lines& lines) const override;
 
     bool result = false; ///< whether it has changed the schedule
 

@@ -120,14 +120,11 @@ void report_runs(runtime::event_sink& to, const std::vector<scheduled_run>& all)
     }
 }
 
-std::vector<std::string> changed_by(const std::vector<scheduled_run>& all)
+void touch_queues(waiting_lines& lines, const std::vector<scheduled_run>& all)
 {
-    std::vector<std::string> queues;
-    queues.reserve(all.size());
     for (const scheduled_run& each : all) {
-        queues.push_back(source_of(each.queue));
+        lines.touch(source_of(each.queue));
     }
-    return queues;
 }
 
 } // namespace skein::postgres

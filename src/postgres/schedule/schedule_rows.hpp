@@ -3,6 +3,7 @@
 #include "postgres/call.hpp"
 #include "postgres/rows.hpp"
 #include "postgres/step.hpp"
+#include "postgres/waiting_lines.hpp"
 #include "rules/schedule.hpp"
 
 #include <skein/job_keys.hpp>
@@ -39,8 +40,8 @@ struct scheduled_run {
 /// Reads them as `schedule_calls::fire` and `run_now` return them.
 [[nodiscard]] std::vector<scheduled_run> read_runs(rows found);
 
-/// For `step::report` and `step::changed`.
+/// For `step::report` and `step::touch`.
 void report_runs(runtime::event_sink& to, const std::vector<scheduled_run>& all);
-[[nodiscard]] std::vector<std::string> changed_by(const std::vector<scheduled_run>& all);
+void touch_queues(waiting_lines& lines, const std::vector<scheduled_run>& all);
 
 } // namespace skein::postgres

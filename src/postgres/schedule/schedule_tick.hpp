@@ -30,7 +30,7 @@ public:
     bool take(rows found) override;
     bool has_question() const noexcept override { return !due_.empty(); }
     void report(runtime::event_sink& to) const override { report_runs(to, runs_); }
-    std::vector<std::string> changed() const override { return changed_by(runs_); }
+    void touch(waiting_lines& lines) const override { touch_queues(lines, runs_); }
     void failed(const std::exception_ptr& failure) noexcept override;
 
     std::optional<port::tick_pause> result; ///< passed to the next tick

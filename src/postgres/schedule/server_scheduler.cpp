@@ -39,7 +39,7 @@ public:
         }
     }
     void report(runtime::event_sink& to) const override { report_runs(to, runs_); }
-    std::vector<std::string> changed() const override { return changed_by(runs_); }
+    void touch(waiting_lines& lines) const override { touch_queues(lines, runs_); }
 
     std::optional<enqueued_job> result;
 

@@ -3,6 +3,8 @@
 #include "port/events.hpp"
 #include "port/message_lease.hpp"
 
+#include <absl/strings/str_cat.h>
+
 #include <atomic>
 #include <utility>
 
@@ -13,7 +15,7 @@ namespace {
 std::string text_of(const std::string& source, const rules::claim_filter& filter)
 {
     std::string text =
-        source + ' ' + std::to_string(filter.min_priority) + (filter.or_without_key ? "+" : "");
+        absl::StrCat(source, " ", filter.min_priority, filter.or_without_key ? "+" : "");
     if (filter.routing_keys) {
         for (const std::string& each : *filter.routing_keys) {
             text += ' ' + std::to_string(each.size()) + ':' + each;
@@ -27,7 +29,7 @@ std::string text_of(const std::string& source, const rules::claim_filter& filter
 std::string new_token(const std::string& worker, const runtime::engine& here)
 {
     static std::atomic<std::uint64_t> last = 0;
-    return worker + '#' + here.worker_id() + '-' + std::to_string(++last);
+    return absl::StrCat(worker, "#", here.worker_id(), "-", ++last);
 }
 
 parameter keys_of(const rules::claim_filter& filter)
@@ -49,6 +51,7 @@ message_claim::message_claim(std::shared_ptr<const server_transport> from, port:
     : waiter(from->calls->schema, how_long), from_(std::move(from)), wish_(std::move(wish)),
       accepts_(text_of(from_->calls->source, wish_.filter))
 {
+    result.reserve(1);
     for (std::size_t each = 0; each != wish_.most; ++each) {
         tokens_.push_back(new_token(wish_.worker, *from_->engine()));
     }
@@ -83,10 +86,10 @@ bool message_claim::take(rows found)
             .had_lapsed = found.flag(6),
             .note = {found.optional_text(7), found.integer(8)}};
         had_lapsed_.push_back(claimed.had_lapsed);
-        const auto lease = std::make_shared<port::message_lease>(
-            from_, std::move(claimed), wish_.visibility, wish_.counts_attempt);
+        auto lease = std::make_shared<port::message_lease>(from_, std::move(claimed),
+                                                           wish_.visibility, wish_.counts_attempt);
         lease->held_since = from_->engine()->observed_now();
-        result.push_back(port::message_lease::make_message(lease));
+        result.push_back(port::message_lease::make_message(std::move(lease)));
     }
     return !result.empty();
 }

@@ -2,6 +2,7 @@
 
 #include "postgres/step.hpp"
 #include "postgres/transport/server_transport.hpp"
+#include "runtime/small_vector.hpp"
 
 #include <memory>
 #include <string>
@@ -27,9 +28,9 @@ public:
 private:
     const std::shared_ptr<const server_transport> from_;
     const port::message_wish wish_;
-    const std::string accepts_;       ///< the filter as a text
-    std::vector<std::string> tokens_; ///< one for each message that it may get
-    std::vector<bool> had_lapsed_;    ///< for each of `result`
+    const std::string accepts_;                 ///< the filter as a text
+    runtime::small_vector<std::string> tokens_; ///< one for each message that it may get
+    runtime::small_vector<bool> had_lapsed_;    ///< for each of `result`
 };
 
 } // namespace skein::postgres

@@ -109,7 +109,7 @@ struct message_endings {
 
 /// The transport's own tables are there: there was a claim.
 std::shared_ptr<const schema_part> schema_for(const server_transport& of,
-                                              const std::vector<port::ended_message>& ended)
+                                              const port::ended_messages& ended)
 {
     const auto makes_letter = [](const port::ended_message& each) {
         return each.how.place && each.how.place->letters != nullptr;
@@ -120,7 +120,7 @@ std::shared_ptr<const schema_part> schema_for(const server_transport& of,
 } // namespace
 
 message_finish::message_finish(std::shared_ptr<const server_transport> of,
-                               std::vector<port::ended_message> ended)
+                               port::ended_messages ended)
     : verb(schema_for(*of, ended)), result(ended.size()), of_(std::move(of)),
       ended_(std::move(ended)), lease_ends_(ended_.size())
 {
@@ -213,7 +213,7 @@ void message_finish::report(runtime::event_sink& to) const
 asio::awaitable<std::vector<port::heartbeat>>
 extend_messages(std::shared_ptr<const server_transport> of, lease_keeper::leases held)
 {
-    std::vector<port::ended_message> all;
+    port::ended_messages all;
     for (const std::shared_ptr<port::lease>& each : held) {
         const auto lease = std::static_pointer_cast<port::message_lease>(each);
         all.push_back(

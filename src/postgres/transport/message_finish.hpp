@@ -4,6 +4,7 @@
 #include "postgres/lease_keeper.hpp"
 #include "postgres/step.hpp"
 #include "postgres/transport/server_transport.hpp"
+#include "runtime/small_vector.hpp"
 
 #include <asio/awaitable.hpp>
 
@@ -16,8 +17,7 @@ namespace skein::postgres {
 class message_finish final : public verb {
 public:
     /// `of`: the transport of the messages, or any other of the same name.
-    message_finish(std::shared_ptr<const server_transport> of,
-                   std::vector<port::ended_message> ended);
+    message_finish(std::shared_ptr<const server_transport> of, port::ended_messages ended);
 
     void awaited() noexcept override;
     const void* kind() const noexcept override;
@@ -26,15 +26,15 @@ public:
     void take(rows found) override;
     void set_in_transaction(bool is_inside) noexcept override;
     void committed() noexcept override;
-    std::vector<std::string> changed() const override { return {of_->calls->source}; }
+    void touch(waiting_lines& lines) const override { lines.touch(of_->calls->source); }
     void report(runtime::event_sink& to) const override;
 
     std::vector<bool> result;
 
 private:
     const std::shared_ptr<const server_transport> of_;
-    const std::vector<port::ended_message> ended_;
-    std::vector<double> lease_ends_; ///< of those that were extended, in epoch seconds
+    const port::ended_messages ended_;
+    runtime::small_vector<double> lease_ends_; ///< of those that were extended, in epoch seconds
 };
 
 /// For `lease_keeper`.

@@ -24,8 +24,7 @@ using transport_handle = std::shared_ptr<const server_transport>;
 /// Appends messages.
 class message_publish final : public verb {
 public:
-    message_publish(std::shared_ptr<const transport_calls> calls,
-                    std::vector<port::new_message> messages)
+    message_publish(std::shared_ptr<const transport_calls> calls, port::new_messages messages)
         : verb(calls->schema), calls_(std::move(calls)), messages_(std::move(messages))
     {
     }
@@ -33,7 +32,7 @@ public:
     const void* kind() const noexcept override { return calls_->publish.get(); }
     std::size_t size() const noexcept override { return messages_.size(); }
     void take(rows /*found*/) override {}
-    std::vector<std::string> changed() const override { return {calls_->source}; }
+    void touch(waiting_lines& lines) const override { lines.touch(calls_->source); }
 
     void report(runtime::event_sink& to) const override
     {
@@ -56,7 +55,7 @@ public:
 
 private:
     const std::shared_ptr<const transport_calls> calls_;
-    const std::vector<port::new_message> messages_;
+    const port::new_messages messages_;
 };
 
 transport_group read_group(const rows& found)
@@ -87,7 +86,7 @@ bool server_transport::is_like(const port::transport& other) const noexcept
            calls->prefix == static_cast<const server_transport&>(other).calls->prefix;
 }
 
-runtime::request<void> server_transport::publish(std::vector<port::new_message> messages) const
+runtime::request<void> server_transport::publish(port::new_messages messages) const
 {
     return std::make_shared<message_publish>(calls, std::move(messages));
 }
@@ -98,7 +97,7 @@ runtime::request<std::vector<message>> server_transport::claim(port::message_wis
     return std::make_shared<message_claim>(self(), std::move(wish), how_long);
 }
 
-runtime::request<std::vector<bool>> server_transport::finish(std::vector<port::ended_message> ended,
+runtime::request<std::vector<bool>> server_transport::finish(port::ended_messages ended,
                                                              bool /*waits_for_lock*/) const
 {
     return std::make_shared<message_finish>(self(), std::move(ended));
