@@ -358,7 +358,7 @@ std::exception_ptr committer::run_undoable(batch& batch, bool is_callback, Work 
     batch.forget_checks();
     // Whatever the error code: once SQLite has ended the transaction, the batch is lost.
     if (!connection_.in_transaction()) {
-        break_batch(failure);
+        broken_ = lost_batch_error(failure, connection_, file_);
     } else if (failure) {
         undo(has_savepoint, failure);
     }
@@ -376,7 +376,7 @@ void committer::undo(bool has_savepoint, const std::exception_ptr& failure)
             has_lost_lock_ = !begin();
         }
     } catch (const std::exception&) {
-        break_batch(failure);
+        broken_ = lost_batch_error(failure, connection_, file_);
     }
 }
 
@@ -394,27 +394,6 @@ void committer::give_back(std::deque<std::shared_ptr<unit>>& queue)
         }
     }
     reset();
-}
-
-void committer::break_batch(const std::exception_ptr& failure)
-{
-    try {
-        if (failure) {
-            std::rethrow_exception(failure);
-        }
-        broken_.emplace(errc::storage_failure,
-                        file_ + ": SQLite ended the transaction inside a callback");
-    } catch (const error& reason) {
-        broken_ = reason;
-    } catch (const std::exception& reason) {
-        const sqlite::error cause(
-            sqlite3_extended_errcode(connection_.handle()),
-            std::string("another operation of the batch ended its transaction: ") + reason.what());
-        broken_ = to_error(cause, file_);
-    } catch (...) {
-        broken_.emplace(errc::storage_failure,
-                        file_ + ": another operation of the batch ended its transaction");
-    }
 }
 
 void committer::end(batch& batch, waitlist& waiting)

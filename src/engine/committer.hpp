@@ -77,7 +77,6 @@ private:
     std::exception_ptr run_undoable(batch& batch, bool is_callback, Work work);
     void undo(bool has_savepoint, const std::exception_ptr& failure);
     void give_back(std::deque<std::shared_ptr<unit>>& queue);
-    void break_batch(const std::exception_ptr& failure);
     void end(batch& batch, waitlist& waiting);
     void commit();
     void complete_members(batch& batch) noexcept;

@@ -1,6 +1,7 @@
 #include "engine/file_engine.hpp"
 
 #include "engine/commit_waiter.hpp"
+#include "engine/log_line.hpp"
 #include "engine/opening.hpp"
 #include "engine/opening_warnings.hpp"
 #include "engine/pause.hpp"
@@ -20,26 +21,6 @@ namespace {
 
 // About as long as the batch before it blocked the others.
 constexpr std::chrono::milliseconds turn_of_others{5};
-
-// The user's other programs need inotify instances, too.
-constexpr int most_unasked_hints = 16;
-
-/// A log line from another thread.
-class log_line final : public file_operation {
-public:
-    log_line(log_level level, std::string text) : level_(level), text_(std::move(text)) {}
-
-    void arrive(file_engine& engine, std::shared_ptr<file_operation> /*self*/) override
-    {
-        engine.log(level_, text_);
-        complete();
-    }
-    bool withdraw(file_engine& /*engine*/) override { return true; }
-
-private:
-    log_level level_;
-    std::string text_;
-};
 
 } // namespace
 
@@ -508,21 +489,9 @@ bool file_engine::can_read_beside(sqlite::connection connection) const
 
 std::unique_ptr<wal_hint> file_engine::make_hint(sqlite::connection connection) const
 {
-    const bool is_unasked = options_.watch == watch::automatic;
     // With a test's clock, nothing may happen by itself.
-    if (options_.watch == watch::timer || (is_unasked && !has_system_clock())) {
-        return nullptr;
-    }
-    std::string refusal = "enough inotify instances are in use";
-    std::unique_ptr<wal_hint> hint;
-    if (!is_unasked || wal_hints_in_use() < most_unasked_hints) {
-        hint = make_wal_hint(strand_, connection, refusal);
-    }
-    if (!hint) {
-        log(is_unasked ? log_level::info : log_level::warning,
-            "watch::hybrid is not possible, the timer is used: " + refusal);
-    }
-    return hint;
+    const bool is_off = options_.watch == watch::automatic && !has_system_clock();
+    return is_off ? nullptr : make_wanted_hint(*this, options_.watch, strand_, connection);
 }
 
 } // namespace skein::engine

@@ -40,6 +40,25 @@ std::exception_ptr translate(const std::exception_ptr& thrown, const std::string
     }
 }
 
+error lost_batch_error(const std::exception_ptr& failure, sqlite::connection connection,
+                       const std::string& file)
+{
+    if (!failure) {
+        return {errc::storage_failure, file + ": SQLite ended the transaction inside a callback"};
+    }
+    const char* const what = "another operation of the batch ended its transaction";
+    try {
+        std::rethrow_exception(failure);
+    } catch (const error& reason) {
+        return reason;
+    } catch (const std::exception& reason) {
+        const int code = sqlite3_extended_errcode(connection.handle());
+        return to_error(sqlite::error(code, std::string(what) + ": " + reason.what()), file);
+    } catch (...) {
+        return {errc::storage_failure, file + ": " + what};
+    }
+}
+
 error memory_error(const std::string& file)
 {
     return to_error(sqlite::error(SQLITE_NOMEM, "out of memory"), file);

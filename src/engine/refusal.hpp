@@ -1,5 +1,6 @@
 #pragma once
 
+#include "sqlite/connection.hpp"
 #include "sqlite/error.hpp"
 
 #include <skein/error.hpp>
@@ -16,6 +17,11 @@ namespace skein::engine {
 /// callback's own, unchanged. Returns `std::bad_alloc` if there is no memory for that.
 [[nodiscard]] std::exception_ptr translate(const std::exception_ptr& thrown,
                                            const std::string& file) noexcept;
+
+/// What all operations of a batch get when one has ended its transaction. `failure`: what that one
+/// has thrown, translated; null if nothing.
+[[nodiscard]] error lost_batch_error(const std::exception_ptr& failure,
+                                     sqlite::connection connection, const std::string& file);
 
 /// The same as SQLite's own, for when skein has no memory.
 [[nodiscard]] error memory_error(const std::string& file);

@@ -24,6 +24,8 @@ namespace skein::engine {
 
 namespace {
 
+// Each hint takes one of the user's few inotify instances, which their other programs need, too.
+constexpr int most_unasked_hints = 16;
 std::atomic<int> in_use = 0;
 
 #ifdef __linux__
@@ -139,9 +141,24 @@ std::unique_ptr<wal_hint> make_wal_hint([[maybe_unused]] const asio::any_io_exec
     return nullptr;
 }
 
-int wal_hints_in_use() noexcept
+std::unique_ptr<wal_hint> make_wanted_hint(const runtime::engine& owner, watch wanted,
+                                           const asio::any_io_executor& executor,
+                                           sqlite::connection connection)
 {
-    return in_use;
+    if (wanted == watch::timer) {
+        return nullptr;
+    }
+    const bool is_unasked = wanted == watch::automatic;
+    std::string refusal = "enough inotify instances are in use";
+    std::unique_ptr<wal_hint> hint;
+    if (!is_unasked || in_use < most_unasked_hints) {
+        hint = make_wal_hint(executor, connection, refusal);
+    }
+    if (!hint) {
+        owner.log(is_unasked ? log_level::info : log_level::warning,
+                  "watch::hybrid is not possible, the timer is used: " + refusal);
+    }
+    return hint;
 }
 
 } // namespace skein::engine

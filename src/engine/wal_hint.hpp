@@ -1,6 +1,9 @@
 #pragma once
 
+#include "runtime/engine.hpp"
 #include "sqlite/connection.hpp"
+
+#include <skein/database_options.hpp>
 
 #include <asio/any_io_executor.hpp>
 
@@ -39,7 +42,9 @@ public:
                                                       sqlite::connection connection,
                                                       std::string& refusal);
 
-/// How many this process has. Each takes one of the user's few inotify instances.
-[[nodiscard]] int wal_hints_in_use() noexcept;
+/// The same as far as the option asks for it. Logs why there is none.
+[[nodiscard]] std::unique_ptr<wal_hint> make_wanted_hint(const runtime::engine& owner, watch wanted,
+                                                         const asio::any_io_executor& executor,
+                                                         sqlite::connection connection);
 
 } // namespace skein::engine

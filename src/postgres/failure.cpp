@@ -112,6 +112,28 @@ bool is_refusal(const PGconn* connection, const PGresult* failed) noexcept
            PQresultErrorField(failed, PG_DIAG_SQLSTATE) != nullptr;
 }
 
+bool is_committed(const std::exception_ptr& failure) noexcept
+{
+    try {
+        std::rethrow_exception(failure);
+    } catch (const unconfirmed_commit&) {
+        return true;
+    } catch (...) {
+        return false;
+    }
+}
+
+bool is_conflict(const std::exception_ptr& failure) noexcept
+{
+    try {
+        std::rethrow_exception(failure);
+    } catch (const server_error& refusal) {
+        return refusal.is_conflict();
+    } catch (...) {
+        return false;
+    }
+}
+
 bool is_out_of_memory(const std::exception_ptr& failure) noexcept
 {
     try {

@@ -51,6 +51,10 @@ public:
 /// lack of memory. The server may have committed then, so that counts as a lost connection.
 [[nodiscard]] bool is_refusal(const PGconn* connection, const PGresult* failed) noexcept;
 
+/// Whether it is an `unconfirmed_commit`.
+[[nodiscard]] bool is_committed(const std::exception_ptr& failure) noexcept;
+/// See `server_error::is_conflict`.
+[[nodiscard]] bool is_conflict(const std::exception_ptr& failure) noexcept;
 [[nodiscard]] bool is_out_of_memory(const std::exception_ptr& failure) noexcept;
 
 // These wait for the memory that they need. Each call makes an exception of its own, since each

@@ -2,6 +2,8 @@
 
 #include "postgres/answers.hpp"
 #include "postgres/coroutines.hpp"
+#include "postgres/log_line.hpp"
+#include "postgres/pause.hpp"
 #include "postgres/transaction/server_transaction.hpp"
 #include "runtime/epoch.hpp"
 #include "runtime/failure.hpp"
@@ -23,62 +25,10 @@ using skein::clock;
 // How often an operation is repeated that PostgreSQL ended because of other transactions.
 constexpr int most_attempts = 10;
 
+// So many take the server about as long as a call of its own.
+constexpr std::size_t few_verbs = 32;
+
 constexpr std::chrono::milliseconds pause_before_listening{50}; // again
-
-/// A wait for time to pass; nothing else ends it.
-class pause final : public waiter {
-public:
-    explicit pause(runtime::patience length) : waiter(nullptr, length) {}
-
-    std::vector<std::string> sources() const override { return {}; }
-    const std::string& accepts() const noexcept override { return nothing_; }
-    std::size_t size() const noexcept override { return 0; }
-    call ask(std::span<const std::shared_ptr<waiter>> /*line*/) const override { return {}; }
-    bool take(rows /*found*/) override { return false; }
-
-private:
-    const std::string nothing_;
-};
-
-/// A line for the log, which is written on the strand.
-class log_line final : public step {
-public:
-    log_line(log_level level, std::string text)
-        : step(nullptr), level_(level), text_(std::move(text))
-    {
-    }
-
-    void arrive(server_engine& here, std::shared_ptr<step> /*self*/) override
-    {
-        here.log(level_, text_);
-    }
-
-private:
-    const log_level level_;
-    const std::string text_;
-};
-
-bool is_committed(const std::exception_ptr& failure)
-{
-    try {
-        std::rethrow_exception(failure);
-    } catch (const unconfirmed_commit&) {
-        return true;
-    } catch (...) {
-        return false;
-    }
-}
-
-bool can_repeat(const std::exception_ptr& failure, int attempt)
-{
-    try {
-        std::rethrow_exception(failure);
-    } catch (const server_error& refusal) {
-        return refusal.is_conflict() && attempt < most_attempts;
-    } catch (...) {
-        return false;
-    }
-}
 
 } // namespace
 
@@ -252,7 +202,9 @@ void server_engine::work()
 batch server_engine::next_batch()
 {
     batch next = verbs_.take(options_.connections);
-    if (first_of_turn(next) == nullptr) {
+    // A line has one call at a time. It waits behind many verbs only for want of a connection.
+    const bool is_last = running_ + 1 == options_.connections;
+    if (first_of_turn(next) == nullptr && (is_last || count_operations(next) <= few_verbs)) {
         for (waiting_lines::waiters& each : lines_.take_due()) {
             runtime::append(next, {{}, std::move(each)});
         }
@@ -370,7 +322,8 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
             } else if (is_committed(found[each].failure)) {
                 fail(done, found[each].failure, true);
                 failed += done.size();
-            } else if (done.size() == 1 && !can_repeat(found[each].failure, attempt)) {
+            } else if (done.size() == 1 &&
+                       (attempt >= most_attempts || !is_conflict(found[each].failure))) {
                 fail(done, found[each].failure, false);
                 ++failed;
             } else {

@@ -13,7 +13,7 @@ namespace {
 
 // A batch takes its share of the operations that wait, so that all connections work. Below this
 // size, dividing costs more than it saves.
-constexpr std::size_t smallest_share = 128;
+constexpr std::size_t smallest_share = 256;
 constexpr std::size_t largest_batch = 1000;
 
 } // namespace

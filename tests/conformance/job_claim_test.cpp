@@ -94,6 +94,38 @@ TYPED_TEST(JobClaim, IsServedInTheOrderOfArrival)
     EXPECT_EQ(second.result().payload(), "2");
 }
 
+TYPED_TEST(JobClaim, HasItsOwnWorkerAndLeaseBesideOthers)
+{
+    const queue other = this->engine().queue("other", {.visibility = 20s});
+    const queue_choice both{this->queue_, other};
+    const std::vector<std::vector<job_claim_options>> cases{
+        {{.worker = "a"}, {.worker = "b"}, {.worker = "c"}},
+        {{.worker = "a", .visibility = 7s}, {.worker = "a"}, {.worker = "a"}},
+        {{.worker = "a"}, {.worker = "a"}, {.worker = "a", .visibility = 7s}},
+        {{.worker = "a"}, {.worker = "a"}, {.worker = "a"}},
+    };
+    for (const std::vector<job_claim_options>& wishes : cases) {
+        this->enqueue();
+        this->run(other.enqueue("1"));
+        this->run(other.enqueue("2"));
+        std::vector<support::operation<job>> claims;
+        for (const job_claim_options& each : wishes) {
+            claims.emplace_back(this->context_, both.claim(each));
+        }
+        this->settle();
+        for (std::size_t each = 0; each != wishes.size(); ++each) {
+            job claimed = claims[each].result();
+            const duration length = wishes[each].visibility.value_or(each == 0 ? 300s : 20s);
+            const job_info stored =
+                this->run((each == 0 ? this->queue_ : other).find(claimed.id())).value();
+            EXPECT_EQ(stored.worker, wishes[each].worker);
+            EXPECT_EQ(stored.leased_until, claimed.leased_until());
+            EXPECT_EQ(claimed.leased_until() - this->now(), length);
+            EXPECT_TRUE(this->run(claimed.ack()));
+        }
+    }
+}
+
 TYPED_TEST(JobClaim, EndsAtItsLimitOrItsCancellation)
 {
     auto limited = this->start(this->queue_.claim_within(2s));

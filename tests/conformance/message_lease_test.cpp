@@ -190,4 +190,23 @@ TYPED_TEST(MessageLease, EndsOnceBesideAHeartbeatAndAnotherEnding)
     EXPECT_THAT(this->serve(), ::testing::ElementsAre("2"));
 }
 
+TYPED_TEST(MessageLease, EndsInItsOwnWayBesideOthers)
+{
+    this->serve();
+    std::vector<message> held;
+    for (const char* group : {"acked", "parked", "released"}) {
+        this->publish(group, group);
+        held.push_back(this->claim());
+    }
+    this->publish("acked", "next");
+    support::operation acked(this->context_, held[0].ack());
+    support::operation parked(this->context_, held[1].nack(1h));
+    support::operation released(this->context_, held[2].nack());
+    this->settle();
+    EXPECT_TRUE(acked.result() && parked.result() && released.result());
+    EXPECT_THAT(this->serve(), ::testing::ElementsAre("next", "released"));
+    this->advance(1h + 1s);
+    EXPECT_THAT(this->serve(), ::testing::ElementsAre("parked"));
+}
+
 } // namespace

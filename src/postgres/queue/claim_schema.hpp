@@ -21,23 +21,27 @@ LANGUAGE plpgsql AS $$
 DECLARE
     moment CONSTANT BIGINT := skein_now(clock);
     most CONSTANT BIGINT := cardinality(workers);
+    are_alike CONSTANT BOOLEAN := workers[1] = ALL (workers)
+        AND cardinality(lengths) IN (0, most) AND lengths[1] = ALL (lengths);
     done BIGINT := 0;
     its_queue TEXT;
     dead BIGINT[];
     mark skein_marks;
     chosen TID[]; -- they stay where they are, since they are locked
-    lapses BOOLEAN[];
+    its_row TID;
     before BIGINT;
 BEGIN
-    FOR place IN 1 .. cardinality(queues) LOOP
-        its_queue := queues[place];
+    claimed_at := moment;
+    place := 0;
+    FOREACH its_queue IN ARRAY queues LOOP
+        place := place + 1;
         IF NOT EXISTS (SELECT FROM skein_sweeps s
             WHERE s.queue = its_queue AND s.swept_at = moment)
         THEN
             dead := skein_sweep(its_queue, moment);
             IF dead <> '{}' THEN
                 RETURN QUERY
-                SELECT 0::BIGINT, NULL::DOUBLE PRECISION, place::BIGINT, j.id, j.last_error,
+                SELECT 0::BIGINT, NULL::DOUBLE PRECISION, place, j.id, j.last_error,
                     CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts END, NULL::BIGINT,
                     NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN
                 FROM skein_jobs j WHERE j.id = ANY (dead) ORDER BY j.id;
@@ -46,38 +50,45 @@ BEGIN
         CONTINUE WHEN EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = its_queue);
 
         chosen := '{}';
-        lapses := '{}';
         FOR mark IN SELECT * FROM skein_marks m WHERE m.list = 'queue ' || its_queue
             ORDER BY m.level DESC
         LOOP
-            before := cardinality(chosen);
-            SELECT chosen || array_agg(c.ctid), lapses || array_agg(c.had_lapsed) INTO chosen, lapses
-            FROM (SELECT j.ctid, j.worker IS NOT NULL AS had_lapsed FROM skein_jobs j
+            before := done;
+            -- The index has them in order. What an UPDATE returns would have to be sorted.
+            FOR its_row, id, payload, attempts, max_attempts, run_at, headers, checkpoint, had_lapsed
+            IN SELECT j.ctid, j.id, j.payload, j.attempts + 1, j.max_attempts, j.run_at, j.headers,
+                    j.checkpoint, j.worker IS NOT NULL
+                FROM skein_jobs j
                 WHERE j.queue = its_queue AND j.state = 0 AND j.priority = mark.level
                     AND (j.run_at, j.id) >= (mark.first[1], mark.first[2])
                     AND (j.expires_at IS NULL OR j.expires_at > moment)
-                ORDER BY j.run_at, j.id LIMIT most - done - before FOR UPDATE SKIP LOCKED) AS c;
+                ORDER BY j.run_at, j.id LIMIT most - before FOR UPDATE SKIP LOCKED
+            LOOP
+                done := done + 1;
+                number := done;
+                leased_until := skein_add(moment, coalesce(lengths[done], visibilities[place]));
+                chosen := chosen || its_row;
+                RETURN NEXT;
+            END LOOP;
             -- After some 50 jobs: often enough for short walks, and seldom enough for few writes.
-            IF random() * 50 < cardinality(chosen) - before THEN
+            IF random() * 50 < done - before THEN
                 PERFORM skein_raise_ready_mark(its_queue, mark.level, moment);
             END IF;
-            EXIT WHEN done + cardinality(chosen) = most;
+            EXIT WHEN done = most;
         END LOOP;
-        RETURN QUERY
-        WITH claimed AS (
+        CONTINUE WHEN chosen = '{}';
+        IF are_alike THEN -- the usual call: it needs no join, which costs a system call a row
+            UPDATE skein_jobs j SET state = 2, worker = workers[1], claimed_at = moment,
+                leased_until = skein_claim.leased_until, attempts = j.attempts + 1
+            WHERE j.ctid = ANY (chosen);
+        ELSE
             UPDATE skein_jobs j SET state = 2, worker = workers[c.number], claimed_at = moment,
                 leased_until = skein_add(moment, coalesce(lengths[c.number], visibilities[place])),
                 attempts = j.attempts + 1
-            FROM (SELECT unnest(chosen) AS tid, unnest(lapses) AS had_lapsed,
-                done + generate_subscripts(chosen, 1) AS number) AS c
-            WHERE j.ctid = c.tid
-            RETURNING c.number, c.had_lapsed, j.id, j.payload, j.attempts, j.max_attempts,
-                j.leased_until, j.run_at, j.headers, j.checkpoint
-        )
-        SELECT c.number, NULL::DOUBLE PRECISION, place::BIGINT, c.id, c.payload, c.attempts,
-            c.max_attempts, c.leased_until, c.run_at, moment, c.headers, c.checkpoint, c.had_lapsed
-        FROM claimed c ORDER BY c.number;
-        done := done + cardinality(chosen);
+            FROM (SELECT unnest(chosen) AS tid,
+                generate_series(done - cardinality(chosen) + 1, done) AS number) AS c
+            WHERE j.ctid = c.tid;
+        END IF;
         EXIT WHEN done = most;
     END LOOP;
     IF done < most THEN

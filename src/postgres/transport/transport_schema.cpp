@@ -320,12 +320,16 @@ DECLARE
     held BIGINT[];
     places TID[];
     removed BIGINT[];
+    emptied TID[]; -- the groups of `removed`
+    freed TID[];
     wanted BIGINT[];
 BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
     SELECT array_agg(given.number), array_agg(l.place),
-        array_agg(given.number) FILTER (WHERE given.verb IN ('ack', 'move', 'bury'))
-    INTO held, places, removed
+        array_agg(given.number) FILTER (WHERE given.verb IN ('ack', 'move', 'bury')),
+        array_agg(l.place) FILTER (WHERE given.verb IN ('ack', 'move', 'bury')),
+        array_agg(l.place) FILTER (WHERE given.verb NOT IN ('extend', 'park'))
+    INTO held, places, removed, emptied, freed
     FROM (SELECT DISTINCT ON (group_id COLLATE "C", token, extension) *
         FROM (SELECT *, CASE verb WHEN 'extend' THEN number END AS extension
             FROM (SELECT unnest(group_ids) AS group_id, unnest(tokens) AS token, unnest(verbs) AS verb,
@@ -347,18 +351,19 @@ BEGIN
         DELETE FROM harel_transport_messages m
         WHERE m.ctid = ANY ((SELECT skein_harel_places(wanted))::TID[])
             AND (m.seq = ANY (wanted)) IS TRUE;
-        DELETE FROM harel_transport_groups g USING unnest(held, places) AS h (n, place)
-        WHERE g.ctid = h.place AND verbs[n] IN ('ack', 'move', 'bury') AND NOT EXISTS (
+        DELETE FROM harel_transport_groups g WHERE g.ctid = ANY (emptied) AND NOT EXISTS (
             SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id OFFSET 0);
     END IF;
     IF verbs && '{extend,park}' THEN
         PERFORM skein_harel_follow_clock(moment);
+        UPDATE harel_transport_groups g SET lock_expiry = moment + lengths[n],
+            locked_by = CASE verbs[n] WHEN 'extend' THEN g.locked_by ELSE '__parked__' END
+        FROM unnest(held, places) AS h (n, place)
+        WHERE g.ctid = h.place AND verbs[n] IN ('extend', 'park');
     END IF;
-    UPDATE harel_transport_groups g
-    SET locked_by = CASE verbs[n] WHEN 'extend' THEN g.locked_by WHEN 'park' THEN '__parked__' END,
-        lock_expiry = moment + CASE WHEN verbs[n] IN ('extend', 'park') THEN lengths[n] ELSE 0 END
-    FROM unnest(held, places) AS h (n, place) WHERE g.ctid = h.place;
-    IF FOUND AND NOT 'extend' = ALL (verbs) THEN -- groups with messages left are free
+    UPDATE harel_transport_groups g SET locked_by = NULL, lock_expiry = moment
+    WHERE g.ctid = ANY (freed);
+    IF FOUND OR 'park' = ANY (verbs) THEN -- groups with messages left are free, or will be
         PERFORM pg_notify('skein', 'transport harel_');
     END IF;
     IF 'move' = ANY (verbs) THEN
@@ -387,7 +392,7 @@ std::shared_ptr<const schema_part> transport_schema(const std::string& prefix)
 {
     const auto part = std::make_shared<schema_part>();
     part->name = "transport " + prefix + '_';
-    part->version = 5;
+    part->version = 6;
     part->statements.assign(mark_statements.begin(), mark_statements.end());
     for (const char* each : statements) {
         part->statements.push_back(for_prefix(each, prefix));
