@@ -9,10 +9,10 @@ include(GoogleTest)
 # Each source pays some seconds for the templates of Asio and GoogleTest.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
 
-# g++ 12 gives the temporaries in a coroutine's frame other names in each source. If the coroutine is
-# in a header, it then takes the frames for different types.
+# When it optimizes the tests at link time, g++ 12 reports faults that are none: in std::string and
+# std::optional, and for a coroutine in a header, whose frame has other names in each source.
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
-    add_link_options($<$<CXX_COMPILER_ID:GNU>:-Wno-odr>)
+    add_link_options($<$<CXX_COMPILER_ID:GNU>:-Wno-error>)
 endif()
 
 # What the suites share, and the headers that nearly all of them include, compiled once. Each suite
