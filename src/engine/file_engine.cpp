@@ -235,9 +235,11 @@ bool file_engine::take_latecomers()
     if (file_->lock.is_awaited()) {
         return false; // some would be refused
     }
-    const std::vector<std::shared_ptr<runtime::operation>> arrived = inbox_.take_arrived();
+    const auto arrived = inbox_.take_arrived([](const runtime::operation& each) {
+        return static_cast<const file_operation&>(each).can_come_late();
+    });
     take_in(arrived);
-    return !arrived.empty();
+    return !arrived.empty() && !file_->files.has_lost_one(); // then the next `work` fails them
 }
 
 void file_engine::take_in(const std::vector<std::shared_ptr<runtime::operation>>& arrived)

@@ -79,7 +79,7 @@ public:
     void remove(waiter& leaving);
 
     /// During a batch: lets what was submitted since it began enter the queues. Returns whether
-    /// there was anything.
+    /// the batch has more to do.
     bool take_latecomers();
 
     /// The strand's context is being destroyed: it runs nothing more, and takes no posts.

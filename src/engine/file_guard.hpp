@@ -31,6 +31,8 @@ public:
 
     /// Throws `errc::file_replaced` if a file is gone.
     void check();
+    /// The same as a question.
+    bool has_lost_one() noexcept;
 
     /// Checks periodically until `stop`. May be called again.
     void start();
@@ -38,7 +40,6 @@ public:
 
 private:
     void arm();
-    bool has_lost_one() noexcept;
 
     sqlite::connection connection_;
     std::vector<sqlite::file_identity> files_; ///< empty for a database in memory

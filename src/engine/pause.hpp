@@ -35,6 +35,7 @@ public:
         return {};
     }
     serving serve(std::span<waiter* const> /*line*/, batch* /*tx*/) override { return {}; }
+    bool can_come_late() const noexcept override { return warning_.empty(); } // a log may be slow
     void arrive(file_engine& engine, std::shared_ptr<file_operation> self) override;
 
 private:

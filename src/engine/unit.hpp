@@ -29,6 +29,7 @@ public:
     [[nodiscard]] virtual bool is_callback() const noexcept { return false; }
 
     void run_inside(batch& tx) final;
+    bool can_come_late() const noexcept override { return true; }
     void arrive(file_engine& engine, std::shared_ptr<file_operation> self) override;
     bool withdraw(file_engine& engine) override;
 

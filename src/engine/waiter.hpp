@@ -75,6 +75,7 @@ public:
     /// If it fails for several, it is undone and called for each alone.
     [[nodiscard]] virtual serving serve(std::span<waiter* const> line, batch* tx) = 0;
 
+    bool can_come_late() const noexcept override { return true; }
     void arrive(file_engine& engine, std::shared_ptr<file_operation> self) override;
     bool withdraw(file_engine& engine) override;
 

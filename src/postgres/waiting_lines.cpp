@@ -197,6 +197,7 @@ void waiting_lines::fail(const waiters& asked, const std::exception_ptr& failure
         each->has_lost_answer = each->has_lost_answer || was_sent;
     }
     if (was_sent && !is_closed_) {
+        from.sources = runtime::once_there_is_memory([&] { return asked.front()->sources(); });
         put_back(from, asked);
         from.is_due = true;
         return;

@@ -1,5 +1,6 @@
 #include "runtime/inbox.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace skein::runtime {
@@ -54,11 +55,12 @@ inbox::contents inbox::take()
     return taken;
 }
 
-std::vector<std::shared_ptr<operation>> inbox::take_arrived()
+std::vector<std::shared_ptr<operation>> inbox::take_arrived(bool (*fits)(const operation&))
 {
     std::vector<std::shared_ptr<operation>> taken;
     const std::lock_guard lock(mutex_);
-    if (!is_shut_) {
+    if (!is_shut_ &&
+        std::ranges::all_of(contents_.arrived, [&](const auto& each) { return fits(*each); })) {
         taken.swap(contents_.arrived);
     }
     return taken;

@@ -35,9 +35,10 @@ public:
 
     [[nodiscard]] contents take();
 
-    /// Only the operations, while the strand works; none once it is shut. The rest waits for
-    /// `take`.
-    [[nodiscard]] std::vector<std::shared_ptr<operation>> take_arrived();
+    /// Only the operations, while the strand works. None if one of them does not fit, or once the
+    /// inbox is shut. What is left waits for `take`.
+    [[nodiscard]] std::vector<std::shared_ptr<operation>>
+    take_arrived(bool (*fits)(const operation&));
 
     /// The last `take`: the strand is gone.
     [[nodiscard]] contents finish();

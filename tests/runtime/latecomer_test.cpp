@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 
 #include <chrono>
+#include <filesystem>
 #include <functional>
 
 namespace {
@@ -84,6 +85,13 @@ TEST_F(Latecomer, CanBeCancelled)
     run_batch([&] { published.cancel(); });
     EXPECT_EQ(published.error(), asio::error::operation_aborted);
     EXPECT_THAT(payloads(), IsEmpty());
+}
+
+TEST_F(Latecomer, IsNotWrittenToAFileThatIsGone)
+{
+    const auto published = prepare(queue_.publish("g", "late"));
+    run_batch([this] { std::filesystem::remove(db_.path()); });
+    EXPECT_EQ(published.error(), skein::errc::file_replaced);
 }
 
 TEST_F(Latecomer, ClaimsNothingOnceTheDatabaseIsClosing)
