@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 namespace skein::postgres {
 
@@ -24,6 +25,12 @@ public:
         --last_;
         rows found(result_, last_, last_ + 1);
         return found.next() && !found.is_null(1) ? std::optional(found.real(1)) : std::nullopt;
+    }
+
+    /// Whether its last row answers the last of so many parameter rows.
+    [[nodiscard]] bool reaches(std::size_t size) const noexcept
+    {
+        return last_ != 0 && std::cmp_equal(number(last_ - 1), size);
     }
 
     /// The rows for the next `size` parameter rows.

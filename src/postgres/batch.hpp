@@ -1,10 +1,13 @@
 #pragma once
 
+#include "postgres/schema_maker.hpp"
 #include "postgres/step.hpp"
 #include "runtime/memory.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <utility>
 #include <vector>
 
 namespace skein::postgres {
@@ -51,6 +54,29 @@ using batch = std::vector<batch_part>;
     const bool has_verbs = !all.empty() && !all.front().verbs.empty();
     return has_verbs && !all.front().verbs.front()->turn().empty() ? all.front().verbs.front()
                                                                    : nullptr;
+}
+
+/// What must be created before a batch can run.
+[[nodiscard]] inline std::vector<std::shared_ptr<const schema_part>>
+missing_parts(const schema_maker& schema, const batch& wanted)
+{
+    std::vector<std::shared_ptr<const schema_part>> missing;
+    const schema_part* last = nullptr;
+    const auto add = [&](const step& each) {
+        if (std::exchange(last, each.needed().get()) == each.needed().get()) {
+            return; // neighbours mostly need the same
+        }
+        for (const std::shared_ptr<const schema_part>& one : schema.missing(each.needed())) {
+            if (std::ranges::count(missing, one) == 0) {
+                missing.push_back(one);
+            }
+        }
+    };
+    for (const batch_part& each : wanted) {
+        std::ranges::for_each(each.verbs, [&](const auto& one) { add(*one); });
+        std::ranges::for_each(each.waiters, [&](const auto& one) { add(*one); });
+    }
+    return missing;
 }
 
 } // namespace skein::postgres

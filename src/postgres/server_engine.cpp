@@ -212,28 +212,6 @@ batch server_engine::next_batch()
     return next;
 }
 
-std::vector<std::shared_ptr<const schema_part>>
-server_engine::missing_parts(const batch& wanted) const
-{
-    std::vector<std::shared_ptr<const schema_part>> missing;
-    const schema_part* last = nullptr;
-    const auto add = [&](const step& each) {
-        if (std::exchange(last, each.needed().get()) == each.needed().get()) {
-            return; // neighbours mostly need the same
-        }
-        for (const std::shared_ptr<const schema_part>& one : schema_.missing(each.needed())) {
-            if (std::ranges::count(missing, one) == 0) {
-                missing.push_back(one);
-            }
-        }
-    };
-    for (const batch_part& each : wanted) {
-        std::ranges::for_each(each.verbs, [&](const auto& one) { add(*one); });
-        std::ranges::for_each(each.waiters, [&](const auto& one) { add(*one); });
-    }
-    return missing;
-}
-
 void server_engine::begin(batch wanted)
 {
     if (free_.empty()) {
@@ -256,7 +234,8 @@ asio::awaitable<void> server_engine::run(shared_connection with, std::shared_ptr
     bool has_begun = false;
     try {
         co_await connector_.open(with, session::of_skein);
-        const std::vector<std::shared_ptr<const schema_part>> missing = missing_parts(*wanted);
+        const std::vector<std::shared_ptr<const schema_part>> missing =
+            missing_parts(schema_, *wanted);
         for (const std::shared_ptr<const schema_part>& each : missing) {
             co_await schema_.make(with, each);
         }
@@ -312,29 +291,47 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
         }
         const clock::steady_time began = steady_now();
         const std::vector<outcome> found = co_await with->run(std::move(calls));
-        const clock::steady_time::duration taken = steady_now() - began;
+        batch_finished event{.duration = steady_now() - began};
         const batch tried = std::exchange(*wanted, {});
-        std::size_t failed = 0;
         for (std::size_t each = 0; each != tried.size(); ++each) {
             const batch_part& done = tried[each];
-            if (!found[each].failure) {
-                settle(done, found[each].result);
-            } else if (is_committed(found[each].failure)) {
-                fail(done, found[each].failure, true);
-                failed += done.size();
-            } else if (done.size() == 1 &&
-                       (attempt >= most_attempts || !is_conflict(found[each].failure))) {
-                fail(done, found[each].failure, false);
-                ++failed;
+            const auto& [result, failure] = found[each];
+            if (!failure && tried.size() == 1 && go_on(done, result, *wanted)) {
+                attempt = 0;
+            } else if (!failure) {
+                settle(done, result);
+            } else if (is_committed(failure) ||
+                       (done.size() == 1 && (attempt >= most_attempts || !is_conflict(failure)))) {
+                fail(done, failure, is_committed(failure));
+                event.failed += done.size();
             } else {
                 done.split(*wanted);
+                continue;
             }
+            event.operations += done.size();
         }
-        const std::size_t settled = count_operations(tried) - count_operations(*wanted);
-        events().tell([&](observer& who) {
-            who.on_batch_finished({.operations = settled, .failed = failed, .duration = taken});
-        });
+        events().tell([&](observer& who) { who.on_batch_finished(event); });
     }
+}
+
+/// Keeps the connection for a busy line, if others have one. `done` is settled once `next` is sent.
+bool server_engine::go_on(const batch_part& done, const shared_result& found, batch& next)
+{
+    if (running_ == options_.connections) {
+        return false;
+    }
+    waiting_lines::waiters behind = lines_.take_next(done.waiters, found);
+    if (behind.empty()) {
+        return false;
+    }
+    runtime::append(next, {{}, std::move(behind)});
+    runtime::once_there_is_memory([&] {
+        asio::post(strand_, [self = self(), served = done.waiters, found] {
+            self->lines_.hand_out(served, found, self->steady_now());
+            self->inbox_.call_again(); // they may have touched other lines
+        });
+    });
+    return true;
 }
 
 /// Runs a user's transaction on a thread of its own, and settles it here.

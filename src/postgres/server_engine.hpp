@@ -82,10 +82,9 @@ private:
     void end(const shared_connection& with, const verb* first_of_turn);
     [[nodiscard]] asio::awaitable<void> run_parts(shared_connection with,
                                                   std::shared_ptr<batch> wanted);
-    [[nodiscard]] std::vector<std::shared_ptr<const schema_part>>
-    missing_parts(const batch& wanted) const;
     [[nodiscard]] asio::awaitable<void> run(std::shared_ptr<user_transaction> wanted);
 
+    [[nodiscard]] bool go_on(const batch_part& done, const shared_result& found, batch& next);
     void settle(const batch_part& done, const shared_result& found);
     void settle(user_transaction& done);
     void report_failure(const batch& lost, const std::exception_ptr& failure,

@@ -21,6 +21,9 @@ using moment = waiting_lines::moment;
 // the next ones follow.
 constexpr std::size_t tried_together = 256;
 
+// Handing out to so many takes as long as a round trip.
+constexpr std::size_t slow_to_hand_out = 64;
+
 // Notifications can be lost with a connection, so waiters look again after this time.
 constexpr std::chrono::seconds slow_look{5};
 
@@ -136,8 +139,26 @@ void waiting_lines::put_back(line& into, const waiters& first)
 
 void waiting_lines::settle(const waiters& asked, const shared_result& found, moment now)
 {
+    line_of(asked).is_running = false;
+    hand_out(asked, found, now);
+}
+
+waiting_lines::waiters waiting_lines::take_next(const waiters& asked, const shared_result& found)
+{
+    std::size_t wanted = 0;
+    for (const std::shared_ptr<waiter>& each : asked) {
+        wanted += each->size();
+    }
+    if (asked.size() < slow_to_hand_out || !answers(found).reaches(wanted)) {
+        return {};
+    }
     line& from = line_of(asked);
-    from.is_running = false;
+    return from.waiting.empty() ? waiters() : take_first(from);
+}
+
+void waiting_lines::hand_out(const waiters& asked, const shared_result& found, moment now)
+{
+    line& from = line_of(asked);
     answers all(found);
     if (const std::optional<double> wait = all.take_pause()) {
         from.next_look = now + std::chrono::duration_cast<moment::duration>(

@@ -50,6 +50,12 @@ public:
     /// of their line, unless their time is up.
     void settle(const waiters& asked, const shared_result& found, moment now);
 
+    /// If `asked` are many and the server had enough for all, returns the next waiters of their
+    /// line. Then the server can work for those, while `hand_out` does what `settle` would do for
+    /// these.
+    [[nodiscard]] waiters take_next(const waiters& asked, const shared_result& found);
+    void hand_out(const waiters& asked, const shared_result& found, moment now);
+
     /// The server has not answered. `has_begun`: whether it may have got the question; then they
     /// keep waiting, and what they may have got comes back when its lease lapses.
     void fail(const waiters& asked, const std::exception_ptr& failure, bool has_begun);

@@ -1,5 +1,8 @@
 #include "postgres/postgres_fixture.hpp"
+#include "support/operation.hpp"
 #include "support/skein_process.hpp"
+
+#include <asio/io_context.hpp>
 
 #include <atomic>
 #include <thread>
@@ -35,6 +38,30 @@ TEST_F(PostgresSharing, CreatesTheTablesOnceWhereverManyBegin)
     }
     EXPECT_EQ(count, 16);
     EXPECT_EQ(sync_wait(orders_.counts()).messages, 16U);
+}
+
+/// They need several calls, and the next is sent before the answer to the last is handed out.
+TEST_F(PostgresSharing, ServesALongLineInTheOrderOfArrival)
+{
+    const queue jobs = db_.queue("q");
+    asio::io_context io;
+    std::vector<support::operation<job>> claims;
+    while (claims.size() != 700) {
+        claims.emplace_back(io, jobs.claim());
+    }
+    io.poll();
+    std::size_t served = 0;
+    for (const std::size_t count : {600U, 100U}) {
+        for (const enqueued_job& each :
+             sync_wait(jobs.enqueue_many(std::vector<new_job>(count, new_job{"1"})))) {
+            support::operation<job>& next = claims[served++];
+            while (!next.is_done()) {
+                io.run_one();
+            }
+            EXPECT_EQ(next.result().detach().id(), each.id);
+        }
+    }
+    EXPECT_EQ(sync_wait(jobs.counts()).processing, 700U);
 }
 
 TEST_F(PostgresSharing, GivesEachMessageToOneWorkerInOrder)

@@ -23,15 +23,15 @@ DECLARE
     most CONSTANT BIGINT := cardinality(workers);
     are_alike CONSTANT BOOLEAN := workers[1] = ALL (workers)
         AND cardinality(lengths) IN (0, most) AND lengths[1] = ALL (lengths);
-    done BIGINT := 0;
     its_queue TEXT;
     dead BIGINT[];
     mark skein_marks;
-    chosen TID[]; -- they stay where they are, since they are locked
+    chosen TID[]; -- by their numbers; they stay where they are, since they are locked
     its_row TID;
     before BIGINT;
 BEGIN
     claimed_at := moment;
+    number := 0;
     place := 0;
     FOREACH its_queue IN ARRAY queues LOOP
         place := place + 1;
@@ -53,7 +53,7 @@ BEGIN
         FOR mark IN SELECT * FROM skein_marks m WHERE m.list = 'queue ' || its_queue
             ORDER BY m.level DESC
         LOOP
-            before := done;
+            before := number;
             -- The index has them in order. What an UPDATE returns would have to be sorted.
             FOR its_row, id, payload, attempts, max_attempts, run_at, headers, checkpoint, had_lapsed
             IN SELECT j.ctid, j.id, j.payload, j.attempts + 1, j.max_attempts, j.run_at, j.headers,
@@ -64,17 +64,16 @@ BEGIN
                     AND (j.expires_at IS NULL OR j.expires_at > moment)
                 ORDER BY j.run_at, j.id LIMIT most - before FOR UPDATE SKIP LOCKED
             LOOP
-                done := done + 1;
-                number := done;
-                leased_until := skein_add(moment, coalesce(lengths[done], visibilities[place]));
-                chosen := chosen || its_row;
+                number := number + 1;
+                leased_until := skein_add(moment, coalesce(lengths[number], visibilities[place]));
+                chosen[number] := its_row;
                 RETURN NEXT;
             END LOOP;
             -- After some 50 jobs: often enough for short walks, and seldom enough for few writes.
-            IF random() * 50 < done - before THEN
+            IF random() * 50 < number - before THEN
                 PERFORM skein_raise_ready_mark(its_queue, mark.level, moment);
             END IF;
-            EXIT WHEN done = most;
+            EXIT WHEN number = most;
         END LOOP;
         CONTINUE WHEN chosen = '{}';
         IF are_alike THEN -- the usual call: it needs no join, which costs a system call a row
@@ -85,13 +84,12 @@ BEGIN
             UPDATE skein_jobs j SET state = 2, worker = workers[c.number], claimed_at = moment,
                 leased_until = skein_add(moment, coalesce(lengths[c.number], visibilities[place])),
                 attempts = j.attempts + 1
-            FROM (SELECT unnest(chosen) AS tid,
-                generate_series(done - cardinality(chosen) + 1, done) AS number) AS c
+            FROM (SELECT unnest(chosen) AS tid, generate_subscripts(chosen, 1) AS number) AS c
             WHERE j.ctid = c.tid;
         END IF;
-        EXIT WHEN done = most;
+        EXIT WHEN number = most;
     END LOOP;
-    IF done < most THEN
+    IF number < most THEN
         RETURN QUERY
         SELECT 0::BIGINT, min(n.next) - coalesce(clock, extract(epoch FROM clock_timestamp())),
             NULL::BIGINT, NULL::BIGINT, NULL, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT,
