@@ -28,14 +28,16 @@ function(skein_benchmark name)
     add_dependencies(skein_benchmarks ${name})
 endfunction()
 
-# skein_client(<name> <library>): a program that a script starts, and `./cmake/dev bench` does not.
-function(skein_client name library)
-    add_executable(${name} ${name}.cpp)
+# skein_client(<path> <library>): a program that a script starts, and `./cmake/dev bench` does not.
+function(skein_client path library)
+    cmake_path(GET path FILENAME name)
+    add_executable(${name} ${path}.cpp)
     target_link_libraries(${name} PRIVATE ${library})
     set_target_properties(${name} PROPERTIES CXX_EXTENSIONS OFF RUNTIME_OUTPUT_DIRECTORY clients)
 endfunction()
 
 skein_client(soak_service skein::skein)
+skein_client(peers/peer_client skein::skein)
 skein_benchmark(throughput throughput.cpp support/plain_loop.cpp)
 skein_benchmark(
     queue_flatness queue_flatness.cpp support/crowded_queue.cpp support/fill_file.cpp

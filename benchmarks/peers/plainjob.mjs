@@ -16,15 +16,21 @@ async function rateOf(work) {
 }
 
 // `add` blocks, so callers take turns however many there are.
-const enqueued = await rateOf(() => {
-  for (let each = 0; each < jobs; each++) queue.add("q", "x".repeat(98));
-});
-const done = await rateOf(() => new Promise((finish) => {
+function enqueue(type) {
+  for (let each = 0; each < jobs; each++) queue.add(type, "x".repeat(98));
+}
+
+function work(type, finish) {
   let left = jobs;
   const onCompleted = () => --left === 0 && finish();
   for (let each = 0; each < atOnce; each++) {
-    defineWorker("q", async () => {}, { queue, logger, onCompleted }).start();
+    defineWorker(type, async () => {}, { queue, logger, onCompleted }).start();
   }
-}));
-console.log(enqueued, done);
+}
+
+// Two types of jobs, since the workers of the first pass go on.
+for (const type of ["p", "q"]) {
+  const enqueued = await rateOf(() => enqueue(type));
+  console.log(enqueued, await rateOf(() => new Promise((finish) => work(type, finish))));
+}
 process.exit();
