@@ -43,7 +43,7 @@ asio::awaitable<void> use_everything(skein::database db, std::string name)
     const skein::headers about{{"round", name}};
     const skein::enqueue_options options{.max_attempts = 1,
                                          .unique = {.key = name, .period = 10s},
-                                         .concurrency = {.key = name},
+                                         .concurrency_key = name,
                                          .headers = &about};
     const skein::enqueued_job job = co_await db.queue("q").enqueue(name, options);
     co_await db.results().wait(job.id);

@@ -18,7 +18,7 @@ asio::awaitable<void> fill(skein::queue mails)
 {
     for (int i = 0; i < 6; ++i) {
         co_await mails.enqueue(R"({"template":"offer"})",
-                               {.concurrency = {.key = i % 2 == 0 ? "customer-7" : "customer-8"}});
+                               {.concurrency_key = i % 2 == 0 ? "customer-7" : "customer-8"});
     }
     co_await mails.enqueue(R"({"template":"invoice"})", {.priority = 5});
 }

@@ -16,17 +16,12 @@
 
 using namespace std::chrono_literals;
 
-std::string_view text_of(skein::enqueue_outcome outcome)
+std::string_view text_of(const skein::enqueued_job& job)
 {
-    switch (outcome) {
-    case skein::enqueue_outcome::created:
+    if (job.is_created) {
         return "created";
-    case skein::enqueue_outcome::skipped:
-        return "skipped";
-    case skein::enqueue_outcome::changed:
-        return "changed";
     }
-    return "";
+    return job.is_changed ? "changed" : "skipped";
 }
 
 /// Debounce: the index is built once, half a minute after the last edit, with the last text.
@@ -36,8 +31,8 @@ asio::awaitable<void> debounce(skein::queue indexing)
         const auto job = co_await indexing.enqueue(
             text,
             {.delay = 30s,
-             .unique = {.key = "document-7", .on_conflict = skein::on_conflict::replace_and_move}});
-        std::cout << "index " << text << ": " << text_of(job.outcome) << ", job " << job.id << '\n';
+             .unique = {.key = "document-7", .replaces_payload = true, .moves_due_time = true}});
+        std::cout << "index " << text << ": " << text_of(job) << ", job " << job.id << '\n';
     }
 }
 
@@ -47,8 +42,8 @@ asio::awaitable<void> throttle(skein::queue reminders)
     for (int i = 0; i < 2; ++i) {
         const auto job =
             co_await reminders.enqueue("{}", {.unique = {.key = "user-42", .period = 1h}});
-        std::cout << "remind: " << text_of(job.outcome) << '\n';
-        if (job.is_created()) {
+        std::cout << "remind: " << text_of(job) << '\n';
+        if (job.is_created) {
             skein::job reminder = co_await reminders.claim();
             co_await reminder.ack();
         }
@@ -60,9 +55,10 @@ asio::awaitable<void> limit(skein::queue exports)
 {
     for (int i = 0; i < 5; ++i) {
         co_await exports.enqueue(R"("of tenant 7")",
-                                 {.concurrency = {.key = "tenant-7", .limit = 2}});
+                                 {.concurrency_key = "tenant-7", .concurrency_limit = 2});
     }
-    co_await exports.enqueue(R"("of tenant 8")", {.concurrency = {.key = "tenant-8", .limit = 2}});
+    co_await exports.enqueue(R"("of tenant 8")",
+                             {.concurrency_key = "tenant-8", .concurrency_limit = 2});
     const std::vector<skein::job> running = co_await exports.claim_many(10);
     for (const skein::job& each : running) {
         std::cout << "export " << each.payload() << '\n';

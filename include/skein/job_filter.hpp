@@ -16,7 +16,7 @@ struct job_filter {
     /// `pending`, `scheduled` or `processing`. Absent: all three.
     std::optional<job_state> state = {};
 
-    /// The key that a job was enqueued with, see `unique_options` and `concurrency_options`.
+    /// The key that a job was enqueued with, see `enqueue_options::unique` and `concurrency_key`.
     std::optional<std::string_view> unique_key = {};
     std::optional<std::string_view> concurrency_key = {};
 

@@ -42,7 +42,7 @@ struct job_info {
     std::int64_t priority = 0;
     clock::wall_time run_at; ///< when it is or was due
     /// Whether something prevents its claim: its queue is paused, or too many jobs of its key run
-    /// (see `concurrency_options`). Other programs see only `scheduled`.
+    /// (see `enqueue_options::concurrency_key`). Other programs see only `scheduled`.
     bool is_held = false;
 
     /// The current or lapsed claim: the worker, and the last second in which the lease holds.

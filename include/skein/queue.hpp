@@ -80,9 +80,22 @@ struct enqueue_options {
     /// `queue_options::max_attempts`.
     std::optional<std::int64_t> max_attempts = {};
 
-    /// Keys: allow one job per key, or limit how many run at once. See <skein/job_keys.hpp>.
+    /// Allows one job per key. See <skein/job_keys.hpp>.
     unique_options unique = {};
-    concurrency_options concurrency = {};
+
+    /// Limits how many jobs of the queue with this key run at once. Any text. Absent: the job is
+    /// not limited.
+    ///
+    /// A job runs from its claim until it is acknowledged, given back, made a dead letter, or
+    /// cancelled. If its worker dies, it keeps its place until it is claimed again or, after its
+    /// last attempt, becomes a dead letter. While a key is full, its other jobs are held, so that
+    /// they do not delay jobs with other keys. The next one in claim order gets the first free
+    /// place.
+    std::optional<std::string_view> concurrency_key = {};
+
+    /// How many jobs with the `concurrency_key` run at once; at least 1. The latest value given for
+    /// a key applies to all its jobs. The time that `enqueue` takes grows in proportion to it.
+    std::int64_t concurrency_limit = 1;
 
     /// Texts that travel with the payload, see <skein/headers.hpp>. Workers read them in
     /// `job::headers`, others in `job_info::headers`. They stay with a dead letter and with the job

@@ -23,15 +23,6 @@ enum class missed_moments {
     skip, ///< those longer ago than `schedule_options::grace` get none
 };
 
-/// What a schedule does at a moment when its last job still waits or runs. A dead letter does
-/// neither.
-enum class overlap_policy {
-    allow, ///< enqueues the next job as well
-    /// Skips the moment. Short for a key of the schedule's own in `schedule_options::unique`, with
-    /// `unique_scope::waiting_or_running`.
-    skip,
-};
-
 /// Options of a schedule.
 ///
 /// Other programs understand only the first four options, and no time zone. A schedule that uses
@@ -62,15 +53,18 @@ struct schedule_options {
     /// How late a job may be enqueued; zero or more. Only for `missed_moments::skip`. Absent: 60 s.
     std::optional<duration> grace = {};
 
-    overlap_policy overlap = overlap_policy::allow;
+    /// Whether it skips a moment when its last job still waits or runs. A dead letter does neither.
+    /// Short for a key of the schedule's own in `unique`, with `holds_while_running`.
+    bool skips_overlap = false;
 
     /// The keys of its jobs, as in `enqueue_options`: all jobs of the queue with the same key share
     /// it, whoever enqueues them. A moment whose key is taken gets no job and does not count as a
-    /// run. `unique` cannot be combined with `overlap_policy::skip`.
+    /// run. `unique` cannot be combined with `skips_overlap`.
     ///
     /// skein 0.1 serves such a schedule, too, but then its jobs have no keys and no headers.
     unique_options unique = {};
-    concurrency_options concurrency = {};
+    std::optional<std::string_view> concurrency_key = {};
+    std::int64_t concurrency_limit = 1;
 
     /// The headers of its jobs, as in `enqueue_options`.
     const skein::headers* headers = nullptr;
@@ -104,42 +98,22 @@ struct schedule_change {
     /// Only for `missed_moments::skip`.
     std::optional<duration> grace = {};
 
-    std::optional<overlap_policy> overlap = {};
+    std::optional<bool> skips_overlap = {};
 
-    /// Keys of the jobs that it enqueues from now on. Options without a key: none.
+    /// The unique key of the jobs that it enqueues from now on. Options without a key: none.
     std::optional<unique_options> unique = {};
-    std::optional<concurrency_options> concurrency = {};
+
+    /// The concurrency key of the jobs that it enqueues from now on.
+    std::optional<std::string_view> concurrency_key = {};
+
+    /// Only with `concurrency_key`. Absent: that key gets the limit 1.
+    std::optional<std::int64_t> concurrency_limit = {};
+
+    /// Whether its jobs have no concurrency key from now on. Not with `concurrency_key`.
+    bool removes_concurrency_key = false;
 
     /// Null: unchanged. Empty headers: the jobs have none.
     const skein::headers* headers = nullptr;
-};
-
-/// The last job of a schedule, and its state.
-struct scheduled_job {
-    std::int64_t id = 0;
-
-    /// In whole seconds. Absent when skein 0.1 enqueued the job, and the job is done.
-    std::optional<clock::wall_time> enqueued_at = {};
-
-    /// Whether a worker holds it.
-    bool is_running = false;
-
-    /// How it ended: done, dead with its last error, and so on. Absent while it waits or runs.
-    std::optional<job_end> end = {};
-};
-
-/// The unique key of a schedule's jobs, as stored in the file; see `unique_options`.
-struct scheduled_unique_key {
-    std::string key;
-    unique_scope scope = unique_scope::waiting;
-    std::optional<std::chrono::seconds> period = {};
-    skein::on_conflict on_conflict = skein::on_conflict::skip;
-};
-
-/// The concurrency key of a schedule's jobs, as stored in the file; see `concurrency_options`.
-struct scheduled_concurrency_key {
-    std::string key;
-    std::int64_t limit = 1;
 };
 
 /// A schedule as stored in the file.
@@ -159,13 +133,24 @@ struct schedule {
     std::optional<std::int64_t> runs_left; ///< absent: no limit
     missed_moments missed = missed_moments::all;
     std::optional<std::chrono::seconds> grace; ///< only for `missed_moments::skip`
-    overlap_policy overlap = overlap_policy::allow;
-    std::optional<scheduled_unique_key> unique;
-    std::optional<scheduled_concurrency_key> concurrency;
+    bool skips_overlap = false;
+    std::optional<std::string> unique_key; ///< of its jobs
+    /// The options that go with `unique_key`. Their own `key` is always absent.
+    unique_options unique;
+    std::optional<std::string> concurrency_key; ///< of its jobs
+    std::int64_t concurrency_limit = 1;
     skein::headers headers; ///< of its jobs
     /// The job that skein enqueued last, at a moment or by `scheduler::run_now`. Absent when there
     /// was none. Other programs that serve the schedule do not record theirs.
-    std::optional<scheduled_job> last_job;
+    std::optional<std::int64_t> last_job_id;
+    /// When that job was enqueued, in whole seconds. Also absent when skein 0.1 enqueued the job,
+    /// and the job is done.
+    std::optional<clock::wall_time> last_job_at;
+    /// Whether a worker holds that job.
+    bool is_last_job_running = false;
+    /// How that job ended: done, dead with its last error, and so on. Absent while it waits or
+    /// runs.
+    std::optional<job_end> last_job_end;
 };
 
 /// Selects the schedules that meet every given condition.

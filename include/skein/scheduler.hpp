@@ -128,8 +128,8 @@ public:
     /// moment and its count of runs stay as they are.
     ///
     /// Returns: what `queue::enqueue` returns; nothing when there is no such schedule. With
-    /// `overlap_policy::skip`, if the last job still waits or runs, the outcome is `skipped` and
-    /// the id is that job's.
+    /// `skips_overlap`, if the last job still waits or runs, no job is created or changed, and the
+    /// id is that job's.
     /// Throws: `errc::invalid_payload` and `errc::invalid_argument` when another program has stored
     /// a payload that is not JSON, or less than one attempt.
     [[nodiscard]] asio::awaitable<std::optional<enqueued_job>> run_now(std::string_view name) const;

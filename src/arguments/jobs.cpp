@@ -19,19 +19,13 @@ namespace {
 using given_text = std::optional<std::string_view>;
 using verb = port::job_ending::verb;
 
-rules::on_conflict stored(on_conflict how) noexcept
+rules::on_conflict stored_conflict(const unique_options& unique) noexcept
 {
-    switch (how) {
-    case on_conflict::skip:
-        break;
-    case on_conflict::replace_payload:
-        return rules::on_conflict::replace_payload;
-    case on_conflict::move_due_time:
-        return rules::on_conflict::move_due_time;
-    case on_conflict::replace_and_move:
-        return rules::on_conflict::replace_and_move;
+    using enum rules::on_conflict;
+    if (unique.replaces_payload) {
+        return unique.moves_due_time ? replace_and_move : replace_payload;
     }
-    return rules::on_conflict::skip;
+    return unique.moves_due_time ? move_due_time : skip;
 }
 
 rules::job_state stored_state(job_state state)
@@ -88,18 +82,19 @@ port::queue_settings checked_settings(const queue_options& options)
     return settings;
 }
 
-rules::job_keys stored_keys(const unique_options& unique, const concurrency_options& concurrency)
+rules::job_keys stored_keys(const unique_options& unique, given_text concurrency_key,
+                            std::int64_t concurrency_limit)
 {
     rules::job_keys keys;
     if (unique.key) {
-        keys.unique = {*unique.key, unique.scope == unique_scope::waiting_or_running};
+        keys.unique = {*unique.key, unique.holds_while_running};
         if (unique.period) {
             keys.unique->period = checked_seconds("period", *unique.period, accepted_length::any);
         }
-        keys.on_conflict = stored(unique.on_conflict);
+        keys.on_conflict = stored_conflict(unique);
     }
-    if (concurrency.key) {
-        keys.limit = {*concurrency.key, concurrency.limit};
+    if (concurrency_key) {
+        keys.limit = {*concurrency_key, concurrency_limit};
     }
     return keys;
 }
@@ -109,21 +104,22 @@ void require_room(std::size_t limit, std::string_view queue, const new_job& want
     require_room(limit, wanted.payload,
                  {{"queue", queue},
                   {"unique.key", wanted.options.unique.key.value_or("")},
-                  {"concurrency.key", wanted.options.concurrency.key.value_or("")}});
+                  {"concurrency_key", wanted.options.concurrency_key.value_or("")}});
 }
 
 port::job_request checked_job(std::string_view queue, std::string_view payload,
                               const enqueue_options& options, std::int64_t max_attempts)
 {
     const due_time due(options.delay, options.run_at);
-    port::job_request wanted{{.queue = queue,
-                              .payload = payload,
-                              .run_at = due.run_at(),
-                              .delay = due.delay(),
-                              .priority = options.priority,
-                              .max_attempts = options.max_attempts.value_or(max_attempts)},
-                             stored_keys(options.unique, options.concurrency),
-                             port::header_text(options.headers)};
+    port::job_request wanted{
+        {.queue = queue,
+         .payload = payload,
+         .run_at = due.run_at(),
+         .delay = due.delay(),
+         .priority = options.priority,
+         .max_attempts = options.max_attempts.value_or(max_attempts)},
+        stored_keys(options.unique, options.concurrency_key, options.concurrency_limit),
+        port::header_text(options.headers)};
     if (options.expires_in) {
         wanted.job.expires_in =
             checked_seconds("expires_in", *options.expires_in, accepted_length::any);
@@ -141,7 +137,7 @@ port::new_jobs checked_jobs(const port::queue& to, std::span<const new_job> jobs
     for (const new_job& each : jobs) {
         require_room(to.engine()->length_limit(), to.name(), each);
         length += each.payload.size() + each.options.unique.key.value_or("").size() +
-                  each.options.concurrency.key.value_or("").size();
+                  each.options.concurrency_key.value_or("").size();
     }
     port::new_jobs owned(jobs.size(), length);
     const auto keep = [&](given_text& given) {
@@ -152,7 +148,7 @@ port::new_jobs checked_jobs(const port::queue& to, std::span<const new_job> jobs
     for (const new_job& each : jobs) {
         enqueue_options options = each.options;
         keep(options.unique.key);
-        keep(options.concurrency.key);
+        keep(options.concurrency_key);
         owned.jobs.push_back(
             checked_job(to.name(), owned.keep(each.payload), options, to.settings().max_attempts));
     }

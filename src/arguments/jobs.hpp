@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -32,7 +33,8 @@ void require_room(std::size_t limit, std::string_view queue, const new_job& want
 
 /// Views of the keys.
 [[nodiscard]] rules::job_keys stored_keys(const unique_options& unique,
-                                          const concurrency_options& concurrency);
+                                          std::optional<std::string_view> concurrency_key,
+                                          std::int64_t concurrency_limit);
 
 /// Views, except for the headers. `max_attempts`: the default if the options set none.
 [[nodiscard]] port::job_request checked_job(std::string_view queue, std::string_view payload,

@@ -50,6 +50,18 @@ void require_grace(const std::optional<duration>& grace, std::optional<missed_mo
     }
 }
 
+void require_concurrency(const schedule_change& change)
+{
+    if (change.concurrency_key && change.removes_concurrency_key) {
+        throw error(errc::invalid_argument,
+                    "removes_concurrency_key: given with concurrency_key; one of them is accepted");
+    }
+    if (change.concurrency_limit && !change.concurrency_key) {
+        throw error(errc::invalid_argument,
+                    "concurrency_limit: given without a key; it is accepted with concurrency_key");
+    }
+}
+
 rules::missed_moments stored(missed_moments missed)
 {
     switch (missed) {
@@ -61,17 +73,6 @@ rules::missed_moments stored(missed_moments missed)
         return rules::missed_moments::skip;
     }
     throw error(errc::invalid_argument, "missed: not a value of missed_moments");
-}
-
-rules::overlap_policy stored(overlap_policy overlap)
-{
-    switch (overlap) {
-    case overlap_policy::allow:
-        return rules::overlap_policy::allow;
-    case overlap_policy::skip:
-        return rules::overlap_policy::skip;
-    }
-    throw error(errc::invalid_argument, "overlap: not a value of overlap_policy");
 }
 
 std::optional<std::int64_t> stored(std::string_view argument, const std::optional<duration>& time)
@@ -95,10 +96,9 @@ std::optional<std::optional<std::int64_t>> unless_greatest(const std::optional<s
 }
 
 /// Copies, since the schedule outlives the call.
-rules::job_options stored(const unique_options& unique, const concurrency_options& concurrency,
-                          const headers* about)
+rules::job_options stored(const rules::job_keys& keys, const headers* about)
 {
-    rules::job_options jobs = rules::copy_of(stored_keys(unique, concurrency));
+    rules::job_options jobs = rules::copy_of(keys);
     jobs.headers = port::header_text(about);
     return jobs;
 }
@@ -118,13 +118,14 @@ rules::schedule_change stored(const schedule_change& change, const rules::job_op
         wanted.missed = stored(*change.missed);
     }
     wanted.grace = stored("grace", change.grace);
-    if (change.overlap) {
-        wanted.overlap = stored(*change.overlap);
+    if (change.skips_overlap) {
+        wanted.overlap =
+            *change.skips_overlap ? rules::overlap_policy::skip : rules::overlap_policy::allow;
     }
     if (change.unique) {
         wanted.unique = jobs.unique;
     }
-    if (change.concurrency) {
+    if (change.concurrency_key || change.removes_concurrency_key) {
         wanted.limit = jobs.limit;
     }
     if (change.headers != nullptr) {
@@ -149,7 +150,7 @@ port::new_schedule checked_schedule(const runtime::engine& database, std::string
                   {"queue", queue},
                   {"expression", expression},
                   {"unique.key", options.unique.key.value_or("")},
-                  {"concurrency.key", options.concurrency.key.value_or("")}});
+                  {"concurrency_key", options.concurrency_key.value_or("")}});
     checked([&] { rules::require_json(payload); });
     require_expression(expression, options.match_both_days);
     require_grace(options.grace, options.missed);
@@ -159,7 +160,9 @@ port::new_schedule checked_schedule(const runtime::engine& database, std::string
                              .payload = std::string(payload),
                              .rest = {}};
     rules::new_schedule& rest = added.rest;
-    rest.jobs = stored(options.unique, options.concurrency, options.headers);
+    rest.jobs =
+        stored(stored_keys(options.unique, options.concurrency_key, options.concurrency_limit),
+               options.headers);
     rest.priority = options.priority;
     rest.expires_in = stored("expires_in", options.expires_in);
     rest.max_attempts = options.max_attempts;
@@ -167,7 +170,8 @@ port::new_schedule checked_schedule(const runtime::engine& database, std::string
     rest.runs = options.runs;
     rest.missed = stored(options.missed);
     rest.grace = stored("grace", options.grace).value_or(rest.grace);
-    rest.overlap = stored(options.overlap);
+    rest.overlap =
+        options.skips_overlap ? rules::overlap_policy::skip : rules::overlap_policy::allow;
     checked([&] { rules::require_schedule(added.view()); });
     return added;
 }
@@ -176,12 +180,11 @@ port::schedule_change checked_change(const runtime::engine& database, std::strin
                                      const schedule_change& change)
 {
     const unique_options unique = change.unique.value_or(unique_options());
-    const concurrency_options concurrency = change.concurrency.value_or(concurrency_options());
     require_room(database, change.payload.value_or(""),
                  {{"name", name},
                   {"expression", change.expression.value_or("")},
                   {"unique.key", unique.key.value_or("")},
-                  {"concurrency.key", concurrency.key.value_or("")}});
+                  {"concurrency_key", change.concurrency_key.value_or("")}});
     if (change.payload) {
         checked([&] { rules::require_json(*change.payload); });
     }
@@ -189,7 +192,10 @@ port::schedule_change checked_change(const runtime::engine& database, std::strin
         require_expression(*change.expression, change.match_both_days);
     }
     require_grace(change.grace, change.missed);
-    const rules::job_options jobs = stored(unique, concurrency, change.headers);
+    require_concurrency(change);
+    const rules::job_options jobs =
+        stored(stored_keys(unique, change.concurrency_key, change.concurrency_limit.value_or(1)),
+               change.headers);
     port::schedule_change wanted{.expression = copy_of(change.expression),
                                  .payload = copy_of(change.payload),
                                  .rest = stored(change, jobs)};

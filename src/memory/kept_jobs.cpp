@@ -98,14 +98,14 @@ enqueued_job kept_jobs::change_holder(std::int64_t id, const port::job_request& 
         different.run_at = wanted.job.run_at.value_or(now);
     }
     if (how == on_conflict::skip || !change(wanted.job.queue, id, different, now)) {
-        return {id, enqueue_outcome::skipped};
+        return {.id = id, .is_created = false};
     }
     kept_job& holder = live_.at(id);
     holder.expires_at = rules::expiry_of(wanted.job, now); // the job now stands for this request
     if (different.payload) {
         holder.headers = wanted.headers;
     }
-    return {id, enqueue_outcome::changed};
+    return {.id = id, .is_created = false, .is_changed = true};
 }
 
 void kept_jobs::take_key(kept_job& job, std::optional<std::int64_t> ends_at)

@@ -23,26 +23,6 @@ missed_moments shown(rules::missed_moments missed)
     return missed_moments::all;
 }
 
-overlap_policy shown(rules::overlap_policy overlap)
-{
-    return overlap == rules::overlap_policy::skip ? overlap_policy::skip : overlap_policy::allow;
-}
-
-on_conflict shown(rules::on_conflict how)
-{
-    switch (how) {
-    case rules::on_conflict::skip:
-        break;
-    case rules::on_conflict::replace_payload:
-        return on_conflict::replace_payload;
-    case rules::on_conflict::move_due_time:
-        return on_conflict::move_due_time;
-    case rules::on_conflict::replace_and_move:
-        return on_conflict::replace_and_move;
-    }
-    return on_conflict::skip;
-}
-
 std::optional<clock::wall_time> shown(const std::optional<std::int64_t>& moment)
 {
     return moment ? std::optional(runtime::from_seconds(*moment)) : std::nullopt;
@@ -51,18 +31,19 @@ std::optional<clock::wall_time> shown(const std::optional<std::int64_t>& moment)
 void show_jobs(schedule& told, rules::job_options jobs)
 {
     if (jobs.unique) {
-        scheduled_unique_key& unique = told.unique.emplace();
-        unique.key = std::move(jobs.unique->key);
-        if (jobs.unique->while_running) {
-            unique.scope = unique_scope::waiting_or_running;
-        }
+        using enum rules::on_conflict;
+        const rules::on_conflict how = jobs.unique->on_conflict;
+        told.unique_key = std::move(jobs.unique->key);
+        told.unique.holds_while_running = jobs.unique->while_running;
         if (jobs.unique->period) {
-            unique.period = std::chrono::seconds(*jobs.unique->period);
+            told.unique.period = std::chrono::seconds(*jobs.unique->period);
         }
-        unique.on_conflict = shown(jobs.unique->on_conflict);
+        told.unique.replaces_payload = how == replace_payload || how == replace_and_move;
+        told.unique.moves_due_time = how == move_due_time || how == replace_and_move;
     }
     if (jobs.limit) {
-        told.concurrency = {std::move(jobs.limit->key), jobs.limit->most};
+        told.concurrency_key = std::move(jobs.limit->key);
+        told.concurrency_limit = jobs.limit->most;
     }
     if (jobs.headers) {
         told.headers = port::read_headers(*jobs.headers);
@@ -91,7 +72,7 @@ schedule shown_schedule(rules::schedule stored)
     if (told.missed == missed_moments::skip) {
         told.grace = std::chrono::seconds(stored.grace);
     }
-    told.overlap = shown(stored.overlap);
+    told.skips_overlap = stored.overlap == rules::overlap_policy::skip;
     show_jobs(told, std::move(stored.jobs));
     return told;
 }

@@ -51,8 +51,8 @@ TEST_F(Crowd, OfQueuesSlowsNoJob)
 TEST_F(Crowd, OfKeysWithLimitsSlowsNoJob)
 {
     expect_flat(
-        [&](const std::string& key) { return jobs_.enqueue("1", {.concurrency = {.key = key}}); },
-        [&] { pass_job({.priority = 1, .concurrency = {.key = "ours"}}); });
+        [&](const std::string& key) { return jobs_.enqueue("1", {.concurrency_key = key}); },
+        [&] { pass_job({.priority = 1, .concurrency_key = "ours"}); });
 }
 
 TEST_F(Crowd, OfExpiredResultsSlowsNoResult)

@@ -48,7 +48,7 @@ public:
     odd_world()
     {
         for (const char* each : {"1", "2", "3", "4"}) {
-            run(jobs_.enqueue(each, {.concurrency = {.key = "c", .limit = 2}}));
+            run(jobs_.enqueue(each, {.concurrency_key = "c", .concurrency_limit = 2}));
         }
         run(jobs_.enqueue("5", {.delay = 900s, .expires_in = 9000s}));
         run(jobs_.enqueue("6", {.delay = 900s, .unique = {.key = "u", .period = 900s}}));

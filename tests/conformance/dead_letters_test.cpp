@@ -138,14 +138,14 @@ TYPED_TEST(DeadLetters, ArePrunedByAgeAndNumber)
 
 TYPED_TEST(DeadLetters, KeepTheScopeOfAKeyThatAnotherJobHadMeanwhile)
 {
-    const enqueue_options unique{.unique = {.key = "k", .scope = unique_scope::waiting_or_running}};
+    const enqueue_options unique{.unique = {.key = "k", .holds_while_running = true}};
     const std::int64_t id = this->enqueue("1", unique);
     EXPECT_TRUE(this->run(this->claim().fail("why")));
     this->enqueue("2", unique);
     this->serve();
     EXPECT_TRUE(this->run(this->queue_.dead_letters().redrive(id)));
     const job running = this->claim();
-    EXPECT_FALSE(this->run(this->queue_.enqueue("3", unique)).is_created());
+    EXPECT_FALSE(this->run(this->queue_.enqueue("3", unique)).is_created);
 }
 
 } // namespace

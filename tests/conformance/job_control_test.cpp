@@ -139,7 +139,7 @@ TYPED_TEST(JobControl, ListsJobsInTheirOrder)
 TYPED_TEST(JobControl, ListsJobsThatMeetConditions)
 {
     const std::int64_t first =
-        this->enqueue(R"("ann")", {.unique = {.key = "u"}, .concurrency = {.key = "c"}});
+        this->enqueue(R"("ann")", {.unique = {.key = "u"}, .concurrency_key = "c"});
     this->advance(5s);
     const std::int64_t second = this->enqueue(R"("bob")", {.delay = 5s, .priority = 1});
     EXPECT_THAT(this->select({.unique_key = "u"}), ElementsAre(first));
@@ -204,9 +204,8 @@ TYPED_TEST(JobControl, WakesWhoeverWaitsForAChangedJob)
 
 TYPED_TEST(JobControl, WakesWhoeverWaitsForThePlaceOfACancelledJob)
 {
-    const concurrency_options one{.key = "k"};
-    const std::int64_t first = this->enqueue("1", {.concurrency = one});
-    const std::int64_t second = this->enqueue("2", {.concurrency = one});
+    const std::int64_t first = this->enqueue("1", {.concurrency_key = "k"});
+    const std::int64_t second = this->enqueue("2", {.concurrency_key = "k"});
     const job held = this->claim();
     auto claiming = this->start(this->queue_.claim());
     EXPECT_FALSE(claiming.is_done());

@@ -1,4 +1,5 @@
 #include "conformance/queue_suite.hpp"
+#include "support/outcome_text.hpp"
 
 namespace {
 
@@ -17,7 +18,8 @@ protected:
     std::int64_t limited(std::string_view payload, std::int64_t limit, std::int64_t priority = 0)
     {
         return this->enqueue(
-            payload, {.priority = priority, .concurrency = {.key = "customer 7", .limit = limit}});
+            payload,
+            {.priority = priority, .concurrency_key = "customer 7", .concurrency_limit = limit});
     }
 };
 
@@ -27,23 +29,23 @@ TYPED_TEST(JobKeys, LetOneJobWait)
 {
     const enqueued_job first = this->add("1", {.key = "k"});
     const enqueued_job second = this->add("2", {.key = "k"});
-    EXPECT_TRUE(first.is_created());
-    EXPECT_EQ(second.outcome, enqueue_outcome::skipped);
+    EXPECT_TRUE(first.is_created);
+    EXPECT_EQ(support::outcome_text(second), "skipped");
     EXPECT_EQ(second.id, first.id);
-    EXPECT_TRUE(this->add("3", {.key = "other"}).is_created());
+    EXPECT_TRUE(this->add("3", {.key = "other"}).is_created);
     const queue other = this->engine().queue("other");
-    EXPECT_TRUE(this->run(other.enqueue("4", {.unique = {.key = "k"}})).is_created());
+    EXPECT_TRUE(this->run(other.enqueue("4", {.unique = {.key = "k"}})).is_created);
 }
 
 TYPED_TEST(JobKeys, AreFreeWhileTheJobRunsUnlessTheyAreToldOtherwise)
 {
     this->add("1", {.key = "k"});
-    this->add("2", {.key = "l", .scope = unique_scope::waiting_or_running});
+    this->add("2", {.key = "l", .holds_while_running = true});
     std::vector<job> running = this->run(this->queue_.claim_many(2));
-    EXPECT_TRUE(this->add("3", {.key = "k"}).is_created());
-    EXPECT_FALSE(this->add("4", {.key = "l"}).is_created());
+    EXPECT_TRUE(this->add("3", {.key = "k"}).is_created);
+    EXPECT_FALSE(this->add("4", {.key = "l"}).is_created);
     EXPECT_TRUE(this->run(running[1].ack()));
-    EXPECT_TRUE(this->add("5", {.key = "l"}).is_created());
+    EXPECT_TRUE(this->add("5", {.key = "l"}).is_created);
 }
 
 TYPED_TEST(JobKeys, AreHeldAgainByAJobThatWaitsAgain)
@@ -64,15 +66,15 @@ TYPED_TEST(JobKeys, CanBeTakenForAWhile)
     this->advance(9s);
     EXPECT_EQ(this->add("2", {.key = "k"}).id, first.id);
     this->advance(1s);
-    EXPECT_TRUE(this->add("3", {.key = "k"}).is_created());
+    EXPECT_TRUE(this->add("3", {.key = "k"}).is_created);
 }
 
 TYPED_TEST(JobKeys, CanChangeTheJobThatHoldsThem)
 {
     const std::int64_t id = this->add("1", {.key = "k"}).id;
-    const auto replaced = this->add("2", {.key = "k", .on_conflict = on_conflict::replace_payload});
-    EXPECT_EQ(replaced.outcome, enqueue_outcome::changed);
-    const unique_options moving{.key = "k", .on_conflict = on_conflict::replace_and_move};
+    const auto replaced = this->add("2", {.key = "k", .replaces_payload = true});
+    EXPECT_EQ(support::outcome_text(replaced), "changed");
+    const unique_options moving{.key = "k", .replaces_payload = true, .moves_due_time = true};
     this->run(this->queue_.enqueue("3", {.delay = 5s, .expires_in = 1h, .unique = moving}));
     const job_info info = this->info(id);
     EXPECT_EQ(info.payload, "3");

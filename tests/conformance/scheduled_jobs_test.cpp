@@ -1,4 +1,5 @@
 #include "conformance/schedule_suite.hpp"
+#include "support/outcome_text.hpp"
 #include "support/refusal.hpp"
 
 #include <cstdint>
@@ -17,8 +18,7 @@ using ::testing::HasSubstr;
 template <class Engine>
 class ScheduledKeys : public conformance::schedule_suite<Engine> {
 protected:
-    static constexpr unique_options report{.key = "report",
-                                           .scope = unique_scope::waiting_or_running};
+    static constexpr unique_options report{.key = "report", .holds_while_running = true};
 };
 
 TYPED_TEST_SUITE(ScheduledKeys, conformance::lasting_engines, conformance::engine_names);
@@ -33,7 +33,7 @@ TYPED_TEST(ScheduledKeys, LeaveAMomentOutWhileAJobOfTheKeyRuns)
     this->advance(20s);
     EXPECT_EQ(this->jobs(), 1U);
     EXPECT_EQ(this->find("s").runs_left, 4) << "what is left out is no run";
-    EXPECT_EQ(this->find("s").last_job->id, first->id());
+    EXPECT_EQ(this->find("s").last_job_id, first->id());
     EXPECT_TRUE(this->run(first->ack()));
     this->advance(10s);
     EXPECT_EQ(this->jobs(), 1U);
@@ -47,9 +47,9 @@ TYPED_TEST(ScheduledKeys, AreSharedWithJobsThatOthersEnqueue)
     const enqueued_job by_hand = this->run(this->queue_.enqueue("null", {.unique = this->report}));
     this->advance(10s);
     EXPECT_EQ(this->jobs(), 1U);
-    EXPECT_FALSE(this->find("s").last_job) << "it is not the schedule's";
+    EXPECT_FALSE(this->find("s").last_job_id) << "it is not the schedule's";
     const auto now = this->run(this->scheduler_.run_now("s"));
-    EXPECT_EQ(now->outcome, enqueue_outcome::skipped);
+    EXPECT_EQ(support::outcome_text(*now), "skipped");
     EXPECT_EQ(now->id, by_hand.id);
 }
 
@@ -58,7 +58,8 @@ TYPED_TEST(ScheduledKeys, CanChangeTheJobThatWaits)
     this->run(this->queue_.enqueue("1", {.delay = 1h, .unique = this->report}));
     auto claiming = this->start(this->queue_.claim());
     unique_options replace = this->report;
-    replace.on_conflict = on_conflict::replace_and_move;
+    replace.replaces_payload = true;
+    replace.moves_due_time = true;
     this->run(this->scheduler_.add("s", "q", "@every 10s", "2", {.unique = replace}));
     const auto running = this->serve();
     this->advance(10s);
@@ -67,8 +68,8 @@ TYPED_TEST(ScheduledKeys, CanChangeTheJobThatWaits)
 
 TYPED_TEST(ScheduledKeys, LimitHowManyRun)
 {
-    this->add("a", "@every 10s", {.concurrency = {.key = "db", .limit = 2}});
-    this->add("b", "@every 10s", {.concurrency = {.key = "db", .limit = 2}});
+    this->add("a", "@every 10s", {.concurrency_key = "db", .concurrency_limit = 2});
+    this->add("b", "@every 10s", {.concurrency_key = "db", .concurrency_limit = 2});
     const auto running = this->serve();
     this->advance(20s);
     EXPECT_EQ(this->jobs(), 4U);
@@ -78,22 +79,35 @@ TYPED_TEST(ScheduledKeys, LimitHowManyRun)
 
 TYPED_TEST(ScheduledKeys, AreToldAsTheyWereGiven)
 {
-    this->add("s", "@every 10s",
-              {.unique = {.key = "u",
-                          .scope = unique_scope::waiting_or_running,
-                          .period = 90s,
-                          .on_conflict = on_conflict::move_due_time},
-               .concurrency = {.key = "c", .limit = 3}});
+    this->add(
+        "s", "@every 10s",
+        {.unique = {.key = "u", .holds_while_running = true, .period = 90s, .moves_due_time = true},
+         .concurrency_key = "c",
+         .concurrency_limit = 3});
     const schedule found = this->find("s");
-    ASSERT_TRUE(found.unique && found.concurrency);
-    EXPECT_EQ(found.unique->key, "u");
-    EXPECT_EQ(found.unique->scope, unique_scope::waiting_or_running);
-    EXPECT_EQ(found.unique->period, 90s);
-    EXPECT_EQ(found.unique->on_conflict, on_conflict::move_due_time);
-    EXPECT_EQ(found.concurrency->key, "c");
-    EXPECT_EQ(found.concurrency->limit, 3);
+    EXPECT_EQ(found.unique_key, "u");
+    EXPECT_FALSE(found.unique.key) << "it would be a view";
+    EXPECT_TRUE(found.unique.holds_while_running);
+    EXPECT_EQ(found.unique.period, 90s);
+    EXPECT_FALSE(found.unique.replaces_payload);
+    EXPECT_TRUE(found.unique.moves_due_time);
+    EXPECT_EQ(found.concurrency_key, "c");
+    EXPECT_EQ(found.concurrency_limit, 3);
     this->add("t", "@every 10s");
-    EXPECT_FALSE(this->find("t").unique || this->find("t").concurrency);
+    EXPECT_FALSE(this->find("t").unique_key || this->find("t").concurrency_key);
+}
+
+TYPED_TEST(ScheduledKeys, TellWhatHappensToTheJobThatWaits)
+{
+    for (const bool replaces : {false, true}) {
+        for (const bool moves : {false, true}) {
+            this->add(
+                "s", "@every 10s",
+                {.unique = {.key = "u", .replaces_payload = replaces, .moves_due_time = moves}});
+            EXPECT_EQ(this->find("s").unique.replaces_payload, replaces);
+            EXPECT_EQ(this->find("s").unique.moves_due_time, moves);
+        }
+    }
 }
 
 TYPED_TEST(ScheduledKeys, StandBesideHeaders)
@@ -113,35 +127,59 @@ TYPED_TEST(ScheduledKeys, StandBesideHeaders)
 
 TYPED_TEST(ScheduledKeys, ChangeAloneAndWithANewAdd)
 {
-    this->add("s", "@every 10s", {.unique = this->report, .concurrency = {.key = "c"}});
+    this->add("s", "@every 10s", {.unique = this->report, .concurrency_key = "c"});
     this->advance(3s);
     EXPECT_TRUE(this->run(this->scheduler_.update("s", {.priority = 1})));
-    EXPECT_TRUE(this->find("s").unique);
+    EXPECT_TRUE(this->find("s").unique_key);
     EXPECT_TRUE(
         this->run(this->scheduler_.update("s", {.unique = unique_options{.key = "other"}})));
-    EXPECT_EQ(this->find("s").unique->key, "other");
-    EXPECT_EQ(this->find("s").concurrency->key, "c");
+    EXPECT_EQ(this->find("s").unique_key, "other");
+    EXPECT_EQ(this->find("s").concurrency_key, "c");
     this->add("s", "@every 10s", {.unique = this->report});
-    EXPECT_EQ(this->find("s").unique->key, "report");
-    EXPECT_FALSE(this->find("s").concurrency);
+    EXPECT_EQ(this->find("s").unique_key, "report");
+    EXPECT_FALSE(this->find("s").concurrency_key);
     EXPECT_EQ(this->find("s").next_at, at(110));
+}
+
+TYPED_TEST(ScheduledKeys, OfConcurrencyAreReplacedWithTheirLimitOrRemoved)
+{
+    this->add("s", "@every 10s");
+    this->run(this->scheduler_.update("s", {.concurrency_key = "c", .concurrency_limit = 3}));
+    EXPECT_EQ(this->find("s").concurrency_key, "c");
+    EXPECT_EQ(this->find("s").concurrency_limit, 3);
+    this->run(this->scheduler_.update("s", {.concurrency_key = "d"}));
+    EXPECT_EQ(this->find("s").concurrency_key, "d");
+    EXPECT_EQ(this->find("s").concurrency_limit, 1);
+    this->run(this->scheduler_.update("s", {.removes_concurrency_key = true}));
+    EXPECT_FALSE(this->find("s").concurrency_key);
+}
+
+TYPED_TEST(ScheduledKeys, OfConcurrencyRefuseAChangeThatMeansNothing)
+{
+    this->add("s", "@every 10s", {.concurrency_key = "c"});
+    const auto refusal = [&](const schedule_change& change) {
+        return refusal_of([&] { this->run(this->scheduler_.update("s", change)); });
+    };
+    EXPECT_THAT(refusal({.concurrency_key = "d", .removes_concurrency_key = true}),
+                HasSubstr("removes_concurrency_key: given with concurrency_key"));
+    EXPECT_THAT(refusal({.concurrency_limit = 2}), HasSubstr("concurrency_limit: given without"));
+    EXPECT_EQ(this->find("s").concurrency_key, "c");
+    EXPECT_EQ(this->find("s").concurrency_limit, 1);
 }
 
 TYPED_TEST(ScheduledKeys, AreNotAcceptedBesideTheShortForm)
 {
     EXPECT_THAT(refusal_of([&] {
-                    this->add("s", "@every 10s",
-                              {.overlap = overlap_policy::skip, .unique = this->report});
+                    this->add("s", "@every 10s", {.skips_overlap = true, .unique = this->report});
                 }),
                 HasSubstr("overlap"));
     this->add("s", "@every 10s", {.unique = this->report});
-    EXPECT_THAT(refusal_of([&] {
-                    this->run(this->scheduler_.update("s", {.overlap = overlap_policy::skip}));
-                }),
-                HasSubstr("overlap"));
-    EXPECT_EQ(this->find("s").overlap, overlap_policy::allow);
-    EXPECT_TRUE(this->run(this->scheduler_.update(
-        "s", {.overlap = overlap_policy::skip, .unique = unique_options()})));
+    EXPECT_THAT(
+        refusal_of([&] { this->run(this->scheduler_.update("s", {.skips_overlap = true})); }),
+        HasSubstr("overlap"));
+    EXPECT_FALSE(this->find("s").skips_overlap);
+    EXPECT_TRUE(this->run(
+        this->scheduler_.update("s", {.skips_overlap = true, .unique = unique_options()})));
 }
 
 /// The state of a schedule's last job. In a file, one schedule is in the table that all programs
@@ -155,25 +193,26 @@ protected:
         this->add("own", "CRON_TZ=UTC */10 * * * * *", {.expires_in = 1h});
     }
 
-    scheduled_job last(std::string_view name)
+    /// The schedule, which has a last job.
+    schedule last(std::string_view name)
     {
-        const std::optional<scheduled_job> found = this->find(name).last_job;
-        EXPECT_TRUE(found) << name;
-        return found.value_or(scheduled_job());
+        schedule found = this->find(name);
+        EXPECT_TRUE(found.last_job_id) << name;
+        return found;
     }
 
     /// How the last jobs of both have ended.
     job_outcome outcome()
     {
-        const scheduled_job own = last("own");
-        const scheduled_job shared = last("shared");
-        EXPECT_TRUE(own.end && shared.end);
-        EXPECT_FALSE(own.is_running || shared.is_running);
-        if (!own.end || !shared.end) {
+        const schedule own = last("own");
+        const schedule shared = last("shared");
+        EXPECT_TRUE(own.last_job_end && shared.last_job_end);
+        EXPECT_FALSE(own.is_last_job_running || shared.is_last_job_running);
+        if (!own.last_job_end || !shared.last_job_end) {
             return job_outcome::unknown;
         }
-        EXPECT_EQ(own.end->outcome, shared.end->outcome);
-        return own.end->outcome;
+        EXPECT_EQ(own.last_job_end->outcome, shared.last_job_end->outcome);
+        return own.last_job_end->outcome;
     }
 
     std::vector<job> claim_both()
@@ -188,8 +227,8 @@ TYPED_TEST_SUITE(LastJob, conformance::lasting_engines, conformance::engine_name
 
 TYPED_TEST(LastJob, IsAbsentBeforeTheFirst)
 {
-    EXPECT_FALSE(this->find("own").last_job);
-    EXPECT_FALSE(this->find("shared").last_job);
+    EXPECT_FALSE(this->find("own").last_job_id);
+    EXPECT_FALSE(this->find("shared").last_job_id);
 }
 
 TYPED_TEST(LastJob, WaitsRunsAndIsDone)
@@ -197,23 +236,23 @@ TYPED_TEST(LastJob, WaitsRunsAndIsDone)
     const auto running = this->serve();
     this->advance(10s);
     for (const std::string_view name : {"own", "shared"}) {
-        EXPECT_EQ(this->last(name).enqueued_at, at(110)) << name;
-        EXPECT_FALSE(this->last(name).is_running) << name;
-        EXPECT_FALSE(this->last(name).end) << name;
+        EXPECT_EQ(this->last(name).last_job_at, at(110)) << name;
+        EXPECT_FALSE(this->last(name).is_last_job_running) << name;
+        EXPECT_FALSE(this->last(name).last_job_end) << name;
     }
-    EXPECT_NE(this->last("own").id, this->last("shared").id);
+    EXPECT_NE(this->last("own").last_job_id, this->last("shared").last_job_id);
     std::vector<job> claimed = this->claim_both();
     for (const schedule& each : this->run(this->scheduler_.list())) {
-        ASSERT_TRUE(each.last_job) << each.name;
-        EXPECT_TRUE(each.last_job->is_running) << each.name;
-        EXPECT_FALSE(each.last_job->end) << each.name;
+        ASSERT_TRUE(each.last_job_id) << each.name;
+        EXPECT_TRUE(each.is_last_job_running) << each.name;
+        EXPECT_FALSE(each.last_job_end) << each.name;
     }
     for (job& each : claimed) {
         EXPECT_TRUE(this->run(each.ack()));
     }
     EXPECT_EQ(this->outcome(), job_outcome::done);
-    EXPECT_EQ(this->last("own").enqueued_at, at(110));
-    EXPECT_EQ(this->last("shared").enqueued_at, at(110));
+    EXPECT_EQ(this->last("own").last_job_at, at(110));
+    EXPECT_EQ(this->last("shared").last_job_at, at(110));
 }
 
 TYPED_TEST(LastJob, IsDeadWithItsError)
@@ -224,8 +263,8 @@ TYPED_TEST(LastJob, IsDeadWithItsError)
         EXPECT_TRUE(this->run(each.fail("no paper")));
     }
     EXPECT_EQ(this->outcome(), job_outcome::dead);
-    EXPECT_EQ(this->last("own").end->death->last_error, "no paper");
-    EXPECT_EQ(this->last("shared").end->death->last_error, "no paper");
+    EXPECT_EQ(this->last("own").last_job_end->death->last_error, "no paper");
+    EXPECT_EQ(this->last("shared").last_job_end->death->last_error, "no paper");
 }
 
 TYPED_TEST(LastJob, IsDeadFromTheSecondInWhichItExpires)
@@ -238,18 +277,18 @@ TYPED_TEST(LastJob, IsDeadFromTheSecondInWhichItExpires)
     this->run(this->scheduler_.pause("shared"));
     this->advance(1h);
     EXPECT_EQ(this->outcome(), job_outcome::dead);
-    EXPECT_EQ(this->last("own").end->death->last_error, "expired");
-    EXPECT_EQ(this->last("own").end->death->died_at, at(3710));
+    EXPECT_EQ(this->last("own").last_job_end->death->last_error, "expired");
+    EXPECT_EQ(this->last("own").last_job_end->death->died_at, at(3710));
 }
 
 TYPED_TEST(LastJob, OfLaterMomentsReplacesTheEarlierOne)
 {
     const auto running = this->serve();
     this->advance(10s);
-    const std::int64_t first = this->last("shared").id;
+    const std::optional<std::int64_t> first = this->last("shared").last_job_id;
     this->advance(10s);
-    EXPECT_GT(this->last("shared").id, first);
-    EXPECT_EQ(this->last("shared").enqueued_at, at(120));
+    EXPECT_GT(this->last("shared").last_job_id, first);
+    EXPECT_EQ(this->last("shared").last_job_at, at(120));
 }
 
 } // namespace

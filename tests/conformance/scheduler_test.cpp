@@ -1,4 +1,5 @@
 #include "conformance/schedule_suite.hpp"
+#include "support/outcome_text.hpp"
 
 #include <string_view>
 
@@ -145,12 +146,12 @@ TYPED_TEST(Scheduler, LeavesMissedMomentsOut)
 
 TYPED_TEST(Scheduler, LeavesAMomentOutWhileItsLastJobIsThere)
 {
-    this->add("s", "@every 10s", {.overlap = overlap_policy::skip});
+    this->add("s", "@every 10s", {.skips_overlap = true});
     const auto running = this->serve();
     this->advance(10s);
     std::optional<job> first = this->run(this->engine().queue("q").try_claim());
     ASSERT_TRUE(first);
-    EXPECT_EQ(this->find("s").last_job->id, first->id());
+    EXPECT_EQ(this->find("s").last_job_id, first->id());
     this->advance(10s);
     EXPECT_EQ(this->jobs(), 1U);
     EXPECT_TRUE(this->run(first->ack()));
@@ -205,7 +206,7 @@ TYPED_TEST(Scheduler, EnqueuesAJobByHandAndLeavesTheMomentsAlone)
     this->advance(3s);
     const auto done = this->run_now();
     ASSERT_TRUE(done);
-    EXPECT_TRUE(done->is_created());
+    EXPECT_TRUE(done->is_created);
     const std::optional<job_info> made = this->run(this->engine().find_job(done->id));
     ASSERT_TRUE(made);
     EXPECT_EQ(made->queue, "mail");
@@ -248,17 +249,17 @@ TYPED_TEST(Scheduler, GivesAJobMadeByHandToWhoeverWaitsForIt)
 
 TYPED_TEST(Scheduler, HeedsByHandThatNothingMayOverlap)
 {
-    this->add("s", "@every 10s", {.overlap = overlap_policy::skip});
+    this->add("s", "@every 10s", {.skips_overlap = true});
     const auto first = this->run_now();
     const auto second = this->run_now();
     ASSERT_TRUE(second);
-    EXPECT_EQ(second->outcome, enqueue_outcome::skipped);
+    EXPECT_EQ(support::outcome_text(*second), "skipped");
     EXPECT_EQ(second->id, first->id);
     const auto running = this->serve();
     this->advance(10s);
     EXPECT_EQ(this->jobs(), 1U) << "the moment is left out, too";
     EXPECT_TRUE(this->run(this->engine().cancel_job(first->id)));
-    EXPECT_TRUE(this->run_now()->is_created());
+    EXPECT_TRUE(this->run_now()->is_created);
 }
 
 /// A program that adds its schedules each time it starts.
@@ -337,7 +338,7 @@ TYPED_TEST(AddingAtEachStart, KeepsTheNextMomentWhateverElseIsNew)
                                     .max_attempts = 7,
                                     .missed = missed_moments::skip,
                                     .grace = 30s,
-                                    .overlap = overlap_policy::skip}));
+                                    .skips_overlap = true}));
     const schedule changed = this->find("s");
     EXPECT_EQ(changed.next_at, at(3600));
     EXPECT_EQ(changed.queue, "other");
@@ -347,7 +348,7 @@ TYPED_TEST(AddingAtEachStart, KeepsTheNextMomentWhateverElseIsNew)
     EXPECT_EQ(changed.max_attempts, 7);
     EXPECT_EQ(changed.missed, missed_moments::skip);
     EXPECT_EQ(changed.grace, 30s);
-    EXPECT_EQ(changed.overlap, overlap_policy::skip);
+    EXPECT_TRUE(changed.skips_overlap);
     this->add("s", "@hourly"); // changes nothing
     EXPECT_EQ(this->find("s").next_at, at(3600));
 }

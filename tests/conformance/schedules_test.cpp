@@ -78,7 +78,7 @@ TYPED_TEST(Schedules, AreToldAsTheyWereAdded)
                                     .runs = 5,
                                     .missed = missed_moments::skip,
                                     .grace = 10s,
-                                    .overlap = overlap_policy::skip}));
+                                    .skips_overlap = true}));
     const schedule found = this->find("s");
     EXPECT_EQ(found.name, "s");
     EXPECT_EQ(found.queue, "mail");
@@ -93,8 +93,8 @@ TYPED_TEST(Schedules, AreToldAsTheyWereAdded)
     EXPECT_EQ(found.runs_left, 5);
     EXPECT_EQ(found.missed, missed_moments::skip);
     EXPECT_EQ(found.grace, 10s);
-    EXPECT_EQ(found.overlap, overlap_policy::skip);
-    EXPECT_FALSE(found.last_job);
+    EXPECT_TRUE(found.skips_overlap);
+    EXPECT_FALSE(found.last_job_id);
 }
 
 TYPED_TEST(Schedules, HaveDefaults)
@@ -109,7 +109,7 @@ TYPED_TEST(Schedules, HaveDefaults)
     EXPECT_EQ(found.runs_left, std::nullopt);
     EXPECT_EQ(found.missed, missed_moments::all);
     EXPECT_EQ(found.grace, std::nullopt);
-    EXPECT_EQ(found.overlap, overlap_policy::allow);
+    EXPECT_FALSE(found.skips_overlap);
 }
 
 TYPED_TEST(Schedules, StayPausedWhenTheyAreAddedAgain)
@@ -252,7 +252,7 @@ TYPED_TEST(Schedules, AreListedByAFilter)
     EXPECT_THAT(this->listed({.queue = "q", .name_contains = "daily", .has_ended = false}),
                 ElementsAre("daily mail", "daily report"));
     EXPECT_THAT(this->listed({.queue = "report"}), IsEmpty());
-    EXPECT_TRUE(this->run(this->scheduler_.list({.has_ended = true})).front().last_job);
+    EXPECT_TRUE(this->run(this->scheduler_.list({.has_ended = true})).front().last_job_id);
 }
 
 TYPED_TEST(Schedules, AreListedPageByPage)

@@ -26,7 +26,7 @@ protected:
 
     void enqueue(const queue& to, std::string_view payload = "1")
     {
-        EXPECT_TRUE(run(to.enqueue(payload)).is_created());
+        EXPECT_TRUE(run(to.enqueue(payload)).is_created);
     }
 
     /// Each of them has a job, which nobody has tried.

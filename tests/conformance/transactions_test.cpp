@@ -67,7 +67,7 @@ TYPED_TEST(Transactions, AddIfAndWhenTheyCommit)
     listener notified = this->run(news.listen());
     auto heard = this->start(notified.next());
     const auto work = [&](transaction& tx) {
-        EXPECT_TRUE(this->queue_.enqueue(tx, "1").is_created());
+        EXPECT_TRUE(this->queue_.enqueue(tx, "1").is_created);
         this->transport_.publish(tx, "g", "1");
         this->stream_.publish(tx, "1");
         news.notify(tx, "1");

@@ -69,7 +69,7 @@ asio::awaitable<void> add_and_do_jobs(service& self)
 {
     for (int each = 0; each != 3; ++each) {
         const std::string payload = self.payload(each);
-        const enqueue_options options{.unique = {.key = payload}, .concurrency = {.key = "one"}};
+        const enqueue_options options{.unique = {.key = payload}, .concurrency_key = "one"};
         co_await self.jobs.enqueue(payload, options);
         self.note("added", "jobs", payload);
     }

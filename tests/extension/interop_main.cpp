@@ -117,7 +117,7 @@ answer enqueue(session& with, words given)
 
 std::string told(const skein::enqueued_job& job)
 {
-    return std::to_string(job.id) + (job.is_created() ? " created" : " not created");
+    return std::to_string(job.id) + (job.is_created ? " created" : " not created");
 }
 
 answer enqueue_unique(session& with, words given)
@@ -134,7 +134,7 @@ answer enqueue_limited(session& with, words given)
     const skein::queue queue = with.database.queue(given.next());
     const std::string key = given.next();
     const std::string payload = given.rest();
-    const skein::enqueued_job job = co_await queue.enqueue(payload, {.concurrency = {.key = key}});
+    const skein::enqueued_job job = co_await queue.enqueue(payload, {.concurrency_key = key});
     co_return told(job);
 }
 

@@ -53,7 +53,8 @@ void use_jobs(const skein::database& db)
     const skein::queue queue = db.queue("q", {.keep_finished = 60s});
     try_to([&] { sync_wait(queue.enqueue("1", {.headers = &about})); });
     try_to([&] { sync_wait(queue.enqueue("2", {.unique = {.key = "u", .period = 60s}})); });
-    try_to([&] { sync_wait(queue.enqueue("3", {.concurrency = {.key = "l", .limit = 2}})); });
+    try_to(
+        [&] { sync_wait(queue.enqueue("3", {.concurrency_key = "l", .concurrency_limit = 2})); });
     try_to([&] { sync_wait(queue.enqueue("4", {.delay = 60s, .expires_in = 90s})); });
     try_to([&] {
         if (std::optional<skein::job> held = sync_wait(queue.try_claim())) {

@@ -98,8 +98,8 @@ TEST_F(IdleConnection, ThatTheServerHasEndedFailsNothing)
                                        {.schema = schema_});
     const auto add = [&](skein::transaction& tx) { return db.queue("q").enqueue(tx, "1"); };
     for (int each = 0; each != 2; ++each) {
-        EXPECT_TRUE(sync_wait(db.queue("q").enqueue("1")).is_created());
-        EXPECT_TRUE(sync_wait(db.transaction(add)).is_created());
+        EXPECT_TRUE(sync_wait(db.queue("q").enqueue("1")).is_created);
+        EXPECT_TRUE(sync_wait(db.transaction(add)).is_created);
         other_.sql("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE " + name);
     }
 }

@@ -39,7 +39,8 @@ void use_queue(const database& db, choices& any)
                                  .priority = any.number(),
                                  .expires_in = any.maybe(any.length()),
                                  .unique = {.key = any.text, .period = any.maybe(any.length())},
-                                 .concurrency = {.key = any.text, .limit = any.number()},
+                                 .concurrency_key = any.text,
+                                 .concurrency_limit = any.number(),
                                  .headers = any.ConsumeBool() ? &about : nullptr}));
     if (std::optional<job> held = sync_wait(jobs.try_claim({any.text, any.length()}))) {
         sync_wait(held->extend(any.length()));

@@ -1,5 +1,7 @@
 #include "model/player.hpp"
 
+#include "support/outcome_text.hpp"
+
 #include <skein/dead_letters.hpp>
 
 #include <algorithm>
@@ -101,15 +103,17 @@ void player::choose_keys(enqueue_options& options)
 {
     if (pick(3) == 0) {
         options.unique.key = name(pick("unique", 0, 1));
-        options.unique.scope = static_cast<unique_scope>(pick("scope", 0, 1));
-        options.unique.on_conflict = static_cast<on_conflict>(pick("conflict", 0, 3));
+        options.unique.holds_while_running = pick("scope", 0, 1) == 1;
+        const int conflict = pick("conflict", 0, 3);
+        options.unique.replaces_payload = conflict % 2 == 1;
+        options.unique.moves_due_time = conflict >= 2;
         if (pick(4) == 0) {
             options.unique.period = pick_seconds("period", 1, 9);
         }
     }
     if (pick(3) == 0) {
-        options.concurrency.limit = pick("limit", 1, 2);
-        options.concurrency.key = name(static_cast<int>(options.concurrency.limit));
+        options.concurrency_limit = pick("limit", 1, 2);
+        options.concurrency_key = name(static_cast<int>(options.concurrency_limit));
     }
 }
 
@@ -129,7 +133,7 @@ void player::enqueue()
     choose_keys(options);
     const enqueued_job added =
         run(subject_->jobs().enqueue(std::to_string(last_payload_), options));
-    said_ << ": " << static_cast<int>(added.outcome);
+    said_ << ": " << support::outcome_text(added);
     say_job(added.id);
 }
 
@@ -322,7 +326,8 @@ void player::schedule()
     enqueue_options keys;
     choose_keys(keys);
     options.unique = keys.unique;
-    options.concurrency = keys.concurrency;
+    options.concurrency_key = keys.concurrency_key;
+    options.concurrency_limit = keys.concurrency_limit;
     subject_->set_schedule(std::chrono::seconds{pick("period", 1, 6)}, options);
 }
 

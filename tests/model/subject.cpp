@@ -55,10 +55,11 @@ public:
         const enqueue_options job{.priority = schedule_.priority,
                                   .max_attempts = schedule_.max_attempts,
                                   .unique = schedule_.unique,
-                                  .concurrency = schedule_.concurrency};
+                                  .concurrency_key = schedule_.concurrency_key,
+                                  .concurrency_limit = schedule_.concurrency_limit};
         int in_a_row = schedule_.missed == missed_moments::once ? 1 : 64;
         for (; runs_left_ != 0 && in_a_row != 0 && next_ <= time->wall_now(); --in_a_row) {
-            runs_left_ -= support::run_coroutine(context, jobs().enqueue("0", job)).is_created();
+            runs_left_ -= support::run_coroutine(context, jobs().enqueue("0", job)).is_created;
             next_ += period_;
         }
         next_ = std::max(next_, moment_after_now());

@@ -105,7 +105,7 @@ TEST(PostgresFaults, PassOverAHostThatNeverAnswers)
         support::postgres_connection() + " connect_timeout=1 port=" + silent.port() + ",5432";
     both.insert(both.find("host=") + 5, "127.0.0.1,");
     const postgres::database db(both, {.schema = support::new_schema_name(), .timeout = 1min});
-    EXPECT_TRUE(sync_wait(db.queue("q").enqueue("1")).is_created());
+    EXPECT_TRUE(sync_wait(db.queue("q").enqueue("1")).is_created);
 }
 
 TEST(PostgresFaults, RefuseToUseNoConnection)
@@ -184,7 +184,7 @@ TEST_F(PostgresSchema, NeedsOnlyTheRightToCreateTablesInIt)
     std::string connection = support::postgres_connection();
     connection.replace(connection.find("user=skein"), 10, "user='" + schema_ + "'");
     const postgres::database tenant(connection, {.schema = schema_});
-    EXPECT_TRUE(sync_wait(tenant.queue("q").enqueue("1")).is_created());
+    EXPECT_TRUE(sync_wait(tenant.queue("q").enqueue("1")).is_created);
 }
 
 /// A database whose server has gone, and an asynchronous standby has taken its place.

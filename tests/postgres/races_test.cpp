@@ -28,7 +28,6 @@ protected:
     }
 
     const queue jobs_ = db_.queue("q");
-    const concurrency_options alone_{.key = "k"};
 };
 
 /// It has read the clock, and its snapshot will not show how far the mark has come since.
@@ -55,10 +54,10 @@ TEST_F(PostgresRace, OfAMarkAndAnEnqueueThatWaitsForAKeyHidesNoJob)
 
 TEST_F(PostgresRace, OfAClaimAndAMoreUrgentJobKeepsTheLimit)
 {
-    const std::int64_t first = sync_wait(jobs_.enqueue("1", {.concurrency = alone_})).id;
+    const std::int64_t first = sync_wait(jobs_.enqueue("1", {.concurrency_key = "k"})).id;
     other_.sql("BEGIN; SELECT * FROM skein_claim(NULL, '{q}', '{300}', '{w}', '{}')");
     auto urgent =
-        begin([&] { sync_wait(jobs_.enqueue("2", {.priority = 1, .concurrency = alone_})); });
+        begin([&] { sync_wait(jobs_.enqueue("2", {.priority = 1, .concurrency_key = "k"})); });
     other_.sql("COMMIT");
     urgent.get();
     EXPECT_FALSE(sync_wait(jobs_.try_claim()));
@@ -80,12 +79,12 @@ TEST_F(PostgresRace, OfAnAckAndAWaiterLosesNoResult)
 
 TEST_F(PostgresRace, OfAnAckAndAnOlderSnapshotHoldsNoJobForever)
 {
-    sync_wait(jobs_.enqueue("1", {.concurrency = alone_}));
+    sync_wait(jobs_.enqueue("1", {.concurrency_key = "k"}));
     job running = sync_wait(jobs_.claim());
     other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
     EXPECT_TRUE(sync_wait(running.ack()));
     const postgres::outbox late(other_.handle(), {.schema = schema_});
-    EXPECT_THAT([&] { late.enqueue("q", "2", {.concurrency = alone_}); },
+    EXPECT_THAT([&] { late.enqueue("q", "2", {.concurrency_key = "k"}); },
                 ::testing::ThrowsMessage<error>(::testing::HasSubstr("40001")));
 }
 
@@ -103,8 +102,8 @@ TEST_F(PostgresRace, IsDecidedAlikeWhateverIsolationIsTheDefault)
 
 TEST_F(PostgresRace, OfEnqueuesLocksKeysInTheOrderOfTheirNames)
 {
-    const std::vector<new_job> limited{{"1", {.concurrency = {.key = "b"}}},
-                                       {"2", {.concurrency = {.key = "a"}}}};
+    const std::vector<new_job> limited{{"1", {.concurrency_key = "b"}},
+                                       {"2", {.concurrency_key = "a"}}};
     const std::vector<new_job> unique{{"1", {.unique = {.key = "b"}}},
                                       {"2", {.unique = {.key = "a"}}}};
     const auto race = [&](const std::vector<new_job>& both, const std::string& table) {

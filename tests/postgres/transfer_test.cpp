@@ -1,5 +1,6 @@
 #include "postgres/postgres_fixture.hpp"
 #include "support/older_queue_program.hpp"
+#include "support/outcome_text.hpp"
 #include "support/plain_connection.hpp"
 #include "support/skein_process.hpp"
 #include "support/temporary_directory.hpp"
@@ -140,7 +141,7 @@ TEST_F(PostgresTransfer, KeepsUniqueKeysLimitsAndPauses)
 {
     const enqueue_options unique{.unique = {.key = "waiting"}};
     const enqueue_options once{.unique = {.key = "once", .period = 10h}};
-    const enqueue_options limited{.concurrency = {.key = "tenant"}};
+    const enqueue_options limited{.concurrency_key = "tenant"};
     const auto fill = [&](const database& db) {
         const queue keyed = db.queue("keyed");
         sync_wait(keyed.enqueue("1", once));
@@ -155,10 +156,10 @@ TEST_F(PostgresTransfer, KeepsUniqueKeysLimitsAndPauses)
     };
     expect_both_ways(fill, [&](const auto& db, auto& /*time*/) {
         const queue keyed = db.queue("keyed");
-        EXPECT_EQ(sync_wait(keyed.enqueue("6", once)).outcome, enqueue_outcome::skipped);
+        EXPECT_EQ(support::outcome_text(sync_wait(keyed.enqueue("6", once))), "skipped");
         EXPECT_EQ(sync_wait(keyed.enqueue("6", unique)).id, 2);
         sync_wait(sync_wait(keyed.claim()).ack());
-        EXPECT_TRUE(sync_wait(keyed.enqueue("6", unique)).is_created());
+        EXPECT_TRUE(sync_wait(keyed.enqueue("6", unique)).is_created);
 
         const queue narrow = db.queue("narrow");
         job first = sync_wait(narrow.claim());

@@ -101,7 +101,7 @@ TEST_F(Changing, AJobOfAPausedQueueIsChangedAndStaysHeld)
 
 TEST_F(Changing, AJobThatIsHeldByItsKeyOvertakesByItsPriority)
 {
-    const enqueue_options limited{.concurrency = {.key = "k", .limit = 1}};
+    const enqueue_options limited{.concurrency_key = "k", .concurrency_limit = 1};
     enqueue("1", limited);
     const std::int64_t second = enqueue("2", limited);
 

@@ -19,7 +19,8 @@ protected:
     std::int64_t add(std::string_view payload, std::string_view key, std::int64_t limit,
                      enqueue_options options = {})
     {
-        options.concurrency = {.key = key, .limit = limit};
+        options.concurrency_key = key;
+        options.concurrency_limit = limit;
         return enqueue(payload, options);
     }
 

@@ -18,7 +18,7 @@ protected:
         queue_ = db_.database().queue("q");
     }
 
-    const enqueue_options limited_{.concurrency = {.key = "k", .limit = 1}};
+    const enqueue_options limited_{.concurrency_key = "k", .concurrency_limit = 1};
 };
 
 TEST_F(DroppedTables, AreMadeAgainBeforeADeadLetterIsRedriven)
@@ -32,7 +32,8 @@ TEST_F(DroppedTables, AreMadeAgainBeforeADeadLetterIsRedriven)
 
 TEST_F(DroppedTables, DoNotKeepAJobFromBeingBuried)
 {
-    const std::int64_t id = enqueue("1", {.max_attempts = 1, .concurrency = limited_.concurrency});
+    const std::int64_t id =
+        enqueue("1", {.max_attempts = 1, .concurrency_key = limited_.concurrency_key});
     static_cast<void>(claim({.visibility = 1s}).detach());
     drop("TABLE _skein_limited_letters");
     db_.advance(3s);

@@ -140,7 +140,7 @@ TEST_F(QueueEnqueue, OfManyIsAllOrNothing)
     auto beside = db_.start(queue_.enqueue("5"));
     db_.settle();
     EXPECT_EQ(refused.error(), errc::storage_failure);
-    EXPECT_TRUE(beside.result().is_created());
+    EXPECT_TRUE(beside.result().is_created);
     EXPECT_EQ(value("SELECT group_concat(payload) FROM _honker_live"), "5");
 }
 
@@ -171,7 +171,7 @@ TEST_F(QueueEnqueue, InATransactionHappensWithIt)
 {
     const auto commit = [&](transaction& tx) {
         const std::vector<new_job> more{{"2"}, {"3", {.priority = 1}}};
-        EXPECT_TRUE(queue_.enqueue(tx, "1").is_created());
+        EXPECT_TRUE(queue_.enqueue(tx, "1").is_created);
         EXPECT_EQ(queue_.enqueue_many(tx, more).size(), 2U);
     };
     const auto roll_back = [&](transaction& tx) {

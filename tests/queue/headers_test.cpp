@@ -143,7 +143,7 @@ TEST_F(JobHeaders, GoWithThePayloadThatAJobWithTheSameKeyGets)
     const std::int64_t id = enqueue("1", {.unique = {.key = "k"}, .headers = &about});
     enqueue("2", {.unique = {.key = "k"}, .headers = &newer});
     EXPECT_EQ(found(id), about) << "it was skipped";
-    const unique_options replacing{.key = "k", .on_conflict = on_conflict::replace_payload};
+    const unique_options replacing{.key = "k", .replaces_payload = true};
     enqueue("3", {.unique = replacing, .headers = &newer});
     EXPECT_EQ(found(id), newer);
     enqueue("4", {.unique = replacing});

@@ -89,7 +89,8 @@ private:
         for (int each = 0; each < jobs; ++each) {
             const std::string& key = texts[static_cast<std::size_t>(each % keys)];
             enqueue_options options{.max_attempts = 1'000'000};
-            options.concurrency = {.key = key, .limit = 1 + each % keys % 3};
+            options.concurrency_key = key;
+            options.concurrency_limit = 1 + each % keys % 3;
             wanted.push_back({.payload = key, .options = options});
         }
         static_cast<void>(writer.run(writer.database().queue("q").enqueue_many(wanted)));

@@ -161,8 +161,10 @@ TEST_F(QueueList, ListsTheJobsThatAFilterSelects)
 {
     const std::int64_t old = enqueue("[\"ann\"]", {.priority = 1});
     db_.advance(10s);
-    const std::int64_t limited = enqueue("[\"bob\"]", {.concurrency = {.key = "bob", .limit = 1}});
-    const std::int64_t held = enqueue("[\"bob\"]", {.concurrency = {.key = "bob", .limit = 1}});
+    const std::int64_t limited =
+        enqueue("[\"bob\"]", {.concurrency_key = "bob", .concurrency_limit = 1});
+    const std::int64_t held =
+        enqueue("[\"bob\"]", {.concurrency_key = "bob", .concurrency_limit = 1});
     const std::int64_t unique = enqueue("[\"carl\"]", {.delay = 1h, .unique = {.key = "carl"}});
     const auto listed = [&](job_filter filter) { return ids(db_.run(queue_.list(filter))); };
     EXPECT_THAT(listed({}), ElementsAre(unique, held, old, limited));

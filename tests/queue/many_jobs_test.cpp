@@ -56,11 +56,12 @@ TEST_F(ManyJobs, AreCancelledWhateverTheirState)
 
 TEST_F(ManyJobs, AreCancelledByTheirKey)
 {
-    const enqueue_options limited{.concurrency = {.key = "customer 7", .limit = 1}};
+    const enqueue_options limited{.concurrency_key = "customer 7", .concurrency_limit = 1};
     for (int each = 0; each < 5; ++each) {
         enqueue("1", limited);
     }
-    const std::int64_t other = enqueue("1", {.concurrency = {.key = "customer 8", .limit = 1}});
+    const std::int64_t other =
+        enqueue("1", {.concurrency_key = "customer 8", .concurrency_limit = 1});
     const std::int64_t unique = enqueue("1", {.unique = {.key = "customer 7"}});
     static_cast<void>(claim().detach());
     EXPECT_EQ(db_.run(queue_.cancel_many({.concurrency_key = "customer 7"})), 5U);

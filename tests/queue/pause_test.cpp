@@ -235,7 +235,7 @@ TEST_F(Pausing, ProgramsThatKnowTheSharedTablesGetNothingEither)
 
 TEST_F(Pausing, ALimitPerKeyHoldsThroughAPause)
 {
-    const enqueue_options limited{.concurrency = {.key = "k", .limit = 1}};
+    const enqueue_options limited{.concurrency_key = "k", .concurrency_limit = 1};
     enqueue("1", limited);
     enqueue("2", limited);
     job first = claim();

@@ -30,25 +30,25 @@ TEST_F(RedrivenJobs, HaveTheirUniqueKeyAgain)
     const std::int64_t again = redrive(die_with({.unique = {.key = "k"}}));
     EXPECT_EQ(add({.key = "k"}).id, again);
     job running = claim();
-    EXPECT_TRUE(add({.key = "k"}).is_created()) << "it was unique while it waited";
+    EXPECT_TRUE(add({.key = "k"}).is_created) << "it was unique while it waited";
     EXPECT_TRUE(db_.run(running.ack()));
 }
 
 TEST_F(RedrivenJobs, HaveItInItsScope)
 {
-    const unique_options unique{.key = "k", .scope = unique_scope::waiting_or_running};
+    const unique_options unique{.key = "k", .holds_while_running = true};
     const std::int64_t again = redrive(die_with({.unique = unique}));
     job running = claim();
     EXPECT_EQ(add(unique).id, again);
     EXPECT_TRUE(db_.run(running.ack()));
-    EXPECT_TRUE(add(unique).is_created());
+    EXPECT_TRUE(add(unique).is_created);
 }
 
 TEST_F(RedrivenJobs, LeaveAKeyToTheJobThatHasIt)
 {
     const std::int64_t dead = die_with({.unique = {.key = "k"}});
     const enqueued_job other = add({.key = "k"});
-    EXPECT_TRUE(other.is_created());
+    EXPECT_TRUE(other.is_created);
     EXPECT_NE(redrive(dead), 0);
     EXPECT_EQ(add({.key = "k"}).id, other.id);
     EXPECT_EQ(value("SELECT count(*) FROM _skein_unique_letters"), "0");
@@ -62,16 +62,16 @@ TEST_F(RedrivenJobs, GoOnWithThePeriodOfTheirKey)
     const std::int64_t again = redrive(dead);
     EXPECT_EQ(add(unique).id, again);
     EXPECT_TRUE(db_.run(claim().ack()));
-    EXPECT_FALSE(add(unique).is_created());
+    EXPECT_FALSE(add(unique).is_created);
     db_.advance(31s);
-    EXPECT_TRUE(add(unique).is_created());
+    EXPECT_TRUE(add(unique).is_created);
 }
 
 TEST_F(RedrivenJobs, HaveTheirLimitAgain)
 {
-    const concurrency_options limited{.key = "c", .limit = 1};
-    redrive(die_with({.concurrency = limited}));
-    enqueue("2", {.concurrency = limited});
+    const enqueue_options limited{.concurrency_key = "c", .concurrency_limit = 1};
+    redrive(die_with(limited));
+    enqueue("2", limited);
     const job running = claim();
     EXPECT_FALSE(db_.run(queue_.try_claim()));
 }

@@ -186,7 +186,7 @@ TEST_F(FewStatements, BringEachJobItsOwnHeaders)
 
 TEST_F(FewStatements, WakeTheNextJobsOfALimitedKey)
 {
-    const enqueue_options limited{.concurrency = {.key = "k", .limit = 2}};
+    const enqueue_options limited{.concurrency_key = "k", .concurrency_limit = 2};
     for (int each = 0; each < 6; ++each) {
         enqueue("null", limited);
     }

@@ -1,4 +1,5 @@
 #include "queue/queue_fixture.hpp"
+#include "support/outcome_text.hpp"
 #include "support/refusal.hpp"
 
 #include <chrono>
@@ -33,10 +34,10 @@ TEST_F(UniqueJobs, OneWaitsForEachKey)
     const enqueued_job second = add("2", {.key = "user-42"});
     const enqueued_job other = add("3", {.key = "user-43"});
 
-    EXPECT_TRUE(first.is_created());
-    EXPECT_EQ(second.outcome, enqueue_outcome::skipped);
+    EXPECT_TRUE(first.is_created);
+    EXPECT_EQ(support::outcome_text(second), "skipped");
     EXPECT_EQ(second.id, first.id);
-    EXPECT_TRUE(other.is_created());
+    EXPECT_TRUE(other.is_created);
     EXPECT_EQ(payload_of(first.id), "1");
     EXPECT_EQ(jobs(), "2");
 }
@@ -46,15 +47,15 @@ TEST_F(UniqueJobs, KeysAreThoseOfAQueue)
     add("1", {.key = "k"});
     skein::queue other = db_.database().queue("other");
 
-    EXPECT_TRUE(db_.run(other.enqueue("2", {.unique = {.key = "k"}})).is_created());
+    EXPECT_TRUE(db_.run(other.enqueue("2", {.unique = {.key = "k"}})).is_created);
 }
 
 TEST_F(UniqueJobs, AnEmptyKeyIsAKeyAndAJobWithoutOneIsNotUnique)
 {
-    EXPECT_TRUE(add("1", {.key = ""}).is_created());
-    EXPECT_FALSE(add("2", {.key = ""}).is_created());
-    EXPECT_TRUE(add("3", {}).is_created());
-    EXPECT_TRUE(add("4", {}).is_created());
+    EXPECT_TRUE(add("1", {.key = ""}).is_created);
+    EXPECT_FALSE(add("2", {.key = ""}).is_created);
+    EXPECT_TRUE(add("3", {}).is_created);
+    EXPECT_TRUE(add("4", {}).is_created);
 }
 
 TEST_F(UniqueJobs, AClaimFreesTheKeyOfOneThatWaits)
@@ -62,38 +63,38 @@ TEST_F(UniqueJobs, AClaimFreesTheKeyOfOneThatWaits)
     add("1", {.key = "k"});
     const job running = claim();
 
-    EXPECT_TRUE(add("2", {.key = "k"}).is_created());
+    EXPECT_TRUE(add("2", {.key = "k"}).is_created);
 }
 
 TEST_F(UniqueJobs, OneThatWaitsOrRunsHoldsItsKeyToItsEnd)
 {
-    const unique_options unique{.key = "k", .scope = unique_scope::waiting_or_running};
+    const unique_options unique{.key = "k", .holds_while_running = true};
     const enqueued_job first = add("1", unique);
     job running = claim();
 
     const enqueued_job second = add("2", unique);
-    EXPECT_EQ(second.outcome, enqueue_outcome::skipped);
+    EXPECT_EQ(support::outcome_text(second), "skipped");
     EXPECT_EQ(second.id, first.id);
 
     EXPECT_TRUE(db_.run(running.ack()));
-    EXPECT_TRUE(add("3", unique).is_created());
+    EXPECT_TRUE(add("3", unique).is_created);
 }
 
 TEST_F(UniqueJobs, EveryKindOfEndFreesTheKey)
 {
-    const unique_options unique{.key = "k", .scope = unique_scope::waiting_or_running};
+    const unique_options unique{.key = "k", .holds_while_running = true};
     add("1", unique);
     EXPECT_TRUE(db_.run(claim().fail("no")));
     const enqueued_job cancelled = add("2", unique);
-    EXPECT_TRUE(cancelled.is_created());
+    EXPECT_TRUE(cancelled.is_created);
     EXPECT_TRUE(db_.run(queue_.cancel(cancelled.id)));
-    EXPECT_TRUE(db_.run(queue_.enqueue("3", {.expires_in = 1s, .unique = unique})).is_created());
+    EXPECT_TRUE(db_.run(queue_.enqueue("3", {.expires_in = 1s, .unique = unique})).is_created);
     db_.advance(2s);
     EXPECT_EQ(db_.run(queue_.sweep_expired()), 1U);
-    EXPECT_TRUE(add("4", unique).is_created());
+    EXPECT_TRUE(add("4", unique).is_created);
     other_.sql("DELETE FROM _honker_live");
     EXPECT_EQ(keys(), "0");
-    EXPECT_TRUE(add("5", unique).is_created());
+    EXPECT_TRUE(add("5", unique).is_created);
 }
 
 TEST_F(UniqueJobs, AJobThatIsTriedAgainTakesItsKeyBack)
@@ -109,7 +110,7 @@ TEST_F(UniqueJobs, AJobThatIsTriedAgainGoesOnWithoutAKeyThatIsTaken)
     const enqueued_job first = add("1", {.key = "k"});
     job running = claim();
     const enqueued_job second = add("2", {.key = "k"});
-    EXPECT_TRUE(second.is_created());
+    EXPECT_TRUE(second.is_created);
 
     EXPECT_EQ(db_.run(running.retry(10s)), retry_outcome::waiting);
 
@@ -121,7 +122,7 @@ TEST_F(UniqueJobs, AJobThatIsTriedAgainTakesBackAKeyThatHasBecomeFree)
 {
     const enqueued_job first = add("1", {.key = "k"});
     job running = claim();
-    EXPECT_TRUE(add("2", {.key = "k"}).is_created());
+    EXPECT_TRUE(add("2", {.key = "k"}).is_created);
     EXPECT_TRUE(db_.run(claim().ack()));
 
     EXPECT_EQ(db_.run(running.retry(10s)), retry_outcome::waiting);
@@ -129,7 +130,7 @@ TEST_F(UniqueJobs, AJobThatIsTriedAgainTakesBackAKeyThatHasBecomeFree)
     EXPECT_EQ(add("3", {.key = "k"}).id, first.id);
     EXPECT_EQ(jobs(), "1");
     EXPECT_TRUE(db_.run(queue_.cancel(first.id)));
-    EXPECT_TRUE(add("4", {.key = "k"}).is_created());
+    EXPECT_TRUE(add("4", {.key = "k"}).is_created);
     EXPECT_EQ(value("SELECT count(*) FROM _skein_earlier_unique_jobs"), "0");
 }
 
@@ -141,11 +142,11 @@ TEST_F(UniqueJobs, APeriodKeepsTheKeyTakenAfterTheEnd)
 
     db_.advance(59s);
     const enqueued_job second = add("2", unique);
-    EXPECT_EQ(second.outcome, enqueue_outcome::skipped);
+    EXPECT_EQ(support::outcome_text(second), "skipped");
     EXPECT_EQ(second.id, first.id);
 
     db_.advance(1s);
-    EXPECT_TRUE(add("3", unique).is_created());
+    EXPECT_TRUE(add("3", unique).is_created);
 }
 
 TEST_F(UniqueJobs, APeriodThatIsOverLeavesTheKeyToTheJobThatWaits)
@@ -182,10 +183,9 @@ TEST_F(UniqueJobs, KeysWhosePeriodIsOverDoNotPileUp)
 TEST_F(UniqueJobs, OnConflictThePayloadIsReplaced)
 {
     const enqueued_job first = add("1", {.key = "k"}, 10s);
-    const enqueued_job second =
-        add("2", {.key = "k", .on_conflict = on_conflict::replace_payload}, 20s);
+    const enqueued_job second = add("2", {.key = "k", .replaces_payload = true}, 20s);
 
-    EXPECT_EQ(second.outcome, enqueue_outcome::changed);
+    EXPECT_EQ(support::outcome_text(second), "changed");
     EXPECT_EQ(second.id, first.id);
     EXPECT_EQ(payload_of(first.id), "2");
     EXPECT_EQ(value("SELECT run_at FROM _honker_live"), "110");
@@ -195,20 +195,20 @@ TEST_F(UniqueJobs, OnConflictTheDueTimeIsMoved)
 {
     const enqueued_job first = add("1", {.key = "k"}, 10s);
     db_.advance(5s);
-    const unique_options moving{.key = "k", .on_conflict = on_conflict::move_due_time};
+    const unique_options moving{.key = "k", .moves_due_time = true};
 
-    EXPECT_EQ(add("2", moving, 10s).outcome, enqueue_outcome::changed);
+    EXPECT_EQ(support::outcome_text(add("2", moving, 10s)), "changed");
     EXPECT_EQ(payload_of(first.id), "1");
     EXPECT_EQ(value("SELECT run_at FROM _honker_live"), "115");
 
-    EXPECT_EQ(add("3", moving).outcome, enqueue_outcome::changed);
+    EXPECT_EQ(support::outcome_text(add("3", moving)), "changed");
     EXPECT_EQ(state_of(first.id), "pending");
 }
 
 TEST_F(UniqueJobs, OnConflictBothAreChanged)
 {
     add("1", {.key = "k"}, 10s);
-    add("2", {.key = "k", .on_conflict = on_conflict::replace_and_move}, 20s);
+    add("2", {.key = "k", .replaces_payload = true, .moves_due_time = true}, 20s);
 
     EXPECT_EQ(value("SELECT payload || ' ' || run_at FROM _honker_live"), "2 120");
 }
@@ -216,30 +216,29 @@ TEST_F(UniqueJobs, OnConflictBothAreChanged)
 TEST_F(UniqueJobs, AJobThatIsChangedExpiresWhenTheNewOneWouldHave)
 {
     const auto request = [&](std::optional<std::chrono::seconds> expires_in) {
-        const unique_options debounce{.key = "k", .on_conflict = on_conflict::replace_and_move};
+        const unique_options debounce{.key = "k", .replaces_payload = true, .moves_due_time = true};
         return db_.run(
             queue_.enqueue("1", {.delay = 30s, .expires_in = expires_in, .unique = debounce}));
     };
     const enqueued_job first = request(40s);
     db_.advance(20s);
-    EXPECT_EQ(request(40s).outcome, enqueue_outcome::changed);
+    EXPECT_EQ(support::outcome_text(request(40s)), "changed");
     EXPECT_EQ(value("SELECT expires_at FROM _honker_live"), "160");
     db_.advance(30s);
     EXPECT_EQ(claim().id(), first.id);
 
-    EXPECT_EQ(request({}).outcome, enqueue_outcome::changed);
+    EXPECT_EQ(support::outcome_text(request({})), "changed");
     EXPECT_EQ(value("SELECT expires_at IS NULL FROM _honker_live"), "1");
 }
 
 TEST_F(UniqueJobs, AJobThatRunsIsNeverChanged)
 {
-    const unique_options unique{.key = "k",
-                                .scope = unique_scope::waiting_or_running,
-                                .on_conflict = on_conflict::replace_and_move};
+    const unique_options unique{
+        .key = "k", .holds_while_running = true, .replaces_payload = true, .moves_due_time = true};
     const enqueued_job first = add("1", unique);
     const job running = claim();
 
-    EXPECT_EQ(add("2", unique).outcome, enqueue_outcome::skipped);
+    EXPECT_EQ(support::outcome_text(add("2", unique)), "skipped");
     EXPECT_EQ(payload_of(first.id), "1");
 }
 
@@ -251,22 +250,22 @@ TEST_F(UniqueJobs, AmongManyEachIsTold)
     const std::vector<enqueued_job> done = db_.run(queue_.enqueue_many(wanted));
 
     ASSERT_EQ(done.size(), 3U);
-    EXPECT_TRUE(done[0].is_created());
-    EXPECT_TRUE(done[1].is_created());
-    EXPECT_EQ(done[2].outcome, enqueue_outcome::skipped);
+    EXPECT_TRUE(done[0].is_created);
+    EXPECT_TRUE(done[1].is_created);
+    EXPECT_EQ(support::outcome_text(done[2]), "skipped");
     EXPECT_EQ(done[2].id, done[0].id);
 }
 
 TEST_F(UniqueJobs, WhatIsRolledBackTakesNoKey)
 {
     const auto enqueue_and_fail = [&](transaction& tx) {
-        EXPECT_TRUE(queue_.enqueue(tx, "1", {.unique = {.key = "k"}}).is_created());
-        EXPECT_FALSE(queue_.enqueue(tx, "2", {.unique = {.key = "k"}}).is_created());
+        EXPECT_TRUE(queue_.enqueue(tx, "1", {.unique = {.key = "k"}}).is_created);
+        EXPECT_FALSE(queue_.enqueue(tx, "2", {.unique = {.key = "k"}}).is_created);
         throw std::runtime_error("no");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(enqueue_and_fail)), std::runtime_error);
 
-    EXPECT_TRUE(add("3", {.key = "k"}).is_created());
+    EXPECT_TRUE(add("3", {.key = "k"}).is_created);
 }
 
 TEST_F(UniqueJobs, APeriodMustBePositive)
@@ -294,7 +293,7 @@ TEST_F(UniqueJobs, AReplacedRowDoesNotHoldItsKeyForEver)
     other_.sql("INSERT OR REPLACE INTO _honker_live (id, queue, payload, run_at) VALUES (" +
                std::to_string(first.id) + ", 'elsewhere', '2', 0)");
 
-    EXPECT_TRUE(add("3", {.key = "k"}).is_created());
+    EXPECT_TRUE(add("3", {.key = "k"}).is_created);
 }
 
 } // namespace

@@ -50,8 +50,7 @@ protected:
         return end.death ? end.death->last_error.value_or("NULL") : "it is not dead";
     }
 
-    static constexpr unique_options to_the_end{.key = "k",
-                                               .scope = unique_scope::waiting_or_running};
+    static constexpr unique_options to_the_end{.key = "k", .holds_while_running = true};
 };
 
 TEST_F(DeadHolder, IsBuriedByAClaimThatWaits)
@@ -246,8 +245,8 @@ TEST_F(DeadHolder, IsSweptWhateverHasEndedIt)
 TEST_F(DeadHolder, DoesNotKeepItsScheduleFromGoingOn)
 {
     scheduler schedules = db_.database().scheduler();
-    db_.run(schedules.add("s", "q", "@every 1m", "null",
-                          {.max_attempts = 1, .overlap = overlap_policy::skip}));
+    db_.run(
+        schedules.add("s", "q", "@every 1m", "null", {.max_attempts = 1, .skips_overlap = true}));
     auto ticking = db_.start(schedules.run());
     db_.advance(1min);
     const std::int64_t lost = claim({.visibility = 90s}).detach().id();
@@ -267,7 +266,7 @@ TEST_F(DeadHolder, HoldsNoKeyOnceItsLastLeaseHasLapsed)
     EXPECT_EQ(enqueue_unique("2", to_the_end).id, lost);
     db_.advance(1s);
     const enqueued_job second = enqueue_unique("2", to_the_end);
-    EXPECT_TRUE(second.is_created());
+    EXPECT_TRUE(second.is_created);
     EXPECT_EQ(claim().id(), second.id);
     EXPECT_EQ(state_of(lost), exhausted);
 }
@@ -283,23 +282,24 @@ TEST_F(DeadHolder, HoldsNoKeyOnceItHasExpired)
         EXPECT_EQ(enqueue_unique("2", to_the_end).id, first.id);
         db_.advance(1s);
         const enqueued_job second = enqueue_unique("2", to_the_end);
-        EXPECT_TRUE(second.is_created()) << is_paused;
+        EXPECT_TRUE(second.is_created) << is_paused;
         EXPECT_TRUE(db_.run(queue_.cancel(second.id)));
     }
 }
 
 TEST_F(DeadHolder, IsNotReplaced)
 {
-    const unique_options debounce{.key = "k", .on_conflict = on_conflict::replace_and_move};
+    const unique_options debounce{.key = "k", .replaces_payload = true, .moves_due_time = true};
     enqueue_unique("1", debounce, 10s);
     db_.advance(10s);
-    EXPECT_TRUE(enqueue_unique("2", debounce).is_created());
+    EXPECT_TRUE(enqueue_unique("2", debounce).is_created);
     EXPECT_EQ(claim().payload(), "2");
 }
 
 TEST_F(DeadHolder, KeepsNoPlaceInItsKey)
 {
-    const enqueue_options limited{.max_attempts = 1, .concurrency = {.key = "k", .limit = 1}};
+    const enqueue_options limited{
+        .max_attempts = 1, .concurrency_key = "k", .concurrency_limit = 1};
     const std::int64_t lost = lose(limited);
     const std::int64_t next = enqueue("2", limited);
     auto idle = db_.start(queue_.claim());

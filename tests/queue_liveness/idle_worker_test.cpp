@@ -82,7 +82,7 @@ public:
     {
         // Creates all tables that the comparison reads.
         const skein::queue& queue = workers_[0].queue();
-        db_.run(queue.enqueue("0", {.unique = {.key = "u"}, .concurrency = {.key = "k"}}));
+        db_.run(queue.enqueue("0", {.unique = {.key = "u"}, .concurrency_key = "k"}));
         const std::int64_t id = model_.enqueue({.queue = "a", .payload = "0"}, {}, now()).id;
         EXPECT_EQ(db_.run(queue.cancel(id)), model_.cancel("a", id));
     }
@@ -140,20 +140,22 @@ private:
             const bool while_running = chance(2);
             const int how = pick(4);
             options.unique = {.key = chance(2) ? "u" : "v",
-                              .scope = while_running ? unique_scope::waiting_or_running
-                                                     : unique_scope::waiting,
-                              .on_conflict = static_cast<on_conflict>(how)};
+                              .holds_while_running = while_running,
+                              .replaces_payload = how % 2 == 1,
+                              .moves_due_time = how >= 2};
             keys.unique = {*options.unique.key, while_running};
             keys.on_conflict = static_cast<rules::on_conflict>(how);
         }
         if (chance(2)) {
-            options.concurrency = {.key = "k", .limit = 1 + pick(2)};
-            keys.limit = {"k", options.concurrency.limit};
+            options.concurrency_key = "k";
+            options.concurrency_limit = 1 + pick(2);
+            keys.limit = {"k", options.concurrency_limit};
         }
         const enqueued_job ours = db_.run(queue.enqueue(payload, options));
         const store::enqueued_job expected = model_.enqueue(job, keys, now());
         EXPECT_EQ(ours.id, expected.id);
-        EXPECT_EQ(static_cast<int>(ours.outcome), static_cast<int>(expected.outcome));
+        EXPECT_EQ(ours.is_created, expected.outcome == store::enqueue_outcome::created);
+        EXPECT_EQ(ours.is_changed, expected.outcome == store::enqueue_outcome::changed);
     }
 
     std::optional<job> attach(const rules::job_fence& known)

@@ -48,7 +48,7 @@ TEST_F(Adding, KeepsWhatOnlySkeinUnderstandsOutOfTheSharedTable)
     add("end", "0 * * * *", {.ends_at = at(1'000'000)});
     add("runs", "0 * * * *", {.runs = 2});
     add("once", "0 * * * *", {.missed = missed_moments::once});
-    add("skip", "0 * * * *", {.overlap = overlap_policy::skip});
+    add("skip", "0 * * * *", {.skips_overlap = true});
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "0");
     EXPECT_THAT(names(), ElementsAre("end", "once", "runs", "skip", "zone"));
 }
@@ -141,8 +141,6 @@ TEST_F(Adding, RefusesOptionsThatMeanNothing)
                 HasSubstr("grace"));
     EXPECT_THAT(refusal("@daily", {.grace = 1s}), HasSubstr("grace"));
     EXPECT_THAT(refusal("@daily", {.missed = static_cast<missed_moments>(7)}), HasSubstr("missed"));
-    EXPECT_THAT(refusal("@daily", {.overlap = static_cast<overlap_policy>(7)}),
-                HasSubstr("overlap"));
     EXPECT_TRUE(names().empty());
 }
 

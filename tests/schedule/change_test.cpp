@@ -25,21 +25,21 @@ TEST_F(Changing, GivesAndTakesWhatOnlySkeinUnderstands)
                              .runs = 4,
                              .missed = missed_moments::skip,
                              .grace = 5s,
-                             .overlap = overlap_policy::skip}));
+                             .skips_overlap = true}));
     EXPECT_EQ(row_changes(), 0);
     schedule found = find("s");
     EXPECT_EQ(found.ends_at, at(1000));
     EXPECT_EQ(found.runs_left, 4);
     EXPECT_EQ(found.missed, missed_moments::skip);
     EXPECT_EQ(found.grace, 5s);
-    EXPECT_EQ(found.overlap, overlap_policy::skip);
+    EXPECT_TRUE(found.skips_overlap);
     EXPECT_EQ(found.next_at, at(160));
 
     EXPECT_TRUE(update("s", {.expires_in = std::chrono::seconds::max(),
                              .ends_at = clock::wall_time::max(),
                              .runs = std::numeric_limits<std::int64_t>::max(),
                              .missed = missed_moments::all,
-                             .overlap = overlap_policy::allow}));
+                             .skips_overlap = false}));
     EXPECT_EQ(row_changes(), 1);
     found = find("s");
     EXPECT_EQ(found.expires_in, std::nullopt);

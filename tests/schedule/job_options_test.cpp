@@ -14,18 +14,17 @@ using ::testing::HasSubstr;
 /// Keys and headers that a schedule gives to its jobs.
 class ScheduledKeys : public support::schedule_fixture {
 protected:
-    static constexpr unique_options report{.key = "report",
-                                           .scope = unique_scope::waiting_or_running};
+    static constexpr unique_options report{.key = "report", .holds_while_running = true};
 
     skein::queue queue_ = db_.database().queue("q");
 };
 
 TEST_F(ScheduledKeys, KeepTheScheduleOutOfTheSharedTable)
 {
-    add("s", "@every 10s", {.concurrency = {.key = "c"}});
+    add("s", "@every 10s", {.concurrency_key = "c"});
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "0");
-    EXPECT_TRUE(db_.run(scheduler_.update("s", {.concurrency = concurrency_options()})));
-    EXPECT_FALSE(find("s").concurrency);
+    EXPECT_TRUE(db_.run(scheduler_.update("s", {.removes_concurrency_key = true})));
+    EXPECT_FALSE(find("s").concurrency_key);
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "1");
 }
 
@@ -33,9 +32,10 @@ TEST_F(ScheduledKeys, AreChecked)
 {
     EXPECT_THAT(refusal_of([&] { add("s", "@every 10s", {.unique = {.key = "u", .period = 0s}}); }),
                 HasSubstr("period"));
-    EXPECT_THAT(
-        refusal_of([&] { add("s", "@every 10s", {.concurrency = {.key = "c", .limit = 0}}); }),
-        HasSubstr("limit"));
+    EXPECT_THAT(refusal_of([&] {
+                    add("s", "@every 10s", {.concurrency_key = "c", .concurrency_limit = 0});
+                }),
+                HasSubstr("limit"));
     EXPECT_FALSE(db_.run(scheduler_.find("s")));
 }
 
@@ -44,7 +44,7 @@ TEST_F(ScheduledKeys, GoWhenAnotherProgramTakesTheScheduleOver)
     add("s", "@every 10s", {.unique = report});
     other_.sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
                " VALUES ('s', 'q', '@every10s', 'null', 110)");
-    EXPECT_FALSE(find("s").unique);
+    EXPECT_FALSE(find("s").unique_key);
     const auto running = run();
     db_.advance(20s);
     EXPECT_EQ(jobs(), 2);
@@ -71,10 +71,10 @@ TEST_F(ScheduledKeys, WorkInTablesOfTheOwner)
                            schema::tables::unique_jobs, schema::tables::scheduled_jobs});
     const scheduler theirs = owned.database().scheduler();
     owned.run(theirs.add("s", "q", "@every 10s", "null", {.unique = report}));
-    EXPECT_TRUE(owned.run(theirs.run_now("s"))->is_created());
-    EXPECT_FALSE(owned.run(theirs.run_now("s"))->is_created());
+    EXPECT_TRUE(owned.run(theirs.run_now("s"))->is_created);
+    EXPECT_FALSE(owned.run(theirs.run_now("s"))->is_created);
     auto limited =
-        owned.start(theirs.add("t", "q", "@every 10s", "null", {.concurrency = {.key = "c"}}));
+        owned.start(theirs.add("t", "q", "@every 10s", "null", {.concurrency_key = "c"}));
     owned.settle();
     EXPECT_FALSE(limited.has_failed());
     auto refused = owned.start(theirs.run_now("t"));
@@ -90,7 +90,7 @@ TEST_F(ScheduledKeys, GoWithTheTransaction)
     };
     EXPECT_THROW(db_.run(db_.database().transaction(undone)), std::runtime_error);
     add("s", "@every 10s", {.unique = report});
-    EXPECT_TRUE(db_.run(scheduler_.run_now("s"))->is_created());
+    EXPECT_TRUE(db_.run(scheduler_.run_now("s"))->is_created);
 }
 
 TEST_F(ScheduledKeys, CostNothingWithoutThem)

@@ -18,11 +18,12 @@ protected:
         add("own", "CRON_TZ=UTC */10 * * * * *", {.expires_in = 1h});
     }
 
-    scheduled_job last(std::string_view name)
+    /// The schedule, which has a last job.
+    schedule last(std::string_view name)
     {
-        const std::optional<scheduled_job> found = find(name).last_job;
-        EXPECT_TRUE(found) << name;
-        return found.value_or(scheduled_job());
+        schedule found = find(name);
+        EXPECT_TRUE(found.last_job_id) << name;
+        return found;
     }
 
     skein::queue queue_ = db_.database().queue("q");
@@ -32,14 +33,14 @@ TEST_F(LastJob, StaysWhenTheScheduleMovesToTheOtherTable)
 {
     const auto running = run();
     db_.advance(10s);
-    const std::int64_t id = last("shared").id;
-    db_.run(scheduler_.update("shared", {.overlap = overlap_policy::skip}));
+    const std::optional<std::int64_t> id = last("shared").last_job_id;
+    db_.run(scheduler_.update("shared", {.skips_overlap = true}));
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "0");
-    EXPECT_EQ(last("shared").id, id);
-    db_.run(scheduler_.update("shared", {.overlap = overlap_policy::allow}));
+    EXPECT_EQ(last("shared").last_job_id, id);
+    db_.run(scheduler_.update("shared", {.skips_overlap = false}));
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "1");
-    EXPECT_EQ(last("shared").id, id);
-    EXPECT_EQ(last("shared").enqueued_at, at(110));
+    EXPECT_EQ(last("shared").last_job_id, id);
+    EXPECT_EQ(last("shared").last_job_at, at(110));
 }
 
 TEST_F(LastJob, IsForgottenWithTheScheduleWhoeverRemovesIt)
@@ -50,7 +51,7 @@ TEST_F(LastJob, IsForgottenWithTheScheduleWhoeverRemovesIt)
     db_.run(scheduler_.remove("own"));
     EXPECT_EQ(value("SELECT count(*) FROM _skein_scheduled_jobs"), "0");
     add("shared", "@every 10s");
-    EXPECT_FALSE(find("shared").last_job);
+    EXPECT_FALSE(find("shared").last_job_id);
 }
 
 TEST_F(LastJob, OfSkeinZeroPointOneIsFoundByItsNumber)
@@ -58,11 +59,11 @@ TEST_F(LastJob, OfSkeinZeroPointOneIsFoundByItsNumber)
     // That version writes only the column.
     other_.sql("INSERT INTO _honker_live (queue, payload, run_at) VALUES ('q', 'null', 90);"
                "UPDATE _skein_schedules SET last_job = last_insert_rowid()");
-    EXPECT_FALSE(last("own").end);
-    EXPECT_TRUE(last("own").enqueued_at) << "the job is still there to tell";
+    EXPECT_FALSE(last("own").last_job_end);
+    EXPECT_TRUE(last("own").last_job_at) << "the job is still there to tell";
     EXPECT_TRUE(db_.run(db_.run(queue_.try_claim())->ack()));
-    EXPECT_EQ(last("own").end->outcome, job_outcome::done);
-    EXPECT_FALSE(last("own").enqueued_at);
+    EXPECT_EQ(last("own").last_job_end->outcome, job_outcome::done);
+    EXPECT_FALSE(last("own").last_job_at);
 }
 
 } // namespace

@@ -39,11 +39,11 @@ TEST_F(RunningNow, IsPartOfATransaction)
     };
     EXPECT_THROW(db_.run(db_.database().transaction(undone)), std::runtime_error);
     EXPECT_EQ(jobs(), 0);
-    EXPECT_FALSE(find("s").last_job);
+    EXPECT_FALSE(find("s").last_job_id);
     const auto done = [&](transaction& tx) { return scheduler_.run_now(tx, "s")->id; };
     const std::int64_t id = db_.run(db_.database().transaction(done));
-    ASSERT_TRUE(find("s").last_job);
-    EXPECT_EQ(find("s").last_job->id, id);
+    ASSERT_TRUE(find("s").last_job_id);
+    EXPECT_EQ(find("s").last_job_id, id);
     EXPECT_EQ(jobs(), 1);
 }
 
@@ -97,7 +97,7 @@ TEST_F(RunningNow, NeedsNoAdditionsOfOurs)
     EXPECT_TRUE(plain.run(theirs.run_now("s")));
     EXPECT_EQ(file.value("SELECT count(*) FROM _honker_live"), "1");
     EXPECT_EQ(file.value("SELECT count(*) FROM sqlite_schema"), tables);
-    EXPECT_FALSE(plain.run(theirs.find("s"))->last_job) << "nobody keeps it there";
+    EXPECT_FALSE(plain.run(theirs.find("s"))->last_job_id) << "nobody keeps it there";
 }
 
 } // namespace

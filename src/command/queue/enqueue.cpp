@@ -2,7 +2,6 @@
 #include "command/payloads.hpp"
 #include "command/values.hpp"
 
-#include <array>
 #include <memory>
 #include <utility>
 
@@ -38,9 +37,9 @@ enqueue_options options_of(const enqueue_arguments& given)
     options.max_attempts = given.max_attempts;
     options.unique.key = given.unique_key;
     options.unique.period = given.unique_for;
-    options.unique.scope =
-        given.is_unique_while_running ? unique_scope::waiting_or_running : unique_scope::waiting;
-    options.concurrency = {.key = given.limit_key, .limit = given.limit};
+    options.unique.holds_while_running = given.is_unique_while_running;
+    options.concurrency_key = given.limit_key;
+    options.concurrency_limit = given.limit;
     options.headers = given.headers.empty() ? nullptr : &given.headers;
     return options;
 }
@@ -58,10 +57,11 @@ enqueue_set(skein::queue queue, std::shared_ptr<const enqueue_arguments> given,
         jobs.push_back({payload, options});
     }
     const std::vector<enqueued_job> enqueued = co_await queue.enqueue_many(jobs);
-    constexpr std::array outcomes{"created", "skipped", "changed"};
     std::vector<sent_payload> sent;
     for (const enqueued_job& job : enqueued) {
-        const char* const outcome = outcomes.at(static_cast<std::size_t>(job.outcome));
+        const char* const outcome = job.is_created   ? "created"
+                                    : job.is_changed ? "changed"
+                                                     : "skipped";
         json_object object;
         object.add("id", job.id).add("outcome", outcome);
         sent.push_back({std::to_string(job.id), std::move(object)});

@@ -17,15 +17,15 @@ json_object object_of(const skein::schedule& schedule)
         .add("priority", schedule.priority)
         .add("max_attempts", schedule.max_attempts)
         .add("missed", missed_names.at(static_cast<std::size_t>(schedule.missed)))
-        .add("skips_overlap", schedule.overlap == overlap_policy::skip);
+        .add("skips_overlap", schedule.skips_overlap);
     if (schedule.grace) {
         object.add("grace_seconds", schedule.grace->count());
     }
     if (schedule.expires_in) {
         object.add("expires_in_seconds", schedule.expires_in->count());
     }
-    if (schedule.last_job) {
-        object.add("last_job", schedule.last_job->id);
+    if (schedule.last_job_id) {
+        object.add("last_job", *schedule.last_job_id);
     }
     if (!schedule.headers.empty()) {
         object.add("headers", schedule.headers);

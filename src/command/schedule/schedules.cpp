@@ -24,7 +24,6 @@ struct schedule_arguments {
     std::string zone;
     std::string missed = "all";
     bool is_text = false;
-    bool skips_overlap = false;
     schedule_options options;
     skein::headers headers;
 };
@@ -44,7 +43,6 @@ asio::awaitable<exit_code> add_schedule(session here, schedule_arguments given)
     }
     const auto* const missed = std::ranges::find(missed_names, given.missed);
     given.options.missed = static_cast<missed_moments>(missed - missed_names.begin());
-    given.options.overlap = given.skips_overlap ? overlap_policy::skip : overlap_policy::allow;
     given.options.headers = given.headers.empty() ? nullptr : &given.headers;
     const any_database db = here.open(missing_file::create);
     const skein::scheduler scheduler = db.scheduler();
@@ -158,11 +156,11 @@ asio::awaitable<exit_code> fire_schedule(session here, listing_arguments given)
         throw failure(exit_code::nothing, "there is no schedule '" + given.name + "'");
     }
     if (here.out.is_json()) {
-        here.out.print(json_object().add("id", job->id).add("is_new", job->is_created()));
+        here.out.print(json_object().add("id", job->id).add("is_new", job->is_created));
     } else {
         here.out.print(std::to_string(job->id));
     }
-    co_return job->is_created() ? exit_code::done : exit_code::nothing;
+    co_return job->is_created ? exit_code::done : exit_code::nothing;
 }
 
 asio::awaitable<exit_code> serve_schedules(session here)
@@ -191,7 +189,7 @@ void add_adding(const command_group& schedules)
                     "What moments get that nobody served: all of them a job, together one (once), "
                     "or none (skip) (default: all)")
         ->check(CLI::IsMember({"all", "once", "skip"}));
-    command.add_flag("--no-overlap", given->skips_overlap,
+    command.add_flag("--no-overlap", given->options.skips_overlap,
                      "Skip a moment while the last job waits or runs");
     command.add_flag("--both-days", given->options.match_both_days,
                      "Fire only when day of month and day of week both match");

@@ -190,9 +190,7 @@ asio::awaitable<void> import_schedules(skein::scheduler scheduler, std::span<con
         options.missed = missed_of(each);
         options.grace = seconds(each, "grace_seconds");
         options.expires_in = seconds(each, "expires_in_seconds");
-        if (each.member<bool>("skips_overlap").value_or(false)) {
-            options.overlap = overlap_policy::skip;
-        }
+        options.skips_overlap = each.member<bool>("skips_overlap").value_or(false);
         options.priority = each.member<std::int64_t>("priority").value_or(0);
         options.max_attempts = each.member<std::int64_t>("max_attempts").value_or(3);
         options.ends_at = each.moment("ends_at");

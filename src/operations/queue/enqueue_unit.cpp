@@ -11,19 +11,6 @@ namespace skein::operations {
 
 namespace {
 
-enqueue_outcome shown_outcome(store::enqueue_outcome outcome) noexcept
-{
-    switch (outcome) {
-    case store::enqueue_outcome::created:
-        break;
-    case store::enqueue_outcome::skipped:
-        return enqueue_outcome::skipped;
-    case store::enqueue_outcome::changed:
-        return enqueue_outcome::changed;
-    }
-    return enqueue_outcome::created;
-}
-
 /// Jobs without keys, to be enqueued together.
 class plain_jobs {
 public:
@@ -66,7 +53,9 @@ void make_tables_of(engine::batch& batch, queue_features& features, const rules:
 
 enqueued_job shown(const store::enqueued_job& done) noexcept
 {
-    return {done.id, shown_outcome(done.outcome)};
+    return {.id = done.id,
+            .is_created = done.outcome == store::enqueue_outcome::created,
+            .is_changed = done.outcome == store::enqueue_outcome::changed};
 }
 
 void enqueue_unit::run_together(std::span<engine::unit* const> alike, engine::batch& batch)
@@ -105,7 +94,7 @@ void enqueue_unit::note_created(engine::batch& batch) const
 {
     std::vector<std::int64_t> ids;
     for (const enqueued_job& each : result) {
-        if (each.is_created()) {
+        if (each.is_created) {
             ids.push_back(each.id);
         }
     }

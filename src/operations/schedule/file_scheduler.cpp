@@ -45,7 +45,7 @@ std::optional<enqueued_job> run_now_in(const file_scheduler& where, engine::batc
     const auto queue = queue_source_of(where.file(), started->queue);
     const enqueued_job done = shown(started->job);
     batch.touch(*queue);
-    if (done.is_created()) {
+    if (done.is_created) {
         note_enqueued(batch, *queue, {&done.id, 1}, job_origin::schedule);
     }
     return done;

@@ -10,16 +10,16 @@ namespace skein::operations {
 
 namespace {
 
-scheduled_job shown_job(store::last_job last)
+void show_last_job(schedule& told, store::last_job last)
 {
-    scheduled_job told{.id = last.id, .is_running = last.is_running};
+    told.last_job_id = last.id;
+    told.is_last_job_running = last.is_running;
     if (last.enqueued_at) {
-        told.enqueued_at = runtime::from_seconds(*last.enqueued_at);
+        told.last_job_at = runtime::from_seconds(*last.enqueued_at);
     }
     if (last.end) {
-        told.end = public_end(*std::move(last.end));
+        told.last_job_end = public_end(*std::move(last.end));
     }
-    return told;
 }
 
 schedule with_last_job(schedule_statements& there, rules::schedule stored, std::int64_t now)
@@ -27,7 +27,7 @@ schedule with_last_job(schedule_statements& there, rules::schedule stored, std::
     std::optional<store::last_job> last = there.last_jobs.find(stored, now);
     schedule told = port::shown_schedule(std::move(stored));
     if (last) {
-        told.last_job = shown_job(*std::move(last));
+        show_last_job(told, *std::move(last));
     }
     return told;
 }

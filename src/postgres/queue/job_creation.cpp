@@ -47,7 +47,7 @@ void job_enqueue::take(rows found)
 void job_enqueue::report(runtime::event_sink& to) const
 {
     for (std::size_t place = 0; place != result.size(); ++place) {
-        if (result[place].is_created()) {
+        if (result[place].is_created) {
             tell_enqueued(to, to_->name(), result[place].id, job_origin::program,
                           wanted_.jobs[place].headers);
         }

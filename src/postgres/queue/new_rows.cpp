@@ -48,18 +48,16 @@ std::vector<parameter> new_rows::take(parameter moment)
             limits_.take()};
 }
 
-enqueue_outcome outcome_of(std::string_view name) noexcept
+enqueued_job enqueued_job_of(std::int64_t id, std::string_view outcome) noexcept
 {
-    return name == "created"   ? enqueue_outcome::created
-           : name == "skipped" ? enqueue_outcome::skipped
-                               : enqueue_outcome::changed;
+    return {.id = id, .is_created = outcome == "created", .is_changed = outcome == "changed"};
 }
 
 std::vector<enqueued_job> read_enqueued(rows found)
 {
     std::vector<enqueued_job> jobs;
     while (found.next()) {
-        jobs.push_back({found.integer(1), outcome_of(found.text(2))});
+        jobs.push_back(enqueued_job_of(found.integer(1), found.text(2)));
     }
     return jobs;
 }

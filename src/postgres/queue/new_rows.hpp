@@ -40,8 +40,8 @@ private:
     array<std::int64_t> limits_;
 };
 
-/// What its column `outcome` means.
-[[nodiscard]] enqueue_outcome outcome_of(std::string_view name) noexcept;
+/// What its columns `id` and `outcome` mean.
+[[nodiscard]] enqueued_job enqueued_job_of(std::int64_t id, std::string_view outcome) noexcept;
 
 /// What it returns.
 [[nodiscard]] std::vector<enqueued_job> read_enqueued(rows found);

@@ -59,16 +59,16 @@ stored_schedule read_schedule(const rows& found, int first)
 schedule read_shown_schedule(const rows& found)
 {
     rules::schedule stored = read_schedule(found, 0).schedule;
-    std::optional<scheduled_job> last;
-    if (stored.last_job) {
-        last = {.id = *stored.last_job, .is_running = found.flag(schedule_width)};
-        last->enqueued_at = read_time(found, schedule_width - 1);
+    const std::optional<std::int64_t> last_job = stored.last_job;
+    schedule shown = port::shown_schedule(std::move(stored));
+    if (last_job) {
+        shown.last_job_id = last_job;
+        shown.last_job_at = read_time(found, schedule_width - 1);
+        shown.is_last_job_running = found.flag(schedule_width);
         if (!found.is_null(schedule_width + 1)) {
-            last->end = read_end(found, schedule_width + 1);
+            shown.last_job_end = read_end(found, schedule_width + 1);
         }
     }
-    schedule shown = port::shown_schedule(std::move(stored));
-    shown.last_job = std::move(last);
     return shown;
 }
 
@@ -104,8 +104,7 @@ std::vector<scheduled_run> read_runs(rows found)
 {
     std::vector<scheduled_run> all;
     while (found.next()) {
-        all.push_back({std::string(found.text(1)),
-                       {found.integer(2), outcome_of(found.text(3))},
+        all.push_back({std::string(found.text(1)), enqueued_job_of(found.integer(2), found.text(3)),
                        found.optional_text(4)});
     }
     return all;
@@ -114,7 +113,7 @@ std::vector<scheduled_run> read_runs(rows found)
 void report_runs(runtime::event_sink& to, const std::vector<scheduled_run>& all)
 {
     for (const scheduled_run& each : all) {
-        if (each.job.is_created()) {
+        if (each.job.is_created) {
             tell_enqueued(to, each.queue, each.job.id, job_origin::schedule, each.headers);
         }
     }

@@ -35,15 +35,15 @@ markup later_moments(const schedule& each)
 
 markup outcome_of(const schedule& each)
 {
-    if (!each.last_job) {
+    if (!each.last_job_id) {
         return html("none yet");
     }
-    const scheduled_job& job = *each.last_job;
     const std::string_view state =
-        job.end ? text::name_of(job.end->outcome)
-                : text::name_of(job.is_running ? job_state::processing : job_state::pending);
-    return html(R"({} <span class="badge {}">{}</span> {})", job_link(each.queue, job.id), state,
-                state, moment(job.enqueued_at));
+        each.last_job_end
+            ? text::name_of(each.last_job_end->outcome)
+            : text::name_of(each.is_last_job_running ? job_state::processing : job_state::pending);
+    return html(R"({} <span class="badge {}">{}</span> {})",
+                job_link(each.queue, *each.last_job_id), state, state, moment(each.last_job_at));
 }
 
 struct schedule_verb {
@@ -58,7 +58,7 @@ struct schedule_verb {
 asio::awaitable<bool> run(scheduler all, std::string name)
 {
     const std::optional<enqueued_job> job = co_await all.run_now(name);
-    co_return job && job->outcome == enqueue_outcome::created;
+    co_return job && job->is_created;
 }
 
 asio::awaitable<bool> pause(scheduler all, std::string name)
