@@ -65,7 +65,7 @@ asio::awaitable<void> hold_a_key(skein::queue queue)
 {
     const skein::enqueue_options options{.concurrency_key = "full"};
     co_await queue.enqueue("1", options);
-    const skein::job_claim_options claim{.visibility = 24h};
+    const skein::claim_options claim{.visibility = 24h};
     skein::job job = co_await queue.claim(claim);
     static_cast<void>(job.detach());
 }

@@ -9,6 +9,7 @@
 #include <skein/job_keys.hpp>
 #include <skein/list_page.hpp>
 #include <skein/payload.hpp>
+#include <skein/queue_choice.hpp>
 #include <skein/transaction.hpp>
 
 #include <asio/awaitable.hpp>
@@ -24,9 +25,8 @@
 #include <vector>
 
 namespace skein::port {
-class job_claims;
 class queue;
-} // namespace skein::port
+}
 
 namespace skein::postgres {
 class database;
@@ -39,7 +39,6 @@ class memory_engine;
 namespace skein::inline v0_2 {
 
 class dead_letters;
-class queue_choice;
 
 /// How a queue treats its jobs. These options belong to the handle; the file does not store them.
 struct queue_options {
@@ -110,16 +109,6 @@ struct new_job {
     enqueue_options options = {};
 };
 
-/// Who claims, and for how long.
-struct job_claim_options {
-    /// The worker's name: stored with the lease for inspection, and part of the fence. Workers may
-    /// share one. Empty: an id of the database object.
-    std::string_view worker = {};
-
-    /// How long the job is leased; absent: `queue_options::visibility`. Zero or more.
-    std::optional<duration> visibility = {};
-};
-
 /// A queue of jobs. One worker at a time claims a job. It is retried until it is acknowledged, or
 /// becomes a dead letter after too many attempts. Delivery is at least once, and not in order
 /// across workers. If messages of one subject must stay in order, use a `transport`.
@@ -127,6 +116,10 @@ struct job_claim_options {
 /// A claim leases a job; `ack` removes it, or keeps it for a while if
 /// `queue_options::keep_finished` says so. Attempts are counted at the claim, so a job that kills
 /// its worker each time becomes a dead letter, too. Jobs whose lease has lapsed are claimed again.
+///
+/// A queue is a choice of one: see `queue_choice` for `claim`, `try_claim`, `claim_within`,
+/// `claim_many` and `claim_many_within`, and to claim from several queues at once. An assignment
+/// through a `queue_choice&` changes only where these functions and `run` claim.
 ///
 /// The file stores whole seconds of the wall clock: delays, leases and all other durations are
 /// rounded up, `500ms` to one second.
@@ -142,7 +135,7 @@ struct job_claim_options {
 /// - can be cancelled, with every type of cancellation, until their batch begins: they end with
 ///   `asio::error::operation_aborted` and have done nothing. After that they run to their end and
 ///   return their result.
-class SKEIN_EXPORT queue {
+class SKEIN_EXPORT queue : public queue_choice {
 public:
     /// Returns the queue's name; valid as long as any handle of this queue.
     [[nodiscard]] std::string_view name() const noexcept;
@@ -174,44 +167,6 @@ public:
     [[nodiscard]] asio::awaitable<std::vector<enqueued_job>>
     enqueue_many(std::span<const new_job> jobs) const;
     std::vector<enqueued_job> enqueue_many(transaction& tx, std::span<const new_job> jobs) const;
-
-    /// Leases the first job that is due, and waits for one without limit. To stop waiting, cancel
-    /// it, close the database, or use `claim_within`. To claim from several queues at once, use
-    /// `queue_choice`.
-    ///
-    /// Returns: a job, leased to the caller from the second in which the write lock was held.
-    /// Throws: `errc::closed` when the database is closed before there is a job; `errc::disk_full`
-    /// and similar when it cannot write. That can happen even without a job: a claim creates the
-    /// tables, and makes dead letters of expired jobs.
-    /// Cost: waiting costs no query. Waiters of one queue are served in order of arrival.
-    [[nodiscard]] asio::awaitable<job> claim(job_claim_options options = {}) const;
-    [[nodiscard]] asio::awaitable<job> claim(std::string_view worker) const;
-
-    /// Leases a job if one is due now.
-    ///
-    /// Returns: nothing when none is.
-    [[nodiscard]] asio::awaitable<std::optional<job>>
-    try_claim(job_claim_options options = {}) const;
-
-    /// Leases a job; waits for at most `limit`.
-    ///
-    /// `limit`: zero or negative does not wait; the longest duration waits without limit.
-    /// Returns: nothing when the limit passes.
-    [[nodiscard]] asio::awaitable<std::optional<job>>
-    claim_within(duration limit, job_claim_options options = {}) const;
-
-    /// Leases up to `max_count` jobs in one commit. Waits until there is one, but not for more.
-    /// Otherwise like the `claim` functions above.
-    ///
-    /// `max_count`: 1 to 1000. Claims that wait together share the available jobs.
-    /// Returns: the jobs in the order of their claim: at least one from `claim_many`; none from the
-    /// others where `try_claim` and `claim_within` return nothing.
-    [[nodiscard]] asio::awaitable<std::vector<job>>
-    claim_many(std::size_t max_count, job_claim_options options = {}) const;
-    [[nodiscard]] asio::awaitable<std::vector<job>>
-    try_claim_many(std::size_t max_count, job_claim_options options = {}) const;
-    [[nodiscard]] asio::awaitable<std::vector<job>>
-    claim_many_within(duration limit, std::size_t max_count, job_claim_options options = {}) const;
 
     /// Settles or extends several jobs in one commit, each as the `job` function of that name does.
     /// The jobs may be from any queues of this database.
@@ -408,11 +363,10 @@ private:
     friend class postgres::database;
     friend class testing::memory_engine;
     friend class queue_choice;
-    friend class port::job_claims;
 
     explicit queue(std::shared_ptr<const port::queue> state) noexcept;
-    [[nodiscard]] queue_choice alone() const;
 
+    // An owner beside that of the base, which may be assigned to on its own.
     std::shared_ptr<const port::queue> state_;
 };
 

@@ -3,6 +3,7 @@
 // Includes everything except the opt-in parts: <skein/json.hpp>, and <skein/testing/…> for tests.
 #include <skein/backoff.hpp>
 #include <skein/channel.hpp>
+#include <skein/claim_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/consumer.hpp>
 #include <skein/database.hpp>

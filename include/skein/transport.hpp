@@ -1,5 +1,6 @@
 #pragma once
 
+#include <skein/claim_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
 #include <skein/headers.hpp>
@@ -68,31 +69,6 @@ struct publication {
     std::string_view group;
     std::string_view payload;
     publish_options options = {};
-};
-
-/// Which messages a claim accepts, and for how long it leases them.
-struct claim_options {
-    /// The worker's name, stored with the lease for inspection. Empty: an id of the database
-    /// object. It does not protect the lease, so workers may share one.
-    std::string_view worker = {};
-
-    /// Lowest accepted priority, 0 to 4. It is a floor, not an order: among accepted groups, the
-    /// least recently claimed goes first.
-    int min_priority = 0;
-
-    /// Absent: groups with any key, or none. Present: only groups with one of these keys; an empty
-    /// list matches nothing.
-    std::optional<std::span<const std::string_view>> routing_keys = {};
-
-    /// With `routing_keys`: also accepts groups without a key.
-    bool or_without_key = false;
-
-    /// How long the message is leased; absent: `transport_options::visibility`. Zero or more.
-    std::optional<duration> visibility = {};
-
-    /// Whether the file counts this claim as an attempt, see `message::attempt`. Costs one more
-    /// write.
-    bool counts_attempt = false;
 };
 
 /// How many groups `transport::repair` has repaired.

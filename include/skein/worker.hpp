@@ -17,10 +17,6 @@
 namespace skein::worker {
 
 // What `run` calls. They throw `errc::invalid_argument` and `errc::forked` from the call itself.
-[[nodiscard]] SKEIN_EXPORT asio::awaitable<void> run_jobs(const queue& from,
-                                                          handler_function<job> handler,
-                                                          const worker_options& options,
-                                                          std::stop_token stop);
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<void> run_jobs(const queue_choice& from,
                                                           handler_function<job> handler,
                                                           const worker_options& options,
@@ -98,23 +94,15 @@ namespace skein::inline v0_2 {
 /// **Database failures** do not end `run`: they are logged as warnings (see
 /// `database_options::log`), and the operation is retried after pauses that grow to 30 s.
 ///
+/// `from`: a `queue`, or a choice of several; a job of a later queue is claimed only when none of
+/// the earlier ones has one due. If they are of several databases, `worker_options::concurrency`
+/// counts for each database: one that is slow or cannot be reached does not hold up the others.
 /// `stop`: without one, only a cancellation stops `run`.
 /// Returns: nothing, after a stop.
 /// Throws: `errc::invalid_argument`, naming the option, and `errc::forked` from the call itself;
 /// `errc::closed`, `errc::file_replaced`, `errc::schema_too_new` and `errc::storage_failure` for a
 /// corrupt file, which are final, once the handlers have ended as after a stop.
 /// Threads: safe from any thread; resumes on the caller's executor.
-template <class Handler>
-[[nodiscard]] asio::awaitable<void> run(const queue& from, Handler&& handler,
-                                        worker_options options = {}, std::stop_token stop = {})
-{
-    return worker::run_jobs(from, worker::make_handler<job>(std::forward<Handler>(handler)),
-                            options, std::move(stop));
-}
-
-/// Does the same for several queues; a job of a later queue is claimed only when none of the
-/// earlier ones has one due. If they are of several databases, `worker_options::concurrency` counts
-/// for each database: one that is slow or cannot be reached does not hold up the others.
 template <class Handler>
 [[nodiscard]] asio::awaitable<void> run(const queue_choice& from, Handler&& handler,
                                         worker_options options = {}, std::stop_token stop = {})

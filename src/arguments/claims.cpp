@@ -38,4 +38,11 @@ runtime::patience patience_of(duration limit)
     return {std::chrono::ceil<clock::steady_time::duration>(limit)};
 }
 
+void refuse_for_jobs(std::string_view option)
+{
+    throw error(errc::invalid_argument,
+                std::string(option) +
+                    ": not accepted for the jobs of a queue; accepted for a transport");
+}
+
 } // namespace skein::arguments

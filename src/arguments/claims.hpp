@@ -5,6 +5,7 @@
 #include <skein/clock.hpp>
 
 #include <cstddef>
+#include <string_view>
 
 namespace skein::arguments {
 
@@ -17,5 +18,8 @@ inline constexpr std::size_t most_at_once = 1000;
 /// Converts a public time limit: zero or less means do not wait, the longest duration means no
 /// limit. Throws `errc::invalid_argument`.
 [[nodiscard]] runtime::patience patience_of(duration limit);
+
+/// Throws `errc::invalid_argument` for an option of transports that was given for a queue.
+[[noreturn]] void refuse_for_jobs(std::string_view option);
 
 } // namespace skein::arguments

@@ -169,9 +169,26 @@ port::job_change checked_change(const port::queue& of, const job_change& wanted)
     return {std::string(wanted.payload.value_or("")), change};
 }
 
-port::job_wish checked_wish(const runtime::engine& database, std::size_t max_count,
-                            const job_claim_options& options)
+void require_no_messages(const claim_options& options)
 {
+    if (options.min_priority != 0) {
+        refuse_for_jobs("min_priority");
+    }
+    if (options.routing_keys) {
+        refuse_for_jobs("routing_keys");
+    }
+    if (options.or_without_key) {
+        refuse_for_jobs("or_without_key");
+    }
+    if (options.counts_attempt) {
+        refuse_for_jobs("counts_attempt");
+    }
+}
+
+port::job_wish checked_wish(const runtime::engine& database, std::size_t max_count,
+                            const claim_options& options)
+{
+    require_no_messages(options);
     port::job_wish wish;
     wish.most = checked_max_count(max_count);
     wish.worker = options.worker.empty() ? database.worker_id()

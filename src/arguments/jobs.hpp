@@ -6,6 +6,7 @@
 #include "port/queue.hpp"
 #include "rules/jobs.hpp"
 
+#include <skein/claim_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/dead_letters.hpp>
 #include <skein/job_filter.hpp>
@@ -45,8 +46,11 @@ void require_room(std::size_t limit, std::string_view queue, const new_job& want
 
 [[nodiscard]] port::job_change checked_change(const port::queue& of, const job_change& wanted);
 
+/// Throws if an option for transports is set.
+void require_no_messages(const claim_options& options);
+
 [[nodiscard]] port::job_wish checked_wish(const runtime::engine& database, std::size_t max_count,
-                                          const job_claim_options& options);
+                                          const claim_options& options);
 
 [[nodiscard]] port::job_filter checked_filter(const port::queue& of, const job_filter& filter);
 [[nodiscard]] port::letter_filter checked_filter(const port::queue& of,

@@ -51,10 +51,9 @@ public:
     job_claims& operator=(const job_claims&) = delete;
     virtual ~job_claims() = default;
 
-    [[nodiscard]] static std::shared_ptr<const job_claims> of(const skein::queue& only);
-    [[nodiscard]] static std::shared_ptr<const job_claims> of(const queue_choice& several)
+    [[nodiscard]] static std::shared_ptr<const job_claims> of(const queue_choice& handle)
     {
-        return several.state_;
+        return handle.claims_;
     }
 
     /// Its part in each database; at least one.
@@ -216,10 +215,5 @@ protected:
 private:
     const queue_settings settings_;
 };
-
-inline std::shared_ptr<const job_claims> job_claims::of(const skein::queue& only)
-{
-    return only.state_;
-}
 
 } // namespace skein::port

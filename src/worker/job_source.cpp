@@ -45,7 +45,7 @@ duration job_source::shortest_lease() const noexcept
 
 task_claim job_source::make_claim(std::size_t most, runtime::patience how_long)
 {
-    job_claim_options options;
+    claim_options options;
     options.worker = settings_.worker;
     options.visibility = settings_.visibility;
     const auto claim = from_->claim(arguments::checked_wish(*engine(), most, options), how_long);

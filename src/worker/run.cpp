@@ -25,8 +25,7 @@ namespace {
 /// What a run works on: a source for each database.
 using task_sources = std::vector<std::shared_ptr<task_source>>;
 
-template <class Queues>
-task_sources sources_of(const Queues& from, const handler_function<job>& handler,
+task_sources sources_of(const queue_choice& from, const handler_function<job>& handler,
                         const worker_options& options, const run_settings& settings)
 {
     require_no_messages(options.messages);
@@ -107,12 +106,6 @@ asio::awaitable<testing::drain_counts> drain_tasks(const From& from, handler_fun
 
 } // namespace
 
-asio::awaitable<void> run_jobs(const queue& from, handler_function<job> handler,
-                               const worker_options& options, std::stop_token stop)
-{
-    return run_tasks(from, std::move(handler), options, std::move(stop));
-}
-
 asio::awaitable<void> run_jobs(const queue_choice& from, handler_function<job> handler,
                                const worker_options& options, std::stop_token stop)
 {
@@ -123,12 +116,6 @@ asio::awaitable<void> run_messages(const transport& from, handler_function<messa
                                    const worker_options& options, std::stop_token stop)
 {
     return run_tasks(from, std::move(handler), options, std::move(stop));
-}
-
-asio::awaitable<testing::drain_counts> drain_jobs(const queue& from, handler_function<job> handler,
-                                                  const worker_options& options)
-{
-    return drain_tasks(from, std::move(handler), options);
 }
 
 asio::awaitable<testing::drain_counts>

@@ -98,18 +98,18 @@ TYPED_TEST(JobClaim, HasItsOwnWorkerAndLeaseBesideOthers)
 {
     const queue other = this->engine().queue("other", {.visibility = 20s});
     const queue_choice both{this->queue_, other};
-    const std::vector<std::vector<job_claim_options>> cases{
+    const std::vector<std::vector<claim_options>> cases{
         {{.worker = "a"}, {.worker = "b"}, {.worker = "c"}},
         {{.worker = "a", .visibility = 7s}, {.worker = "a"}, {.worker = "a"}},
         {{.worker = "a"}, {.worker = "a"}, {.worker = "a", .visibility = 7s}},
         {{.worker = "a"}, {.worker = "a"}, {.worker = "a"}},
     };
-    for (const std::vector<job_claim_options>& wishes : cases) {
+    for (const std::vector<claim_options>& wishes : cases) {
         this->enqueue();
         this->run(other.enqueue("1"));
         this->run(other.enqueue("2"));
         std::vector<support::operation<job>> claims;
-        for (const job_claim_options& each : wishes) {
+        for (const claim_options& each : wishes) {
             claims.emplace_back(this->context_, both.claim(each));
         }
         this->settle();

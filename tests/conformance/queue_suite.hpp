@@ -19,7 +19,7 @@ protected:
     }
 
     /// Claims a job; there must be one.
-    job claim(const job_claim_options& options = {})
+    job claim(const claim_options& options = {})
     {
         std::optional<job> claimed = this->run(queue_.try_claim(options));
         EXPECT_TRUE(claimed);

@@ -144,7 +144,7 @@ void player::claim_jobs()
     }
     said_ << "claim jobs";
     const auto most = static_cast<std::size_t>(pick("most", 1, 3));
-    const job_claim_options options{.worker = "w", .visibility = pick_seconds("lease", 1, 9)};
+    const claim_options options{.worker = "w", .visibility = pick_seconds("lease", 1, 9)};
     said_ << ':';
     for (job& each : run(subject_->jobs().try_claim_many(most, options))) {
         say_job(each.id());

@@ -1,6 +1,9 @@
 #include "queue/queue_fixture.hpp"
 #include "support/refusal.hpp"
 
+#include <span>
+#include <string>
+#include <string_view>
 #include <vector>
 
 namespace {
@@ -113,11 +116,48 @@ TEST_F(QueueChoice, ReturnsNothingWhenTheLimitHasPassed)
     EXPECT_THAT(db_.run(choice_.try_claim_many(2)), ::testing::IsEmpty());
 }
 
+TEST_F(QueueChoice, OfOneIsAQueueWithTheVisibilityOfItsHandle)
+{
+    enqueue("1");
+    const queue_choice copied = db_.database().queue("urgent", {.visibility = 7s});
+    for (const queue_choice& each : {copied, queue_choice{urgent_}}) {
+        db_.run(urgent_.enqueue("2"));
+        job held = db_.run(each.claim());
+        EXPECT_EQ(held.leased_until(), held.claimed_at() + 7s);
+        EXPECT_TRUE(db_.run(held.ack()));
+        EXPECT_FALSE(db_.run(each.try_claim()));
+    }
+}
+
+TEST_F(QueueChoice, AssignedToAQueueChangesOnlyItsClaims)
+{
+    skein::queue other = db_.database().queue("other");
+    static_cast<queue_choice&>(other) = choice_;
+    db_.run(other.enqueue("1"));
+    enqueue("2");
+    EXPECT_EQ(other.name(), "other");
+    EXPECT_EQ(db_.run(other.claim()).payload(), "2");
+    EXPECT_EQ(db_.run(db_.database().queue("other").claim()).payload(), "1");
+}
+
 TEST_F(QueueChoice, RefusesWhatIsNoChoice)
 {
     expect_refused({}, "0 of them");
     expect_refused({queue_, urgent_, queue_}, "'q' is there twice");
     expect_refused(std::vector<queue>(101, queue_), "101 of them");
+}
+
+TEST_F(QueueChoice, RefusesTheOptionsOfTransports)
+{
+    const auto expect_named = [&](const std::string& name, const claim_options& options) {
+        const std::string said = name + ": not accepted for the jobs of a queue";
+        support::expect_refused(said, [&] { return queue_.claim(options); });
+        support::expect_refused(said, [&] { return choice_.claim_many_within(1s, 2, options); });
+    };
+    expect_named("min_priority", {.min_priority = 1});
+    expect_named("routing_keys", {.routing_keys = std::span<const std::string_view>()});
+    expect_named("or_without_key", {.or_without_key = true});
+    expect_named("counts_attempt", {.counts_attempt = true});
 }
 
 TEST_F(QueueChoice, TellsNamesApartThatLookAlike)

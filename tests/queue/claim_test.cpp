@@ -20,7 +20,7 @@ std::vector<std::string> payloads_of(const std::vector<job>& jobs)
 
 class QueueClaim : public support::queue_fixture {
 protected:
-    support::operation<job> start_claim(const job_claim_options& options = {})
+    support::operation<job> start_claim(const claim_options& options = {})
     {
         return db_.start(queue_.claim(options));
     }

@@ -33,7 +33,7 @@ protected:
     }
 
     /// Claims a job; there must be one.
-    job claim(const job_claim_options& options = {})
+    job claim(const claim_options& options = {})
     {
         std::optional<job> claimed = db_.run(queue_.try_claim(options));
         EXPECT_TRUE(claimed);

@@ -33,8 +33,6 @@ namespace skein::worker {
 
 // What `drain` calls.
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<testing::drain_counts>
-drain_jobs(const queue& from, handler_function<job> handler, const worker_options& options);
-[[nodiscard]] SKEIN_EXPORT asio::awaitable<testing::drain_counts>
 drain_jobs(const queue_choice& from, handler_function<job> handler, const worker_options& options);
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<testing::drain_counts>
 drain_messages(const transport& from, handler_function<message> handler,
@@ -53,17 +51,11 @@ namespace skein::testing {
 /// Failed jobs are due again after their pause: advance the clock (see `manual_clock`) and drain
 /// again. A handler that always snoozes its job for zero time is called forever.
 ///
+/// `from`: a `queue`, a choice of several, or a `transport`.
 /// `options`: as for `run`, but `concurrency` is 1.
 /// Returns: the outcomes.
 /// Throws: as `run`, and every database failure.
 /// Cancellation: as `run`; returns the outcomes until then.
-template <class Handler>
-[[nodiscard]] asio::awaitable<drain_counts> drain(const queue& from, Handler&& handler,
-                                                  worker_options options = {})
-{
-    return worker::drain_jobs(from, worker::make_handler<job>(std::forward<Handler>(handler)),
-                              options);
-}
 template <class Handler>
 [[nodiscard]] asio::awaitable<drain_counts> drain(const queue_choice& from, Handler&& handler,
                                                   worker_options options = {})

@@ -9,7 +9,6 @@
 #include "runtime/open_transaction.hpp"
 
 #include <skein/error.hpp>
-#include <skein/queue_choice.hpp>
 
 #include <string>
 #include <utility>
@@ -112,7 +111,7 @@ port::job_filter checked_condition(const port::queue& queue, const job_filter& f
 
 } // namespace
 
-queue::queue(queue_handle state) noexcept : state_(std::move(state)) {}
+queue::queue(queue_handle state) noexcept : queue_choice(state), state_(std::move(state)) {}
 
 std::string_view queue::name() const noexcept
 {
@@ -147,51 +146,6 @@ std::vector<enqueued_job> queue::enqueue_many(transaction& tx, std::span<const n
 {
     return runtime::run_in(tx.open_, *state_->engine(),
                            state_->enqueue(arguments::checked_jobs(*state_, jobs)));
-}
-
-asio::awaitable<job> queue::claim(job_claim_options options) const
-{
-    return alone().claim(options);
-}
-
-asio::awaitable<job> queue::claim(std::string_view worker) const
-{
-    return alone().claim(worker);
-}
-
-asio::awaitable<std::optional<job>> queue::try_claim(job_claim_options options) const
-{
-    return alone().try_claim(options);
-}
-
-asio::awaitable<std::optional<job>> queue::claim_within(duration limit,
-                                                        job_claim_options options) const
-{
-    return alone().claim_within(limit, options);
-}
-
-asio::awaitable<std::vector<job>> queue::claim_many(std::size_t max_count,
-                                                    job_claim_options options) const
-{
-    return alone().claim_many(max_count, options);
-}
-
-asio::awaitable<std::vector<job>> queue::try_claim_many(std::size_t max_count,
-                                                        job_claim_options options) const
-{
-    return alone().try_claim_many(max_count, options);
-}
-
-asio::awaitable<std::vector<job>> queue::claim_many_within(duration limit, std::size_t max_count,
-                                                           job_claim_options options) const
-{
-    return alone().claim_many_within(limit, max_count, options);
-}
-
-/// A choice of this queue alone, which makes its claims.
-queue_choice queue::alone() const
-{
-    return queue_choice(state_);
 }
 
 asio::awaitable<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const

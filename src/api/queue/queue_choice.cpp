@@ -8,6 +8,7 @@
 #include "runtime/awaiting.hpp"
 
 #include <skein/error.hpp>
+#include <skein/queue.hpp>
 
 #include <asio/this_coro.hpp>
 
@@ -88,8 +89,8 @@ race(std::vector<api::claim_part> parts, runtime::patience how_long, Take take)
 }
 
 template <class Take>
-auto claim_from(const port::job_claims& claims, std::size_t max_count,
-                const job_claim_options& options, runtime::patience how_long, Take take)
+auto claim_from(const port::job_claims& claims, std::size_t max_count, const claim_options& options,
+                runtime::patience how_long, Take take)
 {
     const auto wish_for = [&](const port::database_claims& part) {
         part.engine()->require_outside_callback();
@@ -112,7 +113,7 @@ std::vector<job> take_all(std::vector<job>&& claimed) noexcept
 
 } // namespace
 
-queue_choice::queue_choice(claims_handle state) noexcept : state_(std::move(state)) {}
+queue_choice::queue_choice(claims_handle claims) noexcept : claims_(std::move(claims)) {}
 
 queue_choice::queue_choice(std::span<const queue> queues)
 {
@@ -123,9 +124,9 @@ queue_choice::queue_choice(std::span<const queue> queues)
     require_choice(all);
     database_parts parts = divide(all);
     if (parts.size() == 1) {
-        state_ = std::move(parts.front());
+        claims_ = std::move(parts.front());
     } else {
-        state_ = std::make_shared<spread_claims>(std::move(parts));
+        claims_ = std::make_shared<spread_claims>(std::move(parts));
     }
 }
 
@@ -134,9 +135,9 @@ queue_choice::queue_choice(std::initializer_list<queue> queues)
 {
 }
 
-asio::awaitable<job> queue_choice::claim(job_claim_options options) const
+asio::awaitable<job> queue_choice::claim(claim_options options) const
 {
-    return claim_from(*state_, 1, options, {}, runtime::only_one());
+    return claim_from(*claims_, 1, options, {}, runtime::only_one());
 }
 
 asio::awaitable<job> queue_choice::claim(std::string_view worker) const
@@ -144,34 +145,33 @@ asio::awaitable<job> queue_choice::claim(std::string_view worker) const
     return claim({.worker = worker});
 }
 
-asio::awaitable<std::optional<job>> queue_choice::try_claim(job_claim_options options) const
+asio::awaitable<std::optional<job>> queue_choice::try_claim(claim_options options) const
 {
     return claim_within(duration::zero(), options);
 }
 
 asio::awaitable<std::optional<job>> queue_choice::claim_within(duration limit,
-                                                               job_claim_options options) const
+                                                               claim_options options) const
 {
-    return claim_from(*state_, 1, options, arguments::patience_of(limit), runtime::one_or_none());
+    return claim_from(*claims_, 1, options, arguments::patience_of(limit), runtime::one_or_none());
 }
 
 asio::awaitable<std::vector<job>> queue_choice::claim_many(std::size_t max_count,
-                                                           job_claim_options options) const
+                                                           claim_options options) const
 {
-    return claim_from(*state_, max_count, options, {}, take_all);
+    return claim_from(*claims_, max_count, options, {}, take_all);
 }
 
 asio::awaitable<std::vector<job>> queue_choice::try_claim_many(std::size_t max_count,
-                                                               job_claim_options options) const
+                                                               claim_options options) const
 {
     return claim_many_within(duration::zero(), max_count, options);
 }
 
-asio::awaitable<std::vector<job>> queue_choice::claim_many_within(duration limit,
-                                                                  std::size_t max_count,
-                                                                  job_claim_options options) const
+asio::awaitable<std::vector<job>>
+queue_choice::claim_many_within(duration limit, std::size_t max_count, claim_options options) const
 {
-    return claim_from(*state_, max_count, options, arguments::patience_of(limit), take_all);
+    return claim_from(*claims_, max_count, options, arguments::patience_of(limit), take_all);
 }
 
 } // namespace skein::inline v0_2

@@ -45,7 +45,7 @@ void print(const output& out, const skein::job& job, const std::string& claim)
 asio::awaitable<exit_code> claim(session here, claim_arguments given)
 {
     const any_database db = here.open(missing_file::create);
-    const job_claim_options options{.worker = given.worker, .visibility = given.lease};
+    const claim_options options{.worker = given.worker, .visibility = given.lease};
     std::optional<skein::job> job =
         co_await db.queue(given.queue).claim_within(given.patience, options);
     if (!job) {
