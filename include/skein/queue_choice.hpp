@@ -73,13 +73,13 @@ public:
     /// If the jobs of the first queue are not enough, it takes those of the next ones of its
     /// database. Otherwise like the `claim` functions above.
     ///
+    /// `limit`: as for `claim_within`. With `duration::zero()` it takes what there is now, exactly
+    /// as `try_claim` does.
     /// `max_count`: 1 to 1000. Claims that wait together share the available jobs.
-    /// Returns: the jobs in the order of their claim: at least one from `claim_many`; none from the
-    /// others where `try_claim` and `claim_within` return nothing.
+    /// Returns: the jobs in the order of their claim: at least one from `claim_many`; none from
+    /// `claim_many_within` when the limit passes.
     [[nodiscard]] asio::awaitable<std::vector<job>> claim_many(std::size_t max_count,
                                                                claim_options options = {}) const;
-    [[nodiscard]] asio::awaitable<std::vector<job>>
-    try_claim_many(std::size_t max_count, claim_options options = {}) const;
     [[nodiscard]] asio::awaitable<std::vector<job>>
     claim_many_within(duration limit, std::size_t max_count, claim_options options = {}) const;
 

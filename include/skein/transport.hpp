@@ -147,13 +147,13 @@ public:
     /// Leases up to `max_count` messages, each from a different group, in one commit. Waits until
     /// there is one, but not for more. Otherwise like the `claim` functions above.
     ///
+    /// `limit`: as for `claim_within`. With `duration::zero()` it takes what there is now, exactly
+    /// as `try_claim` does.
     /// `max_count`: 1 to 1000. Claims that wait together share the available messages.
     /// Returns: the messages in the order of their groups' turns: at least one from `claim_many`;
-    /// none from the others where `try_claim` and `claim_within` return nothing.
+    /// none from `claim_many_within` when the limit passes.
     [[nodiscard]] asio::awaitable<std::vector<message>>
     claim_many(std::size_t max_count, claim_options options = {}) const;
-    [[nodiscard]] asio::awaitable<std::vector<message>>
-    try_claim_many(std::size_t max_count, claim_options options = {}) const;
     [[nodiscard]] asio::awaitable<std::vector<message>>
     claim_many_within(duration limit, std::size_t max_count, claim_options options = {}) const;
 

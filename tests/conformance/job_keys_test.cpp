@@ -104,7 +104,7 @@ TYPED_TEST(JobKeys, LetTheFirstInTheOrderOfClaimsRun)
 {
     this->limited("1", 1);
     this->limited("2", 1, 5);
-    EXPECT_EQ(this->run(this->queue_.try_claim_many(5)).size(), 1U);
+    EXPECT_EQ(this->run(this->queue_.claim_many_within(0s, 5)).size(), 1U);
     this->settle();
     EXPECT_THAT(this->serve(), ElementsAre("2", "1"));
 }
@@ -115,7 +115,7 @@ TYPED_TEST(JobKeys, TakeTheLimitThatWasToldLast)
         this->limited(payload, 1);
     }
     this->limited("4", 3);
-    EXPECT_EQ(this->run(this->queue_.try_claim_many(5)).size(), 3U);
+    EXPECT_EQ(this->run(this->queue_.claim_many_within(0s, 5)).size(), 3U);
 }
 
 TYPED_TEST(JobKeys, KeepThePlaceOfAWorkerThatHasDied)
@@ -124,7 +124,7 @@ TYPED_TEST(JobKeys, KeepThePlaceOfAWorkerThatHasDied)
     this->limited("2", 1);
     const job late = this->claim();
     this->advance(6min);
-    const std::vector<job> next = this->run(this->queue_.try_claim_many(5));
+    const std::vector<job> next = this->run(this->queue_.claim_many_within(0s, 5));
     ASSERT_EQ(next.size(), 1U);
     EXPECT_EQ(next[0].payload(), "1");
 }

@@ -61,7 +61,7 @@ TYPED_TEST(MessageWaiting, EndsAtItsLimit)
 TYPED_TEST(MessageWaiting, NotAtAllFindsWhatIsThere)
 {
     EXPECT_FALSE(this->run(this->transport_.claim_within(-1s)));
-    EXPECT_TRUE(this->run(this->transport_.try_claim_many(3)).empty());
+    EXPECT_TRUE(this->run(this->transport_.claim_many_within(0s, 3)).empty());
     this->publish("a", "1");
     EXPECT_TRUE(this->run(this->transport_.claim_within(0s)));
 }

@@ -73,7 +73,7 @@ TYPED_TEST(ScheduledKeys, LimitHowManyRun)
     const auto running = this->serve();
     this->advance(20s);
     EXPECT_EQ(this->jobs(), 4U);
-    const std::vector<job> claimed = this->run(this->queue_.try_claim_many(10));
+    const std::vector<job> claimed = this->run(this->queue_.claim_many_within(0s, 10));
     EXPECT_EQ(claimed.size(), 2U);
 }
 
@@ -217,7 +217,7 @@ protected:
 
     std::vector<job> claim_both()
     {
-        std::vector<job> claimed = this->run(this->queue_.try_claim_many(2));
+        std::vector<job> claimed = this->run(this->queue_.claim_many_within(0s, 2));
         EXPECT_EQ(claimed.size(), 2U);
         return claimed;
     }

@@ -87,7 +87,7 @@ TEST_F(SpreadQueues, KeepTheirOrderInEachDatabase)
 TEST_F(SpreadQueues, EndAClaimThatNoneOfThemCanServe)
 {
     EXPECT_FALSE(run(choice_.try_claim()));
-    EXPECT_THAT(run(choice_.try_claim_many(5)), IsEmpty());
+    EXPECT_THAT(run(choice_.claim_many_within(0s, 5)), IsEmpty());
     auto waiting = start(choice_.claim_within(10s));
     auto many = start(choice_.claim_many_within(10s, 5));
     advance(9s);

@@ -146,7 +146,7 @@ void player::claim_jobs()
     const auto most = static_cast<std::size_t>(pick("most", 1, 3));
     const claim_options options{.worker = "w", .visibility = pick_seconds("lease", 1, 9)};
     said_ << ':';
-    for (job& each : run(subject_->jobs().try_claim_many(most, options))) {
+    for (job& each : run(subject_->jobs().claim_many_within(duration::zero(), most, options))) {
         say_job(each.id());
         said_ << " (" << each.payload() << ", attempt " << each.attempt() << ')';
         job_fences_.push_back(each.detach());
@@ -276,7 +276,8 @@ void player::claim_messages()
         options.or_without_key = pick("or_none", 0, 1) == 1;
     }
     said_ << ':';
-    for (message& each : run(subject_->messages().try_claim_many(most, options))) {
+    for (message& each :
+         run(subject_->messages().claim_many_within(duration::zero(), most, options))) {
         said_ << ' ' << each.payload();
         message_fences_.push_back(each.detach());
     }

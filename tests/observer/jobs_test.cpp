@@ -61,7 +61,7 @@ TEST_F(ObservedJobs, AreToldOneByOneWhenManyAreClaimed)
     enqueue();
     enqueue();
     static_cast<void>(take());
-    const std::vector<job> both = db_.run(queue_.try_claim_many(5, {.worker = "w"}));
+    const std::vector<job> both = db_.run(queue_.claim_many_within(0s, 5, {.worker = "w"}));
     EXPECT_THAT(take_deeds(), ElementsAre("claimed q#1 attempt 1/3 by w after 0 s",
                                           "claimed q#2 attempt 1/3 by w after 0 s"));
 }
@@ -257,7 +257,7 @@ TEST_F(ObservedJobs, OfOthersAreNotTold)
     });
     db_.settle();
     EXPECT_THAT(take_deeds(), IsEmpty());
-    EXPECT_EQ(db_.run(queue_.try_claim_many(5, {.worker = "w"})).size(), 3U);
+    EXPECT_EQ(db_.run(queue_.claim_many_within(0s, 5, {.worker = "w"})).size(), 3U);
     EXPECT_THAT(take_deeds(), ::testing::SizeIs(3));
 }
 

@@ -31,7 +31,7 @@ TEST_F(PostgresKeys, GoWhenNoJobHasThemAnyMore)
     for (int each = 0; each != 20; ++each) {
         enqueue("order " + std::to_string(each));
     }
-    for (job& each : sync_wait(jobs_.try_claim_many(19))) {
+    for (job& each : sync_wait(jobs_.claim_many_within(0s, 19))) {
         sync_wait(each.ack());
     }
     EXPECT_EQ(count("skein_job_keys"), "20");

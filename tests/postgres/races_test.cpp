@@ -49,7 +49,7 @@ TEST_F(PostgresRace, OfAMarkAndAnEnqueueThatWaitsForAKeyHidesNoJob)
     }
     other_.sql("ROLLBACK");
     stalled.get();
-    EXPECT_EQ(sync_wait(jobs_.try_claim_many(100)).size(), 2U);
+    EXPECT_EQ(sync_wait(jobs_.claim_many_within(0s, 100)).size(), 2U);
 }
 
 TEST_F(PostgresRace, OfAClaimAndAMoreUrgentJobKeepsTheLimit)

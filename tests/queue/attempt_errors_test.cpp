@@ -99,7 +99,7 @@ TEST_F(AttemptErrors, OfManyJobsAreTheirOwn)
 {
     const std::int64_t first = enqueue("1");
     const std::int64_t second = enqueue("2");
-    const std::vector<job> both = db_.run(queue_.try_claim_many(2));
+    const std::vector<job> both = db_.run(queue_.claim_many_within(0s, 2));
     db_.run(queue_.retry_many(both, {}, "both"));
     EXPECT_THAT(errors(first), ElementsAre("1 at 100: both"));
     EXPECT_THAT(errors(second), ElementsAre("1 at 100: both"));

@@ -113,7 +113,7 @@ TEST_F(QueueChoice, ReturnsNothingWhenTheLimitHasPassed)
     EXPECT_FALSE(waiting.result());
     EXPECT_THAT(many.result(), ::testing::IsEmpty());
     EXPECT_FALSE(db_.run(choice_.try_claim({.worker = "w"})));
-    EXPECT_THAT(db_.run(choice_.try_claim_many(2)), ::testing::IsEmpty());
+    EXPECT_THAT(db_.run(choice_.claim_many_within(0s, 2)), ::testing::IsEmpty());
 }
 
 TEST_F(QueueChoice, OfOneIsAQueueWithTheVisibilityOfItsHandle)

@@ -80,7 +80,7 @@ TEST_F(QueueClaim, TakesSeveralInTheOrderOfTheirClaim)
     enqueue("3", {.priority = 1});
     const std::vector<job> claimed = db_.run(queue_.claim_many(10));
     EXPECT_THAT(payloads_of(claimed), ElementsAre("2", "3", "1"));
-    EXPECT_THAT(payloads_of(db_.run(queue_.try_claim_many(10))), ElementsAre());
+    EXPECT_THAT(payloads_of(db_.run(queue_.claim_many_within(0s, 10))), ElementsAre());
 }
 
 TEST_F(QueueClaim, FindsNothingInAnotherQueue)
@@ -88,7 +88,7 @@ TEST_F(QueueClaim, FindsNothingInAnotherQueue)
     enqueue();
     const auto other = db_.database().queue("Q");
     EXPECT_FALSE(db_.run(other.try_claim()));
-    EXPECT_THAT(db_.run(other.try_claim_many(3)), ::testing::IsEmpty());
+    EXPECT_THAT(db_.run(other.claim_many_within(0s, 3)), ::testing::IsEmpty());
 }
 
 TEST_F(QueueClaim, ServesUnlikeWaitersInOneCommit)

@@ -26,7 +26,7 @@ protected:
 
     std::vector<job> claim_all()
     {
-        return db_.run(queue_.try_claim_many(1000, {.visibility = 30s}));
+        return db_.run(queue_.claim_many_within(0s, 1000, {.visibility = 30s}));
     }
 
     static std::vector<std::string> payloads(const std::vector<job>& jobs)

@@ -37,7 +37,7 @@ TEST_F(JobHeaders, AreThoseOfEachJobAlone)
     const std::vector<new_job> jobs{
         {"1", {.headers = &about}}, {"2"}, {"3", {.headers = &other}}, {"4"}};
     db_.run(queue_.enqueue_many(jobs));
-    const std::vector<job> claimed = db_.run(queue_.try_claim_many(4));
+    const std::vector<job> claimed = db_.run(queue_.claim_many_within(duration::zero(), 4));
     ASSERT_EQ(claimed.size(), 4U);
     EXPECT_EQ(claimed[0].headers(), about);
     EXPECT_EQ(claimed[1].headers(), headers());

@@ -158,7 +158,7 @@ protected:
     queue queue_ = db_.database().queue("q");
 
 private:
-    std::vector<job> claim() { return db_.run(queue_.try_claim_many(1000)); }
+    std::vector<job> claim() { return db_.run(queue_.claim_many_within(0s, 1000)); }
 };
 
 TEST_F(PausesUnderKills, APauseThatWasKilledHolds)

@@ -180,7 +180,7 @@ TEST_F(QueueLengths, MostIsOneToAThousand)
 {
     for (const std::size_t most : {std::size_t{0}, std::size_t{1001}, SIZE_MAX}) {
         EXPECT_THROW(static_cast<void>(queue_.claim_many(most)), error);
-        EXPECT_THROW(static_cast<void>(queue_.try_claim_many(most)), error);
+        EXPECT_THROW(static_cast<void>(queue_.claim_many_within(0s, most)), error);
         EXPECT_THROW(static_cast<void>(queue_.claim_many_within(1s, most)), error);
     }
     const std::vector<new_job> jobs(1500, new_job{"null"});

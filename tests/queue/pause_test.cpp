@@ -19,7 +19,7 @@ protected:
         static_cast<void>(db_.run(queue_.enqueue_many(jobs)));
     }
 
-    std::size_t claimable() { return db_.run(queue_.try_claim_many(1000)).size(); }
+    std::size_t claimable() { return db_.run(queue_.claim_many_within(0s, 1000)).size(); }
 
     std::string held() { return value("SELECT count(*) FROM _skein_paused_jobs"); }
 };
@@ -83,7 +83,7 @@ TEST_F(Pausing, APauseThatIsCancelledHoldsAllTheSame)
     EXPECT_LT(std::stoi(held()), 1300);
 
     EXPECT_FALSE(db_.run(queue_.try_claim()));
-    EXPECT_EQ(db_.run(queue_.try_claim_many(1000)).size(), 0U);
+    EXPECT_EQ(db_.run(queue_.claim_many_within(0s, 1000)).size(), 0U);
 
     EXPECT_FALSE(db_.run(queue_.pause())); // goes on
     EXPECT_EQ(held(), "1300");

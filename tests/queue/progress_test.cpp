@@ -73,7 +73,7 @@ TEST_F(Progress, OfManyIsWrittenTogether)
 {
     enqueue();
     enqueue();
-    std::vector<job> both = db_.run(queue_.try_claim_many(2));
+    std::vector<job> both = db_.run(queue_.claim_many_within(0s, 2));
     both.at(0).set_progress(0.1);
     both.at(1).set_progress(0.2);
     db_.run(queue_.extend_many(both, 30s));
@@ -189,7 +189,7 @@ TEST_F(Progress, CostsNoQueryWhileNothingHappens)
 {
     enqueue();
     enqueue();
-    const std::vector<job> both = db_.run(queue_.try_claim_many(2));
+    const std::vector<job> both = db_.run(queue_.claim_many_within(0s, 2));
     auto waiting = wait();
     const support::statement_counter statements(db_.handle());
     db_.advance(1min);

@@ -30,7 +30,7 @@ TEST_F(StopRequests, AHeartbeatOfManyLearnsOfIt)
 {
     enqueue("1");
     const std::int64_t id = enqueue("2");
-    std::vector<job> running = db_.run(queue_.try_claim_many(2));
+    std::vector<job> running = db_.run(queue_.claim_many_within(0s, 2));
     EXPECT_TRUE(db_.run(queue_.request_stop(id)));
     EXPECT_THAT(db_.run(queue_.extend_many(running, 30s)), ::testing::ElementsAre(true, true));
 

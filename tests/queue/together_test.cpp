@@ -190,7 +190,7 @@ TEST_F(FewStatements, WakeTheNextJobsOfALimitedKey)
     for (int each = 0; each < 6; ++each) {
         enqueue("null", limited);
     }
-    std::vector<job> claimed = db_.run(queue_.try_claim_many(6));
+    std::vector<job> claimed = db_.run(queue_.claim_many_within(0s, 6));
     ASSERT_EQ(claimed.size(), 2U);
     auto waiting = db_.start(queue_.claim_many(6));
     db_.settle();

@@ -25,7 +25,8 @@ protected:
 
     std::vector<message> claim_many(std::size_t most)
     {
-        return this->queue.database().run(this->queue.transport().try_claim_many(most));
+        return this->queue.database().run(
+            this->queue.transport().claim_many_within(duration::zero(), most));
     }
 };
 
@@ -135,7 +136,9 @@ TYPED_TEST(TransportBatches, AreSharedByTheClaimsThatWaitTogether)
 TYPED_TEST(TransportBatches, OfAClaimHoldOneToAThousand)
 {
     for (const std::size_t most : {std::size_t{0}, std::size_t{1001}}) {
-        expect_refused("max_count: ", [&] { return this->queue.transport().try_claim_many(most); });
+        expect_refused("max_count: ", [&] {
+            return this->queue.transport().claim_many_within(duration::zero(), most);
+        });
     }
 }
 

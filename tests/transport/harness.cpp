@@ -130,7 +130,8 @@ std::vector<std::string> skein_harness<Usage>::claim_payloads(std::size_t most,
                                                               const claim_request& request)
 {
     const options_of wanted(request);
-    std::vector<message> claimed = database_->run(transport_->try_claim_many(most, wanted.options));
+    std::vector<message> claimed =
+        database_->run(transport_->claim_many_within(duration::zero(), most, wanted.options));
     std::vector<std::string> payloads;
     for (message& each : claimed) {
         payloads.push_back(hold(std::move(each)).payload);

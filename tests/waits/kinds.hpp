@@ -58,7 +58,7 @@ struct many_jobs : a_job {
 
     auto wait() { return queue_.claim_many(3); }
     auto wait_within(duration limit) { return queue_.claim_many_within(limit, 3); }
-    auto try_now() { return queue_.try_claim_many(3); }
+    auto try_now() { return queue_.claim_many_within(duration::zero(), 3); }
 };
 
 struct a_message : kind {

@@ -162,12 +162,6 @@ asio::awaitable<std::vector<job>> queue_choice::claim_many(std::size_t max_count
     return claim_from(*claims_, max_count, options, {}, take_all);
 }
 
-asio::awaitable<std::vector<job>> queue_choice::try_claim_many(std::size_t max_count,
-                                                               claim_options options) const
-{
-    return claim_many_within(duration::zero(), max_count, options);
-}
-
 asio::awaitable<std::vector<job>>
 queue_choice::claim_many_within(duration limit, std::size_t max_count, claim_options options) const
 {

@@ -162,12 +162,6 @@ asio::awaitable<std::vector<message>> transport::claim_many(std::size_t max_coun
     return runtime::await_request(state_->engine(), claiming(*state_, max_count, options, {}));
 }
 
-asio::awaitable<std::vector<message>> transport::try_claim_many(std::size_t max_count,
-                                                                claim_options options) const
-{
-    return claim_many_within(duration::zero(), max_count, options);
-}
-
 asio::awaitable<std::vector<message>>
 transport::claim_many_within(duration limit, std::size_t max_count, claim_options options) const
 {

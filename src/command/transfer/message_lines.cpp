@@ -48,7 +48,8 @@ asio::awaitable<void> print_messages(output out, std::shared_ptr<const skein::da
     co_await transport.repair(); // claims cannot find groups without their row
     const group_map groups = co_await groups_by_name(transport);
     while (true) {
-        const std::vector<message> claimed = co_await transport.try_claim_many(500);
+        const std::vector<message> claimed =
+            co_await transport.claim_many_within(duration::zero(), 500);
         if (claimed.empty()) {
             break;
         }
