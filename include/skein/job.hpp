@@ -8,6 +8,7 @@
 
 #include <asio/awaitable.hpp>
 
+#include <concepts>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -82,16 +83,18 @@ public:
 
     /// Returns the payload as it was enqueued, byte for byte; valid as long as this handle. After
     /// this call the attempt counts, see above.
-    [[nodiscard]] std::string_view payload() const noexcept;
-
-    /// Decodes the payload with `payload_codec<Value>` (see <skein/json.hpp>).
     ///
+    /// `Value`: any other type is decoded with `payload_codec<Value>` (see <skein/json.hpp>).
     /// Throws: what the codec throws; skein's throws `errc::invalid_payload`. The lease is
     /// unaffected: the job can still be finished, see `fail`.
-    template <class Value>
-    [[nodiscard]] Value payload() const
+    template <class Value = std::string_view>
+    [[nodiscard]] Value payload() const noexcept(std::same_as<Value, std::string_view>)
     {
-        return payload_codec<Value>::decode(payload());
+        if constexpr (std::same_as<Value, std::string_view>) {
+            return payload_text();
+        } else {
+            return payload_codec<Value>::decode(payload_text());
+        }
     }
 
     /// Returns the job's headers, see `enqueue_options::headers`; valid as long as this handle.
@@ -101,19 +104,21 @@ public:
     /// Returns what an earlier attempt saved with `save_checkpoint`, byte for byte; valid as long
     /// as this handle. After this call the attempt counts, see above.
     ///
+    /// `Value`: any other type is decoded with `payload_codec<Value>`.
     /// Returns: nothing when no attempt has saved anything. What this attempt saves is for the next
     /// one.
-    [[nodiscard]] std::optional<std::string_view> checkpoint() const noexcept;
-
-    /// Decodes the checkpoint with `payload_codec<Value>`.
-    ///
-    /// Returns: nothing when there is none.
     /// Throws: what the codec throws, see `payload`.
-    template <class Value>
+    template <class Value = std::string_view>
     [[nodiscard]] std::optional<Value> checkpoint() const
+        noexcept(std::same_as<Value, std::string_view>)
     {
-        const std::optional<std::string_view> saved = checkpoint();
-        return saved ? std::optional<Value>(payload_codec<Value>::decode(*saved)) : std::nullopt;
+        const std::optional<std::string_view> saved = checkpoint_text();
+        if constexpr (std::same_as<Value, std::string_view>) {
+            return saved;
+        } else {
+            return saved ? std::optional<Value>(payload_codec<Value>::decode(*saved))
+                         : std::nullopt;
+        }
     }
 
     /// Return the number of this attempt, counted from 1, and how many are allowed.
@@ -226,6 +231,8 @@ private:
 
     explicit job(std::shared_ptr<port::job_lease> lease) noexcept;
     void drop() noexcept;
+    [[nodiscard]] std::string_view payload_text() const noexcept;
+    [[nodiscard]] std::optional<std::string_view> checkpoint_text() const noexcept;
 
     std::shared_ptr<port::job_lease> lease_;
 };

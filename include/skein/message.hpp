@@ -9,6 +9,7 @@
 
 #include <asio/awaitable.hpp>
 
+#include <concepts>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -68,16 +69,18 @@ public:
     [[nodiscard]] explicit operator bool() const noexcept { return lease_ != nullptr; }
 
     /// Returns the payload as it was published, byte for byte; valid as long as this handle.
-    [[nodiscard]] std::string_view payload() const noexcept;
-
-    /// Decodes the payload with `payload_codec<Value>` (see <skein/json.hpp>).
     ///
+    /// `Value`: any other type is decoded with `payload_codec<Value>` (see <skein/json.hpp>).
     /// Throws: what the codec throws; skein's throws `errc::invalid_payload`. The lease is
     /// unaffected: the message can still be acknowledged or given back.
-    template <class Value>
-    [[nodiscard]] Value payload() const
+    template <class Value = std::string_view>
+    [[nodiscard]] Value payload() const noexcept(std::same_as<Value, std::string_view>)
     {
-        return payload_codec<Value>::decode(payload());
+        if constexpr (std::same_as<Value, std::string_view>) {
+            return payload_text();
+        } else {
+            return payload_codec<Value>::decode(payload_text());
+        }
     }
 
     /// Returns the headers that were published with the payload, empty if none; valid as long as
@@ -164,6 +167,7 @@ private:
 
     explicit message(std::shared_ptr<port::message_lease> lease) noexcept;
     void drop() noexcept;
+    [[nodiscard]] std::string_view payload_text() const noexcept;
 
     std::shared_ptr<port::message_lease> lease_;
 };

@@ -130,6 +130,8 @@ TEST_F(Lease, ThatWasNotDeliveredIsFreeAtOnce)
     EXPECT_EQ(peek(), "undelivered");
 }
 
+static_assert(noexcept(message().payload()), "a text is not decoded");
+
 TEST_F(Lease, ThatIsDetachedIsKept)
 {
     const skein::message_fence fence = message_.detach();

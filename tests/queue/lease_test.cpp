@@ -100,6 +100,8 @@ TEST_F(JobLease, ThatIsDetachedIsKept)
     EXPECT_EQ(attempts(), "processing 1 of 3");
 }
 
+static_assert(noexcept(job().payload()) && noexcept(job().checkpoint()), "texts are not decoded");
+
 TEST_F(JobLease, ThatIsDetachedCanBeAttachedByAnotherProcess)
 {
     const std::int64_t id = enqueue("7");

@@ -114,7 +114,7 @@ std::string_view job::queue() const noexcept
     return lease_->queue->name();
 }
 
-std::string_view job::payload() const noexcept
+std::string_view job::payload_text() const noexcept
 {
     lease_->is_looked_at = true;
     return lease_->payload;
@@ -125,7 +125,7 @@ const headers& job::headers() const noexcept
     return lease_->headers;
 }
 
-std::optional<std::string_view> job::checkpoint() const noexcept
+std::optional<std::string_view> job::checkpoint_text() const noexcept
 {
     lease_->is_looked_at = true;
     return lease_->checkpoint;

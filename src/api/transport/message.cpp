@@ -82,7 +82,7 @@ void message::drop() noexcept
     }
 }
 
-std::string_view message::payload() const noexcept
+std::string_view message::payload_text() const noexcept
 {
     lease_->is_looked_at = true;
     return lease_->payload;
