@@ -52,7 +52,7 @@ constexpr std::size_t published_together = 1'000;
 asio::awaitable<void> wait_for_one(skein::transport transport, std::size_t& served)
 {
     skein::message message = co_await transport.claim();
-    const skein::message_fence fence = message.detach();
+    const std::string fence = message.detach();
     benchmark::DoNotOptimize(fence);
     ++served;
 }

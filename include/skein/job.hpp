@@ -28,29 +28,6 @@ enum class retry_outcome {
     dead,    ///< that was its last attempt: it is now a dead letter
 };
 
-/// Identifies one claim of one job, for `queue::attach`. Plain values that can be stored or sent.
-/// Each claim raises the job's attempt number and nothing lowers it, so fences of earlier claims
-/// are stale.
-class SKEIN_EXPORT job_fence {
-public:
-    job_fence() = default;
-    /// Restores a fence from its stored values.
-    job_fence(std::int64_t id, std::string worker, std::int64_t attempt)
-        : id_(id), worker_(std::move(worker)), attempt_(attempt)
-    {
-    }
-
-    /// Return the job's id, the worker's name, and the number of the attempt.
-    [[nodiscard]] std::int64_t id() const noexcept { return id_; }
-    [[nodiscard]] const std::string& worker() const noexcept { return worker_; }
-    [[nodiscard]] std::int64_t attempt() const noexcept { return attempt_; }
-
-private:
-    std::int64_t id_ = 0;
-    std::string worker_;
-    std::int64_t attempt_ = 0;
-};
-
 /// A claimed job and its lease. Move-only.
 ///
 /// Dropping an unsettled job gives it back at once: after a throw, when `claim() || timer` loses
@@ -224,7 +201,13 @@ public:
 
     /// Gives up the handle but keeps the lease. `queue::attach` resumes the claim, here or in
     /// another process; otherwise the job comes back when the lease ends.
-    [[nodiscard]] job_fence detach();
+    ///
+    /// Returns: the fence, a text that identifies this claim and can be stored or sent:
+    /// `<id>:<attempt>:<worker>`, such as `17:1:mailer`. The numbers are decimal; the worker's name
+    /// is the rest, whatever its bytes are. These are the values that the SQL functions take and
+    /// return. Each claim raises the job's attempt number and nothing lowers it, so fences of
+    /// earlier claims are stale.
+    [[nodiscard]] std::string detach();
 
 private:
     friend struct port::job_lease;

@@ -22,29 +22,6 @@ struct message_lease;
 
 namespace skein::inline v0_2 {
 
-/// Identifies one claim of one message, for `transport::attach`. Plain values that can be stored or
-/// sent. Each claim makes a new fence; those of earlier claims are stale.
-class SKEIN_EXPORT message_fence {
-public:
-    message_fence() = default;
-    /// Restores a fence from its stored values.
-    message_fence(std::int64_t seq, std::string group, std::string token)
-        : seq_(seq), group_(std::move(group)), token_(std::move(token))
-    {
-    }
-
-    /// The message's position in the order of all messages; never reused.
-    [[nodiscard]] std::int64_t seq() const noexcept { return seq_; }
-    [[nodiscard]] const std::string& group() const noexcept { return group_; }
-    /// Distinguishes this claim from all others.
-    [[nodiscard]] const std::string& token() const noexcept { return token_; }
-
-private:
-    std::int64_t seq_ = 0;
-    std::string group_;
-    std::string token_;
-};
-
 /// A claimed message and its lease. Move-only.
 ///
 /// Dropping an unsettled message gives it back at once: after a throw, when `claim() || timer`
@@ -160,7 +137,13 @@ public:
 
     /// Gives up the handle but keeps the lease. `transport::attach` resumes the claim, here or in
     /// another process; otherwise the message comes back when the lease ends.
-    [[nodiscard]] message_fence detach();
+    ///
+    /// Returns: the fence, a text that identifies this claim and can be stored or sent:
+    /// `<seq>:<token>:<group>`. The number is decimal. The token distinguishes this claim from all
+    /// others. It contains the worker's name, so each `%` in it is written as `%25`, and each `:`
+    /// as `%3A`. The group is the rest, whatever its bytes are. These are the values that the SQL
+    /// functions take and return. Each claim makes a new fence; those of earlier claims are stale.
+    [[nodiscard]] std::string detach();
 
 private:
     friend struct port::message_lease;

@@ -209,11 +209,13 @@ public:
     ///
     /// Dropping the handle gives the job back, as after a claim; the attempt then counts even if
     /// the payload is not read again.
+    /// `fence`: from `job::detach`, or in its format for a claim that was made in SQL.
     /// Returns: the job as it was claimed, with the latest checkpoint. Nothing when the job is of
     /// another queue, or the claim is over: the job was claimed by another worker, finished or
     /// cancelled. A lapsed lease can still be attached until another worker claims the job.
-    /// Throws, cancellation: nothing has changed then; the claim can still be attached.
-    [[nodiscard]] asio::awaitable<std::optional<job>> attach(const job_fence& fence) const;
+    /// Throws: `errc::invalid_argument` from the call itself for a text of another format.
+    /// Cancellation, errors: nothing has changed then; the claim can still be attached.
+    [[nodiscard]] asio::awaitable<std::optional<job>> attach(std::string_view fence) const;
 
     /// Finds a job, whether live, finished or dead. Finished jobs are found as long as they are
     /// kept, see `queue_options::keep_finished`.

@@ -183,11 +183,13 @@ public:
     /// Dropping the handle gives the message back, as after a claim; a counted attempt stays
     /// counted even if the payload is not read again. `message::attempt` has a value if any claim
     /// of the message was counted.
+    /// `fence`: from `message::detach`, or in its format for a claim that was made in SQL.
     /// Returns: the message as it was claimed. Nothing when the claim is over: another worker
     /// claimed the message, or it was finished. A lapsed lease can still be attached until another
     /// worker claims the message.
-    /// Throws, cancellation: nothing has changed then; the claim can still be attached.
-    [[nodiscard]] asio::awaitable<std::optional<message>> attach(const message_fence& fence) const;
+    /// Throws: `errc::invalid_argument` from the call itself for a text of another format.
+    /// Cancellation, errors: nothing has changed then; the claim can still be attached.
+    [[nodiscard]] asio::awaitable<std::optional<message>> attach(std::string_view fence) const;
 
     /// Frees a parked group at once: its oldest message, given back with a delay, can be claimed
     /// before the delay is over. The group keeps its place in the rotation.

@@ -1,5 +1,5 @@
 // Ending and extending the claim of a message. A fence (seq, group, token) is the same here and in
-// C++, see `skein::message_fence`.
+// C++, see `skein::message::detach`.
 
 #include "extension/function.hpp"
 

@@ -215,7 +215,7 @@ TEST_F(InsideACallback, VerbsWithoutAnotherFormAreRefusedToo)
     expect_later("wait", [&] { return results.wait(1); });
     expect_later("wait_within", [&] { return results.wait_within(1s, 1); });
     expect_later("results prune", [&] { return results.prune(); });
-    const job_fence fence = claimed.detach();
+    const std::string fence = claimed.detach();
     expect_later("attach", [&] { return queue.attach(fence); });
 }
 

@@ -4,6 +4,8 @@
 
 #include <gmock/gmock.h>
 
+#include <string>
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -132,9 +134,18 @@ TEST_F(Lease, ThatWasNotDeliveredIsFreeAtOnce)
 
 static_assert(noexcept(message().payload()), "a text is not decoded");
 
+TEST_F(Lease, HasAFenceWithAnyBytesOfItsGroup)
+{
+    const std::string group("a\0:b", 4);
+    db_.run(queue_.publish(group, "1"));
+    const std::string fence = db_.run(queue_.claim()).detach();
+    EXPECT_TRUE(fence.ends_with(':' + group));
+    EXPECT_EQ(db_.run(queue_.attach(fence)).value().group(), group);
+}
+
 TEST_F(Lease, ThatIsDetachedIsKept)
 {
-    const skein::message_fence fence = message_.detach();
+    const std::string fence = message_.detach();
     EXPECT_FALSE(message_);
     message_ = message();
     db_.settle();

@@ -8,6 +8,8 @@
 // waits, and the answer. The next command is read when the one before has been answered. Its wall
 // clock is the machine's, until "serve" puts it forward.
 
+#include "support/fence_text.hpp"
+
 #include <skein/skein.hpp>
 
 #include <SQLiteCpp/Column.h>
@@ -93,7 +95,7 @@ struct session {
 
     std::shared_ptr<forward_clock> clock;
     skein::database database;
-    std::map<std::int64_t, skein::job_fence> jobs;
+    std::map<std::int64_t, std::string> jobs;
     std::map<std::string, std::unique_ptr<skein::listener>> listeners;
     std::map<std::string, std::unique_ptr<skein::consumer>> consumers;
     std::map<std::string, skein::lock_guard> locks;
@@ -156,8 +158,8 @@ std::string keep(session& with, skein::job job)
 {
     const std::string text = std::to_string(job.id()) + " " + std::to_string(job.attempt()) + " " +
                              std::string(job.payload());
-    skein::job_fence fence = job.detach();
-    with.jobs[fence.id()] = std::move(fence);
+    const std::int64_t id = job.id();
+    with.jobs[id] = job.detach();
     return text;
 }
 
@@ -182,7 +184,7 @@ answer adopt(session& with, words given)
 {
     const std::int64_t id = given.number();
     const std::string worker = given.next();
-    with.jobs[id] = skein::job_fence(id, worker, given.number());
+    with.jobs[id] = skein::support::fence_of_job(id, worker, given.number());
     co_return "adopted";
 }
 
@@ -250,7 +252,7 @@ answer send(session& with, words given)
     co_return "sent";
 }
 
-void hand_over(skein::transaction& tx, const skein::message_fence& fence)
+void hand_over(skein::transaction& tx, const skein::support::fence_parts& fence)
 {
     SQLite::Statement insert(tx.database(), "INSERT INTO handed VALUES (?, ?, ?)");
     insert.bind(1, fence.seq());
@@ -265,24 +267,24 @@ answer receive(session& with, words given)
     const std::string worker = given.next();
     skein::message message = co_await transport.claim(worker);
     const std::string text = std::string(message.group()) + " " + std::string(message.payload());
-    const skein::message_fence fence = message.detach();
+    const skein::support::fence_parts fence(message.detach());
     const auto hand = [&](skein::transaction& tx) { hand_over(tx, fence); };
     co_await with.database.transaction(hand);
     co_return text;
 }
 
-skein::message_fence last_handed(skein::transaction& tx)
+std::string last_handed(skein::transaction& tx)
 {
     SQLite::Statement last(tx.database(), "SELECT * FROM handed ORDER BY rowid DESC LIMIT 1");
     last.executeStep();
-    return {last.getColumn(0).getInt64(), last.getColumn(1).getString(),
-            last.getColumn(2).getString()};
+    return skein::support::fence_of_message(
+        last.getColumn(0).getInt64(), last.getColumn(1).getString(), last.getColumn(2).getString());
 }
 
 answer finish(session& with, words /*given*/)
 {
     const skein::transport transport = with.database.transport();
-    const skein::message_fence fence = co_await with.database.transaction(last_handed);
+    const std::string fence = co_await with.database.transaction(last_handed);
     std::optional<skein::message> message = co_await transport.attach(fence);
     if (!message) {
         co_return "no";

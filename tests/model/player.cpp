@@ -1,4 +1,5 @@
 #include "model/player.hpp"
+#include "support/fence_text.hpp"
 
 #include "support/outcome_text.hpp"
 
@@ -82,8 +83,8 @@ void player::say_outcomes(const char* verb, asio::awaitable<Outcomes> work)
     }
 }
 
-template <class Handle, class From, class Fence>
-std::vector<Handle> player::attach_some(const From& from, std::vector<Fence>& fences)
+template <class Handle, class From>
+std::vector<Handle> player::attach_some(const From& from, std::vector<std::string>& fences)
 {
     std::vector<Handle> held;
     for (int left = 1 + pick(3); left != 0 && !fences.empty(); --left) {
@@ -249,7 +250,7 @@ void player::work_as_stranger()
 {
     if (pick(2) == 0 && !job_fences_.empty()) {
         said_ << "a stranger acknowledges";
-        say_job(job_fences_.back().id());
+        say_job(support::fence_parts(job_fences_.back()).id());
         run(subject_->jobs().sweep_expired());
         said_ << ": " << subject_->ack_as_stranger(job_fences_.back());
         job_fences_.pop_back();
@@ -332,8 +333,8 @@ void player::schedule()
     subject_->set_schedule(std::chrono::seconds{pick("period", 1, 6)}, options);
 }
 
-template <class From, class Fence>
-void player::wait_during(const From& from, std::vector<Fence>& fences,
+template <class From>
+void player::wait_during(const From& from, std::vector<std::string>& fences,
                          const std::vector<void (player::*)()>& events)
 {
     const duration lease = pick_seconds("lease", 1, 9);

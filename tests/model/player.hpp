@@ -48,8 +48,8 @@ private:
     void idle();
 
     /// Claims all there is, and lets a worker wait while one of `events` happens.
-    template <class From, class Fence>
-    void wait_during(const From& from, std::vector<Fence>& fences,
+    template <class From>
+    void wait_during(const From& from, std::vector<std::string>& fences,
                      const std::vector<void (player::*)()>& events);
 
     void choose_keys(enqueue_options& options);
@@ -72,8 +72,8 @@ private:
     void say_outcomes(const char* verb, asio::awaitable<Outcomes> work);
 
     /// Takes some of the fences, and returns the handles of those that still hold.
-    template <class Handle, class From, class Fence>
-    std::vector<Handle> attach_some(const From& from, std::vector<Fence>& fences);
+    template <class Handle, class From>
+    std::vector<Handle> attach_some(const From& from, std::vector<std::string>& fences);
 
     std::unique_ptr<subject> subject_;
     std::minstd_rand random_;
@@ -82,8 +82,8 @@ private:
     bool should_wake_ = false;
     bool has_woken_ = false;
     std::vector<std::int64_t> ids_; ///< engines may number their jobs differently
-    std::vector<job_fence> job_fences_;
-    std::vector<message_fence> message_fences_;
+    std::vector<std::string> job_fences_;
+    std::vector<std::string> message_fences_;
 };
 
 } // namespace skein::model

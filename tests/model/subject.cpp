@@ -1,6 +1,7 @@
 #include "model/subject.hpp"
 
 #include "postgres/postgres_fixture.hpp"
+#include "support/fence_text.hpp"
 #include "support/older_program.hpp"
 #include "support/plain_connection.hpp"
 #include "support/run_coroutine.hpp"
@@ -13,6 +14,7 @@
 #include <limits>
 #include <optional>
 #include <stop_token>
+#include <string>
 
 namespace skein::model {
 
@@ -189,12 +191,13 @@ public:
         return held ? held->event : "nothing";
     }
 
-    bool ack_as_stranger(const job_fence& fence) override
+    bool ack_as_stranger(const std::string& fence) override
     {
+        const support::fence_parts parts(fence);
         return !support::plain_connection(path_)
                     .sql("PRAGMA synchronous = off; DELETE FROM _honker_live WHERE id = " +
-                         std::to_string(fence.id()) + " AND state = 'processing' AND attempts = " +
-                         std::to_string(fence.attempt()) + " RETURNING id")
+                         std::to_string(parts.id()) + " AND state = 'processing' AND attempts = " +
+                         std::to_string(parts.attempt()) + " RETURNING id")
                     .empty();
     }
 
@@ -270,7 +273,7 @@ void subject::enqueue_as_stranger(const std::string& payload)
     support::run_coroutine(context, jobs().enqueue(payload));
 }
 
-bool subject::ack_as_stranger(const job_fence& fence)
+bool subject::ack_as_stranger(const std::string& fence)
 {
     std::optional<job> held = support::run_coroutine(context, jobs().attach(fence));
     return held && support::run_coroutine(context, held->ack());

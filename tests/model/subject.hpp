@@ -43,7 +43,7 @@ public:
     virtual std::string claim_as_stranger(duration lease, bool dies) = 0;
 
     /// Acknowledges a job as such a program. Returns whether the claim still held.
-    virtual bool ack_as_stranger(const job_fence& fence);
+    virtual bool ack_as_stranger(const std::string& fence);
 
     /// Replaces the only schedule by one whose moments are the multiples of `period`, a divisor of
     /// a minute.

@@ -1,6 +1,7 @@
 // What two hosts do at the same moment. An open transaction makes that moment last.
 
 #include "postgres/postgres_fixture.hpp"
+#include "support/fence_text.hpp"
 
 #include <skein/postgres/outbox.hpp>
 
@@ -61,7 +62,8 @@ TEST_F(PostgresRace, OfAClaimAndAMoreUrgentJobKeepsTheLimit)
     other_.sql("COMMIT");
     urgent.get();
     EXPECT_FALSE(sync_wait(jobs_.try_claim()));
-    EXPECT_TRUE(sync_wait(sync_wait(jobs_.attach({first, "w", 1})).value().ack()));
+    EXPECT_TRUE(
+        sync_wait(sync_wait(jobs_.attach(support::fence_of_job(first, "w", 1))).value().ack()));
     EXPECT_TRUE(sync_wait(jobs_.try_claim()));
 }
 

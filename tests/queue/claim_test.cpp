@@ -1,4 +1,5 @@
 #include "queue/queue_fixture.hpp"
+#include "support/fence_text.hpp"
 #include "support/statement_counter.hpp"
 
 #include <vector>
@@ -200,7 +201,7 @@ TEST_F(QueueClaim, CountsAnAttemptThatNobodyFinished)
 {
     const std::int64_t id = enqueue("null", {.max_attempts = 2});
     for (int attempt = 1; attempt <= 2; ++attempt) {
-        EXPECT_EQ(claim({.visibility = 1s}).detach().attempt(), attempt);
+        EXPECT_EQ(support::fence_parts(claim({.visibility = 1s}).detach()).attempt(), attempt);
         db_.advance(2s);
     }
     EXPECT_FALSE(db_.run(queue_.try_claim()));

@@ -1,4 +1,5 @@
 #include "queue/dead_letter_fixture.hpp"
+#include "support/fence_text.hpp"
 
 #include <limits>
 #include <optional>
@@ -198,7 +199,7 @@ TEST_F(DeadLetters, ThatAreRedrivenCannotBeFinishedByTheOldWorker)
     const std::int64_t made = db_.run(letters_.redrive(id)).value();
     const job again = claim({.worker = "w"});
     EXPECT_EQ(again.id(), made);
-    EXPECT_FALSE(db_.run(queue_.attach(job_fence(id, "w", 1))));
+    EXPECT_FALSE(db_.run(queue_.attach(support::fence_of_job(id, "w", 1))));
     EXPECT_EQ(state_of(made), "processing");
 }
 

@@ -1,4 +1,5 @@
 #include "queue/queue_fixture.hpp"
+#include "support/fence_text.hpp"
 
 #include <chrono>
 #include <limits>
@@ -28,7 +29,7 @@ protected:
     std::int64_t lease(std::chrono::seconds visibility)
     {
         const std::int64_t id = enqueue("null", {.priority = 100});
-        EXPECT_EQ(claim({.visibility = visibility}).detach().id(), id);
+        EXPECT_EQ(support::fence_parts(claim({.visibility = visibility}).detach()).id(), id);
         return id;
     }
 
@@ -253,7 +254,7 @@ TEST_F(QueueInspection, TellsNoMomentForWhatNobodyWillClaim)
 {
     enqueue("null", {.expires_in = 5s});
     const std::int64_t last = enqueue("null", {.priority = 1, .max_attempts = 1});
-    EXPECT_EQ(claim().detach().id(), last);
+    EXPECT_EQ(support::fence_parts(claim().detach()).id(), last);
     EXPECT_EQ(next_due(), at(100));
     db_.advance(5s);
     EXPECT_EQ(next_due(), std::nullopt);

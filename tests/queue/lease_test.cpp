@@ -1,4 +1,5 @@
 #include "queue/queue_fixture.hpp"
+#include "support/fence_text.hpp"
 
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
@@ -7,6 +8,7 @@
 #include <asio/use_awaitable.hpp>
 
 #include <stdexcept>
+#include <string>
 
 namespace {
 
@@ -102,14 +104,21 @@ TEST_F(JobLease, ThatIsDetachedIsKept)
 
 static_assert(noexcept(job().payload()) && noexcept(job().checkpoint()), "texts are not decoded");
 
+TEST_F(JobLease, HasAFenceWithAnyBytesOfItsWorker)
+{
+    const std::int64_t id = enqueue();
+    const std::string fence = claim({.worker = std::string_view("a\0:b", 4)}).detach();
+    EXPECT_EQ(support::fence_parts(fence).worker(), std::string("a\0:b", 4));
+    EXPECT_EQ(db_.run(queue_.attach(fence)).value().id(), id);
+}
+
 TEST_F(JobLease, ThatIsDetachedCanBeAttachedByAnotherProcess)
 {
     const std::int64_t id = enqueue("7");
-    const job_fence fence = claim().detach();
-    const job_fence sent(fence.id(), fence.worker(), fence.attempt());
+    const std::string fence = claim().detach();
     support::manual_database elsewhere(db_.path(), support::manual_database::quick(),
                                        db_.clock_to_share());
-    job held = elsewhere.run(elsewhere.database().queue("q").attach(sent)).value();
+    job held = elsewhere.run(elsewhere.database().queue("q").attach(fence)).value();
     EXPECT_EQ(held.payload(), "7");
     EXPECT_TRUE(elsewhere.run(held.ack()));
     EXPECT_EQ(state_of(id), "gone");

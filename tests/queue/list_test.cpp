@@ -1,4 +1,5 @@
 #include "queue/queue_fixture.hpp"
+#include "support/fence_text.hpp"
 #include "support/refusal.hpp"
 
 #include <chrono>
@@ -61,7 +62,7 @@ protected:
     std::int64_t lease(std::chrono::seconds visibility)
     {
         const std::int64_t id = enqueue("null", {.priority = 100});
-        EXPECT_EQ(claim({.visibility = visibility}).detach().id(), id);
+        EXPECT_EQ(support::fence_parts(claim({.visibility = visibility}).detach()).id(), id);
         return id;
     }
 

@@ -1,4 +1,5 @@
 #include "queue/queue_fixture.hpp"
+#include "support/fence_text.hpp"
 #include "support/statement_counter.hpp"
 
 #include <asio/error.hpp>
@@ -40,7 +41,7 @@ TEST_F(QueueSweep, MakesDeadLettersOfAllJobsThatHaveExpired)
 TEST_F(QueueSweep, LeavesAJobToItsWorkerWhileTheLeaseHolds)
 {
     const std::int64_t id = enqueue("null", {.expires_in = 5s});
-    EXPECT_EQ(claim({.visibility = 20s}).detach().id(), id);
+    EXPECT_EQ(support::fence_parts(claim({.visibility = 20s}).detach()).id(), id);
     db_.advance(20s);
     EXPECT_EQ(sweep(), 0U);
     db_.advance(1s);

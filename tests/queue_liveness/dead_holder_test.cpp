@@ -2,6 +2,7 @@
 // commits, and nobody makes a new claim.
 
 #include "queue/queue_fixture.hpp"
+#include "support/fence_text.hpp"
 #include "support/statement_counter.hpp"
 
 #include <algorithm>
@@ -26,7 +27,7 @@ protected:
     std::int64_t lose(const enqueue_options& options, std::chrono::seconds visibility = 30s)
     {
         const std::int64_t id = enqueue("\"lost\"", options);
-        EXPECT_EQ(claim({.visibility = visibility}).detach().id(), id);
+        EXPECT_EQ(support::fence_parts(claim({.visibility = visibility}).detach()).id(), id);
         return id;
     }
 
@@ -249,7 +250,7 @@ TEST_F(DeadHolder, DoesNotKeepItsScheduleFromGoingOn)
         schedules.add("s", "q", "@every 1m", "null", {.max_attempts = 1, .skips_overlap = true}));
     auto ticking = db_.start(schedules.run());
     db_.advance(1min);
-    const std::int64_t lost = claim({.visibility = 90s}).detach().id();
+    const std::int64_t lost = support::fence_parts(claim({.visibility = 90s}).detach()).id();
     db_.advance(1min);
     EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "1") << "it may still run";
     db_.advance(1min);

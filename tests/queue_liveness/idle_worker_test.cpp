@@ -5,6 +5,7 @@
 //     SKEIN_IDLE_WORKER_STEPS=100000 SKEIN_IDLE_WORKER_SEED=1000 queue_liveness_tests
 
 #include "store/keyed_jobs_model.hpp"
+#include "support/fence_text.hpp"
 #include "support/manual_database.hpp"
 #include "support/plain_connection.hpp"
 
@@ -65,7 +66,7 @@ private:
     {
         while (true) {
             job taken = co_await from.claim("w");
-            const job_fence fence = taken.detach();
+            const support::fence_parts fence(taken.detach());
             claimed->push_back({fence.id(), fence.worker(), fence.attempt()});
         }
     }
@@ -160,7 +161,8 @@ private:
 
     std::optional<job> attach(const rules::job_fence& known)
     {
-        const job_fence fence(known.id, known.worker_id, known.attempts.value());
+        const std::string fence =
+            support::fence_of_job(known.id, known.worker_id, known.attempts.value());
         std::optional<job> held = db_.run(workers_[0].queue().attach(fence));
         return held ? std::move(held) : db_.run(workers_[1].queue().attach(fence));
     }

@@ -74,7 +74,7 @@ TEST_F(Closing, RefusesEveryOperationThatComesLater)
 {
     publish("m");
     message held = finish(queue_.claim());
-    const skein::message_fence fence(1, "g", "token");
+    const std::string fence = "1:token:g";
     db_.run(db_.database().close());
     const auto expect_closed = [this](auto awaited) {
         auto started = db_.start(std::move(awaited));

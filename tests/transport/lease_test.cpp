@@ -1,4 +1,7 @@
+#include "support/fence_text.hpp"
 #include "transport/transports.hpp"
+
+#include <string>
 
 namespace skein::conformance {
 
@@ -26,13 +29,13 @@ protected:
         return {before.value(), now.value()};
     }
 
-    message_fence claim_and_detach(std::string_view worker = "w1")
+    std::string claim_and_detach(std::string_view worker = "w1")
     {
         auto& database = this->queue.database();
         return database.run(this->queue.transport().try_claim({.worker = worker})).value().detach();
     }
 
-    std::optional<message> attach(const message_fence& fence)
+    std::optional<message> attach(const std::string& fence)
     {
         return this->queue.database().run(this->queue.transport().attach(fence));
     }
@@ -186,16 +189,16 @@ TYPED_TEST(TransportLease, NackAfterAck)
 TYPED_TEST(TransportLease, UnknownLease)
 {
     this->queue.publish("g", "m");
-    EXPECT_FALSE(this->attach({4711, "g", "w1#0"}));
-    EXPECT_FALSE(this->attach({}));
+    EXPECT_FALSE(this->attach("4711:w1#0:g"));
+    EXPECT_FALSE(this->attach("0::"));
     EXPECT_EQ(this->queue.claim_payload(), "m");
 }
 
 TYPED_TEST(TransportLease, UnclaimedMessageCannotBeAttached)
 {
     this->queue.publish("g", "m");
-    EXPECT_FALSE(this->attach({1, "g", ""}));
-    EXPECT_FALSE(this->attach({1, "g", "w1"}));
+    EXPECT_FALSE(this->attach("1::g"));
+    EXPECT_FALSE(this->attach("1:w1:g"));
     EXPECT_EQ(this->queue.claim_payload(), "m");
 }
 
@@ -203,8 +206,9 @@ TYPED_TEST(TransportLease, AttachWrongGroup)
 {
     this->queue.publish("g", "m");
     this->queue.publish("h", "m");
-    const message_fence right = this->claim_and_detach();
-    EXPECT_FALSE(this->attach({right.seq(), "h", right.token()}));
+    const std::string right = this->claim_and_detach();
+    const support::fence_parts parts(right);
+    EXPECT_FALSE(this->attach(support::fence_of_message(parts.seq(), "h", parts.token())));
     EXPECT_EQ(this->queue.claim().value().group, "h");
     EXPECT_TRUE(this->ack(this->attach(right).value()));
 }
@@ -271,7 +275,7 @@ TYPED_TEST(TransportLease, LeaseSurvivesRestart)
 TYPED_TEST(TransportLease, FenceSurvivesRestart)
 {
     this->queue.publish("g", "m");
-    const message_fence fence = this->claim_and_detach();
+    const std::string fence = this->claim_and_detach();
     this->queue.reopen();
     EXPECT_TRUE(this->ack(this->attach(fence).value()));
     this->queue.set_time(1000);
@@ -281,9 +285,10 @@ TYPED_TEST(TransportLease, FenceSurvivesRestart)
 TYPED_TEST(TransportLease, IsNewWithEveryClaim)
 {
     this->queue.publish("g", "m");
-    const message_fence first = this->claim_and_detach("same worker");
-    static_cast<void>(this->attach(first)); // given back
-    const message_fence second = this->claim_and_detach("same worker");
+    const std::string fence = this->claim_and_detach("same worker");
+    const support::fence_parts first(fence);
+    static_cast<void>(this->attach(fence)); // given back
+    const support::fence_parts second(this->claim_and_detach("same worker"));
     EXPECT_EQ(first.seq(), second.seq());
     EXPECT_NE(first.token(), second.token());
     EXPECT_TRUE(first.token().starts_with("same worker#"));

@@ -143,7 +143,7 @@ TEST_F(TransportTables, NoCreateSchema)
     const std::error_code refused = make_error_code(errc::storage_failure);
     auto publish = database.start(transport.publish("g", "m"));
     auto claim = database.start(transport.try_claim());
-    auto attach = database.start(transport.attach(message_fence(1, "g", "t")));
+    auto attach = database.start(transport.attach("1:t:g"));
     database.settle();
     EXPECT_EQ(publish.error(), refused);
     EXPECT_EQ(claim.error(), refused);

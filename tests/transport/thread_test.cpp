@@ -1,3 +1,4 @@
+#include "support/fence_text.hpp"
 #include "support/run_coroutine.hpp"
 #include "support/temporary_directory.hpp"
 
@@ -152,7 +153,7 @@ TEST_F(TransportAcrossThreads, ExclusivityUnderThreadsWithOneDatabase)
 asio::awaitable<std::string> claim_group(transport from)
 {
     message claimed = co_await from.claim();
-    const message_fence fence = claimed.detach();
+    const support::fence_parts fence(claimed.detach());
     co_return fence.group();
 }
 

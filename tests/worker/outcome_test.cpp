@@ -278,7 +278,7 @@ TEST_F(Outcome, IsTheHandlersWhenItMovesTheJobAway)
 
 TEST_F(Outcome, IsTheHandlersWhenItDetachesTheJob)
 {
-    job_fence fence;
+    std::string fence;
     const auto handler = [&](job& held) -> asio::awaitable<void> {
         fence = held.detach();
         co_return;

@@ -1,5 +1,6 @@
 #include <skein/job.hpp>
 
+#include "arguments/fences.hpp"
 #include "arguments/jobs.hpp"
 #include "arguments/misuse.hpp"
 #include "arguments/texts.hpp"
@@ -242,10 +243,10 @@ bool job::save_checkpoint(transaction& tx, const new_payload& state)
     return runtime::run_in(tx.open_, *lease_->queue->engine(), saving(lease_, state.text()));
 }
 
-job_fence job::detach()
+std::string job::detach()
 {
+    std::string fence = arguments::fence_text(lease_->fence);
     lease_->is_kept = true;
-    job_fence fence(lease_->fence.id, lease_->fence.worker_id, *lease_->fence.attempts);
     lease_.reset();
     return fence;
 }

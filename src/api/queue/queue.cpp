@@ -1,5 +1,6 @@
 #include <skein/queue.hpp>
 
+#include "arguments/fences.hpp"
 #include "arguments/jobs.hpp"
 #include "arguments/pages.hpp"
 #include "port/job_lease.hpp"
@@ -220,10 +221,10 @@ std::vector<bool> queue::snooze_many(transaction& tx, std::span<const job> jobs,
     return have_acted(finish_many_in(tx.open_, *state_, jobs, job_endings::snooze(delay)));
 }
 
-asio::awaitable<std::optional<job>> queue::attach(const job_fence& fence) const
+asio::awaitable<std::optional<job>> queue::attach(std::string_view fence) const
 {
-    return attached(runtime::await_request(
-        state_->engine(), state_->attach({fence.id(), fence.worker(), fence.attempt()})));
+    return attached(runtime::await_request(state_->engine(),
+                                           state_->attach(arguments::checked_job_fence(fence))));
 }
 
 asio::awaitable<std::optional<job_info>> queue::find(std::int64_t id) const

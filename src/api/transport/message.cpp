@@ -1,11 +1,13 @@
 #include <skein/message.hpp>
 
+#include "arguments/fences.hpp"
 #include "arguments/messages.hpp"
 #include "port/message_lease.hpp"
 #include "runtime/awaiting.hpp"
 #include "runtime/epoch.hpp"
 #include "runtime/open_transaction.hpp"
 
+#include <string>
 #include <vector>
 
 namespace skein::inline v0_2 {
@@ -163,10 +165,10 @@ bool message::extend(transaction& tx, duration visibility)
     return finish_in(tx.open_, lease_, message_endings::extend(visibility));
 }
 
-message_fence message::detach()
+std::string message::detach()
 {
+    std::string fence = arguments::fence_text(lease_->fence);
     lease_->is_kept = true;
-    message_fence fence(lease_->fence.seq, lease_->fence.group_id, lease_->fence.locked_by);
     lease_.reset();
     return fence;
 }

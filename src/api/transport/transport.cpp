@@ -1,6 +1,7 @@
 #include <skein/transport.hpp>
 
 #include "arguments/claims.hpp"
+#include "arguments/fences.hpp"
 #include "arguments/messages.hpp"
 #include "arguments/pages.hpp"
 #include "arguments/texts.hpp"
@@ -205,10 +206,10 @@ std::vector<bool> transport::extend_many(transaction& tx, std::span<const messag
     return finish_many_in(tx.open_, *state_, messages, message_endings::extend(visibility));
 }
 
-asio::awaitable<std::optional<message>> transport::attach(const message_fence& fence) const
+asio::awaitable<std::optional<message>> transport::attach(std::string_view fence) const
 {
     return attached(runtime::await_request(
-        state_->engine(), state_->attach({fence.seq(), fence.group(), fence.token()})));
+        state_->engine(), state_->attach(arguments::checked_message_fence(fence))));
 }
 
 asio::awaitable<bool> transport::unpark(std::string_view group) const

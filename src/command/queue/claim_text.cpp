@@ -13,9 +13,8 @@ namespace skein::command {
 
 std::string text_of(const kept_claim& claim)
 {
-    return text::percent_encoded(claim.queue) + ':' + std::to_string(claim.fence.id()) + ':' +
-           std::to_string(claim.fence.attempt()) + ':' +
-           text::percent_encoded(claim.fence.worker());
+    return text::percent_encoded(claim.queue) + ':' + std::to_string(claim.id) + ':' +
+           std::to_string(claim.attempt) + ':' + text::percent_encoded(claim.worker);
 }
 
 kept_claim parse_claim(std::string_view claim)
@@ -33,8 +32,12 @@ kept_claim parse_claim(std::string_view claim)
                                              "' is no claim. `skein claim` prints one in its "
                                              "first line, such as emails:17:1:shell");
     }
-    return {text::percent_decoded(parts[0]),
-            job_fence(*id, text::percent_decoded(parts[3]), *attempt)};
+    return {text::percent_decoded(parts[0]), *id, *attempt, text::percent_decoded(parts[3])};
+}
+
+std::string fence_of(const kept_claim& claim)
+{
+    return std::to_string(claim.id) + ':' + std::to_string(claim.attempt) + ':' + claim.worker;
 }
 
 } // namespace skein::command

@@ -1,7 +1,6 @@
 #pragma once
 
-#include <skein/job.hpp>
-
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -10,7 +9,9 @@ namespace skein::command {
 /// A claim of a job, as scripts keep it between `claim` and `ack`.
 struct kept_claim {
     std::string queue;
-    job_fence fence;
+    std::int64_t id = 0;
+    std::int64_t attempt = 0;
+    std::string worker;
 };
 
 /// Returns it as a text without spaces or quotes: "emails:17:1:shell".
@@ -18,5 +19,8 @@ struct kept_claim {
 
 /// Reads that text. Throws `failure` for any other.
 [[nodiscard]] kept_claim parse_claim(std::string_view claim);
+
+/// Returns what `queue::attach` takes.
+[[nodiscard]] std::string fence_of(const kept_claim& claim);
 
 } // namespace skein::command

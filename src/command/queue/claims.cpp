@@ -52,8 +52,7 @@ asio::awaitable<exit_code> claim(session here, claim_arguments given)
         co_return exit_code::nothing;
     }
     // If nobody reads this, the job is given back.
-    print(here.out, *job,
-          text_of({given.queue, job_fence(job->id(), given.worker, job->attempt())}));
+    print(here.out, *job, text_of({given.queue, job->id(), job->attempt(), given.worker}));
     static_cast<void>(job->detach());
     co_return exit_code::done;
 }
@@ -62,7 +61,8 @@ asio::awaitable<exit_code> claim(session here, claim_arguments given)
 asio::awaitable<skein::job> claimed_job(any_database db, std::string text)
 {
     const kept_claim claim = parse_claim(text);
-    std::optional<skein::job> job = co_await db.queue(claim.queue).attach(claim.fence);
+    const std::string fence = fence_of(claim);
+    std::optional<skein::job> job = co_await db.queue(claim.queue).attach(fence);
     if (!job) {
         throw failure(exit_code::nothing, "the claim is over: the job is done, was cancelled, or "
                                           "another worker has it. Nothing was changed");

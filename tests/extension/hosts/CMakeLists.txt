@@ -47,6 +47,7 @@ if(NOT status EQUAL 0)
 endif()
 
 add_executable(skein_interop ../interop_main.cpp)
+target_include_directories(skein_interop PRIVATE ../..)
 target_link_libraries(skein_interop PRIVATE skein::skein)
 set_target_properties(skein_interop PROPERTIES CXX_EXTENSIONS OFF)
 
