@@ -38,9 +38,9 @@ asio::awaitable<void> work(skein::database db, std::stop_source stopper)
             stopper.request_stop();
         }
     };
-    const skein::message_work orders{.max_attempts = 2,
-                                     .destination = {.dead_letters_of = "orders"}};
-    const skein::worker_options options{.backoff = {.initial = 10ms}, .messages = orders};
+    const skein::worker_options options{.backoff = {.initial = 10ms},
+                                        .max_attempts = 2,
+                                        .destination = {.dead_letters_of = "orders"}};
     co_await skein::run(db.transport(), handle, options, stopper.get_token());
 
     for (const skein::job_info& letter : co_await db.queue("orders").dead_letters().list()) {

@@ -115,12 +115,11 @@ template <class Handler>
 /// and returns nothing. Messages of one group are handled one at a time, in order; different groups
 /// in parallel.
 ///
-/// `worker_options::messages` selects groups by priority and routing key, limits the attempts, and
-/// names the destination of messages that have failed for good:
+/// The last members of `worker_options` select groups by priority and routing key, limit the
+/// attempts, and name the destination of messages that have failed for good:
 ///
-///     const skein::message_work work{.max_attempts = 5,
-///                                    .destination = {.dead_letters_of = "orders"}};
-///     co_await skein::run(orders, handle, {.concurrency = 20, .messages = work});
+///     co_await skein::run(orders, handle,
+///                         {.max_attempts = 5, .destination = {.dead_letters_of = "orders"}});
 ///
 /// When the handler fails, its message is given back with the pause of `worker_options::backoff`.
 /// After its last attempt, after a `permanent_failure`, or if its payload cannot be decoded, the

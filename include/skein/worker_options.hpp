@@ -13,24 +13,6 @@
 
 namespace skein::inline v0_2 {
 
-/// Which messages `run` takes from a transport, and what it does with those that fail for good.
-struct message_work {
-    // As in `claim_options`.
-    int min_priority = 0;
-    std::optional<std::span<const std::string_view>> routing_keys = {};
-    bool or_without_key = false;
-
-    /// How many attempts a message gets, across all workers, before it moves to `destination`; 1 or
-    /// more. The file counts them, so a message that kills its worker each time moves there, too.
-    /// Snoozes and stops do not count. Absent: no limit, and nothing is counted.
-    std::optional<std::int64_t> max_attempts = {};
-
-    /// Where a message goes that has failed for good, so that its group can go on; required with
-    /// `max_attempts`. If it names nothing, such a message blocks its group and is tried again
-    /// after `backoff.max`.
-    message_destination destination = {};
-};
-
 /// How `run` works. Where a duration is a limit, the longest duration means no limit.
 struct worker_options {
     /// How many handlers run at once; 1 to 1000. Only as many jobs are leased; none are prefetched.
@@ -62,8 +44,23 @@ struct worker_options {
     /// is removed.
     std::optional<duration> result_ttl = std::chrono::days{7};
 
-    /// For transports only: on a queue, `run` throws `errc::invalid_argument`.
-    message_work messages = {};
+    // The rest is for transports only: which messages `run` takes, and what it does with those that
+    // fail for good. If one of these is set for a queue, `run` throws `errc::invalid_argument`.
+
+    /// Select groups, as in `claim_options`.
+    int min_priority = 0;
+    std::optional<std::span<const std::string_view>> routing_keys = {};
+    bool or_without_key = false;
+
+    /// How many attempts a message gets, across all workers, before it moves to `destination`; 1 or
+    /// more. The file counts them, so a message that kills its worker each time moves there, too.
+    /// Snoozes and stops do not count. Absent: no limit, and nothing is counted.
+    std::optional<std::int64_t> max_attempts = {};
+
+    /// Where a message goes that has failed for good, so that its group can go on; required with
+    /// `max_attempts`. If it names nothing, such a message blocks its group and is tried again
+    /// after `backoff.max`.
+    message_destination destination = {};
 };
 
 } // namespace skein::inline v0_2

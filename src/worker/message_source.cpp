@@ -20,26 +20,25 @@ const message_task& message_of(const task& held)
     return static_cast<const message_task&>(held);
 }
 
-std::int64_t checked_max_attempts(const message_work& work)
+std::int64_t checked_max_attempts(const worker_options& work)
 {
     if (!work.max_attempts) {
         return 0;
     }
     if (*work.max_attempts < 1) {
-        throw error(errc::invalid_argument,
-                    "messages.max_attempts: " + std::to_string(*work.max_attempts) +
-                        " is not accepted; 1 or more is");
+        throw error(errc::invalid_argument, "max_attempts: " + std::to_string(*work.max_attempts) +
+                                                " is not accepted; 1 or more is");
     }
     if (!arguments::names_something(work.destination)) {
         throw error(errc::invalid_argument,
-                    "messages.max_attempts: there is no destination for messages that were tried "
-                    "so often; messages.destination with dead_letters_of or group is accepted");
+                    "max_attempts: there is no destination for messages that were tried "
+                    "so often; destination with dead_letters_of or group is accepted");
     }
     return *work.max_attempts;
 }
 
 port::message_wish checked_wish(const port::transport& from, const run_settings& settings,
-                                const message_work& work)
+                                const worker_options& work)
 {
     claim_options options;
     options.worker = settings.worker;
@@ -105,7 +104,7 @@ port::message_ending message_task::ending_of(const verdict& how) const
 }
 
 message_source::message_source(std::shared_ptr<const port::transport> from, run_settings settings,
-                               const message_work& work, handler_function<message> handler)
+                               const worker_options& work, handler_function<message> handler)
     : from_(std::move(from)), handler_(std::move(handler)),
       max_attempts_(checked_max_attempts(work)),
       place_(arguments::names_something(work.destination)

@@ -51,7 +51,7 @@ class message_source final : public task_source {
 public:
     /// Throws `errc::invalid_argument`.
     message_source(std::shared_ptr<const port::transport> from, run_settings settings,
-                   const message_work& work, handler_function<message> handler);
+                   const worker_options& work, handler_function<message> handler);
 
     const std::shared_ptr<runtime::engine>& engine() const noexcept override
     {

@@ -28,7 +28,7 @@ using task_sources = std::vector<std::shared_ptr<task_source>>;
 task_sources sources_of(const queue_choice& from, const handler_function<job>& handler,
                         const worker_options& options, const run_settings& settings)
 {
-    require_no_messages(options.messages);
+    require_no_messages(options);
     task_sources all;
     for (const auto& each : port::job_claims::of(from)->by_database()) {
         each->engine()->require_home();
@@ -44,8 +44,7 @@ task_sources sources_of(const transport& from, handler_function<message> handler
     const std::shared_ptr<const port::transport>& where = port::transport::of(from);
     where->engine()->require_home();
     where->engine()->require_outside_callback();
-    return {
-        std::make_shared<message_source>(where, settings, options.messages, std::move(handler))};
+    return {std::make_shared<message_source>(where, settings, options, std::move(handler))};
 }
 
 asio::awaitable<void> work(task_sources from, run_settings settings, std::stop_token stop)

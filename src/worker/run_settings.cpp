@@ -1,5 +1,7 @@
 #include "worker/run_settings.hpp"
 
+#include "arguments/claims.hpp"
+#include "arguments/jobs.hpp"
 #include "arguments/lengths.hpp"
 #include "arguments/messages.hpp"
 
@@ -95,13 +97,16 @@ run_settings checked_settings(const worker_options& options, run_mode mode)
     return checked;
 }
 
-void require_no_messages(const message_work& work)
+void require_no_messages(const worker_options& options)
 {
-    const bool is_given = work.min_priority != 0 || work.routing_keys || work.or_without_key ||
-                          work.max_attempts || arguments::names_something(work.destination);
-    if (is_given) {
-        throw error(errc::invalid_argument, "messages: not accepted for the jobs of a queue; "
-                                            "accepted where run works on a transport");
+    arguments::require_no_messages({.min_priority = options.min_priority,
+                                    .routing_keys = options.routing_keys,
+                                    .or_without_key = options.or_without_key});
+    if (options.max_attempts) {
+        arguments::refuse_for_jobs("max_attempts");
+    }
+    if (arguments::names_something(options.destination)) {
+        arguments::refuse_for_jobs("destination");
     }
 }
 

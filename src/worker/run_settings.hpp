@@ -37,7 +37,7 @@ struct run_settings {
 [[nodiscard]] run_settings checked_settings(const worker_options& options, run_mode mode);
 
 /// Throws `errc::invalid_argument` if any option for messages is set: a queue has none.
-void require_no_messages(const message_work& work);
+void require_no_messages(const worker_options& options);
 
 /// Throws `errc::invalid_argument` if leases are shorter than a second.
 void require_lease(duration visibility);

@@ -201,9 +201,9 @@ TYPED_TEST(Worker, HandlesMessagesInOrderAndMovesThoseThatFailForGood)
         }
         co_return;
     };
-    const message_work twice{.max_attempts = 2, .destination = {.dead_letters_of = "q"}};
-    auto run =
-        this->start(skein::run(mails, handler, {.backoff = this->short_pauses, .messages = twice}));
+    const worker_options twice{
+        .backoff = this->short_pauses, .max_attempts = 2, .destination = {.dead_letters_of = "q"}};
+    auto run = this->start(skein::run(mails, handler, twice));
     this->pass(3s);
     EXPECT_THAT(this->seen_, ElementsAre("1", "2", "2", "3"));
     EXPECT_EQ(this->run(this->queue_.dead_letters().list()).at(0).payload, "2");

@@ -92,9 +92,9 @@ asio::awaitable<void> work_on_messages(arguments given)
 {
     const database db(given.at(0), patient(durability::off));
     const auto handler = [&](message& taken) { return note_message(db, taken); };
-    const worker_options options{
-        .concurrency = std::stoul(given.at(1)),
-        .messages = {.max_attempts = 2, .destination = {.dead_letters_of = "q"}}};
+    const worker_options options{.concurrency = std::stoul(given.at(1)),
+                                 .max_attempts = 2,
+                                 .destination = {.dead_letters_of = "q"}};
     const auto executor = co_await asio::this_coro::executor;
     const stop_at_sigterm stop(executor);
     say("ready");

@@ -28,10 +28,10 @@ protected:
     }
 
     template <class Handler>
-    support::operation<void> work(const Handler& handler, const message_work& messages)
+    support::operation<void> work(const Handler& handler, worker_options options)
     {
-        auto started = db_.start(skein::run(
-            mails_, handler, {.backoff = {.initial = 1s, .max = 8s}, .messages = messages}));
+        options.backoff = {.initial = 1s, .max = 8s};
+        auto started = db_.start(skein::run(mails_, handler, options));
         db_.settle();
         return started;
     }
@@ -50,7 +50,7 @@ protected:
     std::size_t messages() { return db_.run(mails_.counts()).messages; }
 
     skein::transport mails_ = db_.database().transport();
-    const message_work twice_{.max_attempts = 2, .destination = {.dead_letters_of = "q"}};
+    const worker_options twice_{.max_attempts = 2, .destination = {.dead_letters_of = "q"}};
     std::vector<std::string> seen_;
 };
 
@@ -181,9 +181,8 @@ TEST_F(MessageFailure, KeepsTheOrderOfItsGroupWithTwoWorkers)
             throw permanent_failure("a multiple of three");
         }
     };
-    const worker_options options{.messages = twice_};
-    auto here = db_.start(skein::run(mails_, handler, options));
-    auto there = beside.start(skein::run(beside.database().transport(), handler, options));
+    auto here = db_.start(skein::run(mails_, handler, twice_));
+    auto there = beside.start(skein::run(beside.database().transport(), handler, twice_));
     for (int turn = 0; turn < 1000 && messages() != 0; ++turn) {
         db_.advance(1ms);
         beside.settle();
@@ -209,17 +208,16 @@ TEST_F(MessageFailure, IsNotWhatAnotherWorkerTakes)
         seen_.emplace_back(payload);
         co_return;
     };
-    const auto taken = [&](const message_work& messages) {
+    const auto taken = [&](const worker_options& options) {
         seen_.clear();
-        auto run = work(handler, messages);
+        auto run = work(handler, options);
         stop(run);
         return seen_;
     };
     support::operation<void> run = [&] {
         std::vector<std::string> keys{"a"}; // owned from the call on
         const std::vector<std::string_view> views(keys.begin(), keys.end());
-        return db_.start(
-            skein::run(mails_, handler, {.messages = {.min_priority = 1, .routing_keys = views}}));
+        return db_.start(skein::run(mails_, handler, {.min_priority = 1, .routing_keys = views}));
     }();
     db_.settle();
     EXPECT_THAT(seen_, ElementsAre("high"));
@@ -233,10 +231,10 @@ TEST_F(MessageFailure, IsNotWhatAnotherWorkerTakes)
 TEST_F(MessageFailure, OptionsThatMakeNoSenseAreRefused)
 {
     const auto handler = [](std::string_view) -> asio::awaitable<void> { co_return; };
-    const auto start_with = [&](const message_work& messages) {
-        return skein::run(mails_, handler, {.messages = messages});
+    const auto start_with = [&](const worker_options& options) {
+        return skein::run(mails_, handler, options);
     };
-    expect_refused("messages.destination with dead_letters_of or group",
+    expect_refused("destination with dead_letters_of or group",
                    [&] { return start_with({.max_attempts = 3}); });
     expect_refused("max_attempts: 0", [&] {
         return start_with({.max_attempts = 0, .destination = {.dead_letters_of = "q"}});
@@ -245,11 +243,15 @@ TEST_F(MessageFailure, OptionsThatMakeNoSenseAreRefused)
     expect_refused("names neither",
                    [&] { return start_with({.destination = {.routing_key = "k"}}); });
     const std::vector<std::string_view> keys{"a"};
-    for (const message_work& each :
-         {message_work{.min_priority = 1}, message_work{.routing_keys = keys}, twice_}) {
-        expect_refused("messages: not accepted for the jobs of a queue",
-                       [&] { return skein::run(queue_, handler, {.messages = each}); });
-    }
+    const auto expect_named = [&](const std::string& name, const worker_options& options) {
+        expect_refused(name + ": not accepted for the jobs of a queue",
+                       [&] { return skein::run(queue_, handler, options); });
+    };
+    expect_named("min_priority", {.min_priority = 1});
+    expect_named("routing_keys", {.routing_keys = keys});
+    expect_named("or_without_key", {.or_without_key = true});
+    expect_named("max_attempts", twice_);
+    expect_named("destination", {.destination = {.dead_letters_of = "q"}});
 }
 
 } // namespace

@@ -33,13 +33,13 @@ asio::awaitable<exit_code> work_on_groups(session here, group_work_arguments giv
     const any_database db = here.open(missing_file::create);
     const std::vector<std::string_view> keys(given.routing_keys.begin(), given.routing_keys.end());
     worker_options options = options_of(given.runs);
-    options.messages.min_priority = given.min_priority;
+    options.min_priority = given.min_priority;
     if (!keys.empty()) {
-        options.messages.routing_keys = keys;
+        options.routing_keys = keys;
     }
     if (!given.dead_letters_of.empty()) {
-        options.messages.max_attempts = given.max_attempts;
-        options.messages.destination.dead_letters_of = given.dead_letters_of;
+        options.max_attempts = given.max_attempts;
+        options.destination.dead_letters_of = given.dead_letters_of;
     }
     const auto kept = std::make_shared<const run_arguments>(given.runs);
     const auto handler = [kept](message& each) {
