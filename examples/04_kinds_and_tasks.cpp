@@ -56,11 +56,10 @@ private:
     const clock::time_point start_ = clock::now();
 };
 
-asio::awaitable<void> timed(skein::job& job, const skein::next_handler& next)
-{
+const auto timed = [](skein::job& job, const auto& next) -> asio::awaitable<void> {
     const stopwatch watch(job.id()); // its destructor also runs when the handler throws
     co_await next();
-}
+};
 
 asio::awaitable<void> use(skein::database db)
 {

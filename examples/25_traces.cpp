@@ -60,13 +60,12 @@ asio::awaitable<void> order(skein::queue receipts)
     report(request, "send", "receipts");
 }
 
-asio::awaitable<void> traced(skein::job& job, const skein::next_handler& next)
-{
+const auto traced = [](skein::job& job, const auto& next) -> asio::awaitable<void> {
     const auto found = job.headers().find("traceparent");
     const span processing = begin_span(found == job.headers().end() ? "" : found->second);
     co_await next();
     report(processing, "process", job.queue());
-}
+};
 
 asio::awaitable<void> print_receipt(std::string_view /*order*/)
 {

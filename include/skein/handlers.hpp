@@ -100,9 +100,6 @@ template <class Payload = worker::its_own_payload, class Handler>
 template <class... Handlers>
 class handlers : public worker::composed_handler {
 public:
-    /// For `run`.
-    using payload_type = void;
-
     /// Combines handlers.
     ///
     /// Throws: `errc::invalid_argument` when two are for the same kind.
@@ -113,7 +110,14 @@ public:
                    each_);
     }
 
-    /// For `run`.
+private:
+    template <class Handler>
+    friend struct worker::payload_type_of;
+    template <class Held, class Handler>
+    friend worker::raw_handler<Held> worker::make_raw(Handler handler);
+
+    using payload_type = void;
+
     template <class Held>
     worker::raw_handler<Held> into_raw() &&
     {
@@ -129,7 +133,6 @@ public:
         };
     }
 
-private:
     std::tuple<worker::handler_of_kind<Handlers>...> each_;
 };
 

@@ -10,14 +10,10 @@
 #include <type_traits>
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::worker {
 
 /// What a middleware calls to continue: the handler, or the next middleware. See `around`.
 using next_handler = std::function<asio::awaitable<void>()>;
-
-} // namespace skein::inline v0_2
-
-namespace skein::worker {
 
 /// Awaits `work` and stores its outcome in `came`. Until then, `came` says that nothing has failed
 /// and that there is no result.
@@ -59,8 +55,8 @@ public:
         static_assert(
             std::is_invocable_r_v<asio::awaitable<void>, Middleware&, Held&, const next_handler&>,
             "a middleware is a coroutine: it takes the job (job&; message& for a "
-            "transport) and const skein::next_handler&, and returns "
-            "asio::awaitable<void>");
+            "transport) and next (const auto&, or const std::function<asio::awaitable<void>()>&), "
+            "and returns asio::awaitable<void>");
         auto both = std::make_shared<surrounded<Held, Middleware>>(surrounded<Held, Middleware>{
             std::move(middleware_), make_raw<Held, Handler>(std::move(handler_))});
         return [both](Held& held, payload_part part) { return call_surrounded(both, held, part); };
@@ -77,8 +73,7 @@ namespace skein::inline v0_2 {
 
 /// Wraps a handler in middleware: code that runs for every job, whatever its handler does.
 ///
-///     const auto timed = [](skein::job& job, const skein::next_handler& next)
-///         -> asio::awaitable<void> {
+///     const auto timed = [](skein::job& job, const auto& next) -> asio::awaitable<void> {
 ///         const auto start = std::chrono::steady_clock::now();
 ///         co_await next();
 ///         log(job.id(), std::chrono::steady_clock::now() - start);
@@ -87,6 +82,9 @@ namespace skein::inline v0_2 {
 ///
 /// `middleware`: a coroutine that takes the job (`message&` for a transport) and `next`. It may act
 /// before and after `co_await next()`. Like a handler, it is copied, and all calls share the copy.
+/// `next` calls the handler, or the next middleware. It is a
+/// `std::function<asio::awaitable<void>()>`: a lambda takes it as `const auto&`; a plain function
+/// names that type.
 /// `handler`: whatever `run` takes: a handler, `handlers`, or another `around`. The outermost
 /// middleware begins first and ends last.
 ///

@@ -92,7 +92,7 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     co_await skein::run(database.queue("q"), skein::handlers{skein::on<int>("r", handler)});
 #elif defined(PLAIN_MIDDLEWARE)
     const auto handler = [](reading) -> asio::awaitable<void> { co_return; };
-    const auto middleware = [](skein::job&, const skein::next_handler& next) { next(); };
+    const auto middleware = [](skein::job&, const auto& next) { next(); };
     co_await skein::run(database.queue("q"), skein::around(middleware, handler));
 #elif defined(TASK_WITHOUT_TOKEN)
     skein::task_group tasks;
@@ -120,8 +120,7 @@ asio::awaitable<void> use(skein::database database, std::string owned)
         co_return reading{owned};
     };
     co_await skein::run(database.queue("q"), handler, {.concurrency = 2});
-    const auto middleware = [owned](auto&,
-                                    const skein::next_handler& next) -> asio::awaitable<void> {
+    const auto middleware = [owned](auto&, const auto& next) -> asio::awaitable<void> {
         co_await next();
     };
     co_await skein::run(database.queue("q"),

@@ -127,7 +127,7 @@ TEST_F(Handler, MayBeMovedInWhenItCannotBeCopied)
         };
         co_await skein::testing::drain(queue_, moved(counting));
 
-        auto timed = [own = part()](job&, const next_handler& next) -> asio::awaitable<void> {
+        auto timed = [own = part()](job&, const auto& next) -> asio::awaitable<void> {
             co_await next();
             **own += 10;
         };

@@ -2,6 +2,7 @@
 
 #include <skein/json.hpp>
 
+#include <functional>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -34,7 +35,7 @@ protected:
     /// Records when it begins and ends.
     auto noting(std::string name)
     {
-        return [this, name](job&, const next_handler& next) -> asio::awaitable<void> {
+        return [this, name](job&, const auto& next) -> asio::awaitable<void> {
             seen_.push_back("before " + name);
             co_await next();
             seen_.push_back("after " + name);
@@ -84,14 +85,14 @@ TEST_F(Middleware, SeesFailuresAndDecidesAboutThem)
         }
         co_return number;
     };
-    const auto catching = [this](job&, const next_handler& next) -> asio::awaitable<void> {
+    const auto catching = [this](job&, const auto& next) -> asio::awaitable<void> {
         try {
             co_await next();
         } catch (const std::exception& failure) {
             seen_.emplace_back(failure.what());
         }
     };
-    const auto renaming = [](job&, const next_handler& next) -> asio::awaitable<void> {
+    const auto renaming = [](job&, const auto& next) -> asio::awaitable<void> {
         try {
             co_await next();
         } catch (const std::exception& failure) {
@@ -114,7 +115,7 @@ TEST_F(Middleware, SeesFailuresAndDecidesAboutThem)
 TEST_F(Middleware, MayFailAfterTheHandlerHasReturned)
 {
     const auto handler = [](int number) -> asio::awaitable<int> { co_return number; };
-    const auto late = [](job&, const next_handler& next) -> asio::awaitable<void> {
+    const auto late = [](job&, const auto& next) -> asio::awaitable<void> {
         co_await next();
         throw std::runtime_error("late");
     };
@@ -132,8 +133,9 @@ TEST_F(Middleware, NeedNotCallTheHandlerOrMayCallItAgain)
         }
         co_return calls;
     };
-    const auto skipping = [](job&, const next_handler&) -> asio::awaitable<void> { co_return; };
-    const auto twice = [](job&, const next_handler& next) -> asio::awaitable<void> {
+    const auto skipping = [](job&, const auto&) -> asio::awaitable<void> { co_return; };
+    const auto twice =
+        [](job&, const std::function<asio::awaitable<void>()>& next) -> asio::awaitable<void> {
         bool has_failed = false;
         try {
             co_await next();
@@ -154,7 +156,7 @@ TEST_F(Middleware, NeedNotCallTheHandlerOrMayCallItAgain)
 TEST_F(Middleware, MaySettleTheJobAndPutItOff)
 {
     const auto handler = [](int) -> asio::awaitable<void> { co_return; };
-    const auto settling = [this](job& held, const next_handler& next) -> asio::awaitable<void> {
+    const auto settling = [this](job& held, const auto& next) -> asio::awaitable<void> {
         co_await next();
         const auto done = [&](transaction& tx) {
             queue_.enqueue(tx, "8", {.delay = 10s});
@@ -162,7 +164,7 @@ TEST_F(Middleware, MaySettleTheJobAndPutItOff)
         };
         co_await db_.database().transaction(done);
     };
-    const auto later = [](job&, const next_handler&) -> asio::awaitable<void> {
+    const auto later = [](job&, const auto&) -> asio::awaitable<void> {
         co_await asio::this_coro::executor;
         throw snooze(10s);
     };
@@ -174,7 +176,7 @@ TEST_F(Middleware, MaySettleTheJobAndPutItOff)
 TEST_F(Middleware, IsCancelledWithItsHandler)
 {
     const auto handler = [this](int) -> asio::awaitable<void> { co_await gate_.pass(); };
-    const auto watching = [this](job&, const next_handler& next) -> asio::awaitable<void> {
+    const auto watching = [this](job&, const auto& next) -> asio::awaitable<void> {
         try {
             co_await next();
         } catch (const std::system_error& failure) {
@@ -200,7 +202,7 @@ TEST_F(Middleware, ServesTransportsToo)
         seen_.push_back(std::to_string(number));
         co_return;
     };
-    const auto naming = [this](message& held, const next_handler& next) -> asio::awaitable<void> {
+    const auto naming = [this](message& held, const auto& next) -> asio::awaitable<void> {
         seen_.emplace_back(held.group());
         co_await next();
     };
