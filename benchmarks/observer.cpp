@@ -27,25 +27,24 @@ using namespace benchmarks;
 constexpr int rounds = 2000;
 constexpr int rounds_before = 100;
 
+class idle_observer final : public skein::observer {};
+
 /// Counts by the transport's name, as metrics do.
 class counting_observer final : public skein::observer {
 public:
-    void on_message(const skein::message_event& event) override
+    void on_message(const skein::item_event& event) override
     {
         counters& kind = messages_[event.what];
-        const auto found = kind.find(event.transport);
-        ++(found != kind.end() ? found->second : kind[std::string(event.transport)]);
+        const auto found = kind.find(event.source);
+        ++(found != kind.end() ? found->second : kind[std::string(event.source)]);
         held_ += event.held.value_or(held_.zero());
     }
-    void on_batch_finished(const skein::batch_finished& event) override
-    {
-        operations_ += event.operations;
-    }
+    void on_storage(const skein::storage_event& event) override { operations_ += event.operations; }
 
 private:
     using counters = std::map<std::string, long, std::less<>>;
 
-    std::map<skein::message_event::kind, counters> messages_;
+    std::map<skein::item_event::kind, counters> messages_;
     std::chrono::nanoseconds held_{};
     std::size_t operations_ = 0;
 };
@@ -101,7 +100,7 @@ void observing(benchmark::State& state)
 {
     const auto coroutines = static_cast<std::size_t>(state.range(0));
     subject without(nullptr, coroutines);
-    subject empty(std::make_shared<skein::observer>(), coroutines);
+    subject empty(std::make_shared<idle_observer>(), coroutines);
     subject counting(std::make_shared<counting_observer>(), coroutines);
     for (int each = 0; each != rounds_before; ++each) {
         without.run();

@@ -90,62 +90,59 @@ void histogram::write(std::ostream& to, std::string_view name, const std::string
     to << name << "_count" << in_braces(labels) << ' ' << count_ << '\n';
 }
 
-void prometheus_observer::on_job(const skein::job_event& event)
+void prometheus_observer::on_job(const skein::item_event& event)
 {
-    using skein::job_event;
+    using skein::item_event;
     const std::lock_guard lock(mutex_);
     switch (event.what) {
-    case job_event::enqueued:
-        ++enqueued_[labels_of(event.queue)];
+    case item_event::enqueued:
+    case item_event::scheduled:
+    case item_event::redriven:
+        ++enqueued_[labels_of(event.source)];
         break;
-    case job_event::claimed:
-        waited_[labels_of(event.queue)].observe(in_seconds(event.waited));
+    case item_event::claimed:
+        waited_[labels_of(event.source)].observe(in_seconds(event.waited));
         break;
-    case job_event::acked:
+    case item_event::acked:
         return count_end(event, "acked");
-    case job_event::retried:
+    case item_event::retried:
         return count_end(event, "retried");
-    case job_event::released:
+    case item_event::released:
         return count_end(event, "released");
-    case job_event::died:
+    case item_event::failed:
+    case item_event::exhausted:
+    case item_event::expired:
         return count_end(event, "dead");
-    case job_event::lease_lapsed:
-        ++lapsed_[labels_of(event.queue)];
+    case item_event::lease_lapsed:
+        ++lapsed_[labels_of(event.source)];
         break;
-    case job_event::lease_lost:
+    case item_event::lease_lost:
         return count_end(event, "lost");
-    case job_event::cancelled:
+    default:
         break;
     }
 }
 
-void prometheus_observer::on_batch_finished(const skein::batch_finished& event)
+void prometheus_observer::on_storage(const skein::storage_event& event)
 {
+    using skein::storage_event;
     const std::lock_guard lock(mutex_);
     if (event.failure != nullptr) {
         ++failed_batches_;
-        return;
+    } else if (event.what == storage_event::batch_finished) {
+        last_batch_ = event.operations;
+        commits_.observe(in_seconds(event.commit));
+    } else if (event.what == storage_event::lock_awaited) {
+        lock_waits_.observe(in_seconds(event.duration));
+    } else if (event.what == storage_event::checkpoint_finished) {
+        checkpoints_.observe(in_seconds(event.duration));
     }
-    last_batch_ = event.operations;
-    commits_.observe(in_seconds(event.commit));
-}
-
-void prometheus_observer::on_lock_awaited(const skein::lock_awaited& event)
-{
-    const std::lock_guard lock(mutex_);
-    lock_waits_.observe(in_seconds(event.waited));
-}
-
-void prometheus_observer::on_checkpoint_finished(const skein::checkpoint_finished& event)
-{
-    const std::lock_guard lock(mutex_);
-    checkpoints_.observe(in_seconds(event.duration));
 }
 
 /// Needs the lock.
-void prometheus_observer::count_end(const skein::job_event& event, std::string_view outcome)
+void prometheus_observer::count_end(const skein::item_event& event, std::string_view outcome)
 {
-    const std::string queue = labels_of(event.queue);
+    const std::string queue = labels_of(event.source);
     ++ended_[queue + ',' + label("outcome", outcome)];
     if (event.held) {
         handled_[queue].observe(in_seconds(*event.held));

@@ -94,8 +94,11 @@ void checkpointer::tell_end(int in_log, int moved, clock::steady_time begin)
 {
     if (told_.is_heard()) {
         const auto pages = static_cast<std::size_t>(std::max(moved - moved_, 0));
-        const checkpoint_finished event{pages, time_.steady_now() - begin, moved == in_log};
-        told_.tell([&](observer& who) { who.on_checkpoint_finished(event); });
+        const storage_event event{.what = storage_event::checkpoint_finished,
+                                  .duration = time_.steady_now() - begin,
+                                  .pages = pages,
+                                  .is_complete = moved == in_log};
+        told_.tell([&](observer& who) { who.on_storage(event); });
     }
     moved_ = moved;
 }

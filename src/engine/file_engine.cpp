@@ -403,8 +403,10 @@ void file_engine::wait_for_lock()
 void file_engine::tell_wait(clock::steady_time end)
 {
     const lock_wait::wait ended = file_->lock.end_wait();
-    events().tell(
-        [&](observer& who) { who.on_lock_awaited({end - ended.since, ended.timed_out}); });
+    const storage_event event{.what = storage_event::lock_awaited,
+                              .duration = end - ended.since,
+                              .failed = ended.timed_out};
+    events().tell([&](observer& who) { who.on_storage(event); });
 }
 
 /// Fails all operations: something other than a lock keeps them from running.
@@ -413,8 +415,9 @@ void file_engine::fail_everything(const error& failure)
     const std::size_t failed =
         file_->units.size() + file_->readings.waiting().size() + file_->waiting.size();
     if (failed != 0) {
-        const batch_finished event{.operations = failed, .failure = &failure};
-        events().tell([&](observer& who) { who.on_batch_finished(event); });
+        const storage_event event{
+            .what = storage_event::batch_finished, .operations = failed, .failure = &failure};
+        events().tell([&](observer& who) { who.on_storage(event); });
     }
     file_->lock.end_wait();
     for (const auto& each : file_->units) {

@@ -114,8 +114,10 @@ void reading_queue::complete_ended()
 void reading_queue::complete(reading& done)
 {
     std::exception_ptr failure = std::move(done.ended->failure);
-    const read_finished event{done.ended->duration, failure != nullptr};
-    told_.tell([&](observer& who) { who.on_read_finished(event); });
+    const storage_event event{.what = storage_event::read_finished,
+                              .duration = done.ended->duration,
+                              .failed = failure ? 1U : 0U};
+    told_.tell([&](observer& who) { who.on_storage(event); });
     done.complete(std::move(failure));
 }
 

@@ -29,6 +29,21 @@ std::string_view name_of(message_ending::verb what) noexcept
     return "fail";
 }
 
+const headers* headers_or_null(const headers& all) noexcept
+{
+    return all.empty() ? nullptr : &all;
+}
+
+void tell_new(runtime::event_sink& to, void (observer::*receive)(const item_event&),
+              item_event event, const std::optional<std::string>& its_headers)
+{
+    to.tell([&](observer& who) {
+        const headers about = its_headers ? read_headers(*its_headers) : headers();
+        event.headers = headers_or_null(about);
+        (who.*receive)(event);
+    });
+}
+
 } // namespace
 
 std::string_view name_of(job_ending::verb what) noexcept
@@ -55,46 +70,49 @@ std::string_view error_of_last_attempt(const job_ending& how) noexcept
     return how.error.empty() ? rules::exhausted_error : std::string_view(how.error);
 }
 
-const headers* headers_or_null(const headers& all) noexcept
+void tell_enqueued(runtime::event_sink& to, std::string_view queue, std::int64_t id,
+                   item_event::kind how, const std::optional<std::string>& its_headers)
 {
-    return all.empty() ? nullptr : &all;
+    tell_new(to, &observer::on_job, {how, queue, id}, its_headers);
 }
 
 void tell_published(runtime::event_sink& to, std::string_view transport, std::string_view group,
                     const std::optional<std::string>& its_headers)
 {
-    const headers about = its_headers ? read_headers(*its_headers) : headers();
-    to.tell([&](observer& who) {
-        who.on_message({.what = message_event::published,
-                        .transport = transport,
-                        .group = group,
-                        .headers = headers_or_null(about)});
-    });
+    tell_new(to, &observer::on_message,
+             {.what = item_event::published, .source = transport, .group = group}, its_headers);
 }
 
 void tell_event_published(runtime::event_sink& to, std::string_view topic, std::int64_t offset,
                           const std::optional<std::string>& its_headers)
 {
-    to.tell([&](observer& who) {
-        const headers about = its_headers ? read_headers(*its_headers) : headers();
-        who.on_event_published({topic, offset, headers_or_null(about)});
-    });
+    tell_new(to, &observer::on_event, {item_event::published, topic, offset}, its_headers);
 }
 
 void tell_notification_published(runtime::event_sink& to, std::string_view channel, std::int64_t id,
                                  const std::optional<std::string>& its_headers)
 {
-    to.tell([&](observer& who) {
-        const headers about = its_headers ? read_headers(*its_headers) : headers();
-        who.on_notification_published({channel, id, headers_or_null(about)});
-    });
+    tell_new(to, &observer::on_notification, {item_event::published, channel, id}, its_headers);
 }
 
-job_event claimed_event(const job_lease& lease)
+item_event lapsed_event(std::string_view queue, std::int64_t id, std::int64_t attempt)
+{
+    return {.what = item_event::lease_lapsed, .source = queue, .id = id, .attempt = attempt};
+}
+
+item_event buried_event(std::string_view queue, std::int64_t id, std::string_view reason)
+{
+    return {.what = reason == rules::expired_error ? item_event::expired : item_event::exhausted,
+            .source = queue,
+            .id = id,
+            .error = reason};
+}
+
+item_event claimed_event(const job_lease& lease)
 {
     const std::int64_t waited = rules::saturating_subtract(lease.claimed_at, lease.run_at);
-    return {.what = job_event::claimed,
-            .queue = lease.queue->name(),
+    return {.what = item_event::claimed,
+            .source = lease.queue->name(),
             .id = lease.fence.id,
             .attempt = *lease.fence.attempts,
             .max_attempts = lease.max_attempts,
@@ -103,26 +121,25 @@ job_event claimed_event(const job_lease& lease)
             .headers = headers_or_null(lease.headers)};
 }
 
-message_event claimed_event(const message_lease& lease, std::string_view transport,
-                            std::string_view worker)
+item_event claimed_event(const message_lease& lease, std::string_view transport,
+                         std::string_view worker)
 {
-    return {.what = message_event::claimed,
-            .transport = transport,
+    return {.what = item_event::claimed,
+            .source = transport,
+            .id = lease.fence.seq,
             .group = lease.fence.group_id,
-            .seq = lease.fence.seq,
             .worker = worker,
             .headers = headers_or_null(lease.headers)};
 }
 
-void describe_end(job_event& event, const job_ending& how, retry_outcome outcome)
+void describe_end(item_event& event, const job_ending& how, retry_outcome outcome)
 {
     if (outcome == retry_outcome::stale) {
         event.verb = name_of(how.what);
         return;
     }
     if (outcome == retry_outcome::dead && how.what == job_ending::verb::retry) {
-        event.what = job_event::died;
-        event.cause = death_cause::exhausted;
+        event.what = item_event::exhausted;
         event.error = error_of_last_attempt(how);
         return;
     }
@@ -130,24 +147,24 @@ void describe_end(job_event& event, const job_ending& how, retry_outcome outcome
     event.delay = std::chrono::seconds{std::max<std::int64_t>(how.seconds, 0)};
     switch (how.what) {
     case job_ending::verb::ack:
-        event.what = job_event::acked;
+        event.what = item_event::acked;
         break;
     case job_ending::verb::retry:
-        event.what = job_event::retried;
+        event.what = item_event::retried;
         break;
     case job_ending::verb::fail:
-        event.what = job_event::died;
+        event.what = item_event::failed;
         break;
     case job_ending::verb::release:
     case job_ending::verb::snooze:
-        event.what = job_event::released;
+        event.what = item_event::released;
         break;
     case job_ending::verb::extend:
         break; // not reported, see `note_ending`
     }
 }
 
-void describe_end(message_event& event, const message_ending& how, bool is_ours)
+void describe_end(item_event& event, const message_ending& how, bool is_ours)
 {
     if (!is_ours) {
         event.verb = name_of(how.what);
@@ -155,15 +172,15 @@ void describe_end(message_event& event, const message_ending& how, bool is_ours)
     }
     switch (how.what) {
     case message_ending::verb::ack:
-        event.what = message_event::acked;
+        event.what = item_event::acked;
         break;
     case message_ending::verb::nack:
     case message_ending::verb::snooze:
-        event.what = message_event::nacked;
+        event.what = item_event::nacked;
         event.delay = duration(how.seconds > 0 ? how.seconds : 0);
         break;
     case message_ending::verb::fail:
-        event.what = message_event::failed;
+        event.what = item_event::failed;
         event.error = how.error;
         break;
     case message_ending::verb::extend:

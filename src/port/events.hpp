@@ -6,7 +6,6 @@
 #include "port/message_lease.hpp"
 #include "runtime/event_sink.hpp"
 
-#include <skein/headers.hpp>
 #include <skein/observer.hpp>
 
 #include <cstdint>
@@ -25,8 +24,9 @@ namespace skein::port {
 /// Why a job is dead whose last attempt ended like this.
 [[nodiscard]] std::string_view error_of_last_attempt(const job_ending& how) noexcept;
 
-/// Headers as events refer to them.
-[[nodiscard]] const headers* headers_or_null(const headers& all) noexcept;
+/// Reports a new job. `how`: `enqueued`, `scheduled` or `redriven`. `its_headers`: as stored.
+void tell_enqueued(runtime::event_sink& to, std::string_view queue, std::int64_t id,
+                   item_event::kind how, const std::optional<std::string>& its_headers);
 
 /// Reports a new message. `its_headers`: as stored.
 void tell_published(runtime::event_sink& to, std::string_view transport, std::string_view group,
@@ -38,14 +38,22 @@ void tell_event_published(runtime::event_sink& to, std::string_view topic, std::
 void tell_notification_published(runtime::event_sink& to, std::string_view channel, std::int64_t id,
                                  const std::optional<std::string>& its_headers);
 
-[[nodiscard]] job_event claimed_event(const job_lease& lease);
-[[nodiscard]] message_event claimed_event(const message_lease& lease, std::string_view transport,
-                                          std::string_view worker);
+/// The lease of this attempt of a job has lapsed.
+[[nodiscard]] item_event lapsed_event(std::string_view queue, std::int64_t id,
+                                      std::int64_t attempt);
+
+/// A job has died without a worker. `reason`: the error of its dead letter.
+[[nodiscard]] item_event buried_event(std::string_view queue, std::int64_t id,
+                                      std::string_view reason);
+
+[[nodiscard]] item_event claimed_event(const job_lease& lease);
+[[nodiscard]] item_event claimed_event(const message_lease& lease, std::string_view transport,
+                                       std::string_view worker);
 
 /// Adds how a claim ended to an event about it.
-void describe_end(job_event& event, const job_ending& how, retry_outcome outcome);
+void describe_end(item_event& event, const job_ending& how, retry_outcome outcome);
 
 /// `is_ours`: false if its fence was stale.
-void describe_end(message_event& event, const message_ending& how, bool is_ours);
+void describe_end(item_event& event, const message_ending& how, bool is_ours);
 
 } // namespace skein::port

@@ -273,7 +273,9 @@ void server_engine::report_failure(const batch& lost, const std::exception_ptr& 
         try {
             std::rethrow_exception(translated(failure, name(), has_begun));
         } catch (const error& reason) {
-            who.on_batch_finished({.operations = count_operations(lost), .failure = &reason});
+            who.on_storage({.what = storage_event::batch_finished,
+                            .operations = count_operations(lost),
+                            .failure = &reason});
         } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): no batch was sent
         }
     });
@@ -291,7 +293,8 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
         }
         const clock::steady_time began = steady_now();
         const std::vector<outcome> found = co_await with->run(std::move(calls));
-        batch_finished event{.duration = steady_now() - began};
+        storage_event event{.what = storage_event::batch_finished,
+                            .duration = steady_now() - began};
         const batch tried = std::exchange(*wanted, {});
         for (std::size_t each = 0; each != tried.size(); ++each) {
             const batch_part& done = tried[each];
@@ -310,7 +313,7 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
             }
             event.operations += done.size();
         }
-        events().tell([&](observer& who) { who.on_batch_finished(event); });
+        events().tell([&](observer& who) { who.on_storage(event); });
     }
 }
 
@@ -377,7 +380,8 @@ void server_engine::settle(user_transaction& done)
         each->set_in_transaction(false);
     }
     events().tell([&](observer& who) {
-        who.on_batch_finished({.operations = 1, .failed = failure ? 1U : 0U});
+        who.on_storage(
+            {.what = storage_event::batch_finished, .operations = 1, .failed = failure ? 1U : 0U});
     });
     done.complete(std::move(failure));
 }

@@ -55,7 +55,7 @@ struct memory_engine {
 struct postgres_engine {
     /// Counts what the server has answered.
     struct answer_counter : observer {
-        void on_batch_finished(const batch_finished& event) override { count += event.operations; }
+        void on_storage(const storage_event& event) override { count += event.operations; }
         std::size_t count = 0;
     };
 

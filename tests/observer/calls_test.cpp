@@ -22,18 +22,23 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::SizeIs;
 
-/// Counts, and throws at each event.
+/// Overrides nothing.
+class idle_observer final : public observer {};
+
+/// Counts, and throws at each job and each batch.
 class throwing_observer final : public observer {
 public:
-    void on_job(const job_event& /*event*/) override
+    void on_job(const item_event& /*event*/) override
     {
         ++calls;
         throw std::runtime_error("mine");
     }
-    void on_batch_finished(const batch_finished& /*event*/) override
+    void on_storage(const storage_event& event) override
     {
-        ++calls;
-        throw 5;
+        if (event.what == storage_event::batch_finished) {
+            ++calls;
+            throw 5;
+        }
     }
 
     int calls = 0;
@@ -73,7 +78,7 @@ TEST(Observer, IsLetGoOfWithTheLastHandle)
 {
     const support::temporary_directory directory;
     database_options options = support::manual_database::quick();
-    options.observer = std::make_shared<observer>();
+    options.observer = std::make_shared<idle_observer>();
     const std::weak_ptr<observer> kept = options.observer;
     std::optional<skein::queue> queue;
     {
@@ -89,8 +94,13 @@ TEST(Observer, IsLetGoOfWithTheLastHandle)
 /// Records which threads call it, and whether two calls ever overlapped.
 class watchful_observer final : public observer {
 public:
-    void on_job(const job_event& /*event*/) override { note(); }
-    void on_batch_finished(const batch_finished& /*event*/) override { note(); }
+    void on_job(const item_event& /*event*/) override { note(); }
+    void on_storage(const storage_event& event) override
+    {
+        if (event.what == storage_event::batch_finished) {
+            note();
+        }
+    }
 
     std::set<std::thread::id> threads;
     std::atomic<bool> has_overlapped = false;
@@ -151,9 +161,9 @@ TEST(Observer, IsCalledOnTheDatabasesOwnThreadAlone)
 /// Thread-safe, as an observer that two databases share must be.
 class shared_observer final : public observer {
 public:
-    void on_job(const job_event& event) override
+    void on_job(const item_event& event) override
     {
-        if (event.what == job_event::acked) {
+        if (event.what == item_event::acked) {
             ++(event.queue == "a" ? a : b);
         }
     }
@@ -185,7 +195,7 @@ TEST(Observer, OfTwoDatabasesIsToldWhatEachOfThemDoes)
 TEST(Observer, ThatOverridesNothingIsFine)
 {
     database_options options = support::manual_database::quick();
-    options.observer = std::make_shared<observer>();
+    options.observer = std::make_shared<idle_observer>();
     support::manual_database db(options);
     const skein::queue queue = db.database().queue("q");
     db.run(pass_jobs(queue, 2));

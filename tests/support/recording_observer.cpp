@@ -1,6 +1,7 @@
 #include "support/recording_observer.hpp"
 
 #include <chrono>
+#include <iomanip>
 #include <optional>
 #include <sstream>
 #include <string_view>
@@ -38,30 +39,10 @@ std::string with(const headers* about)
     return text;
 }
 
-std::string_view name_of(job_origin origin)
+/// All digits, and no exponent.
+std::string whole_seconds(duration time)
 {
-    switch (origin) {
-    case job_origin::program:
-        return "program";
-    case job_origin::schedule:
-        return "schedule";
-    case job_origin::dead_letter:
-        break;
-    }
-    return "dead letter";
-}
-
-std::string_view name_of(death_cause cause)
-{
-    switch (cause) {
-    case death_cause::failed:
-        return "failed";
-    case death_cause::exhausted:
-        return "exhausted";
-    case death_cause::expired:
-        break;
-    }
-    return "expired";
+    return line(std::fixed, std::setprecision(0), time.count(), " s");
 }
 
 } // namespace
@@ -82,96 +63,103 @@ std::vector<std::string> recording_observer::take_deeds()
     return deeds;
 }
 
-void recording_observer::on_job(const job_event& event)
+void recording_observer::on_job(const item_event& event)
 {
-    const std::string job = line(event.queue, '#', event.id);
+    const std::string job = line(event.source, '#', event.id);
     const std::string attempt = line(job, " attempt ", event.attempt);
     const std::string end = attempt + held(event.held);
     switch (event.what) {
-    case job_event::enqueued:
-        return note("enqueued ", job, " by ", name_of(event.origin), with(event.headers));
-    case job_event::claimed:
+    case item_event::enqueued:
+        return note("enqueued ", job, " by program", with(event.headers));
+    case item_event::scheduled:
+        return note("enqueued ", job, " by schedule", with(event.headers));
+    case item_event::redriven:
+        return note("enqueued ", job, " by dead letter", with(event.headers));
+    case item_event::claimed:
         return note("claimed ", attempt, '/', event.max_attempts, " by ", event.worker, " after ",
                     event.waited.count(), " s", with(event.headers));
-    case job_event::acked:
+    case item_event::acked:
         return note("acked ", end);
-    case job_event::retried:
-        return note("retried ", end, " in ", event.delay.count(), " s: ", event.error);
-    case job_event::released:
-        return note("released ", end, " for ", event.delay.count(), " s");
-    case job_event::died:
-        return note("died ", end, ' ', name_of(event.cause), ": ", event.error);
-    case job_event::lease_lapsed:
+    case item_event::retried:
+        return note("retried ", end, " in ", whole_seconds(event.delay), ": ", event.error);
+    case item_event::released:
+        return note("released ", end, " for ", whole_seconds(event.delay));
+    case item_event::failed:
+        return note("died ", end, " failed: ", event.error);
+    case item_event::exhausted:
+        return note("died ", end, " exhausted: ", event.error);
+    case item_event::expired:
+        return note("died ", end, " expired: ", event.error);
+    case item_event::lease_lapsed:
         return note("lapsed ", attempt);
-    case job_event::lease_lost:
+    case item_event::lease_lost:
         return note("lost ", end, " at ", event.verb);
-    case job_event::cancelled:
+    case item_event::cancelled:
         return note("cancelled ", job);
+    case item_event::published:
+    case item_event::nacked:
+        return note("no event of a job: ", job);
     }
 }
 
-void recording_observer::on_message(const message_event& event)
+void recording_observer::on_message(const item_event& event)
 {
-    const std::string group = line(event.transport, '/', event.group);
-    const std::string message = line(group, '#', event.seq);
+    const std::string group = line(event.source, '/', event.group);
+    const std::string message = line(group, '#', event.id);
     const std::string end = message + held(event.held);
     switch (event.what) {
-    case message_event::published:
+    case item_event::published:
         return note("published ", group, with(event.headers));
-    case message_event::claimed:
+    case item_event::claimed:
         return note("claimed ", message, " by ", event.worker, with(event.headers));
-    case message_event::acked:
+    case item_event::acked:
         return note("acked ", end);
-    case message_event::nacked:
+    case item_event::nacked:
         return note("nacked ", end, " for ", event.delay.count(), " s");
-    case message_event::failed:
+    case item_event::failed:
         return note("failed ", end, ": ", event.error);
-    case message_event::lease_lapsed:
+    case item_event::lease_lapsed:
         return note("lapsed ", message);
-    case message_event::lease_lost:
+    case item_event::lease_lost:
         return note("lost ", end, " at ", event.verb);
+    default:
+        return note("no event of a message: ", message);
     }
 }
 
-void recording_observer::on_event_published(const event_published& event)
+void recording_observer::on_event(const item_event& event)
 {
-    note("event ", event.topic, '@', event.offset);
+    note(event.what == item_event::published ? "event " : "odd event ", event.source, '@',
+         event.id);
 }
 
-void recording_observer::on_notification_published(const notification_published& event)
+void recording_observer::on_notification(const item_event& event)
 {
-    note("notification ", event.channel, '@', event.id);
+    note(event.what == item_event::published ? "notification " : "odd notification ", event.source,
+         '@', event.id);
 }
 
-void recording_observer::on_batch_finished(const batch_finished& event)
+void recording_observer::on_storage(const storage_event& event)
 {
-    if (event.failure != nullptr) {
-        return note("batch of ", event.operations, " failed: ", event.failure->code().message(),
-                    ' ', event.failure->sqlite_code());
+    const std::string time = in_ms(event.duration);
+    switch (event.what) {
+    case storage_event::batch_finished:
+        if (event.failure != nullptr) {
+            return note("batch of ", event.operations, " failed: ", event.failure->code().message(),
+                        ' ', event.failure->sqlite_code());
+        }
+        return note("batch of ", event.operations, ", ", event.failed, " failed, ", time,
+                    ", commit ", in_ms(event.commit));
+    case storage_event::lock_awaited:
+        return note("lock after ", time, ", ", event.failed, " timed out");
+    case storage_event::read_finished:
+        return note("read ", time, event.failed != 0 ? " failed" : "");
+    case storage_event::checkpoint_finished:
+        return note("checkpoint of ", event.pages, " pages in ", time,
+                    event.is_complete ? "" : ", not all");
+    case storage_event::schema_upgraded:
+        return note("upgraded ", event.tables, " in ", time);
     }
-    note("batch of ", event.operations, ", ", event.failed, " failed, ", in_ms(event.duration),
-         ", commit ", in_ms(event.commit));
-}
-
-void recording_observer::on_lock_awaited(const lock_awaited& event)
-{
-    note("lock after ", in_ms(event.waited), ", ", event.timed_out, " timed out");
-}
-
-void recording_observer::on_read_finished(const read_finished& event)
-{
-    note("read ", in_ms(event.duration), event.has_failed ? " failed" : "");
-}
-
-void recording_observer::on_checkpoint_finished(const checkpoint_finished& event)
-{
-    note("checkpoint of ", event.pages, " pages in ", in_ms(event.duration),
-         event.is_complete ? "" : ", not all");
-}
-
-void recording_observer::on_schema_upgraded(const schema_upgraded& event)
-{
-    note("upgraded ", event.tables, " in ", in_ms(event.duration));
 }
 
 } // namespace skein::support

@@ -18,15 +18,11 @@ public:
     /// The same without batches, locks, reads and checkpoints: what happened, not how.
     [[nodiscard]] std::vector<std::string> take_deeds();
 
-    void on_job(const job_event& event) override;
-    void on_message(const message_event& event) override;
-    void on_event_published(const event_published& event) override;
-    void on_notification_published(const notification_published& event) override;
-    void on_batch_finished(const batch_finished& event) override;
-    void on_lock_awaited(const lock_awaited& event) override;
-    void on_read_finished(const read_finished& event) override;
-    void on_checkpoint_finished(const checkpoint_finished& event) override;
-    void on_schema_upgraded(const schema_upgraded& event) override;
+    void on_job(const item_event& event) override;
+    void on_message(const item_event& event) override;
+    void on_event(const item_event& event) override;
+    void on_notification(const item_event& event) override;
+    void on_storage(const storage_event& event) override;
 
 private:
     template <class... Parts>

@@ -33,11 +33,11 @@ constexpr const char* has_table =
 
 /// The headers that an observer gets.
 struct watching : observer {
-    void on_message(const message_event& event) override
+    void on_message(const item_event& event) override
     {
-        if (event.what == message_event::failed) {
+        if (event.what == item_event::failed) {
             seen.push_back("failed: " + std::string(event.error));
-        } else if (event.what == message_event::published || event.what == message_event::claimed) {
+        } else if (event.what == item_event::published || event.what == item_event::claimed) {
             seen.push_back(event.headers != nullptr ? event.headers->at("tenant") : "none");
         }
     }

@@ -37,7 +37,7 @@ void dead_letter_slice::redrive(engine::batch& batch, const std::vector<std::int
         if (const auto job = letters.redrive(where_->name(), each, now)) {
             result.push_back({each, *job});
             queue_store::touch_end(batch, each);
-            note_enqueued(batch, *where_->source, {&*job, 1}, job_origin::dead_letter);
+            note_enqueued(batch, *where_->source, {&*job, 1}, item_event::redriven);
         }
     }
     if (!result.empty()) {

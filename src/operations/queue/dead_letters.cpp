@@ -46,7 +46,7 @@ std::optional<std::int64_t> redrive_in(const file_queue& queue, engine::batch& b
     if (job) {
         batch.touch(*queue.source);
         queue_store::touch_end(batch, id);
-        note_enqueued(batch, *queue.source, {&*job, 1}, job_origin::dead_letter);
+        note_enqueued(batch, *queue.source, {&*job, 1}, item_event::redriven);
     }
     return job;
 }

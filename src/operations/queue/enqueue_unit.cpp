@@ -98,7 +98,7 @@ void enqueue_unit::note_created(engine::batch& batch) const
             ids.push_back(each.id);
         }
     }
-    note_enqueued(batch, *where_->source, ids, job_origin::program);
+    note_enqueued(batch, *where_->source, ids, item_event::enqueued);
 }
 
 enqueued_job enqueue_unit::enqueue_keyed(engine::batch& batch,

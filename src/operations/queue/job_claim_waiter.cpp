@@ -136,7 +136,7 @@ void job_claim_waiter::note_claims(engine::batch& batch) const
 void job_claim_waiter::tell_claims(runtime::event_sink& told) const
 {
     for (const std::shared_ptr<port::job_lease>& each : claimed_) {
-        const job_event event = port::claimed_event(*each);
+        const item_event event = port::claimed_event(*each);
         told.tell([&](observer& who) { who.on_job(event); });
     }
 }

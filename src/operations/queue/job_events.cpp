@@ -1,12 +1,11 @@
 #include "operations/queue/job_events.hpp"
 
 #include "port/events.hpp"
-#include "port/header_text.hpp"
-#include "rules/error_text.hpp"
 #include "store/queue/job_burial.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 
 namespace skein::operations {
@@ -15,29 +14,18 @@ namespace {
 
 using verb = port::job_ending::verb;
 
-/// The event refers to `queue`, which must outlive it.
-job_event death_of(const std::string& queue, const store::buried_job& buried)
-{
-    return {.what = job_event::died,
-            .queue = queue,
-            .id = buried.id,
-            .error = buried.error,
-            .cause = buried.error == rules::expired_error ? death_cause::expired
-                                                          : death_cause::exhausted};
-}
-
 struct noted_job {
     std::int64_t id = 0;
-    headers about;
+    std::optional<std::string> headers; ///< as stored
 };
 
 /// The event for a worker that has lost its lease, unless the caller changes it.
-job_event event_of(const engine::batch& batch, const held_job& claim)
+item_event event_of(const engine::batch& batch, const held_job& claim)
 {
-    job_event event{.what = job_event::lease_lost,
-                    .queue = claim.queue.name(), // the engine keeps the name
-                    .id = claim.fence.id,
-                    .attempt = *claim.fence.attempts};
+    item_event event{.what = item_event::lease_lost,
+                     .source = claim.queue.name(), // the engine keeps the name
+                     .id = claim.fence.id,
+                     .attempt = *claim.fence.attempts};
     if (claim.lease->held_since) {
         event.held = batch.owner().steady_now() - *claim.lease->held_since;
     }
@@ -51,8 +39,7 @@ std::vector<noted_job> with_headers(engine::batch& batch, const queue_source& qu
     store::job_notes& notes = queue.tables(batch).notes;
     std::vector<noted_job> jobs;
     for (const std::int64_t id : ids) {
-        const std::optional<std::string> stored = notes.headers(id);
-        jobs.push_back({id, stored ? port::read_headers(*stored) : headers()});
+        jobs.push_back({id, notes.headers(id)});
     }
     return jobs;
 }
@@ -60,21 +47,15 @@ std::vector<noted_job> with_headers(engine::batch& batch, const queue_source& qu
 } // namespace
 
 void note_enqueued(engine::batch& batch, const queue_source& queue,
-                   std::span<const std::int64_t> ids, job_origin origin)
+                   std::span<const std::int64_t> ids, item_event::kind how)
 {
     if (!batch.is_observed()) {
         return;
     }
-    batch.note([name = queue.name, origin,
+    batch.note([name = queue.name, how,
                 kept = with_headers(batch, queue, ids)](runtime::event_sink& told) {
         for (const noted_job& each : kept) {
-            told.tell([&](observer& who) {
-                who.on_job({.what = job_event::enqueued,
-                            .queue = name,
-                            .id = each.id,
-                            .origin = origin,
-                            .headers = port::headers_or_null(each.about)});
-            });
+            port::tell_enqueued(told, name, each.id, how, each.headers);
         }
     });
 }
@@ -83,7 +64,7 @@ void note_cancelled(engine::batch& batch, std::string_view queue, std::int64_t i
 {
     if (batch.is_observed()) {
         batch.note([name = std::string(queue), id](runtime::event_sink& told) {
-            told.tell([&](observer& who) { who.on_job({job_event::cancelled, name, id}); });
+            told.tell([&](observer& who) { who.on_job({item_event::cancelled, name, id}); });
         });
     }
 }
@@ -95,9 +76,8 @@ void note_lapsed(engine::batch& batch, const queue_source& queue,
         if (each.had_lapsed && batch.is_observed()) {
             batch.note([name = queue.name, id = each.fence.id,
                         attempt = *each.fence.attempts - 1](runtime::event_sink& told) {
-                told.tell([&](observer& who) {
-                    who.on_job({job_event::lease_lapsed, name, id, attempt});
-                });
+                told.tell(
+                    [&](observer& who) { who.on_job(port::lapsed_event(name, id, attempt)); });
             });
         }
     }
@@ -113,9 +93,9 @@ void note_buried(engine::batch& batch, const queue_source& queue,
         for (const store::buried_job& each : kept) {
             told.tell([&](observer& who) {
                 if (each.lapsed_attempt != 0) {
-                    who.on_job({job_event::lease_lapsed, name, each.id, each.lapsed_attempt});
+                    who.on_job(port::lapsed_event(name, each.id, each.lapsed_attempt));
                 }
-                who.on_job(death_of(name, each));
+                who.on_job(port::buried_event(name, each.id, each.error));
             });
         }
     });
@@ -128,7 +108,7 @@ void note_ending(engine::batch& batch, const held_job& claim, const port::job_en
         return; // heartbeats are not reported
     }
     batch.note([how, about = event_of(batch, claim), outcome](runtime::event_sink& told) {
-        job_event event = about;
+        item_event event = about;
         port::describe_end(event, how, outcome);
         told.tell([&](observer& who) { who.on_job(event); });
     });
@@ -137,7 +117,7 @@ void note_ending(engine::batch& batch, const held_job& claim, const port::job_en
 void note_lease_lost(engine::batch& batch, const held_job& claim, std::string_view verb)
 {
     if (batch.is_observed()) {
-        job_event event = event_of(batch, claim);
+        item_event event = event_of(batch, claim);
         event.verb = verb;
         batch.note([event](runtime::event_sink& told) {
             told.tell([&](observer& who) { who.on_job(event); });

@@ -25,8 +25,9 @@ struct held_job {
 // These notify the observer, if there is one, of what happened to jobs in the batch. The queue's
 // name is copied, since its source may be gone by then.
 
+/// `how`: `enqueued`, `scheduled` or `redriven`.
 void note_enqueued(engine::batch& batch, const queue_source& queue,
-                   std::span<const std::int64_t> ids, job_origin origin);
+                   std::span<const std::int64_t> ids, item_event::kind how);
 
 void note_cancelled(engine::batch& batch, std::string_view queue, std::int64_t id);
 

@@ -46,7 +46,7 @@ std::optional<enqueued_job> run_now_in(const file_scheduler& where, engine::batc
     const enqueued_job done = shown(started->job);
     batch.touch(*queue);
     if (done.is_created) {
-        note_enqueued(batch, *queue, {&done.id, 1}, job_origin::schedule);
+        note_enqueued(batch, *queue, {&done.id, 1}, item_event::scheduled);
     }
     return done;
 }

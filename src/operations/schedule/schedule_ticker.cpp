@@ -63,7 +63,7 @@ engine::serving schedule_ticker::serve(std::span<waiter* const> /*line*/, engine
         const std::shared_ptr<queue_source> queue = queue_source_of(where_->file(), each.queue);
         batch.touch(*queue);
         if (each.outcome == store::enqueue_outcome::created) {
-            note_enqueued(batch, *queue, {&each.job, 1}, job_origin::schedule);
+            note_enqueued(batch, *queue, {&each.job, 1}, item_event::scheduled);
         }
     }
     result = failures_.after_refusals(outcome.refusals, now, [&](const std::string& line) {

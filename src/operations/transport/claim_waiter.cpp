@@ -99,7 +99,7 @@ std::span<rules::claimed_message> claim_waiter::take(std::size_t share,
 void claim_waiter::tell_claims(runtime::event_sink& told) const
 {
     for (const std::shared_ptr<port::message_lease>& each : claimed_) {
-        const message_event event = port::claimed_event(*each, where_->name(), wish_.worker);
+        const item_event event = port::claimed_event(*each, where_->name(), wish_.worker);
         told.tell([&](observer& who) { who.on_message(event); });
     }
 }

@@ -28,7 +28,7 @@ void note_lapsed(engine::batch& batch, const transport_store& transport,
             batch.note([&transport, group = each.fence.group_id,
                         seq = each.fence.seq](runtime::event_sink& told) {
                 told.tell([&](observer& who) {
-                    who.on_message({message_event::lease_lapsed, transport.name(), group, seq});
+                    who.on_message({item_event::lease_lapsed, transport.name(), seq, group});
                 });
             });
         }
@@ -41,15 +41,13 @@ void note_ending(engine::batch& batch, const held_message& claim, const port::me
     if (how.what == port::message_ending::verb::extend && is_ours) {
         return; // heartbeats are not reported
     }
-    message_event event{.what = message_event::lease_lost,
-                        .transport = claim.transport.name(),
-                        .group = {},
-                        .seq = claim.fence.seq};
+    item_event event{
+        .what = item_event::lease_lost, .source = claim.transport.name(), .id = claim.fence.seq};
     if (claim.since) {
         event.held = batch.owner().steady_now() - *claim.since;
     }
     batch.note([event, how, is_ours, group = claim.fence.group_id](runtime::event_sink& told) {
-        message_event whole = event;
+        item_event whole = event;
         whole.group = group;
         port::describe_end(whole, how, is_ours);
         told.tell([&](observer& who) { who.on_message(whole); });

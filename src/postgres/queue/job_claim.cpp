@@ -76,8 +76,8 @@ bool job_claim::take(rows found)
                                    .note = {found.optional_text(10), found.optional_text(11)},
                                    .has_notes = true};
         if (claimed.had_lapsed) {
-            lapsed_.push_back({job_event::lease_lapsed, queue.name(), claimed.fence.id,
-                               *claimed.fence.attempts - 1});
+            lapsed_.push_back(
+                port::lapsed_event(queue.name(), claimed.fence.id, *claimed.fence.attempts - 1));
         }
         const std::int64_t length = wish_.visibility.value_or(queue.settings().visibility);
         auto lease =
@@ -99,19 +99,16 @@ void job_claim::take_death(const rows& found)
     const std::string& queue = queue_of(found).name();
     const std::int64_t id = found.integer(3);
     if (const std::int64_t attempt = found.integer(5); attempt != 0) {
-        deaths_.push_back({job_event::lease_lapsed, queue, id, attempt});
+        deaths_.push_back(port::lapsed_event(queue, id, attempt));
     }
     const bool has_expired = found.text(4) == rules::expired_error;
-    deaths_.push_back({.what = job_event::died,
-                       .queue = queue,
-                       .id = id,
-                       .error = has_expired ? rules::expired_error : rules::exhausted_error,
-                       .cause = has_expired ? death_cause::expired : death_cause::exhausted});
+    deaths_.push_back(
+        port::buried_event(queue, id, has_expired ? rules::expired_error : rules::exhausted_error));
 }
 
 void job_claim::report(runtime::event_sink& to) const
 {
-    const auto tell = [&](const job_event& event) {
+    const auto tell = [&](const item_event& event) {
         to.tell([&](observer& who) { who.on_job(event); });
     };
     std::ranges::for_each(deaths_, tell);

@@ -34,8 +34,8 @@ private:
     const std::shared_ptr<const port::database_claims> from_;
     const claim_line& line_;
     const port::job_wish wish_;
-    std::vector<job_event> deaths_; ///< of jobs that were over; their errors are literals
-    std::vector<job_event> lapsed_; ///< of claims before this one
+    std::vector<item_event> deaths_; ///< of jobs that were over; their errors are literals
+    std::vector<item_event> lapsed_; ///< of claims before this one
 };
 
 /// Several queues by order of preference.

@@ -1,26 +1,12 @@
 #include "postgres/queue/job_creation.hpp"
 
 #include "port/events.hpp"
-#include "port/header_text.hpp"
 #include "postgres/queue/new_rows.hpp"
 
 #include <string_view>
 #include <utility>
 
 namespace skein::postgres {
-
-void tell_enqueued(runtime::event_sink& to, const std::string& queue, std::int64_t id,
-                   job_origin origin, const std::optional<std::string>& its_headers)
-{
-    const headers about = its_headers ? port::read_headers(*its_headers) : headers();
-    to.tell([&](observer& who) {
-        who.on_job({.what = job_event::enqueued,
-                    .queue = queue,
-                    .id = id,
-                    .origin = origin,
-                    .headers = port::headers_or_null(about)});
-    });
-}
 
 job_enqueue::job_enqueue(std::shared_ptr<const server_queue> to, port::new_jobs wanted)
     : verb(queue_calls::all().schema), to_(std::move(to)), wanted_(std::move(wanted))
@@ -48,8 +34,8 @@ void job_enqueue::report(runtime::event_sink& to) const
 {
     for (std::size_t place = 0; place != result.size(); ++place) {
         if (result[place].is_created) {
-            tell_enqueued(to, to_->name(), result[place].id, job_origin::program,
-                          wanted_.jobs[place].headers);
+            port::tell_enqueued(to, to_->name(), result[place].id, item_event::enqueued,
+                                wanted_.jobs[place].headers);
         }
     }
 }
@@ -76,7 +62,7 @@ void job_redrive::take(rows found)
 void job_redrive::report(runtime::event_sink& to) const
 {
     if (result) {
-        tell_enqueued(to, of_->name(), *result, job_origin::dead_letter, headers_);
+        port::tell_enqueued(to, of_->name(), *result, item_event::redriven, headers_);
     }
 }
 

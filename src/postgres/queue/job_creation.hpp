@@ -5,7 +5,6 @@
 #include "postgres/step.hpp"
 
 #include <skein/job_keys.hpp>
-#include <skein/observer.hpp>
 
 #include <cstdint>
 #include <memory>
@@ -14,10 +13,6 @@
 #include <vector>
 
 namespace skein::postgres {
-
-/// Reports a new job to the observer. `its_headers`: as stored.
-void tell_enqueued(runtime::event_sink& to, const std::string& queue, std::int64_t id,
-                   job_origin origin, const std::optional<std::string>& its_headers);
 
 /// Adds jobs.
 class job_enqueue final : public verb {

@@ -62,12 +62,12 @@ struct job_endings {
 
 } // namespace
 
-job_event lost_event(const port::job_lease& lease)
+item_event lost_event(const port::job_lease& lease)
 {
-    job_event event{.what = job_event::lease_lost,
-                    .queue = lease.queue->name(),
-                    .id = lease.fence.id,
-                    .attempt = *lease.fence.attempts};
+    item_event event{.what = item_event::lease_lost,
+                     .source = lease.queue->name(),
+                     .id = lease.fence.id,
+                     .attempt = *lease.fence.attempts};
     if (lease.held_since) {
         event.held = lease.queue->engine()->steady_now() - *lease.held_since;
     }
@@ -164,7 +164,7 @@ void job_finish::report(runtime::event_sink& to) const
         if (how.what == job_verb::extend && result[place] != retry_outcome::stale) {
             continue; // heartbeats are not reported
         }
-        job_event event = lost_event(*lease);
+        item_event event = lost_event(*lease);
         port::describe_end(event, how, result[place]);
         to.tell([&](observer& who) { who.on_job(event); });
     }

@@ -47,7 +47,7 @@ private:
 };
 
 /// That the lease of a job was lost; it refers to `lease`.
-[[nodiscard]] job_event lost_event(const port::job_lease& lease);
+[[nodiscard]] item_event lost_event(const port::job_lease& lease);
 
 /// For `lease_keeper`.
 [[nodiscard]] asio::awaitable<std::vector<port::heartbeat>>

@@ -52,7 +52,7 @@ void tell_cancelled(runtime::event_sink& to, const std::string& queue,
                     const std::vector<std::int64_t>& ids)
 {
     for (const std::int64_t id : ids) {
-        to.tell([&](observer& who) { who.on_job({job_event::cancelled, queue, id}); });
+        to.tell([&](observer& who) { who.on_job({item_event::cancelled, queue, id}); });
     }
 }
 
@@ -175,7 +175,7 @@ runtime::request<bool> server_queue::save_checkpoint(std::shared_ptr<port::job_l
                    has_row);
     saving->say = [lease](runtime::event_sink& to, bool is_saved) {
         if (!is_saved) {
-            job_event event = lost_event(*lease);
+            item_event event = lost_event(*lease);
             event.verb = "save_checkpoint";
             to.tell([&](observer& who) { who.on_job(event); });
         }

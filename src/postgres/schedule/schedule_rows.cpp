@@ -1,5 +1,6 @@
 #include "postgres/schedule/schedule_rows.hpp"
 
+#include "port/events.hpp"
 #include "port/shown_schedule.hpp"
 #include "postgres/queue/job_creation.hpp"
 #include "postgres/queue/job_rows.hpp"
@@ -114,7 +115,7 @@ void report_runs(runtime::event_sink& to, const std::vector<scheduled_run>& all)
 {
     for (const scheduled_run& each : all) {
         if (each.job.is_created) {
-            tell_enqueued(to, each.queue, each.job.id, job_origin::schedule, each.headers);
+            port::tell_enqueued(to, each.queue, each.job.id, item_event::scheduled, each.headers);
         }
     }
 }

@@ -101,12 +101,12 @@ void message_claim::report(runtime::event_sink& to) const
         if (had_lapsed_[place]) {
             const rules::message_fence& fence = port::message_lease::of(result[place])->fence;
             to.tell([&](observer& who) {
-                who.on_message({message_event::lease_lapsed, transport, fence.group_id, fence.seq});
+                who.on_message({item_event::lease_lapsed, transport, fence.seq, fence.group_id});
             });
         }
     }
     for (const message& each : result) {
-        const message_event event =
+        const item_event event =
             port::claimed_event(*port::message_lease::of(each), transport, wish_.worker);
         to.tell([&](observer& who) { who.on_message(event); });
     }

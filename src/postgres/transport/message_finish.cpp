@@ -198,10 +198,10 @@ void message_finish::report(runtime::event_sink& to) const
             port::tell_published(to, of_->calls->prefix, how.place->group,
                                  moved(*lease, how).headers);
         }
-        message_event event{.what = message_event::lease_lost,
-                            .transport = of_->calls->prefix,
-                            .group = lease->fence.group_id,
-                            .seq = lease->fence.seq};
+        item_event event{.what = item_event::lease_lost,
+                         .source = of_->calls->prefix,
+                         .id = lease->fence.seq,
+                         .group = lease->fence.group_id};
         if (lease->held_since) {
             event.held = of_->engine()->steady_now() - *lease->held_since;
         }
