@@ -36,8 +36,8 @@ struct storage_info {
 /// The messages of one transport.
 struct transport_inventory {
     transport_counts counts;
-    /// The number of the newest message, see `waiting_message::seq`. The difference between two
-    /// inventories is how many were published in between.
+    /// The number of the newest message, see `transport_counts::oldest_waiting_seq`. The difference
+    /// between two inventories is how many were published in between.
     std::int64_t last_seq = 0;
 };
 

@@ -10,12 +10,6 @@
 
 namespace skein::inline v0_2 {
 
-/// A waiting message, as returned by `transport::counts`.
-struct waiting_message {
-    std::int64_t seq = 0; ///< its position in the order of all messages
-    std::string group;
-};
-
 /// How many messages and groups a transport has. `messages` is the sum of `waiting`, `in_flight`
 /// and `parked`.
 struct transport_counts {
@@ -28,8 +22,10 @@ struct transport_counts {
     std::size_t in_flight = 0; ///< with a lease that holds
     std::size_t parked = 0;    ///< messages given back with a delay that is not over
 
-    /// The waiting message that was published first. The file does not store when.
-    std::optional<waiting_message> oldest_waiting;
+    /// The waiting message that was published first: its position in the order of all messages.
+    /// Absent when none waits. The file does not store when it was published.
+    std::optional<std::int64_t> oldest_waiting_seq;
+    std::string oldest_waiting_group; ///< the group of that message; empty when none waits
 
     /// Groups that claims cannot find, because their row is missing. Another program that publishes
     /// in two commits may be between them right now; a lasting orphan is left from one that died

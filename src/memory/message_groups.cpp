@@ -173,8 +173,9 @@ transport_counts message_groups::counts(double now) const
         // The first message that is not leased or parked.
         const std::size_t first = is_free ? 0 : 1;
         if (first < each.messages.size() &&
-            (!counts.oldest_waiting || each.messages[first].seq < counts.oldest_waiting->seq)) {
-            counts.oldest_waiting = {each.messages[first].seq, name};
+            (!counts.oldest_waiting_seq || each.messages[first].seq < *counts.oldest_waiting_seq)) {
+            counts.oldest_waiting_seq = each.messages[first].seq;
+            counts.oldest_waiting_group = name;
         }
     }
     counts.waiting = counts.messages - counts.in_flight - counts.parked;

@@ -147,9 +147,8 @@ TYPED_TEST(Delivery, CountsWhatThereIs)
     EXPECT_EQ(counts.waiting, 2U);
     EXPECT_EQ(counts.in_flight, 1U);
     EXPECT_EQ(counts.parked, 1U);
-    ASSERT_TRUE(counts.oldest_waiting);
-    EXPECT_EQ(counts.oldest_waiting->group, "c");
-    EXPECT_EQ(counts.oldest_waiting->seq, 3);
+    EXPECT_EQ(counts.oldest_waiting_group, "c");
+    EXPECT_EQ(counts.oldest_waiting_seq, 3);
 }
 
 TYPED_TEST(Delivery, ListsGroupsInPages)

@@ -88,7 +88,8 @@ TYPED_TEST(TransportInspection, CountsNothingInAnEmptyTransport)
     EXPECT_EQ(counts.messages + counts.groups + counts.waiting + counts.in_flight + counts.parked +
                   counts.orphans + counts.ghosts,
               0U);
-    EXPECT_FALSE(counts.oldest_waiting);
+    EXPECT_FALSE(counts.oldest_waiting_seq);
+    EXPECT_EQ(counts.oldest_waiting_group, "");
     EXPECT_THAT(this->groups(), IsEmpty());
 }
 
@@ -103,9 +104,8 @@ TYPED_TEST(TransportInspection, CountsMessagesByTheirState)
     EXPECT_EQ(counts.parked, 1U);
     EXPECT_EQ(counts.orphans, 0U);
     EXPECT_EQ(counts.ghosts, 0U);
-    ASSERT_TRUE(counts.oldest_waiting);
-    EXPECT_EQ(counts.oldest_waiting->seq, 2) << "the one behind the first, which is leased";
-    EXPECT_EQ(counts.oldest_waiting->group, "leased");
+    EXPECT_EQ(counts.oldest_waiting_seq, 2) << "the one behind the first, which is leased";
+    EXPECT_EQ(counts.oldest_waiting_group, "leased");
 }
 
 TYPED_TEST(TransportInspection, CountsWhatHasEndedAsWaiting)
@@ -116,7 +116,7 @@ TYPED_TEST(TransportInspection, CountsWhatHasEndedAsWaiting)
     this->queue.set_time(130.001);
     EXPECT_EQ(this->counts().in_flight, 0U);
     EXPECT_EQ(this->counts().waiting, 6U);
-    EXPECT_EQ(this->counts().oldest_waiting->seq, 1);
+    EXPECT_EQ(this->counts().oldest_waiting_seq, 1);
     this->queue.set_time(150);
     EXPECT_EQ(this->counts().parked, 1U);
     this->queue.set_time(150.001);

@@ -89,7 +89,8 @@ transport_counts count_messages(store::transport_inspection& there, double now)
     counts.orphans = count_of(found.orphans);
     counts.ghosts = count_of(found.ghosts);
     if (found.oldest_waiting) {
-        counts.oldest_waiting = {found.oldest_waiting->seq, found.oldest_waiting->group_id};
+        counts.oldest_waiting_seq = found.oldest_waiting->seq;
+        counts.oldest_waiting_group = found.oldest_waiting->group_id;
     }
     return counts;
 }

@@ -145,7 +145,8 @@ transport_counts read_transport_counts(rows found)
         counts.ghosts = found.count(4);
         counts.orphans = found.count(5);
         if (!found.is_null(6)) {
-            counts.oldest_waiting = {found.integer(6), std::string(found.text(7))};
+            counts.oldest_waiting_seq = found.integer(6);
+            counts.oldest_waiting_group = found.text(7);
         }
     }
     return counts;
