@@ -1,20 +1,16 @@
 #pragma once
 
+#include <skein/log.hpp>
+
 #include <string>
 
 namespace skein::inline v0_2 {
 
-enum class severity {
-    note,    ///< worth knowing, such as dead letters
-    warning, ///< something does not go on, or may go wrong later
-    error,   ///< data is damaged
-};
-
 /// Something that `database::check` has found.
 struct finding {
-    skein::severity severity = severity::note;
-    std::string what;   ///< a sentence without its full stop
-    std::string advice; ///< what to do about it, likewise
+    log_level level = log_level::info; ///< how bad it is
+    std::string what;                  ///< a sentence without its full stop
+    std::string advice;                ///< what to do about it, likewise
 };
 
 } // namespace skein::inline v0_2

@@ -10,10 +10,14 @@
 
 namespace skein::inline v0_2 {
 
-/// The severity of a log message.
+/// How bad a log message or a `finding` is.
 enum class log_level {
-    info,    ///< a database was opened or closed
-    warning, ///< something to check; skein goes on
+    /// Worth knowing: a database was opened or closed, or a check has found dead letters.
+    info,
+    /// Something does not go on, or may go wrong later. Check it; skein goes on.
+    warning,
+    /// Data is damaged. Only findings have this level today; the log never uses it.
+    error,
 };
 
 /// Receives log messages: whole sentences without a newline. They never contain payloads or other

@@ -72,7 +72,7 @@ file_engine::file_engine(asio::any_io_executor strand, std::filesystem::path pat
 {
     set_length_limit(file_->connection.length_limit());
     for (const skein::finding& each : opening_warnings(file_->connection)) {
-        if (each.severity == severity::warning || options_.warn_of_wal_reset_bug) {
+        if (each.level == log_level::warning || options_.warn_of_wal_reset_bug) {
             log(log_level::warning, each.what + "; " + each.advice);
         }
     }

@@ -16,7 +16,7 @@ std::vector<skein::finding> opening_warnings(sqlite::connection connection)
 {
     std::vector<skein::finding> warnings;
     const auto warn = [&](std::string what, std::string advice) {
-        warnings.push_back({severity::warning, std::move(what), std::move(advice)});
+        warnings.push_back({log_level::warning, std::move(what), std::move(advice)});
     };
     if (const auto network = network_file_system_of(sqlite::database_file(connection))) {
         warn("the file lies on a network file system (" + std::string(*network) +
@@ -35,7 +35,7 @@ std::vector<skein::finding> opening_warnings(sqlite::connection connection)
     // The loaded library counts, not the header that skein was compiled with.
     if (sqlite::has_wal_reset_bug(sqlite3_libversion_number()) && journal_of(connection) == "wal") {
         warnings.push_back(
-            {severity::note,
+            {log_level::info,
              "SQLite " + std::string(sqlite3_libversion()) +
                  " has the WAL-reset bug, which can lose commits when several connections write to "
                  "one file",

@@ -235,7 +235,7 @@ inventory read_inventory(engine::file_engine& engine, const engine::reading_plac
 
 finding damage(const std::string& text)
 {
-    return {severity::error, "the file is damaged: " + text,
+    return {log_level::error, "the file is damaged: " + text,
             "stop the programs that use it, keep a copy, and restore a backup; the command "
             "\".recover\" of sqlite3 saves what can still be read"};
 }
@@ -245,7 +245,7 @@ void check_room(const std::filesystem::path& file, std::vector<finding>& to)
     std::error_code unknown;
     const std::filesystem::space_info room = std::filesystem::space(file, unknown);
     if (!unknown && room.available < little_room) {
-        to.push_back({severity::warning,
+        to.push_back({log_level::warning,
                       "the disk has only " + std::to_string(room.available / 1024 / 1024) +
                           " MB left for the file",
                       "make room, since nothing can be written to a full disk"});

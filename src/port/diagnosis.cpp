@@ -64,7 +64,7 @@ public:
         for (const auto& [name, each] : of_.queues) {
             check_workers(name, each);
             if (each.counts.dead != 0) {
-                add(severity::note,
+                add(log_level::info,
                     counted(each.counts.dead, "dead letter") + " in the queue " + quoted(name),
                     "read their errors, then redrive or remove them");
             }
@@ -75,7 +75,7 @@ public:
     }
 
 private:
-    void add(severity how_bad, std::string what, std::string advice)
+    void add(log_level how_bad, std::string what, std::string advice)
     {
         found_.push_back({how_bad, std::move(what), std::move(advice)});
     }
@@ -83,13 +83,13 @@ private:
     void check_groups(const std::string& prefix, const transport_counts& counts)
     {
         if (counts.orphans != 0) {
-            add(severity::warning,
+            add(log_level::warning,
                 "claims cannot find " + counted(counts.orphans, "group") + " of the transport " +
                     quoted(prefix) + ", whose row is missing",
                 "repair the transport, unless another program is just publishing");
         }
         if (counts.ghosts != 0) {
-            add(severity::note,
+            add(log_level::info,
                 "the transport " + quoted(prefix) + " has " + counted(counts.ghosts, "group") +
                     " without messages",
                 "nothing: claims remove them; a repair does it at once");
@@ -103,7 +103,7 @@ private:
         const std::size_t waiting = counts.pending + counts.scheduled;
         if (queue.is_paused) {
             if (waiting != 0) {
-                add(severity::note,
+                add(log_level::info,
                     "the queue " + quoted(name) + " is paused, and " + counted(waiting, "job") +
                         " in it",
                     "resume it when its jobs may run again");
@@ -111,13 +111,13 @@ private:
             return;
         }
         if (counts.lapsed != 0) {
-            add(severity::warning,
+            add(log_level::warning,
                 "in the queue " + quoted(name) + ", the lease of " + counted(counts.lapsed, "job") +
                     " has lapsed, and no worker takes over",
                 "start a worker for the queue");
         } else if (counts.oldest_ready && between(*counts.oldest_ready, of_.at) > longest_wait &&
                    counts.processing == 0) {
-            add(severity::warning,
+            add(log_level::warning,
                 "nobody works on the queue " + quoted(name) + ": a job has waited for " +
                     text_of(between(*counts.oldest_ready, of_.at)),
                 "start a worker for the queue");
@@ -127,7 +127,7 @@ private:
     void check_clock()
     {
         if (of_.newest && between(of_.at, *of_.newest) > smallest_lag) {
-            add(severity::warning,
+            add(log_level::warning,
                 "the clock is " + text_of(between(of_.at, *of_.newest)) +
                     " behind the newest job, event or notification",
                 "set the clock, and keep it right with NTP: leases and delays depend on it");
@@ -138,14 +138,14 @@ private:
     {
         const storage_info& storage = of_.storage;
         if (storage.log_size > large_log) {
-            add(severity::warning,
+            add(log_level::warning,
                 "the write-ahead log has grown to " + std::to_string(storage.log_size / megabyte) +
                     " MB",
                 "end the transaction that some program keeps open, even if it only reads");
         }
         const std::uint64_t free = storage.free_pages * storage.page_size;
         if (free > much_free && free > storage.size / 2) {
-            add(severity::note,
+            add(log_level::info,
                 std::to_string(free / megabyte) + " of the " +
                     std::to_string(storage.size / megabyte) + " MB of the file are free",
                 "nothing, if it will grow again; otherwise run VACUUM while the programs rest");

@@ -383,7 +383,7 @@ asio::awaitable<std::vector<finding>> check_server(std::shared_ptr<server_engine
     const std::int64_t hours = co_await ask_hours_of_oldest_transaction(engine);
     std::vector<finding> found = port::diagnose(present);
     if (hours != 0) {
-        found.push_back({severity::warning,
+        found.push_back({log_level::warning,
                          "a transaction has been open for " + std::to_string(hours) +
                              " h, so that PostgreSQL keeps all rows deleted since",
                          "end it; pg_stat_activity shows whose it is"});

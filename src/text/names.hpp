@@ -1,7 +1,7 @@
 #pragma once
 
-#include <skein/finding.hpp>
 #include <skein/job_info.hpp>
+#include <skein/log.hpp>
 #include <skein/results.hpp>
 
 #include <array>
@@ -24,7 +24,8 @@ namespace skein::text {
     return names.at(static_cast<std::size_t>(outcome));
 }
 
-[[nodiscard]] inline std::string_view name_of(severity how_bad)
+/// As the level of a finding is printed.
+[[nodiscard]] inline std::string_view name_of(log_level how_bad)
 {
     constexpr std::array<std::string_view, 3> names{"note", "warning", "error"};
     return names.at(static_cast<std::size_t>(how_bad));

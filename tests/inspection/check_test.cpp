@@ -13,7 +13,7 @@
 namespace {
 
 using namespace std::chrono_literals;
-using skein::severity;
+using skein::log_level;
 using skein::support::manual_database;
 using skein::support::plain_connection;
 using ::testing::AllOf;
@@ -23,9 +23,9 @@ using ::testing::Field;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-auto found(severity how_bad, const std::string& what)
+auto found(log_level how_bad, const std::string& what)
 {
-    return AllOf(Field(&skein::finding::severity, how_bad),
+    return AllOf(Field(&skein::finding::level, how_bad),
                  Field(&skein::finding::what, HasSubstr(what)));
 }
 
@@ -55,17 +55,17 @@ TEST_F(Check, FindsAQueueThatNobodyWorksOn)
 {
     db_.run(mails_.enqueue("1"));
     db_.advance(61s);
-    EXPECT_THAT(check(), ElementsAre(found(severity::warning, "nobody works on the queue \"mails\""
-                                                              ": a job has waited for 61 s")));
+    EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "nobody works on the queue \"mails\""
+                                                               ": a job has waited for 61 s")));
     db_.run(mails_.pause());
     EXPECT_THAT(check(),
-                ElementsAre(found(severity::note, "\"mails\" is paused, and 1 job in it")));
+                ElementsAre(found(log_level::info, "\"mails\" is paused, and 1 job in it")));
 }
 
 TEST_F(Check, FindsAJobThatHasWaitedLongerThanNanosecondsCanSay)
 {
     db_.run(mails_.enqueue("1", {.run_at = skein::clock::wall_time::min()}));
-    EXPECT_THAT(check(), ElementsAre(found(severity::warning, "has waited for 106751 days")));
+    EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "has waited for 106751 days")));
 }
 
 TEST_F(Check, FindsLeasesThatHaveLapsed)
@@ -74,7 +74,7 @@ TEST_F(Check, FindsLeasesThatHaveLapsed)
     db_.run(mails_.enqueue("1"));
     other.sql("UPDATE _honker_live SET state = 'processing', worker_id = 'dead',"
               " claim_expires_at = 99, attempts = 1");
-    EXPECT_THAT(check(), ElementsAre(found(severity::warning, "the lease of 1 job has lapsed")));
+    EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "the lease of 1 job has lapsed")));
 }
 
 TEST_F(Check, FindsDeadLetters)
@@ -83,7 +83,7 @@ TEST_F(Check, FindsDeadLetters)
     skein::job job = *db_.run(mails_.try_claim());
     db_.run(job.fail("no such address"));
     EXPECT_THAT(check(),
-                ElementsAre(found(severity::note, "1 dead letter in the queue \"mails\"")));
+                ElementsAre(found(log_level::info, "1 dead letter in the queue \"mails\"")));
 }
 
 TEST_F(Check, FindsGroupsThatClaimsCannotFind)
@@ -92,7 +92,7 @@ TEST_F(Check, FindsGroupsThatClaimsCannotFind)
     db_.run(orders.publish("a", "1"));
     plain_connection other(db_.path());
     other.sql("DELETE FROM harel_transport_groups");
-    EXPECT_THAT(check(), ElementsAre(found(severity::warning, "claims cannot find 1 group")));
+    EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "claims cannot find 1 group")));
     db_.run(orders.repair());
     EXPECT_THAT(check(), IsEmpty());
 }
@@ -101,7 +101,7 @@ TEST_F(Check, FindsAClockThatIsBehind)
 {
     db_.run(db_.database().stream("s").publish("1"));
     plain_connection(db_.path()).sql("UPDATE _honker_stream SET created_at = 1000");
-    EXPECT_THAT(check(), ElementsAre(found(severity::warning, "the clock is 15 min behind")));
+    EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "the clock is 15 min behind")));
 }
 
 TEST_F(Check, FindsDamage)
@@ -118,7 +118,7 @@ TEST_F(Check, FindsDamage)
     }
     manual_database damaged(path);
     const std::vector<skein::finding> all = damaged.run(damaged.database().check());
-    EXPECT_THAT(all, Contains(found(severity::error, "the file is damaged")));
+    EXPECT_THAT(all, Contains(found(log_level::error, "the file is damaged")));
 }
 
 } // namespace

@@ -16,7 +16,7 @@ struct check_arguments {
 
 void print_finding(const output& out, const finding& found)
 {
-    const std::string name(text::name_of(found.severity));
+    const std::string name(text::name_of(found.level));
     if (out.is_json()) {
         out.print(json_object()
                       .add("severity", name)
@@ -25,7 +25,7 @@ void print_finding(const output& out, const finding& found)
         return;
     }
     constexpr std::array colours{colour::dim, colour::yellow, colour::red};
-    const colour in = colours.at(static_cast<std::size_t>(found.severity));
+    const colour in = colours.at(static_cast<std::size_t>(found.level));
     out.print(out.paint(in, name + ':') + ' ' + found.what + ".\n    To do: " + found.advice + '.');
 }
 
@@ -60,17 +60,17 @@ asio::awaitable<exit_code> check(session here, check_arguments given)
         co_await repair_all(here, db);
     }
     const std::vector<finding> found = co_await db.check();
-    auto worst = severity::note;
+    auto worst = log_level::info;
     for (const finding& each : found) {
         print_finding(here.out, each);
-        worst = std::max(worst, each.severity);
+        worst = std::max(worst, each.level);
     }
     if (found.empty() && !here.out.is_json()) {
         here.out.print("all is well");
     }
-    co_return worst == severity::note ? exit_code::done
-    : worst == severity::warning      ? exit_code::nothing
-                                      : exit_code::unusable;
+    co_return worst == log_level::info ? exit_code::done
+    : worst == log_level::warning      ? exit_code::nothing
+                                       : exit_code::unusable;
 }
 
 } // namespace

@@ -42,7 +42,7 @@ std::string sentence(std::string text)
 
 markup finding_item(const visit& at, const finding& what)
 {
-    const std::string_view name = text::name_of(what.severity);
+    const std::string_view name = text::name_of(what.level);
     return html(R"(<li class="{}"><b>{}</b><p>{} <span>{}</span></p></li>)", name, name,
                 with_link(at, sentence(what.what)), sentence(what.advice));
 }
@@ -51,11 +51,11 @@ markup findings(const visit& at)
 {
     std::vector<finding> found = at.here->findings;
     std::ranges::sort(found, [](const finding& a, const finding& b) {
-        return a.severity != b.severity ? a.severity > b.severity : a.what < b.what;
+        return a.level != b.level ? a.level > b.level : a.what < b.what;
     });
     if (!at.here->problem.empty()) {
         found.insert(found.begin(),
-                     {severity::error, "the database cannot be read: " + at.here->problem,
+                     {log_level::error, "the database cannot be read: " + at.here->problem,
                       "what you see is older"});
     }
     markup first;
