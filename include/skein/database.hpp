@@ -204,7 +204,7 @@ public:
     [[nodiscard]] asio::awaitable<inventory> inspect() const;
 
     /// Begins or ends counting the jobs that come to each queue and leave it, whichever program
-    /// moves them: see `queue_inventory::enqueued`. The file remembers it. Off by default, since it
+    /// moves them: see `inventory::enqueued`. The file remembers it. Off by default, since it
     /// adds about a tenth to the work for each job.
     ///
     /// `is_on`: false also forgets what was counted.

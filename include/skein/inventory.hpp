@@ -10,59 +10,17 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace skein::inline v0_2 {
-
-/// Where a database is stored, and how much room it takes.
-struct storage_info {
-    std::string engine;  ///< "SQLite" or "PostgreSQL"
-    std::string version; ///< of the engine that is loaded or that answers, such as "3.40.1"
-    std::string place;   ///< the path of the file, or the name of the database on its server
-
-    std::uint64_t size = 0; ///< in bytes; on PostgreSQL, of everything in the database
-    /// Of the write-ahead log (`-wal`), in bytes, which comes on top. Zero on PostgreSQL.
-    std::uint64_t log_size = 0;
-    std::uint64_t page_size = 0; ///< in bytes
-    /// Pages of a file that are free. They are used before the file grows; VACUUM gives them back
-    /// to the disk. Zero on PostgreSQL.
-    std::uint64_t free_pages = 0;
-
-    /// The versions of the tables that skein has made or completed, by name.
-    std::map<std::string, std::int64_t> additions;
-};
-
-/// The messages of one transport.
-struct transport_inventory {
-    transport_counts counts;
-    /// The number of the newest message, see `transport_counts::oldest_waiting_seq`. The difference
-    /// between two inventories is how many were published in between.
-    std::int64_t last_seq = 0;
-};
-
-/// The jobs of one queue.
-struct queue_inventory {
-    queue_counts counts;
-    bool is_paused = false;
-
-    /// How many jobs have come to the queue, and how many were done, cancelled or died, since
-    /// `database::count_throughput`. Absent while nobody counts.
-    std::optional<std::int64_t> enqueued = {};
-    std::optional<std::int64_t> ended = {};
-};
 
 /// The events of one topic, and who reads them.
 struct stream_inventory {
     std::int64_t first_offset = 0; ///< of the first event that is still there
     std::int64_t last_offset = 0;
     std::size_t consumers = 0;
-};
-
-/// All schedules together.
-struct schedule_inventory {
-    std::size_t active = 0; ///< those that fire again: neither paused nor ended
-    std::optional<clock::wall_time> next_at;
 };
 
 /// One rate limit, and what was taken of it.
@@ -78,19 +36,44 @@ struct rate_limit_inventory {
 /// Everything that is in a database, as `database::inspect` returns it.
 struct inventory {
     clock::wall_time at; ///< when it was taken, by the database's clock
-    storage_info storage;
 
-    std::map<std::string, transport_inventory> transports; ///< by prefix
+    std::string engine;  ///< "SQLite" or "PostgreSQL"
+    std::string version; ///< of the engine that is loaded or that answers, such as "3.40.1"
+    std::string place;   ///< the path of the file, or the name of the database on its server
+
+    std::uint64_t size = 0; ///< in bytes; on PostgreSQL, of everything in the database
+    /// Of the write-ahead log (`-wal`), in bytes, which comes on top. Zero on PostgreSQL.
+    std::uint64_t log_size = 0;
+    std::uint64_t page_size = 0; ///< in bytes
+    /// Pages of a file that are free. They are used before the file grows; VACUUM gives them back
+    /// to the disk. Zero on PostgreSQL.
+    std::uint64_t free_pages = 0;
+    /// The versions of the tables that skein has made or completed, by name.
+    std::map<std::string, std::int64_t> additions;
+
+    std::map<std::string, transport_counts> transports; ///< by prefix
+    /// The position of the newest message of each of the `transports`, in the order of all its
+    /// messages. The difference between two inventories is how many were published in between.
+    std::map<std::string, std::int64_t> last_seqs;
+
     /// By name: those that have jobs, finished jobs or dead letters, paused ones, and those whose
     /// jobs were counted.
-    std::map<std::string, queue_inventory> queues;
+    std::map<std::string, queue_counts> queues;
+    std::set<std::string> paused_queues; ///< the names of those that are paused
+    /// How many jobs have come to each of the `queues`, and how many were done, cancelled or died,
+    /// since `database::count_throughput`. A queue is absent while nobody counts.
+    std::map<std::string, std::int64_t> enqueued;
+    std::map<std::string, std::int64_t> ended;
     /// The id of the newest job. The difference between two inventories is how many were enqueued
     /// in between, in all queues; a few less where ids are left out.
     std::int64_t last_job = 0;
 
     std::map<std::string, stream_inventory> streams; ///< by topic: those that have events
     std::map<std::string, std::size_t> channels;     ///< how many notifications each one has
-    schedule_inventory schedules;
+
+    std::size_t active_schedules = 0; ///< those that fire again: neither paused nor ended
+    std::optional<clock::wall_time> next_schedule_at; ///< when the first of them is due
+
     std::map<std::string, lock_holder> locks; ///< those that are held
     /// By name, at most 1000 of each algorithm, until they are removed: see
     /// `database::prune_rate_limits`.

@@ -99,26 +99,6 @@ struct queue_counts {
     std::optional<clock::wall_time> oldest_ready;
     /// When the first scheduled job that is not held is due, or was due if no claim has come since.
     std::optional<clock::wall_time> next_due;
-
-    /// Adds the counts of another queue; of the times, the earlier ones are kept.
-    queue_counts& operator+=(const queue_counts& other) noexcept
-    {
-        const auto keep_earlier = [](auto& mine, const auto& theirs) {
-            if (theirs && (!mine || *theirs < *mine)) {
-                mine = theirs;
-            }
-        };
-        pending += other.pending;
-        scheduled += other.scheduled;
-        held += other.held;
-        processing += other.processing;
-        lapsed += other.lapsed;
-        finished += other.finished;
-        dead += other.dead;
-        keep_earlier(oldest_ready, other.oldest_ready);
-        keep_earlier(next_due, other.next_due);
-        return *this;
-    }
 };
 
 } // namespace skein::inline v0_2

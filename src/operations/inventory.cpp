@@ -63,18 +63,17 @@ private:
     void read_storage()
     {
         store::file_facts facts = store::read_file_facts(connection_);
-        storage_info& storage = found_.storage;
-        storage.engine = "SQLite";
-        storage.version = sqlite3_libversion();
-        storage.place = engine_.path().string();
-        storage.page_size = static_cast<std::uint64_t>(facts.page_size);
-        storage.size = storage.page_size * static_cast<std::uint64_t>(facts.pages);
-        storage.free_pages = static_cast<std::uint64_t>(facts.free_pages);
-        storage.additions = std::move(facts.additions);
+        found_.engine = "SQLite";
+        found_.version = sqlite3_libversion();
+        found_.place = engine_.path().string();
+        found_.page_size = static_cast<std::uint64_t>(facts.page_size);
+        found_.size = found_.page_size * static_cast<std::uint64_t>(facts.pages);
+        found_.free_pages = static_cast<std::uint64_t>(facts.free_pages);
+        found_.additions = std::move(facts.additions);
         std::error_code missing;
         const std::uintmax_t log_size =
             std::filesystem::file_size(sqlite::write_ahead_log_file(connection_), missing);
-        storage.log_size = missing ? 0 : log_size;
+        found_.log_size = missing ? 0 : log_size;
         found_.last_job = facts.last_job;
         if (facts.newest) {
             found_.newest = runtime::from_seconds(*facts.newest);
@@ -87,9 +86,10 @@ private:
             const auto store = engine_.sources().keep<transport_store>(
                 "transport " + prefix, engine_.creates_schema(), prefix);
             read_here(here_, store, now_, [&](transport_statements& there) {
-                found_.transports[prefix] = {
-                    count_messages(there.inspection, runtime::to_epoch(at_)),
-                    store::last_number(connection_, prefix + "_transport_messages")};
+                found_.transports[prefix] =
+                    count_messages(there.inspection, runtime::to_epoch(at_));
+                found_.last_seqs[prefix] =
+                    store::last_number(connection_, prefix + "_transport_messages");
             });
         }
     }
@@ -98,10 +98,11 @@ private:
     {
         read("_honker_live", queue_store_of(engine_), [&](queue_statements& there) {
             for (auto& [name, counts] : count_queues(there.inspection, now_)) {
-                found_.queues[name].counts = counts;
+                found_.queues[name] = counts;
             }
             for (const std::string& name : there.held.paused_queues()) {
-                found_.queues[name].is_paused = true;
+                found_.queues.try_emplace(name);
+                found_.paused_queues.insert(name);
             }
         });
         if (present_.include("_skein_throughput")) {
@@ -111,13 +112,14 @@ private:
 
     void read_throughput()
     {
-        for (auto& [name, each] : found_.queues) {
-            each.enqueued = 0;
-            each.ended = 0;
+        for (const auto& [name, counts] : found_.queues) {
+            found_.enqueued[name] = 0;
+            found_.ended[name] = 0;
         }
         for (const store::queue_throughput& each : store::read_throughput(connection_)) {
-            found_.queues[each.queue].enqueued = each.enqueued;
-            found_.queues[each.queue].ended = each.ended;
+            found_.queues.try_emplace(each.queue);
+            found_.enqueued[each.queue] = each.enqueued;
+            found_.ended[each.queue] = each.ended;
         }
     }
 
@@ -147,9 +149,9 @@ private:
             engine_.sources().keep<schedule_store>("schedules", engine_.creates_schema());
         read("_honker_scheduler_tasks", store, [&](schedule_statements& there) {
             constexpr std::int64_t end = std::numeric_limits<std::int64_t>::max();
-            found_.schedules.active = static_cast<std::size_t>(there.rows.count_due(end));
+            found_.active_schedules = static_cast<std::size_t>(there.rows.count_due(end));
             if (const std::optional<std::int64_t> next = there.rows.soonest()) {
-                found_.schedules.next_at = runtime::from_seconds(*next);
+                found_.next_schedule_at = runtime::from_seconds(*next);
             }
         });
     }

@@ -59,13 +59,13 @@ public:
     std::vector<finding> make()
     {
         for (const auto& [prefix, each] : of_.transports) {
-            check_groups(prefix, each.counts);
+            check_groups(prefix, each);
         }
         for (const auto& [name, each] : of_.queues) {
             check_workers(name, each);
-            if (each.counts.dead != 0) {
+            if (each.dead != 0) {
                 add(log_level::info,
-                    counted(each.counts.dead, "dead letter") + " in the queue " + quoted(name),
+                    counted(each.dead, "dead letter") + " in the queue " + quoted(name),
                     "read their errors, then redrive or remove them");
             }
         }
@@ -97,11 +97,10 @@ private:
     }
 
     /// A worker that is there claims what has lapsed at once.
-    void check_workers(const std::string& name, const queue_inventory& queue)
+    void check_workers(const std::string& name, const queue_counts& counts)
     {
-        const queue_counts& counts = queue.counts;
         const std::size_t waiting = counts.pending + counts.scheduled;
-        if (queue.is_paused) {
+        if (of_.paused_queues.contains(name)) {
             if (waiting != 0) {
                 add(log_level::info,
                     "the queue " + quoted(name) + " is paused, and " + counted(waiting, "job") +
@@ -136,18 +135,17 @@ private:
 
     void check_size()
     {
-        const storage_info& storage = of_.storage;
-        if (storage.log_size > large_log) {
+        if (of_.log_size > large_log) {
             add(log_level::warning,
-                "the write-ahead log has grown to " + std::to_string(storage.log_size / megabyte) +
+                "the write-ahead log has grown to " + std::to_string(of_.log_size / megabyte) +
                     " MB",
                 "end the transaction that some program keeps open, even if it only reads");
         }
-        const std::uint64_t free = storage.free_pages * storage.page_size;
-        if (free > much_free && free > storage.size / 2) {
+        const std::uint64_t free = of_.free_pages * of_.page_size;
+        if (free > much_free && free > of_.size / 2) {
             add(log_level::info,
-                std::to_string(free / megabyte) + " of the " +
-                    std::to_string(storage.size / megabyte) + " MB of the file are free",
+                std::to_string(free / megabyte) + " of the " + std::to_string(of_.size / megabyte) +
+                    " MB of the file are free",
                 "nothing, if it will grow again; otherwise run VACUUM while the programs rest");
         }
     }

@@ -82,12 +82,11 @@ facts read_facts(rows found)
 {
     facts all;
     found.next();
-    storage_info& storage = all.found.storage;
-    storage.engine = "PostgreSQL";
-    storage.version = found.text(0);
-    storage.place = found.text(1);
-    storage.size = static_cast<std::uint64_t>(found.integer(2));
-    storage.page_size = static_cast<std::uint64_t>(found.integer(3));
+    all.found.engine = "PostgreSQL";
+    all.found.version = found.text(0);
+    all.found.place = found.text(1);
+    all.found.size = static_cast<std::uint64_t>(found.integer(2));
+    all.found.page_size = static_cast<std::uint64_t>(found.integer(3));
     all.found.at = runtime::from_epoch(found.real(4));
     all.has_parts = found.flag(5);
     all.has_throughput = found.flag(6);
@@ -122,9 +121,14 @@ std::map<std::string, std::size_t> read_channels(rows found)
     return all;
 }
 
-schedule_inventory read_schedule_counts(rows found)
+struct schedule_counts {
+    std::size_t active = 0;
+    std::optional<clock::wall_time> next_at;
+};
+
+schedule_counts read_schedule_counts(rows found)
 {
-    schedule_inventory all;
+    schedule_counts all;
     if (found.next() && found.integer(0) != 0) {
         all = {static_cast<std::size_t>(found.integer(0)), runtime::from_seconds(found.integer(1))};
     }
@@ -224,7 +228,7 @@ ask_channels(const std::shared_ptr<server_engine>& engine)
                read_channels);
 }
 
-asio::awaitable<schedule_inventory> ask_schedules(const std::shared_ptr<server_engine>& engine)
+asio::awaitable<schedule_counts> ask_schedules(const std::shared_ptr<server_engine>& engine)
 {
     return ask(engine,
                make_call("SELECT count(*), min(next_at) FROM skein_schedules"
@@ -304,30 +308,24 @@ std::string prefix_in(const std::string& part)
                                    : std::string();
 }
 
-asio::awaitable<std::map<std::string, queue_inventory>>
-take_queues(std::shared_ptr<server_engine> engine)
+void add_paused(inventory& to, const std::vector<std::string>& paused)
 {
-    const std::map<std::string, queue_counts> counted = co_await count_queues(engine);
-    const std::vector<std::string> paused = co_await ask_paused_queues(engine);
-    std::map<std::string, queue_inventory> all;
-    for (const auto& [name, counts] : counted) {
-        all[name].counts = counts;
-    }
     for (const std::string& name : paused) {
-        all[name].is_paused = true;
+        to.queues.try_emplace(name);
+        to.paused_queues.insert(name);
     }
-    co_return all;
 }
 
-void add_throughput(std::map<std::string, queue_inventory>& to, const throughput& counted)
+void add_throughput(inventory& to, const throughput& counted)
 {
-    for (auto& [name, each] : to) {
-        each.enqueued = 0;
-        each.ended = 0;
+    for (const auto& [name, counts] : to.queues) {
+        to.enqueued[name] = 0;
+        to.ended[name] = 0;
     }
     for (const auto& [name, numbers] : counted) {
-        to[name].enqueued = numbers.first;
-        to[name].ended = numbers.second;
+        to.queues.try_emplace(name);
+        to.enqueued[name] = numbers.first;
+        to.ended[name] = numbers.second;
     }
 }
 
@@ -340,23 +338,26 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
     if (!all.has_parts) {
         co_return std::move(found);
     }
-    found.storage.additions = co_await ask_versions(engine);
-    const std::map<std::string, std::int64_t>& parts = found.storage.additions;
+    found.additions = co_await ask_versions(engine);
+    const std::map<std::string, std::int64_t>& parts = found.additions;
     if (parts.contains("queues")) {
-        found.queues = co_await take_queues(engine);
+        found.queues = co_await count_queues(engine);
+        const std::vector<std::string> paused = co_await ask_paused_queues(engine);
+        add_paused(found, paused);
         if (all.has_throughput) {
             const throughput counted = co_await ask_throughput(engine);
-            add_throughput(found.queues, counted);
+            add_throughput(found, counted);
         }
         found.last_job = co_await ask_last_number(engine, "skein_jobs", "id");
     }
     for (const auto& [part, version] : parts) {
         const std::string prefix = prefix_in(part);
         if (!prefix.empty()) {
-            transport_inventory& transport = found.transports[prefix];
             const std::string messages = prefix + "_transport_messages";
-            transport.counts = co_await ask_counts(engine, prefix);
-            transport.last_seq = co_await ask_last_number(engine, messages, "seq");
+            const transport_counts counts = co_await ask_counts(engine, prefix);
+            const std::int64_t last_seq = co_await ask_last_number(engine, messages, "seq");
+            found.transports[prefix] = counts;
+            found.last_seqs[prefix] = last_seq;
         }
     }
     if (parts.contains("logs")) {
@@ -364,7 +365,9 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
         found.channels = co_await ask_channels(engine);
     }
     if (parts.contains("schedules")) {
-        found.schedules = co_await ask_schedules(engine);
+        const schedule_counts schedules = co_await ask_schedules(engine);
+        found.active_schedules = schedules.active;
+        found.next_schedule_at = schedules.next_at;
     }
     if (parts.contains("locks")) {
         found.locks = co_await ask_locks(engine);

@@ -183,7 +183,7 @@ std::vector<std::int64_t> rounds_left(const power_cut& cut)
 {
     const skein::database db(cut.folder / "test.db", {.warn_of_wal_reset_bug = false});
     skein::inventory all = skein::sync_wait(db.inspect());
-    const skein::transport_counts messages = all.transports["harel"].counts;
+    const skein::transport_counts messages = all.transports["harel"];
     EXPECT_EQ(messages.orphans + messages.ghosts, 0U);
     const std::vector<skein::stream_consumer> readers =
         skein::sync_wait(db.stream("s").consumers());
@@ -191,9 +191,9 @@ std::vector<std::int64_t> rounds_left(const power_cut& cut)
             all.streams["s"].last_offset,
             readers.empty() ? 0 : readers.front().offset,
             static_cast<std::int64_t>(all.channels["c"]),
-            static_cast<std::int64_t>(all.schedules.active),
+            static_cast<std::int64_t>(all.active_schedules),
             std::stoll(skein::sync_wait(db.results().get(1)).value_or("0")),
-            static_cast<std::int64_t>(all.queues["q"].counts.pending)};
+            static_cast<std::int64_t>(all.queues["q"].pending)};
 }
 
 void expect_no_gap(const std::vector<std::int64_t>& rounds)

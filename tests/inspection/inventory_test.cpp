@@ -39,7 +39,7 @@ TEST_F(Inventory, OfAnEmptyFileIsEmptyAndLeavesItSo)
     EXPECT_THAT(found.queues, IsEmpty());
     EXPECT_THAT(found.streams, IsEmpty());
     EXPECT_THAT(found.channels, IsEmpty());
-    EXPECT_EQ(found.schedules.active, 0U);
+    EXPECT_EQ(found.active_schedules, 0U);
     EXPECT_THAT(found.locks, IsEmpty());
     EXPECT_THAT(found.rate_limits, IsEmpty());
     EXPECT_FALSE(found.newest);
@@ -55,11 +55,11 @@ TEST_F(Inventory, HasTheStateOfEachQueue)
     db_.run(db_.database().queue("resting").pause());
     const skein::inventory found = take();
     ASSERT_THAT(found.queues, SizeIs(2));
-    EXPECT_EQ(found.queues.at("mails").counts.pending, 1U);
-    EXPECT_EQ(found.queues.at("mails").counts.scheduled, 1U);
-    EXPECT_EQ(found.queues.at("mails").counts.oldest_ready, at(100));
-    EXPECT_FALSE(found.queues.at("mails").is_paused);
-    EXPECT_TRUE(found.queues.at("resting").is_paused);
+    EXPECT_EQ(found.queues.at("mails").pending, 1U);
+    EXPECT_EQ(found.queues.at("mails").scheduled, 1U);
+    EXPECT_EQ(found.queues.at("mails").oldest_ready, at(100));
+    EXPECT_FALSE(found.paused_queues.contains("mails"));
+    EXPECT_TRUE(found.paused_queues.contains("resting"));
     EXPECT_EQ(found.last_job, 2);
     EXPECT_EQ(found.newest, at(100));
 }
@@ -67,9 +67,9 @@ TEST_F(Inventory, HasTheStateOfEachQueue)
 TEST_F(Inventory, CountsWhatComesToEachQueueAndEndsOnlyWhereAsked)
 {
     db_.run(mails_.enqueue("1"));
-    EXPECT_EQ(take().queues.at("mails").enqueued, std::nullopt);
+    EXPECT_THAT(take().enqueued, IsEmpty());
     db_.run(db_.database().count_throughput(true));
-    EXPECT_EQ(take().queues.at("mails").enqueued, 0);
+    EXPECT_EQ(take().enqueued.at("mails"), 0);
     db_.run(db_.database().count_throughput(true)); // already does
     db_.run(mails_.enqueue("2"));
     const skein::support::plain_connection other(db_.path());
@@ -79,12 +79,12 @@ TEST_F(Inventory, CountsWhatComesToEachQueueAndEndsOnlyWhereAsked)
         EXPECT_TRUE(db_.run(done.ack()));
     }
     const skein::inventory found = take();
-    EXPECT_EQ(found.queues.at("mails").enqueued, 1);
-    EXPECT_EQ(found.queues.at("mails").ended, 2);
-    EXPECT_EQ(found.queues.at("bills").enqueued, 1);
+    EXPECT_EQ(found.enqueued.at("mails"), 1);
+    EXPECT_EQ(found.ended.at("mails"), 2);
+    EXPECT_EQ(found.enqueued.at("bills"), 1);
     db_.run(db_.database().count_throughput(false));
-    EXPECT_EQ(take().queues.at("bills").enqueued, std::nullopt);
-    EXPECT_FALSE(take().storage.additions.contains("throughput"));
+    EXPECT_THAT(take().enqueued, IsEmpty());
+    EXPECT_FALSE(take().additions.contains("throughput"));
 }
 
 TEST_F(Inventory, HasEachTransportAndWhatWasPublished)
@@ -97,9 +97,9 @@ TEST_F(Inventory, HasEachTransportAndWhatWasPublished)
     db_.run(first.ack());
     const skein::inventory found = take();
     ASSERT_THAT(found.transports, SizeIs(2));
-    EXPECT_EQ(found.transports.at("harel").counts.messages, 1U);
-    EXPECT_EQ(found.transports.at("harel").last_seq, 2);
-    EXPECT_EQ(found.transports.at("bills").counts.waiting, 1U);
+    EXPECT_EQ(found.transports.at("harel").messages, 1U);
+    EXPECT_EQ(found.last_seqs.at("harel"), 2);
+    EXPECT_EQ(found.transports.at("bills").waiting, 1U);
 }
 
 TEST_F(Inventory, LeavesOutTablesThatOnlyLookLikeATransport)
@@ -129,8 +129,8 @@ TEST_F(Inventory, HasStreamsChannelsAndSchedules)
     EXPECT_EQ(found.streams.at("orders").last_offset, 2);
     EXPECT_EQ(found.streams.at("orders").consumers, 1U);
     EXPECT_THAT(found.channels, UnorderedElementsAre(Pair("news", 2U)));
-    EXPECT_EQ(found.schedules.active, 1U);
-    EXPECT_EQ(found.schedules.next_at, db_.run(scheduler.next_due()));
+    EXPECT_EQ(found.active_schedules, 1U);
+    EXPECT_EQ(found.next_schedule_at, db_.run(scheduler.next_due()));
 }
 
 TEST_F(Inventory, HasTheLocksThatAreHeldAndTheLimitsThatWereUsed)
@@ -159,14 +159,14 @@ TEST_F(Inventory, HasTheLocksThatAreHeldAndTheLimitsThatWereUsed)
 TEST_F(Inventory, HasTheFactsOfTheFile)
 {
     db_.run(mails_.enqueue("1"));
-    const skein::storage_info storage = take().storage;
-    EXPECT_EQ(storage.engine, "SQLite");
-    EXPECT_EQ(storage.version,
+    const skein::inventory found = take();
+    EXPECT_EQ(found.engine, "SQLite");
+    EXPECT_EQ(found.version,
               skein::support::plain_connection(db_.path()).value("SELECT sqlite_version()"));
-    EXPECT_EQ(storage.place, db_.path().string());
-    EXPECT_EQ(storage.log_size, std::filesystem::file_size(db_.path().string() + "-wal"));
-    EXPECT_GT(storage.size, storage.page_size);
-    EXPECT_TRUE(storage.additions.contains("queue"));
+    EXPECT_EQ(found.place, db_.path().string());
+    EXPECT_EQ(found.log_size, std::filesystem::file_size(db_.path().string() + "-wal"));
+    EXPECT_GT(found.size, found.page_size);
+    EXPECT_TRUE(found.additions.contains("queue"));
 }
 
 TEST_F(Inventory, IsTheSameWhoeverOwnsTheSchema)

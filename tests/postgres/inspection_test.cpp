@@ -18,8 +18,8 @@ protected:
 TEST_F(PostgresInspection, CreatesNothing)
 {
     const skein::inventory found = sync_wait(db_.inspect());
-    EXPECT_EQ(found.storage.engine, "PostgreSQL");
-    EXPECT_GT(found.storage.size, 0U);
+    EXPECT_EQ(found.engine, "PostgreSQL");
+    EXPECT_GT(found.size, 0U);
     EXPECT_THAT(found.queues, IsEmpty());
     EXPECT_EQ(other_.sql("SELECT to_regclass('skein_parts') IS NULL"), "t");
 }
@@ -35,35 +35,35 @@ TEST_F(PostgresInspection, HasQueuesAndTransports)
     sync_wait(orders.publish("a", "2"));
     const skein::inventory found = sync_wait(db_.inspect());
     ASSERT_THAT(found.queues, SizeIs(2));
-    EXPECT_EQ(found.queues.at("mails").counts.pending, 1U);
-    EXPECT_EQ(found.queues.at("mails").counts.scheduled, 1U);
-    EXPECT_TRUE(found.queues.at("resting").is_paused);
+    EXPECT_EQ(found.queues.at("mails").pending, 1U);
+    EXPECT_EQ(found.queues.at("mails").scheduled, 1U);
+    EXPECT_TRUE(found.paused_queues.contains("resting"));
     EXPECT_EQ(found.last_job, 2);
     ASSERT_THAT(found.transports, SizeIs(1));
-    EXPECT_EQ(found.transports.at("harel").counts.waiting, 2U);
-    EXPECT_EQ(found.transports.at("harel").last_seq, 2);
+    EXPECT_EQ(found.transports.at("harel").waiting, 2U);
+    EXPECT_EQ(found.last_seqs.at("harel"), 2);
 }
 
 TEST_F(PostgresInspection, CountsWhatComesToEachQueueAndEndsOnlyWhereAsked)
 {
     const skein::queue mails = db_.queue("mails", {.keep_finished = 60s});
     sync_wait(mails.enqueue("1"));
-    EXPECT_EQ(sync_wait(db_.inspect()).queues.at("mails").enqueued, std::nullopt);
+    EXPECT_THAT(sync_wait(db_.inspect()).enqueued, IsEmpty());
     sync_wait(db_.count_throughput(true));
     sync_wait(db_.count_throughput(true)); // already does
-    EXPECT_EQ(sync_wait(db_.inspect()).queues.at("mails").enqueued, 0);
+    EXPECT_EQ(sync_wait(db_.inspect()).enqueued.at("mails"), 0);
     sync_wait(mails.enqueue("2"));
     sync_wait(db_.queue("bills").enqueue("3"));
     EXPECT_TRUE(sync_wait(sync_wait(mails.claim()).ack()));
     EXPECT_TRUE(sync_wait(sync_wait(mails.claim()).fail("why")));
     EXPECT_TRUE(sync_wait(sync_wait(db_.queue("bills").claim()).ack()));
     const skein::inventory found = sync_wait(db_.inspect());
-    EXPECT_EQ(found.queues.at("mails").enqueued, 1);
-    EXPECT_EQ(found.queues.at("mails").ended, 2);
-    EXPECT_EQ(found.queues.at("bills").enqueued, 1);
-    EXPECT_EQ(found.queues.at("bills").ended, 1);
+    EXPECT_EQ(found.enqueued.at("mails"), 1);
+    EXPECT_EQ(found.ended.at("mails"), 2);
+    EXPECT_EQ(found.enqueued.at("bills"), 1);
+    EXPECT_EQ(found.ended.at("bills"), 1);
     sync_wait(db_.count_throughput(false));
-    EXPECT_EQ(sync_wait(db_.inspect()).queues.at("mails").enqueued, std::nullopt);
+    EXPECT_THAT(sync_wait(db_.inspect()).enqueued, IsEmpty());
 }
 
 TEST_F(PostgresInspection, CountsWithoutWaitingForAnOpenTransaction)
@@ -80,7 +80,7 @@ TEST_F(PostgresInspection, CountsWithoutWaitingForAnOpenTransaction)
         EXPECT_EQ(refusal.code(), skein::errc::busy);
     }
     other_.sql("COMMIT");
-    EXPECT_EQ(sync_wait(db_.inspect()).queues.at("mails").enqueued, 2);
+    EXPECT_EQ(sync_wait(db_.inspect()).enqueued.at("mails"), 2);
 }
 
 TEST_F(PostgresInspection, HasEverythingElse)
@@ -102,8 +102,8 @@ TEST_F(PostgresInspection, HasEverythingElse)
     EXPECT_EQ(found.streams.at("orders").last_offset, 2);
     EXPECT_EQ(found.streams.at("orders").consumers, 1U);
     EXPECT_EQ(found.channels.at("news"), 1U);
-    EXPECT_EQ(found.schedules.active, 1U);
-    EXPECT_TRUE(found.schedules.next_at);
+    EXPECT_EQ(found.active_schedules, 1U);
+    EXPECT_TRUE(found.next_schedule_at);
     EXPECT_TRUE(found.locks.at("reindex").owner.starts_with("me#"));
     ASSERT_THAT(found.rate_limits, SizeIs(2));
     EXPECT_EQ(found.rate_limits[0].name, "fixed");

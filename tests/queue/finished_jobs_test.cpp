@@ -2,6 +2,7 @@
 #include "support/refusal.hpp"
 #include "support/statement_cost.hpp"
 #include "support/statement_counter.hpp"
+#include "text/inventories.hpp"
 
 #include <chrono>
 #include <limits>
@@ -117,10 +118,10 @@ TEST_F(FinishedJobs, AreCountedAlsoWhereTheQueueHasNothingElse)
     EXPECT_EQ(queues.at("q").finished, 2U);
     db_.run(db_.database().queue("a").enqueue("1"));
     db_.run(db_.database().queue("z").enqueue("1"));
-    queue_counts sum;
+    const auto all = db_.run(db_.database().queues());
+    const queue_counts sum = skein::text::sum_of(all);
     std::string names;
-    for (const auto& [name, counts] : db_.run(db_.database().queues())) {
-        sum += counts;
+    for (const auto& [name, counts] : all) {
         names += name;
     }
     EXPECT_EQ(names, "aqz");

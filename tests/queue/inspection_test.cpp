@@ -1,5 +1,6 @@
 #include "queue/queue_fixture.hpp"
 #include "support/fence_text.hpp"
+#include "text/inventories.hpp"
 
 #include <chrono>
 #include <limits>
@@ -275,10 +276,9 @@ TEST_F(QueueInspection, TellsOfEveryQueueByName)
 
     auto queues = db_.run(db_.database().queues());
     std::vector<std::string> names;
-    queue_counts sum;
+    const queue_counts sum = skein::text::sum_of(queues);
     for (const auto& [name, counts] : queues) {
         names.push_back(name);
-        sum += counts;
     }
     EXPECT_THAT(names, ElementsAre("", "C", "b", "q", "\xc3\xa4"));
     EXPECT_EQ(queues["b"].pending, 1U);
@@ -293,8 +293,7 @@ TEST_F(QueueInspection, TellsOfEveryQueueByName)
     EXPECT_EQ(sum.dead, 1U);
     EXPECT_EQ(sum.next_due, at(107));
     EXPECT_EQ(sum.oldest_ready, at(100));
-    sum += queue_counts{};
-    EXPECT_EQ(sum.next_due, at(107));
+    EXPECT_EQ(skein::text::sum_of({{"a", sum}, {"b", queue_counts{}}}).next_due, at(107));
 }
 
 TEST_F(QueueInspection, TellsOfAQueueThatHasDeadLettersOnly)

@@ -1,6 +1,7 @@
 #include "command/inspection/listed_thing.hpp"
 
 #include "command/values.hpp"
+#include "text/inventories.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -37,11 +38,11 @@ json_object begin_object(std::string_view kind, const std::string& name)
     return object;
 }
 
-listed_thing describe(const std::string& name, const queue_inventory& queue)
+listed_thing describe(const std::string& name, const queue_counts& counts, const inventory& found)
 {
-    const queue_counts& counts = queue.counts;
+    const bool is_paused = found.paused_queues.contains(name);
     parts detail;
-    if (queue.is_paused) {
+    if (is_paused) {
         detail.add("paused");
     }
     detail.add(counts.pending, "waiting");
@@ -54,7 +55,7 @@ listed_thing describe(const std::string& name, const queue_inventory& queue)
         detail.add("the first due " + distance(counts.oldest_ready));
     }
     json_object object = begin_object("queue", name);
-    object.add("is_paused", queue.is_paused)
+    object.add("is_paused", is_paused)
         .add("pending", counts.pending)
         .add("scheduled", counts.scheduled)
         .add("held", counts.held)
@@ -64,15 +65,15 @@ listed_thing describe(const std::string& name, const queue_inventory& queue)
         .add("dead", counts.dead)
         .add("oldest_ready", json_time(counts.oldest_ready))
         .add("next_due", json_time(counts.next_due))
-        .add("enqueued", queue.enqueued)
-        .add("ended", queue.ended);
+        .add("enqueued", text::find_named(found.enqueued, name))
+        .add("ended", text::find_named(found.ended, name));
     return {"queue", name, grouped(counts.pending + counts.scheduled + counts.processing),
             detail.take(), object};
 }
 
-listed_thing describe(const std::string& prefix, const transport_inventory& transport)
+listed_thing describe(const std::string& prefix, const transport_counts& counts,
+                      const inventory& found)
 {
-    const transport_counts& counts = transport.counts;
     parts detail;
     detail.add(counts.groups, counts.groups == 1 ? "group" : "groups");
     detail.add(counts.waiting, "waiting");
@@ -87,7 +88,7 @@ listed_thing describe(const std::string& prefix, const transport_inventory& tran
         .add("parked", counts.parked)
         .add("orphans", counts.orphans)
         .add("ghosts", counts.ghosts)
-        .add("last_seq", transport.last_seq);
+        .add("last_seq", found.last_seqs.at(prefix));
     return {"transport", prefix, grouped(counts.messages), detail.take(), object};
 }
 
@@ -122,14 +123,14 @@ listed_thing describe(const std::string& name, const lock_holder& lock)
             object};
 }
 
-listed_thing describe(const schedule_inventory& schedules)
+listed_thing describe_schedules(const inventory& found)
 {
     json_object object;
     object.add("kind", "schedules")
-        .add("active", schedules.active)
-        .add("next_at", json_time(schedules.next_at));
-    return {"schedules", "", grouped(schedules.active), "the next " + distance(schedules.next_at),
-            object};
+        .add("active", found.active_schedules)
+        .add("next_at", json_time(found.next_schedule_at));
+    return {"schedules", "", grouped(found.active_schedules),
+            "the next " + distance(found.next_schedule_at), object};
 }
 
 listed_thing describe(const rate_limit_inventory& limit)
@@ -149,11 +150,11 @@ listed_thing describe(const rate_limit_inventory& limit)
             "taken of a burst of " + std::to_string(burst), object};
 }
 
-template <class Things>
-void add_described(std::vector<listed_thing>& to, const Things& things)
+template <class Things, class... More>
+void add_described(std::vector<listed_thing>& to, const Things& things, const More&... more)
 {
     for (const auto& [name, each] : things) {
-        to.push_back(describe(name, each));
+        to.push_back(describe(name, each, more...));
     }
 }
 
@@ -162,12 +163,12 @@ void add_described(std::vector<listed_thing>& to, const Things& things)
 std::vector<listed_thing> list_things(const inventory& found)
 {
     std::vector<listed_thing> all;
-    add_described(all, found.queues);
-    add_described(all, found.transports);
+    add_described(all, found.queues, found);
+    add_described(all, found.transports, found);
     add_described(all, found.streams);
     add_described(all, found.channels);
-    if (found.schedules.active != 0) {
-        all.push_back(describe(found.schedules));
+    if (found.active_schedules != 0) {
+        all.push_back(describe_schedules(found));
     }
     add_described(all, found.locks);
     for (const rate_limit_inventory& each : found.rate_limits) {

@@ -30,17 +30,17 @@ void print_facts(const output& out, const json_object& facts)
     out.print(rows);
 }
 
-json_object storage_object(const storage_info& storage)
+json_object storage_object(const inventory& found)
 {
     json_object object;
-    object.add("place", storage.place)
-        .add("engine", storage.engine)
-        .add("version", storage.version)
-        .add("size", storage.size)
-        .add("log_size", storage.log_size)
-        .add("page_size", storage.page_size)
-        .add("free_pages", storage.free_pages)
-        .add("additions", storage.additions);
+    object.add("place", found.place)
+        .add("engine", found.engine)
+        .add("version", found.version)
+        .add("size", found.size)
+        .add("log_size", found.log_size)
+        .add("page_size", found.page_size)
+        .add("free_pages", found.free_pages)
+        .add("additions", found.additions);
     return object;
 }
 
@@ -50,7 +50,7 @@ asio::awaitable<exit_code> show(session here, show_arguments given)
     if (given.ids.empty()) {
         const inventory found = co_await db.inspect();
         if (given.queue.empty()) {
-            print_facts(here.out, storage_object(found.storage));
+            print_facts(here.out, storage_object(found));
             co_return exit_code::done;
         }
         for (const listed_thing& each : list_things(found)) {

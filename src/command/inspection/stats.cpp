@@ -2,6 +2,7 @@
 #include "command/inspection/depth_history.hpp"
 #include "command/inspection/live_view.hpp"
 #include "command/values.hpp"
+#include "text/inventories.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -35,14 +36,13 @@ struct load {
 std::vector<load> loads_of(const inventory& found)
 {
     std::vector<load> all;
-    for (const auto& [name, queue] : found.queues) {
-        const queue_counts& counts = queue.counts;
-        all.push_back({"queue", name, queue.is_paused, counts.pending, counts.processing,
-                       counts.scheduled, counts.dead, counts.oldest_ready, queue.enqueued,
-                       queue.ended});
+    for (const auto& [name, counts] : found.queues) {
+        all.push_back({"queue", name, found.paused_queues.contains(name), counts.pending,
+                       counts.processing, counts.scheduled, counts.dead, counts.oldest_ready,
+                       text::find_named(found.enqueued, name),
+                       text::find_named(found.ended, name)});
     }
-    for (const auto& [prefix, transport] : found.transports) {
-        const transport_counts& counts = transport.counts;
+    for (const auto& [prefix, counts] : found.transports) {
         all.push_back({"transport", prefix, false, counts.waiting, counts.in_flight, counts.parked,
                        0, std::nullopt, std::nullopt, std::nullopt});
     }

@@ -28,8 +28,8 @@ asio::awaitable<std::vector<job_info>> running_jobs(any_database db, std::size_t
 {
     const inventory present = co_await db.inspect();
     std::vector<job_info> all;
-    for (const auto& [name, queue] : present.queues) {
-        if (queue.counts.processing != 0) {
+    for (const auto& [name, counts] : present.queues) {
+        if (counts.processing != 0) {
             const list_options options{.limit = most};
             const list_page<job_info> page =
                 co_await db.queue(name).list(job_state::processing, options);

@@ -89,10 +89,10 @@ void add_all(export_arguments& given, const inventory& found, bool is_file)
     for (const auto& [topic, stream] : found.streams) {
         given.topics.push_back(topic);
     }
-    for (const auto& [prefix, transport] : found.transports) {
-        if (transport.counts.messages != 0 && is_file) {
+    for (const auto& [prefix, counts] : found.transports) {
+        if (counts.messages != 0 && is_file) {
             given.transports.push_back(prefix);
-        } else if (transport.counts.messages != 0) {
+        } else if (counts.messages != 0) {
             std::cerr << "skein: warning: the messages of '" + prefix +
                              "' are left out: they can only be exported from a file\n";
         }

@@ -85,7 +85,7 @@ markup transport_links(const visit& at, const std::string& current)
         links += html(R"(<li><a href="{}"{}>{} <b>{}</b></a></li>)",
                       url("groups", {{"transport", prefix}}),
                       prefix == current ? html(R"( aria-current="true")") : markup(), prefix,
-                      grouped(each.counts.groups));
+                      grouped(each.groups));
     }
     return links.empty() ? links
                          : html(R"(<ul class="tabs" aria-label="Transports">{}</ul>)", links);

@@ -1,3 +1,4 @@
+#include "text/inventories.hpp"
 #include "text/names.hpp"
 #include "web/html/chart.hpp"
 #include "web/html/values.hpp"
@@ -84,10 +85,7 @@ markup tile(std::string_view name, std::size_t number, std::string_view unit,
 
 markup tiles(const visit& at)
 {
-    queue_counts all;
-    for (const auto& [name, each] : at.latest().queues) {
-        all += each.counts;
-    }
+    const queue_counts all = text::sum_of(at.latest().queues);
     const series& past = at.here->past.jobs();
     markup result = tile("Waiting", all.pending, "jobs", past.minutes(&sample::waiting), "first");
     result += tile("Running", all.processing, "jobs", past.minutes(&sample::running), "second");
@@ -106,12 +104,12 @@ markup throughput_cells(const series* past)
                 number_cell(past == nullptr ? 0 : past->last_minute(&sample::left), "wide"));
 }
 
-markup queue_row(const visit& at, const std::string& name, const queue_inventory& queue,
+markup queue_row(const visit& at, const std::string& name, const queue_counts& counts,
                  bool is_counted)
 {
-    const queue_counts& counts = queue.counts;
-    const markup paused =
-        queue.is_paused ? html(R"( <span class="badge">paused</span>)") : markup();
+    const markup paused = at.latest().paused_queues.contains(name)
+                              ? html(R"( <span class="badge">paused</span>)")
+                              : markup();
     const markup lapsed =
         counts.lapsed == 0
             ? markup()
@@ -168,8 +166,7 @@ markup queues(const visit& at)
 {
     const std::string_view wanted = at.asked.query["name"];
     const auto& all = at.latest().queues;
-    const bool is_counted =
-        std::ranges::any_of(all, [](const auto& each) { return each.second.enqueued.has_value(); });
+    const bool is_counted = !at.latest().enqueued.empty();
     markup rows;
     std::size_t count = 0;
     for (const auto& [name, each] : all) {
@@ -188,10 +185,9 @@ markup queues(const visit& at)
     return result += counting_choice(at, is_counted);
 }
 
-markup transport_row(const visit& at, const std::string& prefix, const transport_inventory& each)
+markup transport_row(const visit& at, const std::string& prefix, const transport_counts& counts)
 {
     const series* const past = at.here->past.transport(prefix);
-    const transport_counts& counts = each.counts;
     return html("<tr><th scope=\"row\">{}</th><td class=\"past wide\">{}</td>{}{}{}{}{}</tr>\n",
                 link(url("groups", {{"transport", prefix}}), prefix),
                 past_chart(past, &sample::waiting, &sample::running,

@@ -41,11 +41,11 @@ markup storage_text(const visit& at)
     if (!at.here->past.latest() || at.who == access::none) {
         return {};
     }
-    const storage_info& storage = at.latest().storage;
-    markup text = html(R"(<span class="path">{}</span> · {} {} · {})", storage.place,
-                       storage.engine, storage.version, bytes(storage.size));
-    if (storage.log_size > 0) {
-        text += html(" + {} of log", bytes(storage.log_size));
+    const inventory& now = at.latest();
+    markup text = html(R"(<span class="path">{}</span> · {} {} · {})", now.place, now.engine,
+                       now.version, bytes(now.size));
+    if (now.log_size > 0) {
+        text += html(" + {} of log", bytes(now.log_size));
     }
     return text;
 }
@@ -63,10 +63,9 @@ reply in_frame(const visit& at, std::string_view title, const markup& content,
                unsigned short status, const markup& head)
 {
     const bool is_known = at.who != access::none;
-    const std::string name =
-        is_known && at.here->past.latest()
-            ? std::filesystem::path(at.latest().storage.place).filename().string()
-            : "";
+    const std::string name = is_known && at.here->past.latest()
+                                 ? std::filesystem::path(at.latest().place).filename().string()
+                                 : "";
     const markup page =
         html(frame, title, head, assets::version, assets::version,
              is_known ? navigation(at.asked.page) : markup(), name,

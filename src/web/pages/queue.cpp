@@ -1,3 +1,4 @@
+#include "text/inventories.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/jobs.hpp"
 #include "web/pages/selection.hpp"
@@ -13,13 +14,6 @@ namespace skein::web {
 namespace {
 
 constexpr std::size_t rows_on_a_page = 50;
-
-queue_inventory known_of(const visit& at)
-{
-    const auto& all = at.latest().queues;
-    const auto found = all.find(std::string(at.asked.query["name"]));
-    return found == all.end() ? queue_inventory{} : found->second;
-}
 
 markup state_links(const visit& at, const queue_counts& counts)
 {
@@ -49,9 +43,9 @@ markup state_links(const visit& at, const queue_counts& counts)
 }
 
 /// Whoever wants to know how many jobs come and end decides that on the first page.
-markup throughput_of(const series& past, const queue_inventory& known)
+markup throughput_of(const series& past, const inventory& now, const std::string& name)
 {
-    if (!known.enqueued) {
+    if (!now.enqueued.contains(name)) {
         return html(
             R"(<p>How many jobs come and end is <a href="{}#counting">not counted</a>.</p>)",
             url("", {}));
@@ -62,9 +56,9 @@ markup throughput_of(const series& past, const queue_inventory& known)
                 grouped(past.last_minute(&sample::came)), grouped(past.last_minute(&sample::left)));
 }
 
-markup past_of(const visit& at, const queue_inventory& known)
+markup past_of(const visit& at, const std::string& name)
 {
-    const series* const past = at.here->past.queue(std::string(at.asked.query["name"]));
+    const series* const past = at.here->past.queue(name);
     if (past == nullptr) {
         return {};
     }
@@ -73,7 +67,7 @@ markup past_of(const visit& at, const queue_inventory& known)
         R"(<span class="first">waiting</span>, <span class="second">running</span></figcaption>)"
         R"(</figure>{}</div>)",
         past_chart(past, &sample::waiting, &sample::running, "Jobs that waited and ran"),
-        throughput_of(*past, known));
+        throughput_of(*past, at.latest(), name));
 }
 
 markup pause_form(const visit& at, bool is_paused)
@@ -273,14 +267,16 @@ asio::awaitable<reply> change_jobs(visitor at, const job_verb* verb)
 asio::awaitable<reply> show_queue(visitor at)
 {
     const list_page<job_info> jobs = co_await find_some(at);
-    const queue_inventory known = known_of(*at);
-    const std::string_view name = at->asked.query["name"];
-    const std::string_view title = name.empty() ? "(no name)" : name;
+    const std::string name(at->asked.query["name"]);
+    const queue_counts counts =
+        text::find_named(at->latest().queues, name).value_or(queue_counts());
+    const bool is_paused = at->latest().paused_queues.contains(name);
+    const std::string_view title = name.empty() ? "(no name)" : std::string_view(name);
     const markup content =
         html("<div id=\"head\" data-live><div class=\"head\"><h1>{}{}</h1>{}{}</div>\n{}</div>\n{}"
              "<div id=\"jobs\"{}>{}</div>{}",
-             title, known.is_paused ? html(R"( <span class="badge">paused</span>)") : markup(),
-             pause_form(*at, known.is_paused), past_of(*at, known), state_links(*at, known.counts),
+             title, is_paused ? html(R"( <span class="badge">paused</span>)") : markup(),
+             pause_form(*at, is_paused), past_of(*at, name), state_links(*at, counts),
              filter_form(*at), searches_text(*at) ? markup() : html(" data-live"),
              job_table(*at, jobs), page_links(*at, jobs));
     co_return in_frame(*at, beginning(title, 100), content);

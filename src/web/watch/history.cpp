@@ -1,5 +1,7 @@
 #include "web/watch/history.hpp"
 
+#include "text/inventories.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cmath>
@@ -17,15 +19,6 @@ std::size_t live(const queue_counts& counts)
     return counts.pending + counts.scheduled + counts.processing;
 }
 
-queue_counts sum(const inventory& all)
-{
-    queue_counts total;
-    for (const auto& [name, each] : all.queues) {
-        total += each.counts;
-    }
-    return total;
-}
-
 /// What came since an earlier look, and what must have left since.
 sample change(double waiting, double running, double newest, double live_now, double newest_before,
               double live_before)
@@ -38,18 +31,23 @@ sample change(double waiting, double running, double newest, double live_now, do
 
 sample jobs_since(const inventory& now, const inventory& before)
 {
-    const queue_counts counts = sum(now);
+    const queue_counts counts = text::sum_of(now.queues);
     return change(static_cast<double>(counts.pending), static_cast<double>(counts.processing),
                   static_cast<double>(now.last_job), static_cast<double>(live(counts)),
-                  static_cast<double>(before.last_job), static_cast<double>(live(sum(before))));
+                  static_cast<double>(before.last_job),
+                  static_cast<double>(live(text::sum_of(before.queues))));
 }
 
-sample messages_since(const transport_inventory& now, const transport_inventory& before)
+sample messages_since(const std::string& prefix, const inventory& now, const inventory& before)
 {
-    return change(static_cast<double>(now.counts.waiting),
-                  static_cast<double>(now.counts.in_flight), static_cast<double>(now.last_seq),
-                  static_cast<double>(now.counts.messages), static_cast<double>(before.last_seq),
-                  static_cast<double>(before.counts.messages));
+    const transport_counts& counts = now.transports.at(prefix);
+    const auto last = before.transports.find(prefix);
+    const bool is_new = last == before.transports.end();
+    return change(static_cast<double>(counts.waiting), static_cast<double>(counts.in_flight),
+                  static_cast<double>(now.last_seqs.at(prefix)),
+                  static_cast<double>(counts.messages),
+                  is_new ? 0 : static_cast<double>(before.last_seqs.at(prefix)),
+                  is_new ? 0 : static_cast<double>(last->second.messages));
 }
 
 /// What was counted of a queue since an earlier look. What was not counted then has come since.
@@ -62,10 +60,12 @@ float growth(const std::optional<std::int64_t>& now, const std::optional<std::in
     return static_cast<float>(std::max(0.0, more));
 }
 
-sample jobs_since(const queue_inventory& now, const queue_inventory& before)
+sample jobs_since(const std::string& queue, const inventory& now, const inventory& before)
 {
-    return {static_cast<float>(now.counts.pending), static_cast<float>(now.counts.processing),
-            growth(now.enqueued, before.enqueued), growth(now.ended, before.ended)};
+    const queue_counts& counts = now.queues.at(queue);
+    return {static_cast<float>(counts.pending), static_cast<float>(counts.processing),
+            growth(text::find_named(now.enqueued, queue), text::find_named(before.enqueued, queue)),
+            growth(text::find_named(now.ended, queue), text::find_named(before.ended, queue))};
 }
 
 float sum_of_known(float a, float b)
@@ -153,9 +153,7 @@ void history::add_queues(inventory& now)
             // It was not there before, which is known since the first look.
             past.add(std::max(begin_, now.at - std::chrono::minutes{59}), {0, 0});
         }
-        const auto known = last.queues.find(name);
-        past.add(now.at,
-                 jobs_since(each, known == last.queues.end() ? queue_inventory{} : known->second));
+        past.add(now.at, jobs_since(name, now, last));
     }
 }
 
@@ -166,10 +164,7 @@ void history::add(inventory now)
     const inventory& before = latest_ ? *latest_ : now;
     jobs_.add(now.at, jobs_since(now, before));
     for (const auto& [prefix, each] : now.transports) {
-        const auto last = before.transports.find(prefix);
-        transports_[prefix].add(now.at, messages_since(each, last == before.transports.end()
-                                                                 ? transport_inventory{}
-                                                                 : last->second));
+        transports_[prefix].add(now.at, messages_since(prefix, now, before));
     }
     latest_ = std::move(now);
 }

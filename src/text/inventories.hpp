@@ -1,0 +1,43 @@
+#pragma once
+
+#include <skein/job_info.hpp>
+
+#include <map>
+#include <optional>
+#include <string>
+
+namespace skein::text {
+
+/// What a map of an inventory has for this name, if anything.
+template <class Value>
+[[nodiscard]] std::optional<Value> find_named(const std::map<std::string, Value>& all,
+                                              const std::string& name)
+{
+    const auto found = all.find(name);
+    return found == all.end() ? std::nullopt : std::optional<Value>(found->second);
+}
+
+/// Adds up the counts of queues; of the times, the earliest ones are kept.
+[[nodiscard]] inline queue_counts sum_of(const std::map<std::string, queue_counts>& queues)
+{
+    const auto keep_earlier = [](auto& mine, const auto& theirs) {
+        if (theirs && (!mine || *theirs < *mine)) {
+            mine = theirs;
+        }
+    };
+    queue_counts sum;
+    for (const auto& [name, each] : queues) {
+        sum.pending += each.pending;
+        sum.scheduled += each.scheduled;
+        sum.held += each.held;
+        sum.processing += each.processing;
+        sum.lapsed += each.lapsed;
+        sum.finished += each.finished;
+        sum.dead += each.dead;
+        keep_earlier(sum.oldest_ready, each.oldest_ready);
+        keep_earlier(sum.next_due, each.next_due);
+    }
+    return sum;
+}
+
+} // namespace skein::text
