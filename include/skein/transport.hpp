@@ -71,12 +71,6 @@ struct publication {
     publish_options options = {};
 };
 
-/// How many groups `transport::repair` has repaired.
-struct repair_result {
-    std::size_t orphans_healed = 0; ///< had messages but no row; claims find them now
-    std::size_t ghosts_removed = 0; ///< had a row but no messages
-};
-
 /// Ordered message groups. Messages of one group are delivered one at a time, in the order they
 /// were published. Groups take turns, the least recently claimed first.
 ///
@@ -227,18 +221,20 @@ public:
     /// This never happens automatically: a program may be between its two commits, and its group
     /// would then have the wrong priority and key until it drains.
     ///
-    /// Returns: how many groups were repaired.
+    /// Returns: how many groups were repaired, orphans and ghosts together. `counts` tells them
+    /// apart beforehand.
     /// Cancellation, errors: also between two slices. Earlier slices stay done.
     /// Cost: checks each message and each group, in slices of at most 500, each its own commit, so
     /// that others do not wait long.
-    [[nodiscard]] asio::awaitable<repair_result> repair() const;
+    [[nodiscard]] asio::awaitable<std::size_t> repair() const;
 
     /// Takes over the tables `messages` and `groups`, or `messages` alone, of an older program that
     /// used no prefix: renames them to this transport's names and upgrades them. Messages keep
     /// their numbers, leases and delays.
     ///
     /// First stop every program that uses the old names: it would fail, or create them anew and
-    /// miss what is published here.
+    /// miss what is published here. To rename them in a transaction of your own, run the statements
+    /// of `schema::upgrade` instead.
     /// Returns: true when it was done. False when there is nothing to take over: there is no table
     /// `messages`, or a table has other columns and so belongs to another program. Nothing has
     /// changed then.
@@ -247,13 +243,13 @@ public:
     /// Cost: scans all messages once, while the write lock is held.
     [[nodiscard]] asio::awaitable<bool> adopt_unprefixed_tables() const;
 
-    /// Do the same inside a transaction, if and when it commits. A repair is then a single commit.
+    /// Unpark and repair inside a transaction, if and when it commits. A repair is then a single
+    /// commit.
     ///
     /// Returns: as above.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool unpark(transaction& tx, std::string_view group) const;
-    [[nodiscard]] repair_result repair(transaction& tx) const;
-    [[nodiscard]] bool adopt_unprefixed_tables(transaction& tx) const;
+    [[nodiscard]] std::size_t repair(transaction& tx) const;
 
     /// Handles are equal when they refer to the same transport of the same database object.
     [[nodiscard]] bool operator==(const transport& other) const noexcept;

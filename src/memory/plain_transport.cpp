@@ -221,15 +221,15 @@ runtime::request<bool> plain_transport::unpark(std::string group) const
         [of = self(), name = std::move(group)] { return of->groups().unpark(name, of->now()); });
 }
 
-asio::awaitable<repair_result> plain_transport::repair() const
+asio::awaitable<std::size_t> plain_transport::repair() const
 {
     return runtime::await_request(engine(), repair_at_once());
 }
 
 /// There is nothing to repair: no other program writes here.
-runtime::request<repair_result> plain_transport::repair_at_once() const
+runtime::request<std::size_t> plain_transport::repair_at_once() const
 {
-    return make_step([] { return repair_result(); });
+    return make_step([] { return std::size_t{0}; });
 }
 
 /// There are no tables.

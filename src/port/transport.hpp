@@ -127,8 +127,8 @@ public:
 
     /// Repairs what other programs left behind: in slices, so that nobody waits for long, or at
     /// once.
-    [[nodiscard]] virtual asio::awaitable<repair_result> repair() const = 0;
-    [[nodiscard]] virtual runtime::request<repair_result> repair_at_once() const = 0;
+    [[nodiscard]] virtual asio::awaitable<std::size_t> repair() const = 0;
+    [[nodiscard]] virtual runtime::request<std::size_t> repair_at_once() const = 0;
 
     /// See `transport::adopt_unprefixed_tables`. Throws `errc::invalid_argument` if impossible.
     [[nodiscard]] virtual runtime::request<bool> adopt_unprefixed_tables() const = 0;

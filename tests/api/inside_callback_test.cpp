@@ -129,8 +129,7 @@ TEST_F(InsideACallback, TheVerbsOfTransportsNameTheirOtherForm)
     expect_instead("ack_many(tx, messages)", [&] { return messages.ack_many({&claimed, 1}); });
     expect_instead("unpark(tx, group)", [&] { return messages.unpark("g"); });
     expect_instead("repair(tx)", [&] { return messages.repair(); });
-    expect_instead("adopt_unprefixed_tables(tx)",
-                   [&] { return messages.adopt_unprefixed_tables(); });
+    expect_later("adopt_unprefixed_tables", [&] { return messages.adopt_unprefixed_tables(); });
     expect_instead("ack(tx)", [&] { return claimed.ack(); });
     expect_instead("nack(tx, delay)", [&] { return claimed.nack(); });
     expect_instead("extend(tx, visibility)", [&] { return claimed.extend(5s); });

@@ -304,10 +304,7 @@ std::vector<verb> transport_verbs()
              here.other.sql("INSERT INTO harel_transport_groups (group_id) VALUES ('ghost');"
                             "INSERT INTO harel_transport_messages (group_id, event)"
                             " VALUES ('orphan', '1'), ('another', '1')");
-             return [&here](transaction& tx) {
-                 const repair_result repaired = here.messages.repair(tx);
-                 EXPECT_EQ(repaired.orphans_healed + repaired.ghosts_removed, 3U);
-             };
+             return [&here](transaction& tx) { EXPECT_EQ(here.messages.repair(tx), 3U); };
          }},
     };
 }

@@ -192,7 +192,7 @@ TYPED_TEST(Delivery, ListsGroupsThatMeetConditions)
 TYPED_TEST(Delivery, HasNothingToRepairOfItsOwn)
 {
     this->publish("a", "1");
-    EXPECT_EQ(this->run(this->transport_.repair()).orphans_healed, 0U);
+    EXPECT_EQ(this->run(this->transport_.repair()), 0U);
     EXPECT_THAT(this->serve(), ElementsAre("1"));
 }
 

@@ -196,7 +196,7 @@ TYPED_TEST(Transactions, GiveBackWhatIsHeld)
         EXPECT_TRUE(this->queue_.dead_letters().redrive(tx, failed.id()));
         return this->transport_.repair(tx);
     };
-    EXPECT_EQ(this->commit(repair).ghosts_removed, 0U);
+    EXPECT_EQ(this->commit(repair), 0U);
     EXPECT_EQ(this->pending(), 2U);
     EXPECT_TRUE(this->run(this->transport_.try_claim()));
 }

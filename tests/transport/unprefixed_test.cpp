@@ -3,13 +3,10 @@
 #include "support/refusal.hpp"
 
 #include <skein/error.hpp>
-#include <skein/transaction.hpp>
 #include <skein/transport.hpp>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-
-#include <stdexcept>
 
 namespace {
 
@@ -207,25 +204,6 @@ TEST_F(UnprefixedTables, AreNotForATransportThatLeavesItsTablesToOthers)
     manual_database theirs(database_.path(), manual_database::leaving_schema());
     const auto transport = theirs.database().transport();
     expect_refused("create_schema", [&] { return transport.adopt_unprefixed_tables(); });
-}
-
-TEST_F(UnprefixedTables, AreTakenWithTheTransactionOrNotAtAll)
-{
-    EXPECT_EQ(claim(), "none");
-    fill();
-    const auto before = everything();
-    const auto taken_back = [this](transaction& tx) {
-        EXPECT_TRUE(transport_.adopt_unprefixed_tables(tx));
-        transport_.publish(tx, "new", "n");
-        throw std::runtime_error("taken back");
-    };
-    EXPECT_THROW(database_.run(database_.database().transaction(taken_back)), std::runtime_error);
-    EXPECT_EQ(everything(), before);
-    EXPECT_EQ(claim(), "none");
-
-    const auto work = [this](transaction& tx) { return transport_.adopt_unprefixed_tables(tx); };
-    EXPECT_TRUE(database_.run(database_.database().transaction(work)));
-    EXPECT_EQ(claim(), "f");
 }
 
 } // namespace

@@ -238,26 +238,21 @@ asio::awaitable<list_page<transport_group>> transport::groups(group_filter filte
         state_->engine(), state_->groups(checked_groups(*state_->engine(), filter, options)));
 }
 
-asio::awaitable<repair_result> transport::repair() const
+asio::awaitable<std::size_t> transport::repair() const
 {
     state_->engine()->require_outside_callback("repair(tx)");
     return state_->repair();
 }
 
-repair_result transport::repair(transaction& tx) const
+std::size_t transport::repair(transaction& tx) const
 {
     return runtime::run_in(tx.open_, *state_->engine(), state_->repair_at_once());
 }
 
 asio::awaitable<bool> transport::adopt_unprefixed_tables() const
 {
-    state_->engine()->require_outside_callback("adopt_unprefixed_tables(tx)");
+    state_->engine()->require_outside_callback();
     return runtime::await_request(state_->engine(), state_->adopt_unprefixed_tables());
-}
-
-bool transport::adopt_unprefixed_tables(transaction& tx) const
-{
-    return runtime::run_in(tx.open_, *state_->engine(), state_->adopt_unprefixed_tables());
 }
 
 bool transport::operator==(const transport& other) const noexcept

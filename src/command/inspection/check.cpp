@@ -36,11 +36,10 @@ asio::awaitable<void> repair_all(session here, any_database db)
     const inventory present = co_await db.inspect();
     for (const auto& [prefix, found] : present.transports) {
         const skein::transport transport = db.transport({.prefix = prefix});
-        const repair_result repaired = co_await transport.repair();
-        if (!here.out.is_json() && repaired.orphans_healed + repaired.ghosts_removed != 0) {
-            here.out.print("repaired " +
-                           std::to_string(repaired.orphans_healed + repaired.ghosts_removed) +
-                           " groups of the transport '" + prefix + "'");
+        const std::size_t repaired = co_await transport.repair();
+        if (!here.out.is_json() && repaired != 0) {
+            here.out.print("repaired " + std::to_string(repaired) + " groups of the transport '" +
+                           prefix + "'");
         }
     }
     for (const auto& [name, found] : present.queues) {

@@ -101,15 +101,17 @@ asio::awaitable<exit_code> repair_groups(session here, group_arguments given)
 {
     const any_database db = here.open();
     const skein::transport transport = db.transport({.prefix = given.transport});
-    const repair_result repaired = co_await transport.repair();
+    const transport_counts before = co_await transport.counts();
+    const std::size_t repaired = co_await transport.repair();
+    // The total is exact. Others may write between the two calls: claims remove ghosts meanwhile.
+    const std::size_t orphans = std::min(before.orphans, repaired);
+    const std::size_t ghosts = repaired - orphans;
     if (here.out.is_json()) {
-        here.out.print(json_object()
-                           .add("orphans", repaired.orphans_healed)
-                           .add("ghosts", repaired.ghosts_removed));
+        here.out.print(json_object().add("orphans", orphans).add("ghosts", ghosts));
         co_return exit_code::done;
     }
-    here.out.print(std::to_string(repaired.orphans_healed) + " found again, " +
-                   std::to_string(repaired.ghosts_removed) + " empty ones removed");
+    here.out.print(std::to_string(orphans) + " found again, " + std::to_string(ghosts) +
+                   " empty ones removed");
     co_return exit_code::done;
 }
 

@@ -32,12 +32,12 @@ auto make_upkeep(transport_handle where, Work work)
     });
 }
 
-repair_result public_result(const store::repaired_groups& repaired)
+std::size_t total_of(const store::repaired_groups& repaired)
 {
-    return {static_cast<std::size_t>(repaired.orphans), static_cast<std::size_t>(repaired.ghosts)};
+    return static_cast<std::size_t>(repaired.orphans + repaired.ghosts);
 }
 
-asio::awaitable<repair_result> repair_in_slices(transport_handle where)
+asio::awaitable<std::size_t> repair_in_slices(transport_handle where)
 {
     store::repair_progress progress;
     while (!progress.is_done()) {
@@ -47,7 +47,7 @@ asio::awaitable<repair_result> repair_in_slices(transport_handle where)
             });
         progress = co_await runtime::await_result(where->engine(), slice);
     }
-    co_return public_result(progress.repaired);
+    co_return total_of(progress.repaired);
 }
 
 } // namespace
@@ -113,15 +113,15 @@ runtime::request<bool> file_transport::unpark(std::string group) const
         });
 }
 
-asio::awaitable<repair_result> file_transport::repair() const
+asio::awaitable<std::size_t> file_transport::repair() const
 {
     return repair_in_slices(self());
 }
 
-runtime::request<repair_result> file_transport::repair_at_once() const
+runtime::request<std::size_t> file_transport::repair_at_once() const
 {
     return make_upkeep(self(), [](const file_transport& from, engine::batch& batch) {
-        return public_result(from.store->ready(batch).repair.run());
+        return total_of(from.store->ready(batch).repair.run());
     });
 }
 

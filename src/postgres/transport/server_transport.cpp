@@ -184,17 +184,17 @@ runtime::request<bool> server_transport::unpark(std::string group) const
                       [](rows found) { return found.next(); });
 }
 
-asio::awaitable<repair_result> server_transport::repair() const
+asio::awaitable<std::size_t> server_transport::repair() const
 {
     return runtime::await_request(engine(), repair_at_once());
 }
 
-runtime::request<repair_result> server_transport::repair_at_once() const
+runtime::request<std::size_t> server_transport::repair_at_once() const
 {
     return make_query(calls->schema, {calls->repair, {}},
                       [](rows found) {
                           found.next();
-                          return repair_result{found.count(0), found.count(1)};
+                          return found.count(0) + found.count(1);
                       },
                       {calls->source});
 }
