@@ -2,7 +2,6 @@
 #include "support/refusal.hpp"
 #include "support/statement_cost.hpp"
 #include "support/statement_counter.hpp"
-#include "text/inventories.hpp"
 
 #include <chrono>
 #include <limits>
@@ -118,15 +117,17 @@ TEST_F(FinishedJobs, AreCountedAlsoWhereTheQueueHasNothingElse)
     EXPECT_EQ(queues.at("q").finished, 2U);
     db_.run(db_.database().queue("a").enqueue("1"));
     db_.run(db_.database().queue("z").enqueue("1"));
-    const auto all = db_.run(db_.database().queues());
-    const queue_counts sum = skein::text::sum_of(all);
+    std::size_t finished = 0;
+    std::size_t pending = 0;
     std::string names;
-    for (const auto& [name, counts] : all) {
+    for (const auto& [name, counts] : db_.run(db_.database().queues())) {
+        finished += counts.finished;
+        pending += counts.pending;
         names += name;
     }
     EXPECT_EQ(names, "aqz");
-    EXPECT_EQ(sum.finished, 2U);
-    EXPECT_EQ(sum.pending, 2U);
+    EXPECT_EQ(finished, 2U);
+    EXPECT_EQ(pending, 2U);
 }
 
 TEST_F(FinishedJobs, AreDoneForThoseWhoWaitForThem)

@@ -1,6 +1,5 @@
 #include "queue/queue_fixture.hpp"
 #include "support/fence_text.hpp"
-#include "text/inventories.hpp"
 
 #include <chrono>
 #include <limits>
@@ -276,7 +275,6 @@ TEST_F(QueueInspection, TellsOfEveryQueueByName)
 
     auto queues = db_.run(db_.database().queues());
     std::vector<std::string> names;
-    const queue_counts sum = skein::text::sum_of(queues);
     for (const auto& [name, counts] : queues) {
         names.push_back(name);
     }
@@ -286,14 +284,16 @@ TEST_F(QueueInspection, TellsOfEveryQueueByName)
     EXPECT_EQ(queues["q"].pending, 0U);
     EXPECT_EQ(queues["q"].processing, 1U);
     EXPECT_EQ(queues["q"].dead, 1U);
-    EXPECT_EQ(sum.pending, 4U);
-    EXPECT_EQ(sum.scheduled, 2U);
-    EXPECT_EQ(sum.processing, 1U);
-    EXPECT_EQ(sum.lapsed, 0U);
-    EXPECT_EQ(sum.dead, 1U);
-    EXPECT_EQ(sum.next_due, at(107));
-    EXPECT_EQ(sum.oldest_ready, at(100));
-    EXPECT_EQ(skein::text::sum_of({{"a", sum}, {"b", queue_counts{}}}).next_due, at(107));
+    EXPECT_EQ(queues["q"].scheduled, 1U);
+    EXPECT_EQ(queues["q"].lapsed, 0U);
+    EXPECT_EQ(queues["b"].next_due, at(107));
+    for (const char* name : {"", "C", "b", "\xc3\xa4"}) {
+        const queue_counts& counts = queues[name];
+        EXPECT_EQ(counts.pending, 1U) << name;
+        EXPECT_EQ(counts.scheduled, name[0] == 'b' ? 1U : 0U) << name;
+        EXPECT_EQ(counts.processing + counts.lapsed + counts.dead, 0U) << name;
+        EXPECT_EQ(counts.oldest_ready, at(100)) << name;
+    }
 }
 
 TEST_F(QueueInspection, TellsOfAQueueThatHasDeadLettersOnly)
