@@ -164,7 +164,7 @@ public:
     void on_job(const item_event& event) override
     {
         if (event.what == item_event::acked) {
-            ++(event.queue == "a" ? a : b);
+            ++(event.source == "a" ? a : b);
         }
     }
 
