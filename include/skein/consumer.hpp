@@ -20,34 +20,25 @@ class consumer_place;
 
 namespace skein::inline v0_2 {
 
-/// Where a consumer starts to read.
-enum class consumer_start {
-    saved_or_first, ///< after its saved offset; if new, at the first event that is there
-    saved_or_end,   ///< after its saved offset; if new, after all events
-    first,          ///< at the first event that is there
-    end,            ///< after all events that are there
-};
-
-/// Who saves a consumer's offset.
-enum class consumer_saving {
-    /// The caller does, with `save`. If it saves in the transaction that also writes the event's
-    /// effect to the same file, each event takes effect exactly once.
-    explicitly,
-    /// The consumer does, in its own commit, each time before it reads more events from the file.
-    /// All events that it has returned then count as processed.
-    automatically,
-};
-
-/// How a consumer reads.
+/// How a consumer reads. By default it starts after its saved offset, and a new one starts at the
+/// first event that is there. Where it starts does not change an existing saved offset.
 struct consumer_options {
-    /// Where it starts. This does not change an existing saved offset.
-    consumer_start start = consumer_start::saved_or_first;
+    /// A new consumer starts after all events that are there, instead of at the first one.
+    bool starts_at_end = false;
+
+    /// It starts like a new consumer, even if it has a saved offset.
+    bool ignores_saved = false;
 
     /// Starts after this offset instead: any number, even without such an event. Cannot be combined
-    /// with a `start` other than the default.
+    /// with `starts_at_end` or `ignores_saved`.
     std::optional<std::int64_t> after = {};
 
-    consumer_saving saving = consumer_saving::explicitly;
+    /// Automatic saving: the consumer saves its offset in its own commit, each time before it reads
+    /// more events from the file. All events that it has returned then count as processed.
+    ///
+    /// Otherwise the caller saves, with `save`. If it saves in the transaction that also writes the
+    /// event's effect to the same file, each event takes effect exactly once.
+    bool saves_itself = false;
 };
 
 /// A named reader of a topic. It returns events one by one in commit order, and its progress
@@ -125,15 +116,14 @@ public:
     /// Returns: nothing when the limit passes.
     [[nodiscard]] asio::awaitable<std::optional<stream_event>> next_within(duration limit);
 
-    /// Return the next events as soon as there is one: without limit, only if one is there now, or
-    /// within `limit`.
+    /// Return the next events as soon as there is one: without limit, or within `limit`.
     ///
+    /// `limit`: as for `next_within`; zero returns only events that are there now.
     /// `max_count`: 1 to 1000. Fewer may come even if more are there: events left from an earlier
     /// read come alone, and a read ends with the event that brings its payloads to a mebibyte.
     /// Returns: the events in order: at least one, or none when none is there or the limit passes.
     /// Throws: `errc::invalid_argument` from the call itself for another `max_count`.
     [[nodiscard]] asio::awaitable<std::vector<stream_event>> next_many(std::size_t max_count);
-    [[nodiscard]] asio::awaitable<std::vector<stream_event>> try_next_many(std::size_t max_count);
     [[nodiscard]] asio::awaitable<std::vector<stream_event>>
     next_many_within(duration limit, std::size_t max_count);
 
@@ -146,16 +136,14 @@ public:
     /// this one goes on where it is. Absent: the last event returned before this call.
     /// Returns: whether the saved offset has moved. False when it was as high already, saved by any
     /// process, and when no offset is given and no event was returned.
-    [[nodiscard]] asio::awaitable<bool> save(std::int64_t offset);
-    [[nodiscard]] asio::awaitable<bool> save();
+    [[nodiscard]] asio::awaitable<bool> save(std::optional<std::int64_t> offset = {});
 
     /// Saves the offset if and when the transaction commits: together with the effect of the
     /// events, or not at all.
     ///
     /// Returns: as above.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
-    bool save(transaction& tx, std::int64_t offset);
-    bool save(transaction& tx);
+    bool save(transaction& tx, std::optional<std::int64_t> offset = {});
 
 private:
     friend class api::consumer_place;

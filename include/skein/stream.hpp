@@ -169,8 +169,8 @@ public:
     /// `name`: any text.
     /// Returns: the consumer. If it has a saved offset, this only reads, unless the tables, or
     /// skein's additions to them, are missing.
-    /// Throws: `errc::invalid_argument` from the call itself when both an offset and a `start` are
-    /// given.
+    /// Throws: `errc::invalid_argument` from the call itself when `after` is given together with
+    /// `starts_at_end` or `ignores_saved`.
     [[nodiscard]] asio::awaitable<skein::consumer> consumer(std::string_view name,
                                                             consumer_options options = {}) const;
 

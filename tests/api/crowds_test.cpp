@@ -76,7 +76,8 @@ TEST_F(Crowd, OfConsumersAndEventsSlowsNoConsumer)
         co_await other.save(offset);
     };
     expect_flat(add, [&] {
-        skein::consumer ours = run(events.consumer("ours", {.start = skein::consumer_start::end}));
+        skein::consumer ours =
+            run(events.consumer("ours", {.starts_at_end = true, .ignores_saved = true}));
         const std::int64_t offset = run(events.publish("1"));
         EXPECT_EQ(run(ours.next()).offset, offset);
         EXPECT_TRUE(run(ours.save()));

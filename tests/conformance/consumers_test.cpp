@@ -67,7 +67,7 @@ TYPED_TEST(StreamConsumer, HandsOutMany)
     EXPECT_EQ(this->run(who.next()).offset, 4);
     EXPECT_EQ(this->run(who.next_many(1000)).size(), 96U) << "the rest of what was read before";
     EXPECT_EQ(this->run(who.next_many(1000)).size(), 150U);
-    EXPECT_THAT(this->run(who.try_next_many(7)), IsEmpty());
+    EXPECT_THAT(this->run(who.next_many_within(0s, 7)), IsEmpty());
 }
 
 TYPED_TEST(StreamConsumer, ReadsAThousandAtOnceWhenThatIsWanted)
@@ -75,7 +75,7 @@ TYPED_TEST(StreamConsumer, ReadsAThousandAtOnceWhenThatIsWanted)
     this->publish_many(1200);
     consumer who = this->consume();
     EXPECT_EQ(this->run(who.next_many(1000)).size(), 1000U);
-    EXPECT_EQ(this->run(who.try_next_many(1000)).size(), 200U);
+    EXPECT_EQ(this->run(who.next_many_within(0s, 1000)).size(), 200U);
 }
 
 TYPED_TEST(StreamConsumer, HandsOutEveryEventOfLongPayloads)
@@ -94,7 +94,7 @@ TYPED_TEST(StreamConsumer, RefusesNoneAndTooMany)
     consumer who = this->consume();
     for (const std::size_t most : {std::size_t{0}, std::size_t{1001}}) {
         EXPECT_EQ(code_of([&] { static_cast<void>(who.next_many(most)); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { static_cast<void>(who.try_next_many(most)); }),
+        EXPECT_EQ(code_of([&] { static_cast<void>(who.next_many_within(0s, most)); }),
                   errc::invalid_argument);
         EXPECT_EQ(code_of([&] { static_cast<void>(who.next_many_within(1s, most)); }),
                   errc::invalid_argument);
@@ -134,7 +134,7 @@ TYPED_TEST(StreamConsumer, ThatIsNewStartsBehindTheLastWhereAllAreGone)
 TYPED_TEST(StreamConsumer, ThatIsNewMayStartBehindTheLast)
 {
     this->publish_many(3);
-    consumer who = this->consume("c", {.start = consumer_start::saved_or_end});
+    consumer who = this->consume("c", {.starts_at_end = true});
     EXPECT_EQ(this->saved(), 3);
     EXPECT_FALSE(this->run(who.try_next()));
     this->publish();
@@ -145,8 +145,8 @@ TYPED_TEST(StreamConsumer, ResumesBehindItsSavedOffset)
 {
     this->publish_many(5);
     this->run(this->consume().save(3));
-    for (const auto start : {consumer_start::saved_or_first, consumer_start::saved_or_end}) {
-        consumer who = this->consume("c", {.start = start});
+    for (const bool starts_at_end : {false, true}) {
+        consumer who = this->consume("c", {.starts_at_end = starts_at_end});
         EXPECT_EQ(who.offset(), 3);
         EXPECT_THAT(this->drain(who), ElementsAre(4, 5));
     }
@@ -157,8 +157,8 @@ TYPED_TEST(StreamConsumer, StartsWhereItIsToldAndLeavesTheSavedOffsetAlone)
 {
     this->publish_many(5);
     this->run(this->consume().save(3));
-    consumer first = this->consume("c", {.start = consumer_start::first});
-    consumer end = this->consume("c", {.start = consumer_start::end});
+    consumer first = this->consume("c", {.ignores_saved = true});
+    consumer end = this->consume("c", {.starts_at_end = true, .ignores_saved = true});
     consumer behind = this->consume("c", {.after = 1});
     consumer ahead = this->consume("c", {.after = 4});
     EXPECT_EQ(this->saved(), 3);
@@ -174,8 +174,8 @@ TYPED_TEST(StreamConsumer, StartsWhereItIsToldAndLeavesTheSavedOffsetAlone)
 TYPED_TEST(StreamConsumer, ThatIsNewIsKnownByWhereItStarts)
 {
     this->publish_many(5);
-    this->consume("first", {.start = consumer_start::first});
-    this->consume("end", {.start = consumer_start::end});
+    this->consume("first", {.ignores_saved = true});
+    this->consume("end", {.starts_at_end = true, .ignores_saved = true});
     this->consume("behind", {.after = 2});
     EXPECT_EQ(this->run(this->stream_.consumers()),
               (std::vector<stream_consumer>{{"first", 0}, {"behind", 2}, {"end", 5}}));
@@ -193,11 +193,10 @@ TYPED_TEST(StreamConsumer, MayStartBehindAnyOffset)
 
 TYPED_TEST(StreamConsumer, RefusesAStartAndAnOffsetTogether)
 {
-    EXPECT_EQ(code_of([&] {
-                  static_cast<void>(
-                      this->stream_.consumer("c", {.start = consumer_start::first, .after = 1}));
-              }),
-              errc::invalid_argument);
+    for (const consumer_options& both : {consumer_options{.starts_at_end = true, .after = 1},
+                                         consumer_options{.ignores_saved = true, .after = 1}}) {
+        support::expect_refused("after: ", [&] { return this->stream_.consumer("c", both); });
+    }
     EXPECT_THAT(this->run(this->stream_.consumers()), IsEmpty());
 }
 
@@ -344,10 +343,7 @@ TYPED_TEST(StreamWaiting, GoesOnWhenTheConsumerIsDropped)
 template <class Engine>
 class StreamSaving : public conformance::stream_suite<Engine> {
 protected:
-    consumer consume_automatically()
-    {
-        return this->consume("c", {.saving = consumer_saving::automatically});
-    }
+    consumer consume_automatically() { return this->consume("c", {.saves_itself = true}); }
 };
 
 TYPED_TEST_SUITE(StreamSaving, conformance::lasting_engines, conformance::engine_names);
@@ -382,7 +378,7 @@ TYPED_TEST(StreamSaving, OfNothingSkipsNothingForWhoHasStartedAhead)
 {
     this->publish_many(5);
     this->run(this->consume().save(2));
-    consumer ahead = this->consume("c", {.start = consumer_start::end});
+    consumer ahead = this->consume("c", {.starts_at_end = true, .ignores_saved = true});
     EXPECT_FALSE(this->run(ahead.save()));
     EXPECT_EQ(this->saved(), 2);
 }

@@ -56,7 +56,7 @@ asio::awaitable<void> work_on_events(arguments given)
 {
     const database db = co_await open(given.at(0));
     const stream orders = db.stream("orders");
-    const consumer_options options{.saving = consumer_saving::automatically};
+    const consumer_options options{.saves_itself = true};
     consumer worker = co_await orders.consumer("worker", options);
     while (true) {
         const std::vector<stream_event> events = co_await worker.next_many(5);

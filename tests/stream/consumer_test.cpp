@@ -28,7 +28,7 @@ TEST_F(StreamConsumer, LeavesTheSavedOffsetAloneAlsoWhereItCompletesTheTables)
     }
     other.sql("INSERT INTO _honker_stream (topic, payload) VALUES ('orders', '1'), ('orders', '2');"
               "INSERT INTO _honker_stream_consumers VALUES ('c', 'orders', 1)");
-    consumer end = consume("c", {.start = consumer_start::end});
+    consumer end = consume("c", {.starts_at_end = true, .ignores_saved = true});
     EXPECT_EQ(saved(), 1);
     EXPECT_FALSE(db_.run(end.try_next()));
     consumer resumed = consume();

@@ -215,7 +215,7 @@ TEST_F(StreamPublishing, WorksOnTablesOfTheFormatAlone)
     const stream owned = theirs.database().stream("orders");
     EXPECT_EQ(theirs.run(owned.publish("1")), 1);
     EXPECT_EQ(theirs.run(owned.publish("2")), 2);
-    consumer who = theirs.run(owned.consumer("c", {.saving = consumer_saving::automatically}));
+    consumer who = theirs.run(owned.consumer("c", {.saves_itself = true}));
     EXPECT_EQ(theirs.run(owned.prune({.keep = 1})), 1U);
     EXPECT_EQ(theirs.run(who.next()).offset, 2) << "nobody knows that it has lagged";
     EXPECT_FALSE(theirs.run(who.try_next()));

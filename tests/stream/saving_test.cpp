@@ -40,7 +40,7 @@ asio::awaitable<std::optional<std::int64_t>> race_behind(consumer& who, int turn
 
 class StreamSaving : public support::stream_fixture {
 protected:
-    static constexpr consumer_options automatic{.saving = consumer_saving::automatically};
+    static constexpr consumer_options automatic{.saves_itself = true};
 
     consumer consume_automatically() { return consume("c", automatic); }
 };
@@ -207,7 +207,7 @@ TEST_F(StreamSaving, ByItselfLeavesWhatIsSavedFartherAlone)
 {
     publish_many(5);
     db_.run(consume().save(3));
-    consumer who = consume("c", {.after = 0, .saving = consumer_saving::automatically});
+    consumer who = consume("c", {.after = 0, .saves_itself = true});
     const support::statement_counter statements(db_.handle());
     EXPECT_THAT(offsets_of(db_.run(who.next_many(2))), ElementsAre(1, 2));
     drain(who);

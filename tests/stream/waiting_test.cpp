@@ -31,7 +31,8 @@ TEST_F(StreamWaiting, CostsNoStatementHoweverManyWaitAndOneQueryWakesThem)
     std::vector<consumer> all;
     std::vector<operation<stream_event>> waits;
     for (int each = 0; each < 1000; ++each) {
-        all.push_back(consume("c" + std::to_string(each), {.start = consumer_start::end}));
+        all.push_back(
+            consume("c" + std::to_string(each), {.starts_at_end = true, .ignores_saved = true}));
         waits.push_back(db_.start(all.back().next()));
     }
     db_.settle();

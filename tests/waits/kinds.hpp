@@ -123,8 +123,8 @@ struct an_event : readers<consumer> {
     explicit an_event(manual_database& db)
         : readers([&db](std::size_t number) {
               const std::string reader = std::to_string(number);
-              return db.run(
-                  db.database().stream("s").consumer(reader, {.start = consumer_start::end}));
+              return db.run(db.database().stream("s").consumer(
+                  reader, {.starts_at_end = true, .ignores_saved = true}));
           }),
           stream_(db.database().stream("s"))
     {

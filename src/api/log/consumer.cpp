@@ -79,11 +79,6 @@ asio::awaitable<std::vector<stream_event>> consumer::next_many(std::size_t max_c
     return start_next(place_, arguments::checked_max_count(max_count), {});
 }
 
-asio::awaitable<std::vector<stream_event>> consumer::try_next_many(std::size_t max_count)
-{
-    return next_many_within(duration::zero(), max_count);
-}
-
 asio::awaitable<std::vector<stream_event>> consumer::next_many_within(duration limit,
                                                                       std::size_t max_count)
 {
@@ -91,26 +86,15 @@ asio::awaitable<std::vector<stream_event>> consumer::next_many_within(duration l
                       arguments::patience_of(limit));
 }
 
-asio::awaitable<bool> consumer::save(std::int64_t offset)
+asio::awaitable<bool> consumer::save(std::optional<std::int64_t> offset)
 {
-    place_->topic().engine()->require_outside_callback("save(tx, offset)");
+    place_->topic().engine()->require_outside_callback(offset ? "save(tx, offset)" : "save(tx)");
     return runtime::await_request(place_->topic().engine(), place_->save(offset));
 }
 
-asio::awaitable<bool> consumer::save()
-{
-    place_->topic().engine()->require_outside_callback("save(tx)");
-    return runtime::await_request(place_->topic().engine(), place_->save(place_->handed_out()));
-}
-
-bool consumer::save(transaction& tx, std::int64_t offset)
+bool consumer::save(transaction& tx, std::optional<std::int64_t> offset)
 {
     return runtime::run_in(tx.open_, *place_->topic().engine(), place_->save(offset));
-}
-
-bool consumer::save(transaction& tx)
-{
-    return runtime::run_in(tx.open_, *place_->topic().engine(), place_->save(place_->handed_out()));
 }
 
 } // namespace skein::inline v0_2

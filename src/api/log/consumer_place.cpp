@@ -18,16 +18,14 @@ asio::awaitable<consumer> consumer_place::make(std::shared_ptr<const port::topic
                                                std::string name, consumer_options options)
 {
     const port::consumer_position position = co_await topic->enter(name, options);
-    co_return consumer(
-        std::make_shared<consumer_place>(topic, std::move(name), options.saving, position));
+    co_return consumer(std::make_shared<consumer_place>(topic, std::move(name), options, position));
 }
 
 /// If the save fails or its caller is cancelled, the next call tries again.
 asio::awaitable<void> consumer_place::save_automatically(std::shared_ptr<consumer_place> self)
 {
     const std::int64_t last = self->offset();
-    if (self->saving_ == consumer_saving::automatically && last > self->saved_ &&
-        self->handed_out()) {
+    if (self->saves_itself_ && last > self->saved_ && self->handed_out()) {
         co_await runtime::await_request(self->topic_->engine(), self->save(last));
         self->saved_ = last;
     }

@@ -19,8 +19,8 @@ namespace skein::api {
 class consumer_place {
 public:
     consumer_place(std::shared_ptr<const port::topic> topic, std::string name,
-                   consumer_saving saving, const port::consumer_position& position)
-        : topic_(std::move(topic)), name_(std::move(name)), saving_(saving),
+                   const consumer_options& options, const port::consumer_position& position)
+        : topic_(std::move(topic)), name_(std::move(name)), saves_itself_(options.saves_itself),
           follower_(topic_, position.start), started_(position.start.read), saved_(position.saved),
           handed_out_(position.start.read)
     {
@@ -39,10 +39,11 @@ public:
         return last != started_ ? std::optional(last) : std::nullopt;
     }
 
-    /// Returns whether the saved offset has moved; false without an offset.
+    /// Returns whether the saved offset has moved. Without an offset, saves the last one handed
+    /// out, if any.
     [[nodiscard]] runtime::request<bool> save(std::optional<std::int64_t> offset) const
     {
-        return topic_->save_offset(name_, offset);
+        return topic_->save_offset(name_, offset ? offset : handed_out());
     }
 
     /// The next events, at most `most`; none if the time limit is reached.
@@ -58,7 +59,7 @@ private:
 
     const std::shared_ptr<const port::topic> topic_;
     const std::string name_;
-    const consumer_saving saving_;
+    const bool saves_itself_;
     log_follower<stream_event> follower_;
     const std::int64_t started_;
     std::int64_t saved_; ///< as known here; guarded by the follower's turn

@@ -133,9 +133,10 @@ asio::awaitable<skein::consumer> stream::consumer(std::string_view name,
                                                   consumer_options options) const
 {
     state_->engine()->require_outside_callback();
-    if (options.after && options.start != consumer_start::saved_or_first) {
-        throw error(errc::invalid_argument,
-                    "start and after: both are given; one of them is accepted");
+    if (options.after && (options.starts_at_end || options.ignores_saved)) {
+        throw error(
+            errc::invalid_argument,
+            "after: given with starts_at_end or ignores_saved; it is accepted only without them");
     }
     return api::consumer_place::make(state_, arguments::owned_text(*state_->engine(), "name", name),
                                      options);

@@ -31,17 +31,14 @@ port::log_place place_of_first(store::streams& there, const std::string& topic)
 port::log_place place_of_start(store::streams& there, const std::string& topic,
                                const consumer_options& options, std::optional<std::int64_t> saved)
 {
-    const bool is_first =
-        options.start == consumer_start::saved_or_first || options.start == consumer_start::first;
-    const bool heeds_saved = options.start == consumer_start::saved_or_first ||
-                             options.start == consumer_start::saved_or_end;
     if (options.after) {
         return {*options.after, 0};
     }
-    if (saved && heeds_saved) {
+    if (saved && !options.ignores_saved) {
         return {*saved, 0};
     }
-    return is_first ? place_of_first(there, topic) : port::log_place{there.last_offset(topic), 0};
+    return options.starts_at_end ? port::log_place{there.last_offset(topic), 0}
+                                 : place_of_first(there, topic);
 }
 
 /// Where a known consumer starts; nothing if something must be written first.

@@ -167,10 +167,8 @@ runtime::request<std::int64_t> server_topic::last_offset() const
 asio::awaitable<port::consumer_position> server_topic::enter(std::string consumer,
                                                              consumer_options options) const
 {
-    const bool saved_counts = options.start == consumer_start::saved_or_first ||
-                              options.start == consumer_start::saved_or_end;
-    const bool is_first =
-        options.start == consumer_start::saved_or_first || options.start == consumer_start::first;
+    const bool saved_counts = !options.ignores_saved;
+    const bool is_first = !options.starts_at_end;
     const auto entering = ask_about(name(), topic_calls::all().enter,
                                     {value_of(std::string_view(consumer)), value_of(options.after),
                                      value_of(saved_counts), value_of(is_first)},
