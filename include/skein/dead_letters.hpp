@@ -124,7 +124,8 @@ public:
     ///
     /// `limits`: age counts from the time of death.
     /// Returns: how many were removed.
-    /// Throws: `errc::invalid_argument` when neither limit is given, and for a negative time.
+    /// Throws: `errc::invalid_argument` when neither limit is given, for a negative time, and for
+    /// `passed_by_all`.
     /// Cost: that of the removed letters, plus once a short step for each letter of `keep`.
     [[nodiscard]] asio::awaitable<std::size_t> prune(retention limits) const;
 

@@ -2,7 +2,6 @@
 
 #include <skein/clock.hpp>
 #include <skein/retention.hpp>
-#include <skein/stream.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -30,7 +29,7 @@ struct maintenance_options {
 
     /// Which events are removed from each topic, for example those that all its consumers have
     /// passed. By default none.
-    stream_retention events = {};
+    retention events = {};
 
     /// How long the counts of a rate limit are kept after the start of their window; longer than
     /// any window in use, as for `database::prune_rate_limits`. The default suits windows of up to

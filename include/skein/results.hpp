@@ -182,7 +182,8 @@ public:
     ///
     /// `limits`: age and order count from the first save, even if a later one replaced the text.
     /// Returns: how many were removed.
-    /// Throws: `errc::invalid_argument` from the call itself for a negative age.
+    /// Throws: `errc::invalid_argument` from the call itself for a negative age, and for
+    /// `passed_by_all`.
     /// Cancellation, errors: also between two slices. Earlier slices stay removed; their number is
     /// lost.
     /// Cost: works in slices of at most 500 results, each its own commit, so that others do not

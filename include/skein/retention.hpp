@@ -14,6 +14,11 @@ struct retention {
 
     /// Keeps this many, the latest ones, and removes the rest. Zero: keeps none.
     std::optional<std::size_t> keep = {};
+
+    /// Removes the events that every consumer of the topic has passed, by the saved offsets.
+    /// Removes none while there is no consumer, since one may still come. Only for streams: dead
+    /// letters, results and notifications refuse it with `errc::invalid_argument`.
+    bool passed_by_all = false;
 };
 
 } // namespace skein::inline v0_2

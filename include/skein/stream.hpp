@@ -6,6 +6,7 @@
 #include <skein/list_page.hpp>
 #include <skein/payload.hpp>
 #include <skein/relay.hpp>
+#include <skein/retention.hpp>
 #include <skein/stream_backlog.hpp>
 #include <skein/stream_event.hpp>
 #include <skein/transaction.hpp>
@@ -30,23 +31,6 @@ class database;
 }
 
 namespace skein::inline v0_2 {
-
-/// Which events `stream::prune` removes: those that meet any of these conditions. Give at least
-/// one.
-struct stream_retention {
-    /// Removes events published longer ago than this: zero or more. Only from the front: the first
-    /// younger event keeps all behind it, whatever their age, which matters if the clock was set
-    /// back. Absent: no limit by age.
-    std::optional<duration> older_than = {};
-
-    /// Removes all but the last `keep` events of the topic; zero removes all. Absent: no limit by
-    /// number.
-    std::optional<std::size_t> keep = {};
-
-    /// Removes events that every consumer of the topic has passed, by the saved offsets. Removes
-    /// none while there is no consumer, since one may still come.
-    bool passed_by_all = false;
-};
 
 /// Selects the events of a topic that meet every given condition.
 struct event_filter {
@@ -198,6 +182,10 @@ public:
     /// Removes events from the front of the topic. Consumers that have not read them yet get
     /// `lagged`.
     ///
+    /// `limits`: an event is removed if it meets any of these conditions; give at least one. Age
+    /// counts from when it was published, and removes only from the front: the first younger event
+    /// keeps all behind it, whatever their age, which matters if the clock was set back. `keep`
+    /// counts the events of this topic.
     /// Returns: how many were removed.
     /// Throws: `errc::invalid_argument` from the call itself for a negative age, and when no
     /// condition is given.
@@ -205,7 +193,7 @@ public:
     /// lost.
     /// Cost: works in slices of at most 500 events, each its own commit, so that others do not wait
     /// long.
-    [[nodiscard]] asio::awaitable<std::size_t> prune(stream_retention retention) const;
+    [[nodiscard]] asio::awaitable<std::size_t> prune(retention limits) const;
 
     /// Handles are equal when they refer to the same topic of the same database object.
     [[nodiscard]] bool operator==(const stream& other) const noexcept;

@@ -48,13 +48,13 @@ port::event_filter checked_filter(const runtime::engine& database, const event_f
     return wanted;
 }
 
-port::event_limits checked_limits(const stream_retention& retention)
+port::event_limits checked_event_limits(const retention& limits)
 {
-    if (!retention.older_than && !retention.keep && !retention.passed_by_all) {
+    if (!limits.older_than && !limits.keep && !limits.passed_by_all) {
         throw error(errc::invalid_argument, "older_than, keep, passed_by_all: none is given; at "
                                             "least one of them is accepted");
     }
-    return {age_of(retention.older_than), kept_of(retention.keep), retention.passed_by_all};
+    return {age_of(limits.older_than), kept_of(limits.keep), limits.passed_by_all};
 }
 
 } // namespace skein::arguments

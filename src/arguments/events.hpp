@@ -29,6 +29,6 @@ checked_events(std::string_view topic, std::span<const new_event> events, std::s
                                                 const event_filter& filter);
 
 /// Also throws if no limit is given.
-[[nodiscard]] port::event_limits checked_limits(const stream_retention& retention);
+[[nodiscard]] port::event_limits checked_event_limits(const retention& limits);
 
 } // namespace skein::arguments

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <string>
 
 namespace skein::arguments {
 
@@ -30,8 +31,19 @@ std::optional<std::int64_t> kept_of(const std::optional<std::size_t>& keep) noex
     return keep ? std::optional(kept_of(*keep)) : std::nullopt;
 }
 
+void require_no_stream_limit(const retention& limits, std::string_view prefix)
+{
+    if (limits.passed_by_all) {
+        throw error(
+            errc::invalid_argument,
+            std::string(prefix) +
+                "passed_by_all: only streams accept it; older_than and keep are accepted here");
+    }
+}
+
 rules::dead_letter_limits checked_limits(const retention& limits)
 {
+    require_no_stream_limit(limits);
     if (!limits.older_than && !limits.keep) {
         throw error(errc::invalid_argument,
                     "limits: neither older_than nor keep is given; one or both are accepted");

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 namespace skein::arguments {
 
@@ -22,7 +23,11 @@ namespace skein::arguments {
 [[nodiscard]] std::optional<std::int64_t> age_of(const std::optional<duration>& older_than);
 [[nodiscard]] std::optional<std::int64_t> kept_of(const std::optional<std::size_t>& keep) noexcept;
 
-/// Also throws `errc::invalid_argument` if neither limit is given.
+/// Throws `errc::invalid_argument` for `passed_by_all`: call it for all but events. `prefix` comes
+/// before that name in the text.
+void require_no_stream_limit(const retention& limits, std::string_view prefix = {});
+
+/// For all but events. Also throws `errc::invalid_argument` if neither limit is given.
 [[nodiscard]] rules::dead_letter_limits checked_limits(const retention& limits);
 
 } // namespace skein::arguments

@@ -33,7 +33,7 @@ struct event_filter {
     std::optional<std::int64_t> created_since; ///< epoch seconds
 };
 
-/// Which events of a topic are removed; see `stream_retention`.
+/// Which events of a topic are removed; see `retention`.
 struct event_limits {
     std::optional<std::int64_t> older_than; ///< seconds
     std::optional<std::int64_t> keep;

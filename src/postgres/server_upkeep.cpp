@@ -152,7 +152,7 @@ removed_count remove_dead_letters(state_handle state)
 
 removed_count remove_events(state_handle state)
 {
-    const port::event_limits limits = arguments::checked_limits(state->options.events);
+    const port::event_limits limits = arguments::checked_event_limits(state->options.events);
     const std::set<std::string> topics = co_await ask_names(state, "skein_events", "topic");
     std::size_t removed = 0;
     for (const std::string& each : topics) {

@@ -318,6 +318,22 @@ TYPED_TEST(StreamPruning, RemovesMoreThanASlice)
     EXPECT_THAT(this->left(), ElementsAre(1301));
 }
 
+TYPED_TEST(StreamPruning, IsAloneInTakingWhatAllHavePassed)
+{
+    using support::expect_refused;
+    const retention passed{.keep = 1, .passed_by_all = true};
+    const auto& db = this->engine();
+    expect_refused("passed_by_all: ", [&] { return db.queue("q").dead_letters().prune(passed); });
+    expect_refused("passed_by_all: ", [&] { return db.results().prune(passed); });
+    expect_refused("passed_by_all: ", [&] { return db.prune_notifications(passed); });
+    expect_refused("dead_letters.passed_by_all: ",
+                   [&] { return db.maintain_once({.dead_letters = passed}); });
+    expect_refused("results.passed_by_all: ",
+                   [&] { return db.maintain_once({.results = passed}); });
+    expect_refused("notifications.passed_by_all: ",
+                   [&] { return db.maintain({.notifications = passed}); });
+}
+
 TYPED_TEST(StreamPruning, WantsACriterion)
 {
     this->publish();

@@ -50,10 +50,7 @@ protected:
         return this->run(stream_.consumer(name, options));
     }
 
-    std::size_t prune(const stream_retention& retention)
-    {
-        return this->run(stream_.prune(retention));
-    }
+    std::size_t prune(const retention& limits) { return this->run(stream_.prune(limits)); }
 
     /// The offsets of the topic's existing events.
     numbers left() { return offsets_of(this->run(stream_.read_since(0, 1000))); }

@@ -162,8 +162,8 @@ public:
     ///
     /// `limits`: `keep` counts those of all channels together.
     /// Returns: how many were removed.
-    /// Throws: `errc::invalid_argument` from the call itself for a negative age, and when neither
-    /// limit is given.
+    /// Throws: `errc::invalid_argument` from the call itself for a negative age, for
+    /// `passed_by_all`, and when neither limit is given.
     /// Cancellation, errors: also between two slices. Earlier slices stay removed; their number is
     /// lost.
     /// Cost: works in slices of at most 500 notifications, each its own commit.

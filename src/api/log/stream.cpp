@@ -159,11 +159,11 @@ asio::awaitable<stream_backlog> stream::backlog(std::string_view consumer) const
                                                         *state_->engine(), "consumer", consumer)));
 }
 
-asio::awaitable<std::size_t> stream::prune(stream_retention retention) const
+asio::awaitable<std::size_t> stream::prune(retention limits) const
 {
-    const port::event_limits limits = arguments::checked_limits(retention);
+    const port::event_limits checked = arguments::checked_event_limits(limits);
     state_->engine()->require_outside_callback();
-    return state_->prune(limits);
+    return state_->prune(checked);
 }
 
 bool stream::operator==(const stream& other) const noexcept

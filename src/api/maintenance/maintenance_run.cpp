@@ -3,6 +3,7 @@
 #include "api/lock/exclusive_run.hpp"
 #include "arguments/claims.hpp"
 #include "arguments/lengths.hpp"
+#include "arguments/retention.hpp"
 #include "runtime/await_run.hpp"
 #include "runtime/awaiting.hpp"
 #include "runtime/failure.hpp"
@@ -31,6 +32,9 @@ void require_age(std::string_view option, const std::optional<duration>& age)
 /// Returns the pause between two passes.
 runtime::patience checked_interval(const maintenance_options& options)
 {
+    arguments::require_no_stream_limit(options.dead_letters, "dead_letters.");
+    arguments::require_no_stream_limit(options.results, "results.");
+    arguments::require_no_stream_limit(options.notifications, "notifications.");
     require_age("dead_letters.older_than", options.dead_letters.older_than);
     require_age("results.older_than", options.results.older_than);
     require_age("notifications.older_than", options.notifications.older_than);

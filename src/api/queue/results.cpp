@@ -112,6 +112,7 @@ results::next_progress(std::int64_t job_id, const std::optional<job_progress>& l
 asio::awaitable<std::size_t> results::prune(retention limits) const
 {
     state_->engine()->require_outside_callback();
+    arguments::require_no_stream_limit(limits);
     return state_->prune(arguments::age_of(limits.older_than), arguments::kept_of(limits.keep));
 }
 

@@ -17,7 +17,7 @@ struct topic_arguments {
 
 struct trim_arguments {
     std::string topic;
-    stream_retention what;
+    retention what;
     bool is_trial = false;
     bool is_confirmed = false;
 };

@@ -168,9 +168,9 @@ removed_count prune_each_topic(state_handle state, port::event_limits limits)
 
 removed_count remove_events(const state_handle& state)
 {
-    const stream_retention& retention = state->options.events;
-    return retention.older_than || retention.keep || retention.passed_by_all
-               ? prune_each_topic(state, arguments::checked_limits(retention))
+    const retention& limits = state->options.events;
+    return limits.older_than || limits.keep || limits.passed_by_all
+               ? prune_each_topic(state, arguments::checked_event_limits(limits))
                : operations::remove_in_slices(state->engine, {});
 }
 
