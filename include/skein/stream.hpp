@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -39,14 +40,6 @@ struct event_filter {
 
     /// Published at this moment or later.
     std::optional<clock::wall_time> created_since = {};
-};
-
-/// How far a consumer has come, as returned by `stream::consumers`.
-struct stream_consumer {
-    std::string name;
-    std::int64_t offset = 0; ///< the saved one: this event and all before it are done
-
-    friend bool operator==(const stream_consumer&, const stream_consumer&) = default;
 };
 
 /// A topic of durable events. Reading does not consume them: each event stays in the file, for
@@ -165,9 +158,11 @@ public:
     /// Cost: none.
     [[nodiscard]] skein::relay relay(std::string_view name, relay_options options = {}) const;
 
-    /// Returns all consumers of this topic in the file, whichever process made them, the slowest
-    /// first. Only reads; creates no tables.
-    [[nodiscard]] asio::awaitable<std::vector<stream_consumer>> consumers() const;
+    /// Returns all consumers of this topic in the file, whichever process made them. Only reads;
+    /// creates no tables.
+    ///
+    /// Returns: their saved offsets by name. The event at that offset and all before it are done.
+    [[nodiscard]] asio::awaitable<std::map<std::string, std::int64_t>> consumers() const;
 
     /// Counts the events after a consumer's saved offset. For a name without one, counts all events
     /// that are there. Only reads; creates no tables.

@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -74,7 +75,8 @@ public:
     /// Returns whether the saved offset has moved. Without an offset, nothing is written.
     [[nodiscard]] virtual runtime::request<bool>
     save_offset(std::string consumer, std::optional<std::int64_t> offset) const = 0;
-    [[nodiscard]] virtual runtime::request<std::vector<stream_consumer>> consumers() const = 0;
+    [[nodiscard]] virtual runtime::request<std::map<std::string, std::int64_t>>
+    consumers() const = 0;
     [[nodiscard]] virtual runtime::request<bool> forget_consumer(std::string name) const = 0;
     [[nodiscard]] virtual runtime::request<stream_backlog> backlog(std::string consumer) const = 0;
 

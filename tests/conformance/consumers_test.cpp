@@ -178,7 +178,7 @@ TYPED_TEST(StreamConsumer, ThatIsNewIsKnownByWhereItStarts)
     this->consume("end", {.starts_at_end = true, .ignores_saved = true});
     this->consume("behind", {.after = 2});
     EXPECT_EQ(this->run(this->stream_.consumers()),
-              (std::vector<stream_consumer>{{"first", 0}, {"behind", 2}, {"end", 5}}));
+              (std::map<std::string, std::int64_t>{{"first", 0}, {"behind", 2}, {"end", 5}}));
 }
 
 TYPED_TEST(StreamConsumer, MayStartBehindAnyOffset)
@@ -292,7 +292,7 @@ TYPED_TEST(StreamConsumer, KeepsItsPlacePerTopic)
     this->run(this->consume().save(2));
     consumer there = this->run(other.consumer("c"));
     EXPECT_EQ(this->run(there.next()).offset, 1);
-    EXPECT_EQ(this->run(other.consumers()), (std::vector<stream_consumer>{{"c", 0}}));
+    EXPECT_EQ(this->run(other.consumers()), (std::map<std::string, std::int64_t>{{"c", 0}}));
     EXPECT_EQ(this->saved(), 2);
 }
 

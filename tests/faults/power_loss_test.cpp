@@ -185,11 +185,11 @@ std::vector<std::int64_t> rounds_left(const power_cut& cut)
     skein::inventory all = skein::sync_wait(db.inspect());
     const skein::transport_counts messages = all.transports["harel"];
     EXPECT_EQ(messages.orphans + messages.ghosts, 0U);
-    const std::vector<skein::stream_consumer> readers =
+    const std::map<std::string, std::int64_t> readers =
         skein::sync_wait(db.stream("s").consumers());
     return {static_cast<std::int64_t>(messages.messages),
             all.streams["s"].last_offset,
-            readers.empty() ? 0 : readers.front().offset,
+            readers.empty() ? 0 : readers.begin()->second,
             static_cast<std::int64_t>(all.channels["c"]),
             static_cast<std::int64_t>(all.active_schedules),
             std::stoll(skein::sync_wait(db.results().get(1)).value_or("0")),

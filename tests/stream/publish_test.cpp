@@ -219,7 +219,7 @@ TEST_F(StreamPublishing, WorksOnTablesOfTheFormatAlone)
     EXPECT_EQ(theirs.run(owned.prune({.keep = 1})), 1U);
     EXPECT_EQ(theirs.run(who.next()).offset, 2) << "nobody knows that it has lagged";
     EXPECT_FALSE(theirs.run(who.try_next()));
-    EXPECT_EQ(theirs.run(owned.consumers()), (std::vector<stream_consumer>{{"c", 2}}));
+    EXPECT_EQ(theirs.run(owned.consumers()), (std::map<std::string, std::int64_t>{{"c", 2}}));
     EXPECT_EQ(other.sql("SELECT name FROM sqlite_schema"), before);
     consumer another = consume("another");
     EXPECT_GT(other.sql("SELECT name FROM sqlite_schema").size(), before.size());

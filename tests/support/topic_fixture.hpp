@@ -67,12 +67,9 @@ protected:
 
     std::optional<std::int64_t> saved(std::string_view name = "c")
     {
-        for (const stream_consumer& each : this->run(stream_.consumers())) {
-            if (each.name == name) {
-                return each.offset;
-            }
-        }
-        return std::nullopt;
+        const auto all = this->run(stream_.consumers());
+        const auto found = all.find(std::string(name));
+        return found == all.end() ? std::nullopt : std::optional(found->second);
     }
 
     skein::stream stream_ = this->engine().stream("orders");

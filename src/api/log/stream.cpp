@@ -142,7 +142,7 @@ asio::awaitable<skein::consumer> stream::consumer(std::string_view name,
                                      options);
 }
 
-asio::awaitable<std::vector<stream_consumer>> stream::consumers() const
+asio::awaitable<std::map<std::string, std::int64_t>> stream::consumers() const
 {
     return runtime::await_request(state_->engine(), state_->consumers());
 }

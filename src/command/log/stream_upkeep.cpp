@@ -4,6 +4,7 @@
 #include "command/values.hpp"
 #include "text/moments.hpp"
 
+#include <map>
 #include <memory>
 
 namespace skein::command {
@@ -27,19 +28,25 @@ asio::awaitable<exit_code> list_consumers(session here, topic_arguments given)
     const any_database db = here.open();
     const skein::stream stream = db.stream(given.topic);
     table rows({{"CONSUMER"}, {"OFFSET", true}, {"BEHIND", true}, {"SINCE"}});
-    const std::vector<stream_consumer> consumers = co_await stream.consumers();
-    for (const stream_consumer& each : consumers) {
-        const stream_backlog backlog = co_await stream.backlog(each.name);
+    const std::map<std::string, std::int64_t> consumers = co_await stream.consumers();
+    std::multimap<std::int64_t, std::string> slowest_first;
+    for (const auto& [name, offset] : consumers) {
+        slowest_first.emplace(offset, name);
+    }
+    for (const auto& each : slowest_first) {
+        const std::int64_t saved = each.first;
+        const std::string& consumer = each.second;
+        const stream_backlog backlog = co_await stream.backlog(consumer);
         if (here.out.is_json()) {
             json_object object;
-            object.add("consumer", each.name)
-                .add("offset", each.offset)
+            object.add("consumer", consumer)
+                .add("offset", saved)
                 .add("behind", backlog.events)
                 .add("age", backlog.age.count());
             here.out.print(object);
         } else {
             const std::string since = backlog.events > 0 ? distance(text::ago(backlog.age)) : "";
-            rows.add({each.name, each.offset, grouped(backlog.events), since});
+            rows.add({consumer, saved, grouped(backlog.events), since});
         }
     }
     if (!rows.empty()) {

@@ -50,7 +50,7 @@ public:
                                                    consumer_options options) const override;
     runtime::request<bool> save_offset(std::string consumer,
                                        std::optional<std::int64_t> offset) const override;
-    runtime::request<std::vector<stream_consumer>> consumers() const override;
+    runtime::request<std::map<std::string, std::int64_t>> consumers() const override;
     runtime::request<bool> forget_consumer(std::string name) const override;
     runtime::request<stream_backlog> backlog(std::string consumer) const override;
 

@@ -98,12 +98,12 @@ runtime::request<bool> file_topic::save_offset(std::string consumer,
     });
 }
 
-runtime::request<std::vector<stream_consumer>> file_topic::consumers() const
+runtime::request<std::map<std::string, std::int64_t>> file_topic::consumers() const
 {
     const auto list = [topic = name()](store::streams& there, std::int64_t /*now*/) {
-        std::vector<stream_consumer> all;
+        std::map<std::string, std::int64_t> all;
         for (store::stream_consumer& each : there.consumers(topic)) {
-            all.push_back({std::move(each.name), each.offset});
+            all.emplace(std::move(each.name), each.offset);
         }
         return all;
     };

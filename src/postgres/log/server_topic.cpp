@@ -186,12 +186,12 @@ runtime::request<bool> server_topic::save_offset(std::string consumer,
     return std::make_shared<offset_save>(name(), std::move(consumer), offset);
 }
 
-runtime::request<std::vector<stream_consumer>> server_topic::consumers() const
+runtime::request<std::map<std::string, std::int64_t>> server_topic::consumers() const
 {
     return ask_about(name(), topic_calls::all().consumers, {}, [](rows found) {
-        std::vector<stream_consumer> all;
+        std::map<std::string, std::int64_t> all;
         while (found.next()) {
-            all.push_back({std::string(found.text(0)), found.integer(1)});
+            all.emplace(found.text(0), found.integer(1));
         }
         return all;
     });

@@ -38,7 +38,7 @@ topic_calls::topic_calls()
       save(make_statement("skein_topic_save",
                           "SELECT * FROM skein_save_offsets($1, $2, $3) ORDER BY 1")),
       consumers(make_statement("skein_topic_consumers", "SELECT name, saved FROM skein_consumers"
-                                                        " WHERE topic = $1 ORDER BY saved, name")),
+                                                        " WHERE topic = $1")),
       forget(make_statement("skein_topic_forget", "DELETE FROM skein_consumers"
                                                   " WHERE topic = $1 AND name = $2 RETURNING 1")),
       backlog(make_statement("skein_topic_backlog", backlog_sql)),

@@ -4,6 +4,7 @@
 #include "web/pages/page.hpp"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 
 namespace skein::web {
@@ -29,12 +30,18 @@ std::int64_t first_shown(const visit& at)
 asio::awaitable<markup> consumer_rows(skein::stream stream)
 {
     markup rows;
-    const std::vector<stream_consumer> consumers = co_await stream.consumers();
-    for (const stream_consumer& each : consumers) {
-        const stream_backlog backlog = co_await stream.backlog(each.name);
+    const std::map<std::string, std::int64_t> consumers = co_await stream.consumers();
+    std::multimap<std::int64_t, std::string> slowest_first;
+    for (const auto& [name, offset] : consumers) {
+        slowest_first.emplace(offset, name);
+    }
+    for (const auto& each : slowest_first) {
+        const std::int64_t saved = each.first;
+        const std::string& consumer = each.second;
+        const stream_backlog backlog = co_await stream.backlog(consumer);
         const markup since = backlog.events == 0 ? markup() : moment(text::ago(backlog.age));
         rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>{}<td>{}</td></tr>)",
-                     preview(each.name), each.offset, number_cell(backlog.events), since);
+                     preview(consumer), saved, number_cell(backlog.events), since);
     }
     co_return rows;
 }
