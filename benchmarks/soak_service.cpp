@@ -32,7 +32,7 @@ asio::awaitable<void> handle_message(std::string_view /*payload*/)
     co_return;
 }
 
-asio::awaitable<void> deliver(const skein::relayed_event& /*event*/)
+asio::awaitable<void> deliver(std::string_view /*id*/, const skein::stream_event& /*event*/)
 {
     co_return;
 }
@@ -98,7 +98,7 @@ int main(int count, char** arguments)
     all.start([&](std::stop_token stop) { return skein::run(jobs, handle_job, {}, stop); });
     all.start(
         [&](std::stop_token stop) { return skein::run(db.transport(), handle_message, {}, stop); });
-    all.start([&](std::stop_token stop) { return db.stream("t").relay("r").run(deliver, stop); });
+    all.start([&](std::stop_token stop) { return db.stream("t").relay("r", deliver, {}, stop); });
     all.start([&](std::stop_token stop) { return db.scheduler().run(stop); });
     all.start([&](std::stop_token stop) { return db.maintain(tidy, stop); });
     all.start([&](std::stop_token stop) { return use_forever(db, stop); });

@@ -63,12 +63,12 @@ asio::awaitable<void> ship(skein::queue shipments)
 asio::awaitable<void> inform(skein::stream orders, std::vector<std::string>& broker)
 {
     std::stop_source stopper;
-    const auto send = [&](const skein::relayed_event& each) -> asio::awaitable<void> {
-        broker.push_back(each.id + ": " + each.event.payload); // a real broker is awaited
+    const auto send = [&](auto id, const skein::stream_event& event) -> asio::awaitable<void> {
+        broker.push_back(std::string(id) + ": " + event.payload); // a real broker is awaited
         stopper.request_stop(); // the relay returns once this event's offset is saved
         co_return;
     };
-    co_await orders.relay("broker").run(send, stopper.get_token());
+    co_await orders.relay("broker", send, {}, stopper.get_token());
 }
 
 int main(int argc, char* argv[])

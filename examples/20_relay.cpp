@@ -30,7 +30,7 @@ asio::awaitable<void> place_orders(skein::database db, skein::stream outgoing)
         };
         co_await db.transaction(place);
     }
-    const skein::stream_backlog behind = co_await outgoing.relay("broker").backlog();
+    const skein::stream_backlog behind = co_await outgoing.backlog("broker");
     std::cout << behind.events << " events wait for the broker\n";
 }
 
@@ -40,17 +40,17 @@ asio::awaitable<void> run(skein::database db, std::size_t& left)
     co_await place_orders(db, outgoing);
 
     std::stop_source stopper;
-    const auto send = [&](const skein::relayed_event& each) -> asio::awaitable<void> {
-        std::cout << each.id << ' ' << each.event.payload << ", trace "
-                  << each.event.headers.at("traceparent") << '\n';
-        if (each.event.payload == "3") {
+    const auto send = [&](std::string_view id,
+                          const skein::stream_event& event) -> asio::awaitable<void> {
+        std::cout << id << ' ' << event.payload << ", trace " << event.headers.at("traceparent")
+                  << '\n';
+        if (event.payload == "3") {
             stopper.request_stop(); // saves its offset and returns
         }
         co_return;
     };
-    const skein::relay relay = outgoing.relay("broker");
-    co_await relay.run(send, stopper.get_token());
-    const skein::stream_backlog behind = co_await relay.backlog();
+    co_await outgoing.relay("broker", send, {}, stopper.get_token());
+    const skein::stream_backlog behind = co_await outgoing.backlog("broker");
     left = behind.events;
 }
 

@@ -2,6 +2,7 @@
 
 #include <skein/clock.hpp>
 #include <skein/consumer.hpp>
+#include <skein/detail/await_argument.hpp>
 #include <skein/export.hpp>
 #include <skein/list_page.hpp>
 #include <skein/payload.hpp>
@@ -15,12 +16,16 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 namespace skein::port {
@@ -151,12 +156,42 @@ public:
     [[nodiscard]] asio::awaitable<skein::consumer> consumer(std::string_view name,
                                                             consumer_options options = {}) const;
 
-    /// Returns a relay, which hands the events to a sink outside the file.
+    /// Runs a relay, which hands the events to a sink outside the file: see <skein/relay.hpp>. It
+    /// waits for events, awaits `sink(id, event)` for each, and saves the offset, until it is
+    /// stopped.
+    ///
+    /// If the sink throws, the error is logged, and the same event is delivered again after a
+    /// pause, before any other. Failures to read or write the file, such as `errc::busy`, are
+    /// retried the same way, but events that the sink has taken are not delivered again.
     ///
     /// `name`: any text; the name of the consumer whose offset it saves.
-    /// Throws: `errc::invalid_argument` for invalid options.
-    /// Cost: none.
-    [[nodiscard]] skein::relay relay(std::string_view name, relay_options options = {}) const;
+    /// `sink`: a coroutine that delivers one event. It is copied, and called on a strand over the
+    /// caller's executor. It takes `std::string_view id` and `const stream_event& event`; both are
+    /// valid until it ends. The id is `<topic>:<offset>`: unique in the file, and the same each
+    /// time that any process delivers the event. The receiver can use it to detect repetitions.
+    /// `stop`: requests a stop, from any thread. Cancelling the relay does the same; both work as
+    /// for `skein::run`. The sink is not cancelled, so it must limit its own time.
+    /// Returns: nothing, after a stop, once the sink has returned and the offset is saved.
+    /// Throws: `errc::invalid_argument` from the call itself for invalid options; the final errors
+    /// of `database`, such as `errc::closed`; `lagged` when events were removed before they were
+    /// delivered. To continue after them, acknowledge the loss with `consumer::save` under its name
+    /// or with `forget_consumer`.
+    template <class Sink>
+    [[nodiscard]] asio::awaitable<void> relay(std::string_view name, Sink&& sink,
+                                              relay_options options = {},
+                                              std::stop_token stop = {}) const
+    {
+        static_assert(is_safe_await_argument<Sink>,
+                      "g++ 12 destroys this temporary twice inside co_await. Name the sink first: "
+                      "auto send = [...](auto id, const auto& event) {...}; "
+                      "co_await stream.relay(name, send);");
+        static_assert(
+            std::is_invocable_r_v<asio::awaitable<void>, std::decay_t<Sink>&,
+                                  const std::string_view&, const stream_event&>,
+            "a sink is a coroutine: it takes std::string_view and const skein::stream_event&, "
+            "and returns asio::awaitable<void>");
+        return relay_into(name, std::forward<Sink>(sink), options, std::move(stop));
+    }
 
     /// Returns all consumers of this topic in the file, whichever process made them. Only reads;
     /// creates no tables.
@@ -198,6 +233,11 @@ private:
     friend class postgres::database;
 
     explicit stream(std::shared_ptr<const port::topic> state) noexcept;
+
+    [[nodiscard]] asio::awaitable<void> relay_into(
+        std::string_view name,
+        std::function<asio::awaitable<void>(const std::string_view&, const stream_event&)> sink,
+        relay_options options, std::stop_token stop) const;
 
     std::shared_ptr<const port::topic> state_;
 };

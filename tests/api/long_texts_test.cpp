@@ -58,7 +58,10 @@ TEST_F(LongTexts, AreNamedByWhatMakesHandles)
     expect_refused("name", [&] { drop(database_.lock(long_)); });
     expect_refused("owner", [&] { drop(database_.lock("l", {.owner = long_})); });
     expect_refused("topic", [&] { drop(database_.stream(long_)); });
-    expect_refused("name", [&] { drop(database_.stream("t").relay(long_)); });
+    const auto sink = [](std::string_view, const stream_event&) -> asio::awaitable<void> {
+        co_return;
+    };
+    expect_refused("name", [&] { drop(database_.stream("t").relay(long_, sink)); });
     expect_refused("name", [&] { drop(database_.stream("t").consumer(long_)); });
     expect_refused("name", [&] { drop(database_.stream("t").forget_consumer(long_)); });
     expect_refused("name",

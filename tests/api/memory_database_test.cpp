@@ -108,11 +108,11 @@ TEST_F(MemoryDatabase, SchedulesLocksAndLimits)
 TEST_F(MemoryDatabase, ARelayAndAnOutbox)
 {
     std::vector<std::string> taken;
-    const auto take = [&](const relayed_event& each) -> asio::awaitable<void> {
-        taken.push_back(each.id);
+    const auto take = [&](std::string_view id, const stream_event& event) -> asio::awaitable<void> {
+        taken.emplace_back(id);
         co_return;
     };
-    const auto relay = db_.start(db_.database().stream("outbox").relay("r").run(take));
+    const auto relay = db_.start(db_.database().stream("outbox").relay("r", take));
     db_.settle();
     own_.exec("BEGIN IMMEDIATE; CREATE TABLE orders (id)");
     outbox(own_).publish_event("outbox", "1");

@@ -1,6 +1,8 @@
 #include "conformance/log_suites.hpp"
 #include "support/refusal.hpp"
 
+#include <asio/post.hpp>
+
 #include <cmath>
 #include <stop_token>
 
@@ -29,17 +31,31 @@ TYPED_TEST(Relay, HandsOutWhatIsThereInOrderAndSavesHowFarItHasCome)
 TYPED_TEST(Relay, GivesTheSinkAllOfTheEvent)
 {
     this->run(this->stream_.publish("ann", R"({"a": 1})"));
-    std::vector<relayed_event> got;
-    const auto take = [&](const relayed_event& each) -> asio::awaitable<void> {
-        got.push_back(each);
+    std::vector<std::string> ids;
+    std::vector<stream_event> got;
+    const auto take = [&](std::string_view id, const stream_event& event) -> asio::awaitable<void> {
+        ids.push_back(std::string(id));
+        got.push_back(event);
         co_return;
     };
-    const auto relay = this->start(this->stream_.relay("r").run(take));
+    const auto relay = this->start(this->stream_.relay("r", take));
     ASSERT_EQ(got.size(), 1U);
-    EXPECT_EQ(got[0].topic, "orders");
-    EXPECT_EQ(got[0].event.key, "ann");
-    EXPECT_EQ(got[0].event.payload, R"({"a": 1})");
-    EXPECT_EQ(got[0].event.created_at.time_since_epoch(), 100s);
+    EXPECT_THAT(ids, ElementsAre("orders:1"));
+    EXPECT_EQ(got[0].key, "ann");
+    EXPECT_EQ(got[0].payload, R"({"a": 1})");
+    EXPECT_EQ(got[0].created_at.time_since_epoch(), 100s);
+}
+
+TYPED_TEST(Relay, KeepsTheIdUntilTheSinkEnds)
+{
+    this->publish_many(2);
+    std::vector<std::string> ids;
+    const auto take = [&](const auto& id, const auto& /*event*/) -> asio::awaitable<void> {
+        co_await asio::post(asio::use_awaitable);
+        ids.emplace_back(id);
+    };
+    const auto relay = this->start(this->stream_.relay("r", take));
+    EXPECT_THAT(ids, ElementsAre("orders:1", "orders:2"));
 }
 
 TYPED_TEST(Relay, GoesOnBehindWhatItHasHandedOut)
@@ -116,13 +132,13 @@ TYPED_TEST(Relay, ASinkMayEndWithACancellationOfItsOwn)
 {
     this->publish();
     int calls = 0;
-    const auto take = [&](const relayed_event&) -> asio::awaitable<void> {
+    const auto take = [&](std::string_view, const stream_event&) -> asio::awaitable<void> {
         if (++calls == 1) {
             throw std::system_error(asio::error::operation_aborted); // its own time limit
         }
         co_return;
     };
-    const auto relay = this->start(this->stream_.relay("r").run(take));
+    const auto relay = this->start(this->stream_.relay("r", take));
     this->pass(200ms);
     EXPECT_EQ(calls, 2);
     EXPECT_FALSE(relay.is_done());
@@ -132,13 +148,13 @@ TYPED_TEST(Relay, ASinkMayThrowAnything)
 {
     this->publish();
     int calls = 0;
-    const auto take = [&](const relayed_event&) -> asio::awaitable<void> {
+    const auto take = [&](std::string_view, const stream_event&) -> asio::awaitable<void> {
         if (++calls == 1) {
             throw 7; // NOLINT(hicpp-exception-baseclass): as somebody might
         }
         co_return;
     };
-    const auto relay = this->start(this->stream_.relay("r").run(take));
+    const auto relay = this->start(this->stream_.relay("r", take));
     this->pass(200ms);
     EXPECT_EQ(calls, 2);
 }
@@ -166,21 +182,22 @@ TYPED_TEST(Relay, OfAnotherNameOrTopicWorksBesideIt)
     const auto second = this->start_relay("b");
     const skein::stream other = this->engine().stream("other");
     this->run(other.publish("1"));
-    const auto third = this->start_relay(other.relay("a"));
+    const auto third = this->start_relay(other, "a");
     EXPECT_THAT(this->calls_, ElementsAre("orders:1", "orders:1", "other:2"));
 }
 
 TYPED_TEST(Relay, SavesWhatWasTakenBeforeItPauses)
 {
     this->publish_many(5);
-    const auto refuse_the_third = [this](const relayed_event& each) -> asio::awaitable<void> {
-        if (each.event.offset == 3) {
+    const auto refuse_the_third = [this](std::string_view /*id*/,
+                                         const stream_event& event) -> asio::awaitable<void> {
+        if (event.offset == 3) {
             throw std::runtime_error("not this one");
         }
-        this->taken_.push_back(each.event.offset);
+        this->taken_.push_back(event.offset);
         co_return;
     };
-    auto relay = this->start(this->stream_.relay("r").run(refuse_the_third));
+    auto relay = this->start(this->stream_.relay("r", refuse_the_third));
     EXPECT_EQ(this->saved("r"), 2);
     this->pass(1s);
     relay.cancel();
@@ -193,14 +210,15 @@ TYPED_TEST(Relay, ThatIsStoppedInThePageSavesAtOnceAndRepeatsNothing)
 {
     this->publish_many(5);
     std::stop_source stop;
-    const auto stop_at_the_third = [&](const relayed_event& each) -> asio::awaitable<void> {
-        this->taken_.push_back(each.event.offset);
-        if (each.event.offset == 3) {
+    const auto stop_at_the_third = [&](std::string_view /*id*/,
+                                       const stream_event& event) -> asio::awaitable<void> {
+        this->taken_.push_back(event.offset);
+        if (event.offset == 3) {
             stop.request_stop();
         }
         co_return;
     };
-    auto relay = this->start(this->stream_.relay("r").run(stop_at_the_third, stop.get_token()));
+    auto relay = this->start(this->stream_.relay("r", stop_at_the_third, {}, stop.get_token()));
     EXPECT_NO_THROW(relay.result());
     EXPECT_EQ(this->saved("r"), 3);
     const auto next = this->start_relay();
@@ -209,17 +227,17 @@ TYPED_TEST(Relay, ThatIsStoppedInThePageSavesAtOnceAndRepeatsNothing)
 
 TYPED_TEST(Relay, SaysHowFarItIsBehind)
 {
-    const skein::relay relay = this->stream_.relay("r");
-    EXPECT_EQ(this->run(relay.backlog()), stream_backlog());
+    EXPECT_EQ(this->run(this->stream_.backlog("r")), stream_backlog());
     this->publish_many(3);
     this->run(this->engine().stream("another").publish("1"));
     this->advance(7s);
-    EXPECT_EQ(this->run(relay.backlog()), (stream_backlog{3, 7s}));
+    EXPECT_EQ(this->run(this->stream_.backlog("r")), (stream_backlog{3, 7s}));
     this->is_held_ = true;
-    const auto running = this->start_relay(relay);
-    EXPECT_EQ(this->run(relay.backlog()).events, 3U) << "the first one is in the sink's hands";
+    const auto running = this->start_relay();
+    EXPECT_EQ(this->run(this->stream_.backlog("r")).events, 3U)
+        << "the first one is in the sink's hands";
     this->open_gate();
-    EXPECT_EQ(this->run(relay.backlog()), stream_backlog());
+    EXPECT_EQ(this->run(this->stream_.backlog("r")), stream_backlog());
     this->publish();
     EXPECT_EQ(this->run(this->stream_.backlog("r")), stream_backlog());
     EXPECT_EQ(this->run(this->stream_.backlog("unknown")).events, 4U);
@@ -230,11 +248,12 @@ TYPED_TEST(Relay, PassesHeadersOn)
     const headers about{{"traceparent", "00-1"}};
     this->run(this->stream_.publish("1", {.headers = &about}));
     headers got;
-    const auto take = [&](const relayed_event& each) -> asio::awaitable<void> {
-        got = each.event.headers;
+    const auto take = [&](std::string_view /*id*/,
+                          const stream_event& event) -> asio::awaitable<void> {
+        got = event.headers;
         co_return;
     };
-    const auto relay = this->start(this->stream_.relay("r").run(take));
+    const auto relay = this->start(this->stream_.relay("r", take));
     EXPECT_EQ(got, about);
 }
 
@@ -277,8 +296,11 @@ TYPED_TEST(Relay, KeepsWhatItHasNotHandedOutFromBeingPruned)
 
 TYPED_TEST(Relay, RefusesPausesThatAreNone)
 {
+    const auto take = [](std::string_view, const stream_event&) -> asio::awaitable<void> {
+        co_return;
+    };
     const auto refused = [&](relay_options options) {
-        return code_of([&] { static_cast<void>(this->stream_.relay("r", options)); });
+        return code_of([&] { static_cast<void>(this->stream_.relay("r", take, options)); });
     };
     EXPECT_EQ(refused({.initial_pause = 0s}), errc::invalid_argument);
     EXPECT_EQ(refused({.initial_pause = -1s}), errc::invalid_argument);

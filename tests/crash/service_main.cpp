@@ -122,15 +122,16 @@ asio::awaitable<void> publish_and_read(service& self)
         self.note("finished", name, next.offset);
     }
     std::stop_source end;
-    const auto deliver = [&](const relayed_event& next) -> asio::awaitable<void> {
-        self.note("leaves", "relay" + self.seat, next.event.offset);
-        if (next.event.offset >= last) {
+    const auto deliver = [&](std::string_view /*id*/,
+                             const stream_event& event) -> asio::awaitable<void> {
+        self.note("leaves", "relay" + self.seat, event.offset);
+        if (event.offset >= last) {
             end.request_stop();
         }
         co_return;
     };
-    const relay onwards = self.events.relay("relay" + self.seat);
-    co_await onwards.run(deliver, end.get_token());
+    const std::string relay_name = "relay" + self.seat;
+    co_await self.events.relay(relay_name, deliver, {}, end.get_token());
 }
 
 asio::awaitable<std::string> echo(std::string_view payload)

@@ -406,11 +406,13 @@ TEST_F(HostileFile, LetsAWorkerFinishItsJobIfOnlyResultsAreCorrupt)
 TEST_F(HostileFile, EndsEveryRunIfItIsCorrupt)
 {
     const skein::database db = open_with_destroyed("%");
-    const auto sink = [](const skein::relayed_event& /*event*/) { return do_nothing(""); };
+    const auto sink = [](std::string_view /*id*/, const skein::stream_event& /*event*/) {
+        return do_nothing("");
+    };
     EXPECT_EQ(ending_of(skein::run(db.queue("q"), do_nothing)), SQLITE_CORRUPT);
     EXPECT_EQ(ending_of(skein::run(db.transport(), do_nothing)), SQLITE_CORRUPT);
     EXPECT_EQ(ending_of(db.scheduler().run()), SQLITE_CORRUPT);
-    EXPECT_EQ(ending_of(db.stream("s").relay("r").run(sink)), SQLITE_CORRUPT);
+    EXPECT_EQ(ending_of(db.stream("s").relay("r", sink)), SQLITE_CORRUPT);
     EXPECT_EQ(ending_of(db.maintain()), SQLITE_CORRUPT);
 }
 

@@ -321,18 +321,19 @@ TEST_P(MemoryShortage, InARelay)
     };
     run_short_of_memory(prepare, [](short_of_memory& program) {
         const skein::relay_options quick{.initial_pause = 1ms, .max_pause = 1ms, .lock_ttl = 1s};
-        const skein::relay relay = program.db().stream(program.name()).relay("r", quick);
+        const skein::stream events = program.db().stream(program.name());
         int taken = 0;
         while (taken != 3) {
             std::stop_source stopper;
-            const auto sink = [&](const skein::relayed_event& each) -> asio::awaitable<void> {
+            const auto sink = [&](std::string_view /*id*/,
+                                  const skein::stream_event& event) -> asio::awaitable<void> {
                 co_await notify(program);
-                EXPECT_EQ(each.event.payload.front() - '0', taken);
+                EXPECT_EQ(event.payload.front() - '0', taken);
                 if (++taken == 3) {
                     stopper.request_stop();
                 }
             };
-            program.run([&] { return relay.run(sink, stopper.get_token()); });
+            program.run([&] { return events.relay("r", sink, quick, stopper.get_token()); });
         }
     });
 }

@@ -70,13 +70,12 @@ asio::awaitable<void> work_on_events(arguments given)
 asio::awaitable<void> hand_on(arguments given)
 {
     const database db = co_await open(given.at(0));
-    const auto tell = [](const relayed_event& each) -> asio::awaitable<void> {
-        say(each.id, ' ', each.event.payload);
+    const auto tell = [](std::string_view id, const stream_event& event) -> asio::awaitable<void> {
+        say(id, ' ', event.payload);
         co_return;
     };
-    const relay broker = db.stream("orders").relay(
-        "broker", {.lock_ttl = std::chrono::seconds{std::stoi(given.at(1))}});
-    co_await broker.run(tell);
+    const relay_options options{.lock_ttl = std::chrono::seconds{std::stoi(given.at(1))}};
+    co_await db.stream("orders").relay("broker", tell, options);
 }
 
 } // namespace

@@ -98,8 +98,10 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     skein::task_group tasks;
     tasks.start([&] { return database.scheduler().run(); });
 #elif defined(TEMPORARY_SINK)
-    co_await database.stream("t").relay("r").run(
-        [owned](const skein::relayed_event&) -> asio::awaitable<void> { co_return; });
+    co_await database.stream("t").relay(
+        "r", [owned](std::string_view, const skein::stream_event&) -> asio::awaitable<void> {
+            co_return;
+        });
 #elif defined(AWAITABLE_TRANSACTION)
     const auto work = [](skein::transaction&) -> asio::awaitable<void> { co_return; };
     co_await database.transaction(work);
@@ -113,8 +115,8 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     options.log = [](skein::log_level, std::string_view) -> asio::awaitable<void> { co_return; };
     co_await database.close();
 #elif defined(PLAIN_SINK)
-    const auto sink = [](const skein::relayed_event&) {};
-    co_await database.stream("t").relay("r").run(sink);
+    const auto sink = [](std::string_view, const skein::stream_event&) {};
+    co_await database.stream("t").relay("r", sink);
 #else
     const auto handler = [owned](skein::job&, reading) -> asio::awaitable<reading> {
         co_return reading{owned};
@@ -138,7 +140,8 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     co_await database.queue("q").enqueue(value, {.priority = 1});
     co_await database.results().save(7, value, {.ttl = std::chrono::hours{1}});
     co_await database.stream("t").publish("key", value);
-    const auto sink = [owned](const skein::relayed_event&) -> asio::awaitable<void> { co_return; };
-    co_await database.stream("t").relay("r", {.lock_ttl = std::chrono::seconds{5}}).run(sink);
+    const auto sink = [owned](std::string_view,
+                              const skein::stream_event&) -> asio::awaitable<void> { co_return; };
+    co_await database.stream("t").relay("r", sink, {.lock_ttl = std::chrono::seconds{5}});
 #endif
 }

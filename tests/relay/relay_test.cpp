@@ -54,8 +54,10 @@ TEST_F(Relay, WaitsForWhatIsCommittedAndSkipsWhatIsRolledBack)
 TEST_F(Relay, ThatIsCancelledBeforeItHasBegunHandsOutNothing)
 {
     publish();
-    const auto take = [this](const relayed_event& each) { return take_note(each); };
-    auto relay = db_.start(stream_.relay("r").run(take));
+    const auto take = [this](std::string_view id, const stream_event& event) {
+        return take_note(id, event);
+    };
+    auto relay = db_.start(stream_.relay("r", take));
     db_.poll(1);
     relay.cancel();
     db_.settle();
@@ -110,12 +112,12 @@ TEST_F(Relay, SavesOnceForAPage)
 TEST_F(Relay, SavesOnceASecondWhereTheSinkIsSlow)
 {
     publish_many(10);
-    const auto take_long = [this](const relayed_event&) -> asio::awaitable<void> {
+    const auto take_long = [this](std::string_view, const stream_event&) -> asio::awaitable<void> {
         db_.clock().advance(400ms);
         taken_.push_back(saved_now());
         co_return;
     };
-    const auto relay = db_.start(stream_.relay("r").run(take_long));
+    const auto relay = db_.start(stream_.relay("r", take_long));
     db_.settle();
     EXPECT_THAT(taken_, ElementsAre(0, 0, 0, 3, 3, 3, 6, 6, 6, 9));
     EXPECT_EQ(saved("r"), 10);
@@ -126,8 +128,10 @@ TEST_F(Relay, ThatIsStoppedWhileAPageIsBeingSavedEnds)
     publish_many(2);
     std::stop_source stop;
     support::statement_counter statements(db_.handle());
-    const auto take = [this](const relayed_event& each) { return take_note(each); };
-    auto relay = db_.start(stream_.relay("r").run(take, stop.get_token()));
+    const auto take = [this](std::string_view id, const stream_event& event) {
+        return take_note(id, event);
+    };
+    auto relay = db_.start(stream_.relay("r", take, {}, stop.get_token()));
     statements.when_finished("INSERT INTO _honker_stream_consumers", [&] {
         if (taken_.size() == 2) {
             stop.request_stop();
@@ -171,8 +175,8 @@ TEST(RelayLife, MayEndWithItsContextWhileTheSinkWorks)
     const skein::database db(directory / "test.db", support::manual_database::quick());
     const skein::stream topic = db.stream("t");
     support::run_coroutine(*context, topic.publish("1"));
-    const auto take = [&](const relayed_event&) { return never_return(calls); };
-    const support::operation<void> relay(*context, topic.relay("r").run(take));
+    const auto take = [&](std::string_view, const stream_event&) { return never_return(calls); };
+    const support::operation<void> relay(*context, topic.relay("r", take));
     support::run_until(*context, [&] { return calls == 1; });
     context.reset();
     EXPECT_FALSE(relay.is_done());
@@ -183,11 +187,11 @@ TEST(RelayLog, IsToldOfFailures)
     support::manual_database db;
     const skein::stream topic = db.database().stream("t");
     db.run(topic.publish("1"));
-    const auto refuse = [](const relayed_event&) -> asio::awaitable<void> {
+    const auto refuse = [](std::string_view, const stream_event&) -> asio::awaitable<void> {
         throw std::runtime_error("the broker\nis away");
         co_return;
     };
-    const auto relay = db.start(topic.relay("r").run(refuse));
+    const auto relay = db.start(topic.relay("r", refuse));
     db.settle();
     ASSERT_EQ(db.warnings().size(), 1U);
     EXPECT_THAT(db.warnings()[0],

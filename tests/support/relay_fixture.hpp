@@ -23,19 +23,22 @@ class relay_fixture : public topic_fixture<Fixture> {
 protected:
     operation<void> start_relay(std::string_view name = "r", relay_options options = {})
     {
-        return start_relay(this->stream_.relay(name, options));
+        return start_relay(this->stream_, name, options);
     }
 
-    operation<void> start_relay(const skein::relay& relay)
+    operation<void> start_relay(const skein::stream& topic, std::string_view name,
+                                relay_options options = {})
     {
-        const auto take = [this](const relayed_event& each) { return take_note(each); };
-        return this->start(relay.run(take));
+        const auto take = [this](std::string_view id, const stream_event& event) {
+            return take_note(id, event);
+        };
+        return this->start(topic.relay(name, take, options));
     }
 
     /// Throws as often as requested, and holds events while requested.
-    asio::awaitable<void> take_note(const relayed_event& each)
+    asio::awaitable<void> take_note(std::string_view id, const stream_event& event)
     {
-        calls_.push_back(each.id);
+        calls_.emplace_back(id);
         moments_.push_back(this->clock_->steady_now());
         while (is_held_) {
             gate_.expires_at(asio::steady_timer::time_point::max());
@@ -46,7 +49,7 @@ protected:
             --failures_;
             throw std::runtime_error("the broker is away");
         }
-        taken_.push_back(each.event.offset);
+        taken_.push_back(event.offset);
     }
 
     /// Lets the sink go on with the events that it holds.

@@ -25,7 +25,7 @@ asio::awaitable<void> take_message(message& /*held*/)
 {
     co_return;
 }
-asio::awaitable<void> take_event(const relayed_event& /*each*/)
+asio::awaitable<void> take_event(std::string_view /*id*/, const stream_event& /*event*/)
 {
     co_return;
 }
@@ -136,7 +136,7 @@ const std::vector<run_kind> kinds{
      [](const database& db, std::stop_token stop) { return db.scheduler().run(std::move(stop)); }},
     {"Relay",
      [](const database& db, std::stop_token stop) {
-         return db.stream("s").relay("r").run(take_event, std::move(stop));
+         return db.stream("s").relay("r", take_event, {}, std::move(stop));
      }},
     {"Maintenance",
      [](const database& db, std::stop_token stop) { return db.maintain({}, std::move(stop)); }},

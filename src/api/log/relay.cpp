@@ -4,7 +4,6 @@
 #include "arguments/claims.hpp"
 #include "arguments/locks.hpp"
 #include "arguments/texts.hpp"
-#include "runtime/awaiting.hpp"
 
 #include <skein/error.hpp>
 #include <skein/stream.hpp>
@@ -40,28 +39,18 @@ clock::steady_time::duration checked_pause(duration pause, duration shortest, co
 
 } // namespace
 
-relay::relay(std::shared_ptr<const api::relay_state> state) noexcept : state_(std::move(state)) {}
-
-skein::relay stream::relay(std::string_view name, relay_options options) const
+asio::awaitable<void> stream::relay_into(std::string_view name, api::relay_sink sink,
+                                         relay_options options, std::stop_token stop) const
 {
     const auto first = checked_pause(options.initial_pause, duration::zero(), "initial_pause");
     const auto longest = checked_pause(options.max_pause, options.initial_pause, "max_pause");
     std::string owned_name = arguments::owned_text(*state_->engine(), "name", name);
     auto lock = state_->lock_beside(arguments::checked_lock(
         *state_->engine(), lock_of(owned_name, topic()), {.ttl = options.lock_ttl}));
-    return skein::relay(std::make_shared<api::relay_state>(
-        api::relay_state{state_, std::move(lock), std::move(owned_name), first, longest}));
-}
-
-asio::awaitable<void> relay::run_into(sink deliver, std::stop_token stop) const
-{
-    state_->topic->engine()->require_outside_callback();
-    return api::run_relay(state_, std::move(deliver), std::move(stop));
-}
-
-asio::awaitable<stream_backlog> relay::backlog() const
-{
-    return runtime::await_request(state_->topic->engine(), state_->topic->backlog(state_->name));
+    state_->engine()->require_outside_callback();
+    auto state = std::make_shared<const api::relay_state>(
+        api::relay_state{state_, std::move(lock), std::move(owned_name), first, longest});
+    return api::run_relay(std::move(state), std::move(sink), std::move(stop));
 }
 
 } // namespace skein::inline v0_2

@@ -18,6 +18,7 @@
 #include <exception>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -41,12 +42,12 @@ bool is_lagged(const std::exception_ptr& failure)
     }
 }
 
-/// One call of `relay::run`. A stop interrupts neither the sink while it has an event, nor the
+/// One call of `stream::relay`. A stop interrupts neither the sink while it has an event, nor the
 /// saving of the offset.
 class relay_run final : public exclusive_run {
 public:
     relay_run(const asio::any_io_executor& executor, std::shared_ptr<const relay_state> state,
-              relay::sink sink)
+              relay_sink sink)
         : exclusive_run(executor, {state->lock,
                                    "relay '" + state->name + "' of '" + state->topic->name() + "'",
                                    state->first_pause, state->longest_pause}),
@@ -80,7 +81,8 @@ private:
             self->page_ = co_await self->reader_->next_many(longest_page);
             self->unsaved_since_ = state.topic->engine()->steady_now();
             for (stream_event& each : self->page_) {
-                self->event_ = self->relayed(std::move(each));
+                self->event_ = std::move(each);
+                self->id_ = state.topic->name() + ':' + std::to_string(self->event_.offset);
                 co_await deliver(self);
             }
             co_await save(self);
@@ -101,7 +103,7 @@ private:
             }
             self->require_going_on();
             if (!is_taken) {
-                co_await rest(self, "event " + std::to_string(self->event_.event.offset) +
+                co_await rest(self, "event " + std::to_string(self->event_.offset) +
                                         " was not taken: " + runtime::one_line_of(failure));
             }
         }
@@ -112,8 +114,9 @@ private:
         const shield delivering(*self);
         std::exception_ptr failure;
         try {
-            co_await self->sink_(self->event_);
-            self->delivered_ = self->event_.event.offset;
+            const std::string_view id = self->id_;
+            co_await self->sink_(id, self->event_);
+            self->delivered_ = self->event_.offset;
         } catch (...) {
             failure = std::current_exception();
         }
@@ -143,24 +146,19 @@ private:
         self->require_going_on(); // a stop may have been deferred
     }
 
-    [[nodiscard]] relayed_event relayed(stream_event event) const
-    {
-        const std::string& topic = state_->topic->name();
-        return {topic + ':' + std::to_string(event.offset), topic, std::move(event)};
-    }
-
     const std::shared_ptr<const relay_state> state_;
-    relay::sink sink_;
+    relay_sink sink_;
     std::optional<consumer> reader_;
     std::vector<stream_event> page_;
-    relayed_event event_;
+    stream_event event_;
+    std::string id_;                        ///< of that event
     std::optional<std::int64_t> delivered_; ///< the last offset that the sink took, if not saved
     clock::steady_time unsaved_since_;      ///< the last save, or the start of the page
 };
 
 } // namespace
 
-asio::awaitable<void> run_relay(std::shared_ptr<const relay_state> state, relay::sink sink,
+asio::awaitable<void> run_relay(std::shared_ptr<const relay_state> state, relay_sink sink,
                                 std::stop_token stop)
 {
     const asio::any_io_executor executor = co_await asio::this_coro::executor;

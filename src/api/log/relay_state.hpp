@@ -10,7 +10,7 @@
 
 namespace skein::api {
 
-/// The state behind a `relay`.
+/// What a relay works with.
 struct relay_state {
     std::shared_ptr<const port::topic> topic;
     std::shared_ptr<const port::named_lock> lock; ///< only its holder works
