@@ -26,7 +26,7 @@ asio::awaitable<void> publish(skein::stream payments)
 {
     for (const int cents : {250, 1999, 720}) {
         const payment paid{cents};
-        co_await payments.publish("customer-7", paid);
+        co_await payments.publish(paid, {.key = "customer-7"});
     }
 }
 

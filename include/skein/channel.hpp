@@ -46,7 +46,7 @@ public:
     /// `payload`: a value, or JSON text of any kind, as for `queue::enqueue`.
     /// Returns: the id of the notification, once committed.
     /// Throws: `errc::invalid_payload`, `errc::payload_too_large`, and `errc::invalid_argument` for
-    /// invalid headers, from the call itself.
+    /// invalid headers and for a key, from the call itself.
     [[nodiscard]] asio::awaitable<std::int64_t> notify(const awaited_payload& payload,
                                                        event_options options = {}) const;
 

@@ -131,8 +131,6 @@ public:
     /// Appends an event to a topic, see `stream::publish`.
     std::int64_t publish_event(std::string_view topic, const new_payload& payload,
                                event_options options = {});
-    std::int64_t publish_event(std::string_view topic, std::optional<std::string_view> key,
-                               const new_payload& payload, event_options options = {});
 
     /// Appends events to a topic, see `stream::publish_many`.
     std::vector<std::int64_t> publish_events(std::string_view topic,

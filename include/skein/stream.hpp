@@ -40,7 +40,7 @@ namespace skein::inline v0_2 {
 
 /// Selects the events of a topic that meet every given condition.
 struct event_filter {
-    /// Exactly this key, see `stream::publish`.
+    /// Exactly this key, see `event_options`.
     std::optional<std::string_view> key = {};
 
     /// Published at this moment or later.
@@ -63,18 +63,15 @@ public:
     /// Returns the topic's name; valid as long as the handle.
     [[nodiscard]] std::string_view topic() const noexcept;
 
-    /// Appends an event, without or with a key.
+    /// Appends an event:
     ///
-    /// `key`: any text that says what the event is about, or `std::nullopt`. Readers get it; skein
-    /// does not otherwise use it.
+    ///     co_await orders.publish(placed, {.key = "customer-7"});
+    ///
     /// `payload`: a value, or JSON text of any kind, as for `queue::enqueue`.
     /// Returns: the event's offset, once committed (see `database_options::durability`).
     /// Throws: `errc::invalid_payload`, `errc::payload_too_large`, and `errc::invalid_argument` for
     /// invalid headers, from the call itself.
     [[nodiscard]] asio::awaitable<std::int64_t> publish(const awaited_payload& payload,
-                                                        event_options options = {}) const;
-    [[nodiscard]] asio::awaitable<std::int64_t> publish(std::optional<std::string_view> key,
-                                                        const awaited_payload& payload,
                                                         event_options options = {}) const;
 
     /// Appends an event if and when the transaction commits.
@@ -83,8 +80,6 @@ public:
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     std::int64_t publish(transaction& tx, const new_payload& payload,
                          event_options options = {}) const;
-    std::int64_t publish(transaction& tx, std::optional<std::string_view> key,
-                         const new_payload& payload, event_options options = {}) const;
 
     /// Appends events, in this order and in one commit: all of them or none.
     ///

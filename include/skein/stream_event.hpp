@@ -41,20 +41,21 @@ struct stream_event {
 
 /// Options of a new event or notification.
 struct event_options {
+    /// Any text that says what the event is about; absent: no key. Readers get it and can select by
+    /// it; skein does not otherwise use it. A notification has no key: `notify` refuses one.
+    std::optional<std::string_view> key = {};
+
     /// Short texts that travel with the payload, see `headers`; null: none. The call copies them.
     const skein::headers* headers = nullptr;
 };
 
 /// One of the events of `stream::publish_many`.
 struct new_event {
-    /// Any text. Absent: no key.
-    std::optional<std::string_view> key = {};
-
     /// JSON text of any kind, as for `queue::enqueue`.
     std::string_view payload;
 
-    /// As in `event_options`.
-    const skein::headers* headers = nullptr;
+    /// Its key and its headers.
+    event_options options = {};
 };
 
 } // namespace skein::inline v0_2

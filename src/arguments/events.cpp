@@ -21,18 +21,22 @@ port::new_events checked_events(std::string_view topic, std::span<const new_even
     all.reserve(events.size());
     for (const new_event& each : events) {
         require_room(length_limit, each.payload,
-                     {{"key", each.key.value_or("")}, {"topic", topic}});
+                     {{"key", each.options.key.value_or("")}, {"topic", topic}});
         checked([&] { rules::require_json(each.payload); });
-        all.push_back({std::optional<std::string>(each.key), std::string(each.payload),
-                       port::header_text(each.headers)});
+        all.push_back({std::optional<std::string>(each.options.key), std::string(each.payload),
+                       port::header_text(each.options.headers)});
     }
     return all;
 }
 
 port::new_event checked_notification(std::string_view channel, std::string_view payload,
-                                     const headers* about, std::size_t length_limit)
+                                     const event_options& options, std::size_t length_limit)
 {
-    std::optional<std::string> kept = port::header_text(about);
+    if (options.key) {
+        throw error(errc::invalid_argument,
+                    "key: given for a notification; only the events of a stream accept one");
+    }
+    std::optional<std::string> kept = port::header_text(options.headers);
     require_room(length_limit, payload, {{"channel", channel}});
     checked([&] { rules::require_json(payload); });
     return {std::nullopt, std::string(payload), std::move(kept)};

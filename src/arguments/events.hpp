@@ -20,9 +20,10 @@ namespace skein::arguments {
 [[nodiscard]] port::new_events
 checked_events(std::string_view topic, std::span<const new_event> events, std::size_t length_limit);
 
-/// The same for a notification, which has no key.
+/// The same for a notification, which refuses a key.
 [[nodiscard]] port::new_event checked_notification(std::string_view channel,
-                                                   std::string_view payload, const headers* about,
+                                                   std::string_view payload,
+                                                   const event_options& options,
                                                    std::size_t length_limit);
 
 [[nodiscard]] port::event_filter checked_filter(const runtime::engine& database,

@@ -117,8 +117,7 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
                             event_options options) const
 {
     new_entry_rows one;
-    one.add(
-        arguments::checked_notification(channel, payload.text(), options.headers, longest_text));
+    one.add(arguments::checked_notification(channel, payload.text(), options, longest_text));
     return read_ids_of(call_function(connection_, schema_ + "skein_publish_notifications",
                                      one.take(std::nullopt, channel)))
         .front();
@@ -127,13 +126,7 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
 std::int64_t outbox::publish_event(std::string_view topic, const new_payload& payload,
                                    event_options options) const
 {
-    return publish_event(topic, std::nullopt, payload, options);
-}
-
-std::int64_t outbox::publish_event(std::string_view topic, std::optional<std::string_view> key,
-                                   const new_payload& payload, event_options options) const
-{
-    const new_event one{key, payload.text(), options.headers};
+    const new_event one{payload.text(), options};
     return publish_events(topic, {&one, 1}).front();
 }
 

@@ -143,7 +143,7 @@ TEST_F(InsideACallback, TheVerbsOfLogsNameTheirOtherForm)
     const std::vector<new_event> events = {{.payload = "1"}};
     expect_instead("notify(tx, payload)", [&] { return database_.channel("c").notify("1"); });
     expect_instead("publish(tx, payload)", [&] { return topic.publish("1"); });
-    expect_instead("publish(tx, key, payload)", [&] { return topic.publish("k", "1"); });
+    expect_instead("publish(tx, payload)", [&] { return topic.publish("1", {.key = "k"}); });
     expect_instead("publish_many(tx, events)", [&] { return topic.publish_many(events); });
     expect_instead("read_since(tx, offset)", [&] { return topic.read_since(0); });
     expect_instead("read_since(tx, offset, filter)",

@@ -105,7 +105,7 @@ TEST_F(LongTexts, AreNamedByLogs)
 {
     const stream events = database_.stream("t");
     expect_refused("payload", [&] { drop(events.publish(long_)); });
-    expect_refused("key", [&] { drop(events.publish(long_, "1")); });
+    expect_refused("key", [&] { drop(events.publish("1", {.key = long_})); });
     expect_refused("payload", [&] { drop(database_.channel("c").notify(long_)); });
 }
 
@@ -142,7 +142,7 @@ TEST_F(LongTexts, AreNamedByOutboxes)
     expect_refused("group", [&] { box.publish(long_, "1"); });
     expect_refused("channel", [&] { box.notify(long_, "1"); });
     expect_refused("topic", [&] { box.publish_event(long_, "1"); });
-    expect_refused("key", [&] { box.publish_event("t", long_, "1"); });
+    expect_refused("key", [&] { box.publish_event("t", "1", {.key = long_}); });
     expect_refused("payload", [&] { box.publish("g", long_); });
 }
 

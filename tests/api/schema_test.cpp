@@ -606,7 +606,7 @@ protected:
 
         const stream events = database.database().stream("orders");
         consumer who = database.run(events.consumer("c"));
-        database.run(events.publish("key", "2"));
+        database.run(events.publish("2", {.key = "key"}));
         EXPECT_EQ(database.run(who.next()).payload, "2");
         EXPECT_TRUE(database.run(who.save()));
         EXPECT_EQ(database.run(events.prune({.passed_by_all = true})), 1U);

@@ -55,7 +55,7 @@ TEST_F(Values, AreTakenByWhatIsAwaited)
     const std::int64_t job = db_.run(jobs_.enqueue(first_, {.priority = 1})).id;
     db_.run(messages_.publish("g", first_, {.priority = 1}));
     db_.run(events_.publish(first_));
-    db_.run(events_.publish("key", first_));
+    db_.run(events_.publish(first_, {.key = "key"}));
     db_.run(db_.database().channel("c").notify(first_));
     EXPECT_EQ(count(1), "1 jobs, 1 messages, 2 events, 1 notifications");
 
@@ -77,7 +77,7 @@ TEST_F(Values, AreTakenInATransaction)
         const std::int64_t job = jobs_.enqueue(tx, shop::order{1}, {.priority = 1}).id;
         messages_.publish(tx, "g", shop::order{1}, {.priority = 1});
         events_.publish(tx, first_);
-        events_.publish(tx, "key", first_);
+        events_.publish(tx, first_, {.key = "key"});
         db_.database().channel("c").notify(tx, first_);
         results_.save(tx, job, second_);
         schedules_.add(tx, "s", "q", "@daily", first_);
@@ -102,7 +102,7 @@ TEST_F(Values, AreTakenOnAConnectionOfTheUsersOwn)
     box.enqueue("q", first_, {.priority = 1});
     box.publish("g", first_, {.priority = 1});
     box.publish_event("t", first_);
-    box.publish_event("t", "key", first_);
+    box.publish_event("t", first_, {.key = "key"});
     box.notify("c", first_);
     EXPECT_EQ(count(1), "1 jobs, 1 messages, 2 events, 1 notifications");
 }

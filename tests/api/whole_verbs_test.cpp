@@ -360,11 +360,11 @@ std::vector<verb> other_verbs()
                   EXPECT_TRUE(here.db.database().rate_limit("new", world::paced).try_take(tx));
               }),
         plain("PublishEvent",
-              [](world& here, transaction& tx) { here.events.publish(tx, "key", "2"); }),
+              [](world& here, transaction& tx) { here.events.publish(tx, "2", {.key = "key"}); }),
         plain("PublishManyEvents",
               [](world& here, transaction& tx) {
-                  const std::array<new_event, 3> all{new_event{{}, "2"}, new_event{{}, "3"},
-                                                     new_event{{}, "4"}};
+                  const std::array<new_event, 3> all{new_event{"2"}, new_event{"3"},
+                                                     new_event{"4"}};
                   here.events.publish_many(tx, all);
               }),
         {"SaveOffset",
@@ -467,7 +467,7 @@ TEST_F(WholeOutboxVerbs, LeaveNothingBehindWhicheverChangeIsRefused)
     });
     expect_whole([](outbox& out) { out.notify("channel", "2"); });
     expect_whole([](outbox& out) {
-        const std::array<new_event, 2> all{new_event{{}, "2"}, new_event{{}, "3"}};
+        const std::array<new_event, 2> all{new_event{"2"}, new_event{"3"}};
         out.publish_events("topic", all);
     });
 }

@@ -53,7 +53,7 @@ TYPED_TEST(StreamConsumer, HandsOutNothingOfOtherTopics)
 
 TYPED_TEST(StreamConsumer, HandsOutKeys)
 {
-    this->run(this->stream_.publish("customer-3", "1"));
+    this->run(this->stream_.publish("1", {.key = "customer-3"}));
     consumer who = this->consume();
     EXPECT_EQ(this->run(who.next()).key, "customer-3");
 }

@@ -30,7 +30,7 @@ TYPED_TEST(Relay, HandsOutWhatIsThereInOrderAndSavesHowFarItHasCome)
 
 TYPED_TEST(Relay, GivesTheSinkAllOfTheEvent)
 {
-    this->run(this->stream_.publish("ann", R"({"a": 1})"));
+    this->run(this->stream_.publish(R"({"a": 1})", {.key = "ann"}));
     std::vector<std::string> ids;
     std::vector<stream_event> got;
     const auto take = [&](std::string_view id, const stream_event& event) -> asio::awaitable<void> {

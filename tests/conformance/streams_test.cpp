@@ -27,11 +27,11 @@ TYPED_TEST_SUITE(StreamPublishing, conformance::lasting_engines, conformance::en
 TYPED_TEST(StreamPublishing, KeepsEventsByteForByteInTheirOrder)
 {
     const std::string text = " [1,  2]\n";
-    EXPECT_EQ(this->run(this->stream_.publish("customer-3", text)), 1);
+    EXPECT_EQ(this->run(this->stream_.publish(text, {.key = "customer-3"})), 1);
     this->advance(5s);
     EXPECT_EQ(this->run(this->stream_.publish("2")), 2);
-    EXPECT_EQ(this->run(this->stream_.publish("", "3")), 3);
-    EXPECT_EQ(this->run(this->stream_.publish(std::nullopt, "4")), 4);
+    EXPECT_EQ(this->run(this->stream_.publish("3", {.key = ""})), 3);
+    EXPECT_EQ(this->run(this->stream_.publish("4", {.key = std::nullopt})), 4);
     const std::vector<stream_event> events = this->read();
     ASSERT_EQ(events.size(), 4U);
     EXPECT_EQ(events[0].offset, 1);
@@ -49,16 +49,23 @@ TYPED_TEST(StreamPublishing, TakesKeysOfAnyKindOfText)
     const std::string text = "text";
     const std::optional<std::string_view> view = "view";
     const std::optional<std::string> owned = "owned";
-    this->run(this->stream_.publish(text, "1"));
-    this->run(this->stream_.publish(view, "1"));
-    this->run(this->stream_.publish(owned, "1"));
-    this->run(this->stream_.publish(std::string(70'000, 'k'), "1"));
+    this->run(this->stream_.publish("1", {.key = text}));
+    this->run(this->stream_.publish("1", {.key = view}));
+    this->run(this->stream_.publish("1", {.key = owned}));
+    this->run(this->stream_.publish("1", {.key = std::string(70'000, 'k')}));
     const std::vector<stream_event> events = this->read();
     ASSERT_EQ(events.size(), 4U);
     EXPECT_EQ(events[0].key, "text");
     EXPECT_EQ(events[1].key, "view");
     EXPECT_EQ(events[2].key, "owned");
     EXPECT_EQ(events[3].key, std::string(70'000, 'k'));
+}
+
+TYPED_TEST(StreamPublishing, IsAloneInTakingAKey)
+{
+    const channel news = this->engine().channel("news");
+    support::expect_refused("key: ", [&] { return news.notify("1", {.key = "k"}); });
+    support::expect_refused("key: ", [&] { return news.notify("1", {.key = ""}); });
 }
 
 TYPED_TEST(StreamPublishing, GivesTheTopicsOneSequenceOfOffsets)
@@ -102,7 +109,7 @@ class StreamFilter : public conformance::stream_suite<Engine> {
 protected:
     std::int64_t publish_about(std::optional<std::string_view> key)
     {
-        return this->run(this->stream_.publish(key, "null"));
+        return this->run(this->stream_.publish("null", {.key = key}));
     }
 
     list_page<stream_event, std::int64_t> read(const event_filter& filter, std::int64_t offset = 0,
@@ -132,11 +139,12 @@ TYPED_TEST_SUITE(StreamFilter, conformance::lasting_engines, conformance::engine
 TYPED_TEST(StreamFilter, SelectsTheEventsOfAKey)
 {
     const headers about{{"tenant", "7"}};
-    const std::int64_t first = this->run(this->stream_.publish("ann", "[1]", {.headers = &about}));
+    const std::int64_t first =
+        this->run(this->stream_.publish("[1]", {.key = "ann", .headers = &about}));
     this->publish_about("bob");
     this->publish_about(std::nullopt);
     const std::int64_t empty = this->publish_about("");
-    this->run(this->engine().stream("another").publish("ann", "null"));
+    this->run(this->engine().stream("another").publish("null", {.key = "ann"}));
     const std::int64_t last = this->publish_about("ann");
 
     const list_page<stream_event, std::int64_t> found = this->read({.key = "ann"});
@@ -200,7 +208,7 @@ TYPED_TEST(StreamHeaders, TravelWithTheEventAndWithNoOther)
 {
     this->publish();
     this->run(this->stream_.publish("1", {.headers = &this->about_}));
-    this->run(this->stream_.publish("key", "2", {.headers = &this->other_}));
+    this->run(this->stream_.publish("2", {.key = "key", .headers = &this->other_}));
     this->publish();
     const std::vector<stream_event> events = this->read();
     ASSERT_EQ(events.size(), 4U);
@@ -221,9 +229,9 @@ TYPED_TEST(StreamHeaders, ReachConsumersThatWait)
 
 TYPED_TEST(StreamHeaders, AreGivenToEachOfMany)
 {
-    const std::array<new_event, 3> events{new_event{.payload = "1", .headers = &this->about_},
+    const std::array<new_event, 3> events{new_event{"1", {.headers = &this->about_}},
                                           new_event{.payload = "2"},
-                                          new_event{.payload = "3", .headers = &this->other_}};
+                                          new_event{"3", {.headers = &this->other_}}};
     this->run(this->stream_.publish_many(events));
     const std::vector<stream_event> got = this->read();
     ASSERT_EQ(got.size(), 3U);

@@ -109,7 +109,7 @@ TEST_F(ObservedMessages, AreToldWhenAWorkerComesTooLate)
 TEST_F(ObservedMessages, OfStreamsAndChannelsAreTold)
 {
     const stream orders = db_.database().stream("orders");
-    const std::array<new_event, 2> both{new_event{"k", "1"}, new_event{"k", "2"}};
+    const std::array<new_event, 2> both{new_event{"1", {.key = "k"}}, new_event{"2", {.key = "k"}}};
     db_.run(orders.publish_many(both));
     db_.run(db_.database().channel("c").notify("1"));
     EXPECT_THAT(take_deeds(), ElementsAre("event orders@1", "event orders@2", "notification c@1"));

@@ -104,8 +104,8 @@ TEST_F(OutboxVerbs, PublishEventAppendsToAStream)
 {
     outbox box = make();
     EXPECT_EQ(box.publish_event("orders", "1"), 1);
-    EXPECT_EQ(box.publish_event("orders", "key", "2"), 2);
-    const std::vector<new_event> more = {{.payload = "3"}, {"k", "4"}};
+    EXPECT_EQ(box.publish_event("orders", "2", {.key = "key"}), 2);
+    const std::vector<new_event> more = {{.payload = "3"}, {"4", {.key = "k"}}};
     EXPECT_THAT(box.publish_events("orders", more), ElementsAre(3, 4));
     const auto events = db_.run(db_.database().stream("orders").read_since(0));
     ASSERT_EQ(events.size(), 4U);
@@ -113,6 +113,12 @@ TEST_F(OutboxVerbs, PublishEventAppendsToAStream)
     EXPECT_EQ(events[1].key, "key");
     EXPECT_EQ(events[3].payload, "4");
     EXPECT_EQ(events[3].created_at.time_since_epoch(), 100s);
+}
+
+TEST_F(OutboxVerbs, NotifyRefusesAKey)
+{
+    outbox box = make();
+    support::expect_refused("key: ", [&] { return box.notify("c", "1", {.key = "k"}); });
 }
 
 TEST_F(OutboxVerbs, TakeValues)
@@ -123,7 +129,7 @@ TEST_F(OutboxVerbs, TakeValues)
     box.publish("g", numbers);
     box.notify("c", numbers);
     box.publish_event("t", numbers);
-    box.publish_event("t", "key", numbers);
+    box.publish_event("t", numbers, {.key = "key"});
     EXPECT_EQ(value("SELECT payload FROM _honker_live"), "[1,2]");
     EXPECT_EQ(value("SELECT event FROM harel_transport_messages"), "[1,2]");
     EXPECT_EQ(value("SELECT payload FROM _honker_notifications"), "[1,2]");

@@ -128,14 +128,14 @@ TEST_F(PostgresObserver, IsToldOfMessagesAsWithAFile)
 
 TEST_F(PostgresObserver, IsToldOfEventsAndNotificationsAsWithAFile)
 {
-    const std::vector<std::string> told = compare([](const handles& on,
-                                                     skein::testing::manual_clock&) {
-        const headers about{{"tenant", "7"}};
-        const std::vector<new_event> both{{.payload = "1"}, {.payload = "2", .headers = &about}};
-        sync_wait(on.stream.publish_many(both));
-        sync_wait(on.channel.notify("1", {.headers = &about}));
-        sync_wait(on.channel.notify("2"));
-    });
+    const std::vector<std::string> told =
+        compare([](const handles& on, skein::testing::manual_clock&) {
+            const headers about{{"tenant", "7"}};
+            const std::vector<new_event> both{{.payload = "1"}, {"2", {.headers = &about}}};
+            sync_wait(on.stream.publish_many(both));
+            sync_wait(on.channel.notify("1", {.headers = &about}));
+            sync_wait(on.channel.notify("2"));
+        });
     EXPECT_EQ(told.size(), 4U);
 }
 

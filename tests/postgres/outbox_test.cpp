@@ -48,7 +48,8 @@ TEST_F(PostgresOutbox, PublishesEventsAndNotificationsWithTheTransactionOrNotAtA
     outbox_.publish_event("orders", "1");
     other_.sql("ROLLBACK; BEGIN");
     const std::int64_t id = outbox_.notify("orders", "2", {.headers = &about});
-    const std::int64_t first = outbox_.publish_event("orders", "key", "2", {.headers = &about});
+    const std::int64_t first =
+        outbox_.publish_event("orders", "2", {.key = "key", .headers = &about});
     const std::array<new_event, 2> both{new_event{.payload = "3"}, new_event{.payload = "4"}};
     const std::vector<std::int64_t> rest = outbox_.publish_events("orders", both);
     EXPECT_FALSE(sync_wait(inbox.try_next()));
@@ -81,6 +82,7 @@ TEST_F(PostgresOutbox, RefusesWhatTheQueueRefuses)
     EXPECT_THROW(outbox_.publish("ann", "1", {.priority = 9}), error);
     EXPECT_THROW(outbox_.publish_event("orders", "no json"), error);
     EXPECT_THROW(outbox_.notify("orders", "no json"), error);
+    EXPECT_THROW(outbox_.notify("orders", "1", {.key = "k"}), error);
     EXPECT_THROW(postgres::outbox(nullptr), error);
     try {
         postgres::outbox(other_.handle(), {.schema = "elsewhere"}).enqueue("emails", "1");

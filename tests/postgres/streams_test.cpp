@@ -48,9 +48,9 @@ TEST_F(PostgresStreams, BringEachEventOnceAndInOrderWhereverItIsPublished)
     }
     for (int each = 1; each <= held; ++each) { // transactions that end later than others begin
         other_.sql("BEGIN");
-        outbox_.publish_event("orders", "lost", "0");
+        outbox_.publish_event("orders", "0", {.key = "lost"});
         other_.sql("SELECT pg_sleep(0.002); ROLLBACK; BEGIN");
-        outbox_.publish_event("orders", "held", std::to_string(each));
+        outbox_.publish_event("orders", std::to_string(each), {.key = "held"});
         other_.sql("SELECT pg_sleep(0.002); COMMIT");
     }
     EXPECT_EQ(
@@ -120,7 +120,7 @@ TEST_F(PostgresStreams, KeepWhatAKilledPublisherWasTold)
             told.insert(std::stoll(line));
         }
     }
-    sync_wait(orders_.publish("last", "1")); // nobody holds the topic any longer
+    sync_wait(orders_.publish("1", {.key = "last"})); // nobody holds the topic any longer
     std::map<std::string, int> numbers;
     std::size_t kept = 0;
     std::int64_t last = 0;

@@ -19,7 +19,7 @@ asio::awaitable<void> publish_on_server(arguments given)
     const std::string& key = given.at(2);
     for (int each = 1; each <= std::stoi(given.at(3)); ++each) {
         const std::string payload = std::to_string(each);
-        const std::int64_t offset = co_await orders.publish(key, payload);
+        const std::int64_t offset = co_await orders.publish(payload, {.key = key});
         say(offset);
     }
 }

@@ -26,13 +26,13 @@ asio::awaitable<void> publish_events(arguments given)
     for (int each = 1; each <= count; ++each) {
         const std::string payload = std::to_string(each);
         if (each % 7 != 0) {
-            co_await orders.publish(key, payload);
+            co_await orders.publish(payload, {.key = key});
             continue;
         }
         const auto both = [&](transaction& tx) {
-            orders.publish(tx, key, payload);
+            orders.publish(tx, payload, {.key = key});
             ++each;
-            orders.publish(tx, key, std::to_string(each));
+            orders.publish(tx, std::to_string(each), {.key = key});
         };
         co_await db.transaction(both);
     }

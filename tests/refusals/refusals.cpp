@@ -51,7 +51,7 @@ asio::awaitable<void> use(skein::database database, std::string owned)
 #elif defined(TEMPORARY_RESULT)
     co_await database.results().save(7, reading{owned});
 #elif defined(TEMPORARY_EVENT)
-    co_await database.stream("t").publish("key", reading{owned});
+    co_await database.stream("t").publish(reading{owned}, {.key = "key"});
 #elif defined(TEMPORARY_HANDLER)
     co_await skein::run(database.queue("q"),
                         [owned](skein::job&) -> asio::awaitable<void> { co_return; });
@@ -139,7 +139,7 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     co_await queue.publish("g", value, {.priority = 1});
     co_await database.queue("q").enqueue(value, {.priority = 1});
     co_await database.results().save(7, value, {.ttl = std::chrono::hours{1}});
-    co_await database.stream("t").publish("key", value);
+    co_await database.stream("t").publish(value, {.key = "key"});
     const auto sink = [owned](std::string_view,
                               const skein::stream_event&) -> asio::awaitable<void> { co_return; };
     co_await database.stream("t").relay("r", sink, {.lock_ttl = std::chrono::seconds{5}});

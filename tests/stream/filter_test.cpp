@@ -17,7 +17,7 @@ class StreamFilter : public support::stream_fixture {
 protected:
     std::int64_t publish_about(std::optional<std::string_view> key)
     {
-        return db_.run(stream_.publish(key, "null"));
+        return db_.run(stream_.publish("null", {.key = key}));
     }
 
     list_page<stream_event, std::int64_t> read(const event_filter& filter, std::int64_t offset = 0,
@@ -32,7 +32,7 @@ TEST_F(StreamFilter, ReadsInATransactionWhatThatHasPublished)
     const std::int64_t before = publish_about("ann");
     std::int64_t own = 0;
     const auto look = [&](transaction& tx) {
-        own = stream_.publish(tx, "ann", "null");
+        own = stream_.publish(tx, "null", {.key = "ann"});
         return offsets_of(stream_.read_since(tx, 0, {.key = "ann"}));
     };
     const numbers found = db_.run(db_.database().transaction(look));

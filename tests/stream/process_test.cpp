@@ -74,7 +74,7 @@ TEST_F(StreamAcrossProcesses, EventsOfPlainSqlReachAConsumer)
 
 TEST_F(StreamAcrossProcesses, EventsAndOffsetsReachPlainSql)
 {
-    db_.run(stream_.publish("k", R"({"a": 1})"));
+    db_.run(stream_.publish(R"({"a": 1})", {.key = "k"}));
     publish("2");
     db_.run(consume().save(1));
     other_process other(db_.path());

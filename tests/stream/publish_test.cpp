@@ -68,11 +68,11 @@ TEST_F(StreamPublishing, CarriesTypesOfTheUsers)
 {
     const order one{7};
     db_.run(stream_.publish(one));
-    db_.run(stream_.publish("key", one));
+    db_.run(stream_.publish(one, {.key = "key"}));
     db_.run(stream_.publish(order{8})); // not inside a co_await
     const auto publish = [&](transaction& tx) {
         stream_.publish(tx, one);
-        stream_.publish(tx, "key", one);
+        stream_.publish(tx, one, {.key = "key"});
     };
     db_.run(db_.database().transaction(publish));
     const std::vector<stream_event> events = read();
@@ -87,7 +87,8 @@ TEST_F(StreamPublishing, CarriesTypesOfTheUsers)
 
 TEST_F(StreamPublishing, OfManyIsOneCommit)
 {
-    const std::vector<new_event> events = {{"a", "1"}, {.payload = "2"}, {"c", "3"}};
+    const std::vector<new_event> events = {
+        {"1", {.key = "a"}}, {.payload = "2"}, {"3", {.key = "c"}}};
     publish();
     const support::statement_counter statements(db_.handle());
     EXPECT_THAT(db_.run(stream_.publish_many(events)), ElementsAre(2, 3, 4));
@@ -110,10 +111,10 @@ TEST_F(StreamPublishing, IsNotNeededToLook)
 TEST_F(StreamPublishing, InATransactionHappensWithItOrNotAtAll)
 {
     publish();
-    const std::vector<new_event> events = {{"a", "1"}, {"b", "2"}};
+    const std::vector<new_event> events = {{"1", {.key = "a"}}, {"2", {.key = "b"}}};
     const auto publish = [&](transaction& tx) {
         EXPECT_EQ(stream_.publish(tx, "7"), 2);
-        EXPECT_EQ(stream_.publish(tx, "key", "8"), 3);
+        EXPECT_EQ(stream_.publish(tx, "8", {.key = "key"}), 3);
         EXPECT_THAT(stream_.publish_many(tx, events), ElementsAre(4, 5));
         return offsets_of(stream_.read_since(tx, 1, 3));
     };
@@ -130,13 +131,13 @@ TEST_F(StreamPublishing, InATransactionHappensWithItOrNotAtAll)
 TEST_F(StreamPublishing, RefusesWhatIsNoJsonAndWritesNothing)
 {
     const auto is_refused = [&](std::string_view payload) {
-        return code_of([&] { static_cast<void>(stream_.publish("key", payload)); }) ==
+        return code_of([&] { static_cast<void>(stream_.publish(payload, {.key = "key"})); }) ==
                errc::invalid_payload;
     };
     for (const char* text : {"", "hello", "{", R"("\ud800")", "1e999", "[1,]", "\"\xff\""}) {
         EXPECT_TRUE(is_refused(text)) << text;
     }
-    const std::vector<new_event> events = {{"a", "1"}, {"b", "no"}};
+    const std::vector<new_event> events = {{"1", {.key = "a"}}, {"no", {.key = "b"}}};
     EXPECT_EQ(code_of([&] { static_cast<void>(stream_.publish_many(events)); }),
               errc::invalid_payload);
     const auto publish = [&](transaction& tx) { stream_.publish_many(tx, events); };
@@ -148,7 +149,7 @@ TEST_F(StreamPublishing, RefusesWhatNoRowHasRoomFor)
 {
     const std::string huge(1'000'000'000, '1');
     EXPECT_EQ(code_of([&] { static_cast<void>(stream_.publish(huge)); }), errc::payload_too_large);
-    EXPECT_EQ(code_of([&] { static_cast<void>(stream_.publish(huge, "1")); }),
+    EXPECT_EQ(code_of([&] { static_cast<void>(stream_.publish("1", {.key = huge})); }),
               errc::invalid_argument)
         << "as a key";
 }

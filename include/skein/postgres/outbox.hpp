@@ -82,8 +82,6 @@ public:
     /// Cost: as `notify`, for others that publish to this topic.
     std::int64_t publish_event(std::string_view topic, const new_payload& payload,
                                event_options options = {}) const;
-    std::int64_t publish_event(std::string_view topic, std::optional<std::string_view> key,
-                               const new_payload& payload, event_options options = {}) const;
 
     /// Appends events to a topic, see `stream::publish_many`.
     ///

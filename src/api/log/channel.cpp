@@ -16,8 +16,8 @@ namespace {
 runtime::request<std::int64_t> notifying(const port::channel& to, std::string_view payload,
                                          const event_options& about)
 {
-    port::new_event checked = arguments::checked_notification(to.name(), payload, about.headers,
-                                                              to.engine()->length_limit());
+    port::new_event checked =
+        arguments::checked_notification(to.name(), payload, about, to.engine()->length_limit());
     return to.notify(std::move(checked.payload), std::move(checked.headers));
 }
 

@@ -52,15 +52,7 @@ asio::awaitable<std::int64_t> stream::publish(const awaited_payload& payload,
                                               event_options options) const
 {
     state_->engine()->require_outside_callback("publish(tx, payload)");
-    return publish(std::nullopt, payload, options);
-}
-
-asio::awaitable<std::int64_t> stream::publish(std::optional<std::string_view> key,
-                                              const awaited_payload& payload,
-                                              event_options options) const
-{
-    state_->engine()->require_outside_callback("publish(tx, key, payload)");
-    const new_event event{key, payload.text(), options.headers};
+    const new_event event{payload.text(), options};
     return runtime::await_request(state_->engine(), publishing(*state_, {&event, 1}),
                                   runtime::only_one());
 }
@@ -68,13 +60,7 @@ asio::awaitable<std::int64_t> stream::publish(std::optional<std::string_view> ke
 std::int64_t stream::publish(transaction& tx, const new_payload& payload,
                              event_options options) const
 {
-    return publish(tx, std::nullopt, payload, options);
-}
-
-std::int64_t stream::publish(transaction& tx, std::optional<std::string_view> key,
-                             const new_payload& payload, event_options options) const
-{
-    const new_event event{key, payload.text(), options.headers};
+    const new_event event{payload.text(), options};
     return publish_many(tx, {&event, 1}).front();
 }
 

@@ -37,7 +37,7 @@ asio::awaitable<std::vector<sent_payload>> notify_set(skein::channel channel,
                                                       std::shared_ptr<const notify_arguments> given,
                                                       std::vector<std::string> payloads)
 {
-    const event_options options{given->headers.empty() ? nullptr : &given->headers};
+    const event_options options{.headers = given->headers.empty() ? nullptr : &given->headers};
     std::vector<std::int64_t> ids(payloads.size());
     task_group all;
     // NOLINTNEXTLINE(modernize-loop-convert): a lambda takes the index

@@ -110,8 +110,8 @@ void outbox::publish_many(std::span<const publication> publications)
 std::int64_t outbox::notify(std::string_view channel, const new_payload& payload,
                             event_options options)
 {
-    const port::new_event checked = arguments::checked_notification(
-        channel, payload.text(), options.headers, state_->length_limit());
+    const port::new_event checked =
+        arguments::checked_notification(channel, payload.text(), options, state_->length_limit());
     return state_->write(state_->notifications, [&](store::notifications& there, std::int64_t now) {
         const std::int64_t id = there.notify(channel, checked.payload, now);
         operations::keep_headers(there.headers(), id, checked.headers, state_->creates_schema());
@@ -122,13 +122,7 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
 std::int64_t outbox::publish_event(std::string_view topic, const new_payload& payload,
                                    event_options options)
 {
-    return publish_event(topic, std::nullopt, payload, options);
-}
-
-std::int64_t outbox::publish_event(std::string_view topic, std::optional<std::string_view> key,
-                                   const new_payload& payload, event_options options)
-{
-    const new_event one{key, payload.text(), options.headers};
+    const new_event one{payload.text(), options};
     return publish_events(topic, {&one, 1}).front();
 }
 
