@@ -74,8 +74,8 @@ void order_book::note(skein::transaction& tx, std::int64_t id, const char* state
     db_.channel(topic_of(id)).notify(tx, event);
 }
 
-asio::awaitable<std::vector<skein::stream_event>> order_book::events(std::int64_t id,
-                                                                     std::int64_t behind)
+asio::awaitable<skein::list_page<skein::stream_event, std::int64_t>>
+order_book::events(std::int64_t id, std::int64_t behind)
 {
     return db_.stream(topic_of(id)).read_since(behind);
 }

@@ -41,7 +41,8 @@ public:
     void note_mailed(skein::transaction& tx, std::int64_t id);
 
     /// The events of an order after a known one, and a listener for new ones.
-    asio::awaitable<std::vector<skein::stream_event>> events(std::int64_t id, std::int64_t behind);
+    asio::awaitable<skein::list_page<skein::stream_event, std::int64_t>>
+    events(std::int64_t id, std::int64_t behind);
     asio::awaitable<skein::listener> watch(std::int64_t id);
 
     [[nodiscard]] const skein::queue& mails() const noexcept { return mails_; }

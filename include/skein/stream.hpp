@@ -92,41 +92,34 @@ public:
                                            std::span<const new_event> events) const;
 
     /// Reads the first events after an offset, in order. Only reads; creates no tables. To keep
-    /// reading, use `consumer`.
-    ///
-    /// `offset`: any number; zero reads from the first event on.
-    /// `max_count`: 1 to 1000. Other operations wait during the read: keep it small if payloads are
-    /// large.
-    /// Returns: the events, none if there are none yet.
-    /// Throws: `errc::invalid_argument` from the call itself for another `max_count`.
-    [[nodiscard]] asio::awaitable<std::vector<stream_event>>
-    read_since(std::int64_t offset, std::size_t max_count = 100) const;
-
-    /// Does the same inside a transaction, and includes the events that it has published.
-    ///
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] std::vector<stream_event> read_since(transaction& tx, std::int64_t offset,
-                                                       std::size_t max_count = 100) const;
-
-    /// Reads the first events after an offset that match a filter, such as the history of one
-    /// customer:
+    /// reading, use `consumer`. A filter selects among them, such as the history of one customer:
     ///
     ///     std::optional<std::int64_t> next = 0;
     ///     while (next) {
-    ///         const auto page = co_await orders.read_since(*next, {.key = "customer-7"});
+    ///         const auto page = co_await orders.read_since(*next, 100, {.key = "customer-7"});
     ///         …
     ///         next = page.next;
     ///     }
     ///
-    /// Otherwise like the overloads without a filter.
-    /// Cost: keys have no index. It checks every event of the topic after the offset until the page
-    /// is full or 1,000 events were left out: see `list_page`. Other operations go on meanwhile,
-    /// see `database`; in a transaction they wait.
+    /// `offset`: any number; zero reads from the first event on.
+    /// `max_count`: 1 to 1000. Keep it small if payloads are large.
+    /// Returns: the events, none if there are none yet. `next` is the offset to continue after; it
+    /// is absent if the topic ended before the page did.
+    /// Throws: `errc::invalid_argument` from the call itself for another `max_count`.
+    /// Cost: keys have no index. With a filter, it checks every event of the topic after the offset
+    /// until the page is full or 1,000 events were left out: see `list_page`. Other operations go
+    /// on meanwhile, see `database`.
     [[nodiscard]] asio::awaitable<list_page<stream_event, std::int64_t>>
-    read_since(std::int64_t offset, event_filter filter, std::size_t max_count = 100) const;
-    [[nodiscard]] list_page<stream_event, std::int64_t>
-    read_since(transaction& tx, std::int64_t offset, event_filter filter,
-               std::size_t max_count = 100) const;
+    read_since(std::int64_t offset, std::size_t max_count = 100, event_filter filter = {}) const;
+
+    /// Does the same inside a transaction, and includes the events that it has published. Other
+    /// operations wait meanwhile.
+    ///
+    /// Throws: `errc::invalid_argument` for a transaction of another database.
+    [[nodiscard]] list_page<stream_event, std::int64_t> read_since(transaction& tx,
+                                                                   std::int64_t offset,
+                                                                   std::size_t max_count = 100,
+                                                                   event_filter filter = {}) const;
 
     /// Returns the offset of the first event that is still there. Only reads; creates no tables.
     ///

@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace skein::port {
@@ -41,6 +42,17 @@ struct event_limits {
     bool passed_by_all = false;
 };
 
+/// The events of a read without a filter, as a page. More may follow a full one, as with a filter.
+[[nodiscard]] inline list_page<stream_event, std::int64_t> page_of(std::vector<stream_event> events,
+                                                                   std::int64_t limit)
+{
+    list_page<stream_event, std::int64_t> page{std::move(events)};
+    if (std::cmp_equal(page.size(), limit)) {
+        page.next = page.back().offset;
+    }
+    return page;
+}
+
 /// Where a consumer starts, and its saved offset.
 struct consumer_position {
     log_place start;
@@ -60,7 +72,7 @@ public:
 
     // Reading.
 
-    [[nodiscard]] virtual runtime::request<std::vector<stream_event>>
+    [[nodiscard]] virtual runtime::request<list_page<stream_event, std::int64_t>>
     read_since(std::int64_t offset, std::int64_t limit) const = 0;
     [[nodiscard]] virtual runtime::request<list_page<stream_event, std::int64_t>>
     read_since(std::int64_t offset, event_filter filter, std::int64_t limit) const = 0;

@@ -146,8 +146,8 @@ TEST_F(InsideACallback, TheVerbsOfLogsNameTheirOtherForm)
     expect_instead("publish(tx, payload)", [&] { return topic.publish("1", {.key = "k"}); });
     expect_instead("publish_many(tx, events)", [&] { return topic.publish_many(events); });
     expect_instead("read_since(tx, offset)", [&] { return topic.read_since(0); });
-    expect_instead("read_since(tx, offset, filter)",
-                   [&] { return topic.read_since(0, skein::event_filter()); });
+    expect_instead("read_since(tx, offset)",
+                   [&] { return topic.read_since(0, 100, {.key = "k"}); });
     expect_instead("save(tx, offset)", [&] { return reader.save(1); });
     expect_instead("save(tx)", [&] { return reader.save(); });
 }

@@ -115,7 +115,7 @@ protected:
     list_page<stream_event, std::int64_t> read(const event_filter& filter, std::int64_t offset = 0,
                                                std::size_t most = 100)
     {
-        return this->run(this->stream_.read_since(offset, filter, most));
+        return this->run(this->stream_.read_since(offset, most, filter));
     }
 
     numbers pages(const event_filter& filter, std::size_t most)
@@ -181,6 +181,21 @@ TYPED_TEST(StreamFilter, ReadsPageByPage)
     for (const std::size_t most : {1U, 2U, 5U, 6U}) {
         EXPECT_EQ(this->pages({.key = "ann"}, most), all) << most;
     }
+}
+
+TYPED_TEST(StreamFilter, ThatIsEmptyEndsPagesLikeOneThatSelectsAll)
+{
+    numbers all;
+    for (int each = 0; each < 5; ++each) {
+        all.push_back(this->publish_about("ann"));
+    }
+    for (const std::size_t most : {1U, 2U, 5U, 6U}) {
+        EXPECT_EQ(this->pages({}, most), all) << most;
+        EXPECT_EQ(this->read({}, 0, most).next, this->read({.key = "ann"}, 0, most).next) << most;
+    }
+    EXPECT_EQ(this->read({}, 0, 2).next, all[1]);
+    EXPECT_FALSE(this->read({}, 0, 6).next);
+    EXPECT_FALSE(this->read({}, all.back()).next);
 }
 
 TYPED_TEST(StreamFilter, EndsAPageThatLeavesOutManyAndGoesOnBehindThem)

@@ -23,7 +23,7 @@ protected:
     list_page<stream_event, std::int64_t> read(const event_filter& filter, std::int64_t offset = 0,
                                                std::size_t most = 100)
     {
-        return db_.run(stream_.read_since(offset, filter, most));
+        return db_.run(stream_.read_since(offset, most, filter));
     }
 };
 
@@ -33,7 +33,7 @@ TEST_F(StreamFilter, ReadsInATransactionWhatThatHasPublished)
     std::int64_t own = 0;
     const auto look = [&](transaction& tx) {
         own = stream_.publish(tx, "null", {.key = "ann"});
-        return offsets_of(stream_.read_since(tx, 0, {.key = "ann"}));
+        return offsets_of(stream_.read_since(tx, 0, 100, {.key = "ann"}));
     };
     const numbers found = db_.run(db_.database().transaction(look));
     EXPECT_THAT(found, ElementsAre(before, own));
@@ -42,20 +42,23 @@ TEST_F(StreamFilter, ReadsInATransactionWhatThatHasPublished)
 TEST_F(StreamFilter, OfAnEmptyFileSelectsNothing)
 {
     EXPECT_THAT(read({.key = "ann"}), IsEmpty());
-    const auto look = [&](transaction& tx) { return stream_.read_since(tx, 0, {.key = "ann"}); };
+    const auto look = [&](transaction& tx) {
+        return stream_.read_since(tx, 0, 100, {.key = "ann"});
+    };
     EXPECT_THAT(db_.run(db_.database().transaction(look)), IsEmpty());
 }
 
 TEST_F(StreamFilter, RefusesWhatTheOtherReadsRefuse)
 {
     for (const std::size_t most : {0U, 1001U}) {
-        EXPECT_EQ(code_of([&] { static_cast<void>(stream_.read_since(0, event_filter(), most)); }),
+        EXPECT_EQ(code_of([&] { static_cast<void>(stream_.read_since(0, most, {.key = "ann"})); }),
                   errc::invalid_argument);
     }
     support::manual_database other;
     const auto look = [&](transaction& tx) {
-        EXPECT_EQ(code_of([&] { static_cast<void>(stream_.read_since(tx, 0, event_filter())); }),
-                  errc::invalid_argument);
+        EXPECT_EQ(
+            code_of([&] { static_cast<void>(stream_.read_since(tx, 0, 100, {.key = "ann"})); }),
+            errc::invalid_argument);
     };
     other.run(other.database().transaction(look));
 }

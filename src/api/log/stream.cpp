@@ -23,19 +23,15 @@ runtime::request<std::vector<std::int64_t>> publishing(const port::topic& to,
     return to.publish(arguments::checked_events(to.name(), events, to.engine()->length_limit()));
 }
 
-runtime::request<std::vector<stream_event>> reading(const port::topic& from, std::int64_t offset,
-                                                    std::size_t max_count)
-{
-    return from.read_since(offset,
-                           static_cast<std::int64_t>(arguments::checked_max_count(max_count)));
-}
-
 runtime::request<list_page<stream_event, std::int64_t>> reading(const port::topic& from,
                                                                 std::int64_t offset,
                                                                 const event_filter& filter,
                                                                 std::size_t max_count)
 {
     const auto limit = static_cast<std::int64_t>(arguments::checked_max_count(max_count));
+    if (!filter.key && !filter.created_since) {
+        return from.read_since(offset, limit);
+    }
     return from.read_since(offset, arguments::checked_filter(*from.engine(), filter), limit);
 }
 
@@ -77,29 +73,16 @@ std::vector<std::int64_t> stream::publish_many(transaction& tx,
     return runtime::run_in(tx.open_, *state_->engine(), publishing(*state_, events));
 }
 
-asio::awaitable<std::vector<stream_event>> stream::read_since(std::int64_t offset,
-                                                              std::size_t max_count) const
+asio::awaitable<list_page<stream_event, std::int64_t>>
+stream::read_since(std::int64_t offset, std::size_t max_count, event_filter filter) const
 {
     state_->engine()->require_outside_callback("read_since(tx, offset)");
-    return runtime::await_request(state_->engine(), reading(*state_, offset, max_count));
-}
-
-std::vector<stream_event> stream::read_since(transaction& tx, std::int64_t offset,
-                                             std::size_t max_count) const
-{
-    return runtime::run_in(tx.open_, *state_->engine(), reading(*state_, offset, max_count));
-}
-
-asio::awaitable<list_page<stream_event, std::int64_t>>
-stream::read_since(std::int64_t offset, event_filter filter, std::size_t max_count) const
-{
-    state_->engine()->require_outside_callback("read_since(tx, offset, filter)");
     return runtime::await_request(state_->engine(), reading(*state_, offset, filter, max_count));
 }
 
 list_page<stream_event, std::int64_t> stream::read_since(transaction& tx, std::int64_t offset,
-                                                         event_filter filter,
-                                                         std::size_t max_count) const
+                                                         std::size_t max_count,
+                                                         event_filter filter) const
 {
     return runtime::run_in(tx.open_, *state_->engine(),
                            reading(*state_, offset, filter, max_count));

@@ -60,7 +60,7 @@ asio::awaitable<exit_code> read_stream(session here, read_arguments given)
     std::size_t left = given.count;
     while (next && left > 0) {
         const list_page<stream_event, std::int64_t> page =
-            co_await stream.read_since(*next, filter, std::min(left, largest_page));
+            co_await stream.read_since(*next, std::min(left, largest_page), filter);
         here.out.write(lines_of(here.out, given.topic, page));
         left -= page.size();
         next = page.next;

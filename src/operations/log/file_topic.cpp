@@ -35,11 +35,11 @@ runtime::request<std::vector<std::int64_t>> file_topic::publish(port::new_events
     return std::make_shared<publish_events>(self(), std::move(events));
 }
 
-runtime::request<std::vector<stream_event>> file_topic::read_since(std::int64_t offset,
-                                                                   std::int64_t limit) const
+runtime::request<list_page<stream_event, std::int64_t>>
+file_topic::read_since(std::int64_t offset, std::int64_t limit) const
 {
     const auto read = [topic = name(), offset, limit](store::streams& there, std::int64_t /*now*/) {
-        return shown_entries(there.read_since(topic, offset, limit));
+        return port::page_of(shown_entries(there.read_since(topic, offset, limit)), limit);
     };
     return make_scan(engine(), store, read);
 }

@@ -124,13 +124,15 @@ runtime::request<std::vector<std::int64_t>> server_topic::publish(port::new_even
     return std::make_shared<log_publish>(here_, log_calls::events(), name(), std::move(events));
 }
 
-runtime::request<std::vector<stream_event>> server_topic::read_since(std::int64_t offset,
-                                                                     std::int64_t limit) const
+runtime::request<list_page<stream_event, std::int64_t>>
+server_topic::read_since(std::int64_t offset, std::int64_t limit) const
 {
     constexpr std::int64_t any_length = std::numeric_limits<std::int64_t>::max();
-    return ask_about(name(), log_calls::events().read,
-                     {value_of(offset), value_of(limit), value_of(any_length)},
-                     [](rows found) { return read_page<stream_event>(std::move(found)).entries; });
+    return ask_about(
+        name(), log_calls::events().read, {value_of(offset), value_of(limit), value_of(any_length)},
+        [limit](rows found) {
+            return port::page_of(read_page<stream_event>(std::move(found)).entries, limit);
+        });
 }
 
 runtime::request<list_page<stream_event, std::int64_t>>

@@ -22,8 +22,8 @@ public:
     runtime::request<page_handle> next_page(const port::log_place& from, std::size_t most,
                                             runtime::patience how_long) const override;
     runtime::request<std::vector<std::int64_t>> publish(port::new_events events) const override;
-    runtime::request<std::vector<stream_event>> read_since(std::int64_t offset,
-                                                           std::int64_t limit) const override;
+    runtime::request<list_page<stream_event, std::int64_t>>
+    read_since(std::int64_t offset, std::int64_t limit) const override;
     runtime::request<list_page<stream_event, std::int64_t>>
     read_since(std::int64_t offset, port::event_filter filter, std::int64_t limit) const override;
     runtime::request<std::int64_t> first_offset() const override;

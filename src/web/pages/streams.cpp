@@ -111,7 +111,7 @@ asio::awaitable<reply> show_stream(visitor at)
     event_filter filter;
     filter.key = at->asked.query.given("key");
     const list_page<stream_event, std::int64_t> events =
-        co_await stream.read_since(first_shown(*at), filter, most_events);
+        co_await stream.read_since(first_shown(*at), most_events, filter);
     const markup next =
         events.next
             ? html(R"(<p class="pages">{}</p>)",
