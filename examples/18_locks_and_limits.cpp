@@ -56,10 +56,9 @@ asio::awaitable<bool> lose_it(skein::database db, skein::lock_guard guard)
 
 asio::awaitable<void> run(skein::database db, bool& is_right)
 {
-    const skein::named_lock lock = db.lock("reindex", {.ttl = 1s});
-    const skein::rate_limit requests = db.rate_limit(
-        "requests",
-        {.permits = 20, .per = 1s, .algorithm = skein::rate_limit_algorithm::paced, .burst = 2});
+    const skein::named_lock lock = db.lock("reindex", 1s);
+    const skein::rate_limit requests =
+        db.rate_limit("requests", {.permits = 20, .per = 1s, .is_paced = true, .burst = 2});
 
     skein::lock_guard guard = co_await lock.acquire();
     std::cout << "alone, as holder number " << guard.fence().value_or(0) << '\n';

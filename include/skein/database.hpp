@@ -130,9 +130,14 @@ public:
     /// Returns a named lock.
     ///
     /// `name`: any text.
-    /// Throws: `errc::invalid_argument` for invalid options.
+    /// `ttl`: how long the lock is held without being renewed, and so how long others wait if its
+    /// holder dies. More than zero. Rounded up to whole seconds; may last up to one second longer.
+    /// `owner`: the holder's name, stored for inspection. Empty: an id of the database object. Each
+    /// guard is a separate owner even with the same name, since a random token is appended.
+    /// Throws: `errc::invalid_argument` for an invalid argument.
     /// Cost: none; the tables are created when the lock is first taken.
-    [[nodiscard]] named_lock lock(std::string_view name, const lock_options& options = {}) const;
+    [[nodiscard]] named_lock lock(std::string_view name, duration ttl = std::chrono::seconds{30},
+                                  std::string_view owner = {}) const;
 
     /// Returns a topic of durable events.
     ///

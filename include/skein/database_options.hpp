@@ -52,7 +52,7 @@ struct database_options {
     /// Whether to create or upgrade the tables of each feature on first use; operations that only
     /// read create none. False if you run your own migrations (see <skein/schema.hpp>): the first
     /// use then fails if the tables are missing. Tables without skein's additions work, but
-    /// listeners and consumers do not get `lagged`, and `paced` rate limits fail.
+    /// listeners and consumers do not get `lagged`, and paced rate limits fail.
     ///
     /// Large tables are upgraded in slices of some milliseconds, each its own commit: the first use
     /// waits for all of them, while other programs and operations go on. Only an index, and the

@@ -26,11 +26,11 @@ struct stream_inventory {
 /// One rate limit, and what was taken of it.
 struct rate_limit_inventory {
     std::string name;
-    /// What it allows. Of a fixed window only the algorithm is stored; the rest is zero.
+    /// What it allows. Of a fixed window nothing is stored: `permits` and `per` are zero.
     rate_limit_options options;
-    /// How many permits were taken in the last window, or have not come back yet if it is `paced`.
+    /// How many permits were taken in the last window, or have not come back yet if it is paced.
     std::int64_t taken = 0;
-    std::optional<clock::wall_time> window; ///< when the last window began; absent if `paced`
+    std::optional<clock::wall_time> window; ///< when the last window began; absent if paced
 };
 
 /// Everything that is in a database, as `database::inspect` returns it.

@@ -24,27 +24,16 @@ class database;
 
 namespace skein::inline v0_2 {
 
-/// Options for taking a lock.
-struct lock_options {
-    /// How long the lock is held without being renewed, and so how long others wait if its holder
-    /// dies. More than zero. Rounded up to whole seconds; may last up to one second longer.
-    duration ttl = std::chrono::seconds{30};
-
-    /// The holder's name, stored in the file for inspection. Empty: an id of the database object.
-    /// Each guard is a separate owner even with the same name, since a random token is appended.
-    std::string_view owner = {};
-};
-
 /// The holder of a lock.
 struct lock_holder {
-    std::string owner; ///< for a `lock_guard`: `lock_options::owner`, `#`, and a token
+    std::string owner; ///< for a `lock_guard`: the lock's `owner`, `#`, and a token
     clock::wall_time leased_until;
     std::optional<std::int64_t> fence; ///< see `lock_guard::fence`
 };
 
 /// A named lock that one holder at a time can have, among all programs that use the file.
 ///
-///     const skein::named_lock lock = db.lock("reindex", {.ttl = 10s});
+///     const skein::named_lock lock = db.lock("reindex", 10s);
 ///     skein::lock_guard guard = co_await lock.acquire();
 ///
 /// Use it for work that only one process should do at a time. It is a lease, not a mutex: a holder

@@ -21,19 +21,6 @@ class database;
 
 namespace skein::inline v0_2 {
 
-/// How a limit counts.
-enum class rate_limit_algorithm {
-    /// Adjacent windows of length `per`, counted from the epoch; at most `permits` are taken in
-    /// each. Around the end of a window, twice as many may be taken. Compatible with
-    /// `honker_rate_limit_try` in SQL: limits of one name share their count.
-    fixed_window,
-
-    /// A token bucket: one permit comes every `per / permits`, and up to `burst` can be saved up
-    /// while nobody takes any. No period sees more permits taken than arrive in it plus one burst.
-    /// No other program shares this count.
-    paced,
-};
-
 /// What a limit allows. `permits` and `per` have no default: give both.
 struct rate_limit_options {
     /// How many permits there are in each `per`; more than zero.
@@ -42,10 +29,18 @@ struct rate_limit_options {
     /// More than zero. A fixed window is rounded up to whole seconds.
     duration per{0};
 
-    rate_limit_algorithm algorithm = rate_limit_algorithm::fixed_window;
+    /// The algorithm. False: fixed windows. They are adjacent, of length `per`, and counted from
+    /// the epoch; at most `permits` are taken in each. Around the end of a window, twice as many
+    /// may be taken. Compatible with `honker_rate_limit_try` in SQL: limits of one name share their
+    /// count.
+    ///
+    /// True: a token bucket. One permit comes every `per / permits`, and up to `burst` can be saved
+    /// up while nobody takes any. No period sees more permits taken than arrive in it plus one
+    /// burst. No other program shares this count.
+    bool is_paced = false;
 
-    /// How many permits can be saved up; more than zero. Only for `paced`. Absent: one, so that
-    /// permits come one at a time.
+    /// How many permits can be saved up; more than zero. Only with `is_paced`. Absent: one, so
+    /// that permits come one at a time.
     std::optional<std::int64_t> burst = {};
 };
 

@@ -6,13 +6,12 @@
 namespace skein::arguments {
 
 port::lock_settings checked_lock(const runtime::engine& database, std::string_view name,
-                                 const lock_options& options)
+                                 duration ttl, std::string_view owner)
 {
     port::lock_settings settings;
-    settings.ttl = checked_seconds("ttl", options.ttl, accepted_length::more_than_zero);
+    settings.ttl = checked_seconds("ttl", ttl, accepted_length::more_than_zero);
     settings.name = owned_text(database, "name", name);
-    settings.owner =
-        options.owner.empty() ? database.worker_id() : owned_text(database, "owner", options.owner);
+    settings.owner = owner.empty() ? database.worker_id() : owned_text(database, "owner", owner);
     return settings;
 }
 

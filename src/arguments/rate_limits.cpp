@@ -25,19 +25,16 @@ void require_positive(std::string_view argument, std::int64_t given)
 /// The pace of a limit, if it has one.
 std::optional<rules::pace> checked_pace(const rate_limit_options& options)
 {
-    switch (options.algorithm) {
-    case rate_limit_algorithm::fixed_window:
+    if (!options.is_paced) {
         if (options.burst) {
             throw error(errc::invalid_argument,
-                        "burst: given with fixed_window; only paced accepts one");
+                        "burst: given without is_paced; only a paced limit accepts one");
         }
         return std::nullopt;
-    case rate_limit_algorithm::paced:
-        require_positive("burst", options.burst.value_or(1));
-        return rules::pace{options.permits, runtime::to_microseconds(options.per),
-                           options.burst.value_or(1)};
     }
-    throw error(errc::invalid_argument, "algorithm: not a value of rate_limit_algorithm");
+    require_positive("burst", options.burst.value_or(1));
+    return rules::pace{options.permits, runtime::to_microseconds(options.per),
+                       options.burst.value_or(1)};
 }
 
 } // namespace

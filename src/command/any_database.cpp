@@ -95,9 +95,9 @@ skein::scheduler any_database::scheduler() const
     return std::visit([](const auto& db) { return db.scheduler(); }, database_);
 }
 
-named_lock any_database::lock(std::string_view name, const lock_options& options) const
+named_lock any_database::lock(std::string_view name, duration ttl, std::string_view owner) const
 {
-    return std::visit([&](const auto& db) { return db.lock(name, options); }, database_);
+    return std::visit([&](const auto& db) { return db.lock(name, ttl, owner); }, database_);
 }
 
 asio::awaitable<maintenance_report>

@@ -37,7 +37,8 @@ public:
     [[nodiscard]] skein::stream stream(std::string_view topic) const;
     [[nodiscard]] skein::channel channel(std::string_view name) const;
     [[nodiscard]] skein::scheduler scheduler() const;
-    [[nodiscard]] named_lock lock(std::string_view name, const lock_options& options = {}) const;
+    [[nodiscard]] named_lock lock(std::string_view name, duration ttl,
+                                  std::string_view owner) const;
 
     [[nodiscard]] asio::awaitable<maintenance_report>
     maintain_once(const maintenance_options& options) const;

@@ -128,11 +128,11 @@ skein::scheduler database::scheduler() const
     return skein::scheduler(std::make_shared<operations::file_scheduler>(owner_->engine()));
 }
 
-named_lock database::lock(std::string_view name, const lock_options& options) const
+named_lock database::lock(std::string_view name, duration ttl, std::string_view owner) const
 {
     const std::shared_ptr<engine::file_engine>& engine = owner_->engine();
     return named_lock(std::make_shared<operations::file_lock>(
-        engine, arguments::checked_lock(*engine, name, options)));
+        engine, arguments::checked_lock(*engine, name, ttl, owner)));
 }
 
 skein::stream database::stream(std::string_view topic) const

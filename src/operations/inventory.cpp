@@ -185,7 +185,7 @@ private:
                     {.name = std::move(each.name),
                      .options = {.permits = each.pace.permits,
                                  .per = std::chrono::microseconds(each.pace.per),
-                                 .algorithm = rate_limit_algorithm::paced,
+                                 .is_paced = true,
                                  .burst = each.pace.burst},
                      .taken = each.taken,
                      .window = std::nullopt});

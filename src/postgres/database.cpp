@@ -73,10 +73,10 @@ skein::results database::results() const
     return skein::results(std::make_shared<server_results>(owner_->engine()));
 }
 
-named_lock database::lock(std::string_view name, const lock_options& options) const
+named_lock database::lock(std::string_view name, duration ttl, std::string_view owner) const
 {
     return named_lock(std::make_shared<server_lock>(
-        owner_->engine(), arguments::checked_lock(*owner_->engine(), name, options)));
+        owner_->engine(), arguments::checked_lock(*owner_->engine(), name, ttl, owner)));
 }
 
 skein::stream database::stream(std::string_view topic) const

@@ -174,7 +174,7 @@ std::optional<rate_limit_inventory> read_paced_limit(std::string_view key, std::
     return rate_limit_inventory{.name = std::string(key.substr(blank + 1)),
                                 .options = {.permits = pace->permits,
                                             .per = std::chrono::microseconds(pace->per),
-                                            .algorithm = rate_limit_algorithm::paced,
+                                            .is_paced = true,
                                             .burst = pace->burst},
                                 .taken = rules::permits_away(*pace, arrival, now),
                                 .window = std::nullopt};

@@ -210,7 +210,8 @@ std::shared_ptr<const api::upkeep> make_upkeep(const std::shared_ptr<server_engi
 {
     const auto made = std::make_shared<api::upkeep>();
     made->lock = std::make_shared<server_lock>(
-        engine, arguments::checked_lock(*engine, api::maintenance_lock, {}));
+        engine,
+        arguments::checked_lock(*engine, api::maintenance_lock, api::maintenance_lock_ttl, {}));
     const auto state = std::make_shared<const upkeep_state>(upkeep_state{engine, options});
     for (const part& each : parts_for(options)) {
         made->steps.push_back({each.kind, [state, each] { return remove_part(state, each); }});

@@ -56,7 +56,7 @@ TEST_F(LongTexts, AreNamedByWhatMakesHandles)
 {
     expect_refused("name", [&] { drop(database_.queue(long_)); });
     expect_refused("name", [&] { drop(database_.lock(long_)); });
-    expect_refused("owner", [&] { drop(database_.lock("l", {.owner = long_})); });
+    expect_refused("owner", [&] { drop(database_.lock("l", std::chrono::seconds{30}, long_)); });
     expect_refused("topic", [&] { drop(database_.stream(long_)); });
     const auto sink = [](std::string_view, const stream_event&) -> asio::awaitable<void> {
         co_return;

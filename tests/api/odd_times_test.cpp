@@ -178,8 +178,8 @@ private:
     stream events_ = db_.database().stream("topic");
     scheduler plans_ = db_.database().scheduler();
     rate_limit fixed_ = db_.database().rate_limit("l", {.permits = 1, .per = 900s});
-    rate_limit paced_ = db_.database().rate_limit(
-        "l", {.permits = 1, .per = 900s, .algorithm = rate_limit_algorithm::paced});
+    rate_limit paced_ =
+        db_.database().rate_limit("l", {.permits = 1, .per = 900s, .is_paced = true});
     lock_guard held_;
 };
 

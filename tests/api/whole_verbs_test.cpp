@@ -105,8 +105,7 @@ public:
         return claimed;
     }
 
-    static constexpr rate_limit_options paced{
-        .permits = 9, .per = 9s, .algorithm = rate_limit_algorithm::paced};
+    static constexpr rate_limit_options paced{.permits = 9, .per = 9s, .is_paced = true};
 
     manual_database db;
     plain_connection other{db.path()};

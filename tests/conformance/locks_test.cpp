@@ -41,7 +41,7 @@ TYPED_TEST(Locks, AreHeldByOneAtATime)
 
 TYPED_TEST(Locks, AreRefusedToOthersOfTheSameOwner)
 {
-    const named_lock lock = this->engine().lock("l", {.owner = "me"});
+    const named_lock lock = this->engine().lock("l", 30s, "me");
     const std::optional<lock_guard> guard = this->run(lock.try_acquire());
     ASSERT_TRUE(guard);
     EXPECT_FALSE(this->run(lock.try_acquire()));
@@ -111,13 +111,13 @@ TYPED_TEST(Locks, OfDifferentNamesAreDifferent)
 TYPED_TEST(Locks, RefuseATimeToLiveThatIsNotPositive)
 {
     for (const auto ttl : {0s, -1s, std::chrono::seconds::min()}) {
-        expect_refused("ttl: ", [&] { return this->engine().lock("l", {.ttl = ttl}); });
+        expect_refused("ttl: ", [&] { return this->engine().lock("l", ttl); });
     }
 }
 
 TYPED_TEST(Locks, MayBeHeldForever)
 {
-    const named_lock lock = this->engine().lock("l", {.ttl = std::chrono::seconds::max()});
+    const named_lock lock = this->engine().lock("l", std::chrono::seconds::max());
     const lock_guard guard = this->run(lock.acquire());
     EXPECT_TRUE(guard.is_held());
     EXPECT_EQ(guard.leased_until(), clock::wall_time::max());
@@ -128,7 +128,7 @@ TYPED_TEST(Locks, MayBeHeldForever)
 TYPED_TEST(Locks, AreHeldForTheirTimeAtLeast)
 {
     this->advance(900ms);
-    const lock_guard guard = this->run(this->engine().lock("l", {.ttl = 1s}).acquire());
+    const lock_guard guard = this->run(this->engine().lock("l", 1s).acquire());
     EXPECT_EQ(guard.leased_until().time_since_epoch(), 102s);
     for (int each = 0; each != 50; ++each) {
         this->advance(100ms);

@@ -30,10 +30,8 @@ protected:
     rate_limit paced(std::int64_t permits, duration per, std::int64_t burst = 1,
                      std::string_view name = "r")
     {
-        return this->engine().rate_limit(name, {.permits = permits,
-                                                .per = per,
-                                                .algorithm = rate_limit_algorithm::paced,
-                                                .burst = burst});
+        return this->engine().rate_limit(
+            name, {.permits = permits, .per = per, .is_paced = true, .burst = burst});
     }
 
     bool try_take(const rate_limit& limit) { return this->run(limit.try_take()); }
@@ -158,8 +156,8 @@ TYPED_TEST(RateLimits, WithAPaceSaveUpABurstAndNoMore)
 
 TYPED_TEST(RateLimits, WithAPaceSaveUpOneWhenNoBurstIsGiven)
 {
-    const rate_limit limit = this->engine().rate_limit(
-        "r", {.permits = 10, .per = 10s, .algorithm = rate_limit_algorithm::paced});
+    const rate_limit limit =
+        this->engine().rate_limit("r", {.permits = 10, .per = 10s, .is_paced = true});
     this->advance(1h);
     EXPECT_EQ(this->take_all(limit), 1);
 }
@@ -315,24 +313,22 @@ TYPED_TEST(RateLimits, WithAPaceServeWaitersAsABucketDoesAndNoLater)
 }
 
 /// An engine, and one of the two ways in which limits count.
-template <class Engine, rate_limit_algorithm Algorithm>
+template <class Engine, bool IsPaced>
 struct counting {
     using engine = Engine;
-    static constexpr rate_limit_algorithm algorithm = Algorithm;
+    static constexpr bool is_paced = IsPaced;
 };
 
-using limited_engines =
-    ::testing::Types<counting<conformance::file_engine, rate_limit_algorithm::fixed_window>,
-                     counting<conformance::file_engine, rate_limit_algorithm::paced>,
-                     counting<conformance::postgres_engine, rate_limit_algorithm::fixed_window>,
-                     counting<conformance::postgres_engine, rate_limit_algorithm::paced>>;
+using limited_engines = ::testing::Types<
+    counting<conformance::file_engine, false>, counting<conformance::file_engine, true>,
+    counting<conformance::postgres_engine, false>, counting<conformance::postgres_engine, true>>;
 
 struct limited_engine_names {
     template <class Counting>
     static std::string GetName(int index)
     {
         return conformance::engine_names::GetName<typename Counting::engine>(index) +
-               (Counting::algorithm == rate_limit_algorithm::paced ? "Paced" : "FixedWindow");
+               (Counting::is_paced ? "Paced" : "FixedWindow");
     }
 };
 
@@ -343,7 +339,7 @@ protected:
     rate_limit make(std::string_view name = "r")
     {
         return this->engine().rate_limit(
-            name, {.permits = 1, .per = 10s, .algorithm = Counting::algorithm});
+            name, {.permits = 1, .per = 10s, .is_paced = Counting::is_paced});
     }
 
     /// A limit whose permit is taken; the next is available ten seconds later.
@@ -479,8 +475,8 @@ TYPED_TEST(EachRateLimit, FreezesNobodyWhenTheClockIsSetBackAgainAndAgain)
 
 TYPED_TEST(EachRateLimit, NoticesWithinAMinuteThatTheClockIsSetForward)
 {
-    const rate_limit limit = this->engine().rate_limit(
-        "r", {.permits = 1, .per = 24h, .algorithm = TypeParam::algorithm});
+    const rate_limit limit =
+        this->engine().rate_limit("r", {.permits = 1, .per = 24h, .is_paced = TypeParam::is_paced});
     EXPECT_TRUE(this->try_take(limit));
     const limit_waits waiting = this->start_takes(limit, 1);
     this->clock_->set_wall(this->now() + 24h);
@@ -495,7 +491,7 @@ TYPED_TEST(EachRateLimit, MayBeAsLargeAsOneLikes)
         for (const std::int64_t permits : {std::int64_t{1}, most_permits}) {
             const rate_limit limit = this->engine().rate_limit(
                 std::to_string(permits) + ' ' + std::to_string(per.count()),
-                {.permits = permits, .per = per, .algorithm = TypeParam::algorithm});
+                {.permits = permits, .per = per, .is_paced = TypeParam::is_paced});
             EXPECT_TRUE(this->try_take(limit));
             auto waiting = this->start(limit.take_within(2s));
             this->settle();

@@ -349,7 +349,7 @@ answer hear(session& with, words given)
 answer lock(session& with, words given)
 {
     const std::string name = given.next();
-    const skein::named_lock wanted = with.database.lock(name, {.ttl = 300s});
+    const skein::named_lock wanted = with.database.lock(name, 300s);
     skein::lock_guard guard = co_await wanted.acquire();
     const std::int64_t fence = guard.fence().value_or(0);
     with.locks[name] = std::move(guard);

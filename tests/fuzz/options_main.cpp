@@ -72,13 +72,12 @@ void use_scheduler(const database& db, choices& any)
 
 void use_lock(const database& db, choices& any)
 {
-    sync_wait(db.lock(any.text, {.ttl = any.length()}).try_acquire());
+    sync_wait(db.lock(any.text, any.length()).try_acquire());
 }
 
 void use_rate_limit(const database& db, choices& any)
 {
-    const rate_limit_options options{any.number(), any.length(),
-                                     static_cast<rate_limit_algorithm>(any.ConsumeBool()),
+    const rate_limit_options options{any.number(), any.length(), any.ConsumeBool(),
                                      any.maybe(any.number())};
     sync_wait(db.rate_limit(any.text, options).try_take());
 }

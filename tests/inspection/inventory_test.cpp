@@ -135,10 +135,8 @@ TEST_F(Inventory, HasStreamsChannelsAndSchedules)
 
 TEST_F(Inventory, HasTheLocksThatAreHeldAndTheLimitsThatWereUsed)
 {
-    const auto guard =
-        db_.run(db_.database().lock("reindex", {.ttl = 10s, .owner = "me"}).try_acquire());
-    const skein::rate_limit_options paced{
-        .permits = 1, .per = 10s, .algorithm = skein::rate_limit_algorithm::paced, .burst = 3};
+    const auto guard = db_.run(db_.database().lock("reindex", 10s, "me").try_acquire());
+    const skein::rate_limit_options paced{.permits = 1, .per = 10s, .is_paced = true, .burst = 3};
     db_.run(db_.database().rate_limit("fixed", {.permits = 5, .per = 60s}).take());
     db_.run(db_.database().rate_limit("a paced one", paced).take());
     db_.run(db_.database().rate_limit("a paced one", paced).take());

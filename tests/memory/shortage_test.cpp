@@ -147,7 +147,7 @@ TEST_P(MemoryShortage, UnderALock)
 {
     needs_new_tables_ = true;
     run_short_of_memory([](short_of_memory& program) {
-        const skein::named_lock lock = program.db().lock("l", {.ttl = lease()});
+        const skein::named_lock lock = program.db().lock("l", lease());
         auto guard = program.run([&] { return lock.acquire(); });
         if (guard) {
             program.run([&] { return guard->renew(); });
@@ -342,10 +342,10 @@ TEST_P(MemoryShortage, OfWorkUnderALock)
 {
     const auto prepare = [](short_of_memory& program) {
         open_with_channels(program);
-        ASSERT_TRUE(program.run([&] { return program.db().lock("first", {}).try_acquire(); }));
+        ASSERT_TRUE(program.run([&] { return program.db().lock("first", 30s).try_acquire(); }));
     };
     run_short_of_memory(prepare, [](short_of_memory& program) {
-        const skein::named_lock lock = program.db().lock(program.name(), {.ttl = lease()});
+        const skein::named_lock lock = program.db().lock(program.name(), lease());
         auto guard = program.run([&] { return lock.acquire(); });
         if (guard) {
             bool is_done = false;

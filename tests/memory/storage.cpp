@@ -31,9 +31,9 @@ public:
     }
     skein::channel channel(std::string_view name) final { return database_->channel(name); }
     skein::stream stream(std::string_view name) final { return database_->stream(name); }
-    named_lock lock(std::string_view name, const lock_options& options) final
+    named_lock lock(std::string_view name, duration ttl) final
     {
-        return database_->lock(name, options);
+        return database_->lock(name, ttl);
     }
     skein::rate_limit rate_limit(std::string_view name, const rate_limit_options& options) final
     {

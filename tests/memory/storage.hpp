@@ -34,7 +34,7 @@ public:
                                              const queue_options& options = {}) = 0;
     [[nodiscard]] virtual skein::channel channel(std::string_view name) = 0;
     [[nodiscard]] virtual skein::stream stream(std::string_view name) = 0;
-    [[nodiscard]] virtual named_lock lock(std::string_view name, const lock_options& options) = 0;
+    [[nodiscard]] virtual named_lock lock(std::string_view name, duration ttl) = 0;
     [[nodiscard]] virtual skein::rate_limit rate_limit(std::string_view name,
                                                        const rate_limit_options& options) = 0;
     [[nodiscard]] virtual skein::scheduler scheduler() = 0;

@@ -91,10 +91,9 @@ TEST_F(PostgresInspection, HasEverythingElse)
     sync_wait(events.consumer("reader"));
     sync_wait(db_.channel("news").notify("3"));
     sync_wait(db_.scheduler().add("daily", "mails", "0 0 * * *", "4"));
-    const auto guard = sync_wait(db_.lock("reindex", {.owner = "me"}).acquire());
+    const auto guard = sync_wait(db_.lock("reindex", 30s, "me").acquire());
     sync_wait(db_.rate_limit("fixed", {.permits = 5, .per = 60s}).take());
-    const skein::rate_limit_options paced{
-        .permits = 1, .per = 3600s, .algorithm = skein::rate_limit_algorithm::paced, .burst = 3};
+    const skein::rate_limit_options paced{.permits = 1, .per = 3600s, .is_paced = true, .burst = 3};
     sync_wait(db_.rate_limit("a paced one", paced).take());
     const skein::inventory found = sync_wait(db_.inspect());
     ASSERT_THAT(found.streams, SizeIs(1));

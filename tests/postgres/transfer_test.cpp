@@ -244,8 +244,7 @@ TEST_F(PostgresTransfer, LetsConsumersGoOnWhereTheyStopped)
 TEST_F(PostgresTransfer, LetsSchedulesFireAtTheirNextMomentAndKeepsRateLimits)
 {
     const rate_limit_options window{.permits = 1, .per = 240h * 365};
-    const rate_limit_options paced{
-        .permits = 1, .per = 10h, .algorithm = rate_limit_algorithm::paced, .burst = 1};
+    const rate_limit_options paced{.permits = 1, .per = 10h, .is_paced = true, .burst = 1};
     const auto fill = [&](const database& db) {
         const scheduler all = db.scheduler();
         sync_wait(all.add("plain", "q", "@every 1h", "1"));

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 asio::awaitable<void> hold(arguments given)
 {
     const database db(given.at(0), patient());
-    const named_lock lock = db.lock("l", {.ttl = 1s});
+    const named_lock lock = db.lock("l", 1s);
     lock_guard guard = co_await lock.acquire();
     say("held ", guard.fence().value_or(0));
     try {
@@ -42,7 +42,7 @@ asio::awaitable<int> enter(const database& db, int change)
 asio::awaitable<void> take_turns(arguments given)
 {
     const database db(given.at(0), patient());
-    const named_lock lock = db.lock("l", {.ttl = 60s});
+    const named_lock lock = db.lock("l", 60s);
     for (int i = 0; i < std::stoi(given.at(1)); ++i) {
         lock_guard guard = co_await lock.acquire();
         const int inside = co_await enter(db, 1);

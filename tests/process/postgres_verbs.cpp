@@ -125,7 +125,7 @@ asio::awaitable<void> take_lock(arguments given)
 {
     const postgres::database db(given.at(0), {.schema = given.at(1)});
     const ledger notes(given.at(0), given.at(1));
-    const named_lock lock = db.lock("l", {.ttl = 1s});
+    const named_lock lock = db.lock("l", 1s);
     for (int left = std::stoi(given.at(2)); left != 0; --left) {
         lock_guard guard = co_await lock.acquire();
         notes.enter(guard.fence().value());
@@ -142,7 +142,7 @@ asio::awaitable<void> take_permits(arguments given)
     const bool is_paced = given.at(2) == "paced";
     rate_limit_options options{.permits = is_paced ? 1 : 100, .per = 24h * 365 * 90};
     if (is_paced) {
-        options.algorithm = rate_limit_algorithm::paced;
+        options.is_paced = true;
         options.burst = 100;
     }
     const rate_limit limit = db.rate_limit("r", options);

@@ -43,7 +43,7 @@ TEST_P(PermitClock, SetBackFreezesNobodyWhenOthersCommitAllTheTime)
 TEST_P(PermitClock, SetBackIsNoticedWithinAMinuteOfALongWait)
 {
     const rate_limit limit =
-        db_.database().rate_limit("r", {.permits = 1, .per = 24h, .algorithm = GetParam()});
+        db_.database().rate_limit("r", {.permits = 1, .per = 24h, .is_paced = GetParam()});
     EXPECT_TRUE(try_take(limit));
     const waits waiting = start_takes(limit, 1);
     db_.clock().set_wall(db_.clock().wall_now() - 24h * 365);
@@ -52,7 +52,7 @@ TEST_P(PermitClock, SetBackIsNoticedWithinAMinuteOfALongWait)
     EXPECT_GE(statements.count("FROM _honker_rate_limits") +
                   statements.count("FROM _skein_rate_limits"),
               1U);
-    EXPECT_EQ(done(waiting), GetParam() == rate_limit_algorithm::fixed_window ? 1 : 0);
+    EXPECT_EQ(done(waiting), GetParam() ? 0 : 1);
     db_.advance(24h);
     EXPECT_EQ(done(waiting), 1);
 }
@@ -76,7 +76,7 @@ TEST_P(PermitClock, OfAnotherProcessThatWasFarAheadFreezesNobody)
         support::manual_database ahead(db_.path());
         ahead.clock().set_wall(epoch(10'000'000s));
         const rate_limit theirs =
-            ahead.database().rate_limit("r", {.permits = 1, .per = 10s, .algorithm = GetParam()});
+            ahead.database().rate_limit("r", {.permits = 1, .per = 10s, .is_paced = GetParam()});
         EXPECT_TRUE(ahead.run(theirs.try_take()));
         EXPECT_FALSE(ahead.run(theirs.try_take()));
     }
@@ -91,7 +91,7 @@ TEST_P(PermitClock, OfAnotherProcessThatIsFarAheadFreezesNobodyByItsCommits)
     support::manual_database ahead(db_.path());
     ahead.clock().set_wall(epoch(10'000'000s));
     const rate_limit theirs =
-        ahead.database().rate_limit("r", {.permits = 1, .per = 10s, .algorithm = GetParam()});
+        ahead.database().rate_limit("r", {.permits = 1, .per = 10s, .is_paced = GetParam()});
     EXPECT_TRUE(ahead.run(theirs.try_take()));
     const waits waiting = start_takes(limit, 1);
     pass(10s, true);

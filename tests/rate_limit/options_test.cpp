@@ -36,7 +36,7 @@ protected:
         }
     }
 
-    rate_limit_options good() const { return {.permits = 1, .per = 10s, .algorithm = GetParam()}; }
+    rate_limit_options good() const { return {.permits = 1, .per = 10s, .is_paced = GetParam()}; }
 };
 
 TEST_P(RateLimitOptions, AreRefusedByTheCallUnlessTheyArePositive)
@@ -56,8 +56,8 @@ TEST_P(RateLimitOptions, AreRefusedByTheCallUnlessTheyArePositive)
 
 TEST_P(RateLimitOptions, HaveToBeGiven)
 {
-    expect_refused({.per = 1s, .algorithm = GetParam()}, "permits");
-    expect_refused({.permits = 1, .algorithm = GetParam()}, "per");
+    expect_refused({.per = 1s, .is_paced = GetParam()}, "permits");
+    expect_refused({.permits = 1, .is_paced = GetParam()}, "per");
 }
 
 TEST_P(RateLimitOptions, MakeHandlesEqualThatHaveTheSame)
@@ -152,8 +152,8 @@ TEST_F(RateLimitTables, OfAnotherProgramAreGoodEnoughForWindows)
 
 TEST_F(RateLimitTables, OfAnotherProgramAreNotEnoughForPacedLimits)
 {
-    const rate_limit limit = theirs_.database().rate_limit(
-        "r", {.permits = 1, .per = 10s, .algorithm = rate_limit_algorithm::paced});
+    const rate_limit limit =
+        theirs_.database().rate_limit("r", {.permits = 1, .per = 10s, .is_paced = true});
     auto attempt = theirs_.start(limit.try_take());
     theirs_.settle();
     EXPECT_EQ(attempt.error(), errc::storage_failure);
@@ -175,14 +175,6 @@ TEST_F(RateLimitTables, BurstIsForPacedOnesOnly)
         EXPECT_THAT(refused.what(), HasSubstr("burst"));
         EXPECT_THAT(refused.what(), HasSubstr("paced"));
     }
-}
-
-TEST_F(RateLimitTables, AlgorithmIsOneOfTheTwo)
-{
-    expect_refused("algorithm", [&] {
-        return db_.database().rate_limit(
-            "r", {.permits = 1, .per = 10s, .algorithm = static_cast<rate_limit_algorithm>(2)});
-    });
 }
 
 } // namespace

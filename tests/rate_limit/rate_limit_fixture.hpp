@@ -41,10 +41,8 @@ protected:
     rate_limit paced(std::int64_t permits, duration per, std::int64_t burst = 1,
                      std::string_view name = "r")
     {
-        return db_.database().rate_limit(name, {.permits = permits,
-                                                .per = per,
-                                                .algorithm = rate_limit_algorithm::paced,
-                                                .burst = burst});
+        return db_.database().rate_limit(
+            name, {.permits = permits, .per = per, .is_paced = true, .burst = burst});
     }
 
     bool try_take(const rate_limit& limit) { return db_.run(limit.try_take()); }
@@ -96,15 +94,14 @@ protected:
 };
 
 /// Tests that hold for both algorithms: a limit of one permit every ten seconds, windowed or paced.
-class each_rate_limit : public rate_limit_fixture,
-                        public ::testing::WithParamInterface<rate_limit_algorithm> {
+class each_rate_limit : public rate_limit_fixture, public ::testing::WithParamInterface<bool> {
 protected:
     using rate_limit_fixture::rate_limit_fixture;
 
     rate_limit make(std::string_view name = "r", std::int64_t permits = 1)
     {
         return db_.database().rate_limit(
-            name, {.permits = permits, .per = std::chrono::seconds{10}, .algorithm = GetParam()});
+            name, {.permits = permits, .per = std::chrono::seconds{10}, .is_paced = GetParam()});
     }
 
     /// A limit whose permit is taken; the next is available ten seconds later.
@@ -117,18 +114,14 @@ protected:
 
     /// The rows of the limit, which change with every permit taken: the count of a window, or how
     /// far ahead a paced limit is.
-    std::vector<std::string> rows()
-    {
-        return GetParam() == rate_limit_algorithm::paced ? paced_rows() : window_rows();
-    }
+    std::vector<std::string> rows() { return GetParam() ? paced_rows() : window_rows(); }
 };
 
-inline constexpr rate_limit_algorithm both_algorithms[] = {rate_limit_algorithm::fixed_window,
-                                                           rate_limit_algorithm::paced};
+inline constexpr bool both_algorithms[] = {false, true};
 
-inline std::string algorithm_name(const ::testing::TestParamInfo<rate_limit_algorithm>& which)
+inline std::string algorithm_name(const ::testing::TestParamInfo<bool>& which)
 {
-    return which.param == rate_limit_algorithm::paced ? "Paced" : "FixedWindow";
+    return which.param ? "Paced" : "FixedWindow";
 }
 
 } // namespace skein::support

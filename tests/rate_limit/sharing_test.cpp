@@ -15,7 +15,7 @@ protected:
     rate_limit make_there(std::string_view name = "r")
     {
         return second_.database().rate_limit(name,
-                                             {.permits = 1, .per = 10s, .algorithm = GetParam()});
+                                             {.permits = 1, .per = 10s, .is_paced = GetParam()});
     }
 
     void pass(std::chrono::nanoseconds length)

@@ -47,7 +47,7 @@ TEST_P(WaitingForAPermit, DoesNotEndWhenAnotherProcessWasFaster)
                                     db_.clock_to_share());
     db_.clock().advance(10s);
     EXPECT_TRUE(second.run(second.database()
-                               .rate_limit("r", {.permits = 1, .per = 10s, .algorithm = GetParam()})
+                               .rate_limit("r", {.permits = 1, .per = 10s, .is_paced = GetParam()})
                                .try_take()));
     db_.settle();
     EXPECT_EQ(done(waiting), 0);

@@ -271,7 +271,7 @@ TEST_P(FailingDisk, IsTriedByASchedulerAtGrowingPausesAndLoggedOnceForEach)
 
 TEST_P(FailingDisk, LeavesALockToItsHolderWhenItRecoversInTime)
 {
-    const skein::lock_guard guard = db_.run(db_.database().lock("l", {.ttl = 30s}).acquire());
+    const skein::lock_guard guard = db_.run(db_.database().lock("l", 30s).acquire());
     const int before = disk_.refusals();
     fail();
     advance(25s); // the renewal was due after 10 s

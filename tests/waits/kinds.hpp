@@ -200,15 +200,14 @@ private:
 };
 
 /// One permit every ten seconds; the first is taken.
-template <rate_limit_algorithm Algorithm>
-struct a_permit : freed_by_sql<a_permit<Algorithm>> {
-    static constexpr const char* name =
-        Algorithm == rate_limit_algorithm::paced ? "PacedPermit" : "WindowedPermit";
+template <bool IsPaced>
+struct a_permit : freed_by_sql<a_permit<IsPaced>> {
+    static constexpr const char* name = IsPaced ? "PacedPermit" : "WindowedPermit";
 
     explicit a_permit(manual_database& db)
         : freed_by_sql<a_permit>(db),
           limit_(db.database().rate_limit(
-              "r", {.permits = 1, .per = std::chrono::seconds{10}, .algorithm = Algorithm}))
+              "r", {.permits = 1, .per = std::chrono::seconds{10}, .is_paced = IsPaced}))
     {
         EXPECT_TRUE(db.run(limit_.try_take()));
     }
@@ -249,8 +248,8 @@ private:
     std::int64_t id_ = 0;
 };
 
-using windowed_permit = a_permit<rate_limit_algorithm::fixed_window>;
-using paced_permit = a_permit<rate_limit_algorithm::paced>;
+using windowed_permit = a_permit<false>;
+using paced_permit = a_permit<true>;
 
 /// All kinds; those that time can end; those that serve one waiter at a time; those that serve all
 /// waiters; and those whose result stays or goes back if nobody takes it.

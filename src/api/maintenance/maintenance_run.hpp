@@ -29,6 +29,7 @@ struct upkeep {
 
 /// The name of that lock.
 inline constexpr std::string_view maintenance_lock = "skein maintenance";
+inline constexpr std::chrono::seconds maintenance_lock_ttl{30};
 
 // See `database::maintain` and `maintain_once`. They throw `errc::invalid_argument` from the call
 // itself.

@@ -135,7 +135,7 @@ listed_thing describe_schedules(const inventory& found)
 
 listed_thing describe(const rate_limit_inventory& limit)
 {
-    const bool is_paced = limit.options.algorithm == rate_limit_algorithm::paced;
+    const bool is_paced = limit.options.is_paced;
     json_object object = begin_object("limit", limit.name);
     object.add("algorithm", is_paced ? "paced" : "fixed_window").add("taken", limit.taken);
     if (!is_paced) {

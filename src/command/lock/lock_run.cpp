@@ -34,9 +34,8 @@ asio::awaitable<exit_code> run_locked(session here, lock_arguments given)
 {
     require_program(given.command.front());
     const any_database db = here.open(missing_file::create);
-    const lock_options options{.ttl = given.ttl, .owner = given.owner};
     std::optional<lock_guard> guard =
-        co_await db.lock(given.name, options).acquire_within(given.patience);
+        co_await db.lock(given.name, given.ttl, given.owner).acquire_within(given.patience);
     if (!guard) {
         throw failure(exit_code::later, "somebody else holds the lock '" + given.name + "'");
     }

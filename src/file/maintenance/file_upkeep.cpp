@@ -194,7 +194,8 @@ std::shared_ptr<const api::upkeep> make_upkeep(const std::shared_ptr<engine::fil
 {
     const auto made = std::make_shared<api::upkeep>();
     made->lock = std::make_shared<operations::file_lock>(
-        engine, arguments::checked_lock(*engine, api::maintenance_lock, {}));
+        engine,
+        arguments::checked_lock(*engine, api::maintenance_lock, api::maintenance_lock_ttl, {}));
     const auto state = std::make_shared<const upkeep_state>(upkeep_state{engine, options});
     for (const part& each : parts) {
         made->steps.push_back(

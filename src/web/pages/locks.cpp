@@ -36,8 +36,7 @@ markup limits(const inventory& now)
     for (const rate_limit_inventory& each : now.rate_limits) {
         rows += html(R"(<tr><th scope="row">{}</th><td>{}</td><td>{}</td><td class="n">{}</td>)"
                      R"(<td>{}</td></tr>)",
-                     preview(each.name),
-                     each.options.algorithm == rate_limit_algorithm::paced ? "paced" : "window",
+                     preview(each.name), each.options.is_paced ? "paced" : "window",
                      allowance(each.options), each.taken, moment(each.window));
     }
     return rows.empty()
