@@ -58,6 +58,13 @@ TEST_F(CommandEvents, AreHandedToACommandUntilItSucceeds)
     EXPECT_EQ(run("skein stream tail t -- cat").code, 2);
 }
 
+TEST_F(CommandEvents, HaveTheirSlowestConsumerListedFirst)
+{
+    output_of("seq 2 | skein stream publish t; skein stream tail t --consumer a -n 2;"
+              "skein stream tail t --consumer c -n 1; skein stream tail t --consumer b -n 1");
+    EXPECT_EQ(output_of("skein stream consumers t | cut -c 1"), "C\nb\nc\na\n");
+}
+
 TEST_F(CommandEvents, MayBeOlderThanNanosecondsCanSay)
 {
     output_of("seq 2 | skein stream publish t; skein stream tail t --consumer c -n 1;"

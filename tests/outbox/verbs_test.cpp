@@ -1,4 +1,5 @@
 #include "outbox/outbox_fixture.hpp"
+#include "support/refusal.hpp"
 
 #include <skein/json.hpp>
 

@@ -6,6 +6,7 @@
 
 #include <asio/awaitable.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -27,7 +28,7 @@ struct upkeep {
     std::vector<upkeep_step> steps;
 };
 
-/// The name of that lock.
+/// The name of that lock, and how long it is held without being renewed.
 inline constexpr std::string_view maintenance_lock = "skein maintenance";
 inline constexpr std::chrono::seconds maintenance_lock_ttl{30};
 
