@@ -38,7 +38,7 @@ asio::awaitable<void> finish(skein::database db, skein::job job, std::string rec
     const auto both = [&](skein::transaction& tx) {
         const bool is_ours = job.ack(tx);
         if (is_ours) {
-            db.results().save(tx, job.id(), nlohmann::json(receipt), {.ttl = 1h});
+            db.results().save(tx, job.id(), nlohmann::json(receipt), 1h);
         }
     };
     co_await db.transaction(both);
@@ -78,7 +78,7 @@ asio::awaitable<void> enqueue_and_wait(skein::database db, bool& was_sent)
     const email hello{"ann@example.org", "Hello"};
     const auto sent = co_await emails.enqueue(hello, {.max_attempts = 2});
     const skein::job_end first = co_await db.results().wait(sent.id);
-    std::cout << "job " << sent.id << " is dead: " << first.death->last_error.value_or("") << '\n';
+    std::cout << "job " << sent.id << " is dead: " << first.last_error.value_or("") << '\n';
 
     is_server_down = false;
     const auto redriven = co_await emails.dead_letters().redrive(sent.id);

@@ -49,8 +49,7 @@ asio::awaitable<void> use(skein::database db)
         const auto job = co_await emails.enqueue(hello);
         const skein::job_end end = co_await db.results().wait(job.id);
         std::cout << "job " << job.id << ": "
-                  << (end.death ? end.death->last_error.value_or("") : end.value<std::string>())
-                  << '\n';
+                  << (end.died_at ? end.last_error.value_or("") : end.value<std::string>()) << '\n';
     }
     std::raise(SIGTERM); // as an administrator or a system shutdown would
 }

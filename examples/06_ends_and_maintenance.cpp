@@ -18,21 +18,20 @@
 
 using namespace std::chrono_literals;
 
-std::string_view text_of(skein::job_outcome outcome)
+std::string_view text_of(skein::job_state state)
 {
-    switch (outcome) {
-    case skein::job_outcome::done:
+    switch (state) {
+    case skein::job_state::finished:
         return "done";
-    case skein::job_outcome::dead:
+    case skein::job_state::dead:
         return "dead";
-    case skein::job_outcome::cancelled:
+    case skein::job_state::cancelled:
         return "cancelled";
-    case skein::job_outcome::gone:
+    case skein::job_state::gone:
         return "gone";
-    case skein::job_outcome::unknown:
+    default:
         return "unknown";
     }
-    return "";
 }
 
 asio::awaitable<void> show_ends(skein::database db)
@@ -53,7 +52,7 @@ asio::awaitable<void> show_ends(skein::database db)
     const skein::results results = db.results();
     for (const std::int64_t id : {first.id, second.id, third.id}) {
         const skein::job_end end = co_await results.wait(id);
-        std::cout << "job " << id << " is " << text_of(end.outcome) << '\n';
+        std::cout << "job " << id << " is " << text_of(end.state) << '\n';
     }
     const auto finished = co_await exports.list(skein::job_state::finished);
     for (const skein::job_info& each : finished) {

@@ -16,14 +16,26 @@ struct job_info_access;
 
 namespace skein::inline v0_2 {
 
-/// The state of a job.
+/// The state of a job. Only a `job_end` has one of the last three.
 enum class job_state {
     pending,    ///< it can be claimed
     scheduled,  ///< waits until it is due; the first claim after that makes it pending
     processing, ///< claimed; also after the lease has lapsed, until the next claim
-    finished,   ///< acknowledged, and kept: see `queue_options::keep_finished`
+    finished,   ///< acknowledged; to keep it, see `queue_options::keep_finished`
     dead,       ///< will not run again, see `dead_letters`
     other,      ///< a state that another program invented: no claim takes it
+
+    /// Cancelled with `queue::cancel` or `database::cancel_job`.
+    cancelled,
+
+    /// It has ended, and the file no longer knows how. Applies to jobs without a result or a dead
+    /// letter that were enqueued before skein 0.2 first wrote to the file, or before the last
+    /// 10,000 jobs that were cancelled or whose dead letters were removed. If the tables lack
+    /// skein's additions, it applies to all jobs without a result or a dead letter.
+    gone,
+
+    /// No job has had this id yet.
+    unknown,
 };
 
 /// Why an attempt failed.

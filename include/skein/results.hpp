@@ -2,6 +2,7 @@
 
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
+#include <skein/job_info.hpp>
 #include <skein/job_progress.hpp>
 #include <skein/payload.hpp>
 #include <skein/retention.hpp>
@@ -31,58 +32,32 @@ class memory_engine;
 
 namespace skein::inline v0_2 {
 
-/// Options of a saved result.
-struct save_options {
-    /// How long the result is kept, counted from the second of the commit and rounded up to whole
-    /// seconds; more than zero. `std::nullopt`: until it is removed.
-    std::optional<duration> ttl = std::chrono::days{7};
-};
-
-/// How a job died.
-struct job_death {
-    /// Why: the text given to `job::fail` or `job::retry`, "expired", or "max attempts exceeded".
-    /// Absent if another program wrote none, or the dead letter was removed or redriven.
-    std::optional<std::string> last_error;
-    clock::wall_time died_at;
-};
-
-/// How a job has ended.
-enum class job_outcome {
-    /// Acknowledged, or its handler has returned. There may be a result, unless it was removed or
-    /// has expired. A job whose row another program simply deleted counts as done, too.
-    done,
-
-    /// It became a dead letter, which may have been removed or redriven since.
-    dead,
-
-    /// Cancelled with `queue::cancel` or `database::cancel_job`.
-    cancelled,
-
-    /// It has ended, and the file no longer knows how. Applies to jobs without a result or a dead
-    /// letter that were enqueued before skein 0.2 first wrote to the file, or before the last
-    /// 10,000 jobs that were cancelled or whose dead letters were removed. If the tables lack
-    /// skein's additions, it applies to all jobs without a result or a dead letter.
-    gone,
-
-    /// No job has had this id yet.
-    unknown,
-};
-
 /// The end of a job, with its result or its last error.
 struct SKEIN_EXPORT job_end {
-    job_outcome outcome = job_outcome::unknown;
+    /// How the job has ended:
+    /// - `finished`: it was acknowledged, or its handler has returned. There may be a result,
+    ///   unless it was removed or has expired. A job whose row another program simply deleted
+    ///   counts as finished, too.
+    /// - `dead`: it became a dead letter, which may have been removed or redriven since.
+    /// - `cancelled`, `gone` or `unknown`: see `job_state`.
+    job_state state = job_state::unknown;
 
-    /// The result as it was saved, byte for byte. A job that has a result counts as done, without a
-    /// check for a dead letter.
+    /// The result as it was saved, byte for byte. A job that has a result counts as finished,
+    /// without a check for a dead letter.
     std::optional<std::string> result;
 
-    /// Present if the outcome is `dead`.
-    std::optional<job_death> death;
+    /// Why a dead job died: the text given to `job::fail` or `job::retry`, "expired", or "max
+    /// attempts exceeded". Absent if another program wrote none, or the dead letter was removed or
+    /// redriven.
+    std::optional<std::string> last_error;
+
+    /// When it died. Present if the state is `dead`.
+    std::optional<clock::wall_time> died_at;
 
     /// Decodes the result with `payload_codec<Value>` (see <skein/json.hpp>).
     ///
     /// Throws: what the codec throws; `errc::invalid_payload` when there is no result. Its text
-    /// gives the outcome, with the last error of a dead job.
+    /// gives the state, with the last error of a dead job.
     template <class Value>
     [[nodiscard]] Value value() const
     {
@@ -99,15 +74,15 @@ private:
 ///     auto finish = [&](skein::transaction& tx) {
 ///         const bool is_ours = job.ack(tx);
 ///         if (is_ours) {
-///             results.save(tx, job.id(), R"({"pages":3})", {.ttl = 1h});
+///             results.save(tx, job.id(), R"({"pages":3})", 1h);
 ///         }
 ///         return is_ours;
 ///     };
 ///     const bool is_ours = co_await db.transaction(finish);
 ///
-/// Times are whole seconds of the wall clock. A result is kept for 7 days unless
-/// `save_options::ttl` says otherwise. Each save also removes up to two expired results, so the
-/// file does not grow forever; `prune` and `database::maintain` remove more at once.
+/// Times are whole seconds of the wall clock. A result is kept for 7 days unless the `ttl` of
+/// `save` says otherwise. Each save also removes up to two expired results, so the file does not
+/// grow forever; `prune` and `database::maintain` remove more at once.
 ///
 /// A handle: cheap to copy, reference-counted, safe from any thread and executor. Made by
 /// `database::results`; a moved-from one may only be assigned to or destroyed.
@@ -120,16 +95,19 @@ public:
     /// `job_id`: any number, even without such a job. Nothing checks who holds the job: a worker
     /// that may have overrun its lease should save as shown above.
     /// `text`: a value, or JSON text of any kind, as for `queue::enqueue`.
+    /// `ttl`: how long the result is kept, counted from the second of the commit and rounded up to
+    /// whole seconds; more than zero. `std::nullopt`, and so also `{}`: until it is removed.
     /// Throws: `errc::invalid_payload`, `errc::payload_too_large`, and `errc::invalid_argument` for
     /// a `ttl` of zero or less, from the call itself.
     [[nodiscard]] asio::awaitable<void> save(std::int64_t job_id, const awaited_payload& text,
-                                             save_options options = {}) const;
+                                             std::optional<duration> ttl = std::chrono::days{
+                                                 7}) const;
 
     /// Saves a result if and when the transaction commits.
     ///
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     void save(transaction& tx, std::int64_t job_id, const new_payload& text,
-              save_options options = {}) const;
+              std::optional<duration> ttl = std::chrono::days{7}) const;
 
     /// Reads the current result of a job. Only reads; creates no tables. Does not check whether the
     /// job still runs, see `wait`.

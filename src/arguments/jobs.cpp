@@ -40,6 +40,9 @@ rules::job_state stored_state(job_state state)
     case job_state::finished:
     case job_state::dead:
     case job_state::other:
+    case job_state::cancelled:
+    case job_state::gone:
+    case job_state::unknown:
         break;
     }
     throw error(errc::invalid_argument,

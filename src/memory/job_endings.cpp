@@ -262,22 +262,23 @@ std::optional<job_end> kept_jobs::find_end(std::int64_t id, std::int64_t now) co
     job_end end;
     end.result = results.get(id, now);
     if (end.result) {
-        end.outcome = job_outcome::done;
+        end.state = job_state::finished;
         return end;
     }
     if (live_.contains(id)) {
         return std::nullopt;
     }
     if (const auto letter = dead_.find(id); letter != dead_.end()) {
-        end.outcome = job_outcome::dead;
-        end.death = {letter->second.last_error, runtime::from_seconds(letter->second.ended_at)};
+        end.state = job_state::dead;
+        end.last_error = letter->second.last_error;
+        end.died_at = runtime::from_seconds(letter->second.ended_at);
     } else if (const auto died = died_.find(id); died != died_.end()) {
-        end.outcome = job_outcome::dead;
-        end.death = {std::nullopt, runtime::from_seconds(died->second)};
+        end.state = job_state::dead;
+        end.died_at = runtime::from_seconds(died->second);
     } else if (cancelled_.contains(id)) {
-        end.outcome = job_outcome::cancelled;
+        end.state = job_state::cancelled;
     } else {
-        end.outcome = id >= 1 && id <= last_id_ ? job_outcome::done : job_outcome::unknown;
+        end.state = id >= 1 && id <= last_id_ ? job_state::finished : job_state::unknown;
     }
     return end;
 }

@@ -13,15 +13,15 @@ namespace skein::text {
 
 [[nodiscard]] inline std::string_view name_of(job_state state)
 {
-    constexpr std::array<std::string_view, 6> names{"pending",  "scheduled", "processing",
-                                                    "finished", "dead",      "other"};
+    constexpr std::array<std::string_view, 9> names{"pending",   "scheduled", "processing",
+                                                    "finished",  "dead",      "other",
+                                                    "cancelled", "gone",      "unknown"};
     return names.at(static_cast<std::size_t>(state));
 }
 
-[[nodiscard]] inline std::string_view name_of(job_outcome outcome)
+[[nodiscard]] inline std::string_view name_of(const job_end& end)
 {
-    constexpr std::array<std::string_view, 5> names{"done", "dead", "cancelled", "gone", "unknown"};
-    return names.at(static_cast<std::size_t>(outcome));
+    return end.state == job_state::finished ? "done" : name_of(end.state);
 }
 
 /// As the level of a finding is printed.

@@ -58,9 +58,7 @@ TEST_F(Crowd, OfKeysWithLimitsSlowsNoJob)
 TEST_F(Crowd, OfExpiredResultsSlowsNoResult)
 {
     const skein::results kept = engine().results();
-    const auto add = [&](const std::string& id) {
-        return kept.save(std::stoi(id), "1", {.ttl = 1s});
-    };
+    const auto add = [&](const std::string& id) { return kept.save(std::stoi(id), "1", 1s); };
     expect_flat(add, [&] {
         run(kept.save(1'000'000, "1"));
         EXPECT_TRUE(run(kept.get(1'000'000)));

@@ -54,7 +54,7 @@ public:
         run(jobs_.enqueue("6", {.delay = 900s, .unique = {.key = "u", .period = 900s}}));
         static_cast<void>(run(jobs_.claim({.visibility = 900s})).detach());
         EXPECT_TRUE(run(run(jobs_.claim()).fail("no")));
-        run(db_.database().results().save(99, "1", {.ttl = 900s}));
+        run(db_.database().results().save(99, "1", 900s));
         for (const char* each : {"a", "b", "c"}) {
             run(messages_.publish(each, "1"));
         }

@@ -62,7 +62,7 @@ TEST_F(Values, AreTakenByWhatIsAwaited)
     EXPECT_TRUE(db_.run(jobs_.change(job, second_, {.priority = 2})));
     EXPECT_EQ(count(2), "1 jobs, 0 messages, 0 events, 0 notifications");
 
-    db_.run(results_.save(job, first_, {.ttl = 1h}));
+    db_.run(results_.save(job, first_, 1h));
     EXPECT_EQ(db_.run(results_.get(job)), R"({"id":1})");
 
     db_.run(schedules_.add("s", "q", "@daily", first_));

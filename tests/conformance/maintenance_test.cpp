@@ -50,8 +50,8 @@ TYPED_TEST_SUITE(Maintenance, conformance::lasting_engines, conformance::engine_
 TYPED_TEST(Maintenance, RemovesByDefaultWhatNobodyCanMiss)
 {
     const results kept = this->engine().results();
-    this->run(kept.save(1000, "1", {.ttl = 10s}));
-    this->run(kept.save(1001, "1", {.ttl = std::nullopt}));
+    this->run(kept.save(1000, "1", 10s));
+    this->run(kept.save(1001, "1", std::nullopt));
     const queue keeping = this->engine().queue("q", {.keep_finished = 10s});
     this->run(keeping.enqueue("1", {.unique = {.key = "u", .period = 10s}}));
     EXPECT_TRUE(this->run(this->run(keeping.claim()).ack()));

@@ -18,8 +18,8 @@ TYPED_TEST_SUITE(Results, conformance::engines, conformance::engine_names);
 TYPED_TEST(Results, AreKeptForTheirTime)
 {
     EXPECT_EQ(this->run(this->results_.get(7)), std::nullopt);
-    this->run(this->results_.save(7, "1", {.ttl = 10s}));
-    this->run(this->results_.save(8, "2", {.ttl = std::nullopt}));
+    this->run(this->results_.save(7, "1", 10s));
+    this->run(this->results_.save(8, "2", std::nullopt));
     EXPECT_EQ(this->run(this->results_.get(7)), "1");
     this->advance(10s);
     EXPECT_EQ(this->run(this->results_.get(7)), std::nullopt);
@@ -48,29 +48,29 @@ TYPED_TEST(Results, AreWaitedFor)
     EXPECT_FALSE(waiting.is_done());
     this->run(this->results_.save(id, R"({"pages":3})"));
     const job_end end = waiting.result();
-    EXPECT_EQ(end.outcome, job_outcome::done);
+    EXPECT_EQ(end.state, job_state::finished);
     EXPECT_EQ(end.result, R"({"pages":3})");
 }
 
 TYPED_TEST(Results, TellHowAJobHasEnded)
 {
     const auto outcome_of = [this](std::int64_t id) {
-        return this->run(this->results_.wait(id)).outcome;
+        return this->run(this->results_.wait(id)).state;
     };
-    EXPECT_EQ(outcome_of(1), job_outcome::unknown);
+    EXPECT_EQ(outcome_of(1), job_state::unknown);
     const std::int64_t done = this->enqueue();
     EXPECT_EQ(this->serve().size(), 1U);
     const std::int64_t dead = this->enqueue();
     EXPECT_TRUE(this->run(this->claim().fail("why")));
     const std::int64_t cancelled = this->enqueue();
     EXPECT_TRUE(this->run(this->queue_.cancel(cancelled)));
-    EXPECT_EQ(outcome_of(done), job_outcome::done);
-    EXPECT_EQ(outcome_of(cancelled), job_outcome::cancelled);
-    EXPECT_EQ(this->run(this->results_.wait(dead)).death->last_error, "why");
+    EXPECT_EQ(outcome_of(done), job_state::finished);
+    EXPECT_EQ(outcome_of(cancelled), job_state::cancelled);
+    EXPECT_EQ(this->run(this->results_.wait(dead)).last_error, "why");
     EXPECT_EQ(this->run(this->queue_.dead_letters().purge_all()), 1U);
     const job_end end = this->run(this->results_.wait(dead));
-    EXPECT_EQ(end.outcome, job_outcome::dead);
-    EXPECT_EQ(end.death->last_error, std::nullopt);
+    EXPECT_EQ(end.state, job_state::dead);
+    EXPECT_EQ(end.last_error, std::nullopt);
 }
 
 TYPED_TEST(Results, TellThatTimeHasEndedAJobThatNobodyClaims)
@@ -80,7 +80,7 @@ TYPED_TEST(Results, TellThatTimeHasEndedAJobThatNobodyClaims)
     this->advance(89s);
     EXPECT_FALSE(waiting.is_done());
     this->advance(1s);
-    EXPECT_EQ(waiting.result().death->last_error, "expired");
+    EXPECT_EQ(waiting.result().last_error, "expired");
 }
 
 TYPED_TEST(Results, TellTheProgressOfAJob)

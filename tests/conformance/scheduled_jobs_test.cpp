@@ -202,17 +202,17 @@ protected:
     }
 
     /// How the last jobs of both have ended.
-    job_outcome outcome()
+    job_state outcome()
     {
         const schedule own = last("own");
         const schedule shared = last("shared");
         EXPECT_TRUE(own.last_job_end && shared.last_job_end);
         EXPECT_FALSE(own.is_last_job_running || shared.is_last_job_running);
         if (!own.last_job_end || !shared.last_job_end) {
-            return job_outcome::unknown;
+            return job_state::unknown;
         }
-        EXPECT_EQ(own.last_job_end->outcome, shared.last_job_end->outcome);
-        return own.last_job_end->outcome;
+        EXPECT_EQ(own.last_job_end->state, shared.last_job_end->state);
+        return own.last_job_end->state;
     }
 
     std::vector<job> claim_both()
@@ -250,7 +250,7 @@ TYPED_TEST(LastJob, WaitsRunsAndIsDone)
     for (job& each : claimed) {
         EXPECT_TRUE(this->run(each.ack()));
     }
-    EXPECT_EQ(this->outcome(), job_outcome::done);
+    EXPECT_EQ(this->outcome(), job_state::finished);
     EXPECT_EQ(this->last("own").last_job_at, at(110));
     EXPECT_EQ(this->last("shared").last_job_at, at(110));
 }
@@ -262,9 +262,9 @@ TYPED_TEST(LastJob, IsDeadWithItsError)
     for (job& each : this->claim_both()) {
         EXPECT_TRUE(this->run(each.fail("no paper")));
     }
-    EXPECT_EQ(this->outcome(), job_outcome::dead);
-    EXPECT_EQ(this->last("own").last_job_end->death->last_error, "no paper");
-    EXPECT_EQ(this->last("shared").last_job_end->death->last_error, "no paper");
+    EXPECT_EQ(this->outcome(), job_state::dead);
+    EXPECT_EQ(this->last("own").last_job_end->last_error, "no paper");
+    EXPECT_EQ(this->last("shared").last_job_end->last_error, "no paper");
 }
 
 TYPED_TEST(LastJob, IsDeadFromTheSecondInWhichItExpires)
@@ -276,9 +276,9 @@ TYPED_TEST(LastJob, IsDeadFromTheSecondInWhichItExpires)
     this->run(this->scheduler_.pause("own"));
     this->run(this->scheduler_.pause("shared"));
     this->advance(1h);
-    EXPECT_EQ(this->outcome(), job_outcome::dead);
-    EXPECT_EQ(this->last("own").last_job_end->death->last_error, "expired");
-    EXPECT_EQ(this->last("own").last_job_end->death->died_at, at(3710));
+    EXPECT_EQ(this->outcome(), job_state::dead);
+    EXPECT_EQ(this->last("own").last_job_end->last_error, "expired");
+    EXPECT_EQ(this->last("own").last_job_end->died_at, at(3710));
 }
 
 TYPED_TEST(LastJob, OfLaterMomentsReplacesTheEarlierOne)

@@ -237,7 +237,7 @@ answer end_of_job(session& with, words given)
     const skein::results results = with.database.results();
     const skein::job_end end = co_await results.wait(given.number());
     co_return end.result ? *end.result
-    : end.death          ? "dead: " + end.death->last_error.value_or("")
+    : end.died_at        ? "dead: " + end.last_error.value_or("")
                          : "gone";
 }
 

@@ -75,7 +75,7 @@ TEST_P(FaultyNetwork, StopsNoWorker)
             return skein::run(db.queue(name), handler, options, stop);
         });
         const std::int64_t id = sync_wait(db_.queue(name).enqueue("1", {.max_attempts = 99})).id;
-        EXPECT_EQ(sync_wait(db_.results().wait(id)).outcome, skein::job_outcome::done);
+        EXPECT_EQ(sync_wait(db_.results().wait(id)).state, skein::job_state::finished);
         worker.request_stop();
         sync_wait(worker.join());
     });

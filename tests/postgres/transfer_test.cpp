@@ -127,9 +127,9 @@ TEST_F(PostgresTransfer, KeepsHowJobsHaveEnded)
         const queue work = db.queue("q");
         EXPECT_EQ(sync_wait(db.results().get(1)), "[1]");
         EXPECT_EQ(sync_wait(work.find(1))->state, job_state::finished);
-        EXPECT_EQ(sync_wait(db.results().wait(2)).death->last_error, "broken");
-        EXPECT_EQ(sync_wait(db.results().wait(3)).outcome, job_outcome::cancelled);
-        EXPECT_EQ(sync_wait(db.results().wait(4)).outcome, job_outcome::unknown);
+        EXPECT_EQ(sync_wait(db.results().wait(2)).last_error, "broken");
+        EXPECT_EQ(sync_wait(db.results().wait(3)).state, job_state::cancelled);
+        EXPECT_EQ(sync_wait(db.results().wait(4)).state, job_state::unknown);
         EXPECT_EQ(sync_wait(work.dead_letters().redrive(2)), 4);
         job again = sync_wait(work.claim());
         EXPECT_EQ(again.payload(), "2");

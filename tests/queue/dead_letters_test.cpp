@@ -314,7 +314,7 @@ TEST_F(DeadLetters, GiveTheirNumberToAJobThatDiesWithIt)
     EXPECT_EQ(state_of(expired), "dead: expired");
     EXPECT_EQ(state_of(failed), "dead: no route");
     EXPECT_EQ(state_of(retried), "dead: max attempts exceeded");
-    EXPECT_EQ(waiting.result().death->last_error, "max attempts exceeded");
+    EXPECT_EQ(waiting.result().last_error, "max attempts exceeded");
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead WHERE last_error = 'old'"), "4");
 
     const std::int64_t next = enqueue();

@@ -136,9 +136,9 @@ TEST_F(FinishedJobs, AreDoneForThoseWhoWaitForThem)
     auto wait = db_.start(db_.database().results().wait(id));
     job held = claim_kept();
     EXPECT_TRUE(db_.run(held.ack()));
-    EXPECT_EQ(wait.result().outcome, job_outcome::done);
+    EXPECT_EQ(wait.result().state, job_state::finished);
     other_.sql("DELETE FROM _skein_removed_jobs"); // nothing else is known
-    EXPECT_EQ(db_.run(db_.database().results().wait(id)).outcome, job_outcome::done);
+    EXPECT_EQ(db_.run(db_.database().results().wait(id)).state, job_state::finished);
 }
 
 TEST_F(FinishedJobs, AreKeptOnlyThroughHandlesThatSaySo)

@@ -71,8 +71,8 @@ TEST_F(KilledInItsLastAttempt, AJobDiesAndItsScheduleGoesOn)
     worker->kill();
 
     const std::optional<job_end> end = waiting.get();
-    ASSERT_TRUE(end && end->death);
-    EXPECT_EQ(end->death->last_error, "max attempts exceeded");
+    ASSERT_TRUE(end && end->died_at);
+    EXPECT_EQ(end->last_error, "max attempts exceeded");
     std::future<std::int64_t> next = next_.get_future();
     ASSERT_EQ(next.wait_for(patience), std::future_status::ready);
     EXPECT_GT(next.get(), lost);

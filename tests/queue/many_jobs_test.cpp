@@ -120,7 +120,7 @@ TEST_F(ManyJobs, WakeThoseWhoWaitForTheirEnds)
     db_.settle();
     EXPECT_EQ(db_.run(queue_.cancel_many({.payload_contains = "\"a\""})), 1U);
     ASSERT_TRUE(first_end.is_done());
-    EXPECT_EQ(first_end.result().outcome, job_outcome::cancelled);
+    EXPECT_EQ(first_end.result().state, job_state::cancelled);
     EXPECT_FALSE(second_end.is_done());
 }
 

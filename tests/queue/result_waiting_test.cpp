@@ -29,14 +29,14 @@ std::string text_of(const job_end& end)
     if (end.result) {
         return *end.result;
     }
-    switch (end.outcome) {
-    case job_outcome::done:
+    switch (end.state) {
+    case job_state::finished:
         return "done";
-    case job_outcome::dead:
-        return "dead: " + end.death.value().last_error.value_or("NULL");
-    case job_outcome::cancelled:
+    case job_state::dead:
+        return "dead: " + end.last_error.value_or("NULL");
+    case job_state::cancelled:
         return "cancelled";
-    case job_outcome::gone:
+    case job_state::gone:
         return "gone";
     default:
         return "unknown";
@@ -224,10 +224,10 @@ TEST_F(ResultWaiting, EndsWithADeathByFail)
     EXPECT_TRUE(db_.run(held.fail("no such address")));
     ASSERT_TRUE(wait.is_done());
     const job_end end = wait.result();
-    ASSERT_TRUE(end.death);
-    EXPECT_EQ(end.outcome, job_outcome::dead);
-    EXPECT_EQ(end.death->last_error, "no such address");
-    EXPECT_EQ(end.death->died_at, clock::wall_time(103s));
+    ASSERT_TRUE(end.died_at);
+    EXPECT_EQ(end.state, job_state::dead);
+    EXPECT_EQ(end.last_error, "no such address");
+    EXPECT_EQ(end.died_at, clock::wall_time(103s));
 }
 
 TEST_F(ResultWaiting, EndsWithADeathByTheLastRetry)
@@ -282,13 +282,13 @@ TEST_F(ResultWaiting, PrefersAResultToADeath)
     ASSERT_TRUE(wait.is_done());
     const job_end end = wait.result();
     EXPECT_EQ(end.result, "1");
-    EXPECT_FALSE(end.death);
+    EXPECT_FALSE(end.died_at);
 }
 
 TEST_F(ResultWaiting, KnowsNoResultWhoseTimeIsOver)
 {
     const std::int64_t id = enqueue();
-    db_.run(results_.save(id, "1", {.ttl = 10s}));
+    db_.run(results_.save(id, "1", 10s));
     db_.advance(10s);
     auto wait = start_wait(id);
     EXPECT_EQ(outcome(wait), "waits");
@@ -375,8 +375,8 @@ TEST_F(ResultWaiting, WithoutTablesFindsNoJobAndMakesNoTables)
     manual_database empty;
     const plain_connection file(empty.path());
     const auto results = empty.database().results();
-    EXPECT_EQ(empty.run(results.wait(1)).outcome, job_outcome::unknown);
-    EXPECT_EQ(empty.run(results.wait_within(1h, 1))->outcome, job_outcome::unknown);
+    EXPECT_EQ(empty.run(results.wait(1)).state, job_state::unknown);
+    EXPECT_EQ(empty.run(results.wait_within(1h, 1))->state, job_state::unknown);
     EXPECT_EQ(file.value("SELECT count(*) FROM sqlite_schema"), "0");
 
     // In a batch of others, too.

@@ -23,9 +23,10 @@ using ::testing::IsEmpty;
 
 class Results : public support::queue_fixture {
 protected:
-    void save(std::int64_t id, std::string_view text, const save_options& options = {})
+    template <class... Ttl>
+    void save(std::int64_t id, std::string_view text, Ttl... ttl)
     {
-        db_.run(results_.save(id, text, options));
+        db_.run(results_.save(id, text, ttl...));
     }
 
     std::string get(std::int64_t id) { return db_.run(results_.get(id)).value_or("none"); }
@@ -60,9 +61,9 @@ TEST_F(Results, AreKeptByteForByteWhateverJobsThereAre)
 
 TEST_F(Results, TakeThePlaceOfEarlierOnes)
 {
-    save(7, "1", {.ttl = 10s});
+    save(7, "1", 10s);
     db_.advance(5s);
-    save(7, "2", {.ttl = std::nullopt});
+    save(7, "2", std::nullopt);
     db_.advance(100s);
     EXPECT_EQ(get(7), "2");
     EXPECT_EQ(value("SELECT created_at, expires_at FROM _honker_results"), "100|NULL");
@@ -70,7 +71,7 @@ TEST_F(Results, TakeThePlaceOfEarlierOnes)
 
 TEST_F(Results, AreThereUntilTheirTimeIsOver)
 {
-    save(7, "1", {.ttl = 60s});
+    save(7, "1", 60s);
     db_.advance(59s);
     EXPECT_EQ(get(7), "1");
     db_.advance(1s);
@@ -81,7 +82,7 @@ TEST_F(Results, AreThereUntilTheirTimeIsOver)
 TEST_F(Results, AreKeptForAWeekUnlessSomebodySaysOtherwise)
 {
     save(1, "1");
-    save(2, "2", {.ttl = std::nullopt});
+    save(2, "2", std::nullopt);
     db_.advance(7 * 24h - 1s);
     EXPECT_EQ(get(1), "1");
     db_.advance(1s);
@@ -93,10 +94,10 @@ TEST_F(Results, AreKeptForAWeekUnlessSomebodySaysOtherwise)
 TEST_F(Results, WhoseTimeIsOverMakeRoomForNewOnes)
 {
     for (int each = 1; each <= 5; ++each) {
-        save(each, "1", {.ttl = 10s});
+        save(each, "1", 10s);
     }
     db_.advance(10s);
-    save(6, "1", {.ttl = 10s});
+    save(6, "1", 10s);
     EXPECT_THAT(left(), ElementsAre("3", "4", "5", "6"));
     const auto save_more = [&](transaction& tx) { results_.save(tx, 7, "1"); };
     db_.run(db_.database().transaction(save_more));
@@ -121,8 +122,8 @@ TEST_F(Results, CostTheSameToSaveHoweverManyThereAre)
 
 TEST_F(Results, WithTheLongestTimesStayForEver)
 {
-    save(1, "1", {.ttl = std::chrono::years{200}});
-    save(2, "2", {.ttl = std::chrono::seconds::max()});
+    save(1, "1", std::chrono::years{200});
+    save(2, "2", std::chrono::seconds::max());
     EXPECT_THAT(
         other_.sql("SELECT expires_at FROM _honker_results ORDER BY job_id"),
         ElementsAre(std::to_string(100 + std::chrono::seconds(std::chrono::years{200}).count()),
@@ -134,8 +135,7 @@ TEST_F(Results, WithTheLongestTimesStayForEver)
 TEST_F(Results, RefuseTimesThatAreOverAtOnce)
 {
     for (const std::chrono::seconds ttl : {0s, -1s, std::chrono::seconds::min()}) {
-        expect_refused([&] { return results_.save(7, "1", {.ttl = ttl}); }, errc::invalid_argument,
-                       "ttl");
+        expect_refused([&] { return results_.save(7, "1", ttl); }, errc::invalid_argument, "ttl");
     }
 }
 
@@ -191,7 +191,7 @@ TEST_F(Results, AreSavedTogetherWithTheEndOfTheJob)
     const auto finish = [&](transaction& tx) {
         const bool is_ours = claimed.ack(tx);
         if (is_ours) {
-            results_.save(tx, id, "1", {.ttl = 1h});
+            results_.save(tx, id, "1", 1h);
         }
         EXPECT_EQ(results_.get(tx, id), "1");
         return is_ours;
@@ -216,7 +216,7 @@ TEST_F(Results, RefuseATransactionOfAnotherDatabaseAndMisuseInTheirOwn)
     manual_database elsewhere;
     const auto foreign = [&](transaction& tx) { results_.save(tx, 7, "1"); };
     const auto look = [&](transaction& tx) { static_cast<void>(results_.get(tx, 7)); };
-    const auto misuse = [&](transaction& tx) { results_.save(tx, 7, "1", {.ttl = 0s}); };
+    const auto misuse = [&](transaction& tx) { results_.save(tx, 7, "1", 0s); };
     expect_refused(
         [&] {
             elsewhere.run(elsewhere.database().transaction(foreign));
@@ -259,8 +259,8 @@ TEST_F(Results, AreReadWithoutTheWriteLock)
 
 TEST_F(Results, ArePrunedWhenTheirTimeIsOver)
 {
-    save(1, "1", {.ttl = 10s});
-    save(2, "2", {.ttl = 20s});
+    save(1, "1", 10s);
+    save(2, "2", 20s);
     save(3, "3");
     EXPECT_EQ(db_.run(results_.prune()), 0U);
     db_.advance(10s);

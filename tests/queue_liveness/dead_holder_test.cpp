@@ -48,7 +48,7 @@ protected:
     static std::string error_of(support::operation<job_end>& wait)
     {
         const job_end end = wait.result();
-        return end.death ? end.death->last_error.value_or("NULL") : "it is not dead";
+        return end.died_at ? end.last_error.value_or("NULL") : "it is not dead";
     }
 
     static constexpr unique_options to_the_end{.key = "k", .holds_while_running = true};
@@ -100,12 +100,12 @@ TEST_F(DeadHolder, EndsTheWaitForItsResult)
     EXPECT_FALSE(second.is_done());
     db_.advance(1s);
     ASSERT_TRUE(second.is_done());
-    EXPECT_EQ(second.result().death->last_error, "expired");
+    EXPECT_EQ(second.result().last_error, "expired");
     db_.advance(20s);
     EXPECT_FALSE(first.is_done());
     db_.advance(1s);
     ASSERT_TRUE(first.is_done());
-    EXPECT_EQ(first.result().death->last_error, "max attempts exceeded");
+    EXPECT_EQ(first.result().last_error, "max attempts exceeded");
 }
 
 TEST_F(DeadHolder, IsWaitedForAsLongAsItsLeaseIsExtended)
@@ -120,7 +120,7 @@ TEST_F(DeadHolder, IsWaitedForAsLongAsItsLeaseIsExtended)
     EXPECT_FALSE(waiting.is_done());
     EXPECT_TRUE(db_.run(running.ack()));
     ASSERT_TRUE(waiting.is_done());
-    EXPECT_EQ(waiting.result().outcome, job_outcome::done);
+    EXPECT_EQ(waiting.result().state, job_state::finished);
 }
 
 TEST_F(DeadHolder, EndsTheWaitForItsResultThoughNobodyClaims)
@@ -166,7 +166,7 @@ TEST_F(DeadHolder, EndsAWaitThatComesLate)
     db_.advance(31s);
     const std::optional<job_end> end = db_.run(db_.database().results().wait_within(0s, lost));
     ASSERT_TRUE(end);
-    EXPECT_EQ(end->outcome, job_outcome::dead);
+    EXPECT_EQ(end->state, job_state::dead);
 }
 
 TEST_F(DeadHolder, EndsTheWaitOnceItsDeadLetterCanBeWritten)

@@ -138,7 +138,7 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     const reading value{owned};
     co_await queue.publish("g", value, {.priority = 1});
     co_await database.queue("q").enqueue(value, {.priority = 1});
-    co_await database.results().save(7, value, {.ttl = std::chrono::hours{1}});
+    co_await database.results().save(7, value, std::chrono::hours{1});
     co_await database.stream("t").publish(value, {.key = "key"});
     const auto sink = [owned](std::string_view,
                               const skein::stream_event&) -> asio::awaitable<void> { co_return; };

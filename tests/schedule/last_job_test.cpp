@@ -62,7 +62,7 @@ TEST_F(LastJob, OfSkeinZeroPointOneIsFoundByItsNumber)
     EXPECT_FALSE(last("own").last_job_end);
     EXPECT_TRUE(last("own").last_job_at) << "the job is still there to tell";
     EXPECT_TRUE(db_.run(db_.run(queue_.try_claim())->ack()));
-    EXPECT_EQ(last("own").last_job_end->outcome, job_outcome::done);
+    EXPECT_EQ(last("own").last_job_end->state, job_state::finished);
     EXPECT_FALSE(last("own").last_job_at);
 }
 

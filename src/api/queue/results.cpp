@@ -20,33 +20,31 @@ namespace {
 
 /// Throws `errc::invalid_argument`, `errc::invalid_payload` and `errc::payload_too_large`.
 runtime::request<void> saving(const port::results& where, std::int64_t job_id,
-                              std::string_view text, const save_options& options)
+                              std::string_view text, std::optional<duration> ttl)
 {
     constexpr std::int64_t for_ever = 0;
-    const std::int64_t ttl =
-        options.ttl ? arguments::checked_seconds("ttl", *options.ttl,
-                                                 arguments::accepted_length::more_than_zero)
-                    : for_ever;
+    const std::int64_t seconds =
+        ttl ? arguments::checked_seconds("ttl", *ttl, arguments::accepted_length::more_than_zero)
+            : for_ever;
     arguments::require_room(*where.engine(), text);
     arguments::checked([&] { rules::require_json(text); });
-    return where.save(job_id, std::string(text), ttl);
+    return where.save(job_id, std::string(text), seconds);
 }
 
 std::string what_became_of(const job_end& end)
 {
-    switch (end.outcome) {
-    case job_outcome::done:
+    switch (end.state) {
+    case job_state::finished:
         return "is done without one";
-    case job_outcome::dead:
-        return "has died: " + (end.death ? end.death->last_error.value_or("") : "");
-    case job_outcome::cancelled:
+    case job_state::dead:
+        return "has died: " + end.last_error.value_or("");
+    case job_state::cancelled:
         return "was cancelled";
-    case job_outcome::gone:
+    case job_state::gone:
         return "is gone";
-    case job_outcome::unknown:
-        break;
+    default:
+        return "has never been there";
     }
-    return "has never been there";
 }
 
 asio::awaitable<job_end> expect_end(asio::awaitable<std::optional<job_end>> wait)
@@ -68,16 +66,16 @@ const std::string& job_end::required_result() const
 results::results(std::shared_ptr<const port::results> state) noexcept : state_(std::move(state)) {}
 
 asio::awaitable<void> results::save(std::int64_t job_id, const awaited_payload& text,
-                                    save_options options) const
+                                    std::optional<duration> ttl) const
 {
     state_->engine()->require_outside_callback("save(tx, job_id, text)");
-    return runtime::await_request(state_->engine(), saving(*state_, job_id, text.text(), options));
+    return runtime::await_request(state_->engine(), saving(*state_, job_id, text.text(), ttl));
 }
 
 void results::save(transaction& tx, std::int64_t job_id, const new_payload& text,
-                   save_options options) const
+                   std::optional<duration> ttl) const
 {
-    runtime::run_in(tx.open_, *state_->engine(), saving(*state_, job_id, text.text(), options));
+    runtime::run_in(tx.open_, *state_->engine(), saving(*state_, job_id, text.text(), ttl));
 }
 
 asio::awaitable<std::optional<std::string>> results::get(std::int64_t job_id) const

@@ -17,12 +17,12 @@ struct result_arguments {
 
 void print_end(const output& out, std::int64_t id, const job_end& end)
 {
-    const std::string outcome(text::name_of(end.outcome));
+    const std::string outcome(text::name_of(end));
     if (out.is_json()) {
         json_object object;
         object.add("id", id).add("outcome", outcome);
-        if (end.death) {
-            object.add("error", end.death->last_error);
+        if (end.died_at) {
+            object.add("error", end.last_error);
         }
         if (end.result) {
             object.add_json("result", *end.result);
@@ -30,8 +30,8 @@ void print_end(const output& out, std::int64_t id, const job_end& end)
         out.print(object);
     } else if (end.result) {
         out.print(*end.result);
-    } else if (end.outcome != job_outcome::done) {
-        const std::string reason = end.death ? ": " + end.death->last_error.value_or("") : "";
+    } else if (end.state != job_state::finished) {
+        const std::string reason = end.died_at ? ": " + end.last_error.value_or("") : "";
         std::cerr << "skein: job " + std::to_string(id) + " is " + outcome + reason + '\n';
     }
 }
@@ -45,7 +45,7 @@ asio::awaitable<exit_code> print_result(session here, result_arguments given)
                                               " has not ended. To wait for it: --wait forever");
     }
     print_end(here.out, given.id, *end);
-    co_return end->outcome == job_outcome::done ? exit_code::done : exit_code::nothing;
+    co_return end->state == job_state::finished ? exit_code::done : exit_code::nothing;
 }
 
 } // namespace

@@ -8,21 +8,21 @@ namespace skein::operations {
 
 namespace {
 
-job_outcome public_outcome(store::job_end::kind how)
+job_state state_of_end(store::job_end::kind how)
 {
     switch (how) {
     case store::job_end::kind::done:
-        return job_outcome::done;
+        return job_state::finished;
     case store::job_end::kind::cancelled:
-        return job_outcome::cancelled;
+        return job_state::cancelled;
     case store::job_end::kind::dead:
-        return job_outcome::dead;
+        return job_state::dead;
     case store::job_end::kind::gone:
-        return job_outcome::gone;
+        return job_state::gone;
     case store::job_end::kind::unknown:
         break;
     }
-    return job_outcome::unknown;
+    return job_state::unknown;
 }
 
 } // namespace
@@ -30,11 +30,11 @@ job_outcome public_outcome(store::job_end::kind how)
 job_end public_end(store::job_end found)
 {
     job_end end;
-    end.outcome = public_outcome(found.how);
+    end.state = state_of_end(found.how);
     end.result = std::move(found.result);
     if (found.death) {
-        end.death = {std::move(found.death->last_error),
-                     runtime::from_seconds(found.death->died_at)};
+        end.last_error = std::move(found.death->last_error);
+        end.died_at = runtime::from_seconds(found.death->died_at);
     }
     return end;
 }

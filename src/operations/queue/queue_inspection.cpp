@@ -23,6 +23,9 @@ rules::job_state stored_state(job_state state) noexcept
     case job_state::finished:
     case job_state::dead:
     case job_state::other:
+    case job_state::cancelled:
+    case job_state::gone:
+    case job_state::unknown:
         break;
     }
     return rules::job_state::pending;

@@ -9,6 +9,8 @@
 
 #include <utility>
 
+#include <array>
+
 namespace skein::postgres {
 
 namespace {
@@ -69,12 +71,15 @@ queue_counts read_queue_counts(const rows& found)
 
 job_end read_end(const rows& found, int first)
 {
+    // In the order of the numbers that the server gives to the ends of jobs.
+    constexpr std::array states{job_state::finished, job_state::dead, job_state::cancelled,
+                                job_state::gone, job_state::unknown};
     job_end end;
-    end.outcome = static_cast<job_outcome>(found.integer(first));
+    end.state = states.at(static_cast<std::size_t>(found.integer(first)));
     end.result = found.optional_text(first + 1);
-    if (end.outcome == job_outcome::dead) {
-        end.death = {found.optional_text(first + 2),
-                     runtime::from_seconds(found.integer(first + 3))};
+    if (end.state == job_state::dead) {
+        end.last_error = found.optional_text(first + 2);
+        end.died_at = runtime::from_seconds(found.integer(first + 3));
     }
     return end;
 }

@@ -3,7 +3,6 @@
 #include "web/pages/jobs.hpp"
 #include "web/pages/selection.hpp"
 
-#include <array>
 #include <optional>
 #include <ranges>
 #include <utility>
@@ -148,21 +147,33 @@ markup description(const visit& at, const known_job& known)
                 headers_of(job));
 }
 
+std::string_view what_became_of(job_state ended)
+{
+    switch (ended) {
+    case job_state::finished:
+        return "It is done.";
+    case job_state::dead:
+        return "It died, and its dead letter was removed or redriven.";
+    case job_state::cancelled:
+        return "It was cancelled.";
+    case job_state::gone:
+        return "It has ended, and the database no longer knows how.";
+    default:
+        return "There has never been such a job.";
+    }
+}
+
 reply ended_page(const visit& at, const known_job& known)
 {
-    constexpr std::array<std::string_view, 5> ends{
-        "It is done.", "It died, and its dead letter was removed or redriven.", "It was cancelled.",
-        "It has ended, and the database no longer knows how.", "There has never been such a job."};
-    const job_outcome outcome = known.end ? known.end->outcome : job_outcome::unknown;
+    const job_state state = known.end ? known.end->state : job_state::unknown;
     const std::string title = "Job " + std::string(at.asked.query["id"]);
     const markup result = known.end && known.end->result
                               ? html("<h2>Result</h2>{}", payload_block(*known.end->result))
                               : markup();
     return in_frame(at, title,
                     html("<h1>{}</h1><p>{}</p>{}<p>Back to the queue {}</p>", title,
-                         ends.at(static_cast<std::size_t>(outcome)), result,
-                         queue_link(at.asked.query["queue"])),
-                    outcome == job_outcome::unknown ? 404 : 200);
+                         what_became_of(state), result, queue_link(at.asked.query["queue"])),
+                    state == job_state::unknown ? 404 : 200);
 }
 
 asio::awaitable<reply> change_details(visitor at)

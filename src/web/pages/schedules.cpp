@@ -40,7 +40,7 @@ markup outcome_of(const schedule& each)
     }
     const std::string_view state =
         each.last_job_end
-            ? text::name_of(each.last_job_end->outcome)
+            ? text::name_of(*each.last_job_end)
             : text::name_of(each.is_last_job_running ? job_state::processing : job_state::pending);
     return html(R"({} <span class="badge {}">{}</span> {})",
                 job_link(each.queue, *each.last_job_id), state, state, moment(each.last_job_at));
