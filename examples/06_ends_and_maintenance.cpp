@@ -54,7 +54,7 @@ asio::awaitable<void> show_ends(skein::database db)
         const skein::job_end end = co_await results.wait(id);
         std::cout << "job " << id << " is " << text_of(end.state) << '\n';
     }
-    const auto finished = co_await exports.list(skein::job_state::finished);
+    const auto finished = co_await exports.list({.state = skein::job_state::finished});
     for (const skein::job_info& each : finished) {
         std::cout << "finished, and kept for a day: " << each.payload << '\n';
     }

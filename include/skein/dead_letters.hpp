@@ -10,10 +10,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 namespace skein::port {
 class queue;
@@ -23,6 +23,10 @@ namespace skein::inline v0_2 {
 
 /// Selects the dead letters of a queue that meet every given condition.
 struct dead_letter_filter {
+    /// Selects all letters; refused together with a condition. `redrive_many` and `purge_many`
+    /// need either this or a condition, so that a forgotten filter does no harm.
+    bool all = false;
+
     /// Died before this moment.
     std::optional<clock::wall_time> died_before = {};
 
@@ -37,17 +41,10 @@ struct dead_letter_filter {
 
     /// A part of the payload as stored, byte for byte. Not empty.
     std::optional<std::string_view> payload_contains = {};
-};
 
-/// The order of a list of dead letters, by the time of death.
-enum class dead_letter_order { oldest_first, newest_first };
-
-/// The id of a dead letter, and that of the job made from it.
-struct redriven_job {
-    std::int64_t dead_id = 0;
-    std::int64_t job_id = 0;
-
-    friend bool operator==(const redriven_job&, const redriven_job&) = default;
+    /// Whether `list` begins with the letter that died last. It is no condition; `redrive_many` and
+    /// `purge_many` refuse it.
+    bool newest_first = false;
 };
 
 /// The dead letters of one queue: jobs that will not run again, because they were tried too often,
@@ -69,20 +66,19 @@ struct redriven_job {
 /// applies here.
 class SKEIN_EXPORT dead_letters {
 public:
-    /// Finds a dead letter.
+    /// Finds a dead letter. Unlike `queue::find`, it also finds one whose id a live job has again.
     ///
     /// Returns: nothing when the queue has no such letter, even if there is such a job.
     [[nodiscard]] asio::awaitable<std::optional<job_info>> find(std::int64_t id) const;
 
-    /// Lists a page of the letters that match a filter; by default all.
+    /// Lists a page of the letters that match a filter; by default all, the oldest first.
     ///
     /// Returns: a page; see `list_page` for reading all of them. Each letter that stays comes once.
     /// If another program wrote a letter's time of death as text, the letter counts as the newest.
-    /// Throws: `errc::invalid_argument` for a limit of zero, and for an empty text that a letter
-    /// should contain.
-    [[nodiscard]] asio::awaitable<list_page<job_info>>
-    list(dead_letter_filter filter = {}, list_options options = {},
-         dead_letter_order order = dead_letter_order::oldest_first) const;
+    /// Throws: `errc::invalid_argument` for a limit of zero, for an empty text that a letter should
+    /// contain, and for `all` together with a condition.
+    [[nodiscard]] asio::awaitable<list_page<job_info>> list(dead_letter_filter filter = {},
+                                                            list_options options = {}) const;
 
     /// Makes a new job from a letter, and removes the letter. The job is due at once and never
     /// expires. It has the old job's payload, priority, headers, checkpoint, errors, limit per key
@@ -98,26 +94,27 @@ public:
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] std::optional<std::int64_t> redrive(transaction& tx, std::int64_t id) const;
 
-    /// Redrives the letters that match a filter, or all, in slices. Among equal priorities, the
+    /// Redrives the letters that match a filter, in slices. Among equal priorities, the
     /// oldest is claimed first.
     ///
-    /// Returns: the ids of the letters and their new jobs, in the order of death.
-    /// Throws: `errc::invalid_argument` for a filter without any condition: use `redrive_all`.
-    [[nodiscard]] asio::awaitable<std::vector<redriven_job>>
+    /// Returns: for the id of each letter, the id of its new job. The new ids rise in the order of
+    /// death.
+    /// Throws: `errc::invalid_argument` as `list`, for `newest_first`, and for a filter without any
+    /// condition: write `{.all = true}`.
+    [[nodiscard]] asio::awaitable<std::map<std::int64_t, std::int64_t>>
     redrive_many(dead_letter_filter filter) const;
-    [[nodiscard]] asio::awaitable<std::vector<redriven_job>> redrive_all() const;
 
     /// Removes a letter for good.
     ///
     /// Returns: false when the queue has no such letter, or no longer.
     [[nodiscard]] asio::awaitable<bool> purge(std::int64_t id) const;
 
-    /// Removes the letters that match a filter, or all, for good, in slices.
+    /// Removes the letters that match a filter, for good, in slices.
     ///
     /// Returns: how many were removed.
-    /// Throws: `errc::invalid_argument` for a filter without any condition: use `purge_all`.
+    /// Throws: `errc::invalid_argument` as `list`, for `newest_first`, and for a filter without any
+    /// condition: write `{.all = true}`.
     [[nodiscard]] asio::awaitable<std::size_t> purge_many(dead_letter_filter filter) const;
-    [[nodiscard]] asio::awaitable<std::size_t> purge_all() const;
 
     /// Removes letters that are too old or too many, in slices. Call it now and then, or use
     /// `database::maintain`.

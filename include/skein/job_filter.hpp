@@ -13,6 +13,10 @@ namespace skein::inline v0_2 {
 ///
 ///     co_await queue.cancel_many({.concurrency_key = "customer 7", .created_before = yesterday});
 struct job_filter {
+    /// Selects all live jobs; refused together with a condition. `cancel_many` and `change_many`
+    /// need either this or a condition, so that a forgotten filter does no harm.
+    bool all = false;
+
     /// `pending`, `scheduled` or `processing`. Absent: all three.
     std::optional<job_state> state = {};
 

@@ -10,10 +10,6 @@
 #include <string>
 #include <vector>
 
-namespace skein::port {
-struct job_info_access;
-}
-
 namespace skein::inline v0_2 {
 
 /// The state of a job. Only a `job_end` has one of the last three.
@@ -87,14 +83,9 @@ struct job_info {
     std::optional<std::string> last_error; ///< absent: none was given
     std::optional<clock::wall_time> died_at;
 
-    /// Returns its position in the list that it is from: a page that is read after it begins with
+    /// Its position in the list that it is from: a page that is read after it begins with
     /// the next job, whatever has happened to this one since. See `list_options::after`.
-    [[nodiscard]] const std::string& cursor() const noexcept { return cursor_; }
-
-private:
-    friend struct port::job_info_access;
-
-    std::string cursor_;
+    std::string cursor;
 };
 
 /// How many jobs a queue has, by state. Jobs in states that another program invented do not count.

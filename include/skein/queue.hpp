@@ -15,7 +15,6 @@
 #include <asio/awaitable.hpp>
 
 #include <chrono>
-#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -233,18 +232,11 @@ public:
     /// a fractional priority, it is listed with the whole number below; one with a text comes
     /// first.
     /// Throws: `errc::invalid_argument` for a limit of zero, for an empty text that a payload
-    /// should contain, and for other states: `dead_letters` lists dead jobs.
+    /// should contain, for `all` together with a condition, and for other states: `dead_letters`
+    /// lists dead jobs.
     /// Cost: that of the page, however many jobs there are.
     [[nodiscard]] asio::awaitable<list_page<job_info>> list(job_filter filter = {},
                                                             list_options options = {}) const;
-
-    /// Lists a page of all jobs in one state. (A template, so that `{}` is always a filter.)
-    template <std::same_as<job_state> State>
-    [[nodiscard]] asio::awaitable<list_page<job_info>> list(State state,
-                                                            list_options options = {}) const
-    {
-        return list(job_filter{.state = state}, options);
-    }
 
     /// Counts the queue's jobs by state.
     ///
@@ -274,14 +266,13 @@ public:
     /// are left alone.
     ///
     /// Returns: how many were cancelled.
-    /// Throws: `errc::invalid_argument` as `list`, and for a filter without any condition: use
-    /// `cancel_all`.
+    /// Throws: `errc::invalid_argument` as `list`, and for a filter without any condition: write
+    /// `{.all = true}`.
     /// Cancellation, errors: also between two slices. Earlier slices stay cancelled; their number
     /// is lost.
     /// Cost: checks each live job of the file, in slices of at most 500, each its own commit: other
     /// operations and processes get in between.
     [[nodiscard]] asio::awaitable<std::size_t> cancel_many(job_filter filter) const;
-    [[nodiscard]] asio::awaitable<std::size_t> cancel_all() const;
 
     /// Changes a job that waits to be claimed, whether due or not, held or not. A job whose lease
     /// has lapsed counts as waiting: its late worker can then no longer finish it.
@@ -306,7 +297,6 @@ public:
     /// Cancellation, errors, cost: as `cancel_many`.
     [[nodiscard]] asio::awaitable<std::size_t> change_many(job_filter filter,
                                                            job_change changes) const;
-    [[nodiscard]] asio::awaitable<std::size_t> change_all(job_change changes) const;
 
     /// Asks the worker that holds a job to stop. The worker learns of it at its next heartbeat (see
     /// `job::stop_requested`; `run` then cancels the handler) and may still finish the job as it

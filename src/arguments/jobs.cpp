@@ -56,6 +56,24 @@ std::optional<std::int64_t> seconds_of(const std::optional<clock::wall_time>& ti
     return time ? std::optional(runtime::to_seconds_or_later(*time)) : std::nullopt;
 }
 
+template <class Given, class Checked>
+void require_all_alone(const Given& filter, const Checked& wanted)
+{
+    if (filter.all && !wanted.selects_all()) {
+        throw error(errc::invalid_argument,
+                    "all: given with a condition; either of them is accepted");
+    }
+}
+
+template <class Given, class Checked>
+void require_all_or_condition(const Given& filter, const Checked& wanted)
+{
+    if (!filter.all && wanted.selects_all()) {
+        throw error(errc::invalid_argument, "filter: has no condition; at least one is accepted. "
+                                            "For all of them, write {.all = true}");
+    }
+}
+
 port::job_ending ending(verb what, std::int64_t seconds = 0, std::string_view error = {})
 {
     port::job_ending how;
@@ -215,6 +233,7 @@ port::job_filter checked_filter(const port::queue& of, const job_filter& filter)
     if (filter.state) {
         wanted.numbers.state = stored_state(*filter.state);
     }
+    require_all_alone(filter, wanted);
     return wanted;
 }
 
@@ -226,16 +245,27 @@ port::letter_filter checked_filter(const port::queue& of, const dead_letter_filt
     wanted.last_error = owned_condition(*of.engine(), "last_error", filter.last_error);
     wanted.error_part = owned_part(*of.engine(), "error_contains", filter.error_contains);
     wanted.payload_part = owned_part(*of.engine(), "payload_contains", filter.payload_contains);
+    wanted.newest_first = filter.newest_first;
+    require_all_alone(filter, wanted);
     return wanted;
 }
 
-void require_condition(bool selects_all, std::string_view all)
+port::job_filter checked_selection(const port::queue& of, const job_filter& filter)
 {
-    if (selects_all) {
-        throw error(errc::invalid_argument,
-                    "filter: has no condition; at least one is accepted, and " + std::string(all) +
-                        " is for all of them");
+    port::job_filter wanted = checked_filter(of, filter);
+    require_all_or_condition(filter, wanted);
+    return wanted;
+}
+
+port::letter_filter checked_selection(const port::queue& of, const dead_letter_filter& filter)
+{
+    if (filter.newest_first) {
+        throw error(errc::invalid_argument, "newest_first: is accepted by list only; many letters "
+                                            "are redriven and purged from the oldest on");
     }
+    port::letter_filter wanted = checked_filter(of, filter);
+    require_all_or_condition(filter, wanted);
+    return wanted;
 }
 
 } // namespace skein::arguments

@@ -56,9 +56,11 @@ void require_no_messages(const claim_options& options);
 [[nodiscard]] port::letter_filter checked_filter(const port::queue& of,
                                                  const dead_letter_filter& filter);
 
-/// For operations on many jobs: a filter without a condition may be a mistake. `all` names the
-/// function that is meant for all jobs.
-void require_condition(bool selects_all, std::string_view all);
+/// The same for operations that change many jobs: there, a filter without a condition may be a
+/// mistake, and must say `all`.
+[[nodiscard]] port::job_filter checked_selection(const port::queue& of, const job_filter& filter);
+[[nodiscard]] port::letter_filter checked_selection(const port::queue& of,
+                                                    const dead_letter_filter& filter);
 
 } // namespace skein::arguments
 

@@ -37,8 +37,10 @@ job_info shown(const kept_job& job)
     }
     info.errors = job.errors;
     info.progress = job.progress;
-    port::job_info_access::set_cursor(
-        info, {.priority = job.priority, .time = job.ended_at, .id = job.id, .state = job.state});
+    info.cursor =
+        port::job_cursor{
+            .priority = job.priority, .time = job.ended_at, .id = job.id, .state = job.state}
+            .text();
     return info;
 }
 
@@ -81,9 +83,7 @@ template <class Order>
 list_page<job_info> page_of(std::vector<job_info> all, const std::optional<port::job_cursor>& after,
                             std::int64_t limit, Order order)
 {
-    const auto place_of = [](const job_info& each) {
-        return *port::job_cursor::from(each.cursor());
-    };
+    const auto place_of = [](const job_info& each) { return *port::job_cursor::from(each.cursor); };
     std::ranges::sort(all, order, place_of);
     list_page<job_info> page;
     for (job_info& each : all) {
@@ -92,7 +92,7 @@ list_page<job_info> page_of(std::vector<job_info> all, const std::optional<port:
         }
         page.push_back(std::move(each));
         if (std::cmp_equal(page.size(), limit)) {
-            page.next = page.back().cursor();
+            page.next = page.back().cursor;
             break;
         }
     }
@@ -117,7 +117,7 @@ job_info kept_jobs::shown_live(const kept_job& job, std::int64_t now) const
 {
     job_info info = shown(job);
     const port::job_cursor place = place_of(job);
-    port::job_info_access::set_cursor(info, place);
+    info.cursor = place.text();
     info.state = place.state;
     info.is_held = is_held(job);
     if (job.expires_at) {
@@ -189,16 +189,16 @@ list_page<job_info> kept_jobs::list_finished(std::string_view queue,
     return page_of(std::move(all), after, limit, ended_first);
 }
 
-list_page<job_info> kept_jobs::list_letters(const rules::dead_letter_filter& filter,
-                                            dead_letter_order order,
+list_page<job_info> kept_jobs::list_letters(std::string_view queue,
+                                            const port::letter_filter& filter,
                                             const std::optional<port::job_cursor>& after,
                                             std::int64_t limit) const
 {
     std::vector<job_info> all;
-    for (const std::int64_t id : select_letters(filter, {}, 0)) {
+    for (const std::int64_t id : select_letters(filter.view(queue), {}, 0)) {
         all.push_back(shown_dead(dead_.at(id)));
     }
-    if (order == dead_letter_order::oldest_first) {
+    if (!filter.newest_first) {
         return page_of(std::move(all), after, limit, ended_first);
     }
     return page_of(std::move(all), after, limit,

@@ -4,6 +4,7 @@
 #include "memory/kept_results.hpp"
 #include "port/job_cursor.hpp"
 #include "port/job_ending.hpp"
+#include "port/job_filters.hpp"
 #include "port/new_jobs.hpp"
 #include "rules/jobs.hpp"
 #include "rules/moved_message.hpp"
@@ -88,8 +89,8 @@ public:
               std::int64_t now);
     [[nodiscard]] std::optional<job_info> find_letter(std::string_view queue,
                                                       std::int64_t id) const;
-    [[nodiscard]] list_page<job_info> list_letters(const rules::dead_letter_filter& filter,
-                                                   dead_letter_order order,
+    [[nodiscard]] list_page<job_info> list_letters(std::string_view queue,
+                                                   const port::letter_filter& filter,
                                                    const std::optional<port::job_cursor>& after,
                                                    std::int64_t limit) const;
     /// The ids, in the order of death.

@@ -192,11 +192,11 @@ runtime::request<std::optional<job_info>> plain_queue::find_letter(std::int64_t 
 }
 
 runtime::request<list_page<job_info>>
-plain_queue::list_letters(port::letter_filter filter, dead_letter_order order,
-                          const std::optional<port::job_cursor>& after, std::int64_t limit) const
+plain_queue::list_letters(port::letter_filter filter, const std::optional<port::job_cursor>& after,
+                          std::int64_t limit) const
 {
-    return make_step([of = self(), wanted = std::move(filter), order, after, limit] {
-        return of->jobs().list_letters(wanted.view(of->name()), order, after, limit);
+    return make_step([of = self(), wanted = std::move(filter), after, limit] {
+        return of->jobs().list_letters(of->name(), wanted, after, limit);
     });
 }
 
@@ -205,14 +205,14 @@ runtime::request<std::optional<std::int64_t>> plain_queue::redrive(std::int64_t 
     return make_step([of = self(), id] { return of->jobs().redrive(of->name(), id, of->now()); });
 }
 
-asio::awaitable<std::vector<redriven_job>>
+asio::awaitable<std::map<std::int64_t, std::int64_t>>
 plain_queue::redrive_many(port::letter_filter filter) const
 {
     return run(engine(), [of = self(), wanted = std::move(filter)] {
-        std::vector<redriven_job> done;
+        std::map<std::int64_t, std::int64_t> done;
         for (const std::int64_t id :
              of->jobs().select_letters(wanted.view(of->name()), {}, of->now())) {
-            done.push_back({id, of->jobs().redrive(of->name(), id, of->now()).value()});
+            done.emplace(id, of->jobs().redrive(of->name(), id, of->now()).value());
         }
         return done;
     });

@@ -67,11 +67,10 @@ public:
     runtime::request<std::size_t> sweep_at_once() const override;
     runtime::request<std::optional<job_info>> find_letter(std::int64_t id) const override;
     runtime::request<list_page<job_info>> list_letters(port::letter_filter filter,
-                                                       dead_letter_order order,
                                                        const std::optional<port::job_cursor>& after,
                                                        std::int64_t limit) const override;
     runtime::request<std::optional<std::int64_t>> redrive(std::int64_t id) const override;
-    asio::awaitable<std::vector<redriven_job>>
+    asio::awaitable<std::map<std::int64_t, std::int64_t>>
     redrive_many(port::letter_filter filter) const override;
     runtime::request<bool> remove_letter(std::int64_t id) const override;
     asio::awaitable<std::size_t> remove_letters(port::letter_filter filter,

@@ -25,12 +25,4 @@ struct job_cursor {
     from(const std::optional<std::string_view>& after);
 };
 
-/// Lets engines set a job's place in the list that contains it.
-struct job_info_access {
-    static void set_cursor(job_info& info, const job_cursor& cursor)
-    {
-        info.cursor_ = cursor.text();
-    }
-};
-
 } // namespace skein::port

@@ -34,6 +34,7 @@ struct letter_filter {
     std::optional<std::string> last_error;
     std::optional<std::string> error_part;
     std::optional<std::string> payload_part;
+    bool newest_first = false; ///< the order of a list; no condition
 
     /// Views of this object. `queue`: the owner of the letters.
     [[nodiscard]] rules::dead_letter_filter view(std::string_view queue) const

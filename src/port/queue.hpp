@@ -195,11 +195,11 @@ public:
     [[nodiscard]] virtual runtime::request<std::optional<job_info>>
     find_letter(std::int64_t id) const = 0;
     [[nodiscard]] virtual runtime::request<list_page<job_info>>
-    list_letters(letter_filter filter, dead_letter_order order,
-                 const std::optional<job_cursor>& after, std::int64_t limit) const = 0;
+    list_letters(letter_filter filter, const std::optional<job_cursor>& after,
+                 std::int64_t limit) const = 0;
     [[nodiscard]] virtual runtime::request<std::optional<std::int64_t>>
     redrive(std::int64_t id) const = 0;
-    [[nodiscard]] virtual asio::awaitable<std::vector<redriven_job>>
+    [[nodiscard]] virtual asio::awaitable<std::map<std::int64_t, std::int64_t>>
     redrive_many(letter_filter filter) const = 0;
     [[nodiscard]] virtual runtime::request<bool> remove_letter(std::int64_t id) const = 0;
     /// Removes those that the filter selects and the limits do not keep.

@@ -190,10 +190,11 @@ TEST_F(InsideACallback, VerbsWithoutAnotherFormAreRefusedToo)
     expect_later("claim_many", [&] { return queue.claim_many(5); });
     expect_later("choice", [&] { return choice.claim(); });
     expect_later("cancel_many", [&] { return queue.cancel_many({.min_priority = 1}); });
-    expect_later("cancel_all", [&] { return queue.cancel_all(); });
-    expect_later("change_all", [&] { return queue.change_all({.priority = 1}); });
+    expect_later("cancel_many, all", [&] { return queue.cancel_many({.all = true}); });
+    expect_later("change_many, all",
+                 [&] { return queue.change_many({.all = true}, {.priority = 1}); });
     expect_later("find", [&] { return queue.find(1); });
-    expect_later("list", [&] { return queue.list(job_state::pending); });
+    expect_later("list", [&] { return queue.list({.state = job_state::pending}); });
     expect_later("counts", [&] { return queue.counts(); });
     expect_later("next_due", [&] { return queue.next_due(); });
     expect_later("find_job", [&] { return database_.find_job(1); });
@@ -207,8 +208,8 @@ TEST_F(InsideACallback, VerbsWithoutAnotherFormAreRefusedToo)
     const skein::dead_letters dead = queue.dead_letters();
     expect_later("dead find", [&] { return dead.find(1); });
     expect_later("dead list", [&] { return dead.list(); });
-    expect_later("redrive_all", [&] { return dead.redrive_all(); });
-    expect_later("purge_all", [&] { return dead.purge_all(); });
+    expect_later("redrive_many, all", [&] { return dead.redrive_many({.all = true}); });
+    expect_later("purge_many, all", [&] { return dead.purge_many({.all = true}); });
     expect_later("prune", [&] { return dead.prune({.keep = 1}); });
     const skein::results results = database_.results();
     expect_later("wait", [&] { return results.wait(1); });

@@ -110,8 +110,8 @@ public:
     void keep_house()
     {
         run(jobs_.sweep_expired());
-        run(jobs_.dead_letters().redrive_all());
-        run(jobs_.dead_letters().purge_all());
+        run(jobs_.dead_letters().redrive_many({.all = true}));
+        run(jobs_.dead_letters().purge_many({.all = true}));
         run(db_.database().results().prune());
         run(db_.database().prune_rate_limits(0s));
         run(db_.database().prune_notifications({.older_than = 0s}));
@@ -146,12 +146,12 @@ private:
         std::set<std::int64_t> seen;
         std::optional<std::string> last;
         while (seen.size() < 20) {
-            const auto page = run(jobs_.list(state, {.limit = 1, .after = last}));
+            const auto page = run(jobs_.list({.state = state}, {.limit = 1, .after = last}));
             if (page.empty()) {
                 break;
             }
             EXPECT_TRUE(seen.insert(page[0].id).second) << page[0].id << " comes again";
-            last = page[0].cursor();
+            last = page[0].cursor;
         }
         return seen.size();
     }

@@ -41,7 +41,7 @@ TYPED_TEST(DeadLetters, AreListedByTheTimeOfDeath)
     EXPECT_THAT(ids_of(page), ElementsAre(first, second));
     EXPECT_THAT(ids_of(this->run(this->letters_.list({}, {.after = page.next}))),
                 ElementsAre(third));
-    const auto newest = this->run(this->letters_.list({}, {}, dead_letter_order::newest_first));
+    const auto newest = this->run(this->letters_.list({.newest_first = true}));
     EXPECT_THAT(ids_of(newest), ElementsAre(third, second, first));
 }
 
@@ -91,10 +91,10 @@ TYPED_TEST(DeadLetters, BecomeNewJobsTogether)
     const std::int64_t second = this->add("2", "why");
     const auto some = this->run(this->letters_.redrive_many({.last_error = "why"}));
     ASSERT_EQ(some.size(), 1U);
-    EXPECT_EQ(some[0].dead_id, second);
-    const auto rest = this->run(this->letters_.redrive_all());
+    EXPECT_EQ(some.begin()->first, second);
+    const auto rest = this->run(this->letters_.redrive_many({.all = true}));
     ASSERT_EQ(rest.size(), 1U);
-    EXPECT_EQ(rest[0].dead_id, first);
+    EXPECT_EQ(rest.begin()->first, first);
     EXPECT_THAT(this->serve(), ElementsAre("2", "1"));
 }
 
@@ -103,7 +103,7 @@ TYPED_TEST(DeadLetters, CanBeRemoved)
     this->add("1", "timeout");
     this->add("2", "why");
     EXPECT_EQ(this->run(this->letters_.purge_many({.error_contains = "time"})), 1U);
-    EXPECT_EQ(this->run(this->letters_.purge_all()), 1U);
+    EXPECT_EQ(this->run(this->letters_.purge_many({.all = true})), 1U);
     EXPECT_EQ(this->run(this->queue_.counts()).dead, 0U);
 }
 

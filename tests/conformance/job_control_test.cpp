@@ -37,7 +37,7 @@ TYPED_TEST(JobControl, CancelsThoseThatAFilterSelects)
     this->enqueue("2");
     EXPECT_EQ(this->run(this->queue_.cancel_many({.min_priority = 1})), 1U);
     EXPECT_THROW(static_cast<void>(this->queue_.cancel_many({})), error);
-    EXPECT_EQ(this->run(this->queue_.cancel_all()), 1U);
+    EXPECT_EQ(this->run(this->queue_.cancel_many({.all = true})), 1U);
     EXPECT_TRUE(this->is_empty());
 }
 
@@ -62,7 +62,7 @@ TYPED_TEST(JobControl, ChangesAJobThatWaits)
     this->advance(6min);
     EXPECT_TRUE(this->run(this->queue_.change(id, {.priority = 8})));
     EXPECT_FALSE(this->run(held.ack())) << "it was taken from its late worker";
-    EXPECT_EQ(this->run(this->queue_.change_all({.priority = 9})), 1U);
+    EXPECT_EQ(this->run(this->queue_.change_many({.all = true}, {.priority = 9})), 1U);
 }
 
 TYPED_TEST(JobControl, AsksAWorkerToStop)
@@ -133,7 +133,8 @@ TYPED_TEST(JobControl, ListsJobsInTheirOrder)
         next = page.next;
     } while (next);
     EXPECT_THAT(all, ElementsAre(sooner, later, high, low, held));
-    EXPECT_THAT(ids_of(this->run(this->queue_.list(job_state::pending))), ElementsAre(high, low));
+    EXPECT_THAT(ids_of(this->run(this->queue_.list({.state = job_state::pending}))),
+                ElementsAre(high, low));
 }
 
 TYPED_TEST(JobControl, ListsJobsThatMeetConditions)

@@ -139,11 +139,12 @@ TYPED_TEST(JobEnding, CanBeKeptForAWhile)
     EXPECT_TRUE(work());
     EXPECT_TRUE(work());
     EXPECT_EQ(this->info(first).finished_at, this->now());
-    const list_page<job_info> page = this->run(kept.list(job_state::finished, {.limit = 1}));
+    const list_page<job_info> page =
+        this->run(kept.list({.state = job_state::finished}, {.limit = 1}));
     EXPECT_THAT(conformance::ids_of(page), ElementsAre(first));
-    EXPECT_THAT(
-        conformance::ids_of(this->run(kept.list(job_state::finished, {.after = page.next}))),
-        ElementsAre(second));
+    EXPECT_THAT(conformance::ids_of(
+                    this->run(kept.list({.state = job_state::finished}, {.after = page.next}))),
+                ElementsAre(second));
     EXPECT_EQ(this->run(kept.counts()).finished, 2U);
     this->advance(1h);
     this->enqueue("3");

@@ -156,7 +156,7 @@ TYPED_TEST(MessageLease, OfAFailedTextThatIsNoJsonCanBeRedriven)
     this->publish("a", "no json");
     EXPECT_TRUE(this->run(this->claim().fail("why", {.dead_letters_of = "mail"})));
     const queue mail = this->engine().queue("mail");
-    EXPECT_EQ(this->run(mail.dead_letters().redrive_all()).size(), 1U);
+    EXPECT_EQ(this->run(mail.dead_letters().redrive_many({.all = true})).size(), 1U);
     const std::optional<job> redriven = this->run(mail.try_claim());
     ASSERT_TRUE(redriven);
     EXPECT_EQ(redriven->payload(), R"("no json")");

@@ -67,7 +67,7 @@ TYPED_TEST(Results, TellHowAJobHasEnded)
     EXPECT_EQ(outcome_of(done), job_state::finished);
     EXPECT_EQ(outcome_of(cancelled), job_state::cancelled);
     EXPECT_EQ(this->run(this->results_.wait(dead)).last_error, "why");
-    EXPECT_EQ(this->run(this->queue_.dead_letters().purge_all()), 1U);
+    EXPECT_EQ(this->run(this->queue_.dead_letters().purge_many({.all = true})), 1U);
     const job_end end = this->run(this->results_.wait(dead));
     EXPECT_EQ(end.state, job_state::dead);
     EXPECT_EQ(end.last_error, std::nullopt);

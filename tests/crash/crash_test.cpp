@@ -99,7 +99,7 @@ TYPED_TEST(Crash, OfTheCommandAddsAllOfItsJobsOrNone)
     const auto jobs = [&] {
         here.place.wait_for_the_dead();
         const auto db = here.place.open(0);
-        return sync_wait(db.queue("three").cancel_all());
+        return sync_wait(db.queue("three").cancel_many({.all = true}));
     };
     const long calls = kill_at(never, command).calls;
     EXPECT_EQ(jobs(), 3U);

@@ -230,7 +230,7 @@ TEST_F(ObservedJobs, AreToldWhenTheyComeFromDeadLetters)
     static_cast<void>(take());
     EXPECT_EQ(db_.run(queue_.dead_letters().redrive(1)), 3);
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#3 by dead letter"));
-    EXPECT_EQ(db_.run(queue_.dead_letters().redrive_all()).size(), 1U);
+    EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})).size(), 1U);
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#4 by dead letter"));
 }
 

@@ -82,7 +82,7 @@ TEST_F(PostgresObserver, IsToldOfJobsAsWithAFile)
             sync_wait(held->retry(0s, "busy"));
             held = sync_wait(on.queue.try_claim({.worker = "w"}));
             sync_wait(held->fail("no such address"));
-            sync_wait(on.queue.dead_letters().redrive_all());
+            sync_wait(on.queue.dead_letters().redrive_many({.all = true}));
             const enqueued_job last = sync_wait(on.queue.enqueue("3"));
             EXPECT_TRUE(sync_wait(on.queue.cancel(last.id)));
         });

@@ -325,7 +325,7 @@ TEST_F(PostgresTransfer, IsRefusedWhereThereIsSomethingElse)
     expect_refusal(with("app.db").to_server(), errc::invalid_argument, "rows in skein_jobs");
     expect_refusal(with("app.db").to_file(), errc::invalid_argument, "such a file already");
     EXPECT_EQ(sync_wait(db.queue("q").enqueue("2")).id, 2) << "the file was not closed";
-    sync_wait(db_.queue("q").cancel_all());
+    sync_wait(db_.queue("q").cancel_many({.all = true}));
     EXPECT_EQ(sync_wait(with("app.db", {.is_trial = true}).to_server()).at("jobs"), 2U);
     EXPECT_EQ(sync_wait(db_.queue("q").counts()).pending, 0U) << "it was only tried";
     sync_wait(with("app.db").to_server());

@@ -39,7 +39,8 @@ TEST_F(AttemptErrors, AreKnownWhileTheJobLivesAndWhenItIsDead)
     const std::int64_t id = enqueue("1");
     retry("no answer");
     EXPECT_THAT(errors(id), ElementsAre("1 at 100: no answer"));
-    EXPECT_THAT(db_.run(queue_.list(job_state::pending)).at(0).errors.at(0).text, "no answer");
+    EXPECT_THAT(db_.run(queue_.list({.state = job_state::pending})).at(0).errors.at(0).text,
+                "no answer");
     retry("refused");
     EXPECT_EQ(db_.run(claim().retry({}, "gone")), retry_outcome::dead);
     EXPECT_THAT(errors(id),

@@ -216,7 +216,7 @@ TEST_F(Concurrency, AJobThatIsHeldIsToldAsItIs)
     EXPECT_EQ(counts.scheduled, 1U);
     EXPECT_EQ(counts.held, 1U);
     EXPECT_FALSE(counts.next_due);
-    const auto listed = db_.run(queue_.list(job_state::scheduled));
+    const auto listed = db_.run(queue_.list({.state = job_state::scheduled}));
     ASSERT_EQ(listed.size(), 1U);
     EXPECT_TRUE(listed.front().is_held);
 }

@@ -27,9 +27,9 @@ TEST_F(DeadLetterRemoval, ArePurgedByAgeAndByTheWholeError)
     EXPECT_THAT(left(), ElementsAre(rejected, late));
     EXPECT_EQ(db_.run(letters_.purge_many({.died_before = at(100)})), 0U);
     EXPECT_EQ(db_.run(letters_.purge_many({.died_before = at(110)})), 1U);
-    EXPECT_EQ(db_.run(letters_.purge_all()), 1U);
+    EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 1U);
     EXPECT_THAT(left(), IsEmpty());
-    EXPECT_EQ(db_.run(letters_.purge_all()), 0U);
+    EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 0U);
 }
 
 TEST_F(DeadLetterRemoval, ArePurgedAndRedrivenByPartsOfTheirTexts)
@@ -51,14 +51,22 @@ TEST_F(DeadLetterRemoval, WithoutAnErrorAreMeantByNoErrorText)
     EXPECT_EQ(db_.run(letters_.purge_many({.last_error = ""})), 0U);
     die("");
     EXPECT_EQ(db_.run(letters_.purge_many({.last_error = ""})), 1U);
-    EXPECT_EQ(db_.run(letters_.purge_all()), 1U);
+    EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 1U);
 }
 
 TEST_F(DeadLetterRemoval, AreNotAllMeantByAFilterThatWasForgotten)
 {
     die();
-    expect_refused("purge_all", [&] { return letters_.purge_many({}); });
-    expect_refused("redrive_all", [&] { return letters_.redrive_many({}); });
+    expect_refused("{.all = true}", [&] { return letters_.purge_many({}); });
+    expect_refused("{.all = true}", [&] { return letters_.redrive_many({}); });
+    const dead_letter_filter both{.all = true, .last_error = "e"};
+    expect_refused("all: ", [&] { return letters_.purge_many(both); });
+    expect_refused("all: ", [&] { return letters_.redrive_many(both); });
+    expect_refused("all: ", [&] { return letters_.list(both); });
+    const dead_letter_filter backwards{.all = true, .newest_first = true};
+    expect_refused("newest_first: ", [&] { return letters_.purge_many(backwards); });
+    expect_refused("newest_first: ", [&] { return letters_.redrive_many(backwards); });
+    EXPECT_EQ(db_.run(letters_.list(backwards)).size(), 1U);
     expect_refused("error_contains", [&] { return letters_.purge_many({.error_contains = ""}); });
     expect_refused("older_than", [&] { return letters_.prune({}); });
     expect_refused("older_than", [&] { return letters_.prune({.older_than = -1s}); });

@@ -29,7 +29,7 @@ TEST_F(DeadLetterSlices, ArePurgedInSlicesThatOthersGetBetween)
         between.sql("INSERT INTO _honker_dead (queue, payload, died_at) VALUES ('q', '1', 200)");
         ++written;
     });
-    EXPECT_EQ(db_.run(letters_.purge_all()), 2300U);
+    EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 2300U);
     EXPECT_EQ(statements.count("COMMIT"), 5U);
     EXPECT_EQ(written, 5);
     EXPECT_EQ(left().size(), 5U) << "what has died meanwhile";
@@ -49,12 +49,12 @@ TEST_F(DeadLetterSlices, AreRedrivenInSlicesInTheOrderOfTheirDeaths)
     write_letters(1200);
     const ids_type all = left();
     support::statement_counter statements(db_.handle());
-    const auto made = db_.run(letters_.redrive_all());
+    const auto made = db_.run(letters_.redrive_many({.all = true}));
     EXPECT_EQ(statements.count("COMMIT"), 3U);
     ASSERT_EQ(made.size(), 1200U);
     for (std::size_t each = 0; each != made.size(); ++each) {
-        ASSERT_EQ(made[each].dead_id, all[each]);
-        ASSERT_TRUE(each == 0 || made[each].job_id > made[each - 1].job_id);
+        ASSERT_TRUE(made.contains(all[each]));
+        ASSERT_TRUE(each == 0 || made.at(all[each]) > made.at(all[each - 1]));
     }
 }
 
@@ -68,9 +68,10 @@ TEST_F(DeadLetterSlices, ThatDieAgainAreNotRedrivenForEver)
                    " SELECT id, queue, payload, max_attempts, 100 FROM _honker_live;"
                    "DELETE FROM _honker_live");
     });
-    EXPECT_EQ(db_.run(letters_.redrive_all()).size(), 1200U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 1200U);
     EXPECT_EQ(left().size(), 1200U);
-    EXPECT_EQ(db_.run(letters_.redrive_all()).size(), 1200U) << "all died in this second";
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 1200U)
+        << "all died in this second";
     EXPECT_EQ(left().size(), 1200U);
 }
 
@@ -88,20 +89,20 @@ TEST_F(DeadLetterSlices, StayRemovedWhenTheRestIsCancelledBetweenTwoSlices)
 {
     write_letters(2300);
     const support::statement_counter statements(db_.handle());
-    auto purging = db_.start(letters_.purge_all());
+    auto purging = db_.start(letters_.purge_many({.all = true}));
     run_until_commits(statements, 2);
     purging.cancel();
     db_.settle();
     EXPECT_EQ(purging.error(), asio::error::operation_aborted);
     EXPECT_EQ(left().size(), 1300U);
-    EXPECT_EQ(db_.run(letters_.purge_all()), 1300U);
+    EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 1300U);
 }
 
 TEST_F(DeadLetterSlices, StayRedrivenWhenTheDatabaseIsClosedBetweenTwoSlices)
 {
     write_letters(2300);
     std::optional<support::statement_counter> statements(std::in_place, db_.handle());
-    auto redriving = db_.start(letters_.redrive_all());
+    auto redriving = db_.start(letters_.redrive_many({.all = true}));
     run_until_commits(*statements, 1);
     statements.reset();
     db_.run(db_.database().close());
@@ -114,8 +115,8 @@ TEST_F(DeadLetterSlices, StayRedrivenWhenTheDatabaseIsClosedBetweenTwoSlices)
 TEST_F(DeadLetterSlices, AreUntouchedWhenAllIsCancelledBeforeTheFirstSlice)
 {
     write_letters(3);
-    auto purging = db_.start(letters_.purge_all());
-    auto redriving = db_.start(letters_.redrive_all());
+    auto purging = db_.start(letters_.purge_many({.all = true}));
+    auto redriving = db_.start(letters_.redrive_many({.all = true}));
     auto one = db_.start(letters_.redrive(1));
     purging.cancel();
     redriving.cancel();

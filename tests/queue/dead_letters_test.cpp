@@ -20,14 +20,14 @@ static_assert(std::is_trivially_destructible_v<dead_letter_filter> &&
               std::is_trivially_destructible_v<job_filter> &&
               std::is_trivially_destructible_v<skein::group_filter>);
 
-asio::awaitable<std::vector<std::int64_t>>
-read_letter_pages(skein::dead_letters letters, std::size_t page_size,
-                  dead_letter_order order = dead_letter_order::oldest_first)
+asio::awaitable<std::vector<std::int64_t>> read_letter_pages(skein::dead_letters letters,
+                                                             std::size_t page_size,
+                                                             dead_letter_filter filter = {})
 {
     std::vector<std::int64_t> all;
     std::optional<std::string> next;
     do {
-        const auto page = co_await letters.list({}, {.limit = page_size, .after = next}, order);
+        const auto page = co_await letters.list(filter, {.limit = page_size, .after = next});
         for (const job_info& each : page) {
             all.push_back(each.id);
         }
@@ -67,8 +67,8 @@ TEST_F(DeadLetters, OfOtherQueuesAndLiveJobsAreNotFound)
     EXPECT_FALSE(db_.run(others.find(dead)));
     EXPECT_FALSE(db_.run(others.redrive(dead)));
     EXPECT_THAT(db_.run(others.list()), IsEmpty());
-    EXPECT_THAT(db_.run(others.redrive_all()), IsEmpty());
-    EXPECT_EQ(db_.run(others.purge_all()), 0U);
+    EXPECT_THAT(db_.run(others.redrive_many({.all = true})), IsEmpty());
+    EXPECT_EQ(db_.run(others.purge_many({.all = true})), 0U);
     EXPECT_EQ(db_.run(others.prune({.older_than = 0s, .keep = 0})), 0U);
     EXPECT_THAT(left(), ElementsAre(dead));
 }
@@ -99,7 +99,7 @@ TEST_F(DeadLetters, AreListedPageByPageWhateverHappensToThoseBefore)
     const auto page = db_.run(letters_.list({}, {.limit = 10}));
     EXPECT_TRUE(db_.run(letters_.redrive(all[9])));
     EXPECT_TRUE(db_.run(letters_.redrive(all[11])));
-    const auto next = ids(db_.run(letters_.list({}, {.limit = 2, .after = page.back().cursor()})));
+    const auto next = ids(db_.run(letters_.list({}, {.limit = 2, .after = page.back().cursor})));
     EXPECT_THAT(next, ElementsAre(all[10], all[12]));
     EXPECT_EQ(db_.run(letters_.list({}, {.limit = static_cast<std::size_t>(-1)})).size(), 198U);
 }
@@ -113,7 +113,7 @@ TEST_F(DeadLetters, OfTheEndsOfTimeAreListedOnceEach)
     const dead_letter_filter dated{.died_before = clock::wall_time::max()};
     EXPECT_EQ(db_.run(letters_.list(dated)).size(), 2U);
     EXPECT_EQ(db_.run(letters_.purge_many({.died_before = clock::wall_time::max()})), 2U);
-    EXPECT_EQ(db_.run(letters_.purge_all()), 2U);
+    EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 2U);
 }
 
 TEST_F(DeadLetters, AreListedFromTheNewestOnToo)
@@ -122,7 +122,7 @@ TEST_F(DeadLetters, AreListedFromTheNewestOnToo)
     const ids_type all = left();
     const ids_type reversed(all.rbegin(), all.rend());
     for (const std::size_t page_size : {1U, 7U, 200U, 201U}) {
-        EXPECT_EQ(db_.run(read_letter_pages(letters_, page_size, dead_letter_order::newest_first)),
+        EXPECT_EQ(db_.run(read_letter_pages(letters_, page_size, {.newest_first = true})),
                   reversed);
     }
 }
@@ -139,7 +139,7 @@ TEST_F(DeadLetters, WhoseTimeOfDeathIsATextAreTheNewest)
     EXPECT_THAT(db_.run(read_letter_pages(letters_, 1)), ElementsAre(78, dead, 77));
     EXPECT_EQ(db_.run(letters_.prune({.keep = 1})), 2U);
     EXPECT_THAT(left(), ElementsAre(77));
-    EXPECT_EQ(db_.run(letters_.redrive_all()).size(), 1U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 1U);
 }
 
 TEST_F(DeadLetters, AreListedAsAFilterSelectsThem)
@@ -216,9 +216,9 @@ TEST_F(DeadLetters, ThatAreRedrivenWakeAClaimThatWaits)
     const job claimed = waiting.result();
     EXPECT_EQ(claimed.id(), made);
     EXPECT_FALSE(another.is_done());
-    const auto more = db_.run(letters_.redrive_all());
+    const auto more = db_.run(letters_.redrive_many({.all = true}));
     ASSERT_TRUE(another.is_done());
-    EXPECT_THAT(more, ElementsAre(redriven_job{second, another.result().id()}));
+    EXPECT_THAT(more, ElementsAre(::testing::Pair(second, another.result().id())));
 }
 
 TEST_F(DeadLetters, AreRedrivenIfAndWhenTheTransactionCommits)
@@ -255,8 +255,8 @@ TEST_F(DeadLetters, AreRedrivenManyAtATimeByAgeAndError)
     EXPECT_EQ(made[1].dead_id, second);
     EXPECT_EQ(claim().id(), made[0].job_id);
     EXPECT_THAT(left(), ElementsAre(rejected, last));
-    EXPECT_EQ(db_.run(letters_.redrive_all()).size(), 2U);
-    EXPECT_THAT(db_.run(letters_.redrive_all()), IsEmpty());
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 2U);
+    EXPECT_THAT(db_.run(letters_.redrive_many({.all = true})), IsEmpty());
 }
 
 TEST_F(DeadLetters, WrittenByAnotherProgramAreRedrivenAsTheyAre)
@@ -264,8 +264,8 @@ TEST_F(DeadLetters, WrittenByAnotherProgramAreRedrivenAsTheyAre)
     other_.sql("INSERT INTO _honker_dead (id, queue, payload, max_attempts) VALUES"
                " (-5, 'q', x'5b00', 0), (9223372036854775000, 'q', 'no json', -7)");
     EXPECT_TRUE(db_.run(letters_.redrive(-5)));
-    EXPECT_EQ(db_.run(letters_.redrive_all()).size(), 1U);
-    const auto jobs = db_.run(queue_.list(job_state::pending));
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 1U);
+    const auto jobs = db_.run(queue_.list({.state = job_state::pending}));
     ASSERT_EQ(jobs.size(), 2U);
     EXPECT_EQ(jobs[0].payload, std::string("[\0", 2));
     EXPECT_EQ(jobs[0].max_attempts, 1);

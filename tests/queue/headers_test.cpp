@@ -26,7 +26,7 @@ TEST_F(JobHeaders, ReachTheWorkerAndWhoeverLooksAtTheJob)
 {
     const std::int64_t id = enqueue("1", {.headers = &about});
     EXPECT_EQ(found(id), about);
-    EXPECT_EQ(db_.run(queue_.list(job_state::pending)).at(0).headers, about);
+    EXPECT_EQ(db_.run(queue_.list({.state = job_state::pending})).at(0).headers, about);
     EXPECT_EQ(db_.run(db_.database().find_job(id))->headers, about);
     EXPECT_EQ(claim().headers(), about);
 }
@@ -85,7 +85,7 @@ TEST_F(JobHeaders, StayWithADeadLetterAndTheJobThatIsMadeOfIt)
     ASSERT_TRUE(again);
     EXPECT_EQ(found(*again), about);
     EXPECT_TRUE(db_.run(claim().fail("no")));
-    db_.run(letters_.redrive_all());
+    db_.run(letters_.redrive_many({.all = true}));
     EXPECT_EQ(claim().headers(), about);
     EXPECT_EQ(kept(), "1");
 }
@@ -100,7 +100,7 @@ TEST_F(JobHeaders, GoWithTheirJobWhateverProgramEndsIt)
     EXPECT_EQ(kept(), "0");
     enqueue_one();
     EXPECT_TRUE(db_.run(claim().fail("no")));
-    EXPECT_EQ(db_.run(letters_.purge_all()), 1U);
+    EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 1U);
     EXPECT_EQ(kept(), "0");
     enqueue_one();
     other_.sql("DELETE FROM _honker_live");
@@ -133,7 +133,7 @@ TEST_F(JobHeaders, FollowALetterThatGetsANewNumber)
     EXPECT_EQ(letters[0].last_error, "second");
     EXPECT_EQ(letters[0].headers, about);
     EXPECT_EQ(letters[1].headers, about);
-    EXPECT_EQ(db_.run(letters_.purge_all()), 2U);
+    EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 2U);
     EXPECT_EQ(kept(), "0");
 }
 

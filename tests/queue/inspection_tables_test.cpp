@@ -47,7 +47,7 @@ TEST_F(QueueTables, AreNotMadeByLooks)
     EXPECT_FALSE(db_.run(db_.database().find_job(1)));
     for (const job_state state :
          {job_state::pending, job_state::scheduled, job_state::processing}) {
-        EXPECT_THAT(db_.run(queue_.list(state)), IsEmpty());
+        EXPECT_THAT(db_.run(queue_.list({.state = state})), IsEmpty());
     }
     EXPECT_EQ(db_.run(queue_.counts()).pending, 0U);
     EXPECT_FALSE(db_.run(queue_.next_due()));
@@ -75,8 +75,8 @@ TEST_F(QueueTables, AreMadeByWhatMayWrite)
     EXPECT_EQ(db_.run(queue_.sweep_expired()), 0U);
     EXPECT_FALSE(db_.run(db_.database().cancel_job(1)));
     EXPECT_FALSE(db_.run(queue_.dead_letters().redrive(1)));
-    EXPECT_THAT(db_.run(queue_.dead_letters().redrive_all()), IsEmpty());
-    EXPECT_EQ(db_.run(queue_.dead_letters().purge_all()), 0U);
+    EXPECT_THAT(db_.run(queue_.dead_letters().redrive_many({.all = true})), IsEmpty());
+    EXPECT_EQ(db_.run(queue_.dead_letters().purge_many({.all = true})), 0U);
     EXPECT_EQ(db_.run(queue_.dead_letters().prune({.keep = 0})), 0U);
     EXPECT_NE(objects(), "0");
 }
@@ -86,7 +86,7 @@ TEST_F(QueueTables, ThatAreSomebodyElsesAreMissedWhenTheyAreNotThere)
     const skein::queue queue = theirs_.database().queue("q");
     const skein::dead_letters dead = queue.dead_letters();
     EXPECT_EQ(failure(theirs_, queue.find(1)), errc::storage_failure);
-    EXPECT_EQ(failure(theirs_, queue.list(job_state::pending)), errc::storage_failure);
+    EXPECT_EQ(failure(theirs_, queue.list({.state = job_state::pending})), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, queue.counts()), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, queue.next_due()), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, queue.cancel(1)), errc::storage_failure);
@@ -94,8 +94,8 @@ TEST_F(QueueTables, ThatAreSomebodyElsesAreMissedWhenTheyAreNotThere)
     EXPECT_EQ(failure(theirs_, dead.find(1)), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, dead.list()), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, dead.redrive(1)), errc::storage_failure);
-    EXPECT_EQ(failure(theirs_, dead.redrive_all()), errc::storage_failure);
-    EXPECT_EQ(failure(theirs_, dead.purge_all()), errc::storage_failure);
+    EXPECT_EQ(failure(theirs_, dead.redrive_many({.all = true})), errc::storage_failure);
+    EXPECT_EQ(failure(theirs_, dead.purge_many({.all = true})), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, dead.prune({.keep = 1})), errc::storage_failure);
     EXPECT_EQ(objects(), "0");
     EXPECT_EQ(db_.run(queue_.counts()).pending, 0U) << "ours are not missed";
@@ -111,7 +111,7 @@ TEST_F(QueueTables, WithoutOurAdditionsAreLookedAtAsTheyAre)
     for (support::manual_database* db : {&db_, &theirs_}) {
         const skein::queue queue = db->database().queue("q");
         EXPECT_EQ(db->run(queue.find(1))->state, job_state::pending);
-        EXPECT_EQ(db->run(queue.list(job_state::pending)).size(), 1U);
+        EXPECT_EQ(db->run(queue.list({.state = job_state::pending})).size(), 1U);
         EXPECT_EQ(db->run(queue.counts()).dead, 2U);
         EXPECT_TRUE(db->run(queue.next_due()));
         EXPECT_TRUE(db->run(queue.dead_letters().find(70)));
@@ -122,9 +122,10 @@ TEST_F(QueueTables, WithoutOurAdditionsAreLookedAtAsTheyAre)
         EXPECT_TRUE(db->run(db->database().find_job(71)));
     }
     EXPECT_TRUE(theirs_.run(theirs_.database().cancel_job(1)));
-    EXPECT_EQ(theirs_.run(theirs_.database().queue("q").dead_letters().purge_all()), 2U);
+    EXPECT_EQ(theirs_.run(theirs_.database().queue("q").dead_letters().purge_many({.all = true})),
+              2U);
     EXPECT_EQ(objects(), before);
-    EXPECT_EQ(db_.run(db_.database().queue("r").dead_letters().purge_all()), 1U);
+    EXPECT_EQ(db_.run(db_.database().queue("r").dead_letters().purge_many({.all = true})), 1U);
     EXPECT_NE(objects(), before);
 }
 
@@ -167,9 +168,9 @@ TEST_P(OlderQueueTables, AreLookedAtAsTheyAreWhoeverOwnsThem)
         EXPECT_EQ(db->run(queue.find(1))->state, job_state::pending);
         EXPECT_EQ(db->run(queue.find(2))->state, job_state::scheduled);
         for (const job_state state : {job_state::pending, job_state::scheduled}) {
-            EXPECT_EQ(db->run(queue.list(state)).size(), 1U);
+            EXPECT_EQ(db->run(queue.list({.state = state})).size(), 1U);
         }
-        EXPECT_THAT(db->run(queue.list(job_state::processing)), IsEmpty());
+        EXPECT_THAT(db->run(queue.list({.state = job_state::processing})), IsEmpty());
         EXPECT_TRUE(db->run(queue.next_due()));
         EXPECT_FALSE(db->run(queue.is_paused()));
         EXPECT_THAT(db->run(queue.dead_letters().list()), IsEmpty());

@@ -19,7 +19,7 @@ protected:
 
     std::vector<job_info> list(job_state state, const list_options& options = {})
     {
-        return db_.run(queue_.list(state, options));
+        return db_.run(queue_.list({.state = state}, options));
     }
 
     queue_counts counts() { return db_.run(queue_.counts()); }

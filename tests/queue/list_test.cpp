@@ -39,7 +39,7 @@ asio::awaitable<ids_type> read_pages(skein::queue queue, job_filter filter, std:
             all.push_back(each.id);
         }
         if (!page.empty() && page.size() == page_size) {
-            EXPECT_EQ(page.next, page.back().cursor());
+            EXPECT_EQ(page.next, page.back().cursor);
         }
         next = page.next;
     } while (next && all.size() < 1000);
@@ -50,7 +50,7 @@ class QueueList : public support::queue_fixture {
 protected:
     std::vector<job_info> list(job_state state, const list_options& options = {})
     {
-        return db_.run(queue_.list(state, options));
+        return db_.run(queue_.list({.state = state}, options));
     }
 
     ids_type pages(job_state state, std::size_t page_size)
@@ -68,7 +68,7 @@ protected:
 
     void expect_refused(job_state state, const list_options& options, const char* part)
     {
-        support::expect_refused(part, [&] { return queue_.list(state, options); });
+        support::expect_refused(part, [&] { return queue_.list({.state = state}, options); });
     }
 };
 
@@ -138,7 +138,7 @@ TEST_F(QueueList, GoesOnInAListWhateverHasHappenedToItsJobs)
         all.push_back(enqueue("null", {.delay = std::chrono::seconds(10 * (each + 1))}));
     }
     const auto page = list(job_state::scheduled, {.limit = 2});
-    const std::string after = page.back().cursor();
+    const std::string after = page.back().cursor;
     EXPECT_TRUE(db_.run(queue_.cancel(all[0])));
     EXPECT_TRUE(db_.run(queue_.cancel(all[1])));
     EXPECT_TRUE(db_.run(queue_.cancel(all[3])));
@@ -255,6 +255,9 @@ TEST_F(QueueList, RefusesALimitOfZeroAndStatesThatItDoesNotList)
     }
     expect_refused(job_state::dead, {}, "dead_letters");
     expect_refused(job_state::other, {}, "state");
+    expect_refused(job_state::cancelled, {}, "state");
+    expect_refused(job_state::gone, {}, "state");
+    expect_refused(job_state::unknown, {}, "state");
     expect_refused(static_cast<job_state>(77), {}, "scheduled");
     EXPECT_THROW(static_cast<void>(queue_.list({.payload_contains = ""})), error);
 }

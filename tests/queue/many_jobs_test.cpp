@@ -46,12 +46,12 @@ TEST_F(ManyJobs, AreCancelledWhateverTheirState)
     enqueue("3");
     const skein::queue another = db_.database().queue("another");
     const std::int64_t theirs = db_.run(another.enqueue("1")).id;
-    EXPECT_EQ(db_.run(queue_.cancel_all()), 3U);
+    EXPECT_EQ(db_.run(queue_.cancel_many({.all = true})), 3U);
     EXPECT_FALSE(db_.run(running.ack()));
     EXPECT_THAT(left(), IsEmpty());
     EXPECT_EQ(state_of(theirs), "pending");
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "0");
-    EXPECT_EQ(db_.run(queue_.cancel_all()), 0U);
+    EXPECT_EQ(db_.run(queue_.cancel_many({.all = true})), 0U);
 }
 
 TEST_F(ManyJobs, AreCancelledByTheirKey)
@@ -107,7 +107,7 @@ TEST_F(ManyJobs, ThatMoveFromStateToStateMeanwhileAreNotMissed)
                    " WHEN 'processing' THEN 'scheduled' ELSE 'pending' END, run_at = run_at + 100,"
                    " priority = -priority");
     });
-    EXPECT_EQ(db_.run(queue_.cancel_all()), 1600U);
+    EXPECT_EQ(db_.run(queue_.cancel_many({.all = true})), 1600U);
     EXPECT_THAT(left(), IsEmpty());
 }
 
@@ -128,7 +128,7 @@ TEST_F(ManyJobs, StayCancelledWhenTheRestIsCancelledBetweenTwoSlices)
 {
     write_jobs(1700);
     const support::statement_counter statements(db_.handle());
-    auto cancelling = db_.start(queue_.cancel_all());
+    auto cancelling = db_.start(queue_.cancel_many({.all = true}));
     support::run_until(db_.context(), [&] { return statements.count("COMMIT") == 2; });
     cancelling.cancel();
     db_.settle();
@@ -153,7 +153,7 @@ TEST_F(ManyJobs, AreChangedWhereTheyWait)
     EXPECT_EQ(db_.run(queue_.find(low))->priority, 1);
     EXPECT_EQ(db_.run(queue_.find(running))->priority, 9);
     EXPECT_TRUE(db_.run(held.ack()));
-    EXPECT_EQ(db_.run(queue_.change_all({.payload = "7"})), 3U);
+    EXPECT_EQ(db_.run(queue_.change_many({.all = true}, {.payload = "7"})), 3U);
     EXPECT_EQ(db_.run(queue_.find(low))->payload, "7");
 }
 
@@ -171,14 +171,24 @@ TEST_F(ManyJobs, ThatBecomeDueWakeAClaimThatWaits)
 TEST_F(ManyJobs, AreNotAllMeantByAFilterThatWasForgotten)
 {
     enqueue();
-    expect_refused("cancel_all", [&] { return queue_.cancel_many({}); });
-    expect_refused("change_all", [&] { return queue_.change_many({}, {.priority = 1}); });
+    expect_refused("{.all = true}", [&] { return queue_.cancel_many({}); });
+    expect_refused("{.all = true}", [&] { return queue_.change_many({}, {.priority = 1}); });
+    const job_filter both{.all = true, .min_priority = 0};
+    expect_refused("all: ", [&] { return queue_.cancel_many(both); });
+    expect_refused("all: ", [&] { return queue_.change_many(both, {.priority = 1}); });
+    expect_refused("all: ", [&] { return queue_.list(both); });
+    expect_refused("state alone",
+                   [&] { return queue_.list({.all = true, .state = job_state::finished}); });
+    EXPECT_EQ(db_.run(queue_.list({.all = true})).size(), 1U);
     expect_refused("payload_contains",
                    [&] { return queue_.cancel_many({.payload_contains = ""}); });
     expect_refused("dead_letters", [&] { return queue_.cancel_many({.state = job_state::dead}); });
-    expect_refused("changes nothing", [&] { return queue_.change_all({}); });
-    expect_refused("run_at", [&] { return queue_.change_all({.delay = 1s, .run_at = at(5)}); });
-    EXPECT_THROW(static_cast<void>(queue_.change_all({.payload = "no json"})), error);
+    expect_refused("changes nothing", [&] { return queue_.change_many({.all = true}, {}); });
+    expect_refused("run_at", [&] {
+        return queue_.change_many({.all = true}, {.delay = 1s, .run_at = at(5)});
+    });
+    EXPECT_THROW(static_cast<void>(queue_.change_many({.all = true}, {.payload = "no json"})),
+                 error);
     EXPECT_EQ(left().size(), 1U);
 }
 

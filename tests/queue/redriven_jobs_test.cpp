@@ -94,9 +94,9 @@ TEST_F(RedrivenJobs, KnowWhyTheOldOnesFailed)
 TEST_F(RedrivenJobs, KnowItWithoutAnyNotesBefore)
 {
     die_with({});
-    const auto redriven = db_.run(letters_.redrive_all());
+    const auto redriven = db_.run(letters_.redrive_many({.all = true}));
     ASSERT_EQ(redriven.size(), 1U);
-    EXPECT_EQ(db_.run(queue_.find(redriven[0].job_id))->errors.at(0).text, "no");
+    EXPECT_EQ(db_.run(queue_.find(redriven.begin()->second))->errors.at(0).text, "no");
 }
 
 TEST_F(RedrivenJobs, GoOnFromTheirCheckpoint)

@@ -176,7 +176,7 @@ TEST_F(ResultWaiting, TellsWhatIsDoneFromWhatWasTakenAway)
     EXPECT_TRUE(db_.run(held[2].fail("no")));
     EXPECT_TRUE(db_.run(held[3].ack()));
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(ids[2])));
-    EXPECT_EQ(db_.run(queue_.dead_letters().purge_all()), 1U);
+    EXPECT_EQ(db_.run(queue_.dead_letters().purge_many({.all = true})), 1U);
     std::vector<std::string> outcomes;
     for (const std::int64_t each : ids) {
         auto wait = start_wait(each);

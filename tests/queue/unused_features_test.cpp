@@ -31,7 +31,7 @@ protected:
         EXPECT_TRUE(db_.run(queue_.change(enqueue("4"), {.priority = 1})));
         static_cast<void>(db_.run(queue_.find(4)));
         static_cast<void>(db_.run(queue_.counts()));
-        static_cast<void>(db_.run(queue_.list(job_state::pending)));
+        static_cast<void>(db_.run(queue_.list({.state = job_state::pending})));
         EXPECT_EQ(db_.run(queue_.sweep_expired()), 0U);
         other_.sql("DELETE FROM _honker_live");
     }

@@ -144,7 +144,7 @@ TEST_F(ReadingThread, SeesEveryCommitThatWasAwaitedBefore)
     for (std::size_t each = 1; each != 100; ++each) {
         const std::int64_t id = run(queue_.enqueue("null")).id;
         EXPECT_EQ(run(queue_.counts()).pending, each);
-        EXPECT_EQ(run(queue_.list(skein::job_state::pending)).back().id, id);
+        EXPECT_EQ(run(queue_.list({.state = skein::job_state::pending})).back().id, id);
     }
     const auto all = run(db_->queues());
     ASSERT_EQ(all.size(), 1U);

@@ -7,23 +7,9 @@
 #include "runtime/awaiting.hpp"
 #include "runtime/open_transaction.hpp"
 
-#include <skein/error.hpp>
-
 #include <utility>
 
 namespace skein::inline v0_2 {
-
-namespace {
-
-port::letter_filter checked_condition(const port::queue& queue, const dead_letter_filter& filter,
-                                      std::string_view all)
-{
-    port::letter_filter wanted = arguments::checked_filter(queue, filter);
-    arguments::require_condition(wanted.selects_all(), all);
-    return wanted;
-}
-
-} // namespace
 
 dead_letters::dead_letters(std::shared_ptr<const port::queue> state) noexcept
     : state_(std::move(state))
@@ -35,12 +21,12 @@ asio::awaitable<std::optional<job_info>> dead_letters::find(std::int64_t id) con
     return runtime::await_request(state_->engine(), state_->find_letter(id));
 }
 
-asio::awaitable<list_page<job_info>>
-dead_letters::list(dead_letter_filter filter, list_options options, dead_letter_order order) const
+asio::awaitable<list_page<job_info>> dead_letters::list(dead_letter_filter filter,
+                                                        list_options options) const
 {
     const std::int64_t limit = arguments::checked_limit(options.limit);
     return runtime::await_request(
-        state_->engine(), state_->list_letters(arguments::checked_filter(*state_, filter), order,
+        state_->engine(), state_->list_letters(arguments::checked_filter(*state_, filter),
                                                port::job_cursor::from(options.after), limit));
 }
 
@@ -55,17 +41,11 @@ std::optional<std::int64_t> dead_letters::redrive(transaction& tx, std::int64_t 
     return runtime::run_in(tx.open_, *state_->engine(), state_->redrive(id));
 }
 
-asio::awaitable<std::vector<redriven_job>>
+asio::awaitable<std::map<std::int64_t, std::int64_t>>
 dead_letters::redrive_many(dead_letter_filter filter) const
 {
     state_->engine()->require_outside_callback();
-    return state_->redrive_many(checked_condition(*state_, filter, "redrive_all"));
-}
-
-asio::awaitable<std::vector<redriven_job>> dead_letters::redrive_all() const
-{
-    state_->engine()->require_outside_callback();
-    return state_->redrive_many({});
+    return state_->redrive_many(arguments::checked_selection(*state_, filter));
 }
 
 asio::awaitable<bool> dead_letters::purge(std::int64_t id) const
@@ -77,13 +57,7 @@ asio::awaitable<bool> dead_letters::purge(std::int64_t id) const
 asio::awaitable<std::size_t> dead_letters::purge_many(dead_letter_filter filter) const
 {
     state_->engine()->require_outside_callback();
-    return state_->remove_letters(checked_condition(*state_, filter, "purge_all"), {});
-}
-
-asio::awaitable<std::size_t> dead_letters::purge_all() const
-{
-    state_->engine()->require_outside_callback();
-    return state_->remove_letters({}, {});
+    return state_->remove_letters(arguments::checked_selection(*state_, filter), {});
 }
 
 asio::awaitable<std::size_t> dead_letters::prune(retention limits) const

@@ -86,7 +86,7 @@ asio::awaitable<std::vector<bool>> have_acted(asio::awaitable<outcomes> finished
 void require_state_alone(const port::queue& queue, job_filter filter)
 {
     filter.state.reset();
-    if (!arguments::checked_filter(queue, filter).selects_all()) {
+    if (filter.all || !arguments::checked_filter(queue, filter).selects_all()) {
         throw error(errc::invalid_argument,
                     "filter: finished jobs are selected by their state alone");
     }
@@ -100,14 +100,6 @@ port::job_change checked_change_of_many(const port::queue& queue, const job_chan
                     "wanted: changes nothing; payload, priority, delay and run_at are accepted");
     }
     return arguments::checked_change(queue, wanted);
-}
-
-port::job_filter checked_condition(const port::queue& queue, const job_filter& filter,
-                                   std::string_view all)
-{
-    port::job_filter wanted = arguments::checked_filter(queue, filter);
-    arguments::require_condition(wanted.selects_all(), all);
-    return wanted;
 }
 
 } // namespace
@@ -268,13 +260,7 @@ bool queue::cancel(transaction& tx, std::int64_t id) const
 asio::awaitable<std::size_t> queue::cancel_many(job_filter filter) const
 {
     state_->engine()->require_outside_callback();
-    return state_->cancel_many(checked_condition(*state_, filter, "cancel_all"));
-}
-
-asio::awaitable<std::size_t> queue::cancel_all() const
-{
-    state_->engine()->require_outside_callback();
-    return state_->cancel_many({});
+    return state_->cancel_many(arguments::checked_selection(*state_, filter));
 }
 
 asio::awaitable<bool> queue::change(std::int64_t id, job_change changes) const
@@ -307,14 +293,8 @@ bool queue::change(transaction& tx, std::int64_t id, const new_payload& payload,
 asio::awaitable<std::size_t> queue::change_many(job_filter filter, job_change changes) const
 {
     state_->engine()->require_outside_callback();
-    return state_->change_many(checked_condition(*state_, filter, "change_all"),
+    return state_->change_many(arguments::checked_selection(*state_, filter),
                                checked_change_of_many(*state_, changes));
-}
-
-asio::awaitable<std::size_t> queue::change_all(job_change changes) const
-{
-    state_->engine()->require_outside_callback();
-    return state_->change_many({}, checked_change_of_many(*state_, changes));
 }
 
 asio::awaitable<bool> queue::request_stop(std::int64_t id) const

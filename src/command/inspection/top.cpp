@@ -32,7 +32,7 @@ asio::awaitable<std::vector<job_info>> running_jobs(any_database db, std::size_t
         if (counts.processing != 0) {
             const list_options options{.limit = most};
             const list_page<job_info> page =
-                co_await db.queue(name).list(job_state::processing, options);
+                co_await db.queue(name).list({.state = job_state::processing}, options);
             all.insert(all.end(), page.begin(), page.end());
         }
     }

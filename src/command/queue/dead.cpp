@@ -7,6 +7,7 @@
 #include <skein/dead_letters.hpp>
 
 #include <limits>
+#include <map>
 #include <memory>
 
 namespace skein::command {
@@ -31,10 +32,12 @@ struct dead_arguments {
 dead_letter_filter letters_of(const dead_arguments& given)
 {
     dead_letter_filter filter;
+    filter.all = given.is_all;
     filter.died_before = given.before;
     filter.died_since = given.since;
     filter.error_contains = given.error;
     filter.payload_contains = given.payload;
+    filter.newest_first = given.is_newest_first;
     return filter;
 }
 
@@ -51,10 +54,8 @@ asio::awaitable<exit_code> list_dead(session here, dead_arguments given)
 {
     const any_database db = here.open();
     const skein::dead_letters letters = db.queue(given.queue).dead_letters();
-    const dead_letter_order order =
-        given.is_newest_first ? dead_letter_order::newest_first : dead_letter_order::oldest_first;
     const page_reader read = [&](list_options options) {
-        return letters.list(letters_of(given), options, order);
+        return letters.list(letters_of(given), options);
     };
     const exit_code code = co_await print_pages(here.out, given.most, read);
     co_return code;
@@ -87,13 +88,18 @@ asio::awaitable<exit_code> show_dead(session here, dead_arguments given)
     co_return exit_code::done;
 }
 
-void print_redriven(const output& out, const std::vector<redriven_job>& jobs)
+/// `jobs`: the new job of each letter. Prints them in the order in which they were made.
+void print_redriven(const output& out, const std::map<std::int64_t, std::int64_t>& jobs)
 {
-    for (const redriven_job& each : jobs) {
+    std::map<std::int64_t, std::int64_t> letters;
+    for (const auto& [letter, job] : jobs) {
+        letters.emplace(job, letter);
+    }
+    for (const auto& [job, letter] : letters) {
         if (out.is_json()) {
-            out.print(json_object().add("dead_id", each.dead_id).add("id", each.job_id));
+            out.print(json_object().add("dead_id", letter).add("id", job));
         } else {
-            out.print(std::to_string(each.dead_id) + " is now job " + std::to_string(each.job_id));
+            out.print(std::to_string(letter) + " is now job " + std::to_string(job));
         }
     }
 }
@@ -103,16 +109,14 @@ asio::awaitable<exit_code> redrive(session here, dead_arguments given)
     require_one_kind_of_letters(given);
     const any_database db = here.open();
     const skein::dead_letters letters = db.queue(given.queue).dead_letters();
-    std::vector<redriven_job> jobs;
-    if (given.is_all) {
-        jobs = co_await letters.redrive_all();
-    } else if (given.ids.empty()) {
+    std::map<std::int64_t, std::int64_t> jobs;
+    if (given.ids.empty()) {
         jobs = co_await letters.redrive_many(letters_of(given));
     }
     for (const std::int64_t id : given.ids) {
         const std::optional<std::int64_t> job = co_await letters.redrive(id);
         if (job) {
-            jobs.push_back({id, *job});
+            jobs.emplace(id, *job);
         }
     }
     print_redriven(here.out, jobs);
@@ -148,11 +152,7 @@ asio::awaitable<exit_code> purge(session here, dead_arguments given)
         co_await here.confirm("Remove " + std::string(given.is_all ? "all" : "these") +
                                   " dead letters of '" + given.queue + "' for good?",
                               given.is_confirmed);
-        if (given.is_all) {
-            count = co_await letters.purge_all();
-        } else {
-            count = co_await letters.purge_many(letters_of(given));
-        }
+        count = co_await letters.purge_many(letters_of(given));
     }
     for (const std::int64_t id : given.ids) {
         const bool was_there = co_await letters.purge(id);

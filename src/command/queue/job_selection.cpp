@@ -9,6 +9,7 @@ namespace skein::command {
 job_filter job_selection::filter() const
 {
     job_filter filter;
+    filter.all = is_all;
     filter.state = text::find_listed_state(state.value_or(""));
     filter.unique_key = unique_key;
     filter.concurrency_key = limit_key;

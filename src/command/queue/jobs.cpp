@@ -76,11 +76,7 @@ asio::awaitable<exit_code> cancel(session here, cancel_arguments given)
         co_await here.confirm("Cancel " + std::string(given.jobs.is_all ? "all" : "these") +
                                   " jobs of '" + given.jobs.queue + "'?",
                               given.is_confirmed);
-        if (given.jobs.is_all) {
-            count = co_await queue.cancel_all();
-        } else {
-            count = co_await queue.cancel_many(given.jobs.filter());
-        }
+        count = co_await queue.cancel_many(given.jobs.filter());
     }
     for (const std::int64_t id : given.jobs.ids) {
         const bool was_there = co_await queue.cancel(id);
@@ -107,9 +103,7 @@ asio::awaitable<exit_code> change(session here, change_arguments given)
     const skein::queue queue = db.queue(given.jobs.queue);
     const job_change wanted = change_of(given);
     std::size_t count = 0;
-    if (given.jobs.is_all) {
-        count = co_await queue.change_all(wanted);
-    } else if (given.jobs.ids.empty()) {
+    if (given.jobs.ids.empty()) {
         count = co_await queue.change_many(given.jobs.filter(), wanted);
     }
     for (const std::int64_t id : given.jobs.ids) {

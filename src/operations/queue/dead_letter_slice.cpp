@@ -35,7 +35,7 @@ void dead_letter_slice::redrive(engine::batch& batch, const std::vector<std::int
     const std::int64_t now = runtime::to_seconds(batch.now());
     for (const std::int64_t each : ids) {
         if (const auto job = letters.redrive(where_->name(), each, now)) {
-            result.push_back({each, *job});
+            result.emplace_back(each, *job);
             queue_store::touch_end(batch, each);
             note_enqueued(batch, *where_->source, {&*job, 1}, item_event::redriven);
         }
@@ -50,7 +50,7 @@ void dead_letter_slice::remove(engine::batch& batch, const std::vector<std::int6
     store::dead_letters& letters = where_->ready(batch).dead;
     for (const std::int64_t each : ids) {
         letters.remove(each);
-        result.push_back({each, 0});
+        result.emplace_back(each, 0);
         queue_store::touch_end(batch, each);
     }
 }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 namespace skein::operations {
@@ -29,11 +30,11 @@ struct dead_letter_progress {
     bool is_done = false;
 };
 
-/// One slice of such a task. The result is what was done, without a `job_id` if letters were
-/// removed.
+/// One slice of such a task. The result has the id of each letter, and that of its new job: 0 if
+/// the letter was removed.
 class dead_letter_slice final : public engine::unit {
 public:
-    using result_type = std::vector<redriven_job>;
+    using result_type = std::vector<std::pair<std::int64_t, std::int64_t>>;
 
     dead_letter_slice(std::shared_ptr<const file_queue> where,
                       std::shared_ptr<const dead_letter_task> task, dead_letter_progress begin)

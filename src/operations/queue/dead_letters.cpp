@@ -65,14 +65,15 @@ bool remove_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
 
 using letter_task = std::shared_ptr<const dead_letter_task>;
 
-asio::awaitable<std::vector<redriven_job>> redrive_in_slices(queue_handle where, letter_task task)
+asio::awaitable<std::map<std::int64_t, std::int64_t>> redrive_in_slices(queue_handle where,
+                                                                        letter_task task)
 {
-    std::vector<redriven_job> all;
+    std::map<std::int64_t, std::int64_t> all;
     dead_letter_progress progress;
     while (!progress.is_done) {
         const auto slice = std::make_shared<dead_letter_slice>(where, task, progress);
         co_await runtime::await_operation(where->engine(), slice);
-        all.insert(all.end(), slice->result.begin(), slice->result.end());
+        all.insert(slice->result.begin(), slice->result.end());
         progress = slice->end();
     }
     co_return all;
@@ -105,12 +106,11 @@ runtime::request<std::optional<job_info>> file_queue::find_letter(std::int64_t i
 }
 
 runtime::request<list_page<job_info>>
-file_queue::list_letters(port::letter_filter filter, dead_letter_order order,
-                         const std::optional<port::job_cursor>& after, std::int64_t limit) const
+file_queue::list_letters(port::letter_filter filter, const std::optional<port::job_cursor>& after,
+                         std::int64_t limit) const
 {
-    const auto direction = order == dead_letter_order::newest_first
-                               ? store::time_direction::descending
-                               : store::time_direction::ascending;
+    const auto direction =
+        filter.newest_first ? store::time_direction::descending : store::time_direction::ascending;
     const auto look = [queue = self(), wanted = std::move(filter), direction,
                        place = stored_place(after),
                        limit](queue_statements& there, std::int64_t /*now*/) {
@@ -126,7 +126,7 @@ runtime::request<std::optional<std::int64_t>> file_queue::redrive(std::int64_t i
         [queue = self(), id](engine::batch& batch) { return redrive_in(*queue, batch, id); });
 }
 
-asio::awaitable<std::vector<redriven_job>>
+asio::awaitable<std::map<std::int64_t, std::int64_t>>
 file_queue::redrive_many(port::letter_filter filter) const
 {
     return redrive_in_slices(self(), std::make_shared<const dead_letter_task>(dead_letter_task{

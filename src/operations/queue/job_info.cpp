@@ -120,11 +120,12 @@ job_info make_info(store::live_job job, store::job_notes& notes, std::int64_t no
     info.expires_at = moment(job.expires_at);
     // Not from the times above, which are clamped to what a time point can hold.
     constexpr std::int64_t never = std::numeric_limits<std::int64_t>::max();
-    port::job_info_access::set_cursor(
-        info, {.priority = job.priority,
-               .time = is_processing ? job.claim_expires_at.value_or(never) : job.run_at,
-               .id = job.id,
-               .state = info.state});
+    info.cursor =
+        port::job_cursor{.priority = job.priority,
+                         .time = is_processing ? job.claim_expires_at.value_or(never) : job.run_at,
+                         .id = job.id,
+                         .state = info.state}
+            .text();
     add_notes(info, notes);
     return info;
 }
@@ -133,7 +134,7 @@ job_info make_info(store::live_job job, store::job_notes& notes, std::int64_t no
                    port::job_cursor place)
 {
     job_info info = make_info(std::move(job), notes, now);
-    port::job_info_access::set_cursor(info, place);
+    info.cursor = place.text();
     return info;
 }
 
@@ -150,10 +151,11 @@ job_info make_info(store::finished_job job)
     info.max_attempts = job.max_attempts;
     info.created_at = runtime::from_seconds(job.created_at);
     info.finished_at = runtime::from_seconds(job.finished_at);
-    port::job_info_access::set_cursor(info, {.priority = job.priority,
-                                             .time = job.finished_at,
-                                             .id = job.id,
-                                             .state = job_state::finished});
+    info.cursor = port::job_cursor{.priority = job.priority,
+                                   .time = job.finished_at,
+                                   .id = job.id,
+                                   .state = job_state::finished}
+                      .text();
     add_note(info, std::move(job.note));
     return info;
 }
@@ -172,11 +174,12 @@ job_info make_info(store::dead_letter letter, store::job_notes& notes)
     info.created_at = runtime::from_seconds(letter.created_at);
     info.last_error = std::move(letter.last_error);
     info.died_at = runtime::from_seconds(letter.died_at);
-    port::job_info_access::set_cursor(info, {.priority = letter.priority,
-                                             .time = letter.died_at,
-                                             .id = letter.id,
-                                             .fraction = letter.died_at_fraction,
-                                             .state = job_state::dead});
+    info.cursor = port::job_cursor{.priority = letter.priority,
+                                   .time = letter.died_at,
+                                   .id = letter.id,
+                                   .fraction = letter.died_at_fraction,
+                                   .state = job_state::dead}
+                      .text();
     add_notes(info, notes);
     add_last_error(info);
     return info;

@@ -145,7 +145,7 @@ file_queue::list_finished(const std::optional<port::job_cursor>& after, std::int
             page.push_back(make_info(std::move(each)));
         }
         if (std::cmp_equal(page.size(), limit)) {
-            page.next = page.back().cursor();
+            page.next = page.back().cursor;
         }
         return page;
     };

@@ -115,10 +115,11 @@ job_info read_info(const rows& found)
         info.last_error = found.optional_text(19);
         add_last_error(info);
     }
-    port::job_info_access::set_cursor(info, {.priority = found.integer(20),
-                                             .time = found.integer(21),
-                                             .id = info.id,
-                                             .state = info.state});
+    info.cursor = port::job_cursor{.priority = found.integer(20),
+                                   .time = found.integer(21),
+                                   .id = info.id,
+                                   .state = info.state}
+                      .text();
     return info;
 }
 

@@ -201,7 +201,7 @@ server_queue::list_with(const std::shared_ptr<const statement>& which,
             page.push_back(read_info(found));
         }
         if (std::cmp_equal(page.size(), limit)) {
-            page.next = page.back().cursor();
+            page.next = page.back().cursor;
         }
         return page;
     });
@@ -399,14 +399,13 @@ runtime::request<std::optional<job_info>> server_queue::find_letter(std::int64_t
 }
 
 runtime::request<list_page<job_info>>
-server_queue::list_letters(port::letter_filter filter, dead_letter_order order,
-                           const std::optional<port::job_cursor>& after, std::int64_t limit) const
+server_queue::list_letters(port::letter_filter filter, const std::optional<port::job_cursor>& after,
+                           std::int64_t limit) const
 {
     std::vector<parameter> parameters{its_name()};
     add_filter(parameters, filter);
     add_place(parameters, after);
-    return list_with(order == dead_letter_order::newest_first ? calls().list_newest
-                                                              : calls().list_ended,
+    return list_with(filter.newest_first ? calls().list_newest : calls().list_ended,
                      std::move(parameters), limit);
 }
 
@@ -415,16 +414,16 @@ runtime::request<std::optional<std::int64_t>> server_queue::redrive(std::int64_t
     return std::make_shared<job_redrive>(self(), id);
 }
 
-asio::awaitable<std::vector<redriven_job>>
+asio::awaitable<std::map<std::int64_t, std::int64_t>>
 server_queue::redrive_many(port::letter_filter filter) const
 {
     return redrive_selected(self(), std::move(filter));
 }
 
-asio::awaitable<std::vector<redriven_job>>
+asio::awaitable<std::map<std::int64_t, std::int64_t>>
 server_queue::redrive_selected(queue_handle of, port::letter_filter filter)
 {
-    std::vector<redriven_job> all;
+    std::map<std::int64_t, std::int64_t> all;
     while (true) {
         const std::vector<std::int64_t> ids =
             co_await of->select_letters(filter, rules::dead_letter_limits());
@@ -435,7 +434,7 @@ server_queue::redrive_selected(queue_handle of, port::letter_filter filter)
             const std::optional<std::int64_t> made =
                 co_await runtime::await_request(of->engine(), of->redrive(id));
             if (made) {
-                all.push_back({id, *made});
+                all.emplace(id, *made);
             }
         }
     }

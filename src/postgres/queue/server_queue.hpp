@@ -87,11 +87,10 @@ public:
 
     runtime::request<std::optional<job_info>> find_letter(std::int64_t id) const override;
     runtime::request<list_page<job_info>> list_letters(port::letter_filter filter,
-                                                       dead_letter_order order,
                                                        const std::optional<port::job_cursor>& after,
                                                        std::int64_t limit) const override;
     runtime::request<std::optional<std::int64_t>> redrive(std::int64_t id) const override;
-    asio::awaitable<std::vector<redriven_job>>
+    asio::awaitable<std::map<std::int64_t, std::int64_t>>
     redrive_many(port::letter_filter filter) const override;
     runtime::request<bool> remove_letter(std::int64_t id) const override;
     asio::awaitable<std::size_t> remove_letters(port::letter_filter filter,
@@ -103,8 +102,8 @@ private:
     static asio::awaitable<std::size_t> change_selected(queue_handle of, port::job_filter filter,
                                                         port::job_change wanted);
     static asio::awaitable<std::size_t> sweep_all(queue_handle of);
-    static asio::awaitable<std::vector<redriven_job>> redrive_selected(queue_handle of,
-                                                                       port::letter_filter filter);
+    static asio::awaitable<std::map<std::int64_t, std::int64_t>>
+    redrive_selected(queue_handle of, port::letter_filter filter);
     static asio::awaitable<std::size_t> remove_selected(queue_handle of, port::letter_filter filter,
                                                         rules::dead_letter_limits limits);
 

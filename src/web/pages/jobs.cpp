@@ -144,15 +144,16 @@ markup state_badge(const job_info& job)
     return html(R"(<span class="badge {}">{}</span>)", name, name);
 }
 
-asio::awaitable<list_page<job_info>> find_jobs(visitor at, list_options options,
-                                               dead_letter_order order)
+asio::awaitable<list_page<job_info>> find_jobs(visitor at, list_options options, letter_order order)
 {
     const form& query = at->asked.query;
     const skein::queue queue = at->here->db.queue(query["name"]);
     list_page<job_info> page;
     if (query["state"] == "dead") {
         const skein::dead_letters letters = queue.dead_letters();
-        page = co_await letters.list(dead_jobs(query), options, order);
+        dead_letter_filter filter = dead_jobs(query);
+        filter.newest_first = order == letter_order::newest_first;
+        page = co_await letters.list(filter, options);
     } else {
         page = co_await queue.list(live_jobs(query), options);
     }

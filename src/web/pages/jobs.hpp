@@ -30,11 +30,13 @@ struct job_verb {
 
 [[nodiscard]] markup state_badge(const job_info& job);
 
+enum class letter_order { oldest_first, newest_first };
+
 /// Lists the jobs that a queue's page asks for: by state and filters.
 ///
 /// `order`: for dead letters.
 [[nodiscard]] asio::awaitable<list_page<job_info>> find_jobs(visitor at, list_options options,
-                                                             dead_letter_order order);
+                                                             letter_order order);
 
 /// Returns the fields of these filters.
 [[nodiscard]] markup filter_form(const visit& at);

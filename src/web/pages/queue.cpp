@@ -186,7 +186,7 @@ asio::awaitable<list_page<job_info>> find_some(visitor at)
     std::optional<std::string> next(at->asked.query.given("after"));
     do {
         const list_options options{.limit = rows_on_a_page - found.size(), .after = next};
-        list_page<job_info> more = co_await find_jobs(at, options, dead_letter_order::newest_first);
+        list_page<job_info> more = co_await find_jobs(at, options, letter_order::newest_first);
         for (job_info& each : more) {
             found.push_back(std::move(each));
         }
@@ -236,7 +236,7 @@ reply begin_task(const visitor& at, const job_verb& verb, job_action act)
     work->queue = at->asked.query["name"];
     work->back = at->address();
     const job_finder find = [at](list_options options) {
-        return find_jobs(at, options, dead_letter_order::oldest_first);
+        return find_jobs(at, options, letter_order::oldest_first);
     };
     const std::int64_t id = at->here->begin(std::move(work), find, std::move(act));
     return see_other(url("task", {{"id", std::to_string(id)}}));
