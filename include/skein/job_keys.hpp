@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/payload.hpp>
 
 #include <cstdint>
 #include <optional>
@@ -51,8 +52,10 @@ struct enqueued_job {
 
 /// Changes to a waiting job; what is absent stays as it is.
 struct job_change {
-    /// As for `enqueue`.
-    std::optional<std::string_view> payload = {};
+    /// Text or a value, as for `enqueue`. The change only refers to it, so it must live until the
+    /// function that takes the change returns. Do not give a temporary to a change that you keep.
+    std::optional<awaited_payload> payload = {};
+
     std::optional<std::int64_t> priority = {};
 
     /// When it is due: give one of them, as for `enqueue`.

@@ -3,6 +3,7 @@
 #include <skein/detail/await_argument.hpp>
 
 #include <concepts>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,38 +34,54 @@ concept encodable =
 /// encodes. Functions that take one accept either: `jobs.enqueue(tx, "[7]")`, `jobs.enqueue(tx,
 /// order)`.
 ///
-/// Text is not copied here: it must live until the function that takes the payload returns. If the
-/// codec throws, that call rethrows, and nothing was done.
+/// It only refers to the text or the value, which must live until the function that takes the
+/// payload returns. That call encodes a value, once. If the codec throws, the call rethrows, and
+/// nothing was done.
 class new_payload {
 public:
-    /// Refers to text.
-    template <class Text>
-        requires std::convertible_to<const Text&, std::string_view>
-    new_payload(const Text& text) : text_(text) // NOLINT(google-explicit-constructor)
+    /// Refers to text, or to a value.
+    template <class Source>
+        requires std::convertible_to<const Source&, std::string_view> || encodable<Source>
+    new_payload(const Source& source) // NOLINT(google-explicit-constructor)
     {
-    }
-    /// Encodes a value.
-    template <class Value>
-        requires encodable<Value>
-    new_payload(const Value& value) // NOLINT(google-explicit-constructor)
-        : encoded_(payload_codec<Value>::encode(value))
-    {
+        if constexpr (std::convertible_to<const Source&, std::string_view>) {
+            text_ = source;
+        } else {
+            value_ = std::addressof(source);
+            encode_ = [](const void* value) -> std::string {
+                return payload_codec<Source>::encode(*static_cast<const Source*>(value));
+            };
+        }
     }
 
-    /// Returns the payload's text; valid as long as this object and the given text.
-    [[nodiscard]] std::string_view text() const noexcept { return encoded_ ? *encoded_ : text_; }
+    /// Returns the payload's text. Text is not copied; a value is encoded into `buffer`.
+    ///
+    /// Returns: a view of the given text, or of `buffer`.
+    /// Throws: what the codec throws.
+    [[nodiscard]] std::string_view text(std::string& buffer) const
+    {
+        if (encode_ == nullptr) {
+            return text_;
+        }
+        buffer = encode_(value_);
+        return buffer;
+    }
 
 private:
     std::string_view text_;
-    std::optional<std::string> encoded_;
+    const void* value_ = nullptr;
+    std::string (*encode_)(const void*) = nullptr;
 };
 
-/// The same for functions that are awaited.
+/// The same for functions that are awaited, and for their options.
 class awaited_payload : public new_payload {
 public:
-    /// Takes what `new_payload` takes.
+    /// Takes what `new_payload` takes. Optional text is never a value: it converts to an optional
+    /// payload, even if there is a codec for it.
     template <class Source>
         requires(!std::derived_from<std::remove_cvref_t<Source>, new_payload> &&
+                 !std::same_as<std::remove_cvref_t<Source>, std::optional<std::string>> &&
+                 !std::same_as<std::remove_cvref_t<Source>, std::optional<std::string_view>> &&
                  std::constructible_from<new_payload, const std::remove_cvref_t<Source>&>)
     awaited_payload(Source&& source) // NOLINT(google-explicit-constructor)
         : new_payload(source)

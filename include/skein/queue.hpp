@@ -283,11 +283,6 @@ public:
     /// `errc::invalid_payload` and `errc::payload_too_large`.
     [[nodiscard]] asio::awaitable<bool> change(std::int64_t id, job_change changes) const;
     [[nodiscard]] bool change(transaction& tx, std::int64_t id, job_change changes) const;
-    /// Does the same with `payload`, which may be a value, instead of the payload in `changes`.
-    [[nodiscard]] asio::awaitable<bool> change(std::int64_t id, const awaited_payload& payload,
-                                               job_change changes = {}) const;
-    [[nodiscard]] bool change(transaction& tx, std::int64_t id, const new_payload& payload,
-                              job_change changes = {}) const;
 
     /// Changes the waiting jobs that match a filter, as `change` does. A delay counts from the
     /// commit of each slice.

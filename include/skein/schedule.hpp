@@ -3,6 +3,7 @@
 #include <skein/clock.hpp>
 #include <skein/headers.hpp>
 #include <skein/job_keys.hpp>
+#include <skein/payload.hpp>
 #include <skein/results.hpp>
 
 #include <chrono>
@@ -76,7 +77,10 @@ struct schedule_change {
     /// next moment alone, unless the schedule had ended and starts again.
     std::optional<std::string_view> expression = {};
 
-    std::optional<std::string_view> payload = {};
+    /// Text or a value, as for `add`. The change only refers to it, so it must live until the
+    /// function that takes the change returns. Do not give a temporary to a change that you keep.
+    std::optional<awaited_payload> payload = {};
+
     std::optional<std::int64_t> priority = {};
 
     /// `duration::max()`: its jobs no longer expire.

@@ -103,12 +103,6 @@ public:
     /// has changed then.
     [[nodiscard]] asio::awaitable<bool> update(std::string_view name, schedule_change change) const;
     bool update(transaction& tx, std::string_view name, schedule_change change) const;
-    /// Does the same with `payload`, which may be a value, instead of the payload in `change`.
-    [[nodiscard]] asio::awaitable<bool> update(std::string_view name,
-                                               const awaited_payload& payload,
-                                               schedule_change change = {}) const;
-    bool update(transaction& tx, std::string_view name, const new_payload& payload,
-                schedule_change change = {}) const;
 
     /// Removes a schedule. Its jobs stay.
     ///

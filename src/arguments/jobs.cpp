@@ -178,16 +178,19 @@ port::new_jobs checked_jobs(const port::queue& to, std::span<const new_job> jobs
 
 port::job_change checked_change(const port::queue& of, const job_change& wanted)
 {
+    std::string encoded;
+    given_text payload;
     if (wanted.payload) {
-        require_room(*of.engine(), *wanted.payload, {{"queue", of.name()}});
+        payload = wanted.payload->text(encoded);
+        require_room(*of.engine(), *payload, {{"queue", of.name()}});
     }
     const due_time due(wanted.delay, wanted.run_at);
-    const rules::job_change change{.payload = wanted.payload,
+    const rules::job_change change{.payload = payload,
                                    .priority = wanted.priority,
                                    .run_at = due.run_at(),
                                    .delay = due.delay()};
     checked([&] { rules::require_change(change); });
-    return {std::string(wanted.payload.value_or("")), change};
+    return {std::string(payload.value_or("")), change};
 }
 
 void require_no_messages(const claim_options& options)

@@ -180,13 +180,18 @@ port::schedule_change checked_change(const runtime::engine& database, std::strin
                                      const schedule_change& change)
 {
     const unique_options unique = change.unique.value_or(unique_options());
-    require_room(database, change.payload.value_or(""),
+    std::string encoded;
+    std::optional<std::string_view> payload;
+    if (change.payload) {
+        payload = change.payload->text(encoded);
+    }
+    require_room(database, payload.value_or(""),
                  {{"name", name},
                   {"expression", change.expression.value_or("")},
                   {"unique.key", unique.key.value_or("")},
                   {"concurrency_key", change.concurrency_key.value_or("")}});
-    if (change.payload) {
-        checked([&] { rules::require_json(*change.payload); });
+    if (payload) {
+        checked([&] { rules::require_json(*payload); });
     }
     if (change.expression) {
         require_expression(*change.expression, change.match_both_days);
@@ -197,7 +202,7 @@ port::schedule_change checked_change(const runtime::engine& database, std::strin
         stored(stored_keys(unique, change.concurrency_key, change.concurrency_limit.value_or(1)),
                change.headers);
     port::schedule_change wanted{.expression = copy_of(change.expression),
-                                 .payload = copy_of(change.payload),
+                                 .payload = copy_of(payload),
                                  .rest = stored(change, jobs)};
     checked([&] { rules::require_change(wanted.view()); });
     return wanted;

@@ -77,7 +77,8 @@ outbox::outbox(PGconn* connection, const outbox_options& options)
 enqueued_job outbox::enqueue(std::string_view queue, const new_payload& payload,
                              enqueue_options options) const
 {
-    const new_job one{payload.text(), options};
+    std::string encoded;
+    const new_job one{payload.text(encoded), options};
     return enqueue_many(queue, {&one, 1}).front();
 }
 
@@ -99,7 +100,8 @@ std::vector<enqueued_job> outbox::enqueue_many(std::string_view queue,
 void outbox::publish(std::string_view group, const new_payload& payload,
                      publish_options options) const
 {
-    const publication one{group, payload.text(), options};
+    std::string encoded;
+    const publication one{group, payload.text(encoded), options};
     publish_many({&one, 1});
 }
 
@@ -117,7 +119,9 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
                             event_options options) const
 {
     new_entry_rows one;
-    one.add(arguments::checked_notification(channel, payload.text(), options, longest_text));
+    std::string encoded;
+    one.add(arguments::checked_notification(channel, payload.text(encoded), options,
+                                            longest_text));
     return read_ids_of(call_function(connection_, schema_ + "skein_publish_notifications",
                                      one.take(std::nullopt, channel)))
         .front();
@@ -126,7 +130,8 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
 std::int64_t outbox::publish_event(std::string_view topic, const new_payload& payload,
                                    event_options options) const
 {
-    const new_event one{payload.text(), options};
+    std::string encoded;
+    const new_event one{payload.text(encoded), options};
     return publish_events(topic, {&one, 1}).front();
 }
 

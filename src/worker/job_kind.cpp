@@ -154,7 +154,8 @@ namespace skein::inline v0_2 {
 std::string of_kind(std::string_view kind, const awaited_payload& payload)
 {
     const std::string name = worker::json_string(worker::checked_kind(kind));
-    const std::string text(payload.text());
+    std::string encoded;
+    const std::string text(payload.text(encoded));
     std::string envelope = R"({"kind":)" + name + R"(,"payload":)" + text + "}";
     arguments::checked([&] {
         rules::require_json(text);     // or it could add members to the envelope

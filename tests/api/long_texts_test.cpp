@@ -73,7 +73,7 @@ TEST_F(LongTexts, AreNamedByQueues)
 {
     const queue jobs = database_.queue("q");
     expect_refused("payload", [&] { drop(jobs.enqueue(long_)); });
-    expect_refused("payload", [&] { drop(jobs.change(1, long_)); });
+    expect_refused("payload", [&] { drop(jobs.change(1, {.payload = long_})); });
     expect_refused("unique.key", [&] { drop(jobs.enqueue("1", {.unique = {.key = long_}})); });
     expect_refused("concurrency_key", [&] { drop(jobs.enqueue("1", {.concurrency_key = long_})); });
     expect_refused("worker", [&] { drop(jobs.claim(long_)); });
@@ -116,7 +116,7 @@ TEST_F(LongTexts, AreNamedBySchedulers)
     expect_refused("queue", [&] { drop(schedules.add("s", long_, "@daily", "1")); });
     expect_refused("expression", [&] { drop(schedules.add("s", "q", long_, "1")); });
     expect_refused("payload", [&] { drop(schedules.add("s", "q", "@daily", long_)); });
-    expect_refused("name", [&] { drop(schedules.update(long_, "1")); });
+    expect_refused("name", [&] { drop(schedules.update(long_, {.payload = "1"})); });
     expect_refused("expression", [&] { drop(schedules.update("s", {.expression = long_})); });
     expect_refused("name", [&] { drop(schedules.remove(long_)); });
     expect_refused("name", [&] { drop(schedules.pause(long_)); });

@@ -7,7 +7,10 @@
 #include <SQLiteCpp/Database.h>
 #include <gtest/gtest.h>
 
+#include <optional>
+#include <stdexcept>
 #include <string>
+#include <type_traits>
 
 namespace shop {
 
@@ -17,7 +20,25 @@ struct order {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(order, id)
 
+/// Counts how often it is encoded. Without a counter, it cannot be.
+struct counted {
+    std::string text = {};
+    int* encodings = nullptr;
+};
+
 } // namespace shop
+
+template <>
+struct skein::payload_codec<shop::counted> {
+    static std::string encode(const shop::counted& value)
+    {
+        if (value.encodings == nullptr) {
+            throw std::domain_error("no counter");
+        }
+        ++*value.encodings;
+        return value.text;
+    }
+};
 
 namespace {
 
@@ -59,7 +80,7 @@ TEST_F(Values, AreTakenByWhatIsAwaited)
     db_.run(db_.database().channel("c").notify(first_));
     EXPECT_EQ(count(1), "1 jobs, 1 messages, 2 events, 1 notifications");
 
-    EXPECT_TRUE(db_.run(jobs_.change(job, second_, {.priority = 2})));
+    EXPECT_TRUE(db_.run(jobs_.change(job, {.payload = second_, .priority = 2})));
     EXPECT_EQ(count(2), "1 jobs, 0 messages, 0 events, 0 notifications");
 
     db_.run(results_.save(job, first_, 1h));
@@ -67,8 +88,60 @@ TEST_F(Values, AreTakenByWhatIsAwaited)
 
     db_.run(schedules_.add("s", "q", "@daily", first_));
     EXPECT_EQ(db_.run(schedules_.find("s")).value().payload, R"({"id":1})");
-    EXPECT_TRUE(db_.run(schedules_.update("s", second_, {.priority = 2})));
+    EXPECT_TRUE(db_.run(schedules_.update("s", {.payload = second_, .priority = 2})));
     EXPECT_EQ(db_.run(schedules_.find("s")).value().payload, R"({"id":2})");
+}
+
+TEST_F(Values, AreEncodedOnceAndDuringTheCall)
+{
+    db_.run(schedules_.add("s", "q", "@daily", "0"));
+    int encodings = 0;
+    shop::counted value{"1", &encodings};
+    auto enqueue = jobs_.enqueue(value);
+    auto publish = events_.publish(value);
+    value.text = "2";
+    auto change = jobs_.change_many({.all = true}, {.payload = value});
+    auto update = schedules_.update("s", {.payload = value});
+    EXPECT_EQ(encodings, 4);
+    value.text = "3";
+
+    const std::int64_t job = db_.run(std::move(enqueue)).id;
+    EXPECT_EQ(db_.run(jobs_.find(job)).value().payload, "1");
+    db_.run(std::move(publish));
+    EXPECT_EQ(db_.run(std::move(change)), 1U);
+    EXPECT_EQ(db_.run(jobs_.find(job)).value().payload, "2");
+    EXPECT_TRUE(db_.run(std::move(update)));
+    EXPECT_EQ(db_.run(schedules_.find("s")).value().payload, "2");
+    EXPECT_EQ(encodings, 4);
+}
+
+TEST_F(Values, ThatCannotBeEncodedFailTheCallItself)
+{
+    const shop::counted bad;
+    EXPECT_THROW(static_cast<void>(jobs_.enqueue(bad)), std::domain_error);
+    EXPECT_THROW(static_cast<void>(jobs_.change(1, {.payload = bad})), std::domain_error);
+    EXPECT_THROW(static_cast<void>(schedules_.update("s", {.payload = bad})), std::domain_error);
+    EXPECT_EQ(db_.run(jobs_.counts()).pending, 0U);
+}
+
+TEST_F(Values, LeaveRoomForTextOfAnyKindInAChange)
+{
+    static_assert(std::is_trivially_destructible_v<job_change> &&
+                  std::is_trivially_destructible_v<schedule_change>);
+    const std::int64_t job = db_.run(jobs_.enqueue("0")).id;
+    const auto after = [&](const job_change& change) {
+        EXPECT_TRUE(db_.run(jobs_.change(job, change)));
+        return db_.run(jobs_.find(job)).value().payload;
+    };
+    EXPECT_EQ(after({.payload = "1"}), "1");
+    EXPECT_EQ(after({.payload = std::string("2")}), "2");
+    EXPECT_EQ(after({.payload = std::string_view("3")}), "3");
+    EXPECT_EQ(after({.payload = std::optional<std::string_view>("4")}), "4");
+    EXPECT_EQ(after({.payload = std::optional<std::string>("5")}), "5");
+    EXPECT_EQ(after({.payload = std::optional<std::string_view>()}), "5");
+    EXPECT_EQ(after({.payload = std::nullopt}), "5");
+    const nlohmann::json six = 6;
+    EXPECT_EQ(after({.payload = six}), "6");
 }
 
 TEST_F(Values, AreTakenInATransaction)
@@ -88,7 +161,8 @@ TEST_F(Values, AreTakenInATransaction)
     EXPECT_EQ(db_.run(results_.get(job)), R"({"id":2})");
 
     const auto change = [&](transaction& tx) {
-        return jobs_.change(tx, job, second_) && schedules_.update(tx, "s", second_);
+        return jobs_.change(tx, job, {.payload = second_}) &&
+               schedules_.update(tx, "s", {.payload = second_});
     };
     EXPECT_TRUE(db_.run(db_.database().transaction(change)));
     EXPECT_EQ(count(2), "1 jobs, 0 messages, 0 events, 0 notifications");

@@ -51,7 +51,7 @@ TYPED_TEST(JobControl, OutlivesTheHandleThatHasBegunIt)
 TYPED_TEST(JobControl, ChangesAJobThatWaits)
 {
     const std::int64_t id = this->enqueue("1");
-    EXPECT_TRUE(this->run(this->queue_.change(id, "2", {.priority = 7, .delay = 5s})));
+    EXPECT_TRUE(this->run(this->queue_.change(id, {.payload = "2", .priority = 7, .delay = 5s})));
     const job_info info = this->info(id);
     EXPECT_EQ(info.payload, "2");
     EXPECT_EQ(info.priority, 7);

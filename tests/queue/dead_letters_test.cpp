@@ -54,6 +54,15 @@ TEST_F(DeadLetters, AreFoundByTheirNumber)
     EXPECT_EQ(letter.died_at, at(100));
 }
 
+TEST_F(DeadLetters, AreFoundBehindALiveJobWithTheirNumber)
+{
+    const std::int64_t id = die();
+    other_.sql("INSERT INTO _honker_live (id, queue, payload, state, run_at) VALUES (" +
+               std::to_string(id) + ", 'q', '2', 'pending', 1)");
+    EXPECT_EQ(db_.run(queue_.find(id)).value().state, job_state::pending);
+    EXPECT_EQ(db_.run(letters_.find(id)).value().state, job_state::dead);
+}
+
 TEST_F(DeadLetters, OfOtherQueuesAndLiveJobsAreNotFound)
 {
     const std::int64_t dead = die();

@@ -48,6 +48,8 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     co_await queue.publish("g", reading{owned});
 #elif defined(TEMPORARY_JOB)
     co_await database.queue("q").enqueue(reading{owned});
+#elif defined(TEMPORARY_CHANGE)
+    co_await database.queue("q").change(7, {.payload = reading{owned}});
 #elif defined(TEMPORARY_RESULT)
     co_await database.results().save(7, reading{owned});
 #elif defined(TEMPORARY_EVENT)
@@ -138,6 +140,7 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     const reading value{owned};
     co_await queue.publish("g", value, {.priority = 1});
     co_await database.queue("q").enqueue(value, {.priority = 1});
+    co_await database.queue("q").change(7, {.payload = value});
     co_await database.results().save(7, value, std::chrono::hours{1});
     co_await database.stream("t").publish(value, {.key = "key"});
     const auto sink = [owned](std::string_view,

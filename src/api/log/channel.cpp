@@ -34,14 +34,17 @@ asio::awaitable<std::int64_t> channel::notify(const awaited_payload& payload,
                                               event_options options) const
 {
     state_->engine()->require_outside_callback("notify(tx, payload)");
-    return runtime::await_request(state_->engine(), notifying(*state_, payload.text(), options));
+    std::string encoded;
+    return runtime::await_request(state_->engine(),
+                                  notifying(*state_, payload.text(encoded), options));
 }
 
 std::int64_t channel::notify(transaction& tx, const new_payload& payload,
                              event_options options) const
 {
+    std::string encoded;
     return runtime::run_in(tx.open_, *state_->engine(),
-                           notifying(*state_, payload.text(), options));
+                           notifying(*state_, payload.text(encoded), options));
 }
 
 asio::awaitable<listener> channel::listen() const

@@ -48,7 +48,8 @@ asio::awaitable<std::int64_t> stream::publish(const awaited_payload& payload,
                                               event_options options) const
 {
     state_->engine()->require_outside_callback("publish(tx, payload)");
-    const new_event event{payload.text(), options};
+    std::string encoded;
+    const new_event event{payload.text(encoded), options};
     return runtime::await_request(state_->engine(), publishing(*state_, {&event, 1}),
                                   runtime::only_one());
 }
@@ -56,7 +57,8 @@ asio::awaitable<std::int64_t> stream::publish(const awaited_payload& payload,
 std::int64_t stream::publish(transaction& tx, const new_payload& payload,
                              event_options options) const
 {
-    const new_event event{payload.text(), options};
+    std::string encoded;
+    const new_event event{payload.text(encoded), options};
     return publish_many(tx, {&event, 1}).front();
 }
 

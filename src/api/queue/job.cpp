@@ -205,7 +205,8 @@ asio::awaitable<bool> job::snooze(duration delay)
 asio::awaitable<bool> job::save_checkpoint(const awaited_payload& state)
 {
     lease_->queue->engine()->require_outside_callback("save_checkpoint(tx, state)");
-    return runtime::await_request(lease_->queue->engine(), saving(lease_, state.text()));
+    std::string encoded;
+    return runtime::await_request(lease_->queue->engine(), saving(lease_, state.text(encoded)));
 }
 
 bool job::ack(transaction& tx)
@@ -240,7 +241,8 @@ bool job::snooze(transaction& tx, duration delay)
 
 bool job::save_checkpoint(transaction& tx, const new_payload& state)
 {
-    return runtime::run_in(tx.open_, *lease_->queue->engine(), saving(lease_, state.text()));
+    std::string encoded;
+    return runtime::run_in(tx.open_, *lease_->queue->engine(), saving(lease_, state.text(encoded)));
 }
 
 std::string job::detach()

@@ -115,7 +115,8 @@ asio::awaitable<enqueued_job> queue::enqueue(const awaited_payload& payload,
                                              enqueue_options options) const
 {
     state_->engine()->require_outside_callback("enqueue(tx, payload)");
-    const new_job one{payload.text(), options};
+    std::string encoded;
+    const new_job one{payload.text(encoded), options};
     return runtime::await_request(state_->engine(),
                                   state_->enqueue(arguments::checked_jobs(*state_, {&one, 1})),
                                   runtime::only_one());
@@ -124,7 +125,8 @@ asio::awaitable<enqueued_job> queue::enqueue(const awaited_payload& payload,
 enqueued_job queue::enqueue(transaction& tx, const new_payload& payload,
                             enqueue_options options) const
 {
-    const new_job one{payload.text(), options};
+    std::string encoded;
+    const new_job one{payload.text(encoded), options};
     return enqueue_many(tx, {&one, 1}).front();
 }
 
@@ -274,20 +276,6 @@ bool queue::change(transaction& tx, std::int64_t id, job_change changes) const
 {
     return runtime::run_in(tx.open_, *state_->engine(),
                            state_->change(id, arguments::checked_change(*state_, changes)));
-}
-
-asio::awaitable<bool> queue::change(std::int64_t id, const awaited_payload& payload,
-                                    job_change changes) const
-{
-    changes.payload = payload.text();
-    return change(id, changes);
-}
-
-bool queue::change(transaction& tx, std::int64_t id, const new_payload& payload,
-                   job_change changes) const
-{
-    changes.payload = payload.text();
-    return change(tx, id, changes);
 }
 
 asio::awaitable<std::size_t> queue::change_many(job_filter filter, job_change changes) const

@@ -69,13 +69,16 @@ asio::awaitable<void> results::save(std::int64_t job_id, const awaited_payload& 
                                     std::optional<duration> ttl) const
 {
     state_->engine()->require_outside_callback("save(tx, job_id, text)");
-    return runtime::await_request(state_->engine(), saving(*state_, job_id, text.text(), ttl));
+    std::string encoded;
+    return runtime::await_request(state_->engine(),
+                                  saving(*state_, job_id, text.text(encoded), ttl));
 }
 
 void results::save(transaction& tx, std::int64_t job_id, const new_payload& text,
                    std::optional<duration> ttl) const
 {
-    runtime::run_in(tx.open_, *state_->engine(), saving(*state_, job_id, text.text(), ttl));
+    std::string encoded;
+    runtime::run_in(tx.open_, *state_->engine(), saving(*state_, job_id, text.text(encoded), ttl));
 }
 
 asio::awaitable<std::optional<std::string>> results::get(std::int64_t job_id) const

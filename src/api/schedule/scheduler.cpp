@@ -53,18 +53,20 @@ asio::awaitable<void> scheduler::add(std::string_view name, std::string_view que
 {
     const std::shared_ptr<runtime::engine>& engine = state_->engine();
     engine->require_outside_callback("add(tx, name, queue, expression, payload)");
+    std::string encoded;
     return runtime::await_request(
         engine, state_->add(arguments::checked_schedule(*engine, name, queue, expression,
-                                                        payload.text(), options)));
+                                                        payload.text(encoded), options)));
 }
 
 void scheduler::add(transaction& tx, std::string_view name, std::string_view queue,
                     std::string_view expression, const new_payload& payload,
                     schedule_options options) const
 {
+    std::string encoded;
     run_in(tx.open_, *state_,
            state_->add(arguments::checked_schedule(*state_->engine(), name, queue, expression,
-                                                   payload.text(), options)));
+                                                   payload.text(encoded), options)));
 }
 
 asio::awaitable<bool> scheduler::update(std::string_view name, schedule_change wanted) const
@@ -76,20 +78,6 @@ asio::awaitable<bool> scheduler::update(std::string_view name, schedule_change w
 bool scheduler::update(transaction& tx, std::string_view name, schedule_change wanted) const
 {
     return run_in(tx.open_, *state_, updating(*state_, name, wanted));
-}
-
-asio::awaitable<bool> scheduler::update(std::string_view name, const awaited_payload& payload,
-                                        schedule_change wanted) const
-{
-    wanted.payload = payload.text();
-    return update(name, wanted);
-}
-
-bool scheduler::update(transaction& tx, std::string_view name, const new_payload& payload,
-                       schedule_change wanted) const
-{
-    wanted.payload = payload.text();
-    return update(tx, name, wanted);
 }
 
 asio::awaitable<bool> scheduler::remove(std::string_view name) const

@@ -111,14 +111,16 @@ asio::awaitable<void> transport::publish(std::string_view group, const awaited_p
                                          publish_options options) const
 {
     state_->engine()->require_outside_callback("publish(tx, group, payload)");
-    const publication one{group, payload.text(), options};
+    std::string encoded;
+    const publication one{group, payload.text(encoded), options};
     return publish_many({&one, 1});
 }
 
 void transport::publish(transaction& tx, std::string_view group, const new_payload& payload,
                         publish_options options) const
 {
-    const publication one{group, payload.text(), options};
+    std::string encoded;
+    const publication one{group, payload.text(encoded), options};
     publish_many(tx, {&one, 1});
 }
 

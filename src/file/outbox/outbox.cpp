@@ -56,7 +56,8 @@ outbox::~outbox() = default;
 enqueued_job outbox::enqueue(std::string_view queue, const new_payload& payload,
                              enqueue_options options)
 {
-    const new_job one{payload.text(), options};
+    std::string encoded;
+    const new_job one{payload.text(encoded), options};
     return enqueue_many(queue, {&one, 1}).front();
 }
 
@@ -83,7 +84,8 @@ std::vector<enqueued_job> outbox::enqueue_many(std::string_view queue,
 
 void outbox::publish(std::string_view group, const new_payload& payload, publish_options options)
 {
-    const publication one{group, payload.text(), options};
+    std::string encoded;
+    const publication one{group, payload.text(encoded), options};
     publish_many({&one, 1});
 }
 
@@ -110,8 +112,9 @@ void outbox::publish_many(std::span<const publication> publications)
 std::int64_t outbox::notify(std::string_view channel, const new_payload& payload,
                             event_options options)
 {
+    std::string encoded;
     const port::new_event checked =
-        arguments::checked_notification(channel, payload.text(), options, state_->length_limit());
+        arguments::checked_notification(channel, payload.text(encoded), options, state_->length_limit());
     return state_->write(state_->notifications, [&](store::notifications& there, std::int64_t now) {
         const std::int64_t id = there.notify(channel, checked.payload, now);
         operations::keep_headers(there.headers(), id, checked.headers, state_->creates_schema());
@@ -122,7 +125,8 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
 std::int64_t outbox::publish_event(std::string_view topic, const new_payload& payload,
                                    event_options options)
 {
-    const new_event one{payload.text(), options};
+    std::string encoded;
+    const new_event one{payload.text(encoded), options};
     return publish_events(topic, {&one, 1}).front();
 }
 

@@ -7,9 +7,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include <utility>
-
 #include <array>
+#include <utility>
 
 namespace skein::postgres {
 
