@@ -1,5 +1,5 @@
 // How long an enqueue waits while the same process counts a million jobs. "strand" counts between
-// two batches, as all reads did before there was `read_on`; "own_thread" counts beside them, as
+// two batches, as `database::read` does; "own_thread" counts beside them, as
 // `queue::counts` does. The two alternate, so that they meet the same machine.
 //
 // The times are the longest wait in each round, in milliseconds, the median of all rounds; `ratio`
@@ -45,9 +45,15 @@ asio::awaitable<void> prepare(skein::database database)
     co_await database.transaction(&fill);
 }
 
-asio::awaitable<void> read(skein::database database, skein::read_on where, bool& is_done)
+enum class place { strand, own_thread };
+
+asio::awaitable<void> read(skein::database database, place where, bool& is_done)
 {
-    co_await database.read(&count, where);
+    if (where == place::strand) {
+        co_await database.read(&count);
+    } else {
+        co_await database.read_long(&count);
+    }
     is_done = true;
 }
 
@@ -62,7 +68,7 @@ asio::awaitable<void> enqueue(skein::queue queue, const bool& is_done, double& l
 }
 
 /// The longest wait of an enqueue during one count, in milliseconds.
-double stall(const skein::database& database, skein::read_on where)
+double stall(const skein::database& database, place where)
 {
     asio::io_context io;
     bool is_done = false;
@@ -83,8 +89,8 @@ void counting(benchmark::State& state)
     std::vector<double> strand;
     std::vector<double> own_thread;
     for (auto _ : state) {
-        strand.push_back(stall(database, skein::read_on::strand));
-        own_thread.push_back(stall(database, skein::read_on::own_thread));
+        strand.push_back(stall(database, place::strand));
+        own_thread.push_back(stall(database, place::own_thread));
     }
     const double before = quantile(strand, 0.5);
     const double after = quantile(own_thread, 0.5);

@@ -42,7 +42,7 @@ asio::awaitable<void> report(skein::database db)
         SQLite::Statement find(file, "SELECT max(length(payload)) FROM _honker_dead");
         return find.executeStep() ? find.getColumn(0).getInt() : 0;
     };
-    const int length = co_await db.read(longest_payload, skein::read_on::own_thread);
+    const int length = co_await db.read_long(longest_payload);
     std::cout << "# the longest dead letter has " << length << " bytes\n";
 }
 

@@ -14,7 +14,6 @@
 #include <skein/notification.hpp>
 #include <skein/queue.hpp>
 #include <skein/rate_limit.hpp>
-#include <skein/read_on.hpp>
 #include <skein/results.hpp>
 #include <skein/retention.hpp>
 #include <skein/scheduler.hpp>
@@ -55,9 +54,10 @@ namespace skein::inline v0_2 {
 /// know the tables, may use the file at the same time.
 ///
 /// Calls that count or list (`queue::counts`, `transport::groups`, …) can take long in a large
-/// file, so they run where `read_on::own_thread` says and delay nothing else. They see every commit
-/// that was awaited before. They use one thread with a read-only connection; callbacks of `read`
-/// use another. Both are created on first use and released after half a minute without use.
+/// file, so they run where `read_long` does and delay nothing else. They see every commit
+/// that was awaited before. They use one thread with a read-only connection; callbacks of
+/// `read_long` use another. Both are created on first use and released after half a minute without
+/// use.
 ///
 /// A handle: cheap to copy, safe from any thread and executor. `close()`, or the end of the last
 /// copy, closes the database and drains and joins its own thread, if it has one. Transports and
@@ -221,7 +221,7 @@ public:
     ///
     /// Returns: nothing when all is well.
     /// Cancellation: at any time.
-    /// Cost: reads the whole file, on a thread of its own as `read_on::own_thread` describes.
+    /// Cost: reads the whole file, on a thread of its own as `read_long` describes.
     [[nodiscard]] asio::awaitable<std::vector<finding>> check() const;
 
     /// Copies the file while work goes on. The copy is one state of it, which includes every commit
@@ -233,7 +233,7 @@ public:
     /// `errc::storage_failure` when `to` is a database with a log beside it (`-wal` or `-journal`):
     /// it may be in use, and SQLite would take that log for the copy's.
     /// Cancellation: at any time; no copy is left then.
-    /// Cost: reads the whole file, on a thread of its own as `read_on::own_thread` describes.
+    /// Cost: reads the whole file, on a thread of its own as `read_long` describes.
     [[nodiscard]] asio::awaitable<void> backup(const std::filesystem::path& to) const;
 
     /// Waits until anybody has committed, in this process or another, since an earlier call.
@@ -340,25 +340,32 @@ public:
     /// Runs `function(const SQLite::Database&)` on one consistent state of the file, without taking
     /// the write lock. It cannot write.
     ///
-    ///     const auto report = co_await db.read(make_report, skein::read_on::own_thread);
-    ///
+    /// It runs on the database's strand, between two batches. All other operations wait meanwhile:
+    /// keep it short, or use `read_long`.
     /// `function`: as for `transaction`, but it cannot call anything of this database.
-    /// `where`: the thread that calls `function`. On the strand, other operations wait: keep it
-    /// short. On a thread of its own, they go on; but the write-ahead log cannot restart until
-    /// `function` ends, and grows with each write meanwhile.
     /// Returns: what `function` returns.
-    /// Cancellation: on the strand until it begins. On its own thread at any time: the running
-    /// statement is interrupted, as it is when the database is closed (`errc::closed`).
+    /// Cancellation: until it begins.
     template <class Function>
-    [[nodiscard]] auto read(Function&& function, read_on where = read_on::strand) const
+    [[nodiscard]] auto read(Function&& function) const
     {
-        static_assert(is_safe_await_argument<Function>,
-                      "g++ 12 destroys this temporary twice inside co_await. Name the callback "
-                      "first: auto look = [...](auto& file) {...}; co_await db.read(look);");
-        require_plain_callback<std::decay_t<Function>, const SQLite::Database&>();
-        return run<const SQLite::Database&>(where == read_on::own_thread ? &database::run_long_read
-                                                                         : &database::run_read,
-                                            std::forward<Function>(function));
+        return read_with(&database::run_read, std::forward<Function>(function));
+    }
+
+    /// Does the same on a thread of its own, for long reads.
+    ///
+    ///     const auto report = co_await db.read_long(make_report);
+    ///
+    /// Other operations go on, including those that count or list. Such reads run one at a time. If
+    /// the file has no write-ahead log (`:memory:`, or another `journal_mode`), or with a clock
+    /// other than the machine's, they run on the strand.
+    /// Cancellation: on its own thread at any time: the running statement is interrupted, as it is
+    /// when the database is closed (`errc::closed`).
+    /// Cost: the write-ahead log cannot restart until `function` ends, and grows with each write
+    /// meanwhile.
+    template <class Function>
+    [[nodiscard]] auto read_long(Function&& function) const
+    {
+        return read_with(&database::run_long_read, std::forward<Function>(function));
     }
 
     /// Closes the database for all its handles. Waiting operations, and reads on a thread of their
@@ -378,6 +385,16 @@ private:
     run_read(std::function<void(const SQLite::Database&)> work) const;
     [[nodiscard]] asio::awaitable<void>
     run_long_read(std::function<void(const SQLite::Database&)> work) const;
+
+    template <class Runner, class Function>
+    auto read_with(Runner runner, Function&& function) const
+    {
+        static_assert(is_safe_await_argument<Function>,
+                      "g++ 12 destroys this temporary twice inside co_await. Name the callback "
+                      "first: auto look = [...](auto& file) {...}; co_await db.read(look);");
+        require_plain_callback<std::decay_t<Function>, const SQLite::Database&>();
+        return run<const SQLite::Database&>(runner, std::forward<Function>(function));
+    }
 
     template <class Argument, class Runner, class Function>
     auto run(Runner runner, Function&& function) const

@@ -28,22 +28,6 @@ class outbox_state;
 
 namespace skein::inline v0_2 {
 
-/// Your own SQLite connection, as a `sqlite3*` or a `SQLite::Database`. Not owned.
-class SKEIN_EXPORT own_connection {
-public:
-    /// Wraps a connection.
-    ///
-    /// Throws: `errc::invalid_argument` for a null pointer.
-    own_connection(sqlite3* handle);            // NOLINT(google-explicit-constructor)
-    own_connection(SQLite::Database& database); // NOLINT(google-explicit-constructor)
-
-    /// Returns the connection.
-    [[nodiscard]] sqlite3* handle() const noexcept { return handle_; }
-
-private:
-    sqlite3* handle_;
-};
-
 /// How an outbox writes.
 struct outbox_options {
     /// The transport that messages are published to, and its option for new groups; see
@@ -100,10 +84,11 @@ struct outbox_options {
 /// - `errc::schema_too_new`: a newer skein has extended the file.
 class SKEIN_EXPORT outbox {
 public:
-    /// Makes an outbox on a connection.
+    /// Makes an outbox on your own connection, which it does not own.
     ///
-    /// Throws: `errc::invalid_argument` for an invalid prefix.
-    explicit outbox(own_connection connection, const outbox_options& options = {});
+    /// Throws: `errc::invalid_argument` for a null pointer, and for an invalid prefix.
+    explicit outbox(sqlite3* connection, const outbox_options& options = {});
+    explicit outbox(SQLite::Database& connection, const outbox_options& options = {});
     outbox(outbox&& other) noexcept;
     outbox& operator=(outbox&& other) noexcept;
     outbox(const outbox&) = delete;

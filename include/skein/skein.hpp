@@ -38,7 +38,6 @@
 #include <skein/queue.hpp>
 #include <skein/queue_choice.hpp>
 #include <skein/rate_limit.hpp>
-#include <skein/read_on.hpp>
 #include <skein/relay.hpp>
 #include <skein/results.hpp>
 #include <skein/schedule.hpp>

@@ -11,15 +11,19 @@
 #include "runtime/awaiting.hpp"
 #include "runtime/strand.hpp"
 
+#include <skein/error.hpp>
+
 #include <string>
-#include <utility>
 
 namespace skein::testing {
 
-memory_engine::memory_engine(const asio::any_io_executor& executor, memory_engine_options options)
-    : engine_(memory::plain_engine::make(runtime::strand(executor), std::move(options.clock),
-                                         std::move(options.log)))
+memory_engine::memory_engine(const asio::any_io_executor& executor, const database_options& options)
 {
+    if (options.observer) {
+        throw error(errc::invalid_argument, "observer: a memory_engine calls none; log and clock "
+                                            "are accepted. To observe, use a memory_database");
+    }
+    engine_ = memory::plain_engine::make(runtime::strand(executor), options.clock, options.log);
 }
 
 memory_engine::~memory_engine()

@@ -42,7 +42,7 @@ struct file_engine {
 /// Containers in memory.
 struct memory_engine {
     memory_engine(asio::io_context& context, const shared_clock& time)
-        : made(std::in_place, context.get_executor(), testing::memory_engine_options{.clock = time})
+        : made(std::in_place, context.get_executor(), database_options{.clock = time})
     {
     }
 

@@ -1,6 +1,7 @@
 #include "conformance/engines.hpp"
 #include "worker/gate.hpp"
 
+#include <skein/observer.hpp>
 #include <skein/testing/drain.hpp>
 
 #include <asio/error.hpp>
@@ -131,6 +132,17 @@ TEST_F(SpreadQueues, KeepAContextRunningUntilWhatIsTooMuchIsGivenBack)
     context.run();
     ASSERT_TRUE(claimed.is_done());
     EXPECT_TRUE(sync_wait(slow.try_claim()));
+}
+
+TEST(MemoryEngine, RefusesAnObserverThatItWouldNeverCall)
+{
+    struct silent final : observer {};
+    asio::io_context context;
+    const database_options observed{.observer = std::make_shared<silent>()};
+    const auto make = [&] {
+        const skein::testing::memory_engine made(context.get_executor(), observed);
+    };
+    EXPECT_THAT(support::refusal_of(make), ::testing::HasSubstr("observer: "));
 }
 
 TEST_F(SpreadQueues, GoOnWithoutADatabaseThatIsClosed)

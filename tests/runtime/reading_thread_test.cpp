@@ -26,7 +26,6 @@
 namespace {
 
 using skein::errc;
-using skein::read_on;
 using skein::support::operation;
 using skein::support::value_in;
 
@@ -52,7 +51,7 @@ protected:
     template <class Function>
     auto read(const Function& look)
     {
-        return run(db_->read(look, read_on::own_thread));
+        return run(db_->read_long(look));
     }
 
     /// Starts a read that has begun when this returns, and that lasts until `release_` is set.
@@ -63,7 +62,7 @@ protected:
             release_.get_future().wait();
             return value_in(file, "SELECT count(*) FROM _honker_live");
         };
-        operation<std::string> started(context_, db_->read(look_, read_on::own_thread));
+        operation<std::string> started(context_, db_->read_long(look_));
         skein::support::settle(context_);
         begun_.get_future().wait();
         return started;
@@ -76,7 +75,7 @@ protected:
             begun_.set_value();
             return value_in(file, endless);
         };
-        operation<std::string> started(callers, db_->read(look_, read_on::own_thread));
+        operation<std::string> started(callers, db_->read_long(look_));
         skein::support::settle(callers);
         skein::support::settle(context_);
         begun_.get_future().wait();
@@ -180,9 +179,9 @@ TEST_F(ReadingThread, IsNotUsedWhereReadersWouldBlockWriters)
     skein::database_options options = quick();
     options.journal = skein::journal_mode::truncate;
     const skein::database other(context_.get_executor(), directory_ / "other.db", options);
-    EXPECT_EQ(run(other.read(look, read_on::own_thread)), std::this_thread::get_id());
+    EXPECT_EQ(run(other.read_long(look)), std::this_thread::get_id());
     const skein::database memory(context_.get_executor(), ":memory:");
-    EXPECT_EQ(run(memory.read(look, read_on::own_thread)), std::this_thread::get_id());
+    EXPECT_EQ(run(memory.read_long(look)), std::this_thread::get_id());
     run(memory.queue("q").enqueue("1"));
     EXPECT_EQ(run(memory.queue("q").counts()).pending, 1U);
 }
@@ -232,7 +231,7 @@ TEST_F(ReadingThread, DoesNotBeginWhatIsCancelledBefore)
     operation<std::string> first = start_long_reading();
     bool was_called = false;
     const auto look = [&](const SQLite::Database&) { was_called = true; };
-    operation<void> second(context_, db_->read(look, read_on::own_thread));
+    operation<void> second(context_, db_->read_long(look));
     skein::support::settle(context_);
     second.cancel();
     skein::support::settle(context_);
@@ -247,7 +246,7 @@ TEST_F(ReadingThread, IsInterruptedByTheClosing)
 {
     operation<std::string> reading = start_endless_reading(context_);
     const auto look = [](const SQLite::Database&) {};
-    operation<void> waiting(context_, db_->read(look, read_on::own_thread));
+    operation<void> waiting(context_, db_->read_long(look));
     run(db_->close());
     EXPECT_EQ(reading.error(), errc::closed);
     EXPECT_EQ(waiting.error(), errc::closed);
@@ -275,7 +274,7 @@ TEST_F(ReadingThread, IsInterruptedWhenTheDatabasesContextEnds)
         begun_.set_value();
         value_in(file, endless);
     };
-    const operation<void> reading(*context, db_->read(look, read_on::own_thread));
+    const operation<void> reading(*context, db_->read_long(look));
     skein::support::settle(*context);
     begun_.get_future().wait();
     context.reset();
@@ -296,7 +295,7 @@ TEST_F(ReadingThread, MayDropTheLastHandleOfADatabaseWithAThread)
     auto last =
         std::make_shared<std::optional<skein::database>>(std::in_place, directory_ / "own.db");
     const auto drop = [last](const SQLite::Database&) { last->reset(); };
-    operation<void> reading(context_, (*last)->read(drop, read_on::own_thread));
+    operation<void> reading(context_, (*last)->read_long(drop));
     skein::support::run_until(context_, [&] { return reading.is_done(); });
     EXPECT_FALSE(*last);
 }

@@ -1,8 +1,7 @@
 #pragma once
 
-#include <skein/clock.hpp>
+#include <skein/database_options.hpp>
 #include <skein/export.hpp>
-#include <skein/log.hpp>
 #include <skein/queue.hpp>
 #include <skein/results.hpp>
 #include <skein/transport.hpp>
@@ -18,15 +17,6 @@ class plain_engine;
 } // namespace skein::memory
 
 namespace skein::testing {
-
-/// Options of a `memory_engine`.
-struct memory_engine_options {
-    /// Receives log messages; silent by default.
-    log_function log = {};
-
-    /// The source of all times, see `manual_clock`; the machine's clock by default.
-    std::shared_ptr<skein::clock> clock = {};
-};
 
 /// Transports, queues and results in plain containers, without SQLite, for unit tests.
 ///
@@ -47,8 +37,11 @@ struct memory_engine_options {
 class SKEIN_EXPORT memory_engine {
 public:
     /// Makes an empty engine whose operations run on `executor`.
+    ///
+    /// `options`: it uses `log` and `clock`, and ignores those that concern a file.
+    /// Throws: `errc::invalid_argument` for an `observer`, which it would never call.
     explicit memory_engine(const asio::any_io_executor& executor,
-                           memory_engine_options options = {});
+                           const database_options& options = {});
     memory_engine(const memory_engine&) = delete;
     memory_engine& operator=(const memory_engine&) = delete;
     ~memory_engine();

@@ -33,19 +33,23 @@ enqueued_job enqueue_one(const file::outbox_state& state, operations::queue_stat
     return operations::shown(there.keyed.enqueue(wanted.job, keys, now));
 }
 
-} // namespace
-
-own_connection::own_connection(sqlite3* handle) : handle_(handle)
+sqlite::connection checked_connection(sqlite3* handle)
 {
-    if (handle_ == nullptr) {
+    if (handle == nullptr) {
         throw error(errc::invalid_argument, "connection: null; an open connection is accepted");
     }
+    return sqlite::connection(handle);
 }
 
-own_connection::own_connection(SQLite::Database& database) : own_connection(database.getHandle()) {}
+} // namespace
 
-outbox::outbox(own_connection connection, const outbox_options& options)
-    : state_(std::make_unique<file::outbox_state>(sqlite::connection(connection.handle()), options))
+outbox::outbox(sqlite3* connection, const outbox_options& options)
+    : state_(std::make_unique<file::outbox_state>(checked_connection(connection), options))
+{
+}
+
+outbox::outbox(SQLite::Database& connection, const outbox_options& options)
+    : outbox(connection.getHandle(), options)
 {
 }
 
