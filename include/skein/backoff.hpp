@@ -18,13 +18,10 @@ struct backoff {
     /// The limit that the longest pause grows to; not less than `initial`.
     duration max = std::chrono::hours{1};
 
-    /// Returns the longest pause after `failures` failures. Never shorter than after fewer, for any
-    /// number.
-    [[nodiscard]] SKEIN_EXPORT duration cap(std::int64_t failures) const noexcept;
-
     /// Returns the pause after `failures` failures.
     ///
-    /// `random`: selects the pause: 0 is none, 1 is the longest.
+    /// `random`: selects the pause: 0 is none, 1 is the longest. The longest is never shorter than
+    /// after fewer failures, for any number.
     [[nodiscard]] SKEIN_EXPORT duration delay(std::int64_t failures, double random) const noexcept;
 };
 

@@ -19,7 +19,6 @@ using duration = std::chrono::duration<double>;
 /// A timer that fires once. All calls are made on the executor that the alarm was made for.
 class alarm {
 public:
-    alarm() = default;
     alarm(const alarm&) = delete;
     alarm& operator=(const alarm&) = delete;
     virtual ~alarm() = default;
@@ -30,6 +29,9 @@ public:
 
     /// Cancels the setting: `ring` is no longer called.
     virtual void clear() noexcept = 0;
+
+protected:
+    alarm() = default;
 };
 
 /// The source of all times that a database uses. Replace it in tests, see
@@ -38,11 +40,9 @@ public:
 /// Thread-safety: every function may be called from any thread.
 class clock {
 public:
-    /// Points in time of the wall clock and of the steady clock.
+    /// A point in time of the wall clock.
     using wall_time = std::chrono::system_clock::time_point;
-    using steady_time = std::chrono::steady_clock::time_point;
 
-    clock() = default;
     clock(const clock&) = delete;
     clock& operator=(const clock&) = delete;
     virtual ~clock() = default;
@@ -51,10 +51,13 @@ public:
     [[nodiscard]] virtual wall_time wall_now() const noexcept = 0;
 
     /// Returns the time that measures waits inside the process. It never goes back.
-    [[nodiscard]] virtual steady_time steady_now() const noexcept = 0;
+    [[nodiscard]] virtual std::chrono::steady_clock::time_point steady_now() const noexcept = 0;
 
     /// Makes an alarm that fires on `executor`, measured by the steady time.
     [[nodiscard]] virtual std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) = 0;
+
+protected:
+    clock() = default;
 };
 
 /// Returns the machine's clocks, which a database uses by default.

@@ -6,6 +6,14 @@ namespace SQLite {
 class Database;
 }
 
+namespace skein::file {
+class transaction_unit;
+}
+
+namespace skein::postgres {
+class transaction;
+}
+
 namespace skein::runtime {
 class open_transaction;
 }
@@ -20,8 +28,6 @@ namespace skein::inline v0_2 {
 /// the whole transaction fails.
 class SKEIN_EXPORT transaction {
 public:
-    /// Only the database makes transactions.
-    explicit transaction(runtime::open_transaction& open) noexcept : open_(open) {}
     transaction(const transaction&) = delete;
     transaction& operator=(const transaction&) = delete;
 
@@ -50,6 +56,10 @@ private:
     friend class scheduler;
     friend class stream;
     friend class transport;
+    friend class file::transaction_unit;
+    friend class postgres::transaction;
+
+    explicit transaction(runtime::open_transaction& open) noexcept : open_(open) {}
 
     runtime::open_transaction& open_;
 };

@@ -33,9 +33,9 @@ runtime::patience patience_of(duration limit)
         return {};
     }
     if (limit <= duration::zero()) {
-        return {clock::steady_time::duration::zero()};
+        return {runtime::steady_time::duration::zero()};
     }
-    return {std::chrono::ceil<clock::steady_time::duration>(limit)};
+    return {std::chrono::ceil<runtime::steady_time::duration>(limit)};
 }
 
 void refuse_for_jobs(std::string_view option)

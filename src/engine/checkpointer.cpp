@@ -61,7 +61,8 @@ void checkpointer::run_if_due()
     if (with_lock && logs_with_lock_ == 0) {
         logs_with_lock_ = logs_with_lock;
     }
-    const clock::steady_time begin = told_.is_heard() ? time_.steady_now() : clock::steady_time();
+    const runtime::steady_time begin =
+        told_.is_heard() ? time_.steady_now() : runtime::steady_time();
     int in_log = 0;
     int moved = 0;
     // A callback may have set a busy handler. The checkpoint must not wait for the lock or for
@@ -90,7 +91,7 @@ void checkpointer::run_if_due()
     }
 }
 
-void checkpointer::tell_end(int in_log, int moved, clock::steady_time begin)
+void checkpointer::tell_end(int in_log, int moved, runtime::steady_time begin)
 {
     if (told_.is_heard()) {
         const auto pages = static_cast<std::size_t>(std::max(moved - moved_, 0));

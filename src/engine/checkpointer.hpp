@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/event_sink.hpp"
+#include "runtime/steady_time.hpp"
 #include "sqlite/connection.hpp"
 
 #include <skein/clock.hpp>
@@ -32,7 +33,7 @@ public:
 private:
     static int note_commit(void* self, sqlite3* handle, const char* schema, int pages);
     void begin_log() noexcept;
-    void tell_end(int in_log, int moved, clock::steady_time begin);
+    void tell_end(int in_log, int moved, runtime::steady_time begin);
     [[nodiscard]] bool wants_lock() const noexcept;
     void rest(const std::string& reason);
 

@@ -111,10 +111,10 @@ private:
     std::function<void()> first_;                  ///< that work
     bool has_done_part_ = false;                   ///< that work was run
     bool has_lost_lock_ = false; ///< it was undone, and another process came first
-    clock::steady_time started_;
+    runtime::steady_time started_;
     // Set for an observer only.
-    clock::steady_time commit_begun_;
-    clock::steady_time committed_;
+    runtime::steady_time commit_begun_;
+    runtime::steady_time committed_;
 };
 
 } // namespace skein::engine

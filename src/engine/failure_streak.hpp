@@ -1,5 +1,7 @@
 #pragma once
 
+#include "runtime/steady_time.hpp"
+
 #include <skein/clock.hpp>
 
 #include <algorithm>
@@ -13,7 +15,7 @@ namespace skein::engine {
 class failure_streak {
 public:
     /// Returns the new length.
-    int add(clock::steady_time now) noexcept
+    int add(runtime::steady_time now) noexcept
     {
         if (++length_ > 1) {
             pause_end_ = now + pause_;
@@ -25,18 +27,18 @@ public:
     /// After a successful batch.
     void end() noexcept { *this = {}; }
 
-    [[nodiscard]] bool is_pausing(clock::steady_time now) const noexcept
+    [[nodiscard]] bool is_pausing(runtime::steady_time now) const noexcept
     {
         return length_ > 1 && now < pause_end_;
     }
-    [[nodiscard]] clock::steady_time pause_end() const noexcept { return pause_end_; }
+    [[nodiscard]] runtime::steady_time pause_end() const noexcept { return pause_end_; }
 
 private:
     static constexpr std::chrono::milliseconds longest_pause{1000};
 
     int length_ = 0;
     std::chrono::milliseconds pause_{10};
-    clock::steady_time pause_end_;
+    runtime::steady_time pause_end_;
 };
 
 } // namespace skein::engine

@@ -305,7 +305,7 @@ void file_engine::work()
     file_->files.check();
     file_->commits_of_others.prepare();
     const bool has_waited = file_->lock.is_awaited();
-    const clock::steady_time tried = has_waited ? steady_now() : clock::steady_time();
+    const runtime::steady_time tried = has_waited ? steady_now() : runtime::steady_time();
     const bool is_done = file_->readings.run_some() && (!wants_to_write() || write_batch());
     file_->lines.tell_readers();
     watch_for_waiters();
@@ -390,7 +390,7 @@ int file_engine::note_failure(const error& reason)
 void file_engine::wait_for_lock()
 {
     const error busy = busy_error(name());
-    const clock::steady_time now = steady_now();
+    const runtime::steady_time now = steady_now();
     const auto timeout = std::chrono::ceil<std::chrono::nanoseconds>(options_.busy_timeout);
     const std::size_t timed_out = fail_overdue(file_->units, now, timeout, busy) +
                                   fail_overdue(file_->readings.waiting(), now, timeout, busy) +
@@ -400,7 +400,7 @@ void file_engine::wait_for_lock()
     file_->lock.pause();
 }
 
-void file_engine::tell_wait(clock::steady_time end)
+void file_engine::tell_wait(runtime::steady_time end)
 {
     const lock_wait::wait ended = file_->lock.end_wait();
     const storage_event event{.what = storage_event::lock_awaited,

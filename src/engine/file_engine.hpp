@@ -125,7 +125,7 @@ private:
     void watch_for_waiters();
     [[nodiscard]] bool wants_to_write();
     void wait_for_lock();
-    void tell_wait(skein::clock::steady_time end);
+    void tell_wait(runtime::steady_time end);
     void fail_everything(const error& failure);
     void abandon_file(const error& reason);
     void settle();

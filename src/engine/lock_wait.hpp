@@ -1,5 +1,7 @@
 #pragma once
 
+#include "runtime/steady_time.hpp"
+
 #include <skein/clock.hpp>
 #include <skein/error.hpp>
 
@@ -32,12 +34,12 @@ public:
 
     /// A wait for the lock, from the first refusal on.
     struct wait {
-        clock::steady_time since;
+        runtime::steady_time since;
         std::size_t timed_out = 0; ///< operations that gave up
     };
 
     /// Another process held the lock. Once we have had it, others get a turn.
-    void note_contention(clock::steady_time now, std::size_t timed_out) noexcept
+    void note_contention(runtime::steady_time now, std::size_t timed_out) noexcept
     {
         met_contention_ = true;
         wait_ = wait_.value_or(wait{now});
@@ -64,7 +66,7 @@ private:
 /// Fails the operations that do not wait for the lock, or have waited for `timeout`; notes when the
 /// others began to wait. Returns how many failed.
 template <class Queue>
-std::size_t fail_overdue(Queue& waiting, clock::steady_time now, std::chrono::nanoseconds timeout,
+std::size_t fail_overdue(Queue& waiting, runtime::steady_time now, std::chrono::nanoseconds timeout,
                          const error& busy)
 {
     for (const auto& each : waiting) {

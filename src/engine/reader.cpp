@@ -18,7 +18,7 @@ reader::reader(const file_engine& owner, SQLite::Database& database, callback_gu
 
 bool reader::run(reading& wanted)
 {
-    const std::optional<clock::steady_time> started = owner_.observed_now();
+    const std::optional<runtime::steady_time> started = owner_.observed_now();
     reading_outcome outcome;
     try {
         if (!begin()) {

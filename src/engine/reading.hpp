@@ -2,6 +2,7 @@
 
 #include "engine/file_operation.hpp"
 #include "engine/source_book.hpp"
+#include "runtime/steady_time.hpp"
 
 #include <skein/clock.hpp>
 
@@ -70,7 +71,7 @@ public:
     bool withdraw(file_engine& engine) override;
 
     /// When it began to wait for another process's lock.
-    std::optional<clock::steady_time> locked_since;
+    std::optional<runtime::steady_time> locked_since;
 
     /// Set when it has ended, until it is completed.
     std::optional<reading_outcome> ended;

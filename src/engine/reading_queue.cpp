@@ -67,7 +67,7 @@ bool reading_queue::remove(const reading& leaving)
 bool reading_queue::run_some()
 {
     complete_ended();
-    const clock::steady_time end = owner_.steady_now() + longest_reading;
+    const runtime::steady_time end = owner_.steady_now() + longest_reading;
     while (!waiting_.empty() && owner_.steady_now() < end) {
         const std::shared_ptr<reading> next = waiting_.front();
         if (next->is_unwanted()) {

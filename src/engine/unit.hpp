@@ -2,6 +2,7 @@
 
 #include "engine/batch.hpp"
 #include "engine/file_operation.hpp"
+#include "runtime/steady_time.hpp"
 
 #include <optional>
 #include <span>
@@ -34,7 +35,7 @@ public:
     bool withdraw(file_engine& engine) override;
 
     /// When it began to wait for another process's lock.
-    std::optional<clock::steady_time> locked_since;
+    std::optional<runtime::steady_time> locked_since;
 };
 
 } // namespace skein::engine

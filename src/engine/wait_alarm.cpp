@@ -31,11 +31,11 @@ wait_alarm::wait_alarm(waitlist& waiting, sqlite::connection connection,
 {
 }
 
-void wait_alarm::set(clock::steady_time latest)
+void wait_alarm::set(runtime::steady_time latest)
 {
     const clock::wall_time wall = clock_.wall_now();
-    const clock::steady_time steady = clock_.steady_now();
-    clock::steady_time at = std::min(latest, steady + longest_sleep);
+    const runtime::steady_time steady = clock_.steady_now();
+    runtime::steady_time at = std::min(latest, steady + longest_sleep);
     if (const auto due = waiting_.next_due(connection_, wall)) {
         at = std::min(at, steady + sleep_until(*due, wall));
     }

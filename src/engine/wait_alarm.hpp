@@ -22,7 +22,7 @@ public:
                std::function<void()> on_time);
 
     /// Rings at `latest` or earlier.
-    void set(skein::clock::steady_time latest = skein::clock::steady_time::max());
+    void set(runtime::steady_time latest = runtime::steady_time::max());
     void clear();
 
     /// Ends the waits whose limit has passed, and marks what has become due.
@@ -39,7 +39,7 @@ private:
     skein::clock& clock_;
     std::function<void()> on_time_;
     std::unique_ptr<skein::alarm> alarm_;
-    std::optional<skein::clock::steady_time> rings_at_;
+    std::optional<runtime::steady_time> rings_at_;
     /// How far apart the clocks were before the lines took their dates.
     skein::duration clock_distance_;
 };

@@ -87,7 +87,7 @@ private:
     std::uint64_t turn_ = 0; ///< smaller for those that came earlier
     line* line_ = nullptr;
     std::list<std::shared_ptr<waiter>>::iterator place_;
-    std::optional<std::multimap<clock::steady_time, waiter*>::iterator> deadline_;
+    std::optional<std::multimap<runtime::steady_time, waiter*>::iterator> deadline_;
 };
 
 } // namespace skein::engine

@@ -4,7 +4,7 @@
 
 namespace skein::engine {
 
-void waitlist::join(std::shared_ptr<waiter> newcomer, clock::steady_time now)
+void waitlist::join(std::shared_ptr<waiter> newcomer, runtime::steady_time now)
 {
     struct remove_if_empty {
         waitlist& all;
@@ -26,8 +26,8 @@ void waitlist::join(std::shared_ptr<waiter> newcomer, clock::steady_time now)
     if (is_new) {
         enlist(joined, place->first, who);
     }
-    const std::optional<clock::steady_time::duration> limit = who.how_long().limit;
-    if (limit && *limit > limit->zero() && *limit < clock::steady_time::max() - now) {
+    const std::optional<runtime::steady_time::duration> limit = who.how_long().limit;
+    if (limit && *limit > limit->zero() && *limit < runtime::steady_time::max() - now) {
         who.deadline_ = limits_.emplace(now + *limit, &who);
     }
     // Nothing below needs memory.
@@ -246,14 +246,14 @@ waitlist::settle_empty(line& found_empty, clock::wall_time looked_at,
     return left;
 }
 
-void waitlist::expire(clock::steady_time now)
+void waitlist::expire(runtime::steady_time now)
 {
     while (!limits_.empty() && limits_.begin()->first <= now) {
         leave(*limits_.begin()->second)->complete();
     }
 }
 
-std::optional<clock::steady_time> waitlist::next_limit() const
+std::optional<runtime::steady_time> waitlist::next_limit() const
 {
     return limits_.empty() ? std::nullopt : std::optional(limits_.begin()->first);
 }
@@ -315,7 +315,7 @@ void waitlist::fail_all(const error& reason)
     }
 }
 
-std::size_t waitlist::fail_overdue(clock::steady_time now, clock::steady_time::duration timeout,
+std::size_t waitlist::fail_overdue(runtime::steady_time now, runtime::steady_time::duration timeout,
                                    const error& reason)
 {
     std::size_t failed = 0;

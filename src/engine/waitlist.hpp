@@ -37,7 +37,7 @@ struct line {
     /// When to check again, according to its last check.
     std::optional<clock::wall_time> look_again;
     /// When it first could not take something for want of the lock.
-    std::optional<clock::steady_time> locked_since;
+    std::optional<runtime::steady_time> locked_since;
 };
 
 /// All waiters. They cost nothing while nothing happens: a line asks the file once for all its
@@ -47,7 +47,7 @@ struct line {
 class waitlist {
 public:
     /// Adds a waiter at the end of its line; its limit counts from `now`. No effect if it throws.
-    void join(std::shared_ptr<waiter> newcomer, clock::steady_time now);
+    void join(std::shared_ptr<waiter> newcomer, runtime::steady_time now);
 
     /// Removes a waiter, wherever it stands.
     std::shared_ptr<waiter> leave(waiter& leaver) noexcept;
@@ -79,8 +79,8 @@ public:
                  std::optional<clock::wall_time> look_again);
 
     /// Ends the waits whose limit has passed.
-    void expire(clock::steady_time now);
-    [[nodiscard]] std::optional<clock::steady_time> next_limit() const;
+    void expire(runtime::steady_time now);
+    [[nodiscard]] std::optional<runtime::steady_time> next_limit() const;
 
     /// Marks the sources and lines due at `now`, which are then asked for their next moment.
     void mark_due(clock::wall_time now);
@@ -98,7 +98,7 @@ public:
     void fail_all(const error& reason);
 
     /// Fails the lines that have wanted the lock for `timeout`. Returns how many waiters they had.
-    std::size_t fail_overdue(clock::steady_time now, clock::steady_time::duration timeout,
+    std::size_t fail_overdue(runtime::steady_time now, runtime::steady_time::duration timeout,
                              const error& reason);
 
 private:
@@ -126,7 +126,7 @@ private:
     lines lines_;
     line_index changed_; ///< those that have yet to check the file
     std::map<source*, origin> origins_;
-    std::multimap<clock::steady_time, waiter*> limits_;
+    std::multimap<runtime::steady_time, waiter*> limits_;
     std::set<std::pair<clock::wall_time, line*>> dates_; ///< when lines check again by themselves
     std::size_t patient_ = 0;
     std::size_t heedful_ = 0;

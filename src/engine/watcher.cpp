@@ -178,7 +178,7 @@ bool watcher::has_changed()
 /// Counts one more hint.
 bool watcher::is_burst()
 {
-    const clock::steady_time now = time_.steady_now();
+    const runtime::steady_time now = time_.steady_now();
     hints_in_a_row_ = now - last_hint_ < interval_ ? hints_in_a_row_ + 1 : 1;
     last_hint_ = now;
     return hints_in_a_row_ >= hints_in_a_burst;

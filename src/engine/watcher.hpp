@@ -76,8 +76,8 @@ private:
 
     pace pace_ = pace::fixed;
     std::chrono::microseconds pause_{}; ///< until the next check
-    clock::steady_time chase_ends_{};
-    clock::steady_time last_hint_{};
+    runtime::steady_time chase_ends_{};
+    runtime::steady_time last_hint_{};
     int hints_in_a_row_ = 0;
     int quiet_looks_ = 0;
 };

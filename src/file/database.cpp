@@ -32,9 +32,7 @@
 
 #include <system_error>
 
-namespace skein::inline v0_2 {
-
-namespace {
+namespace skein::file {
 
 class transaction_unit final : public engine::unit {
 public:
@@ -52,6 +50,12 @@ public:
 private:
     std::function<void(transaction&)> work_;
 };
+
+} // namespace skein::file
+
+namespace skein::inline v0_2 {
+
+namespace {
 
 class callback_reading final : public engine::reading {
 public:
@@ -234,7 +238,7 @@ const std::filesystem::path& database::path() const noexcept
 asio::awaitable<void> database::run_transaction(std::function<void(skein::transaction&)> work) const
 {
     return runtime::await_operation(owner_->engine(),
-                                    std::make_shared<transaction_unit>(std::move(work)));
+                                    std::make_shared<file::transaction_unit>(std::move(work)));
 }
 
 asio::awaitable<void> database::run_read(std::function<void(const SQLite::Database&)> work) const

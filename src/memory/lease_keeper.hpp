@@ -30,7 +30,7 @@ private:
     std::shared_ptr<port::lease_book> book_;
     std::chrono::nanoseconds pause_;
     extend_function extend_;
-    clock::steady_time due_;
+    runtime::steady_time due_;
 };
 
 } // namespace skein::memory

@@ -43,13 +43,13 @@ private:
     std::string warning_;
 };
 
-clock::steady_time end_of(const step& arrived, clock::steady_time now)
+runtime::steady_time end_of(const step& arrived, runtime::steady_time now)
 {
-    constexpr clock::steady_time never = clock::steady_time::max();
+    constexpr runtime::steady_time never = runtime::steady_time::max();
     if (!arrived.how_long() || !arrived.how_long()->limit) {
         return never;
     }
-    const clock::steady_time::duration limit = *arrived.how_long()->limit;
+    const runtime::steady_time::duration limit = *arrived.how_long()->limit;
     return limit < never - now ? now + std::max(limit, limit.zero()) : never;
 }
 
@@ -136,7 +136,7 @@ message_groups& plain_engine::messages(const std::string& transport)
     return transports_[transport];
 }
 
-void plain_engine::try_again_at(clock::steady_time moment) noexcept
+void plain_engine::try_again_at(runtime::steady_time moment) noexcept
 {
     next_try_ = std::min(next_try_, moment);
 }
@@ -238,7 +238,7 @@ tried plain_engine::try_one(step& next)
 /// Steps whose time is up complete without a result.
 void plain_engine::expire()
 {
-    const clock::steady_time now = steady_now();
+    const runtime::steady_time now = steady_now();
     for (const waiting_step& each : waiting_) {
         if (each.end <= now) {
             each.who->complete();

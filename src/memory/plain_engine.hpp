@@ -46,13 +46,13 @@ public:
     [[nodiscard]] kept_jobs& jobs() noexcept { return jobs_; }
 
     /// For a waiting step: tries it again at `moment`, when time alone may give it something.
-    void try_again_at(skein::clock::steady_time moment) noexcept;
+    void try_again_at(runtime::steady_time moment) noexcept;
     void try_again_at(skein::clock::wall_time moment) noexcept;
 
 private:
     struct waiting_step {
         std::shared_ptr<step> who;
-        skein::clock::steady_time end; ///< when it stops waiting
+        runtime::steady_time end; ///< when it stops waiting
     };
 
     plain_engine(asio::any_io_executor strand, std::shared_ptr<skein::clock> time,
@@ -74,7 +74,7 @@ private:
     runtime::inbox inbox_;
     std::unique_ptr<skein::alarm> alarm_; ///< null once the engine has ended
     std::list<waiting_step> waiting_;     ///< in the order of arrival
-    skein::clock::steady_time next_try_;
+    runtime::steady_time next_try_;
     std::mutex transports_mutex_;
     std::map<std::string, message_groups> transports_;
     kept_jobs jobs_;

@@ -43,7 +43,7 @@ private:
     extend_function extend_;
     /// Changes with the commit of a heartbeat.
     struct beat {
-        clock::steady_time due;
+        runtime::steady_time due;
         bool follows_failure = false;
     };
     const std::shared_ptr<beat> next_;

@@ -78,7 +78,7 @@ private:
     private:
         table_upgrade& owner_;
         const runtime::engine& engine_;
-        const std::optional<clock::steady_time> begin_;
+        const std::optional<runtime::steady_time> begin_;
     };
 
     std::int64_t last_ = 0; ///< the last row that the slices have processed

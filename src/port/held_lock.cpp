@@ -24,9 +24,9 @@ held_lock::held_lock(std::shared_ptr<const named_lock> lock)
 {
 }
 
-clock::steady_time held_lock::held_until() const noexcept
+runtime::steady_time held_lock::held_until() const noexcept
 {
-    return clock::steady_time(clock::steady_time::duration(held_until_));
+    return runtime::steady_time(runtime::steady_time::duration(held_until_));
 }
 
 bool held_lock::is_held() const noexcept

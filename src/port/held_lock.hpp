@@ -24,7 +24,7 @@ inline constexpr std::chrono::nanoseconds longest_hold = std::chrono::hours{24 *
 struct lock_time {
     std::int64_t leased_until = 0; ///< epoch seconds, by the database's clock
     // No later than that, unless a clock jumps.
-    clock::steady_time held_until;
+    runtime::steady_time held_until;
     clock::wall_time wall_until; ///< it goes on while the machine is suspended
 };
 
@@ -48,7 +48,7 @@ public:
     [[nodiscard]] const std::string& name() const noexcept { return lock_->name(); }
     [[nodiscard]] std::optional<std::int64_t> fence() const noexcept { return fence_; }
     [[nodiscard]] std::int64_t leased_until() const noexcept { return leased_until_; }
-    [[nodiscard]] clock::steady_time held_until() const noexcept;
+    [[nodiscard]] runtime::steady_time held_until() const noexcept;
     [[nodiscard]] bool is_held() const noexcept;
 
     /// The pause between two renewals: a third of the TTL, which leaves time for two more tries.
@@ -94,7 +94,7 @@ private:
     std::optional<std::int64_t> fence_; ///< constant once the lock is held
     std::atomic<stage> stage_ = stage::pending;
     std::atomic<std::int64_t> leased_until_ = 0;
-    std::atomic<clock::steady_time::rep> held_until_ = 0;
+    std::atomic<runtime::steady_time::rep> held_until_ = 0;
     std::atomic<clock::wall_time::rep> wall_until_ = 0;
 };
 

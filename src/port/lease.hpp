@@ -1,5 +1,7 @@
 #pragma once
 
+#include "runtime/steady_time.hpp"
+
 #include <skein/clock.hpp>
 
 #include <atomic>
@@ -33,7 +35,7 @@ public:
     }
 
     /// When it was handed out, if there is an observer; written before the handle exists.
-    std::optional<clock::steady_time> held_since;
+    std::optional<runtime::steady_time> held_since;
 
     // From any thread.
 

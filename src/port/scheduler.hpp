@@ -22,7 +22,7 @@ namespace skein::port {
 /// How long a scheduler pauses after a failure; the pause grows with each one.
 struct tick_pause {
     std::chrono::seconds length{0};
-    clock::steady_time until;
+    runtime::steady_time until;
     /// The schedules due at this second were tried, and some were refused. Those that are due later
     /// are still served. Nothing: everything failed.
     std::optional<std::int64_t> tried = {};

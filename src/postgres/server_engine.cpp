@@ -291,7 +291,7 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
         for (const batch_part& each : *wanted) {
             calls.push_back(each.ask());
         }
-        const clock::steady_time began = steady_now();
+        const runtime::steady_time began = steady_now();
         const std::vector<outcome> found = co_await with->run(std::move(calls));
         storage_event event{.what = storage_event::batch_finished,
                             .duration = steady_now() - began};
@@ -448,8 +448,8 @@ void server_engine::note(const std::vector<connection::notice>& notices)
 
 void server_engine::set_alarm()
 {
-    const clock::steady_time next = lines_.next_alarm();
-    if (next == clock::steady_time::max()) {
+    const runtime::steady_time next = lines_.next_alarm();
+    if (next == runtime::steady_time::max()) {
         alarm_->clear();
         return;
     }

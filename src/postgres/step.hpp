@@ -125,7 +125,7 @@ public:
     [[nodiscard]] const runtime::patience& how_long() const noexcept { return patience_; }
 
     /// For the engine: when its patience ends.
-    skein::clock::steady_time end = skein::clock::steady_time::max();
+    runtime::steady_time end = runtime::steady_time::max();
     /// For the engine: rises with each waiter.
     std::uint64_t number = 0;
     /// For the engine: whether the answer to an earlier call was lost, which may have taken effect.

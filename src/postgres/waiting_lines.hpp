@@ -25,7 +25,7 @@ namespace skein::postgres {
 class waiting_lines {
 public:
     using waiters = std::vector<std::shared_ptr<waiter>>;
-    using moment = skein::clock::steady_time;
+    using moment = runtime::steady_time;
 
     /// `database`: its name, for errors. `told` must outlive this.
     waiting_lines(std::string database, runtime::event_sink& told, moment now);

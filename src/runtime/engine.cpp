@@ -47,7 +47,7 @@ void engine::require_outside_callback(std::string_view instead) const
     }
 }
 
-clock::wall_time engine::on_the_wall(clock::steady_time moment) const
+clock::wall_time engine::on_the_wall(steady_time moment) const
 {
     const auto wait =
         std::chrono::duration_cast<clock::wall_time::duration>(moment - clock_->steady_now());

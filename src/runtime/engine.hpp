@@ -4,6 +4,7 @@
 #include "runtime/home_process.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/patience.hpp"
+#include "runtime/steady_time.hpp"
 
 #include <skein/clock.hpp>
 #include <skein/log.hpp>
@@ -70,17 +71,17 @@ public:
     [[nodiscard]] std::size_t length_limit() const noexcept { return length_limit_; }
 
     [[nodiscard]] clock::wall_time wall_now() const noexcept { return clock_->wall_now(); }
-    [[nodiscard]] clock::steady_time steady_now() const noexcept { return clock_->steady_now(); }
+    [[nodiscard]] steady_time steady_now() const noexcept { return clock_->steady_now(); }
     [[nodiscard]] std::unique_ptr<alarm> make_alarm(const asio::any_io_executor& where) const
     {
         return clock_->make_alarm(where);
     }
 
     /// Converts a steady time to wall-clock time, as if that clock never stepped; at most its last.
-    [[nodiscard]] clock::wall_time on_the_wall(clock::steady_time moment) const;
+    [[nodiscard]] clock::wall_time on_the_wall(steady_time moment) const;
 
     /// The steady time, if there is an observer.
-    [[nodiscard]] std::optional<clock::steady_time> observed_now() const
+    [[nodiscard]] std::optional<steady_time> observed_now() const
     {
         return events_.is_heard() ? std::optional(clock_->steady_now()) : std::nullopt;
     }

@@ -1,5 +1,7 @@
 #include <skein/testing/manual_clock.hpp>
 
+#include "runtime/steady_time.hpp"
+
 #include <asio/post.hpp>
 
 #include <cstdint>
@@ -10,7 +12,7 @@ namespace skein::testing {
 
 struct manual_clock::state {
     struct setting {
-        steady_time due;
+        runtime::steady_time due;
         asio::any_io_executor executor;
         std::shared_ptr<std::uint64_t> current; ///< used on the executor only
         std::uint64_t number = 0;
@@ -30,7 +32,7 @@ struct manual_clock::state {
 
     std::mutex mutex;
     wall_time wall;
-    steady_time steady{};
+    runtime::steady_time steady{};
     std::map<const void*, setting> settings;
 };
 
@@ -47,8 +49,9 @@ public:
     {
         ++*number_;
         const std::lock_guard lock(clock_->mutex);
-        const steady_time last = steady_time::max();
-        const steady_time due = delay < last - clock_->steady ? clock_->steady + delay : last;
+        const runtime::steady_time last = runtime::steady_time::max();
+        const runtime::steady_time due =
+            delay < last - clock_->steady ? clock_->steady + delay : last;
         state::setting setting{due, executor_, number_, *number_, std::move(ring)};
         if (delay <= std::chrono::nanoseconds::zero()) {
             clock_->settings.erase(this);
@@ -80,7 +83,7 @@ manual_clock::~manual_clock() = default;
 
 void manual_clock::advance(std::chrono::nanoseconds step)
 {
-    std::multimap<steady_time, state::setting> due;
+    std::multimap<runtime::steady_time, state::setting> due;
     {
         const std::lock_guard lock(state_->mutex);
         state_->wall += std::chrono::duration_cast<wall_time::duration>(step);
@@ -117,7 +120,7 @@ clock::wall_time manual_clock::wall_now() const noexcept
     return state_->wall;
 }
 
-clock::steady_time manual_clock::steady_now() const noexcept
+runtime::steady_time manual_clock::steady_now() const noexcept
 {
     const std::lock_guard lock(state_->mutex);
     return state_->steady;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "runtime/steady_time.hpp"
+
 #include <skein/clock.hpp>
 
 #include <optional>
@@ -9,7 +11,7 @@ namespace skein::runtime {
 /// How long a caller waits.
 struct patience {
     /// Absent: forever. Zero or less: not at all.
-    std::optional<clock::steady_time::duration> limit;
+    std::optional<steady_time::duration> limit;
 
     [[nodiscard]] bool is_none() const noexcept { return limit && *limit <= limit->zero(); }
 };

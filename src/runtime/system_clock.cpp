@@ -1,6 +1,7 @@
 #include <skein/clock.hpp>
 
 #include "runtime/memory.hpp"
+#include "runtime/steady_time.hpp"
 #include "runtime/strand.hpp"
 
 #include <asio/steady_timer.hpp>

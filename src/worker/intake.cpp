@@ -12,7 +12,7 @@ namespace {
 
 runtime::patience patience_of(run_mode mode)
 {
-    return mode == run_mode::until_empty ? runtime::patience{clock::steady_time::duration::zero()}
+    return mode == run_mode::until_empty ? runtime::patience{runtime::steady_time::duration::zero()}
                                          : runtime::patience{};
 }
 

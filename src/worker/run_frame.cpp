@@ -35,7 +35,7 @@ void run_frame::warn(std::string text) const
 std::chrono::nanoseconds pause_after_failures(std::int64_t failures, double random)
 {
     // At least half of the longest, to spare a database that keeps failing.
-    const duration pause = pauses_of_the_database.cap(failures) * (0.5 + random / 2);
+    const duration pause = pauses_of_the_database.delay(failures, 1.0) * (0.5 + random / 2);
     return std::chrono::duration_cast<std::chrono::nanoseconds>(pause);
 }
 

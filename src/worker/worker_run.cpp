@@ -182,7 +182,7 @@ std::size_t worker_run::free_places() const noexcept
     return settings.concurrency - std::min(taken, settings.concurrency);
 }
 
-void worker_run::stop(clock::steady_time at)
+void worker_run::stop(runtime::steady_time at)
 {
     if (!std::exchange(is_stopping_, true)) {
         stopped_at_ = at;

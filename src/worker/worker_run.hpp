@@ -49,7 +49,7 @@ private:
     [[nodiscard]] verdict judge_call(handled& came, cancel_reason why);
     void go_on();
     [[nodiscard]] std::size_t free_places() const noexcept;
-    void stop(clock::steady_time at);
+    void stop(runtime::steady_time at);
     void cancel_handlers();
     void abandon_handlers();
     void set_deadline(std::chrono::nanoseconds since_stop, void (worker_run::*then)());
@@ -63,7 +63,7 @@ private:
     testing::drain_counts counts_;
     bool is_change_noted_ = false;
     bool is_stopping_ = false;
-    clock::steady_time stopped_at_;
+    runtime::steady_time stopped_at_;
     std::unique_ptr<skein::alarm> deadline_;
     std::exception_ptr failure_; ///< what it ends with
 };

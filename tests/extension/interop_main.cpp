@@ -51,7 +51,10 @@ public:
     void put_forward(std::chrono::seconds distance) { distance_ = distance; }
 
     wall_time wall_now() const noexcept override { return machine_->wall_now() + distance_.load(); }
-    steady_time steady_now() const noexcept override { return machine_->steady_now(); }
+    std::chrono::steady_clock::time_point steady_now() const noexcept override
+    {
+        return machine_->steady_now();
+    }
     std::unique_ptr<skein::alarm> make_alarm(asio::any_io_executor executor) override
     {
         return machine_->make_alarm(std::move(executor));

@@ -33,7 +33,10 @@ public:
     void put(wall_time now) { now_ = now; }
 
     wall_time wall_now() const noexcept override { return now_; }
-    steady_time steady_now() const noexcept override { return machine_->steady_now(); }
+    std::chrono::steady_clock::time_point steady_now() const noexcept override
+    {
+        return machine_->steady_now();
+    }
     std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) override
     {
         return machine_->make_alarm(std::move(executor));

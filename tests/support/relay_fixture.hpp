@@ -69,11 +69,11 @@ protected:
         }
     }
 
-    std::vector<std::string> calls_;          ///< the ids of the events it was given
-    std::vector<clock::steady_time> moments_; ///< when
-    numbers taken_;                           ///< the offsets of the events it did not refuse
-    int failures_ = 0;                        ///< of the next calls
-    bool is_held_ = false;                    ///< it does not return
+    std::vector<std::string> calls_; ///< the ids of the events it was given
+    std::vector<std::chrono::steady_clock::time_point> moments_; ///< when
+    numbers taken_;        ///< the offsets of the events it did not refuse
+    int failures_ = 0;     ///< of the next calls
+    bool is_held_ = false; ///< it does not return
     asio::steady_timer gate_{this->context_};
 };
 

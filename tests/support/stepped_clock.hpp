@@ -15,7 +15,10 @@ public:
     explicit stepped_clock(std::function<wall_time()> wall) : wall_(std::move(wall)) {}
 
     wall_time wall_now() const noexcept override { return wall_(); }
-    steady_time steady_now() const noexcept override { return machine_->steady_now(); }
+    std::chrono::steady_clock::time_point steady_now() const noexcept override
+    {
+        return machine_->steady_now();
+    }
 
     std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) override
     {

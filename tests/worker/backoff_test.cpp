@@ -17,20 +17,20 @@ constexpr std::int64_t last_attempt = std::numeric_limits<std::int64_t>::max();
 TEST(Backoff, DoublesFromAttemptToAttemptUpToItsMost)
 {
     constexpr backoff pauses{.initial = 2s, .max = 15s};
-    EXPECT_EQ(pauses.cap(1), 2s);
-    EXPECT_EQ(pauses.cap(2), 4s);
-    EXPECT_EQ(pauses.cap(3), 8s);
-    EXPECT_EQ(pauses.cap(4), 15s);
-    EXPECT_EQ(pauses.cap(5), 15s);
-    EXPECT_EQ(pauses.cap(last_attempt), 15s);
+    EXPECT_EQ(pauses.delay(1, 1.0), 2s);
+    EXPECT_EQ(pauses.delay(2, 1.0), 4s);
+    EXPECT_EQ(pauses.delay(3, 1.0), 8s);
+    EXPECT_EQ(pauses.delay(4, 1.0), 15s);
+    EXPECT_EQ(pauses.delay(5, 1.0), 15s);
+    EXPECT_EQ(pauses.delay(last_attempt, 1.0), 15s);
 }
 
 TEST(Backoff, IsRightForNumbersThatNoAttemptHas)
 {
     constexpr backoff pauses{.initial = 2s, .max = 15s};
-    EXPECT_EQ(pauses.cap(0), 2s);
-    EXPECT_EQ(pauses.cap(-1), 2s);
-    EXPECT_EQ(pauses.cap(std::numeric_limits<std::int64_t>::min()), 2s);
+    EXPECT_EQ(pauses.delay(0, 1.0), 2s);
+    EXPECT_EQ(pauses.delay(-1, 1.0), 2s);
+    EXPECT_EQ(pauses.delay(std::numeric_limits<std::int64_t>::min(), 1.0), 2s);
 }
 
 TEST(Backoff, IsAnythingUpToTheLongestPause)
@@ -49,14 +49,13 @@ TEST(Backoff, NeverShrinksNorOverflows)
                                   backoff{.initial = 1h, .max = 24h * 365 * 100}}) {
         duration last{0};
         for (std::int64_t attempt = 1; attempt < 10'000; ++attempt) {
-            const duration cap = pauses.cap(attempt);
+            const duration cap = pauses.delay(attempt, 1.0);
             ASSERT_GE(cap, last) << attempt;
             ASSERT_LE(cap, pauses.max) << attempt;
             ASSERT_TRUE(std::isfinite(cap.count())) << attempt;
             last = cap;
         }
         EXPECT_EQ(last, pauses.max);
-        EXPECT_EQ(pauses.cap(last_attempt), pauses.max);
         EXPECT_EQ(pauses.delay(last_attempt, 1), pauses.max);
     }
 }

@@ -23,8 +23,7 @@ struct drain_counts {
     std::size_t settled = 0;  ///< finished by the handler itself, or moved away
     std::size_t lost = 0;     ///< no longer ours when the handler ended
 
-    /// Returns whether all counts are equal.
-    [[nodiscard]] bool operator==(const drain_counts&) const = default;
+    friend bool operator==(const drain_counts&, const drain_counts&) = default;
 };
 
 } // namespace skein::testing

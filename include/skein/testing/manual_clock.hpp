@@ -36,7 +36,7 @@ public:
     [[nodiscard]] std::size_t alarms() const;
 
     [[nodiscard]] wall_time wall_now() const noexcept override;
-    [[nodiscard]] steady_time steady_now() const noexcept override;
+    [[nodiscard]] std::chrono::steady_clock::time_point steady_now() const noexcept override;
     [[nodiscard]] std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) override;
 
 private:

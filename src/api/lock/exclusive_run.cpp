@@ -21,7 +21,7 @@ namespace skein::api {
 
 namespace {
 
-std::string in_seconds(clock::steady_time::duration length)
+std::string in_seconds(runtime::steady_time::duration length)
 {
     std::ostringstream text;
     text << std::chrono::duration<double>(length).count() << " s";

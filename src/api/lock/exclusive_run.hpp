@@ -20,8 +20,8 @@ namespace skein::api {
 struct exclusive_run_settings {
     std::shared_ptr<const port::named_lock> lock; ///< only its holder works
     std::string subject;                          ///< what failed, for the log
-    clock::steady_time::duration first_pause; ///< after a failure; doubled after each further one
-    clock::steady_time::duration longest_pause;
+    runtime::steady_time::duration first_pause; ///< after a failure; doubled after each further one
+    runtime::steady_time::duration longest_pause;
 };
 
 /// A task that runs until it is stopped, for `runtime::await_run`. Of all instances in all
@@ -92,7 +92,7 @@ private:
     std::unique_ptr<runtime::caller> caller_;
     asio::cancellation_signal signal_;
     lock_guard guard_;
-    clock::steady_time::duration pause_; ///< after the next failure
+    runtime::steady_time::duration pause_; ///< after the next failure
     bool is_stopping_ = false;
     bool is_shielded_ = false;
 };

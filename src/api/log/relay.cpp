@@ -23,7 +23,8 @@ std::string lock_of(std::string_view name, std::string_view topic)
            std::string(topic);
 }
 
-clock::steady_time::duration checked_pause(duration pause, duration shortest, const char* argument)
+runtime::steady_time::duration checked_pause(duration pause, duration shortest,
+                                             const char* argument)
 {
     if (!(pause > duration::zero() && pause >= shortest)) {
         throw error(errc::invalid_argument,
@@ -32,8 +33,8 @@ clock::steady_time::duration checked_pause(duration pause, duration shortest, co
                         "less than initial_pause");
     }
     // Half of the representable range, since the pauses are doubled.
-    constexpr clock::steady_time::duration longest{
-        std::numeric_limits<clock::steady_time::rep>::max() / 2};
+    constexpr runtime::steady_time::duration longest{
+        std::numeric_limits<runtime::steady_time::rep>::max() / 2};
     return arguments::patience_of(pause).limit.value_or(longest);
 }
 

@@ -153,7 +153,7 @@ private:
     stream_event event_;
     std::string id_;                        ///< of that event
     std::optional<std::int64_t> delivered_; ///< the last offset that the sink took, if not saved
-    clock::steady_time unsaved_since_;      ///< the last save, or the start of the page
+    runtime::steady_time unsaved_since_;    ///< the last save, or the start of the page
 };
 
 } // namespace

@@ -15,8 +15,8 @@ struct relay_state {
     std::shared_ptr<const port::topic> topic;
     std::shared_ptr<const port::named_lock> lock; ///< only its holder works
     std::string name;                             ///< the consumer's
-    clock::steady_time::duration first_pause;
-    clock::steady_time::duration longest_pause;
+    runtime::steady_time::duration first_pause;
+    runtime::steady_time::duration longest_pause;
 };
 
 } // namespace skein::api

@@ -21,7 +21,7 @@ namespace skein::api {
 namespace {
 
 // How long a database that has failed is spared.
-constexpr clock::steady_time::duration pause_after_failure = std::chrono::seconds{1};
+constexpr runtime::steady_time::duration pause_after_failure = std::chrono::seconds{1};
 
 } // namespace
 

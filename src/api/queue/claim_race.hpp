@@ -47,7 +47,7 @@ public:
 private:
     struct lane {
         claim_part part;
-        std::optional<clock::steady_time> end; ///< of its patience; absent: it has none
+        std::optional<runtime::steady_time> end; ///< of its patience; absent: it has none
         std::shared_ptr<runtime::operation> running;
         bool has_ended = false; ///< has said that there is no job, or has failed
     };

@@ -107,7 +107,7 @@ asio::awaitable<bool> deliver(std::vector<std::string> command, std::string line
         if (code == 0 || child.was_stopped()) {
             co_return code == 0;
         }
-        const duration pause = pauses.cap(failures);
+        const duration pause = pauses.delay(failures, 1.0);
         std::cerr << "skein: exit code " + std::to_string(code) + "; the next try is in " +
                          std::to_string(std::llround(pause.count())) + " s\n";
         asio::steady_timer timer(executor,

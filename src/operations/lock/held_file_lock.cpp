@@ -22,7 +22,7 @@ std::int64_t seconds_of(const file_lock& lock, clock::wall_time now)
 }
 
 /// `since` was read before `now`, so the lock never seems to be held for longer than it is.
-port::lock_time time_of(std::int64_t leased_until, clock::steady_time since, clock::wall_time now)
+port::lock_time time_of(std::int64_t leased_until, runtime::steady_time since, clock::wall_time now)
 {
     const clock::wall_time end = runtime::from_seconds(leased_until);
     const std::chrono::nanoseconds left =
@@ -80,7 +80,7 @@ bool held_file_lock::release_in(engine::batch& batch)
 /// with a savepoint.
 void held_file_lock::confirm(engine::batch& batch)
 {
-    const clock::steady_time since = engine()->steady_now();
+    const runtime::steady_time since = engine()->steady_now();
     const clock::wall_time now = batch.now();
     store::named_locks* const there = lock().store->still_there(batch);
     const std::optional<store::lock_state> found =

@@ -14,7 +14,7 @@ namespace {
 // The longest pause before a retry after a failure; shorter if little time is left.
 constexpr std::chrono::nanoseconds pause_after_failed_renewal = std::chrono::seconds{1};
 
-clock::steady_time next_renewal(const held_file_lock& held)
+runtime::steady_time next_renewal(const held_file_lock& held)
 {
     return held.engine()->steady_now() + held.renewal_pause();
 }
@@ -23,7 +23,7 @@ clock::steady_time next_renewal(const held_file_lock& held)
 
 lock_keeper::lock_keeper(std::shared_ptr<held_file_lock> held)
     : waiter(kind::timer, {}), held_(std::move(held)), accepts_(held_->line() + "renewal"),
-      renew_at_(std::make_shared<clock::steady_time>(next_renewal(*held_)))
+      renew_at_(std::make_shared<runtime::steady_time>(next_renewal(*held_)))
 {
 }
 
@@ -48,7 +48,7 @@ engine::serving lock_keeper::serve(std::span<waiter* const> /*line*/, engine::ba
     if (tx == nullptr || !held_->renew_in(*tx)) {
         return {.served = 1};
     }
-    const clock::steady_time next = next_renewal(*held_);
+    const runtime::steady_time next = next_renewal(*held_);
     tx->after_commit([renew_at = renew_at_, next] { *renew_at = next; });
     return {.served = 0, .look_again = held_->engine()->on_the_wall(next)};
 }
@@ -61,7 +61,8 @@ void lock_keeper::failed(const std::exception_ptr& failure) noexcept
     // Otherwise the lock would be lost.
     runtime::once_there_is_memory([&] {
         auto next = std::make_shared<lock_keeper>(held_);
-        const clock::steady_time soon = held_->engine()->steady_now() + pause_after_failed_renewal;
+        const runtime::steady_time soon =
+            held_->engine()->steady_now() + pause_after_failed_renewal;
         *next->renew_at_ = std::min(*next->renew_at_, soon);
         held_->engine()->submit(std::move(next));
     });

@@ -26,7 +26,7 @@ private:
 
     std::shared_ptr<held_file_lock> held_;
     std::string accepts_;
-    const std::shared_ptr<clock::steady_time> renew_at_; ///< changes with the commit of a renewal
+    const std::shared_ptr<runtime::steady_time> renew_at_; ///< changes with the commit of a renewal
 };
 
 /// Waits until a lock is no longer held.

@@ -143,7 +143,7 @@ void job_claim_waiter::tell_claims(runtime::event_sink& told) const
 
 void job_claim_waiter::committed() noexcept
 {
-    const std::optional<clock::steady_time> held_since = from_->engine()->observed_now();
+    const std::optional<runtime::steady_time> held_since = from_->engine()->observed_now();
     for (std::shared_ptr<port::job_lease>& lease : claimed_) {
         lease->held_since = held_since;
         result.push_back(port::job_lease::make_job(std::move(lease)));

@@ -106,7 +106,7 @@ void claim_waiter::tell_claims(runtime::event_sink& told) const
 
 void claim_waiter::committed() noexcept
 {
-    const std::optional<clock::steady_time> held_since = where_->engine()->observed_now();
+    const std::optional<runtime::steady_time> held_since = where_->engine()->observed_now();
     for (std::shared_ptr<port::message_lease>& lease : claimed_) {
         lease->held_since = held_since;
         result.push_back(port::message_lease::make_message(std::move(lease)));

@@ -17,8 +17,8 @@ namespace skein::operations {
 struct held_message {
     const file_transport& transport;
     const rules::message_fence& fence;
-    std::optional<clock::steady_time> since; ///< see `port::lease`
-    bool is_counted = false;                 ///< whether the claim counted as an attempt
+    std::optional<runtime::steady_time> since; ///< see `port::lease`
+    bool is_counted = false;                   ///< whether the claim counted as an attempt
 };
 
 // These notify the observer, if there is one, of what happened to messages in the batch. The engine

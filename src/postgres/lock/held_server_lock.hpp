@@ -15,7 +15,7 @@ namespace skein::postgres {
 
 /// A moment by both clocks of this machine.
 struct clock_reading {
-    clock::steady_time steady;
+    runtime::steady_time steady;
     clock::wall_time wall;
 };
 

@@ -17,7 +17,7 @@ namespace skein::postgres {
 namespace {
 
 /// Until the end of the pause that the previous tick has asked for, if that is still to come.
-runtime::patience rest_of(const std::optional<port::tick_pause>& last, clock::steady_time now)
+runtime::patience rest_of(const std::optional<port::tick_pause>& last, runtime::steady_time now)
 {
     return last && now < last->until ? runtime::patience{last->until - now} : runtime::patience();
 }
