@@ -54,10 +54,9 @@ namespace skein::inline v0_2 {
 /// know the tables, may use the file at the same time.
 ///
 /// Calls that count or list (`queue::counts`, `transport::groups`, …) can take long in a large
-/// file, so they run where `read_long` does and delay nothing else. They see every commit
-/// that was awaited before. They use one thread with a read-only connection; callbacks of
-/// `read_long` use another. Both are created on first use and released after half a minute without
-/// use.
+/// file, so they run where `read_long` does and delay nothing else. They see every commit that was
+/// awaited before. They use one thread with a read-only connection; callbacks of `read_long` use
+/// another. Both are created on first use and released after half a minute without use.
 ///
 /// A handle: cheap to copy, safe from any thread and executor. `close()`, or the end of the last
 /// copy, closes the database and drains and joins its own thread, if it has one. Transports and

@@ -99,15 +99,15 @@ public:
     /// whole seconds; more than zero. `std::nullopt`, and so also `{}`: until it is removed.
     /// Throws: `errc::invalid_payload`, `errc::payload_too_large`, and `errc::invalid_argument` for
     /// a `ttl` of zero or less, from the call itself.
-    [[nodiscard]] asio::awaitable<void> save(std::int64_t job_id, const awaited_payload& text,
-                                             std::optional<duration> ttl = std::chrono::days{
-                                                 7}) const;
+    [[nodiscard]] asio::awaitable<void>
+    save(std::int64_t job_id, const awaited_payload& text,
+         std::optional<duration> ttl = std::chrono::days(7)) const;
 
     /// Saves a result if and when the transaction commits.
     ///
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     void save(transaction& tx, std::int64_t job_id, const new_payload& text,
-              std::optional<duration> ttl = std::chrono::days{7}) const;
+              std::optional<duration> ttl = std::chrono::days(7)) const;
 
     /// Reads the current result of a job. Only reads; creates no tables. Does not check whether the
     /// job still runs, see `wait`.

@@ -77,7 +77,10 @@ class machine_clock final : public clock {
 public:
     wall_time wall_now() const noexcept override { return std::chrono::system_clock::now(); }
 
-    steady_time steady_now() const noexcept override { return std::chrono::steady_clock::now(); }
+    runtime::steady_time steady_now() const noexcept override
+    {
+        return std::chrono::steady_clock::now();
+    }
 
     std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) override
     {

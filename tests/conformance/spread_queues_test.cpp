@@ -1,4 +1,5 @@
 #include "conformance/engines.hpp"
+#include "support/refusal.hpp"
 #include "worker/gate.hpp"
 
 #include <skein/observer.hpp>

@@ -260,9 +260,8 @@ TEST_F(DeadLetters, AreRedrivenManyAtATimeByAgeAndError)
     const auto made =
         db_.run(letters_.redrive_many({.died_before = at(105), .last_error = "timeout"}));
     ASSERT_EQ(made.size(), 2U);
-    EXPECT_EQ(made[0].dead_id, first);
-    EXPECT_EQ(made[1].dead_id, second);
-    EXPECT_EQ(claim().id(), made[0].job_id);
+    EXPECT_LT(made.at(first), made.at(second));
+    EXPECT_EQ(claim().id(), made.at(first));
     EXPECT_THAT(left(), ElementsAre(rejected, last));
     EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 2U);
     EXPECT_THAT(db_.run(letters_.redrive_many({.all = true})), IsEmpty());
