@@ -7,10 +7,10 @@ namespace skein::inline v0_2 {
 
 /// How far the work on a job has come, as set by its worker with `job::set_progress`.
 ///
-/// It has constructors so that a temporary is safe in a `co_await` with g++ 12.
+/// It has a constructor so that a temporary is safe in a `co_await` with g++ 12.
 class job_progress {
 public:
-    job_progress() = default;
+    /// Makes a progress with this `fraction` and `text`.
     explicit job_progress(double done, std::string what = {})
         : fraction(done), text(std::move(what))
     {

@@ -13,14 +13,15 @@
 
 namespace skein::inline v0_2 {
 
-// What an observer receives. Texts are valid during the call.
+// What an observer receives. Texts are valid during the call. The kinds are plain enums, because
+// g++ 12 crashes where a template names an enumerator that `using enum` has introduced.
 
 /// Something happened to an item: a job, a message, an event of a stream, or a notification.
 struct item_event {
     /// What happened. Each comment names the items that have this kind, and the members that are
     /// set besides `source`, `id` and, for a message, `group`. An event about a job also has
     /// `attempt`, from `claimed` to `lease_lost`.
-    enum class kind {
+    enum kind {
         /// A job was added by `queue::enqueue`, alone or with others: `headers`.
         enqueued,
         /// A job was added by a schedule, for a moment that this database object served or by
@@ -60,7 +61,6 @@ struct item_event {
         /// A job was removed by `queue::cancel`.
         cancelled,
     };
-    using enum kind;
 
     kind what;
     /// The queue of the handle that was used, the prefix of the transport in lower case, the topic
@@ -95,7 +95,7 @@ struct item_event {
 struct storage_event {
     /// What has ended. Each comment says what `duration` measures, and names the other members that
     /// are set.
-    enum class kind {
+    enum kind {
         /// A group commit, from BEGIN, once the lock was held, to after COMMIT: `operations`,
         /// `failed`, `commit`, `failure`. If it succeeded, the events reported since the previous
         /// one are in the file.
@@ -112,7 +112,6 @@ struct storage_event {
         /// duration is how long it kept others from writing, in total.
         schema_upgraded,
     };
-    using enum kind;
 
     kind what;
     std::chrono::nanoseconds duration{};

@@ -41,12 +41,12 @@ struct stream_event {
 
 /// Options of a new event or notification.
 struct event_options {
+    /// Short texts that travel with the payload, see `headers`; null: none. The call copies them.
+    const skein::headers* headers = nullptr;
+
     /// Any text that says what the event is about; absent: no key. Readers get it and can select by
     /// it; skein does not otherwise use it. A notification has no key: `notify` refuses one.
     std::optional<std::string_view> key = {};
-
-    /// Short texts that travel with the payload, see `headers`; null: none. The call copies them.
-    const skein::headers* headers = nullptr;
 };
 
 /// One of the events of `stream::publish_many`.
@@ -54,7 +54,7 @@ struct new_event {
     /// JSON text of any kind, as for `queue::enqueue`.
     std::string_view payload;
 
-    /// Its key and its headers.
+    /// Its headers and its key.
     event_options options = {};
 };
 

@@ -177,10 +177,10 @@ TEST_F(CommandInspection, ListsAndFreesGroups)
     EXPECT_THAT(output_of("skein group ls --state parked"), HasSubstr("ann"));
     EXPECT_EQ(output_of("skein group unpark ann"), "1 unparked\n");
     EXPECT_EQ(run("skein group unpark ann ben"), (script_end{1, "0 unparked\n"}));
-    EXPECT_EQ(output_of("skein group repair --json"), "{\"orphans\":0,\"ghosts\":0}\n");
+    EXPECT_EQ(output_of("skein group repair --json"), "{\"repaired\":0}\n");
     output_of("sqlite3 app.db \"DELETE FROM harel_transport_groups; "
               "INSERT INTO harel_transport_groups (group_id) VALUES ('ghost')\"");
-    EXPECT_EQ(output_of("skein group repair"), "2 found again, 1 empty ones removed\n");
+    EXPECT_EQ(output_of("skein group repair"), "3 repaired\n");
 }
 
 TEST_F(CommandInspection, IsTheSameOnAServer)

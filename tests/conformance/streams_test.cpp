@@ -140,7 +140,7 @@ TYPED_TEST(StreamFilter, SelectsTheEventsOfAKey)
 {
     const headers about{{"tenant", "7"}};
     const std::int64_t first =
-        this->run(this->stream_.publish("[1]", {.key = "ann", .headers = &about}));
+        this->run(this->stream_.publish("[1]", {.headers = &about, .key = "ann"}));
     this->publish_about("bob");
     this->publish_about(std::nullopt);
     const std::int64_t empty = this->publish_about("");
@@ -223,7 +223,7 @@ TYPED_TEST(StreamHeaders, TravelWithTheEventAndWithNoOther)
 {
     this->publish();
     this->run(this->stream_.publish("1", {.headers = &this->about_}));
-    this->run(this->stream_.publish("2", {.key = "key", .headers = &this->other_}));
+    this->run(this->stream_.publish("2", {.headers = &this->other_, .key = "key"}));
     this->publish();
     const std::vector<stream_event> events = this->read();
     ASSERT_EQ(events.size(), 4U);

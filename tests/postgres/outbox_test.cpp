@@ -49,7 +49,7 @@ TEST_F(PostgresOutbox, PublishesEventsAndNotificationsWithTheTransactionOrNotAtA
     other_.sql("ROLLBACK; BEGIN");
     const std::int64_t id = outbox_.notify("orders", "2", {.headers = &about});
     const std::int64_t first =
-        outbox_.publish_event("orders", "2", {.key = "key", .headers = &about});
+        outbox_.publish_event("orders", "2", {.headers = &about, .key = "key"});
     const std::array<new_event, 2> both{new_event{.payload = "3"}, new_event{.payload = "4"}};
     const std::vector<std::int64_t> rest = outbox_.publish_events("orders", both);
     EXPECT_FALSE(sync_wait(inbox.try_next()));

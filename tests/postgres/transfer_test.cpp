@@ -221,7 +221,7 @@ TEST_F(PostgresTransfer, LetsConsumersGoOnWhereTheyStopped)
     const auto fill = [&](const database& db) {
         const stream orders = db.stream("orders");
         sync_wait(orders.publish("1"));
-        sync_wait(orders.publish("2", {.key = "key", .headers = &about}));
+        sync_wait(orders.publish("2", {.headers = &about, .key = "key"}));
         consumer reader = sync_wait(orders.consumer("reader"));
         sync_wait(reader.next());
         sync_wait(reader.save());

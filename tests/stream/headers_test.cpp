@@ -58,7 +58,7 @@ TEST_F(StreamHeaders, ArePartOfATransaction)
     publish();
     EXPECT_THAT(read().at(0).headers, IsEmpty()) << "the offset is given again";
     const auto done = [&](transaction& tx) {
-        stream_.publish(tx, "2", {.key = "key", .headers = &about_});
+        stream_.publish(tx, "2", {.headers = &about_, .key = "key"});
         return stream_.read_since(tx, 1).at(0).headers;
     };
     EXPECT_EQ(db_.run(db_.database().transaction(done)), about_);
@@ -85,7 +85,7 @@ TEST_F(StreamHeaders, OfAnOutboxAreTheSame)
     box.publish_event("orders", "1", {.headers = &about_});
     own.exec("ROLLBACK");
     own.exec("BEGIN IMMEDIATE");
-    box.publish_event("orders", "2", {.key = "key", .headers = &other_});
+    box.publish_event("orders", "2", {.headers = &other_, .key = "key"});
     own.exec("COMMIT");
     outbox(own).publish_event("orders", "3", {.headers = &about_});
     const std::vector<stream_event> got = read();

@@ -1,7 +1,6 @@
 #include "command/commands.hpp"
 #include "command/values.hpp"
 
-#include <algorithm>
 #include <array>
 #include <memory>
 
@@ -101,18 +100,9 @@ asio::awaitable<exit_code> repair_groups(session here, group_arguments given)
 {
     const any_database db = here.open();
     const skein::transport transport = db.transport({.prefix = given.transport});
-    const transport_counts before = co_await transport.counts();
     const std::size_t repaired = co_await transport.repair();
-    // The total is exact. Others may write between the two calls: claims remove ghosts meanwhile.
-    const std::size_t orphans = std::min(before.orphans, repaired);
-    const std::size_t ghosts = repaired - orphans;
-    if (here.out.is_json()) {
-        here.out.print(json_object().add("orphans", orphans).add("ghosts", ghosts));
-        co_return exit_code::done;
-    }
-    here.out.print(std::to_string(orphans) + " found again, " + std::to_string(ghosts) +
-                   " empty ones removed");
-    co_return exit_code::done;
+    static_cast<void>(here.out.print_count(repaired, "repaired"));
+    co_return exit_code::done; // also if all was well
 }
 
 CLI::App& add_group_command(CLI::App& command, group_arguments& given)

@@ -22,7 +22,7 @@ publish_events(skein::stream stream, std::shared_ptr<const event_arguments> give
     std::vector<new_event> events;
     events.reserve(payloads.size());
     for (const std::string& payload : payloads) {
-        events.push_back({payload, {.key = given->key, .headers = headers}});
+        events.push_back({payload, {.headers = headers, .key = given->key}});
     }
     const std::vector<std::int64_t> offsets = co_await stream.publish_many(events);
     std::vector<sent_payload> sent;

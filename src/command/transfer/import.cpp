@@ -137,7 +137,7 @@ asio::awaitable<void> import_events(skein::stream stream, std::span<const record
     std::vector<new_event> events;
     events.reserve(records.size());
     for (std::size_t i = 0; i < records.size(); ++i) {
-        events.push_back({records[i].payload(), {.key = keys[i], .headers = records[i].headers()}});
+        events.push_back({records[i].payload(), {.headers = records[i].headers(), .key = keys[i]}});
     }
     co_await stream.publish_many(events);
 }
