@@ -20,8 +20,8 @@ struct backoff {
 
     /// Returns the pause after `failures` failures.
     ///
-    /// `random`: selects the pause: 0 is none, 1 is the longest. The longest is never shorter than
-    /// after fewer failures, for any number.
+    /// `random`: from 0, no pause, to 1, the longest pause. The longest pause never shrinks as
+    /// `failures` grows.
     [[nodiscard]] SKEIN_EXPORT duration delay(std::int64_t failures, double random) const noexcept;
 };
 

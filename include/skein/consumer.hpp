@@ -26,7 +26,7 @@ struct consumer_options {
     /// A new consumer starts after all events that are there, instead of at the first one.
     bool starts_at_end = false;
 
-    /// It starts like a new consumer, even if it has a saved offset.
+    /// Starts like a new consumer, even if an offset is saved.
     bool ignores_saved = false;
 
     /// Starts after this offset instead: any number, even without such an event. Cannot be combined

@@ -24,6 +24,7 @@
 #include <asio/any_io_executor.hpp>
 #include <asio/awaitable.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -54,7 +55,7 @@ namespace skein::inline v0_2 {
 /// know the tables, may use the file at the same time.
 ///
 /// Calls that count or list (`queue::counts`, `transport::groups`, …) can take long in a large
-/// file, so they run where `read_long` does and delay nothing else. They see every commit that was
+/// file, so they run beside the strand and delay nothing else. They see every commit that was
 /// awaited before. They use one thread with a read-only connection; callbacks of `read_long` use
 /// another. Both are created on first use and released after half a minute without use.
 ///
@@ -77,8 +78,8 @@ namespace skein::inline v0_2 {
 /// - `errc::disk_full`, `errc::storage_failure`: SQLite refused; nothing was done. A failed commit
 ///   fails every operation of its batch. If the disk could not be synced, a crash before the next
 ///   commit may bring all of them back: retrying at once is safe, but after a crash check first
-///   whether they are there. Each kind of `run` tries again after a pause, unless the file is
-///   corrupt: then it ends with that error;
+///   whether they are there. Each `run`, `relay` and `maintain` tries again after a pause, unless
+///   the file is corrupt: then it ends with that error;
 /// - `errc::schema_too_new`: a newer skein has extended the file;
 /// - `errc::file_replaced`: something other than SQLite moved, replaced or deleted the file, its
 ///   `-wal` or its `-shm`. This is final, and waiting operations end with it within a second.
@@ -99,9 +100,9 @@ public:
     /// file.
     explicit database(const std::filesystem::path& path, database_options options = {});
 
-    /// Like the above, but on a strand over the caller's executor. Only calls that count or list
-    /// use a thread of their own. SQLite's reads and writes block the executor's thread; waiting
-    /// for a lock does not.
+    /// Like the above, but on a strand over the caller's executor. Only calls that count or list,
+    /// `read_long`, `check` and `backup` use threads of their own. SQLite's reads and writes block
+    /// the executor's thread; waiting for a lock does not.
     ///
     /// The executor's context may end before or after the database.
     database(asio::any_io_executor executor, const std::filesystem::path& path,

@@ -61,7 +61,8 @@ public:
     /// Returns the payload as it was enqueued, byte for byte; valid as long as this handle. After
     /// this call the attempt counts, see above.
     ///
-    /// `Value`: any other type is decoded with `payload_codec<Value>` (see <skein/json.hpp>).
+    /// `Value`: by default `std::string_view`, the text as it is. Any other type is decoded with
+    /// `payload_codec<Value>` (see <skein/json.hpp>).
     /// Throws: what the codec throws; skein's throws `errc::invalid_payload`. The lease is
     /// unaffected: the job can still be finished, see `fail`.
     template <class Value = std::string_view>
@@ -81,7 +82,7 @@ public:
     /// Returns what an earlier attempt saved with `save_checkpoint`, byte for byte; valid as long
     /// as this handle. After this call the attempt counts, see above.
     ///
-    /// `Value`: any other type is decoded with `payload_codec<Value>`.
+    /// `Value`: as for `payload`.
     /// Returns: nothing when no attempt has saved anything. What this attempt saves is for the next
     /// one.
     /// Throws: what the codec throws, see `payload`.
@@ -204,9 +205,9 @@ public:
     ///
     /// Returns: the fence, a text that identifies this claim and can be stored or sent:
     /// `<id>:<attempt>:<worker>`, such as `17:1:mailer`. The numbers are decimal; the worker's name
-    /// is the rest, whatever its bytes are. These are the values that the SQL functions take and
-    /// return. Each claim raises the job's attempt number and nothing lowers it, so fences of
-    /// earlier claims are stale.
+    /// is the rest, whatever its bytes are. The SQL functions take and return these three parts as
+    /// separate values. Each claim raises the job's attempt number and nothing lowers it, so fences
+    /// of earlier claims are stale.
     [[nodiscard]] std::string detach();
 
 private:

@@ -17,7 +17,8 @@ struct job_filter {
     /// need either this or a condition, so that a forgotten filter does no harm.
     bool all = false;
 
-    /// `pending`, `scheduled` or `processing`. Absent: all three.
+    /// `pending`, `scheduled` or `processing`. Absent: all three. `queue::list` also takes
+    /// `finished`, but without another condition.
     std::optional<job_state> state = {};
 
     /// The key that a job was enqueued with, see `enqueue_options::unique` and `concurrency_key`.

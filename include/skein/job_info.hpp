@@ -21,7 +21,7 @@ enum class job_state {
     dead,       ///< will not run again, see `dead_letters`
     other,      ///< a state that another program invented: no claim takes it
 
-    /// Cancelled with `queue::cancel` or `database::cancel_job`.
+    /// Cancelled with `queue::cancel`, `cancel_many` or `database::cancel_job`.
     cancelled,
 
     /// It has ended, and the file no longer knows how. Applies to jobs without a result or a dead

@@ -14,8 +14,8 @@ struct list_options {
     /// operations wait.
     std::size_t limit = 100;
 
-    /// Continues after this cursor: `next` of the previous page, from a list with the same filter.
-    /// Absent: the first page.
+    /// Continues after this cursor: `next` of the previous page, or a `job_info::cursor`, from a
+    /// list with the same filter. Absent: the first page.
     std::optional<std::string_view> after = {};
 };
 
@@ -33,7 +33,8 @@ struct list_options {
 template <class Entry, class Cursor = std::string>
 struct list_page : std::vector<Entry> {
     /// Pass this as `after` to the next call. Absent: the list ends here. It is a short text that
-    /// can be stored or sent, for example in a URL.
+    /// can be stored or sent, for example in a URL. For `stream::read_since` it is the `offset` of
+    /// the next call.
     std::optional<Cursor> next = {};
 };
 

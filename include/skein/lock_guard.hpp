@@ -63,7 +63,7 @@ public:
     /// the file.
     [[nodiscard]] bool is_held() const noexcept;
 
-    /// Renews the lock now: it ends the lock's `ttl` from now. Normally not needed.
+    /// Renews the lock now, for its `ttl` counted from now. Normally not needed.
     ///
     /// Returns: false when the lock was lost or released.
     /// Cancellation: until its batch begins.

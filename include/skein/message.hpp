@@ -47,7 +47,8 @@ public:
 
     /// Returns the payload as it was published, byte for byte; valid as long as this handle.
     ///
-    /// `Value`: any other type is decoded with `payload_codec<Value>` (see <skein/json.hpp>).
+    /// `Value`: by default `std::string_view`, the text as it is. Any other type is decoded with
+    /// `payload_codec<Value>` (see <skein/json.hpp>).
     /// Throws: what the codec throws; skein's throws `errc::invalid_payload`. The lease is
     /// unaffected: the message can still be acknowledged or given back.
     template <class Value = std::string_view>
@@ -141,8 +142,9 @@ public:
     /// Returns: the fence, a text that identifies this claim and can be stored or sent:
     /// `<seq>:<token>:<group>`. The number is decimal. The token distinguishes this claim from all
     /// others. It contains the worker's name, so each `%` in it is written as `%25`, and each `:`
-    /// as `%3A`. The group is the rest, whatever its bytes are. These are the values that the SQL
-    /// functions take and return. Each claim makes a new fence; those of earlier claims are stale.
+    /// as `%3A`. The group is the rest, whatever its bytes are. The SQL functions take and return
+    /// these three parts as separate values. Each claim makes a new fence; those of earlier claims
+    /// are stale.
     [[nodiscard]] std::string detach();
 
 private:

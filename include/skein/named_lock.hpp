@@ -7,7 +7,6 @@
 
 #include <asio/awaitable.hpp>
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -80,7 +79,8 @@ public:
     /// Returns: nothing when nobody holds it, or the holder's lease has lapsed.
     [[nodiscard]] asio::awaitable<std::optional<lock_holder>> holder() const;
 
-    /// Handles are equal when they have the same name and database object, whatever their options.
+    /// Handles are equal when they have the same name and database object; `ttl` and `owner` may
+    /// differ.
     [[nodiscard]] bool operator==(const named_lock& other) const noexcept;
 
 private:

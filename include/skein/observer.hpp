@@ -58,7 +58,7 @@ struct item_event {
         lease_lapsed,
         /// The worker of a job or a message was too late: `held`, `verb`.
         lease_lost,
-        /// A job was removed by `queue::cancel`.
+        /// A job was removed by `queue::cancel` or `cancel_many`.
         cancelled,
     };
 

@@ -9,6 +9,15 @@
 #include <string_view>
 #include <type_traits>
 
+namespace skein::api {
+
+template <class Type>
+inline constexpr bool is_optional = false;
+template <class Type>
+inline constexpr bool is_optional<std::optional<Type>> = true;
+
+} // namespace skein::api
+
 namespace skein::inline v0_2 {
 
 /// Converts a type to a payload's text and back. <skein/json.hpp> provides it for `nlohmann::json`
@@ -73,15 +82,15 @@ private:
     std::string (*encode_)(const void*) = nullptr;
 };
 
-/// The same for functions that are awaited, and for their options.
+/// A `new_payload` for functions that are awaited, and for their options. With g++ 12, it refuses a
+/// temporary value that would be destroyed twice.
 class awaited_payload : public new_payload {
 public:
-    /// Takes what `new_payload` takes. Optional text is never a value: it converts to an optional
-    /// payload, even if there is a codec for it.
+    /// Takes what `new_payload` takes, except a `std::optional`, even if that has a codec: in
+    /// `job_change::payload`, an empty one must mean no change.
     template <class Source>
         requires(!std::derived_from<std::remove_cvref_t<Source>, new_payload> &&
-                 !std::same_as<std::remove_cvref_t<Source>, std::optional<std::string>> &&
-                 !std::same_as<std::remove_cvref_t<Source>, std::optional<std::string_view>> &&
+                 !api::is_optional<std::remove_cvref_t<Source>> &&
                  std::constructible_from<new_payload, const std::remove_cvref_t<Source>&>)
     awaited_payload(Source&& source) // NOLINT(google-explicit-constructor)
         : new_payload(source)

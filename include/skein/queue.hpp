@@ -93,6 +93,7 @@ struct enqueue_options {
 
     /// How many jobs with the `concurrency_key` run at once; at least 1. The latest value given for
     /// a key applies to all its jobs. The time that `enqueue` takes grows in proportion to it.
+    /// Ignored without a key.
     std::int64_t concurrency_limit = 1;
 
     /// Texts that travel with the payload, see <skein/headers.hpp>. Workers read them in
@@ -117,8 +118,8 @@ struct new_job {
 /// its worker each time becomes a dead letter, too. Jobs whose lease has lapsed are claimed again.
 ///
 /// A queue is a choice of one: see `queue_choice` for `claim`, `try_claim`, `claim_within`,
-/// `claim_many` and `claim_many_within`, and to claim from several queues at once. An assignment
-/// through a `queue_choice&` changes only where these functions and `run` claim.
+/// `claim_many` and `claim_many_within`, and to claim from several queues at once. If you assign to
+/// a queue through a `queue_choice&`, only its claims change; its other functions keep the old one.
 ///
 /// The file stores whole seconds of the wall clock: delays, leases and all other durations are
 /// rounded up, `500ms` to one second.
@@ -232,8 +233,8 @@ public:
     /// a fractional priority, it is listed with the whole number below; one with a text comes
     /// first.
     /// Throws: `errc::invalid_argument` for a limit of zero, for an empty text that a payload
-    /// should contain, for `all` together with a condition, and for other states: `dead_letters`
-    /// lists dead jobs.
+    /// should contain, for `all` together with a condition, for `finished` together with `all` or
+    /// another condition, and for any state but these four: `dead_letters` lists dead jobs.
     /// Cost: that of the page, however many jobs there are.
     [[nodiscard]] asio::awaitable<list_page<job_info>> list(job_filter filter = {},
                                                             list_options options = {}) const;
@@ -266,8 +267,8 @@ public:
     /// are left alone.
     ///
     /// Returns: how many were cancelled.
-    /// Throws: `errc::invalid_argument` as `list`, and for a filter without any condition: write
-    /// `{.all = true}`.
+    /// Throws: `errc::invalid_argument` as `list`, for the state `finished`, and for a filter
+    /// without any condition: write `{.all = true}`.
     /// Cancellation, errors: also between two slices. Earlier slices stay cancelled; their number
     /// is lost.
     /// Cost: checks each live job of the file, in slices of at most 500, each its own commit: other

@@ -55,6 +55,7 @@ public:
     /// tables, and makes dead letters of expired jobs.
     /// Cost: waiting costs no query. Waiters of one queue are served in order of arrival.
     [[nodiscard]] asio::awaitable<job> claim(claim_options options = {}) const;
+    /// Short for `claim({.worker = worker})`.
     [[nodiscard]] asio::awaitable<job> claim(std::string_view worker) const;
 
     /// Leases a job if one is due now.

@@ -7,7 +7,6 @@
 #include <skein/results.hpp>
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -102,6 +101,7 @@ struct schedule_change {
     /// Only for `missed_moments::skip`.
     std::optional<duration> grace = {};
 
+    /// True is refused while the schedule has a `unique` key, unless this change removes that.
     std::optional<bool> skips_overlap = {};
 
     /// The unique key of the jobs that it enqueues from now on. Options without a key: none.
@@ -138,12 +138,18 @@ struct schedule {
     missed_moments missed = missed_moments::all;
     std::optional<std::chrono::seconds> grace; ///< only for `missed_moments::skip`
     bool skips_overlap = false;
-    std::optional<std::string> unique_key; ///< of its jobs
-    /// The options that go with `unique_key`. Their own `key` is always absent.
-    unique_options unique;
+
+    /// The unique key of its jobs, and the other members of their `unique_options`.
+    std::optional<std::string> unique_key;
+    bool unique_holds_while_running = false;
+    std::optional<std::chrono::seconds> unique_period;
+    bool unique_replaces_payload = false;
+    bool unique_moves_due_time = false;
+
     std::optional<std::string> concurrency_key; ///< of its jobs
     std::int64_t concurrency_limit = 1;
     skein::headers headers; ///< of its jobs
+
     /// The job that skein enqueued last, at a moment or by `scheduler::run_now`. Absent when there
     /// was none. Other programs that serve the schedule do not record theirs.
     std::optional<std::int64_t> last_job_id;
@@ -152,8 +158,7 @@ struct schedule {
     std::optional<clock::wall_time> last_job_at;
     /// Whether a worker holds that job.
     bool is_last_job_running = false;
-    /// How that job ended: done, dead with its last error, and so on. Absent while it waits or
-    /// runs.
+    /// How that job ended; absent while it waits or runs.
     std::optional<job_end> last_job_end;
 };
 

@@ -92,7 +92,7 @@ public:
                                            std::span<const new_event> events) const;
 
     /// Reads the first events after an offset, in order. Only reads; creates no tables. To keep
-    /// reading, use `consumer`. A filter selects among them, such as the history of one customer:
+    /// reading, use `consumer`. A filter selects some of them, such as the events of one customer:
     ///
     ///     std::optional<std::int64_t> next = 0;
     ///     while (next) {

@@ -123,6 +123,7 @@ public:
     /// Cost: waiting costs no query. Waiters that accept the same groups are served in order of
     /// arrival.
     [[nodiscard]] asio::awaitable<message> claim(claim_options options = {}) const;
+    /// Short for `claim({.worker = worker})`.
     [[nodiscard]] asio::awaitable<message> claim(std::string_view worker) const;
 
     /// Leases a message if there is one now.
@@ -234,7 +235,8 @@ public:
     ///
     /// First stop every program that uses the old names: it would fail, or create them anew and
     /// miss what is published here. To rename them in a transaction of your own, run the statements
-    /// of `schema::upgrade` instead.
+    /// of `schema::upgrade` instead, for `older_tables::transport_unprefixed` or
+    /// `transport_unprefixed_messages`; those do not check whose tables they rename.
     /// Returns: true when it was done. False when there is nothing to take over: there is no table
     /// `messages`, or a table has other columns and so belongs to another program. Nothing has
     /// changed then.

@@ -115,8 +115,8 @@ template <class Handler>
 /// and returns nothing. Messages of one group are handled one at a time, in order; different groups
 /// in parallel.
 ///
-/// The last members of `worker_options` select groups by priority and routing key, limit the
-/// attempts, and name the destination of messages that have failed for good:
+/// The members of `worker_options` from `min_priority` on select groups by priority and routing
+/// key, limit the attempts, and name the destination of messages that have failed for good:
 ///
 ///     co_await skein::run(orders, handle,
 ///                         {.max_attempts = 5, .destination = {.dead_letters_of = "orders"}});

@@ -46,8 +46,8 @@ rules::job_state stored_state(job_state state)
         break;
     }
     throw error(errc::invalid_argument,
-                "state: pending, scheduled and processing are accepted; dead jobs are listed by "
-                "dead_letters");
+                "state: pending, scheduled and processing are accepted, and by list also finished; "
+                "dead jobs are listed by dead_letters");
 }
 
 /// Job times are whole seconds, so comparisons with the moment rounded up are exact.

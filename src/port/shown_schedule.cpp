@@ -34,12 +34,12 @@ void show_jobs(schedule& told, rules::job_options jobs)
         using enum rules::on_conflict;
         const rules::on_conflict how = jobs.unique->on_conflict;
         told.unique_key = std::move(jobs.unique->key);
-        told.unique.holds_while_running = jobs.unique->while_running;
+        told.unique_holds_while_running = jobs.unique->while_running;
         if (jobs.unique->period) {
-            told.unique.period = std::chrono::seconds(*jobs.unique->period);
+            told.unique_period = std::chrono::seconds(*jobs.unique->period);
         }
-        told.unique.replaces_payload = how == replace_payload || how == replace_and_move;
-        told.unique.moves_due_time = how == move_due_time || how == replace_and_move;
+        told.unique_replaces_payload = how == replace_payload || how == replace_and_move;
+        told.unique_moves_due_time = how == move_due_time || how == replace_and_move;
     }
     if (jobs.limit) {
         told.concurrency_key = std::move(jobs.limit->key);

@@ -120,8 +120,7 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
 {
     new_entry_rows one;
     std::string encoded;
-    one.add(arguments::checked_notification(channel, payload.text(encoded), options,
-                                            longest_text));
+    one.add(arguments::checked_notification(channel, payload.text(encoded), options, longest_text));
     return read_ids_of(call_function(connection_, schema_ + "skein_publish_notifications",
                                      one.take(std::nullopt, channel)))
         .front();

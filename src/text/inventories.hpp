@@ -2,6 +2,7 @@
 
 #include <skein/job_info.hpp>
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -38,6 +39,17 @@ template <class Value>
         keep_earlier(sum.next_due, each.next_due);
     }
     return sum;
+}
+
+/// Orders the consumers of a stream by their offsets, then by their names.
+[[nodiscard]] inline std::multimap<std::int64_t, std::string>
+slowest_first(const std::map<std::string, std::int64_t>& consumers)
+{
+    std::multimap<std::int64_t, std::string> ranked;
+    for (const auto& [name, offset] : consumers) {
+        ranked.emplace(offset, name);
+    }
+    return ranked;
 }
 
 } // namespace skein::text

@@ -129,7 +129,6 @@ TEST_F(InsideACallback, TheVerbsOfTransportsNameTheirOtherForm)
     expect_instead("ack_many(tx, messages)", [&] { return messages.ack_many({&claimed, 1}); });
     expect_instead("unpark(tx, group)", [&] { return messages.unpark("g"); });
     expect_instead("repair(tx)", [&] { return messages.repair(); });
-    expect_later("adopt_unprefixed_tables", [&] { return messages.adopt_unprefixed_tables(); });
     expect_instead("ack(tx)", [&] { return claimed.ack(); });
     expect_instead("nack(tx, delay)", [&] { return claimed.nack(); });
     expect_instead("extend(tx, visibility)", [&] { return claimed.extend(5s); });
@@ -222,6 +221,8 @@ TEST_F(InsideACallback, VerbsWithoutAnotherFormAreRefusedToo)
 TEST_F(InsideACallback, VerbsOfTheOtherHandlesWithoutAnotherFormAreRefusedToo)
 {
     const skein::transport messages = database_.transport();
+    expect_later("adopt_unprefixed_tables",
+                 [&] { return database_.transport().adopt_unprefixed_tables(); });
     expect_later("transport claim", [&] { return messages.claim(); });
     expect_later("transport counts", [&] { return messages.counts(); });
     expect_later("transport groups", [&] { return messages.groups(); });

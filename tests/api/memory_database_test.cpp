@@ -108,7 +108,8 @@ TEST_F(MemoryDatabase, SchedulesLocksAndLimits)
 TEST_F(MemoryDatabase, ARelayAndAnOutbox)
 {
     std::vector<std::string> taken;
-    const auto take = [&](std::string_view id, const stream_event& event) -> asio::awaitable<void> {
+    const auto take = [&](std::string_view id,
+                          const stream_event& /*event*/) -> asio::awaitable<void> {
         taken.emplace_back(id);
         co_return;
     };

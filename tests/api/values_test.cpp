@@ -40,6 +40,12 @@ struct skein::payload_codec<shop::counted> {
     }
 };
 
+/// Newer versions of nlohmann's library convert optional values.
+template <>
+struct skein::payload_codec<std::optional<shop::order>> {
+    static std::string encode(const std::optional<shop::order>& /*value*/) { return "null"; }
+};
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -142,6 +148,8 @@ TEST_F(Values, LeaveRoomForTextOfAnyKindInAChange)
     EXPECT_EQ(after({.payload = std::nullopt}), "5");
     const nlohmann::json six = 6;
     EXPECT_EQ(after({.payload = six}), "6");
+    EXPECT_EQ(after({.payload = std::optional<shop::order>()}), "6");
+    EXPECT_EQ(after({.payload = std::optional(shop::order{7})}), R"({"id":7})");
 }
 
 TEST_F(Values, AreTakenInATransaction)

@@ -71,6 +71,7 @@ TYPED_TEST(Results, TellHowAJobHasEnded)
     const job_end end = this->run(this->results_.wait(dead));
     EXPECT_EQ(end.state, job_state::dead);
     EXPECT_EQ(end.last_error, std::nullopt);
+    EXPECT_TRUE(end.died_at);
 }
 
 TYPED_TEST(Results, TellThatTimeHasEndedAJobThatNobodyClaims)

@@ -86,11 +86,10 @@ TYPED_TEST(ScheduledKeys, AreToldAsTheyWereGiven)
          .concurrency_limit = 3});
     const schedule found = this->find("s");
     EXPECT_EQ(found.unique_key, "u");
-    EXPECT_FALSE(found.unique.key) << "it would be a view";
-    EXPECT_TRUE(found.unique.holds_while_running);
-    EXPECT_EQ(found.unique.period, 90s);
-    EXPECT_FALSE(found.unique.replaces_payload);
-    EXPECT_TRUE(found.unique.moves_due_time);
+    EXPECT_TRUE(found.unique_holds_while_running);
+    EXPECT_EQ(found.unique_period, 90s);
+    EXPECT_FALSE(found.unique_replaces_payload);
+    EXPECT_TRUE(found.unique_moves_due_time);
     EXPECT_EQ(found.concurrency_key, "c");
     EXPECT_EQ(found.concurrency_limit, 3);
     this->add("t", "@every 10s");
@@ -104,8 +103,8 @@ TYPED_TEST(ScheduledKeys, TellWhatHappensToTheJobThatWaits)
             this->add(
                 "s", "@every 10s",
                 {.unique = {.key = "u", .replaces_payload = replaces, .moves_due_time = moves}});
-            EXPECT_EQ(this->find("s").unique.replaces_payload, replaces);
-            EXPECT_EQ(this->find("s").unique.moves_due_time, moves);
+            EXPECT_EQ(this->find("s").unique_replaces_payload, replaces);
+            EXPECT_EQ(this->find("s").unique_moves_due_time, moves);
         }
     }
 }
@@ -172,11 +171,11 @@ TYPED_TEST(ScheduledKeys, AreNotAcceptedBesideTheShortForm)
     EXPECT_THAT(refusal_of([&] {
                     this->add("s", "@every 10s", {.skips_overlap = true, .unique = this->report});
                 }),
-                HasSubstr("overlap"));
+                HasSubstr("skips_overlap"));
     this->add("s", "@every 10s", {.unique = this->report});
     EXPECT_THAT(
         refusal_of([&] { this->run(this->scheduler_.update("s", {.skips_overlap = true})); }),
-        HasSubstr("overlap"));
+        HasSubstr("skips_overlap"));
     EXPECT_FALSE(this->find("s").skips_overlap);
     EXPECT_TRUE(this->run(
         this->scheduler_.update("s", {.skips_overlap = true, .unique = unique_options()})));
@@ -227,8 +226,13 @@ TYPED_TEST_SUITE(LastJob, conformance::lasting_engines, conformance::engine_name
 
 TYPED_TEST(LastJob, IsAbsentBeforeTheFirst)
 {
-    EXPECT_FALSE(this->find("own").last_job_id);
-    EXPECT_FALSE(this->find("shared").last_job_id);
+    for (const char* const name : {"own", "shared"}) {
+        const schedule found = this->find(name);
+        EXPECT_FALSE(found.last_job_id) << name;
+        EXPECT_FALSE(found.last_job_at) << name;
+        EXPECT_FALSE(found.is_last_job_running) << name;
+        EXPECT_FALSE(found.last_job_end) << name;
+    }
 }
 
 TYPED_TEST(LastJob, WaitsRunsAndIsDone)

@@ -42,7 +42,8 @@ void use_queue(const database& db, choices& any)
                                  .concurrency_key = any.text,
                                  .concurrency_limit = any.number(),
                                  .headers = any.ConsumeBool() ? &about : nullptr}));
-    if (std::optional<job> held = sync_wait(jobs.try_claim({any.text, any.length()}))) {
+    const claim_options claim{.worker = any.text, .visibility = any.length()};
+    if (std::optional<job> held = sync_wait(jobs.try_claim(claim))) {
         sync_wait(held->extend(any.length()));
         sync_wait(held->retry(any.length(), any.text));
     }

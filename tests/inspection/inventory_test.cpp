@@ -79,6 +79,7 @@ TEST_F(Inventory, CountsWhatComesToEachQueueAndEndsOnlyWhereAsked)
         EXPECT_TRUE(db_.run(done.ack()));
     }
     const skein::inventory found = take();
+    EXPECT_TRUE(found.queues.contains("mails")) << "empty, but counted";
     EXPECT_EQ(found.enqueued.at("mails"), 1);
     EXPECT_EQ(found.ended.at("mails"), 2);
     EXPECT_EQ(found.enqueued.at("bills"), 1);

@@ -100,7 +100,7 @@ TEST_F(ObservedJobs, AreToldWithoutTheTimeWhenTheyWereAttached)
 TEST_F(ObservedJobs, AreToldWhenTheyAreRetried)
 {
     job claimed = claim_new({.max_attempts = 2});
-    EXPECT_EQ(db_.run(claimed.retry(3s, "no answer")), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(claimed.retry(2500ms, "no answer")), retry_outcome::waiting);
     EXPECT_THAT(take_deeds(), ElementsAre("retried q#1 attempt 1 held 0 ms in 3 s: no answer"));
     db_.advance(4s);
     job last = claim({.worker = "w"});

@@ -62,6 +62,7 @@ TEST_F(PostgresInspection, CountsWhatComesToEachQueueAndEndsOnlyWhereAsked)
     EXPECT_EQ(found.ended.at("mails"), 2);
     EXPECT_EQ(found.enqueued.at("bills"), 1);
     EXPECT_EQ(found.ended.at("bills"), 1);
+    EXPECT_TRUE(found.queues.contains("bills")) << "empty, but counted";
     sync_wait(db_.count_throughput(false));
     EXPECT_THAT(sync_wait(db_.inspect()).enqueued, IsEmpty());
 }

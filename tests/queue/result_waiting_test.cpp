@@ -33,6 +33,7 @@ std::string text_of(const job_end& end)
     case job_state::finished:
         return "done";
     case job_state::dead:
+        EXPECT_TRUE(end.died_at);
         return "dead: " + end.last_error.value_or("NULL");
     case job_state::cancelled:
         return "cancelled";

@@ -39,10 +39,10 @@ std::string with(const headers* about)
     return text;
 }
 
-/// All digits, and no exponent.
-std::string whole_seconds(duration time)
+/// All digits, a fraction too.
+std::string in_seconds(duration time)
 {
-    return line(std::fixed, std::setprecision(0), time.count(), " s");
+    return line(std::setprecision(20), time.count(), " s");
 }
 
 } // namespace
@@ -81,9 +81,9 @@ void recording_observer::on_job(const item_event& event)
     case item_event::acked:
         return note("acked ", end);
     case item_event::retried:
-        return note("retried ", end, " in ", whole_seconds(event.delay), ": ", event.error);
+        return note("retried ", end, " in ", in_seconds(event.delay), ": ", event.error);
     case item_event::released:
-        return note("released ", end, " for ", whole_seconds(event.delay));
+        return note("released ", end, " for ", in_seconds(event.delay));
     case item_event::failed:
         return note("died ", end, " failed: ", event.error);
     case item_event::exhausted:

@@ -69,7 +69,7 @@ struct database_options {
     log_function log = {};
 
     /// Receives events, for metrics and tracing. A batch is one round trip to the server, whose
-    /// commits cannot be timed from here. What dies in `queue::sweep` is not reported.
+    /// commits cannot be timed from here. What dies in `queue::sweep_expired` is not reported.
     std::shared_ptr<skein::observer> observer = {};
 
     /// The source of all times; by default that of the server.

@@ -8,7 +8,6 @@
 #include <skein/transport.hpp>
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>

@@ -2,6 +2,7 @@
 #include "command/file_copy.hpp"
 #include "command/log/stream_commands.hpp"
 #include "command/values.hpp"
+#include "text/inventories.hpp"
 #include "text/moments.hpp"
 
 #include <map>
@@ -29,11 +30,8 @@ asio::awaitable<exit_code> list_consumers(session here, topic_arguments given)
     const skein::stream stream = db.stream(given.topic);
     table rows({{"CONSUMER"}, {"OFFSET", true}, {"BEHIND", true}, {"SINCE"}});
     const std::map<std::string, std::int64_t> consumers = co_await stream.consumers();
-    std::multimap<std::int64_t, std::string> slowest_first;
-    for (const auto& [name, offset] : consumers) {
-        slowest_first.emplace(offset, name);
-    }
-    for (const auto& each : slowest_first) {
+    const auto ranked = text::slowest_first(consumers);
+    for (const auto& each : ranked) {
         const std::int64_t saved = each.first;
         const std::string& consumer = each.second;
         const stream_backlog backlog = co_await stream.backlog(consumer);

@@ -117,8 +117,8 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
                             event_options options)
 {
     std::string encoded;
-    const port::new_event checked =
-        arguments::checked_notification(channel, payload.text(encoded), options, state_->length_limit());
+    const port::new_event checked = arguments::checked_notification(
+        channel, payload.text(encoded), options, state_->length_limit());
     return state_->write(state_->notifications, [&](store::notifications& there, std::int64_t now) {
         const std::int64_t id = there.notify(channel, checked.payload, now);
         operations::keep_headers(there.headers(), id, checked.headers, state_->creates_schema());

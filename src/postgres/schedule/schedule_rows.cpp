@@ -2,7 +2,6 @@
 
 #include "port/events.hpp"
 #include "port/shown_schedule.hpp"
-#include "postgres/queue/job_creation.hpp"
 #include "postgres/queue/job_rows.hpp"
 #include "postgres/queue/new_rows.hpp"
 #include "postgres/queue/queue_calls.hpp"

@@ -1,3 +1,4 @@
+#include "text/inventories.hpp"
 #include "text/moments.hpp"
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
@@ -31,11 +32,8 @@ asio::awaitable<markup> consumer_rows(skein::stream stream)
 {
     markup rows;
     const std::map<std::string, std::int64_t> consumers = co_await stream.consumers();
-    std::multimap<std::int64_t, std::string> slowest_first;
-    for (const auto& [name, offset] : consumers) {
-        slowest_first.emplace(offset, name);
-    }
-    for (const auto& each : slowest_first) {
+    const auto ranked = text::slowest_first(consumers);
+    for (const auto& each : ranked) {
         const std::int64_t saved = each.first;
         const std::string& consumer = each.second;
         const stream_backlog backlog = co_await stream.backlog(consumer);
