@@ -2,10 +2,12 @@
 #include "support/event_lines.hpp"
 #include "support/other_process.hpp"
 #include "support/skein_process.hpp"
+#include "support/statement_counter.hpp"
 
 #include <map>
 #include <random>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace {
@@ -104,6 +106,22 @@ TEST_F(StreamAcrossProcesses, AConsumerIsToldOfWhatPlainSqlHasRemoved)
     other.sql("DELETE FROM _honker_stream WHERE offset <= 2");
     EXPECT_THROW(db_.run(who.next()), lagged);
     EXPECT_THAT(drain(who), ElementsAre(3));
+}
+
+TEST_F(StreamAcrossProcesses, AConsumerStillGetsWhatIsRemovedWhileItReads)
+{
+    publish_many(3);
+    consumer who = consume();
+    other_process other(db_.path());
+    bool is_removed = false;
+    support::statement_counter statements(db_.handle());
+    statements.when_finished("_skein_removed_events", [&] {
+        if (!std::exchange(is_removed, true)) {
+            other.sql("DELETE FROM _honker_stream WHERE offset <= 2");
+        }
+    });
+    EXPECT_THAT(offsets_of(db_.run(who.next_many(10))), ElementsAre(1, 2, 3));
+    EXPECT_TRUE(is_removed);
 }
 
 TEST_F(StreamAcrossProcesses, NothingIsLostByKillsWithAutomaticSaving)

@@ -86,6 +86,9 @@ public:
         if (is_empty()) {
             return {};
         }
+        if (next_ == 0 && most >= page_->entries.size() && !page_->is_shared) {
+            return std::move(std::exchange(page_, nullptr)->entries);
+        }
         const std::size_t count = std::min(most, page_->entries.size() - next_);
         const std::span some = std::span(page_->entries).subspan(next_, count);
         std::vector<Entry> taken = page_->is_shared

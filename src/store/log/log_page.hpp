@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 namespace skein::store {
@@ -22,27 +23,35 @@ struct log_page {
 // In bytes; a page ends with the entry that makes its payloads and headers this long.
 inline constexpr std::size_t longest_page = std::size_t{1} << 20U;
 
-/// Reads a page of entries with `read_row(found)`. A row without a payload has the highest removed
-/// number in its first column.
+template <class Entry, class ReadRow>
+[[nodiscard]] std::vector<Entry> read_entries(sqlite::execution& found, ReadRow& read_row)
+{
+    std::vector<Entry> entries;
+    for (std::size_t length = 0; length < longest_page && found.step();) {
+        const Entry& last = entries.emplace_back(read_row(found));
+        length += last.payload.size() + (last.headers ? last.headers->size() : 0);
+    }
+    return entries;
+}
+
+/// Reads a page of entries from `found` with `read_row(found)`.
+///
+/// `removed`: has one row, with the highest removed number of `name`; only used if the tables are
+/// complete.
 template <class Entry, class ReadRow>
 [[nodiscard]] log_page<Entry> read_page(sqlite::execution found, family_shape shape,
-                                        int payload_column, ReadRow read_row)
+                                        sqlite::statement& removed, std::string_view name,
+                                        ReadRow read_row)
 {
-    log_page<Entry> page;
-    if (shape == family_shape::complete) {
-        page.removed_through = 0;
+    if (shape != family_shape::complete) {
+        return {read_entries<Entry>(found, read_row), std::nullopt};
     }
-    std::size_t length = 0;
-    while (length < longest_page && found.step()) {
-        if (found.is_null(payload_column)) {
-            page.removed_through = found.integer(0);
-        } else {
-            page.entries.push_back(read_row(found));
-            const Entry& last = page.entries.back();
-            length += last.payload.size() + (last.headers ? last.headers->size() : 0);
-        }
-    }
-    return page;
+    // It stays unfinished, so that both show one state of the file: an entry that is removed
+    // meanwhile is either read or reported.
+    sqlite::execution last = removed.start(name);
+    last.step();
+    const std::int64_t removed_through = last.integer(0);
+    return {read_entries<Entry>(found, read_row), removed_through};
 }
 
 } // namespace skein::store

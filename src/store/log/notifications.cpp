@@ -18,17 +18,6 @@ constexpr const char* read_since_number =
     "SELECT id, payload, created_at FROM _honker_notifications"
     " WHERE channel = ?1 AND id > ?2 ORDER BY id LIMIT ?3";
 
-/// One statement, so that an entry removed meanwhile is either read or reported, in the row without
-/// a payload.
-std::string look_since_number(family_shape shape)
-{
-    const std::string removed =
-        shape == family_shape::complete
-            ? "SELECT last, NULL, NULL FROM _skein_removed_notifications WHERE name = ?1 UNION ALL "
-            : "";
-    return removed + "SELECT * FROM (" + read_since_number + ")";
-}
-
 notification read_row(const sqlite::execution& found)
 {
     return {found.integer(0), std::string(found.text(1)), found.integer(2)};
@@ -62,9 +51,10 @@ notifications::notifications(sqlite::connection connection, family_shape shape)
       channels_(connection, "SELECT name, (SELECT count(*) FROM _honker_notifications"
                             " WHERE channel = name) FROM (" +
                                 distinct_names("_honker_notifications", "channel") + ")"),
-      read_(connection, read_since_number), look_(connection, look_since_number(shape)),
+      read_(connection, read_since_number),
       oldest_(connection, "SELECT min(id) FROM _honker_notifications WHERE channel = ?1"),
-      newest_removed_(connection, "SELECT last FROM _skein_removed_notifications WHERE name = ?1"),
+      newest_removed_(connection,
+                      "SELECT max(last) FROM _skein_removed_notifications WHERE name = ?1"),
       purge_(connection, remove_chosen("created_at < ?2 ORDER BY created_at, id")),
       newest_but_(connection,
                   "SELECT id FROM _honker_notifications ORDER BY id DESC LIMIT 1 OFFSET ?1"),
@@ -128,7 +118,8 @@ std::vector<notification> notifications::read_since(std::string_view channel, st
 log_page<notification> notifications::look_since(std::string_view channel, std::int64_t id,
                                                  std::int64_t limit)
 {
-    return read_page<notification>(look_.start(channel, id, limit), shape_, 1, row_reader());
+    return read_page<notification>(read_.start(channel, id, limit), shape_, newest_removed_,
+                                   channel, row_reader());
 }
 
 std::int64_t notifications::oldest(std::string_view channel)

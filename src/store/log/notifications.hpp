@@ -100,7 +100,6 @@ private:
     sqlite::statement last_id_;
     sqlite::statement channels_;
     sqlite::statement read_;
-    sqlite::statement look_;
     sqlite::statement oldest_;
     sqlite::statement newest_removed_;
     sqlite::statement purge_;

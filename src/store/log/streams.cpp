@@ -23,17 +23,6 @@ constexpr const char* select_since_offset =
     " AND (?3 IS NULL OR event.key = ?3) AND (?4 IS NULL OR event.created_at >= ?4)"
     " WHERE passed.topic = ?1 AND passed.offset > ?2 ORDER BY passed.offset";
 
-/// One statement, so that an event removed meanwhile is either read or reported, in the row without
-/// a payload.
-std::string look_since_offset(family_shape shape)
-{
-    const std::string removed =
-        shape == family_shape::complete
-            ? "SELECT last, NULL, NULL, NULL FROM _skein_removed_events WHERE name = ?1 UNION ALL "
-            : "";
-    return removed + "SELECT * FROM (" + read_since_offset + ")";
-}
-
 stream_event event_in(const sqlite::execution& found)
 {
     stream_event event;
@@ -70,10 +59,9 @@ streams::streams(sqlite::connection connection, family_shape shape)
       headers_(connection, "_skein_event_headers", &event_header_tables),
       insert_(connection, "_honker_stream", "topic, key, payload, created_at", "event"),
       read_(connection, read_since_offset), select_(connection, select_since_offset),
-      look_(connection, look_since_offset(shape)),
       first_offset_(connection, "SELECT min(offset) FROM _honker_stream WHERE topic = ?1"),
       last_offset_(connection, "SELECT max(offset) FROM _honker_stream WHERE topic = ?1"),
-      last_removed_(connection, "SELECT last FROM _skein_removed_events WHERE name = ?1"),
+      last_removed_(connection, "SELECT max(last) FROM _skein_removed_events WHERE name = ?1"),
       save_offset_(connection, "INSERT INTO _honker_stream_consumers (name, topic, offset)"
                                " VALUES (?1, ?2, ?3) ON CONFLICT (name, topic) DO UPDATE"
                                " SET offset = excluded.offset WHERE excluded.offset > offset"),
@@ -157,7 +145,8 @@ event_page streams::select_since(std::string_view topic, std::int64_t offset,
 log_page<stream_event> streams::look_since(std::string_view topic, std::int64_t offset,
                                            std::int64_t limit)
 {
-    return read_page<stream_event>(look_.start(topic, offset, limit), shape_, 2, row_reader());
+    return read_page<stream_event>(read_.start(topic, offset, limit), shape_, last_removed_, topic,
+                                   row_reader());
 }
 
 std::int64_t streams::first_offset(std::string_view topic)

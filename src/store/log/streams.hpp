@@ -149,7 +149,6 @@ private:
     numbered_insert insert_;
     sqlite::statement read_;
     sqlite::statement select_;
-    sqlite::statement look_;
     sqlite::statement first_offset_;
     sqlite::statement last_offset_;
     sqlite::statement last_removed_;
