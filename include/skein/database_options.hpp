@@ -32,7 +32,8 @@ enum class watch {
     /// programs. With a clock other than the machine's: `timer`.
     automatic,
     /// Checks every `watch_interval`. Waiters wake within that time; the process wakes as often, a
-    /// thousand times a second by default, while anything waits.
+    /// thousand times a second by default, while anything waits. After a thousand checks without a
+    /// commit, it checks a quarter as often until the next one.
     timer,
     /// On Linux, for a file in WAL mode: inotify reports writes to the log, and the database checks
     /// at once. Wakes waiters sooner than the timer. Since such hints may be lost, it also checks

@@ -19,6 +19,9 @@ constexpr std::chrono::milliseconds longest_chase{100};
 constexpr int hints_in_a_burst = 16;
 constexpr int looks_until_quiet = 16;
 
+// Waking the thread is most of what a check costs, so only fewer checks make waiting cheaper.
+constexpr int looks_until_idle = 1000;
+
 /// Newer versions of SQLite give a shared database in memory no name.
 bool can_be_shared(sqlite::connection connection)
 {
@@ -119,7 +122,7 @@ void watcher::look()
         return;
     }
     bool is_news = has_changed();
-    quiet_looks_ = is_news ? 0 : quiet_looks_ + 1;
+    quiet_looks_ = is_news ? 0 : std::min(quiet_looks_ + 1, looks_until_idle);
     if (pace_ == pace::chasing && (is_news || time_.steady_now() >= chase_ends_)) {
         go_on(pace::resting);
     } else if (pace_ == pace::trailing) {
@@ -132,6 +135,8 @@ void watcher::look()
         is_news = has_changed();
         go_on(pace::resting);
         listen();
+    } else if (pace_ == pace::fixed) {
+        pause_ = quiet_looks_ == looks_until_idle ? 4 * interval_ : interval_;
     }
     arm();
     if (is_news) {

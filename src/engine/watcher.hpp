@@ -19,10 +19,11 @@ namespace skein::engine {
 /// Notices commits by other connections, of this process or another. It checks only between `start`
 /// and `stop`, and never for a database that no other connection can see.
 ///
-/// Without a hint it checks at a fixed interval. With one it rests until the log is written to. The
-/// hint comes before the commit is visible, so it then checks every 100 µs until there is news.
-/// Hints may be lost, so it checks every 100 ms while it rests. Hints that come faster than the
-/// fixed interval cost more than they save: it ignores them until things are quiet for a while.
+/// Without a hint it checks at a fixed interval, and less often once nothing has happened for
+/// long. With one it rests until the log is written to. The hint comes before the commit is
+/// visible, so it then checks every 100 µs until there is news. Hints may be lost, so it checks
+/// every 100 ms while it rests. Hints that come faster than the fixed interval cost more than they
+/// save: it ignores them until things are quiet for a while.
 ///
 /// Call `start` before the check that decides to wait: later commits are then always noticed.
 class watcher {

@@ -56,6 +56,23 @@ TEST_F(Idle, DatabaseWithWaitersWritesNothing)
     EXPECT_EQ(statements.count("BEGIN"), 0u);
 }
 
+TEST_F(Idle, DatabaseChecksLessOftenUntilSomebodyCommits)
+{
+    const auto waiting = start_claim();
+    db_.settle();
+    const auto checks_in = [&](int ticks) {
+        const statement_counter statements(handle_);
+        tick(ticks);
+        return statements.count("data_version");
+    };
+    EXPECT_EQ(checks_in(1000), 1000u);
+    EXPECT_EQ(checks_in(100), 25u);
+
+    other_.sql("INSERT INTO t VALUES (NULL)");
+    tick(4);
+    EXPECT_EQ(checks_in(100), 100u);
+}
+
 TEST_F(Idle, DatabaseWithWaitersTakesNoWriteLock)
 {
     sqlite3_busy_timeout(other_.handle(), 0);
