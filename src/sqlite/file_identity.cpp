@@ -1,6 +1,10 @@
 #include "sqlite/file_identity.hpp"
 
+#include <fcntl.h>
 #include <sys/stat.h>
+#ifdef STATX_INO
+#include <sys/sysmacros.h>
+#endif
 
 #include <cerrno>
 #include <cinttypes>
@@ -12,26 +16,38 @@
 
 namespace skein::sqlite {
 
-file_identity::file_identity(std::string path) : path_(std::move(path))
+namespace {
+
+/// Returns the device and the inode that a path leads to; otherwise `errno` says why not.
+std::optional<std::pair<dev_t, ino_t>> inode_at(const std::string& path) noexcept
 {
-    struct stat found = {};
-    if (stat(path_.c_str(), &found) == 0) {
-        is_known_ = true;
-        device_ = found.st_dev;
-        inode_ = found.st_ino;
+#ifdef STATX_INO
+    // Once somebody has asked for a file's times, newer versions of Linux update them at the next
+    // write. Small commits that wait for the disk then take a quarter longer.
+    struct statx only = {};
+    if (statx(AT_FDCWD, path.c_str(), 0, STATX_INO, &only) == 0) {
+        return std::pair(makedev(only.stx_dev_major, only.stx_dev_minor), only.stx_ino);
     }
+#endif
+    // Also where a sandbox forbids statx.
+    struct stat all = {};
+    if (stat(path.c_str(), &all) == 0) {
+        return std::pair(all.st_dev, all.st_ino);
+    }
+    return std::nullopt;
 }
+
+} // namespace
+
+file_identity::file_identity(std::string path) : path_(std::move(path)), inode_(inode_at(path_)) {}
 
 bool file_identity::is_replaced() const noexcept
 {
-    if (!is_known_) {
+    if (!inode_) {
         return false;
     }
-    struct stat found = {};
-    if (stat(path_.c_str(), &found) != 0) {
-        return errno == ENOENT || errno == ENOTDIR;
-    }
-    return found.st_dev != device_ || found.st_ino != inode_;
+    const auto found = inode_at(path_);
+    return found ? found != inode_ : errno == ENOENT || errno == ENOTDIR;
 }
 
 std::string full_name(const std::string& path)

@@ -4,7 +4,9 @@
 
 #include <sys/types.h>
 
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace skein::sqlite {
@@ -21,7 +23,7 @@ public:
     [[nodiscard]] const std::string& path() const noexcept { return path_; }
 
     /// Whether the path led to a file.
-    [[nodiscard]] bool is_known() const noexcept { return is_known_; }
+    [[nodiscard]] bool is_known() const noexcept { return inode_.has_value(); }
 
     /// Whether the path now leads to another file or to none. False if that cannot be determined,
     /// for example for lack of rights.
@@ -29,9 +31,7 @@ public:
 
 private:
     std::string path_;
-    bool is_known_ = false;
-    dev_t device_ = 0;
-    ino_t inode_ = 0;
+    std::optional<std::pair<dev_t, ino_t>> inode_; ///< with its device
 };
 
 /// The absolute path under which SQLite opens a file, which need not exist, with symbolic links
