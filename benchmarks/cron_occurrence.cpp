@@ -5,7 +5,7 @@
 // hundred years are searched.
 //
 // against_every_minute: the same search beside a loop that checks every minute. items_per_second is
-// skein's, raw_per_second the loop's, of_raw their ratio.
+// skein's, raw the loop's, of_raw their ratio.
 //
 // find_zone: finds a time zone by its name.
 
@@ -85,7 +85,7 @@ void against_every_minute(benchmark::State& state)
             benchmark::DoNotOptimize(next_three_o_clock(each));
         }
     };
-    benchmarks::compare(state, moments.size(), search, search_every_minute, [] {});
+    benchmarks::compare(state, moments.size(), [] {}, search, {{"raw", search_every_minute}});
 }
 
 void find_zone(benchmark::State& state, const std::string& name)

@@ -26,18 +26,6 @@ plain_loop::plain_loop(const std::string& path, skein::durability level, style h
 {
 }
 
-const std::string& plain_loop::group(std::size_t number)
-{
-    static const std::vector<std::string> all = [] {
-        std::vector<std::string> names;
-        while (names.size() != 512) {
-            names.push_back("group-" + std::to_string(names.size()));
-        }
-        return names;
-    }();
-    return all.at(number);
-}
-
 void plain_loop::create_tables()
 {
     using skein::schema::tables;

@@ -33,7 +33,17 @@ public:
 
     /// JSON of 100 bytes.
     inline static const std::string payload = '"' + std::string(98, 'x') + '"';
-    [[nodiscard]] static const std::string& group(std::size_t number);
+    [[nodiscard]] static const std::string& group(std::size_t number)
+    {
+        static const std::vector<std::string> all = [] {
+            std::vector<std::string> names;
+            while (names.size() != 512) {
+                names.push_back("group-" + std::to_string(names.size()));
+            }
+            return names;
+        }();
+        return all.at(number);
+    }
 
 private:
     /// Rows that were added together have numbers without gaps.
