@@ -25,10 +25,10 @@ public:
     std::int64_t number()
     {
         const std::string_view digits = part();
-        const char* const end = digits.data() + digits.size();
         std::int64_t found = 0;
-        const auto [stop, problem] = std::from_chars(digits.data(), end, found);
-        if (problem != std::errc{} || stop != end) {
+        const auto [stop, problem] =
+            std::from_chars(digits.data(), digits.data() + digits.size(), found);
+        if (problem != std::errc{} || stop != digits.data() + digits.size()) {
             refuse_text();
         }
         return found;

@@ -36,6 +36,7 @@ struct load {
 std::vector<load> loads_of(const inventory& found)
 {
     std::vector<load> all;
+    all.reserve(found.queues.size() + found.transports.size());
     for (const auto& [name, counts] : found.queues) {
         all.push_back({"queue", name, found.paused_queues.contains(name), counts.pending,
                        counts.processing, counts.scheduled, counts.dead, counts.oldest_ready,

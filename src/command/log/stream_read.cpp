@@ -78,8 +78,7 @@ asio::awaitable<void> follow(session here, any_database db, read_arguments given
     }
     std::int64_t seen = 0;
     while (given.count > 0) {
-        std::vector<stream_event> events =
-            co_await stream.read_since(offset, std::min(given.count, largest_page));
+        auto events = co_await stream.read_since(offset, std::min(given.count, largest_page));
         if (events.empty()) {
             seen = co_await db.changed(seen);
         } else {

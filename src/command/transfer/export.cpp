@@ -42,7 +42,7 @@ asio::awaitable<void> export_events(output out, skein::stream stream)
 {
     std::int64_t offset = 0;
     while (true) {
-        const std::vector<stream_event> events = co_await stream.read_since(offset, 500);
+        const auto events = co_await stream.read_since(offset, 500);
         if (events.empty()) {
             break;
         }

@@ -34,7 +34,7 @@ auto make_upkeep(transport_handle where, Work work)
 
 std::size_t total_of(const store::repaired_groups& repaired)
 {
-    return static_cast<std::size_t>(repaired.orphans + repaired.ghosts);
+    return static_cast<std::size_t>(repaired.orphans) + static_cast<std::size_t>(repaired.ghosts);
 }
 
 asio::awaitable<std::size_t> repair_in_slices(transport_handle where)
