@@ -81,8 +81,8 @@ int main(int argc, char* argv[])
     asio::io_context io;
     const skein::database db(directory.path() / "app.db");
 
-    const skein::handlers by_kind{skein::on<email>("email", deliver),
-                                  skein::on<invoice>("invoice", bill)};
+    const auto by_kind =
+        skein::handlers(skein::on<email>("email", deliver), skein::on<invoice>("invoice", bill));
     skein::task_group tasks;
     tasks.start([&](std::stop_token stop) {
         return skein::run(db.queue("work"), skein::around(timed, by_kind), {}, stop);

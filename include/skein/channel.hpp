@@ -1,5 +1,6 @@
 #pragma once
 
+#include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/listener.hpp>
 #include <skein/payload.hpp>
@@ -36,7 +37,7 @@ namespace skein::inline v0_2 {
 /// `database::channel`; a moved-from one may only be assigned to or destroyed.
 ///
 /// All operations own their arguments, throw, resume and can be cancelled like those of `queue`.
-class SKEIN_EXPORT channel {
+class SKEIN_EXPORT channel : public database_handle {
 public:
     /// Returns the channel's name; valid as long as the handle.
     [[nodiscard]] std::string_view name() const noexcept;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/channel.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/database_options.hpp>
 #include <skein/detail/await_argument.hpp>
 #include <skein/detail/plain_callback.hpp>
@@ -87,7 +88,7 @@ namespace skein::inline v0_2 {
 /// - `errc::forked`: the database was opened before a fork, and this is the child.
 ///
 /// `asio::error::operation_aborted` only ever answers the caller's own cancellation.
-class SKEIN_EXPORT database {
+class SKEIN_EXPORT database : public database_handle {
 public:
     /// Opens or creates the file and serves it on a thread of its own. Most services want this,
     /// since SQLite blocks its thread for as long as the disk takes.
@@ -379,6 +380,8 @@ public:
     [[nodiscard]] const std::filesystem::path& path() const noexcept;
 
 private:
+    explicit database(std::shared_ptr<file::database_owner> owner) noexcept;
+
     [[nodiscard]] asio::awaitable<void>
     run_transaction(std::function<void(skein::transaction&)> work) const;
     [[nodiscard]] asio::awaitable<void>

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/job_info.hpp>
 #include <skein/list_page.hpp>
@@ -64,7 +65,7 @@ struct dead_letter_filter {
 ///
 /// A handle like `queue`, made by `queue::dead_letters`. What `queue` says of all operations also
 /// applies here.
-class SKEIN_EXPORT dead_letters {
+class SKEIN_EXPORT dead_letters : public database_handle {
 public:
     /// Finds a dead letter. Unlike `queue::find`, it also finds one whose id a live job has again.
     ///

@@ -63,6 +63,30 @@ asio::awaitable<handled> call_by_kind(std::shared_ptr<const handler_table<Held>>
     co_return came;
 }
 
+template <class... Handlers>
+class handlers_by_kind : public composed_handler {
+public:
+    using payload_type = void;
+
+    explicit handlers_by_kind(handler_of_kind<Handlers>... each) : each_(std::move(each)...) {}
+
+    template <class Held>
+    raw_handler<Held> into_raw() &&
+    {
+        auto table = std::make_shared<handler_table<Held>>();
+        const auto add = [&](auto& one) {
+            table->kinds.push_back(std::move(one.kind));
+            table->handlers.push_back(make_raw<Held>(std::move(one.handler)));
+        };
+        std::apply([&](auto&... one) { (add(one), ...); }, each_);
+        return [table = std::shared_ptr<const handler_table<Held>>(std::move(table))](
+                   Held& held, payload_part part) { return call_by_kind(table, held, part); };
+    }
+
+private:
+    std::tuple<handler_of_kind<Handlers>...> each_;
+};
+
 /// Stands for the payload that a handler takes.
 struct its_own_payload {};
 
@@ -91,49 +115,21 @@ template <class Payload = worker::its_own_payload, class Handler>
 
 /// Handles a queue or transport that holds jobs of several kinds, with one handler for each:
 ///
-///     co_await skein::run(work, skein::handlers{skein::on<email>("email", send),
-///                                               skein::on<invoice>("invoice", bill)});
+///     co_await skein::run(work, skein::handlers(skein::on<email>("email", send),
+///                                               skein::on<invoice>("invoice", bill)));
 ///
 /// Enqueue the jobs with `of_kind`, which also describes how other programs write them. A job of an
 /// unknown kind, or without one, becomes a dead letter whose text names the known kinds. Such a
 /// message has failed for good, see `run`.
+///
+/// Throws: `errc::invalid_argument` when two are for the same kind.
 template <class... Handlers>
-class handlers : public worker::composed_handler {
-public:
-    /// Combines handlers.
-    ///
-    /// Throws: `errc::invalid_argument` when two are for the same kind.
-    explicit handlers(worker::handler_of_kind<Handlers>... each) : each_(std::move(each)...)
-    {
-        static_assert(sizeof...(Handlers) > 0, "handlers need at least one skein::on(kind, ...)");
-        std::apply([](const auto&... known) { worker::require_distinct_kinds({known.kind...}); },
-                   each_);
-    }
-
-private:
-    template <class Handler>
-    friend struct worker::payload_type_of;
-    template <class Held, class Handler>
-    friend worker::raw_handler<Held> worker::make_raw(Handler handler);
-
-    using payload_type = void;
-
-    template <class Held>
-    worker::raw_handler<Held> into_raw() &&
-    {
-        auto table = std::make_shared<worker::handler_table<Held>>();
-        const auto add = [&](auto& one) {
-            table->kinds.push_back(std::move(one.kind));
-            table->handlers.push_back(worker::make_raw<Held>(std::move(one.handler)));
-        };
-        std::apply([&](auto&... one) { (add(one), ...); }, each_);
-        return [table = std::shared_ptr<const worker::handler_table<Held>>(std::move(table))](
-                   Held& held, worker::payload_part part) {
-            return worker::call_by_kind(table, held, part);
-        };
-    }
-
-    std::tuple<worker::handler_of_kind<Handlers>...> each_;
-};
+[[nodiscard]] worker::handlers_by_kind<Handlers...>
+handlers(worker::handler_of_kind<Handlers>... each)
+{
+    static_assert(sizeof...(Handlers) > 0, "handlers need at least one skein::on(kind, ...)");
+    worker::require_distinct_kinds({each.kind...});
+    return worker::handlers_by_kind<Handlers...>(std::move(each)...);
+}
 
 } // namespace skein::inline v0_2

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/lock_guard.hpp>
 #include <skein/transaction.hpp>
@@ -46,7 +47,7 @@ struct lock_holder {
 ///
 /// All operations own their arguments, throw, resume and can be cancelled like those of `queue`. If
 /// the caller is gone when the lock is taken, the lock is released.
-class SKEIN_EXPORT named_lock {
+class SKEIN_EXPORT named_lock : public database_handle {
 public:
     /// Returns the lock's name; valid as long as any handle of this lock.
     [[nodiscard]] std::string_view name() const noexcept;

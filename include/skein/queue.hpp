@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/headers.hpp>
 #include <skein/job.hpp>
@@ -135,7 +136,7 @@ struct new_job {
 /// - can be cancelled, with every type of cancellation, until their batch begins: they end with
 ///   `asio::error::operation_aborted` and have done nothing. After that they run to their end and
 ///   return their result.
-class SKEIN_EXPORT queue : public queue_choice {
+class SKEIN_EXPORT queue : public queue_choice, public database_handle {
 public:
     /// Returns the queue's name; valid as long as any handle of this queue.
     [[nodiscard]] std::string_view name() const noexcept;

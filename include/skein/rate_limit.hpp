@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/transaction.hpp>
 
@@ -75,7 +76,7 @@ struct rate_limit_options {
 /// `database::rate_limit`; a moved-from one may only be assigned to or destroyed.
 ///
 /// All operations own their arguments, and throw as described at `database`.
-class SKEIN_EXPORT rate_limit {
+class SKEIN_EXPORT rate_limit : public database_handle {
 public:
     /// Returns the limit's name; valid as long as the handle, or a copy of it.
     [[nodiscard]] std::string_view name() const noexcept;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/job_info.hpp>
 #include <skein/job_progress.hpp>
@@ -88,7 +89,7 @@ private:
 /// `database::results`; a moved-from one may only be assigned to or destroyed.
 ///
 /// All operations own their arguments, throw, resume and can be cancelled like those of `queue`.
-class SKEIN_EXPORT results {
+class SKEIN_EXPORT results : public database_handle {
 public:
     /// Saves a job's result, replacing an earlier one. Callers that wait for the job get it.
     ///

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/job_keys.hpp>
 #include <skein/list_page.hpp>
@@ -71,7 +72,7 @@ namespace skein::inline v0_2 {
 /// - throw `errc::invalid_argument`, `errc::invalid_payload` and `errc::payload_too_large` from the
 ///   call itself where possible, otherwise when awaited, like the other errors of `database`;
 /// - resume and can be cancelled like those of `queue`.
-class SKEIN_EXPORT scheduler {
+class SKEIN_EXPORT scheduler : public database_handle {
 public:
     /// Adds a schedule, or changes the one of this name, so a program can add its schedules at each
     /// start. Its jobs get `payload` and go to `queue`.

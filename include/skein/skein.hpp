@@ -7,6 +7,7 @@
 #include <skein/clock.hpp>
 #include <skein/consumer.hpp>
 #include <skein/database.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/database_options.hpp>
 #include <skein/dead_letters.hpp>
 #include <skein/error.hpp>

@@ -2,6 +2,7 @@
 
 #include <skein/clock.hpp>
 #include <skein/consumer.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/detail/await_argument.hpp>
 #include <skein/export.hpp>
 #include <skein/list_page.hpp>
@@ -58,7 +59,7 @@ struct event_filter {
 /// `database::stream`; a moved-from one may only be assigned to or destroyed.
 ///
 /// All operations own their arguments, throw, resume and can be cancelled like those of `queue`.
-class SKEIN_EXPORT stream {
+class SKEIN_EXPORT stream : public database_handle {
 public:
     /// Returns the topic's name; valid as long as the handle.
     [[nodiscard]] std::string_view topic() const noexcept;

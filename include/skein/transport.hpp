@@ -2,6 +2,7 @@
 
 #include <skein/claim_options.hpp>
 #include <skein/clock.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/headers.hpp>
 #include <skein/list_page.hpp>
@@ -88,7 +89,7 @@ struct publication {
 /// - can be cancelled, with every type of cancellation, until their batch begins: they end with
 ///   `asio::error::operation_aborted` and have done nothing. After that they run to their end and
 ///   return their result.
-class SKEIN_EXPORT transport {
+class SKEIN_EXPORT transport : public database_handle {
 public:
     /// Appends a message to a group.
     ///

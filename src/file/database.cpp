@@ -77,13 +77,19 @@ private:
 } // namespace
 
 database::database(const std::filesystem::path& path, database_options options)
-    : owner_(std::make_shared<file::database_owner>(path, std::move(options)))
+    : database(std::make_shared<file::database_owner>(path, std::move(options)))
 {
 }
 
 database::database(asio::any_io_executor executor, const std::filesystem::path& path,
                    database_options options)
-    : owner_(std::make_shared<file::database_owner>(executor, path, std::move(options)))
+    : database(std::make_shared<file::database_owner>(executor, path, std::move(options)))
+{
+    owner_->engine()->remember_users_executor(executor);
+}
+
+database::database(std::shared_ptr<file::database_owner> owner) noexcept
+    : database_handle(*owner->engine()), owner_(std::move(owner))
 {
 }
 

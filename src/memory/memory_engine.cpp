@@ -24,6 +24,7 @@ memory_engine::memory_engine(const asio::any_io_executor& executor, const databa
                                             "are accepted. To observe, use a memory_database");
     }
     engine_ = memory::plain_engine::make(runtime::strand(executor), options.clock, options.log);
+    engine_->remember_users_executor(executor);
 }
 
 memory_engine::~memory_engine()

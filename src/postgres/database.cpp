@@ -42,13 +42,19 @@ database_options checked(database_options options)
 } // namespace
 
 database::database(std::string connection, database_options options)
-    : owner_(std::make_shared<database_owner>(std::move(connection), checked(std::move(options))))
+    : database(std::make_shared<database_owner>(std::move(connection), checked(std::move(options))))
 {
 }
 
 database::database(asio::any_io_executor executor, std::string connection, database_options options)
-    : owner_(std::make_shared<database_owner>(executor, std::move(connection),
-                                              checked(std::move(options))))
+    : database(std::make_shared<database_owner>(executor, std::move(connection),
+                                                checked(std::move(options))))
+{
+    owner_->engine()->remember_users_executor(executor);
+}
+
+database::database(std::shared_ptr<database_owner> owner) noexcept
+    : database_handle(*owner->engine()), owner_(std::move(owner))
 {
 }
 

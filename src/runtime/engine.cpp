@@ -1,6 +1,9 @@
 #include "runtime/engine.hpp"
 
 #include "runtime/failure.hpp"
+#include "runtime/given_executor.hpp"
+
+#include <asio/system_executor.hpp>
 
 #include <random>
 
@@ -45,6 +48,20 @@ void engine::require_outside_callback(std::string_view instead) const
         throw inside_callback_error(name_, running == callback_mode::writing ? instead
                                                                              : std::string_view());
     }
+}
+
+void engine::remember_users_executor(const asio::any_io_executor& executor)
+{
+    given_ = given_executor::keep(executor);
+}
+
+asio::any_io_executor engine::users_executor() const
+{
+    asio::any_io_executor given = given_ ? given_->get() : asio::any_io_executor();
+    if (!given) {
+        given = asio::system_executor();
+    }
+    return given;
 }
 
 clock::wall_time engine::on_the_wall(steady_time moment) const

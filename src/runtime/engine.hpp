@@ -21,6 +21,8 @@
 
 namespace skein::runtime {
 
+class given_executor;
+
 /// Whether a user's callback runs, and what it may do.
 enum class callback_mode { off, writing, reading };
 
@@ -60,6 +62,12 @@ public:
     /// Throws `errc::invalid_argument` on a thread that runs a callback of this database: blocking
     /// there on something awaited would deadlock. `instead` names what to call there, if anything.
     void require_outside_callback(std::string_view instead = {}) const;
+
+    /// Remembers the executor that the user gave. Call it before other threads know the engine.
+    void remember_users_executor(const asio::any_io_executor& executor);
+
+    /// That executor while its context lives; otherwise `asio::system_executor`.
+    [[nodiscard]] asio::any_io_executor users_executor() const;
 
     /// The database's name in errors and in the log, such as its path.
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
@@ -108,6 +116,7 @@ private:
     const std::shared_ptr<clock> clock_;
     const log_function log_;
     event_sink events_;
+    std::shared_ptr<given_executor> given_; ///< null with a thread of its own
     std::size_t length_limit_ = 0;
 };
 

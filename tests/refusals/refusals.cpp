@@ -87,11 +87,11 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     co_await skein::run(database.queue("q"), handler);
 #elif defined(TEMPORARY_HANDLER_OF_KIND)
     co_await skein::run(database.queue("q"),
-                        skein::handlers{skein::on<reading>(
-                            "r", [owned](reading) -> asio::awaitable<void> { co_return; })});
+                        skein::handlers(skein::on<reading>(
+                            "r", [owned](reading) -> asio::awaitable<void> { co_return; })));
 #elif defined(PAYLOAD_OF_KIND)
     const auto handler = [](reading) -> asio::awaitable<void> { co_return; };
-    co_await skein::run(database.queue("q"), skein::handlers{skein::on<int>("r", handler)});
+    co_await skein::run(database.queue("q"), skein::handlers(skein::on<int>("r", handler)));
 #elif defined(PLAIN_MIDDLEWARE)
     const auto handler = [](reading) -> asio::awaitable<void> { co_return; };
     const auto middleware = [](skein::job&, const auto& next) { next(); };
@@ -128,8 +128,8 @@ asio::awaitable<void> use(skein::database database, std::string owned)
         co_await next();
     };
     co_await skein::run(database.queue("q"),
-                        skein::around(middleware, skein::handlers{skein::on<reading>("r", handler),
-                                                                  skein::on("s", handler)}));
+                        skein::around(middleware, skein::handlers(skein::on<reading>("r", handler),
+                                                                  skein::on("s", handler))));
     auto unique = [own = std::make_unique<int>(7)](reading) -> asio::awaitable<void> { co_return; };
     co_await skein::run(database.queue("q"), skein::moved(unique));
     const auto work = [owned](skein::transaction&) {};

@@ -12,7 +12,10 @@ using ::testing::IsEmpty;
 
 class ManualClock : public ::testing::Test {
 protected:
-    std::unique_ptr<skein::alarm> make() { return clock_.make_alarm(context_.get_executor()); }
+    std::unique_ptr<skein::alarm> make()
+    {
+        return static_cast<skein::clock&>(clock_).make_alarm(context_.get_executor());
+    }
 
     std::function<void()> note(std::string name)
     {

@@ -133,7 +133,7 @@ TEST_F(Handler, MayBeMovedInWhenItCannotBeCopied)
         };
         auto other = [own = part()](int) -> asio::awaitable<void> { co_return; };
         auto another = [own = part()](int) -> asio::awaitable<void> { co_return; };
-        handlers all{on<int>("other", moved(other)), on("another", moved(another))};
+        auto all = handlers(on<int>("other", moved(other)), on("another", moved(another)));
         co_await queue_.enqueue(of_kind("other", "3"));
         co_await skein::testing::drain(queue_, around(moved(timed), moved(all)));
     };

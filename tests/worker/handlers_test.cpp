@@ -58,7 +58,8 @@ protected:
             seen_.emplace_back(payload);
             co_return;
         };
-        const handlers all{on<email>("email", send), on<invoice>("invoice", bill), on("raw", raw)};
+        const auto all =
+            handlers(on<email>("email", send), on<invoice>("invoice", bill), on("raw", raw));
         auto run = start(all);
         stop(run);
     }
@@ -153,7 +154,7 @@ TEST_F(Handlers, ServeTransportsToo)
         seen_.push_back(std::string(held.group()) + " " + mail.to);
         co_return;
     };
-    const handlers all{on<email>("email", send)};
+    const auto all = handlers(on<email>("email", send));
     auto run = db_.start(skein::run(mails, all));
     db_.settle();
     EXPECT_THAT(seen_, ElementsAre("a ann"));
@@ -168,7 +169,7 @@ TEST_F(Handlers, AreOnePerKind)
 {
     const auto send = [](email) -> asio::awaitable<void> { co_return; };
     const auto twice = [&] {
-        const handlers all{on("email", send), on("invoice", send), on("email", send)};
+        const auto all = handlers(on("email", send), on("invoice", send), on("email", send));
     };
     EXPECT_EQ(refusal(twice, errc::invalid_argument),
               "handlers: the kind \"email\" has two; one for each kind is accepted");
@@ -188,7 +189,7 @@ TEST_F(Handlers, MayBeWrittenWhereTheyAreUsed)
         };
         std::stop_source stopper;
         stopper.request_stop();
-        co_await skein::run(queue_, handlers{on<email>("email", send), on("other", send)}, {},
+        co_await skein::run(queue_, handlers(on<email>("email", send), on("other", send)), {},
                             stopper.get_token());
     };
     db_.run(work());

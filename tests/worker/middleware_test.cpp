@@ -70,7 +70,7 @@ TEST_F(Middleware, GoesAroundHandlersAndInsideThem)
     const auto every = noting("every");
     const auto one = noting("one");
     const auto noted = around(one, handler);
-    const handlers all{on<std::string_view>("a", noted), on("b", handler)};
+    const auto all = handlers(on<std::string_view>("a", noted), on("b", handler));
     work(around(every, all), of_kind("a", "1"));
     work(around(every, all), of_kind("b", "2"));
     EXPECT_THAT(seen_, ElementsAre("before every", "before one", "1", "after one", "after every",

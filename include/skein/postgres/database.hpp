@@ -2,6 +2,7 @@
 
 #include <skein/channel.hpp>
 #include <skein/clock.hpp>
+#include <skein/database_handle.hpp>
 #include <skein/database_options.hpp>
 #include <skein/detail/await_argument.hpp>
 #include <skein/detail/plain_callback.hpp>
@@ -103,7 +104,7 @@ struct database_options {
 ///   nothing was done;
 /// - `errc::schema_too_new`: a newer skein has extended the tables;
 /// - `errc::forked`: the database was opened before a fork, and this is the child.
-class SKEIN_EXPORT database {
+class SKEIN_EXPORT database : public database_handle {
 public:
     /// Prepares a database, and serves it on a thread of its own. It connects at the first use.
     ///
@@ -314,6 +315,8 @@ public:
     [[nodiscard]] asio::awaitable<void> close() const;
 
 private:
+    explicit database(std::shared_ptr<database_owner> owner) noexcept;
+
     [[nodiscard]] asio::awaitable<void>
     run_transaction(std::function<void(postgres::transaction&)> work) const;
 

@@ -37,9 +37,11 @@ public:
 
     [[nodiscard]] wall_time wall_now() const noexcept override;
     [[nodiscard]] std::chrono::steady_clock::time_point steady_now() const noexcept override;
-    [[nodiscard]] std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) override;
 
 private:
+    // A database calls it, through `clock`.
+    [[nodiscard]] std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) override;
+
     class manual_alarm;
     struct state;
 

@@ -23,7 +23,10 @@ runtime::request<std::int64_t> notifying(const port::channel& to, std::string_vi
 
 } // namespace
 
-channel::channel(std::shared_ptr<const port::channel> state) noexcept : state_(std::move(state)) {}
+channel::channel(std::shared_ptr<const port::channel> state) noexcept
+    : database_handle(*state->engine()), state_(std::move(state))
+{
+}
 
 std::string_view channel::name() const noexcept
 {

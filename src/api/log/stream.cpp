@@ -37,7 +37,10 @@ runtime::request<list_page<stream_event, std::int64_t>> reading(const port::topi
 
 } // namespace
 
-stream::stream(std::shared_ptr<const port::topic> state) noexcept : state_(std::move(state)) {}
+stream::stream(std::shared_ptr<const port::topic> state) noexcept
+    : database_handle(*state->engine()), state_(std::move(state))
+{
+}
 
 std::string_view stream::topic() const noexcept
 {

@@ -12,7 +12,7 @@
 namespace skein::inline v0_2 {
 
 dead_letters::dead_letters(std::shared_ptr<const port::queue> state) noexcept
-    : state_(std::move(state))
+    : database_handle(*state->engine()), state_(std::move(state))
 {
 }
 

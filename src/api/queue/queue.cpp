@@ -104,7 +104,10 @@ port::job_change checked_change_of_many(const port::queue& queue, const job_chan
 
 } // namespace
 
-queue::queue(queue_handle state) noexcept : queue_choice(state), state_(std::move(state)) {}
+queue::queue(queue_handle state) noexcept
+    : queue_choice(state), database_handle(*state->engine()), state_(std::move(state))
+{
+}
 
 std::string_view queue::name() const noexcept
 {

@@ -63,7 +63,10 @@ const std::string& job_end::required_result() const
     return *result;
 }
 
-results::results(std::shared_ptr<const port::results> state) noexcept : state_(std::move(state)) {}
+results::results(std::shared_ptr<const port::results> state) noexcept
+    : database_handle(*state->engine()), state_(std::move(state))
+{
+}
 
 asio::awaitable<void> results::save(std::int64_t job_id, const awaited_payload& text,
                                     std::optional<duration> ttl) const

@@ -20,7 +20,7 @@ asio::awaitable<void> expect_permit(asio::awaitable<bool> wait)
 } // namespace
 
 rate_limit::rate_limit(std::shared_ptr<const port::rate_limit> state) noexcept
-    : state_(std::move(state))
+    : database_handle(*state->engine()), state_(std::move(state))
 {
 }
 

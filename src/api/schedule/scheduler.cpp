@@ -43,7 +43,7 @@ std::string owned_name(const port::scheduler& where, std::string_view name)
 } // namespace
 
 scheduler::scheduler(std::shared_ptr<const port::scheduler> state) noexcept
-    : state_(std::move(state))
+    : database_handle(*state->engine()), state_(std::move(state))
 {
 }
 

@@ -103,7 +103,7 @@ port::group_wish checked_groups(const runtime::engine& database, const group_fil
 } // namespace
 
 transport::transport(std::shared_ptr<const port::transport> state) noexcept
-    : state_(std::move(state))
+    : database_handle(*state->engine()), state_(std::move(state))
 {
 }
 

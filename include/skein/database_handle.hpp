@@ -1,0 +1,35 @@
+#pragma once
+
+#include <skein/export.hpp>
+
+#include <asio/any_io_executor.hpp>
+
+namespace skein::runtime {
+class engine;
+}
+
+namespace skein::inline v0_2 {
+
+/// What a database shares with its queues, transports, streams and other handles.
+class SKEIN_EXPORT database_handle {
+public:
+    /// Returns an executor for coroutines that use this handle, as Asio's I/O objects do:
+    ///
+    ///     asio::co_spawn(emails.get_executor(), emails.claim(), asio::use_future);
+    ///
+    /// Returns: the executor that the database was opened with. It is `asio::system_executor`,
+    /// which runs on several threads, if the database has a thread of its own: nothing else may run
+    /// there. So it is once the executor's context has ended.
+    /// Throws: `errc::forked` in a child process.
+    /// Threads: safe from any thread.
+    [[nodiscard]] asio::any_io_executor get_executor() const;
+
+protected:
+    /// The derived class keeps `engine` alive.
+    explicit database_handle(const runtime::engine& engine) noexcept : engine_(&engine) {}
+
+private:
+    const runtime::engine* engine_;
+};
+
+} // namespace skein::inline v0_2

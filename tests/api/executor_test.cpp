@@ -1,0 +1,61 @@
+#include <skein/skein.hpp>
+#include <skein/testing/memory_engine.hpp>
+
+#include <asio/co_spawn.hpp>
+#include <asio/io_context.hpp>
+#include <asio/strand.hpp>
+#include <asio/system_executor.hpp>
+#include <asio/use_future.hpp>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <optional>
+
+namespace {
+
+TEST(GetExecutor, OfEveryHandleIsThatOfItsDatabase)
+{
+    asio::io_context context;
+    const asio::any_io_executor given = asio::make_strand(context);
+    const skein::database db(given, ":memory:");
+    EXPECT_EQ(db.get_executor(), given);
+    EXPECT_EQ(db.queue("q").get_executor(), given);
+    EXPECT_EQ(db.queue("q").dead_letters().get_executor(), given);
+    EXPECT_EQ(db.results().get_executor(), given);
+    EXPECT_EQ(db.transport().get_executor(), given);
+    EXPECT_EQ(db.stream("t").get_executor(), given);
+    EXPECT_EQ(db.channel("c").get_executor(), given);
+    EXPECT_EQ(db.scheduler().get_executor(), given);
+    EXPECT_EQ(db.lock("l").get_executor(), given);
+    EXPECT_EQ(db.rate_limit("r", {.permits = 1, .per = std::chrono::seconds(1)}).get_executor(),
+              given);
+    EXPECT_EQ(skein::testing::memory_engine(given).queue("q").get_executor(), given);
+}
+
+TEST(GetExecutor, RunsCoroutinesBesideADatabaseWithItsOwnThread)
+{
+    const skein::database db(":memory:");
+    const skein::queue emails = db.queue("emails");
+    EXPECT_EQ(emails.get_executor(), asio::any_io_executor(asio::system_executor()));
+    asio::co_spawn(emails.get_executor(), emails.enqueue("7"), asio::use_future).get();
+    skein::job job = asio::co_spawn(emails.get_executor(), emails.claim(), asio::use_future).get();
+    EXPECT_EQ(job.payload(), "7");
+}
+
+TEST(GetExecutor, StillWorksWhenTheContextHasEnded)
+{
+    std::optional<skein::queue> emails;
+    {
+        asio::io_context context;
+        emails = skein::database(asio::make_strand(context), ":memory:").queue("emails");
+    }
+    auto ended = asio::co_spawn(emails->get_executor(), emails->claim(), asio::use_future);
+    try {
+        static_cast<void>(ended.get());
+        ADD_FAILURE() << "it has claimed a job";
+    } catch (const skein::error& failure) {
+        EXPECT_EQ(failure.code(), skein::errc::closed);
+    }
+}
+
+} // namespace
