@@ -19,7 +19,8 @@ public:
     ///
     /// Returns: the executor that the database was opened with. It is `asio::system_executor`,
     /// which runs on several threads, if the database has a thread of its own: nothing else may run
-    /// there. So it is once the executor's context has ended.
+    /// there. So it is once the executor's context has ended. Let coroutines on the system executor
+    /// end before `main` returns, and do not use it after a fork: its threads are gone then.
     /// Throws: `errc::forked` in a child process.
     /// Threads: safe from any thread.
     [[nodiscard]] asio::any_io_executor get_executor() const;
@@ -27,6 +28,9 @@ public:
 protected:
     /// The derived class keeps `engine` alive.
     explicit database_handle(const runtime::engine& engine) noexcept : engine_(&engine) {}
+    database_handle(const database_handle&) = default;
+    database_handle& operator=(const database_handle&) = default;
+    ~database_handle() = default;
 
 private:
     const runtime::engine* engine_;

@@ -3,6 +3,7 @@
 #include "sqlite/file_identity.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace skein::engine {
 
@@ -91,6 +92,10 @@ void watcher::stop() noexcept
 /// one right after ours may be taken with ours, so the watcher keeps checking.
 bool watcher::note_own_commit()
 {
+    if (seen_ && !hint_ && std::exchange(quiet_looks_, 0) == looks_until_idle) {
+        go_on(pace::fixed); // another process may answer soon
+        arm();
+    }
     if (!seen_ || pace_ == pace::fixed) {
         return false;
     }

@@ -478,10 +478,11 @@ void server_engine::finish() noexcept
     if (listener_) {
         listener_->close();
     }
-    // Their sockets belong to the context, which this object may outlive.
+    // Their sockets and the strand belong to the context, which this object may outlive.
     connections_.clear();
     free_.clear();
     listener_.reset();
+    strand_ = nullptr;
     for (const std::shared_ptr<runtime::operation>& each : rest.closings) {
         each->complete();
     }

@@ -46,6 +46,19 @@ void context_life::watch(std::weak_ptr<context_user> user)
     users_.push_back(std::move(user));
 }
 
+std::shared_ptr<const asio::any_io_executor> context_life::keep(asio::any_io_executor executor)
+{
+    const std::lock_guard lock(mutex_);
+    std::erase_if(executors_, [](const auto& each) { return each.use_count() == 1; });
+    return executors_.emplace_back(std::make_shared<asio::any_io_executor>(std::move(executor)));
+}
+
+asio::any_io_executor context_life::read(const asio::any_io_executor& kept)
+{
+    const std::lock_guard lock(mutex_);
+    return kept;
+}
+
 void context_life::add(caller& waiting) noexcept
 {
     const std::lock_guard lock(mutex_);
@@ -126,6 +139,9 @@ void context_life::end() noexcept
         const std::lock_guard lock(mutex_);
         ended_ = true;
         users.swap(users_);
+        for (const auto& each : executors_) {
+            *each = nullptr;
+        }
     }
     for (const auto& each : users) {
         if (const std::shared_ptr<context_user> user = each.lock()) {

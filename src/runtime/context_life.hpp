@@ -2,6 +2,7 @@
 
 #include "runtime/home_process.hpp"
 
+#include <asio/any_io_executor.hpp>
 #include <asio/execution_context.hpp>
 
 #include <atomic>
@@ -40,6 +41,13 @@ public:
     /// Notifies `user` when the context ends.
     void watch(std::weak_ptr<context_user> user);
 
+    /// Keeps an executor of this context for those who may outlive it: a strand must not be
+    /// destroyed later than its context. Read the result with `read`.
+    [[nodiscard]] std::shared_ptr<const asio::any_io_executor> keep(asio::any_io_executor executor);
+
+    /// Copies what `keep` has returned. It is empty once the context has ended.
+    [[nodiscard]] asio::any_io_executor read(const asio::any_io_executor& kept);
+
     /// Keeps the caller's continuation until it is resumed or the context ends.
     void add(caller& waiting) noexcept;
 
@@ -75,6 +83,7 @@ private:
     caller* first_ = nullptr;
     std::unique_ptr<resumption> left_; ///< first of those left to the context
     std::vector<std::weak_ptr<context_user>> users_;
+    std::vector<std::shared_ptr<asio::any_io_executor>> executors_;
 };
 
 } // namespace skein::runtime

@@ -1,8 +1,9 @@
 #include "runtime/engine.hpp"
 
+#include "runtime/context_life.hpp"
 #include "runtime/failure.hpp"
-#include "runtime/given_executor.hpp"
 
+#include <asio/prefer.hpp>
 #include <asio/system_executor.hpp>
 
 #include <random>
@@ -52,12 +53,16 @@ void engine::require_outside_callback(std::string_view instead) const
 
 void engine::remember_users_executor(const asio::any_io_executor& executor)
 {
-    given_ = given_executor::keep(executor);
+    users_context_ = context_life::of(executor.context());
+    // It must not keep the context running.
+    users_executor_ =
+        users_context_->keep(asio::prefer(executor, asio::execution::outstanding_work.untracked));
 }
 
 asio::any_io_executor engine::users_executor() const
 {
-    asio::any_io_executor given = given_ ? given_->get() : asio::any_io_executor();
+    asio::any_io_executor given =
+        users_executor_ ? users_context_->read(*users_executor_) : asio::any_io_executor();
     if (!given) {
         given = asio::system_executor();
     }

@@ -21,7 +21,7 @@
 
 namespace skein::runtime {
 
-class given_executor;
+class context_life;
 
 /// Whether a user's callback runs, and what it may do.
 enum class callback_mode { off, writing, reading };
@@ -116,7 +116,9 @@ private:
     const std::shared_ptr<clock> clock_;
     const log_function log_;
     event_sink events_;
-    std::shared_ptr<given_executor> given_; ///< null with a thread of its own
+    // Both are null with a thread of its own.
+    std::shared_ptr<context_life> users_context_;
+    std::shared_ptr<const asio::any_io_executor> users_executor_;
     std::size_t length_limit_ = 0;
 };
 

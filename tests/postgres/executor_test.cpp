@@ -1,6 +1,9 @@
 #include <skein/postgres/database.hpp>
 
+#include <asio/co_spawn.hpp>
+#include <asio/detached.hpp>
 #include <asio/io_context.hpp>
+#include <asio/prefer.hpp>
 #include <asio/system_executor.hpp>
 #include <gtest/gtest.h>
 
@@ -16,6 +19,18 @@ TEST(PostgresExecutor, IsTheOneThatTheDatabaseWasGiven)
 
     const skein::postgres::database alone("dbname=never_used");
     EXPECT_EQ(alone.get_executor(), asio::any_io_executor(asio::system_executor()));
+}
+
+TEST(PostgresExecutor, IsNotKeptAtWorkByAClosedDatabase)
+{
+    asio::io_context context;
+    const skein::postgres::database db(
+        asio::prefer(context.get_executor(), asio::execution::outstanding_work.tracked),
+        "dbname=never_used");
+    asio::co_spawn(context, db.close(), asio::detached);
+    while (context.poll() != 0) {
+    }
+    EXPECT_TRUE(context.stopped());
 }
 
 } // namespace

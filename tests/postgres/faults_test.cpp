@@ -8,6 +8,7 @@
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
+#include <asio/strand.hpp>
 #include <asio/use_future.hpp>
 
 #include <atomic>
@@ -116,11 +117,11 @@ TEST(PostgresFaults, RefuseToUseNoConnection)
 
 class PostgresContext : public support::postgres_fixture {};
 
-/// Only AddressSanitizer can tell whether its sockets have gone with the context.
+/// Only AddressSanitizer can tell whether its sockets and strands have gone with the context.
 TEST_F(PostgresContext, MayEndBeforeItsDatabase)
 {
     auto context = std::make_unique<asio::io_context>();
-    const postgres::database db(context->get_executor(), server_, {.schema = schema_});
+    const postgres::database db(asio::make_strand(*context), server_, {.schema = schema_});
     support::run_coroutine(*context, db.queue("q").enqueue("1"));
     context.reset();
     EXPECT_THROW(sync_wait(db.queue("q").counts()), error);

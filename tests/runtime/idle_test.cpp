@@ -71,6 +71,11 @@ TEST_F(Idle, DatabaseChecksLessOftenUntilSomebodyCommits)
     other_.sql("INSERT INTO t VALUES (NULL)");
     tick(4);
     EXPECT_EQ(checks_in(100), 100u);
+
+    tick(1000);
+    const auto write = [](skein::transaction& tx) { tx.database().exec("DELETE FROM t"); };
+    db_.run(db_.database().transaction(write));
+    EXPECT_EQ(checks_in(100), 100u) << "its own commit counts, too";
 }
 
 TEST_F(Idle, DatabaseWithWaitersTakesNoWriteLock)
