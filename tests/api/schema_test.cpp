@@ -5,6 +5,7 @@
 #include "support/test_name.hpp"
 
 #include <skein/database.hpp>
+#include <skein/dead_letters.hpp>
 #include <skein/error.hpp>
 #include <skein/queue.hpp>
 #include <skein/results.hpp>
