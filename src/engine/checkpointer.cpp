@@ -95,11 +95,10 @@ void checkpointer::tell_end(int in_log, int moved, runtime::steady_time begin)
 {
     if (told_.is_heard()) {
         const auto pages = static_cast<std::size_t>(std::max(moved - moved_, 0));
-        const storage_event event{.what = storage_event::checkpoint_finished,
-                                  .duration = time_.steady_now() - begin,
-                                  .pages = pages,
-                                  .is_complete = moved == in_log};
-        told_.tell([&](observer& who) { who.on_storage(event); });
+        told_.tell_storage({.what = storage_event::checkpoint_finished,
+                            .duration = time_.steady_now() - begin,
+                            .pages = pages,
+                            .is_complete = moved == in_log});
     }
     moved_ = moved;
 }

@@ -468,10 +468,9 @@ void committer::complete_members(batch& batch) noexcept
 void committer::tell_end() noexcept
 {
     if (broken_) {
-        const storage_event event{.what = storage_event::batch_finished,
-                                  .operations = members_.size(),
-                                  .failure = &*broken_};
-        told_.tell([&](observer& who) { who.on_storage(event); });
+        told_.tell_storage({.what = storage_event::batch_finished,
+                            .operations = members_.size(),
+                            .failure = &*broken_});
         return;
     }
     try {
@@ -479,13 +478,12 @@ void committer::tell_end() noexcept
     } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the others are not told
     }
     const auto failed = std::ranges::count_if(members_, &member::has_failed);
-    const storage_event event{.what = storage_event::batch_finished,
-                              .duration = committed_ - started_,
-                              .operations = failed_ + members_.size(),
-                              .failed = failed_ + static_cast<std::size_t>(failed),
-                              .commit = committed_ - commit_begun_};
+    told_.tell_storage({.what = storage_event::batch_finished,
+                        .duration = committed_ - started_,
+                        .operations = failed_ + members_.size(),
+                        .failed = failed_ + static_cast<std::size_t>(failed),
+                        .commit = committed_ - commit_begun_});
     failed_ = 0;
-    told_.tell([&](observer& who) { who.on_storage(event); });
 }
 
 bool committer::goes_on() const

@@ -402,11 +402,9 @@ void file_engine::wait_for_lock()
 
 void file_engine::tell_wait(runtime::steady_time end)
 {
-    const lock_wait::wait ended = file_->lock.end_wait();
-    const storage_event event{.what = storage_event::lock_awaited,
-                              .duration = end - ended.since,
-                              .failed = ended.timed_out};
-    events().tell([&](observer& who) { who.on_storage(event); });
+    const auto [since, timed_out] = file_->lock.end_wait();
+    events().tell_storage(
+        {.what = storage_event::lock_awaited, .duration = end - since, .failed = timed_out});
 }
 
 /// Fails all operations: something other than a lock keeps them from running.
@@ -415,9 +413,8 @@ void file_engine::fail_everything(const error& failure)
     const std::size_t failed =
         file_->units.size() + file_->readings.waiting().size() + file_->waiting.size();
     if (failed != 0) {
-        const storage_event event{
-            .what = storage_event::batch_finished, .operations = failed, .failure = &failure};
-        events().tell([&](observer& who) { who.on_storage(event); });
+        events().tell_storage(
+            {.what = storage_event::batch_finished, .operations = failed, .failure = &failure});
     }
     file_->lock.end_wait();
     for (const auto& each : file_->units) {

@@ -114,10 +114,9 @@ void reading_queue::complete_ended()
 void reading_queue::complete(reading& done)
 {
     std::exception_ptr failure = std::move(done.ended->failure);
-    const storage_event event{.what = storage_event::read_finished,
-                              .duration = done.ended->duration,
-                              .failed = failure ? 1U : 0U};
-    told_.tell([&](observer& who) { who.on_storage(event); });
+    told_.tell_storage({.what = storage_event::read_finished,
+                        .duration = done.ended->duration,
+                        .failed = failure ? 1U : 0U});
     done.complete(std::move(failure));
 }
 

@@ -51,9 +51,9 @@ public:
         const std::chrono::nanoseconds duration = std::exchange(duration_, {});
         if (!tables.empty() && batch.is_observed()) {
             batch.note([tables = std::move(tables), duration](runtime::event_sink& told) {
-                const storage_event event{
-                    .what = storage_event::schema_upgraded, .duration = duration, .tables = tables};
-                told.tell([&](observer& who) { who.on_storage(event); });
+                told.tell_storage({.what = storage_event::schema_upgraded,
+                                   .duration = duration,
+                                   .tables = tables});
             });
         }
     }

@@ -313,7 +313,7 @@ asio::awaitable<void> server_engine::run_parts(shared_connection with,
             }
             event.operations += done.size();
         }
-        events().tell([&](observer& who) { who.on_storage(event); });
+        events().tell_storage(event);
     }
 }
 

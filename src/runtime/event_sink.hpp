@@ -35,6 +35,11 @@ public:
         }
     }
 
+    void tell_storage(const storage_event& event) noexcept
+    {
+        tell([&](observer& who) { who.on_storage(event); });
+    }
+
 private:
     void note_failure(const std::exception_ptr& thrown) noexcept;
 
