@@ -186,6 +186,7 @@ if(NOT sanitized)
     add_test(NAME test_names COMMAND test_names.py ${CMAKE_CTEST_COMMAND} ${PROJECT_BINARY_DIR})
     add_test(NAME readme COMMAND readme.py ${PROJECT_SOURCE_DIR})
     add_test(NAME plain_english COMMAND plain_english.py ${PROJECT_SOURCE_DIR})
+    add_test(NAME surface COMMAND ${PROJECT_SOURCE_DIR}/cmake/surface)
     add_test(NAME docs COMMAND ${PROJECT_SOURCE_DIR}/cmake/dev docs)
     set_tests_properties(
         test_names readme plain_english PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
