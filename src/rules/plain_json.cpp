@@ -7,6 +7,8 @@
 #include <array>
 #include <charconv>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 
 namespace skein::rules {
 
@@ -27,6 +29,24 @@ constexpr auto plain_bytes = [] {
 
 // An object, so that the compiler expands it in `std::find_if_not`.
 constexpr auto is_plain = [](unsigned char byte) { return plain_bytes[byte]; };
+
+/// Skips plain bytes, eight at a time while there are so many.
+const char* skip_plain(const char* next, const char* end) noexcept
+{
+    constexpr std::uint64_t each = 0x0101010101010101;
+    std::uint64_t bytes = 0;
+    for (; end - next >= 8; next += 8) {
+        std::memcpy(&bytes, next, 8);
+        // A subtraction sets the highest bit of a byte that is too small for it.
+        const std::uint64_t controls = bytes - each * ' ';
+        const std::uint64_t quotes = (bytes ^ (each * '"')) - each;
+        const std::uint64_t backslashes = (bytes ^ (each * '\\')) - each;
+        if (((bytes | controls | quotes | backslashes) & (each * 0x80)) != 0) {
+            break;
+        }
+    }
+    return std::find_if_not(next, end, is_plain);
+}
 
 /// Reads a text from front to back. A function for a part of the grammar skips that part, and
 /// returns false if it is not there or not plain.
@@ -99,7 +119,7 @@ private:
     {
         ++next_;
         while (true) {
-            next_ = std::find_if_not(next_, end_, is_plain);
+            next_ = skip_plain(next_, end_);
             if (take('"')) {
                 return true;
             }

@@ -141,6 +141,17 @@ TEST(JsonText, IsJudgedAsByTheParserWhenItIsPlain)
     EXPECT_GT(plain, 1000);
 }
 
+TEST(JsonText, HasEachByteOfALongStringChecked)
+{
+    for (std::size_t place = 1; place != 28; ++place) {
+        for (int byte = 1; byte != 256; ++byte) {
+            std::string text = '"' + std::string(27, 'x') + '"';
+            text[place] = static_cast<char>(byte);
+            ASSERT_EQ(is_plain_json(text), nlohmann::json::accept(text)) << place << ' ' << byte;
+        }
+    }
+}
+
 TEST(JsonText, IsPlainUnlessItIsRare)
 {
     for (const char* const each : {"{}", "[ ]", "0", "-12.5e+10", "\"\"", "\"\\\"\\u00E9\\n\"",
