@@ -6,14 +6,16 @@ namespace skein::store {
 
 namespace {
 
-std::string insert_of(std::size_t rows, const std::string& table, const std::string& columns)
+/// `are_alike`: whether all rows take the first one's values, except for the payload.
+std::string insert_of(std::size_t rows, const std::string& table, const std::string& columns,
+                      bool are_alike = false)
 {
-    std::string row = "(?";
-    for (auto each = std::ranges::count(columns, ','); each != 0; --each) {
-        row += ", ?";
+    std::string row = "(";
+    for (int each = 0; each <= std::ranges::count(columns, ','); ++each) {
+        row += are_alike ? '?' + std::to_string(each + 1) + ", " : "?, ";
     }
-    row += ')';
-    std::string text = "INSERT INTO " + table + " (" + columns + ") VALUES " + row;
+    row += "?)";
+    std::string text = "INSERT INTO " + table + " (" + columns + ", payload) VALUES " + row;
     while (--rows != 0) {
         text += ", " + row;
     }
@@ -28,6 +30,7 @@ numbered_insert::numbered_insert(sqlite::connection connection, const std::strin
       one_(connection, insert_of(1, table, columns)),
       few_(connection, insert_of(few, table, columns)),
       many_(connection, insert_of(many, table, columns)),
+      many_alike_(connection, insert_of(many, table, columns, true)),
       last_number_(connection, "SELECT max(seq) FROM sqlite_sequence WHERE name = '" + table + "'"),
       savepoint_(connection, "skein_rows")
 {

@@ -20,7 +20,7 @@ std::string parameters_after(int before, std::size_t count)
 
 rows_statement::rows_statement(sqlite::connection connection, const std::string& action,
                                int parameters)
-    : connection_(connection),
+    : connection_(connection), one_(connection, action + " = " + parameters_after(parameters, 1)),
       in_range_(connection, action + " BETWEEN " + parameters_after(parameters, 1) + " AND " +
                                 parameters_after(parameters + 1, 1)),
       listed_(connection, action + " IN (" + parameters_after(parameters, most_listed) + ")")

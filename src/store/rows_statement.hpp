@@ -49,6 +49,9 @@ private:
     sqlite::execution start(std::span<const std::int64_t> ids, bool have_gaps,
                             const Values&... values)
     {
+        if (ids.size() == 1) {
+            return one_.start(values..., ids.front());
+        }
         if (!have_gaps) {
             return in_range_.start(values..., ids.front(), ids.back());
         }
@@ -68,6 +71,7 @@ private:
     [[nodiscard]] static part first_part(std::span<const std::int64_t> ids) noexcept;
 
     sqlite::connection connection_;
+    sqlite::statement one_; ///< cheaper than a range: SQLite keeps no copies of pages to undo it
     sqlite::statement in_range_;
     sqlite::statement listed_;
 };

@@ -1,5 +1,6 @@
 #include "rules/error.hpp"
 #include "store/common_values.hpp"
+#include "store/queue/job_enqueuer.hpp"
 #include "store/queue_client.hpp"
 #include "support/temporary_directory.hpp"
 
@@ -9,6 +10,7 @@
 #include <array>
 #include <limits>
 #include <string>
+#include <vector>
 
 namespace {
 
@@ -61,6 +63,40 @@ TEST_F(QueueEnqueue, HasTheDefaultsOfTheFormat)
     EXPECT_EQ(client_.live(client_.enqueue("null", now),
                            "state, priority, run_at, attempts, max_attempts, expires_at"),
               "pending|0|1000|0|3|NULL");
+}
+
+/// Jobs that differ in their payloads alone share the other values.
+TEST_F(QueueEnqueue, WritesManyTogetherAsEachAlone)
+{
+    const new_job usual{.queue = "q", .payload = "0"};
+    std::vector<new_job> odd(6, usual);
+    odd[0].queue = "other";
+    odd[1].priority = 1;
+    odd[2].delay = 1;
+    odd[3].run_at = now - 1;
+    odd[4].max_attempts = 1;
+    odd[5].expires_in = 1;
+    std::vector<new_job> jobs(64 * (odd.size() + 2) + 9, usual);
+    for (std::size_t each = 0; each != odd.size(); ++each) {
+        jobs[64 * (each + 1) + each * 63 / 5] = odd[each]; // the first of a statement, to its last
+    }
+    std::vector<std::string> payloads(jobs.size());
+    std::vector<const new_job*> all;
+    for (std::size_t each = 0; each != jobs.size(); ++each) {
+        jobs[each].payload = payloads[each] = std::to_string(each);
+        all.push_back(&jobs[each]);
+    }
+
+    job_enqueuer enqueuer(client_.connection());
+    const auto ids = client_.write([&] { return enqueuer.enqueue(all, now); });
+
+    const std::string columns =
+        "queue, payload, state, priority, run_at, max_attempts, created_at, expires_at";
+    ASSERT_EQ(ids.size(), jobs.size());
+    for (std::size_t each = 0; each != jobs.size(); ++each) {
+        ASSERT_EQ(client_.live(ids[each], columns),
+                  client_.live(client_.enqueue(jobs[each], now), columns));
+    }
 }
 
 TEST_F(QueueEnqueue, CountsUp)

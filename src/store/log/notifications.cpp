@@ -3,6 +3,9 @@
 #include "store/distinct_names.hpp"
 #include "store/log/notification_schema.hpp"
 
+#include <tuple>
+#include <utility>
+
 namespace skein::store {
 
 namespace {
@@ -23,11 +26,11 @@ notification read_row(const sqlite::execution& found)
     return {found.integer(0), std::string(found.text(1)), found.integer(2)};
 }
 
-/// Binds the columns of a notification.
+/// The values of a notification's columns.
 auto notification_row(std::int64_t now)
 {
-    return [now](const new_notification& note, const auto& bind_next) {
-        bind_next(note.channel, note.payload, now);
+    return [now](const new_notification& note) {
+        return std::pair(std::tuple(note.channel, now), note.payload);
     };
 }
 
@@ -42,7 +45,7 @@ std::int64_t number(sqlite::execution found)
 notifications::notifications(sqlite::connection connection, family_shape shape)
     : connection_(connection), shape_(shape),
       headers_(connection, "_skein_notification_headers", &notification_header_tables),
-      insert_(connection, "_honker_notifications", "channel, payload, created_at", "notification"),
+      insert_(connection, "_honker_notifications", "channel, created_at", "notification"),
       newest_(connection, "SELECT max(id) FROM _honker_notifications WHERE channel = ?1"),
       // The sequence also counts removed ones, but somebody may have emptied it.
       last_id_(connection, "SELECT max(coalesce((SELECT max(seq) FROM sqlite_sequence"

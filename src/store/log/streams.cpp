@@ -5,6 +5,7 @@
 #include "store/page_limits.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace skein::store {
@@ -35,11 +36,11 @@ stream_event event_in(const sqlite::execution& found)
     return event;
 }
 
-/// Binds the columns of an event.
+/// The values of an event's columns.
 auto event_row(std::int64_t now)
 {
-    return [now](const new_event& event, const auto& bind_next) {
-        bind_next(event.topic, event.key, event.payload, now);
+    return [now](const new_event& event) {
+        return std::pair(std::tuple(event.topic, event.key, now), event.payload);
     };
 }
 
@@ -57,7 +58,7 @@ std::optional<std::int64_t> maybe_number(sqlite::execution found)
 streams::streams(sqlite::connection connection, family_shape shape)
     : connection_(connection), shape_(shape),
       headers_(connection, "_skein_event_headers", &event_header_tables),
-      insert_(connection, "_honker_stream", "topic, key, payload, created_at", "event"),
+      insert_(connection, "_honker_stream", "topic, key, created_at", "event"),
       read_(connection, read_since_offset), select_(connection, select_since_offset),
       first_offset_(connection, "SELECT min(offset) FROM _honker_stream WHERE topic = ?1"),
       last_offset_(connection, "SELECT max(offset) FROM _honker_stream WHERE topic = ?1"),

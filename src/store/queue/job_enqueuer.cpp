@@ -4,6 +4,8 @@
 #include "store/queue/held_jobs_schema.hpp"
 
 #include <string_view>
+#include <tuple>
+#include <utility>
 
 namespace skein::store {
 
@@ -15,14 +17,15 @@ std::int64_t due_time(const rules::new_job& job, std::int64_t now)
                                 : job.run_at.value_or(now));
 }
 
-/// Binds the columns of a job.
+/// The values of a job's columns.
 auto job_row(std::int64_t now)
 {
-    return [now](const rules::new_job* job, const auto& bind_next) {
+    return [now](const rules::new_job* job) {
         const std::int64_t due = due_time(*job, now);
         const std::string_view state = due > now ? "scheduled" : "pending";
-        bind_next(job->queue, job->payload, state, job->priority, due, job->max_attempts, now,
-                  rules::expiry_of(*job, now));
+        return std::pair(std::tuple(job->queue, state, job->priority, due, job->max_attempts, now,
+                                    rules::expiry_of(*job, now)),
+                         job->payload);
     };
 }
 
@@ -30,8 +33,7 @@ auto job_row(std::int64_t now)
 
 job_enqueuer::job_enqueuer(sqlite::connection connection)
     : insert_(connection, "_honker_live",
-              "queue, payload, state, priority, run_at, max_attempts, created_at, expires_at",
-              "job")
+              "queue, state, priority, run_at, max_attempts, created_at, expires_at", "job")
 {
 }
 
