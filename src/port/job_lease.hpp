@@ -23,7 +23,7 @@ namespace skein::port {
 struct job_lease final : lease {
     /// `length`: the lease in seconds, also after each heartbeat. `notes`: whether data such as its
     /// progress can be stored beside the job.
-    job_lease(std::shared_ptr<const port::queue> owner, rules::claimed_job claimed,
+    job_lease(std::shared_ptr<const port::queue> owner, rules::claimed_job&& claimed,
               std::int64_t length, bool notes)
         : queue(std::move(owner)), fence(std::move(claimed.fence)),
           payload(std::move(claimed.payload)),

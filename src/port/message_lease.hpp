@@ -22,7 +22,7 @@ namespace skein::port {
 struct message_lease final : lease {
     /// `length`: the lease in seconds, also after each heartbeat. `is_counted`: whether the claim
     /// counted as an attempt.
-    message_lease(std::shared_ptr<const port::transport> owner, rules::claimed_message claimed,
+    message_lease(std::shared_ptr<const port::transport> owner, rules::claimed_message&& claimed,
                   double length, bool is_counted)
         : transport(std::move(owner)), fence(std::move(claimed.fence)),
           payload(std::move(claimed.payload)),

@@ -270,9 +270,10 @@ void finish_jobs_unit::run_together(std::span<engine::unit* const> alike, engine
 {
     std::vector<done_job> done;
     done.reserve(alike.size());
+    const std::int64_t now = runtime::to_seconds(batch.now());
     for (engine::unit* const each : alike) {
         auto& one = static_cast<finish_jobs_unit&>(*each);
-        one.done_at_ = runtime::to_seconds(batch.now());
+        one.done_at_ = now;
         one.result.assign(one.ended_.size(), retry_outcome::stale);
         one.find_stopping(batch);
         for (std::size_t job = 0; job != one.ended_.size(); ++job) {

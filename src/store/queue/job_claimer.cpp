@@ -140,7 +140,7 @@ std::vector<rules::claimed_job> job_claimer::run(sqlite::statement& choose, cons
             job.fence.id = found.integer(0);
             job.fence.worker_id = claim.worker_id;
             job.fence.attempts = found.integer(2);
-            job.payload = found.text(1);
+            job.payload = std::string(found.text(1));
             job.max_attempts = found.integer(3);
             job.claimed_at = now;
             job.claim_expires_at = expires_at;

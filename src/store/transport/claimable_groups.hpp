@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace skein::store {
@@ -48,7 +49,7 @@ public:
     virtual void set_blocked(std::int64_t group, double end) = 0;
 
     /// Records claims: their stamp, and the end of their leases.
-    virtual void set_claimed(const sqlite::row_numbers& groups, double stamp, double end) = 0;
+    virtual void set_claimed(std::span<const std::int64_t> groups, double stamp, double end) = 0;
 
     /// Records that the oldest messages of groups are neither leased nor parked.
     virtual void set_free(const sqlite::row_numbers& groups) = 0;

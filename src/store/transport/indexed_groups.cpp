@@ -120,9 +120,9 @@ void indexed_groups::set_blocked(std::int64_t group, double end)
     require_changed(set_blocked_.run(group, end), 1);
 }
 
-void indexed_groups::set_claimed(const sqlite::row_numbers& groups, double stamp, double end)
+void indexed_groups::set_claimed(std::span<const std::int64_t> groups, double stamp, double end)
 {
-    set_claimed_.run(groups.all(), stamp, end);
+    set_claimed_.run(groups, stamp, end);
 }
 
 void indexed_groups::set_free(const sqlite::row_numbers& groups)

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <iterator>
 #include <limits>
 #include <set>
 #include <tuple>
@@ -48,11 +47,11 @@ UPDATE _skein_harel_message_notes SET attempts = attempts - 1
 WHERE seq = ?1 AND attempts > 0 AND EXISTS (SELECT 1 FROM harel_transport_messages
     WHERE seq = ?1 AND CAST(group_id AS TEXT) = ?2 AND locked_by = ?3))sql";
 
-// The oldest message of each listed group, in the order of the list, and whether it is leased or
-// parked.
+// The oldest message of each listed group, in the order of the list. The last column is the end of
+// its lease or park, if one holds.
 constexpr std::string_view read_heads = R"sql(
-SELECT g.group_id, m.seq, m.event, m.locked_by IS NOT NULL AND m.lock_expiry >= ?1,
-    iif(m.lock_expiry < 9e999, m.lock_expiry, 9e999), m.locked_by
+SELECT g.group_id, m.seq, m.event, m.locked_by, CASE WHEN m.locked_by IS NOT NULL
+    AND m.lock_expiry >= ?1 THEN iif(m.lock_expiry < 9e999, m.lock_expiry, 9e999) END
 FROM $rows listed CROSS JOIN harel_transport_groups g ON g.rowid = listed.value
 LEFT JOIN harel_transport_messages m ON m.seq = (SELECT seq FROM harel_transport_messages
     WHERE group_id = g.group_id ORDER BY seq LIMIT 1))sql";
@@ -146,18 +145,20 @@ claim_result transport::claim(const rules::claim_filter& filter,
         const std::size_t freed = groups_->free_lapsed(now);
         // Where one group had to be corrected, there may be many.
         const auto turns = groups_->next(filter, now, requests.size() + put_right);
-        std::vector<free_head> heads = free_heads(turns, now);
-        put_right += freed + turns.size() - heads.size();
-        std::span<free_head> left(heads.data(), std::min(heads.size(), requests.size()));
-        while (!left.empty()) {
-            const auto alike = std::ranges::find_if_not(
-                requests.first(left.size()),
+        std::vector<rules::claimed_message>& messages = result.messages;
+        const std::size_t before = messages.size();
+        const std::vector<std::int64_t> groups = add_free_heads(messages, turns, now);
+        put_right += freed + turns.size() - groups.size();
+        const std::size_t taken = std::min(groups.size(), requests.size());
+        messages.resize(before + taken);
+        for (std::size_t first = 0; first != taken;) {
+            const auto other = std::ranges::find_if_not(
+                requests.first(taken - first),
                 [&](const claim_request& each) { return each == requests.front(); });
-            const auto count = static_cast<std::size_t>(alike - requests.begin());
-            lease(left.first(count), requests.front(), now);
-            std::ranges::transform(left.first(count), std::back_inserter(result.messages),
-                                   [](free_head& each) { return std::move(each.message); });
-            left = left.subspan(count);
+            const auto count = static_cast<std::size_t>(other - requests.begin());
+            lease(std::span(messages).subspan(before + first, count),
+                  std::span(groups).subspan(first, count), requests.front(), now);
+            first += count;
             requests = requests.subspan(count);
         }
         result.has_freed = result.has_freed || freed != 0;
@@ -166,15 +167,18 @@ claim_result transport::claim(const rules::claim_filter& filter,
     return result;
 }
 
-/// The oldest messages of those groups where it is free. If it is missing or still leased, corrects
-/// the group's row instead, which another program may have left so.
-std::vector<transport::free_head> transport::free_heads(const std::vector<group_candidate>& groups,
-                                                        double now)
+/// Adds the oldest messages of those groups where it is free, and returns the rows of these groups.
+/// If it is missing or still leased, corrects the group's row instead, which another program may
+/// have left so.
+std::vector<std::int64_t> transport::add_free_heads(std::vector<rules::claimed_message>& heads,
+                                                    const std::vector<group_candidate>& groups,
+                                                    double now)
 {
-    std::vector<free_head> heads;
+    std::vector<std::int64_t> free_groups;
     if (groups.empty()) {
-        return heads;
+        return free_groups;
     }
+    heads.reserve(heads.size() + groups.size());
     sqlite::row_numbers listed;
     for (const group_candidate& each : groups) {
         listed.add(each.rowid);
@@ -185,16 +189,18 @@ std::vector<transport::free_head> transport::free_heads(const std::vector<group_
         sqlite::execution found = read_heads_.start(listed, now);
         for (const group_candidate& group : groups) {
             found.step();
+            const bool is_locked = !found.is_null(3);
             if (found.is_null(1)) {
                 ghosts.add(group.rowid);
-            } else if (found.integer(3) != 0) {
+            } else if (is_locked && !found.is_null(4)) {
                 blocked.emplace_back(group.rowid, found.real(4));
             } else {
-                rules::claimed_message& message = heads.emplace_back(group).message;
+                free_groups.push_back(group.rowid);
+                rules::claimed_message& message = heads.emplace_back();
                 message.fence.group_id = found.text(0);
                 message.fence.seq = found.integer(1);
-                message.payload = found.text(2);
-                message.had_lapsed = !found.is_null(5) && found.text(5) != parked;
+                message.payload = std::string(found.text(2));
+                message.had_lapsed = is_locked && found.text(3) != parked;
             }
         }
     }
@@ -202,45 +208,42 @@ std::vector<transport::free_head> transport::free_heads(const std::vector<group_
     for (const auto& [group, end] : blocked) {
         groups_->set_blocked(group, end);
     }
-    return heads;
+    return free_groups;
 }
 
-/// Leases the messages for requests that are equal.
-void transport::lease(std::span<free_head> heads, const claim_request& how, double now)
+/// Leases the messages of these groups for requests that are equal.
+void transport::lease(std::span<rules::claimed_message> heads, std::span<const std::int64_t> groups,
+                      const claim_request& how, double now)
 {
     const double end = now + how.visibility;
     const lock_names locks = locks_.next(how.worker);
     sqlite::row_numbers messages;
-    for (free_head& each : heads) {
-        each.message.expires_at = end;
-        each.message.fence.locked_by = locks.of(each.message.fence.seq);
-        messages.add(each.message.fence.seq);
+    for (rules::claimed_message& each : heads) {
+        each.expires_at = end;
+        each.fence.locked_by = locks.of(each.fence.seq);
+        messages.add(each.fence.seq);
     }
     // The groups first: the messages' trigger relies on it.
-    set_claimed(heads, now, end);
+    set_claimed(groups, now, end);
     lock_.run(messages.all(), locks.beginning, locks.first, end);
     if (!how.counts_attempt && !notes_.has_table()) {
         return;
     }
-    for (free_head& each : heads) {
-        const std::int64_t seq = each.message.fence.seq;
-        each.message.note = how.counts_attempt ? notes_.count_attempt(seq) : notes_.read(seq);
+    for (rules::claimed_message& each : heads) {
+        const std::int64_t seq = each.fence.seq;
+        each.note = how.counts_attempt ? notes_.count_attempt(seq) : notes_.read(seq);
     }
 }
 
-void transport::set_claimed(std::span<const free_head> heads, double now, double end)
+void transport::set_claimed(std::span<const std::int64_t> groups, double now, double end)
 {
     double stamp = largest_stamp();
-    while (!heads.empty()) {
+    while (!groups.empty()) {
         // Groups with the same stamp take turns in the order of their rows.
-        const auto next = std::ranges::is_sorted_until(
-            heads, {}, [](const free_head& each) { return each.group.rowid; });
-        sqlite::row_numbers groups;
-        std::for_each(heads.begin(), next,
-                      [&](const free_head& each) { groups.add(each.group.rowid); });
+        const auto next = std::ranges::is_sorted_until(groups);
         stamp = next_stamp(stamp, now);
-        groups_->set_claimed(groups, stamp, end);
-        heads = {next, heads.end()};
+        groups_->set_claimed({groups.begin(), next}, stamp, end);
+        groups = {next, groups.end()};
     }
 }
 

@@ -103,15 +103,12 @@ public:
     [[nodiscard]] std::optional<double> next_lapse(double now);
 
 private:
-    /// The oldest message of a group, which is free.
-    struct free_head {
-        group_candidate group;
-        rules::claimed_message message;
-    };
-
-    std::vector<free_head> free_heads(const std::vector<group_candidate>& groups, double now);
-    void lease(std::span<free_head> heads, const claim_request& how, double now);
-    void set_claimed(std::span<const free_head> heads, double now, double end);
+    std::vector<std::int64_t> add_free_heads(std::vector<rules::claimed_message>& heads,
+                                             const std::vector<group_candidate>& groups,
+                                             double now);
+    void lease(std::span<rules::claimed_message> heads, std::span<const std::int64_t> groups,
+               const claim_request& how, double now);
+    void set_claimed(std::span<const std::int64_t> groups, double now, double end);
     double largest_stamp();
 
     sqlite::connection connection_;

@@ -72,9 +72,9 @@ std::optional<double> walked_groups::next_lapse(double now)
     return found.real(0);
 }
 
-void walked_groups::set_claimed(const sqlite::row_numbers& groups, double stamp, double /*end*/)
+void walked_groups::set_claimed(std::span<const std::int64_t> groups, double stamp, double /*end*/)
 {
-    set_claimed_.run(groups.all(), stamp);
+    set_claimed_.run(groups, stamp);
 }
 
 } // namespace skein::store

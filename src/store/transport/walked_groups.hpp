@@ -17,7 +17,7 @@ public:
                                       std::size_t most) override;
     std::optional<double> next_lapse(double now) override;
     void set_blocked(std::int64_t /*group*/, double /*end*/) override {}
-    void set_claimed(const sqlite::row_numbers& groups, double stamp, double end) override;
+    void set_claimed(std::span<const std::int64_t> groups, double stamp, double end) override;
     void set_free(const sqlite::row_numbers& /*groups*/) override {}
 
 private:
