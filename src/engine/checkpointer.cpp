@@ -1,5 +1,7 @@
 #include "engine/checkpointer.hpp"
 
+#include "engine/write_back.hpp"
+#include "sqlite/file_identity.hpp"
 #include "sqlite/statement.hpp"
 
 #include <algorithm>
@@ -12,6 +14,9 @@ namespace {
 // About 16 MB, four times SQLite's default. Each batch can change a thousand pages, mostly those of
 // the batch before, and a checkpoint moves them once for all batches.
 constexpr int pages_between_checkpoints = 4000;
+
+// About 1 MB. Smaller pieces cost more calls; larger ones leave more to the checkpoint.
+constexpr int pages_between_write_backs = 250;
 
 // After a checkpoint that failed or was blocked by readers. An immediate retry would do no better.
 constexpr int pages_between_tries = 500;
@@ -38,9 +43,10 @@ std::int64_t page_size_of(sqlite::connection connection)
 
 } // namespace
 
-checkpointer::checkpointer(sqlite::connection connection, const clock& time,
+checkpointer::checkpointer(sqlite::connection connection, durability level, const clock& time,
                            runtime::event_sink& told, std::function<void(const std::string&)> warn)
     : connection_(connection), time_(time), told_(told), warn_(std::move(warn)),
+      unsynced_log_(level == durability::normal ? sqlite::write_ahead_log_file(connection) : ""),
       page_size_(page_size_of(connection)), next_(pages_between_checkpoints),
       next_warning_(first_warning)
 {
@@ -55,6 +61,7 @@ checkpointer::~checkpointer()
 void checkpointer::run_if_due()
 {
     if (pages_ < next_) {
+        write_back_if_due();
         return;
     }
     const bool with_lock = wants_lock();
@@ -88,6 +95,15 @@ void checkpointer::run_if_due()
              "transaction that was begun long ago, of any process");
     } else {
         refusals_ = 0;
+    }
+}
+
+void checkpointer::write_back_if_due() noexcept
+{
+    if (!unsynced_log_.empty() && pages_ >= written_back_ + pages_between_write_backs) {
+        written_back_ = pages_;
+        // Each page has a header, so this stops short of the end, where the next commit writes.
+        begin_write_back(unsynced_log_, pages_ * page_size_);
     }
 }
 
@@ -136,6 +152,7 @@ int checkpointer::note_commit(void* self, sqlite3* /*handle*/, const char* /*sch
 void checkpointer::begin_log() noexcept
 {
     next_ = pages_between_checkpoints;
+    written_back_ = 0;
     moved_ = 0;
     held_back_ = 0;
     refusals_ = 0;

@@ -30,7 +30,7 @@ file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Da
       writes(owner, *database, owner.time(), owner.name(), owner.events()),
       readings(owner, {*database, writes.guard(), files}, owner.events(), owner.strand_,
                owner.can_read_beside(connection), [&owner] { owner.inbox_.call_again(); }),
-      checkpoints(connection, owner.time(), owner.events(),
+      checkpoints(connection, owner.options_.durability, owner.time(), owner.events(),
                   [&owner](const std::string& text) { owner.log(log_level::warning, text); }),
       commits_of_others(
           connection, owner.home(), owner.time(), owner.strand_,
