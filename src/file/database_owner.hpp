@@ -13,7 +13,7 @@ namespace skein::file {
 class database_owner {
 public:
     database_owner(const std::filesystem::path& path, database_options options)
-        : thread_(std::make_unique<runtime::own_thread>()),
+        : thread_(std::make_unique<runtime::own_thread>(runtime::own_thread::waiting::alert)),
           // A single thread needs no strand.
           engine_(engine::file_engine::open(thread_->executor(), path, std::move(options)))
     {

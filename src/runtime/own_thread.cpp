@@ -1,5 +1,6 @@
 #include "runtime/own_thread.hpp"
 
+#include "runtime/alert_run.hpp"
 #include "runtime/home_process.hpp"
 
 #include <skein/error.hpp>
@@ -64,8 +65,9 @@ private:
 
 } // namespace
 
-own_thread::own_thread()
-    : life_(std::make_shared<life>()), work_(life_->context.get_executor()), thread_(&run, life_)
+own_thread::own_thread(waiting how)
+    : life_(std::make_shared<life>()), work_(life_->context.get_executor()),
+      thread_(&run, life_, how)
 {
 }
 
@@ -92,10 +94,14 @@ void own_thread::let_go()
     thread_.detach();
 }
 
-void own_thread::run(std::shared_ptr<life> mine)
+void own_thread::run(std::shared_ptr<life> mine, waiting how)
 {
     is_own_thread = true;
-    mine->context.run();
+    if (how == waiting::alert) {
+        run_alertly(mine->context);
+    } else {
+        mine->context.run();
+    }
     const bool is_alone = mine->is_alone;
     mine.reset();
     if (is_alone) {

@@ -13,7 +13,10 @@ namespace skein::runtime {
 /// has run.
 class own_thread {
 public:
-    own_thread();
+    /// How it waits for work. For `alert`, see `run_alertly`.
+    enum class waiting { asleep, alert };
+
+    explicit own_thread(waiting how = waiting::asleep);
     own_thread(const own_thread&) = delete;
     own_thread& operator=(const own_thread&) = delete;
     ~own_thread();
@@ -36,7 +39,7 @@ private:
         std::atomic<bool> is_alone = false;
     };
 
-    static void run(std::shared_ptr<life> mine);
+    static void run(std::shared_ptr<life> mine, waiting how);
 
     std::shared_ptr<life> life_;
     asio::executor_work_guard<asio::io_context::executor_type> work_;
