@@ -21,6 +21,7 @@ using namespace benchmarks;
 using namespace benchmarks::operations;
 
 constexpr std::size_t at_once = 512;
+constexpr std::size_t rounds = 8;
 
 struct task {
     operation work;
@@ -53,10 +54,10 @@ int main(int argc, char** argv)
     const skein::database database = open(normal_callers, io, file.path());
     const handles with(database);
     const task& chosen = wanted->second;
-    const auto work = [&] { run_all(io, with, chosen.work, at_once); };
+    const auto work = [&] { run_all(io, with, chosen.work, at_once, rounds); };
 
-    run_all(io, with, chosen.before, at_once);
+    run_all(io, with, chosen.before, at_once, rounds);
     work(); // makes the tables and prepares the statements
-    run_all(io, with, chosen.before, at_once);
+    run_all(io, with, chosen.before, at_once, rounds);
     counted(work);
 }

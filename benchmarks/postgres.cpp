@@ -87,6 +87,8 @@ const std::string& server()
     return connection;
 }
 
+constexpr std::size_t rounds = 8;
+
 /// The same work by skein and by a loop.
 struct task {
     operations::operation ours = nullptr;
@@ -94,7 +96,7 @@ struct task {
 
     void run_on(raw_server& loop, std::size_t count) const
     {
-        for (std::size_t round = 0; plain != nullptr && round != operations::rounds; ++round) {
+        for (std::size_t round = 0; plain != nullptr && round != rounds; ++round) {
             (loop.*plain)(count);
         }
     }
@@ -115,16 +117,16 @@ void beside_loops(benchmark::State& state, task measured, task supply)
     const operations::handles on_server(database);
     const operations::handles on_file(local);
     const auto before = [&] {
-        run_all(io, on_server, supply.ours, count);
-        run_all(io, on_file, supply.ours, count);
+        run_all(io, on_server, supply.ours, count, rounds);
+        run_all(io, on_file, supply.ours, count, rounds);
         supply.run_on(sets, count);
         supply.run_on(bare, count);
     };
-    compare(state, operations::rounds * count, before,
-            [&] { run_all(io, on_server, measured.ours, count); },
+    compare(state, rounds * count, before,
+            [&] { run_all(io, on_server, measured.ours, count, rounds); },
             {{"sets", [&] { measured.run_on(sets, count); }},
              {"bare", [&] { measured.run_on(bare, count); }},
-             {"sqlite", [&] { run_all(io, on_file, measured.ours, count); }}});
+             {"sqlite", [&] { run_all(io, on_file, measured.ours, count, rounds); }}});
 }
 
 asio::awaitable<void> enqueue(skein::queue queue)

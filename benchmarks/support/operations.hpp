@@ -10,10 +10,14 @@
 
 #include <cstddef>
 
-/// What the benchmarks let each of many coroutines do, `rounds` times. `which` is its number.
+/// What the benchmarks let each of many coroutines do.
 namespace benchmarks::operations {
 
-inline constexpr std::size_t rounds = 8;
+/// What falls to one coroutine.
+struct share {
+    std::size_t which = 0; ///< its number
+    std::size_t rounds = 0;
+};
 
 /// Made once, as a service does.
 struct handles {
@@ -30,40 +34,40 @@ struct handles {
     skein::channel news;
 };
 
-using operation = asio::awaitable<void> (*)(const handles&, std::size_t which);
+using operation = asio::awaitable<void> (*)(const handles&, share);
 
-inline asio::awaitable<void> enqueue(const handles& to, std::size_t /*which*/)
+inline asio::awaitable<void> enqueue(const handles& to, share mine)
 {
-    for (std::size_t round = 0; round != rounds; ++round) {
+    for (std::size_t round = 0; round != mine.rounds; ++round) {
         co_await to.jobs.enqueue(plain_loop::payload);
     }
 }
 
-inline asio::awaitable<void> publish(const handles& to, std::size_t which)
+inline asio::awaitable<void> publish(const handles& to, share mine)
 {
-    for (std::size_t round = 0; round != rounds; ++round) {
-        co_await to.messages.publish(plain_loop::group(which), plain_loop::payload);
+    for (std::size_t round = 0; round != mine.rounds; ++round) {
+        co_await to.messages.publish(plain_loop::group(mine.which), plain_loop::payload);
     }
 }
 
-inline asio::awaitable<void> publish_event(const handles& to, std::size_t /*which*/)
+inline asio::awaitable<void> publish_event(const handles& to, share mine)
 {
-    for (std::size_t round = 0; round != rounds; ++round) {
+    for (std::size_t round = 0; round != mine.rounds; ++round) {
         co_await to.events.publish(plain_loop::payload);
     }
 }
 
-inline asio::awaitable<void> notify(const handles& to, std::size_t /*which*/)
+inline asio::awaitable<void> notify(const handles& to, share mine)
 {
-    for (std::size_t round = 0; round != rounds; ++round) {
+    for (std::size_t round = 0; round != mine.rounds; ++round) {
         co_await to.news.notify(plain_loop::payload);
     }
 }
 
 template <auto source>
-asio::awaitable<void> claim_and_ack(const handles& from, std::size_t /*which*/)
+asio::awaitable<void> claim_and_ack(const handles& from, share mine)
 {
-    for (std::size_t round = 0; round != rounds; ++round) {
+    for (std::size_t round = 0; round != mine.rounds; ++round) {
         auto held = co_await (from.*source).claim();
         co_await held.ack();
     }
@@ -72,12 +76,12 @@ asio::awaitable<void> claim_and_ack(const handles& from, std::size_t /*which*/)
 inline constexpr operation do_job = claim_and_ack<&handles::jobs>;
 inline constexpr operation do_message = claim_and_ack<&handles::messages>;
 
-/// Runs so many at once; nothing if `work` is null.
+/// Runs so many at once, each `rounds` times; nothing if `work` is null.
 inline void run_all(asio::io_context& io, const handles& with, operation work,
-                    std::size_t coroutines)
+                    std::size_t coroutines, std::size_t rounds)
 {
     for (std::size_t which = 0; work != nullptr && which != coroutines; ++which) {
-        asio::co_spawn(io, work(with, which), rethrow);
+        asio::co_spawn(io, work(with, {which, rounds}), rethrow);
     }
     io.restart();
     io.run();

@@ -5,6 +5,7 @@
 #include <SQLiteCpp/SQLiteCpp.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <type_traits>
@@ -42,6 +43,21 @@ public:
         start(sql, values...).exec();
     }
 
+    /// For a statement with "BETWEEN ?1 AND ?2". One row is cheaper by its number.
+    template <class... Values>
+    void run_between(const char* sql, std::int64_t first, std::int64_t last,
+                     const Values&... values)
+    {
+        if (first == last) {
+            const auto [known, is_new] = for_one_row_.try_emplace(sql, sql);
+            if (is_new) {
+                known->second.replace(known->second.find("BETWEEN"), 7, "=");
+            }
+            sql = known->second.c_str();
+        }
+        run(sql, first, last, values...);
+    }
+
     /// One statement for so many rows. `values(row, bind)` calls `bind` for each `?` of `row_sql`.
     template <class Values>
     void insert(const char* into, const char* row_sql, std::size_t rows, Values values)
@@ -71,12 +87,15 @@ private:
     {
         if constexpr (std::is_same_v<Value, std::string>) {
             to.bindNoCopy(place, value);
+        } else if constexpr (std::is_same_v<Value, double>) {
+            to.bind(place, value);
         } else {
             to.bind(place, static_cast<std::int64_t>(value));
         }
     }
 
     std::map<std::pair<const char*, std::size_t>, SQLite::Statement> prepared_;
+    std::map<const char*, std::string> for_one_row_;
 };
 
 } // namespace benchmarks

@@ -3,6 +3,7 @@
 #include <skein/schema.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <ctime>
 #include <stdexcept>
 #include <utility>
@@ -10,6 +11,10 @@
 namespace benchmarks {
 
 namespace {
+
+// As long as those that skein writes, so that rows grow alike.
+const std::string worker(15, 'w');
+const std::string lock = worker + '#' + std::string(27, '0');
 
 /// A loop that finds nothing would be fast.
 void require_rows(std::int64_t found, std::size_t wanted)
@@ -63,9 +68,10 @@ void plain_loop::enqueue(std::size_t count)
 {
     const std::int64_t now = std::time(nullptr);
     in_parts(count, [&](std::size_t /*first*/, std::size_t size) {
-        file_.insert("INSERT INTO _honker_live (queue, payload, run_at, created_at)",
-                     "('q', ?, ?, ?)", size,
-                     [&](std::size_t /*row*/, auto bind) { bind(payload, now, now); });
+        file_.insert("INSERT INTO _honker_live (run_at, created_at, queue, payload)",
+                     "(?1, ?1, 'q', ?)", size, [&](std::size_t row, auto bind) {
+                         row == 0 ? bind(now, payload) : bind(payload);
+                     });
     });
 }
 
@@ -84,16 +90,16 @@ void plain_loop::claim_and_ack_jobs(std::size_t count)
             jobs.add(found.getColumn(0).getInt64());
             read_.push_back(found.getColumn(1).getString());
         }
-        file_.run(
-            "UPDATE _honker_live SET state = 'processing', worker_id = 'w', claimed_at = ?3,"
+        file_.run_between(
+            "UPDATE _honker_live SET state = 'processing', worker_id = ?4, claimed_at = ?3,"
             " claim_expires_at = ?3 + 300, attempts = attempts + 1 WHERE id BETWEEN ?1 AND ?2",
-            jobs.first, jobs.last, now);
+            jobs.first, jobs.last, now, worker);
     });
     auto next = claims.begin();
     in_parts(count, [&](std::size_t /*first*/, std::size_t size) {
-        file_.run("DELETE FROM _honker_live WHERE id BETWEEN ?1 AND ?2 AND worker_id = 'w'"
-                  " AND attempts = 1 AND state = 'processing'",
-                  next->first, next->last);
+        file_.run_between("DELETE FROM _honker_live WHERE id BETWEEN ?1 AND ?2 AND worker_id = ?3"
+                          " AND attempts = 1 AND state = 'processing'",
+                          next->first, next->last, worker);
         require_rows(file_.database.getChanges(), size);
         ++next;
     });
@@ -136,6 +142,7 @@ WHERE m.seq = (SELECT min(seq) FROM harel_transport_messages WHERE group_id = g.
     AND blocked_until IS NULL AND priority >= 0
     AND 2 * min(priority, 4) + (routing_key IS NOT NULL) = 0
 ORDER BY last_claimed_at, g.rowid LIMIT ?1)sql";
+    const double now = skein::duration(std::chrono::system_clock::now().time_since_epoch()).count();
     claim held;
     SQLite::Statement& found = file_.start(choose, count);
     while (found.executeStep()) {
@@ -143,36 +150,38 @@ ORDER BY last_claimed_at, g.rowid LIMIT ?1)sql";
         held.rows.add(found.getColumn(1).getInt64());
         read_.push_back(found.getColumn(2).getString());
     }
-    file_.run("UPDATE harel_transport_groups SET last_claimed_at = ?3, blocked_until = 9e9"
-              " WHERE rowid BETWEEN ?1 AND ?2",
-              held.groups.first, held.groups.last, ++stamp_);
-    file_.run("UPDATE harel_transport_messages SET locked_by = 'w#' || seq, lock_expiry = 9e9"
-              " WHERE seq BETWEEN ?1 AND ?2",
-              held.rows.first, held.rows.last);
+    file_.run_between("UPDATE harel_transport_groups SET last_claimed_at = ?3, blocked_until = ?4"
+                      " WHERE rowid BETWEEN ?1 AND ?2",
+                      held.groups.first, held.groups.last, now, now + 30);
+    file_.run_between("UPDATE harel_transport_messages SET locked_by = ?3 || seq, lock_expiry = ?4"
+                      " WHERE seq BETWEEN ?1 AND ?2",
+                      held.rows.first, held.rows.last, lock, now + 30);
     return held;
 }
 
 void plain_loop::ack_messages(const claim& held)
 {
-    file_.run("DELETE FROM harel_transport_groups AS g WHERE rowid BETWEEN ?1 AND ?2 AND NOT EXISTS"
-              " (SELECT 1 FROM harel_transport_messages WHERE group_id = g.group_id AND seq > ?3)",
-              held.groups.first, held.groups.last, held.rows.last);
+    file_.run_between(
+        "DELETE FROM harel_transport_groups AS g WHERE rowid BETWEEN ?1 AND ?2 AND NOT EXISTS"
+        " (SELECT 1 FROM harel_transport_messages WHERE group_id = g.group_id AND seq > ?3)",
+        held.groups.first, held.groups.last, held.rows.last);
     if (style_ != style::format) {
-        file_.run("UPDATE harel_transport_groups SET blocked_until = NULL"
-                  " WHERE rowid BETWEEN ?1 AND ?2",
-                  held.groups.first, held.groups.last);
+        file_.run_between("UPDATE harel_transport_groups SET blocked_until = NULL"
+                          " WHERE rowid BETWEEN ?1 AND ?2",
+                          held.groups.first, held.groups.last);
     }
-    file_.run("DELETE FROM harel_transport_messages WHERE seq BETWEEN ?1 AND ?2"
-              " AND locked_by = 'w#' || seq",
-              held.rows.first, held.rows.last);
+    file_.run_between("DELETE FROM harel_transport_messages WHERE seq BETWEEN ?1 AND ?2"
+                      " AND locked_by = ?3 || seq",
+                      held.rows.first, held.rows.last, lock);
 }
 
 void plain_loop::publish_events(std::size_t count)
 {
     const std::int64_t now = std::time(nullptr);
     in_parts(count, [&](std::size_t /*first*/, std::size_t size) {
-        file_.insert("INSERT INTO _honker_stream (topic, payload, created_at)", "('t', ?, ?)", size,
-                     [&](std::size_t /*row*/, auto bind) { bind(payload, now); });
+        file_.insert(
+            "INSERT INTO _honker_stream (created_at, topic, payload)", "(?1, 't', ?)", size,
+            [&](std::size_t row, auto bind) { row == 0 ? bind(now, payload) : bind(payload); });
     });
 }
 

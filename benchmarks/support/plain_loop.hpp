@@ -69,7 +69,6 @@ private:
     const style style_;
     std::vector<std::string> read_; ///< what the user would get
     std::int64_t offset_ = 0;
-    std::int64_t stamp_ = 0;
 };
 
 } // namespace benchmarks
