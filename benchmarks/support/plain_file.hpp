@@ -51,7 +51,7 @@ public:
         if (first == last) {
             const auto [known, is_new] = for_one_row_.try_emplace(sql, sql);
             if (is_new) {
-                known->second.replace(known->second.find("BETWEEN"), 7, "=");
+                known->second.replace(known->second.find("BETWEEN"), 7, 1, '=');
             }
             sql = known->second.c_str();
         }
