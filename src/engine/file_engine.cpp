@@ -98,9 +98,8 @@ void file_engine::submit(std::shared_ptr<runtime::operation> wanted)
         wanted->complete(std::make_exception_ptr(runtime::forked_error(name())));
         return;
     }
-    bool is_taken = false;
-    runtime::once_there_is_memory([&] { is_taken = inbox_.put(wanted); });
-    if (!is_taken) {
+    const bool can_come_late = static_cast<const file_operation&>(*wanted).can_come_late();
+    if (!runtime::once_there_is_memory([&] { return inbox_.put(wanted, can_come_late); })) {
         wanted->complete(std::make_exception_ptr(closed_));
     }
 }
@@ -235,9 +234,7 @@ bool file_engine::take_latecomers()
     if (file_->lock.is_awaited()) {
         return false; // some would be refused
     }
-    const auto arrived = inbox_.take_arrived([](const runtime::operation& each) {
-        return static_cast<const file_operation&>(each).can_come_late();
-    });
+    const auto arrived = inbox_.take_latecomers();
     take_in(arrived);
     return !arrived.empty() && !file_->files.has_lost_one(); // then the next `work` fails them
 }

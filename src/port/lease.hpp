@@ -5,14 +5,13 @@
 #include <skein/clock.hpp>
 
 #include <atomic>
-#include <memory>
 #include <optional>
 
 namespace skein::port {
 
 /// The common part of a claimed job's and a claimed message's state. An engine creates it with the
 /// commit of the claim; the handle, the worker and the heartbeats share it.
-class lease : public std::enable_shared_from_this<lease> {
+class lease {
 public:
     lease() = default;
     lease(const lease&) = delete;

@@ -1,17 +1,17 @@
 #include "runtime/inbox.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace skein::runtime {
 
-bool inbox::put(std::shared_ptr<operation>& arrived)
+bool inbox::put(std::shared_ptr<operation>& arrived, bool can_come_late)
 {
     const std::lock_guard lock(mutex_);
     if (is_shut_) {
         return false;
     }
     contents_.arrived.push_back(std::move(arrived));
+    can_all_come_late_ = can_all_come_late_ && can_come_late;
     wake_once();
     return true;
 }
@@ -49,18 +49,18 @@ inbox::contents inbox::take()
 {
     const std::lock_guard lock(mutex_);
     is_awake_ = false;
+    can_all_come_late_ = true;
     contents taken = std::exchange(contents_, {});
     taken.is_closing = is_shut_;
     taken.closings.swap(contents_.closings); // they wait for `finish`
     return taken;
 }
 
-std::vector<std::shared_ptr<operation>> inbox::take_arrived(bool (*fits)(const operation&))
+std::vector<std::shared_ptr<operation>> inbox::take_latecomers()
 {
     std::vector<std::shared_ptr<operation>> taken;
     const std::lock_guard lock(mutex_);
-    if (!is_shut_ &&
-        std::ranges::all_of(contents_.arrived, [&](const auto& each) { return fits(*each); })) {
+    if (!is_shut_ && can_all_come_late_) {
         taken.swap(contents_.arrived);
     }
     return taken;

@@ -24,7 +24,8 @@ public:
     explicit inbox(std::function<void()> wake) : wake_(std::move(wake)) {}
 
     /// Takes the operation. Returns false, and leaves it, if the inbox is shut.
-    bool put(std::shared_ptr<operation>& arrived);
+    /// `can_come_late`: see `take_latecomers`.
+    bool put(std::shared_ptr<operation>& arrived, bool can_come_late = false);
     void put_cancellation(std::weak_ptr<operation> cancelled);
 
     /// Requests closing, and shuts the inbox. Returns false after `finish`.
@@ -35,10 +36,9 @@ public:
 
     [[nodiscard]] contents take();
 
-    /// Only the operations, while the strand works. None if one of them does not fit, or once the
-    /// inbox is shut. What is left waits for `take`.
-    [[nodiscard]] std::vector<std::shared_ptr<operation>>
-    take_arrived(bool (*fits)(const operation&));
+    /// Only the operations, while the strand works. None if one of them cannot come late, or once
+    /// the inbox is shut. What is left waits for `take`.
+    [[nodiscard]] std::vector<std::shared_ptr<operation>> take_latecomers();
 
     /// The last `take`: the strand is gone.
     [[nodiscard]] contents finish();
@@ -49,6 +49,7 @@ private:
     std::mutex mutex_;
     std::function<void()> wake_;
     contents contents_;
+    bool can_all_come_late_ = true;
     bool is_shut_ = false;
     bool is_finished_ = false;
     bool is_awake_ = false;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "engine/waiter.hpp"
+#include "operations/lease_maker.hpp"
 #include "operations/queue/file_queue.hpp"
 #include "port/job_lease.hpp"
 #include "runtime/event_sink.hpp"
@@ -58,6 +59,7 @@ private:
     const std::shared_ptr<const port::database_claims> from_;
     const claim_line& line_;
     const port::job_wish wish_;
+    lease_maker<port::job_lease> leases_;
     runtime::small_vector<std::shared_ptr<port::job_lease>> claimed_;
 };
 

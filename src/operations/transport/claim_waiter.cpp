@@ -89,7 +89,7 @@ std::span<rules::claimed_message> claim_waiter::take(std::size_t share,
     const auto mine = claimed.first(std::min({wish_.most, share, claimed.size()}));
     claimed_.clear();
     for (rules::claimed_message& each : mine) {
-        claimed_.push_back(std::make_shared<port::message_lease>(
+        claimed_.push_back(leases_.make(
             where_, std::move(each), wish_.visibility, wish_.counts_attempt));
     }
     result.reserve(claimed_.size());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "engine/waiter.hpp"
+#include "operations/lease_maker.hpp"
 #include "operations/transport/file_transport.hpp"
 #include "port/message_lease.hpp"
 #include "runtime/event_sink.hpp"
@@ -37,6 +38,7 @@ private:
     std::shared_ptr<const file_transport> where_;
     port::message_wish wish_;
     std::string accepts_;
+    lease_maker<port::message_lease> leases_;
     runtime::small_vector<std::shared_ptr<port::message_lease>> claimed_;
 };
 
