@@ -94,9 +94,9 @@ public:
 
     /// Returns the next event, and waits for it without limit.
     ///
-    /// It reads up to 100 events at once and returns the rest from memory. With automatic saving,
-    /// it commits the offset of the last returned event each time before it reads: a crash repeats
-    /// the events returned since.
+    /// It reads up to 100 events at once and returns the rest from memory. While it is behind, its
+    /// reads grow to about 2,000. With automatic saving they do not, and it commits the offset of
+    /// the last returned event each time before it reads: a crash repeats those returned since.
     /// Throws: `lagged` when events were removed before they were read. With automatic saving also
     /// the error that prevents the save, such as `errc::busy`; the next call tries again.
     /// Cancellation: at any time, with `asio::error::operation_aborted`. Nothing is lost: an event

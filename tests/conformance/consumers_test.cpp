@@ -78,6 +78,25 @@ TYPED_TEST(StreamConsumer, ReadsAThousandAtOnceWhenThatIsWanted)
     EXPECT_EQ(this->run(who.next_many_within(0s, 1000)).size(), 200U);
 }
 
+TYPED_TEST(StreamConsumer, ReadsMoreAtOnceWhileItIsBehind)
+{
+    consumer who = this->consume();
+    const auto size_of_next_read = [&] {
+        const std::int64_t before = who.offset();
+        this->run(who.next());
+        // What is left of a read comes alone.
+        while (this->run(who.next_many(1000)).size() == 1000) {
+        }
+        return who.offset() - before;
+    };
+    this->publish_many(7250);
+    for (const std::int64_t size : {100, 200, 400, 800, 1600, 2048, 2048, 54}) {
+        EXPECT_EQ(size_of_next_read(), size);
+    }
+    this->publish_many(300);
+    EXPECT_EQ(size_of_next_read(), 100) << "it had caught up";
+}
+
 TYPED_TEST(StreamConsumer, HandsOutEveryEventOfLongPayloads)
 {
     const std::string payload = '"' + std::string(400'000, 'x') + '"';
@@ -417,6 +436,16 @@ TYPED_TEST(StreamSaving, ByItselfComesBeforeItReadsOn)
     EXPECT_EQ(this->saved(), 100);
     EXPECT_EQ(this->drain(who).size(), 49U);
     EXPECT_EQ(this->saved(), 150) << "also when there is nothing more";
+}
+
+TYPED_TEST(StreamSaving, ByItselfKeepsReadsSmall)
+{
+    this->publish_many(400);
+    consumer who = this->consume_automatically();
+    for (int each = 0; each <= 300; ++each) {
+        this->run(who.next());
+        ASSERT_EQ(this->saved(), each / 100 * 100);
+    }
 }
 
 TYPED_TEST(StreamSaving, ByItselfHappensBeforeItWaits)

@@ -167,7 +167,8 @@ TEST_P(StreamFlatness, DoesNotGrowWithWhatIsThere)
         all.count("publish", [&] { offset = block.publish("t", "k", "1", now); });
         all.count("read_since", [&] { return block.read_since("t", offset - 5, 10); });
         all.count("read_since nothing", [&] { return block.read_since("t", offset, -1); });
-        all.count("look_since", [&] { return block.look_since("t", offset - 5, 10); });
+        all.count("look_since",
+                  [&] { return block.look_since("t", offset - 5, 10, [](auto&&) {}); });
         all.count("first_offset", [&] { return block.first_offset("t"); });
         all.count("last_offset", [&] { return block.last_offset("t"); });
         all.count("last_removed", [&] { return block.last_removed("t"); });

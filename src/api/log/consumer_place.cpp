@@ -12,6 +12,10 @@ namespace {
 // How many events a consumer reads at once, or more on request; the rest wait in memory.
 constexpr std::size_t page = 100;
 
+// While it is behind, each read is twice as large, up to this. A read wakes two threads or asks a
+// server, which takes as long as some hundred events.
+constexpr std::size_t largest_page = 2048;
+
 } // namespace
 
 asio::awaitable<consumer> consumer_place::make(std::shared_ptr<const port::topic> topic,
@@ -39,7 +43,12 @@ consumer_place::next(std::shared_ptr<consumer_place> self, std::size_t most,
     const log_follower<stream_event>::turn mine(follower);
     if (follower.is_empty()) {
         co_await save_automatically(self);
-        co_await follower.fetch(std::max(most, page), how_long);
+        const std::size_t ahead = self->next_page_ / most * most; // so that no call gets a rest
+        const std::size_t wanted = std::max(std::max(most, page), ahead);
+        co_await follower.fetch(wanted, how_long);
+        // With automatic saving, a crash repeats a page.
+        const bool reads_ahead = follower.left() >= page && !self->saves_itself_;
+        self->next_page_ = reads_ahead ? std::min(2 * follower.left(), largest_page) : 0;
     } else {
         co_await follower.suspend_once();
     }

@@ -62,7 +62,9 @@ private:
     const bool saves_itself_;
     log_follower<stream_event> follower_;
     const std::int64_t started_;
-    std::int64_t saved_; ///< as known here; guarded by the follower's turn
+    // Both are guarded by the follower's turn.
+    std::int64_t saved_;        ///< as known here
+    std::size_t next_page_ = 0; ///< how many to read next, while it is behind
     std::atomic<std::int64_t> handed_out_;
 };
 

@@ -57,11 +57,12 @@ public:
 
     [[nodiscard]] const followed_log& log() const noexcept { return *log_; }
 
-    /// Whether no fetched entries are left.
-    [[nodiscard]] bool is_empty() const noexcept
+    /// How many fetched entries are left.
+    [[nodiscard]] std::size_t left() const noexcept
     {
-        return page_ == nullptr || next_ == page_->entries.size();
+        return page_ == nullptr ? 0 : page_->entries.size() - next_;
     }
+    [[nodiscard]] bool is_empty() const noexcept { return left() == 0; }
 
     /// Waits for a page of at most `most` entries. Still empty if the time limit is reached. Throws
     /// `lagged`, even if there are entries to take.
@@ -89,7 +90,7 @@ public:
         if (next_ == 0 && most >= page_->entries.size() && !page_->is_shared) {
             return std::move(std::exchange(page_, nullptr)->entries);
         }
-        const std::size_t count = std::min(most, page_->entries.size() - next_);
+        const std::size_t count = std::min(most, left());
         const std::span some = std::span(page_->entries).subspan(next_, count);
         std::vector<Entry> taken = page_->is_shared
                                        ? std::vector<Entry>(some.begin(), some.end())

@@ -37,10 +37,15 @@ public:
         if (there == nullptr) {
             return {};
         }
-        auto found = there->look_since(log_->name(), from_.read, static_cast<std::int64_t>(most_));
-        const auto removed_through = found.removed_through.value_or(0);
-        result =
-            std::make_shared<page>(page{shown_entries(std::move(found.entries)), removed_through});
+        page found;
+        found.removed_through = there->look_since(
+            log_->name(), from_.read, static_cast<std::int64_t>(most_), [&](auto&& entry) {
+                if (found.entries.size() == few) {
+                    found.entries.reserve(most_);
+                }
+                found.entries.push_back(shown(std::forward<decltype(entry)>(entry)));
+            });
+        result = std::make_shared<page>(std::move(found));
         const bool has_news = !result->entries.empty() || result->has_gap_behind(from_);
         return {has_news ? engine::finding::kind::answer : engine::finding::kind::nothing};
     }
@@ -59,6 +64,9 @@ public:
 
 private:
     using page = typename Log::page_handle::element_type;
+
+    // A follower that finds more is probably behind, and gets a full page.
+    static constexpr std::size_t few = 32;
 
     std::shared_ptr<const Log> log_;
     port::log_place from_;

@@ -23,13 +23,13 @@ namespace skein::operations {
     return text ? port::read_headers(*text) : headers();
 }
 
-[[nodiscard]] inline stream_event shown(store::stream_event found)
+[[nodiscard]] inline stream_event shown(store::stream_event&& found)
 {
     return {found.offset, std::move(found.key), std::move(found.payload),
             runtime::from_seconds(found.created_at), shown_headers(found.headers)};
 }
 
-[[nodiscard]] inline notification shown(store::notification found)
+[[nodiscard]] inline notification shown(store::notification&& found)
 {
     return {found.id, std::move(found.payload), runtime::from_seconds(found.created_at),
             shown_headers(found.headers)};

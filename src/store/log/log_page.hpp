@@ -5,53 +5,48 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <functional>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 namespace skein::store {
 
-/// Entries of a log (notifications of a channel, events of a topic) after some number.
+/// Gets the entries of a log (notifications of a channel, events of a topic), in order.
 template <class Entry>
-struct log_page {
-    std::vector<Entry> entries; ///< in order; more may follow
-    /// The highest removed number of the channel or topic; 0 if there is none. `nullopt` if the
-    /// file lacks our additions: nobody knows.
-    std::optional<std::int64_t> removed_through;
-};
+using entry_sink = std::function<void(Entry&&)>;
 
 // In bytes; a page ends with the entry that makes its payloads and headers this long.
 inline constexpr std::size_t longest_page = std::size_t{1} << 20U;
 
 template <class Entry, class ReadRow>
-[[nodiscard]] std::vector<Entry> read_entries(sqlite::execution& found, ReadRow& read_row)
+void read_entries(sqlite::execution& found, ReadRow& read_row, const entry_sink<Entry>& take)
 {
-    std::vector<Entry> entries;
     for (std::size_t length = 0; length < longest_page && found.step();) {
-        const Entry& last = entries.emplace_back(read_row(found));
-        length += last.payload.size() + (last.headers ? last.headers->size() : 0);
+        Entry next = read_row(found);
+        length += next.payload.size() + (next.headers ? next.headers->size() : 0);
+        take(std::move(next));
     }
-    return entries;
 }
 
-/// Reads a page of entries from `found` with `read_row(found)`.
+/// Reads a page of entries from `found` with `read_row(found)`. Returns the highest removed number
+/// of `name`; 0 if there is none, or if the file lacks our additions, so that nobody knows.
 ///
-/// `removed`: has one row, with the highest removed number of `name`; only used if the tables are
-/// complete.
+/// `removed`: has one row, with that number; only used if the tables are complete.
 template <class Entry, class ReadRow>
-[[nodiscard]] log_page<Entry> read_page(sqlite::execution found, family_shape shape,
-                                        sqlite::statement& removed, std::string_view name,
-                                        ReadRow read_row)
+[[nodiscard]] std::int64_t read_page(sqlite::execution found, family_shape shape,
+                                     sqlite::statement& removed, std::string_view name,
+                                     ReadRow read_row, const entry_sink<Entry>& take)
 {
     if (shape != family_shape::complete) {
-        return {read_entries<Entry>(found, read_row), std::nullopt};
+        read_entries(found, read_row, take);
+        return 0;
     }
     // It stays unfinished, so that both show one state of the file: an entry that is removed
     // meanwhile is either read or reported.
     sqlite::execution last = removed.start(name);
     last.step();
-    const std::int64_t removed_through = last.integer(0);
-    return {read_entries<Entry>(found, read_row), removed_through};
+    read_entries(found, read_row, take);
+    return last.integer(0);
 }
 
 } // namespace skein::store

@@ -118,11 +118,11 @@ std::vector<notification> notifications::read_since(std::string_view channel, st
     return all;
 }
 
-log_page<notification> notifications::look_since(std::string_view channel, std::int64_t id,
-                                                 std::int64_t limit)
+std::int64_t notifications::look_since(std::string_view channel, std::int64_t id,
+                                       std::int64_t limit, const entry_sink<notification>& take)
 {
-    return read_page<notification>(read_.start(channel, id, limit), shape_, newest_removed_,
-                                   channel, row_reader());
+    return read_page(read_.start(channel, id, limit), shape_, newest_removed_, channel,
+                     row_reader(), take);
 }
 
 std::int64_t notifications::oldest(std::string_view channel)

@@ -66,10 +66,10 @@ public:
     [[nodiscard]] std::vector<notification> read_since(std::string_view channel, std::int64_t id,
                                                        std::int64_t limit);
 
-    /// Like `read_since`, with what was removed, from one state of the file. May also stop at the
-    /// length of a page.
-    [[nodiscard]] log_page<notification> look_since(std::string_view channel, std::int64_t id,
-                                                    std::int64_t limit);
+    /// Like `read_since`, but may also stop at the length of a page. Returns what was removed, from
+    /// the same state of the file; see `read_page`.
+    [[nodiscard]] std::int64_t look_since(std::string_view channel, std::int64_t id,
+                                          std::int64_t limit, const entry_sink<notification>& take);
 
     /// The oldest existing notification of the channel; 0 if there is none.
     [[nodiscard]] std::int64_t oldest(std::string_view channel);

@@ -143,11 +143,11 @@ event_page streams::select_since(std::string_view topic, std::int64_t offset,
     return page;
 }
 
-log_page<stream_event> streams::look_since(std::string_view topic, std::int64_t offset,
-                                           std::int64_t limit)
+std::int64_t streams::look_since(std::string_view topic, std::int64_t offset, std::int64_t limit,
+                                 const entry_sink<stream_event>& take)
 {
-    return read_page<stream_event>(read_.start(topic, offset, limit), shape_, last_removed_, topic,
-                                   row_reader());
+    return read_page(read_.start(topic, offset, limit), shape_, last_removed_, topic, row_reader(),
+                     take);
 }
 
 std::int64_t streams::first_offset(std::string_view topic)

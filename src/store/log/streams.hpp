@@ -83,10 +83,10 @@ public:
     [[nodiscard]] event_page select_since(std::string_view topic, std::int64_t offset,
                                           const event_filter& filter, std::int64_t limit);
 
-    /// Like `read_since`, with what was removed, from one state of the file. May also stop at the
-    /// length of a page.
-    [[nodiscard]] log_page<stream_event> look_since(std::string_view topic, std::int64_t offset,
-                                                    std::int64_t limit);
+    /// Like `read_since`, but may also stop at the length of a page. Returns what was removed, from
+    /// the same state of the file; see `read_page`.
+    [[nodiscard]] std::int64_t look_since(std::string_view topic, std::int64_t offset,
+                                          std::int64_t limit, const entry_sink<stream_event>& take);
 
     /// The offset of the first existing event of the topic; 0 if there is none.
     [[nodiscard]] std::int64_t first_offset(std::string_view topic);
