@@ -1,4 +1,5 @@
 #include "store/store_client.hpp"
+#include "store/transport/trigger_bypass.hpp"
 #include "support/older_program.hpp"
 #include "support/temporary_directory.hpp"
 #include "support/write_transaction.hpp"
@@ -17,6 +18,7 @@ using namespace skein::rules;
 using namespace skein::store;
 using ::testing::Each;
 using ::testing::ElementsAre;
+using ::testing::EndsWith;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
@@ -136,6 +138,54 @@ TEST_F(TransportSets, OfAcksKnowWhatATriggerHasKept)
                        " WHEN OLD.event = '1' BEGIN SELECT RAISE(IGNORE); END");
     EXPECT_THAT(ack(claim(3)), ElementsAre(true, false, true));
     EXPECT_EQ(client_.file().value("SELECT event FROM harel_transport_messages"), "1");
+}
+
+TEST_F(TransportSets, OfAcksFreeTheGroupOfAMessageThatATriggerDeletes)
+{
+    publish(80, 40);
+    std::vector<message_fence> claimed = claim(40);
+    claimed.pop_back();
+    client_.file().sql("CREATE TABLE seen (event); CREATE TRIGGER purge AFTER DELETE ON"
+                       " harel_transport_messages WHEN OLD.event = '7' BEGIN"
+                       " DELETE FROM harel_transport_messages WHERE event = '39';"
+                       " INSERT INTO seen VALUES (OLD.event); END");
+    EXPECT_THAT(ack(claimed), Each(true));
+    EXPECT_THAT(groups(), Each(EndsWith("|NULL")));
+    EXPECT_THAT(client_.file().sql("SELECT * FROM seen"), ElementsAre("7"));
+    EXPECT_THAT(claim(40), SizeIs(40));
+}
+
+TEST_F(TransportSets, OfClaimsBlockTheGroupOfAMessageThatATriggerParks)
+{
+    publish(40, 40);
+    client_.file().sql("CREATE TRIGGER parker AFTER UPDATE ON harel_transport_messages"
+                       " WHEN OLD.event = '7' BEGIN UPDATE harel_transport_messages"
+                       " SET locked_by = '__parked__', lock_expiry = 500 WHERE event = '39'; END");
+    EXPECT_THAT(claim(39), SizeIs(39));
+    EXPECT_EQ(groups().back(), "39|500.0");
+}
+
+TEST_F(TransportSets, LeaveTheTriggersAtWorkForLaterStatements)
+{
+    publish(41, 41);
+    const std::string before = client_.file().value("SELECT last_insert_rowid()");
+    std::vector<message_fence> claimed = claim(41);
+    claimed.pop_back();
+    EXPECT_THAT(ack(claimed), Each(true));
+    EXPECT_EQ(client_.file().value("SELECT last_insert_rowid()"), before);
+    client_.file().sql("DELETE FROM harel_transport_messages");
+    EXPECT_THAT(groups(), ElementsAre("40|NULL"));
+}
+
+TEST_F(TransportSets, HaveTheSignThatTheTriggersKnow)
+{
+    publish(2, 2);
+    EXPECT_THAT(claim(2), SizeIs(2));
+    client_.file().sql("CREATE TABLE sign (v); INSERT INTO sign (rowid) VALUES (" +
+                       std::to_string(trigger_bypass::sign) + ")");
+    client_.file().sql("DELETE FROM harel_transport_messages WHERE event = '0';"
+                       "UPDATE harel_transport_messages SET locked_by = NULL, lock_expiry = NULL");
+    EXPECT_THAT(groups(), ElementsAre("0|130.0", "1|130.0"));
 }
 
 TEST_F(TransportSets, OfClaimsTakeTurnsInWhateverOrderTheirGroupsAreStored)

@@ -9,7 +9,9 @@ namespace skein::store {
 
 void keep_first(std::vector<group_candidate>& candidates, std::size_t most)
 {
-    std::ranges::sort(candidates);
+    if (!std::ranges::is_sorted(candidates)) { // those of one tier are
+        std::ranges::sort(candidates);
+    }
     const auto repeated = std::ranges::unique(candidates);
     candidates.erase(repeated.begin(), repeated.end());
     if (candidates.size() > most) {

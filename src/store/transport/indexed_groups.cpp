@@ -39,7 +39,9 @@ void probe(std::vector<group_candidate>& found, sqlite::statement& next, std::si
         int tier = first;
         for (rows = 0; groups.step(); ++rows) {
             found.push_back({groups.real(0), groups.integer(1)});
-            tier = static_cast<int>(groups.integer(2));
+            if (rows + 1 == most) {
+                tier = static_cast<int>(groups.integer(2));
+            }
         }
         // There may be more of the last tier, unless all were of it.
         first = tier == first ? tier + 1 : tier;

@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
+#include <charconv>
 #include <cstddef>
 
 namespace skein::store {
@@ -9,15 +11,8 @@ namespace skein::store {
 namespace {
 
 constexpr std::size_t token_length = 32;
+constexpr std::size_t number_length = 10;
 constexpr std::string_view token_digits = "0123456789abcdef";
-
-// What a token begins with: 13 digits.
-constexpr std::int64_t smallest_beginning = 1'000'000'000'000;
-constexpr std::int64_t largest_beginning = 9'999'999'999'999;
-
-// The rest: 19 digits, even with a message's number added.
-constexpr std::int64_t smallest_first = 1'000'000'000'000'000'000;
-constexpr std::int64_t largest_first = 9'000'000'000'000'000'000;
 
 std::mt19937_64 seeded()
 {
@@ -30,16 +25,19 @@ std::mt19937_64 seeded()
 
 std::string lock_names::of(std::int64_t seq) const
 {
-    return absl::StrCat(beginning, first + (seq & 0xffffffff));
+    std::string name(beginning.size() + number_length, '0');
+    char* const number = std::ranges::copy(beginning, name.data()).out;
+    std::to_chars(number, number + number_length, 1'000'000'000 + (seq & 0xffffffff));
+    return name;
 }
 
 lock_namer::lock_namer() : random_(seeded()) {}
 
 lock_names lock_namer::next(std::string_view worker)
 {
-    std::uniform_int_distribution beginnings(smallest_beginning, largest_beginning);
-    std::uniform_int_distribution firsts(smallest_first, largest_first);
-    return {std::string(worker) + '#' + std::to_string(beginnings(random_)), firsts(random_)};
+    // 22 digits: the rest of the token is the message's.
+    return {absl::StrCat(std::string(worker), "#", absl::Hex(random_(), absl::kZeroPad16),
+                         absl::Hex(random_() & 0xffffffU, absl::kZeroPad6))};
 }
 
 std::string worker_of(std::string_view lock)

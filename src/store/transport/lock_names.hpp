@@ -12,10 +12,9 @@ namespace skein::store {
 /// number.
 struct lock_names {
     std::string beginning;
-    std::int64_t first = 0;
 
-    /// The same in SQL, with these as ?1 and ?2.
-    static constexpr std::string_view sql = "?1 || (?2 + (seq & 0xffffffff))";
+    /// The same in SQL, with the beginning as ?1. The number always has 10 digits.
+    static constexpr std::string_view sql = "?1 || (1000000000 + (seq & 0xffffffff))";
 
     [[nodiscard]] std::string of(std::int64_t seq) const;
 };

@@ -50,19 +50,17 @@ WHERE seq = ?1 AND attempts > 0 AND EXISTS (SELECT 1 FROM harel_transport_messag
 // The oldest message of each listed group, in the order of the list. The last column is the end of
 // its lease or park, if one holds.
 constexpr std::string_view read_heads = R"sql(
-SELECT g.group_id, m.seq, m.event, m.locked_by, CASE WHEN m.locked_by IS NOT NULL
+SELECT g.group_id, m.seq, m.event, m.locked_by, g.number, CASE WHEN m.locked_by IS NOT NULL
     AND m.lock_expiry >= ?1 THEN iif(m.lock_expiry < 9e999, m.lock_expiry, 9e999) END
-FROM $rows listed CROSS JOIN harel_transport_groups g ON g.rowid = listed.value
-LEFT JOIN harel_transport_messages m ON m.seq = (SELECT seq FROM harel_transport_messages
+FROM $rows g LEFT JOIN harel_transport_messages m ON m.seq = (SELECT seq FROM harel_transport_messages
     WHERE group_id = g.group_id ORDER BY seq LIMIT 1))sql";
 
 // For each listed message that is leased: its fence, the row of its group, and whether others wait
 // in the group.
 constexpr std::string_view read_acked = R"sql(
-SELECT listed.key, m.group_id, m.locked_by, g.rowid, EXISTS (SELECT 1 FROM harel_transport_messages
+SELECT m.place, m.group_id, m.locked_by, g.rowid, EXISTS (SELECT 1 FROM harel_transport_messages
     WHERE group_id = m.group_id AND seq <> m.seq)
-FROM $rows listed CROSS JOIN harel_transport_messages m ON m.seq = listed.value
-LEFT JOIN harel_transport_groups g ON g.group_id = m.group_id
+FROM $rows m LEFT JOIN harel_transport_groups g ON g.group_id = m.group_id
 WHERE m.locked_by IS NOT NULL)sql";
 
 } // namespace
@@ -70,20 +68,21 @@ WHERE m.locked_by IS NOT NULL)sql";
 transport::transport(sqlite::connection connection, const transport_names& names,
                      family_shape shape)
     : connection_(connection), names_(names), notes_(connection, names),
-      groups_(make_claimable_groups(connection, names, shape)),
+      groups_(make_claimable_groups(connection, names, shape)), bypass_(connection, shape),
       insert_groups_(connection,
                      names.in("INSERT INTO harel_transport_groups"
                               " (group_id, priority, routing_key, last_claimed_at) VALUES"),
                      4, "ON CONFLICT (group_id) DO NOTHING"),
       insert_messages_(
           connection, names.in("INSERT INTO harel_transport_messages (group_id, event) VALUES"), 2),
-      read_heads_(connection, names.in(read_heads)), largest_stamp_(connection, names.in(R"sql(
+      read_heads_(connection, names.in(read_heads), names.groups),
+      largest_stamp_(connection, names.in(R"sql(
 SELECT max(last_claimed_at) FROM harel_transport_groups WHERE last_claimed_at < 9e999)sql")),
       lock_(connection,
             names.in("UPDATE harel_transport_messages SET locked_by = " +
-                     std::string(lock_names::sql) + ", lock_expiry = ?3 WHERE seq"),
-            3),
-      read_acked_(connection, names.in(read_acked)),
+                     std::string(lock_names::sql) + ", lock_expiry = ?2 WHERE seq"),
+            2),
+      read_acked_(connection, names.in(read_acked), names.messages),
       remove_groups_(connection, names.in("DELETE FROM harel_transport_groups WHERE rowid"), 0),
       remove_messages_(connection, names.in("DELETE FROM harel_transport_messages WHERE seq"), 0),
       read_leased_(connection, names.in(read_leased)),
@@ -187,15 +186,15 @@ std::vector<std::int64_t> transport::add_free_heads(std::vector<rules::claimed_m
     std::vector<std::pair<std::int64_t, double>> blocked;
     {
         sqlite::execution found = read_heads_.start(listed, now);
-        for (const group_candidate& group : groups) {
-            found.step();
+        while (found.step()) {
+            const std::int64_t group = found.integer(4);
             const bool is_locked = !found.is_null(3);
             if (found.is_null(1)) {
-                ghosts.add(group.rowid);
-            } else if (is_locked && !found.is_null(4)) {
-                blocked.emplace_back(group.rowid, found.real(4));
+                ghosts.add(group);
+            } else if (is_locked && !found.is_null(5)) {
+                blocked.emplace_back(group, found.real(5));
             } else {
-                free_groups.push_back(group.rowid);
+                free_groups.push_back(group);
                 rules::claimed_message& message = heads.emplace_back();
                 message.fence.group_id = found.text(0);
                 message.fence.seq = found.integer(1);
@@ -225,7 +224,12 @@ void transport::lease(std::span<rules::claimed_message> heads, std::span<const s
     }
     // The groups first: the messages' trigger relies on it.
     set_claimed(groups, now, end);
-    lock_.run(messages.all(), locks.beginning, locks.first, end);
+    const auto lock = [&] { return lock_.run(messages.all(), locks.beginning, end); };
+    if (bypass_.pays_for(messages.size())) {
+        bypass_.run(lock);
+    } else {
+        lock();
+    }
     if (!how.counts_attempt && !notes_.has_table()) {
         return;
     }
@@ -282,7 +286,10 @@ std::vector<bool> transport::ack(std::span<const rules::message_fence* const> fe
     // The groups first, so that the messages' trigger finds nothing to do.
     remove_groups_.run(drained.all());
     groups_->set_free(others);
-    if (std::cmp_less(remove_messages_.run(messages.all()), messages.size())) {
+    const auto remove = [&] { return remove_messages_.run(messages.all()); };
+    // Notes have a trigger that writes.
+    const bool can_bypass = bypass_.pays_for(messages.size()) && !notes_.has_table();
+    if (std::cmp_less(can_bypass ? bypass_.run(remove) : remove(), messages.size())) {
         // A fence was given twice, or somebody's trigger has kept a message.
         std::set<std::int64_t> removed;
         for (std::size_t each = 0; each < fences.size(); ++each) {

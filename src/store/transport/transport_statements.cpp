@@ -94,11 +94,13 @@ WHERE routing_key IS NOT NULL AND blocked_until IS NULL AND priority >= 0;
 // Keep `blocked_until` correct for every writer, even one that does not know it. Starting their
 // UPDATE costs more than the conditions, which spare skein's own writes: a claim, the only one that
 // writes a new `locked_by` with a '#', and an acknowledgement have updated the group already. If
-// another program's worker has such a name, the next claim corrects the group.
+// another program's worker has such a name, the next claim corrects the group. The number is
+// `trigger_bypass::sign`.
 constexpr std::string_view triggers_sql = R"sql(
 CREATE TRIGGER IF NOT EXISTS _skein_harel_lock_changed
 AFTER UPDATE OF locked_by, lock_expiry ON harel_transport_messages
-WHEN (instr(NEW.locked_by, '#') AND NEW.locked_by IS NOT OLD.locked_by) IS NOT TRUE
+WHEN last_insert_rowid() <> -495723047278
+    AND (instr(NEW.locked_by, '#') AND NEW.locked_by IS NOT OLD.locked_by) IS NOT TRUE
 BEGIN
     UPDATE harel_transport_groups SET blocked_until = NEW.lock_expiry
     WHERE group_id = NEW.group_id AND blocked_until IS NOT NEW.lock_expiry;
@@ -106,8 +108,8 @@ END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_harel_lock_deleted
 AFTER DELETE ON harel_transport_messages
-WHEN OLD.locked_by IS NOT NULL AND EXISTS (SELECT 1 FROM harel_transport_groups
-    WHERE group_id = OLD.group_id AND blocked_until IS NOT NULL)
+WHEN last_insert_rowid() <> -495723047278 AND OLD.locked_by IS NOT NULL AND EXISTS (SELECT 1
+    FROM harel_transport_groups WHERE group_id = OLD.group_id AND blocked_until IS NOT NULL)
 BEGIN
     UPDATE harel_transport_groups
     SET blocked_until = (SELECT lock_expiry FROM harel_transport_messages
