@@ -9,7 +9,7 @@ namespace skein::engine {
 
 namespace {
 
-// Waiters learn of it within a second, at six stats per second.
+// Waiters learn of it within a second, at eight stats per second.
 constexpr std::chrono::milliseconds between_looks{500};
 
 std::vector<sqlite::file_identity> files_of(sqlite::connection connection)
@@ -30,7 +30,8 @@ std::vector<sqlite::file_identity> files_of(sqlite::connection connection)
 
 file_guard::file_guard(sqlite::connection connection, std::unique_ptr<alarm> timer,
                        std::function<void()> found)
-    : connection_(connection), files_(files_of(connection)), timer_(std::move(timer)),
+    : connection_(connection), files_(files_of(connection)),
+      directory_(sqlite::database_file(connection)), timer_(std::move(timer)),
       found_(std::move(found))
 {
 }
@@ -75,7 +76,7 @@ void file_guard::arm()
 
 bool file_guard::has_lost_one() noexcept
 {
-    if (lost_ == nullptr) {
+    if (lost_ == nullptr && !files_.empty() && !directory_.is_unchanged()) {
         const auto found =
             std::ranges::find_if(files_, [](const auto& each) { return each.is_replaced(); });
         if (found != files_.end()) {

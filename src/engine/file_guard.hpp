@@ -1,5 +1,6 @@
 #pragma once
 
+#include "engine/directory_watch.hpp"
 #include "sqlite/file_identity.hpp"
 
 #include <skein/clock.hpp>
@@ -43,6 +44,7 @@ private:
 
     sqlite::connection connection_;
     std::vector<sqlite::file_identity> files_; ///< empty for a database in memory
+    directory_watch directory_;
     const sqlite::file_identity* lost_ = nullptr;
     std::unique_ptr<alarm> timer_;
     std::function<void()> found_;
