@@ -32,6 +32,7 @@ file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Da
                owner.can_read_beside(connection), [&owner] { owner.inbox_.call_again(); }),
       checkpoints(connection, owner.options_.durability, owner.time(), owner.events(),
                   [&owner](const std::string& text) { owner.log(log_level::warning, text); }),
+      statistics(connection),
       commits_of_others(
           connection, owner.home(), owner.time(), owner.strand_,
           std::chrono::ceil<std::chrono::microseconds>(owner.options_.watch_interval),
@@ -344,6 +345,7 @@ bool file_engine::write_batch()
         file_->lock.pause();
         return true;
     }
+    file_->statistics.check(file_->units, steady_now());
     if (!file_->writes.run(file_->units, file_->waiting)) {
         return false;
     }

@@ -9,6 +9,7 @@
 #include "engine/lookout.hpp"
 #include "engine/reading_queue.hpp"
 #include "engine/source_book.hpp"
+#include "engine/statistics_guard.hpp"
 #include "engine/wait_alarm.hpp"
 #include "engine/waitlist.hpp"
 #include "engine/wal_hint.hpp"
@@ -96,6 +97,7 @@ private:
         committer writes;
         reading_queue readings;
         checkpointer checkpoints;
+        statistics_guard statistics;
         watcher commits_of_others;
         lock_wait lock;
         failure_streak failures;
