@@ -84,14 +84,13 @@ port::message_wish checked_wish(const port::transport& from, std::size_t max_cou
                                 const claim_options& options)
 {
     const runtime::engine& database = *from.engine();
-    port::message_wish wish;
-    wish.most = checked_max_count(max_count);
-    wish.worker = options.worker.empty() ? database.worker_id()
-                                         : owned_text(database, "worker", options.worker);
-    wish.visibility = options.visibility ? checked_lease(*options.visibility) : from.visibility();
-    wish.counts_attempt = options.counts_attempt;
-    wish.filter = checked_filter(database, options);
-    return wish;
+    return {.most = checked_max_count(max_count),
+            .worker = options.worker.empty() ? std::string(database.worker_id())
+                                             : owned_text(database, "worker", options.worker),
+            .visibility =
+                options.visibility ? checked_lease(*options.visibility) : from.visibility(),
+            .counts_attempt = options.counts_attempt,
+            .filter = checked_filter(database, options)};
 }
 
 std::shared_ptr<const port::failure_place> checked_destination(const port::transport& from,

@@ -47,6 +47,11 @@ void batch::touch_lines(const std::string& beginning)
     waiting_.mark_lines(beginning);
 }
 
+bool batch::is_awaited(source& which) const noexcept
+{
+    return waiting_.has_lines_of(which);
+}
+
 void batch::touch_everything()
 {
     waiting_.mark_all();

@@ -43,6 +43,9 @@ public:
     /// Like `touch`, for the lines of waiters whose `accepts` starts with `beginning`.
     void touch_lines(const std::string& beginning);
 
+    /// Whether anybody waits for this source. If not, there is no need to touch its lines.
+    [[nodiscard]] bool is_awaited(source& which) const noexcept;
+
     /// Like `touch`, for all sources: a user's own statements may write anything.
     void touch_everything();
 

@@ -22,11 +22,8 @@ const std::string savepoint_name = "skein_unit";
 constexpr std::size_t largest_batch = 1000;
 constexpr std::chrono::milliseconds longest_batch{25};
 
-// How many units run together before the clock is read again.
-constexpr std::size_t largest_set = 256;
-
-// How many waiters of a line are served before the clock is read again.
-constexpr std::size_t served_together = 512;
+// How many units run together, or waiters of a line are served, before the clock is read again.
+constexpr std::size_t largest_set = 512;
 
 /// Makes room before an element leaves its old place: it must not be lost for want of memory.
 template <class Value>
@@ -275,7 +272,7 @@ void committer::serve_lines(waitlist& waiting, batch& batch)
 
 void committer::serve_line(line& served, waitlist& waiting, batch& batch)
 {
-    std::size_t most = served_together;
+    std::size_t most = largest_set;
     while (goes_on()) {
         const std::vector<waiter*> tried = first_wanted(served, most, waiting);
         if (tried.empty()) {

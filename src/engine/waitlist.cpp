@@ -63,17 +63,19 @@ std::shared_ptr<waiter> waitlist::leave(waiter& leaver) noexcept
         limits_.erase(*leaver.deadline_);
         leaver.deadline_.reset();
     }
-    if (!left.waiters.empty()) {
-        set_turn(left);
-    } else if (&left != visited_) {
-        remove(left);
+    if (&left != visited_) {
+        note_leaving(left);
     }
     return kept;
 }
 
-/// Another waiter may be first now.
-void waitlist::set_turn(line& which) noexcept
+/// The line may be empty now, or another waiter may be first.
+void waitlist::note_leaving(line& which) noexcept
 {
+    if (which.waiters.empty()) {
+        remove(which);
+        return;
+    }
     const std::uint64_t turn = which.waiters.front()->turn_;
     if (which.is_changed && turn != which.turn) {
         line_index::node_type entry = changed_.extract(which.turn);
@@ -194,31 +196,27 @@ void waitlist::visit_changed(const std::function<bool(line&)>& visit)
     bool goes_on = true;
     for (auto next = changed_.begin(); next != changed_.end() && goes_on;) {
         const std::uint64_t turn = next->first;
-        line& here = *next->second;
-        goes_on = visit_one(here, visit);
-        if (here.waiters.empty()) {
-            remove(here);
-        }
+        goes_on = visit_one(*next->second, visit);
         // Only now: `visit` may change other lines, and settle this one.
         next = changed_.upper_bound(turn);
     }
 }
 
-/// The line stays, even if its last waiter leaves.
+/// Meanwhile the line stays as it is, even if its last waiter leaves.
 bool waitlist::visit_one(line& here, const std::function<bool(line&)>& visit)
 {
-    visited_ = &here;
-    try {
-        const bool goes_on = visit(here);
-        visited_ = nullptr;
-        return goes_on;
-    } catch (...) {
-        visited_ = nullptr;
-        if (here.waiters.empty()) {
-            remove(here);
+    struct end_visit {
+        waitlist& all;
+        line& visited;
+        ~end_visit()
+        {
+            all.visited_ = nullptr;
+            all.note_leaving(visited);
         }
-        throw;
-    }
+    };
+    visited_ = &here;
+    const end_visit guard{*this, here};
+    return visit(here);
 }
 
 std::vector<std::shared_ptr<waiter>>

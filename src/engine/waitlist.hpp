@@ -60,6 +60,11 @@ public:
     /// Whether any of these depends on the commits of others.
     [[nodiscard]] bool has_heedful() const noexcept { return heedful_ != 0; }
 
+    [[nodiscard]] bool has_lines_of(source& from) const noexcept
+    {
+        return origins_.contains(&from);
+    }
+
     /// Whether any line has yet to check the file.
     [[nodiscard]] bool has_changed() const noexcept { return !changed_.empty(); }
 
@@ -117,7 +122,7 @@ private:
     void remove(line& empty) noexcept;
     void count_in(const waiter& who) noexcept;
     void count_out(const waiter& who) noexcept;
-    void set_turn(line& which) noexcept;
+    void note_leaving(line& which) noexcept;
     void change(line& which) noexcept;
     void forget_date(line& which) noexcept;
     void settle(line& which) noexcept;

@@ -56,7 +56,7 @@ runtime::request<std::vector<enqueued_job>> plain_queue::enqueue(port::new_jobs 
     });
 }
 
-runtime::request<std::vector<retry_outcome>> plain_queue::finish(port::ended_jobs ended,
+runtime::request<std::vector<retry_outcome>> plain_queue::finish(port::ended_jobs&& ended,
                                                                  bool /*waits_for_lock*/) const
 {
     return std::make_shared<job_finish>(std::move(ended));

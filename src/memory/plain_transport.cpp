@@ -180,7 +180,7 @@ runtime::request<std::vector<message>> plain_transport::claim(port::message_wish
     return std::make_shared<message_claim>(self(), std::move(wish), how_long);
 }
 
-runtime::request<std::vector<bool>> plain_transport::finish(port::ended_messages ended,
+runtime::request<std::vector<bool>> plain_transport::finish(port::ended_messages&& ended,
                                                             bool /*waits_for_lock*/) const
 {
     return std::make_shared<message_finish>(std::move(ended));

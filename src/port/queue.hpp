@@ -154,7 +154,7 @@ public:
     // database.
 
     [[nodiscard]] virtual runtime::request<std::vector<retry_outcome>>
-    finish(ended_jobs ended, bool waits_for_lock = true) const = 0;
+    finish(ended_jobs&& ended, bool waits_for_lock = true) const = 0;
     /// Reads the lease of a claim. Null if the fence is stale or the job is in another queue.
     [[nodiscard]] virtual runtime::request<std::shared_ptr<job_lease>>
     attach(rules::job_fence fence) const = 0;

@@ -108,7 +108,7 @@ public:
     /// the outcome. `waits_for_lock`: if false, fails at once while somebody else writes. The
     /// result says for each message whether its fence was valid.
     [[nodiscard]] virtual runtime::request<std::vector<bool>>
-    finish(ended_messages ended, bool waits_for_lock = true) const = 0;
+    finish(ended_messages&& ended, bool waits_for_lock = true) const = 0;
 
     /// Reads the lease of a claim. Null if the fence is stale.
     [[nodiscard]] virtual runtime::request<std::shared_ptr<message_lease>>

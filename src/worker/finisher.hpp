@@ -25,7 +25,7 @@ public:
     explicit finisher(run_frame& run) : run_(run) {}
 
     /// To be written with the next `flush`.
-    void add(ended_task ended)
+    void add(ended_task&& ended)
     {
         runtime::once_there_is_memory([&] { fresh_.push_back(std::move(ended)); });
     }

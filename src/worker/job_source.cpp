@@ -94,8 +94,10 @@ task_finishing job_source::finish(const std::vector<ended_task>& ended, bool wai
 {
     port::ended_jobs jobs;
     std::vector<verdict::kind> kinds;
+    jobs.reserve(ended.size());
+    kinds.reserve(ended.size());
     for (const ended_task& each : ended) {
-        jobs.push_back({lease_of(*each.what), ending_of(each.how)});
+        jobs.emplace_back(lease_of(*each.what), ending_of(each.how));
         kinds.push_back(each.how.what);
     }
     const port::queue& queue = *jobs.front().lease->queue;

@@ -145,9 +145,11 @@ task_finishing message_source::finish(const std::vector<ended_task>& ended,
 {
     port::ended_messages messages;
     std::vector<task_end> ends; ///< if the fence holds
+    messages.reserve(ended.size());
+    ends.reserve(ended.size());
     for (const ended_task& each : ended) {
         const message_task& held = message_of(*each.what);
-        messages.push_back({held.held(), held.ending_of(each.how)});
+        messages.emplace_back(held.held(), held.ending_of(each.how));
         ends.push_back(held.is_to_move(each.how) ? task_end::dead : end_of(each.how.what));
     }
     const auto writing = from_->finish(std::move(messages), waits_for_lock);

@@ -25,7 +25,7 @@ public:
     virtual ~run_frame() = default;
 
     virtual void note_claimed(std::vector<std::shared_ptr<task>> claimed) = 0;
-    virtual void note_handled(std::shared_ptr<task> what, handled came, cancel_reason why) = 0;
+    virtual void note_handled(std::shared_ptr<task> what, handled&& came, cancel_reason why) = 0;
     virtual void note_ended(const task& what, const verdict& how, task_end end) = 0;
     /// Its outcome may never be written: its lease then expires.
     virtual void note_given_up(const task& what) = 0;

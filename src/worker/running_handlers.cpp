@@ -36,18 +36,18 @@ void running_handlers::begin(const std::shared_ptr<handler_call>& call)
     if (run_.settings.time_limit != no_limit) {
         asio::post(run_.strand, [this, run = run_.shared_from_this(), call] { set_limit(call); });
     }
-    // Keeps the run with its handler alive, and the context busy, even for an abandoned call.
-    const auto noted = [this, run = run_.shared_from_this(), call,
-                        busy =
-                            asio::prefer(run_.executor, asio::execution::outstanding_work.tracked)](
-                           const std::exception_ptr& failure, handled came) {
-        note_end(*call, failure, std::move(came));
-    };
     // If this throws for want of memory, the handler has not begun.
     runtime::once_there_is_memory([&] {
-        asio::co_spawn(call->strand, run_.source->handle(*call->what),
-                       asio::bind_cancellation_slot(call->signal.slot(),
-                                                    asio::bind_executor(run_.strand, noted)));
+        auto busy = asio::prefer(run_.executor, asio::execution::outstanding_work.tracked);
+        // Keeps the run with its handler alive, and the context busy, even for an abandoned call.
+        auto noted = [this, run = run_.shared_from_this(), ended = call,
+                      busy = std::move(busy)](const std::exception_ptr& failure, handled&& came) {
+            note_end(*ended, failure, std::move(came));
+        };
+        asio::co_spawn(
+            call->strand, run_.source->handle(*call->what),
+            asio::bind_cancellation_slot(call->signal.slot(),
+                                         asio::bind_executor(run_.strand, std::move(noted))));
     });
 }
 
@@ -102,7 +102,7 @@ std::vector<std::shared_ptr<task>> running_handlers::abandon()
 }
 
 void running_handlers::note_end(handler_call& ended, const std::exception_ptr& failure,
-                                handled came)
+                                handled&& came)
 {
     ended.limit.reset();
     if (ended.is_abandoned) {

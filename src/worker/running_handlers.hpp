@@ -46,7 +46,7 @@ private:
     void begin(const std::shared_ptr<handler_call>& call);
     void set_limit(const std::shared_ptr<handler_call>& call);
     static void cancel(const std::shared_ptr<handler_call>& call, cancel_reason why);
-    void note_end(handler_call& ended, const std::exception_ptr& failure, handled came);
+    void note_end(handler_call& ended, const std::exception_ptr& failure, handled&& came);
 
     run_frame& run_;
     std::unordered_map<const port::lease*, std::shared_ptr<handler_call>> calls_;

@@ -71,7 +71,7 @@ task_end end_of(verdict::kind what) noexcept
     return task_end::given_back;
 }
 
-verdict judge(handled came, cancel_reason why, const backoff& pauses, double random)
+verdict judge(handled&& came, cancel_reason why, const backoff& pauses, double random)
 {
     verdict what;
     switch (came.how) {

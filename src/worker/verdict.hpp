@@ -40,6 +40,7 @@ enum class task_end { lost, finished, retried, dead, snoozed, given_back };
 [[nodiscard]] task_end end_of(verdict::kind what) noexcept;
 
 /// `random`: 0 to 1.
-[[nodiscard]] verdict judge(handled came, cancel_reason why, const backoff& pauses, double random);
+[[nodiscard]] verdict judge(handled&& came, cancel_reason why, const backoff& pauses,
+                            double random);
 
 } // namespace skein::worker

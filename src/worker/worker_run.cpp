@@ -105,7 +105,7 @@ void worker_run::take_news()
     }
 }
 
-void worker_run::note_handled(std::shared_ptr<task> what, handled came, cancel_reason why)
+void worker_run::note_handled(std::shared_ptr<task> what, handled&& came, cancel_reason why)
 {
     const bool is_left_to_handler =
         what->is_moved_away() || (what->lease().is_kept && came.how == handled::way::returned);

@@ -35,7 +35,7 @@ public:
 
 private:
     void note_claimed(std::vector<std::shared_ptr<task>> claimed) override;
-    void note_handled(std::shared_ptr<task> what, handled came, cancel_reason why) override;
+    void note_handled(std::shared_ptr<task> what, handled&& came, cancel_reason why) override;
     void note_ended(const task& what, const verdict& how, task_end end) override;
     void note_given_up(const task& what) override;
     void note_final_failure(std::exception_ptr failure) override;

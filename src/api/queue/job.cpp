@@ -27,10 +27,10 @@ namespace job_endings = arguments::job_endings;
 using job_lease_handle = std::shared_ptr<port::job_lease>;
 
 runtime::request<std::vector<retry_outcome>> finishing(const job_lease_handle& lease,
-                                                       port::job_ending how)
+                                                       port::job_ending&& how)
 {
     port::ended_jobs one;
-    one.push_back({lease, std::move(how)});
+    one.emplace_back(lease, std::move(how));
     return lease->queue->finish(std::move(one));
 }
 
@@ -41,7 +41,7 @@ bool has_acted(const std::vector<retry_outcome>& outcomes) noexcept
 
 /// Returns what `take` makes of the outcome. `instead`: the function to call inside a transaction.
 template <class Take>
-auto finish(const job_lease_handle& lease, port::job_ending how, std::string_view instead,
+auto finish(const job_lease_handle& lease, port::job_ending&& how, std::string_view instead,
             Take take)
 {
     const std::shared_ptr<runtime::engine>& engine = lease->queue->engine();
@@ -49,14 +49,14 @@ auto finish(const job_lease_handle& lease, port::job_ending how, std::string_vie
     return runtime::await_request(engine, finishing(lease, std::move(how)), take);
 }
 
-asio::awaitable<bool> settle(const job_lease_handle& lease, port::job_ending how,
+asio::awaitable<bool> settle(const job_lease_handle& lease, port::job_ending&& how,
                              std::string_view instead)
 {
     return finish(lease, std::move(how), instead, has_acted);
 }
 
 retry_outcome finish_in(runtime::open_transaction& tx, const job_lease_handle& lease,
-                        port::job_ending how)
+                        port::job_ending&& how)
 {
     return runtime::run_in(tx, *lease->queue->engine(), finishing(lease, std::move(how))).front();
 }

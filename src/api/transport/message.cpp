@@ -19,15 +19,15 @@ namespace message_endings = arguments::message_endings;
 using message_lease_handle = std::shared_ptr<port::message_lease>;
 
 runtime::request<std::vector<bool>> finishing(const message_lease_handle& lease,
-                                              port::message_ending how)
+                                              port::message_ending&& how)
 {
     port::ended_messages one;
-    one.push_back({lease, std::move(how)});
+    one.emplace_back(lease, std::move(how));
     return lease->transport->finish(std::move(one));
 }
 
 /// `instead`: the function to call inside a transaction.
-asio::awaitable<bool> finish(const message_lease_handle& lease, port::message_ending how,
+asio::awaitable<bool> finish(const message_lease_handle& lease, port::message_ending&& how,
                              std::string_view instead)
 {
     const std::shared_ptr<runtime::engine>& engine = lease->transport->engine();
@@ -36,7 +36,7 @@ asio::awaitable<bool> finish(const message_lease_handle& lease, port::message_en
 }
 
 bool finish_in(runtime::open_transaction& tx, const message_lease_handle& lease,
-               port::message_ending how)
+               port::message_ending&& how)
 {
     return runtime::run_in(tx, *lease->transport->engine(), finishing(lease, std::move(how)))
         .front();

@@ -19,7 +19,7 @@ namespace skein::operations {
 /// Adds jobs to a queue, all or none.
 class enqueue_unit final : public set_unit {
 public:
-    enqueue_unit(std::shared_ptr<const file_queue> where, port::new_jobs wanted)
+    enqueue_unit(std::shared_ptr<const file_queue> where, port::new_jobs&& wanted)
         : where_(std::move(where)), wanted_(std::move(wanted))
     {
         result.reserve(wanted_.jobs.size());

@@ -157,7 +157,7 @@ runtime::request<std::vector<enqueued_job>> file_queue::enqueue(port::new_jobs j
     return std::make_shared<enqueue_unit>(self(), std::move(jobs));
 }
 
-runtime::request<std::vector<retry_outcome>> file_queue::finish(port::ended_jobs ended,
+runtime::request<std::vector<retry_outcome>> file_queue::finish(port::ended_jobs&& ended,
                                                                 bool waits_for_lock) const
 {
     return std::make_shared<finish_jobs_unit>(std::move(ended), waits_for_lock);

@@ -100,7 +100,9 @@ bool run_as_set(store::job_sets& sets, store::job_sets::fences alike, const job_
 void touch(engine::batch& batch, const held_job& claim, verb what, retry_outcome outcome)
 {
     if (what == verb::ack) {
-        queue_store::touch_end(batch, claim.fence.id);
+        if (batch.is_awaited(*claim.queue.store)) {
+            queue_store::touch_end(batch, claim.fence.id);
+        }
     } else if (what == verb::fail || outcome == retry_outcome::dead) {
         queue_store::touch_end(batch, claim.fence.id);
         batch.touch_everything(); // another job with its key may have taken its place

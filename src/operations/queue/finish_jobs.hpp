@@ -18,7 +18,7 @@ namespace skein::operations {
 /// Finishes jobs of one file by their leases. Neighbours that end alike share a statement.
 class finish_jobs_unit final : public set_unit {
 public:
-    finish_jobs_unit(port::ended_jobs ended, bool waits_for_lock)
+    finish_jobs_unit(port::ended_jobs&& ended, bool waits_for_lock)
         : ended_(std::move(ended)), waits_for_lock_(waits_for_lock)
     {
         result.reserve(ended_.size());

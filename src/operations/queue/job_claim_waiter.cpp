@@ -77,8 +77,8 @@ void job_claim_waiter::take(std::span<found_job> claimed)
     for (found_job& each : claimed) {
         const file_queue& queue = *line_.queues[each.queue];
         const bool can_have_notes = each.job.has_notes || queue.store->creates_schema();
-        claimed_.push_back(leases_.make(queue.self(), std::move(each.job),
-                                                             visibility_in(queue), can_have_notes));
+        claimed_.push_back(
+            leases_.make(queue.self(), std::move(each.job), visibility_in(queue), can_have_notes));
     }
     result.reserve(claimed_.size());
 }

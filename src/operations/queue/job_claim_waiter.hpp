@@ -21,7 +21,7 @@ class job_claim_waiter final : public engine::waiter {
 public:
     /// `line`: a part of `from`.
     job_claim_waiter(std::shared_ptr<const port::database_claims> from, const claim_line& line,
-                     port::job_wish wish, runtime::patience how_long)
+                     port::job_wish&& wish, runtime::patience how_long)
         : waiter(kind::taker, how_long), from_(std::move(from)), line_(line), wish_(std::move(wish))
     {
         result.reserve(1);

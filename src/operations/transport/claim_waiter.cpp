@@ -19,7 +19,8 @@ constexpr std::size_t most_messages_at_once = 1000;
 /// contain any character.
 std::string describe(const std::string& source, const rules::claim_filter& filter)
 {
-    std::string text = source + '/';
+    std::string text = source;
+    text += '/';
     text += static_cast<char>('0' + filter.min_priority);
     if (filter.routing_keys) {
         text += filter.or_without_key ? '+' : '/';
@@ -32,7 +33,7 @@ std::string describe(const std::string& source, const rules::claim_filter& filte
 
 } // namespace
 
-claim_waiter::claim_waiter(std::shared_ptr<const file_transport> where, port::message_wish wish,
+claim_waiter::claim_waiter(std::shared_ptr<const file_transport> where, port::message_wish&& wish,
                            runtime::patience how_long)
     : waiter(kind::taker, how_long), where_(std::move(where)), wish_(std::move(wish)),
       accepts_(describe(where_->name(), wish_.filter))
@@ -89,8 +90,8 @@ std::span<rules::claimed_message> claim_waiter::take(std::size_t share,
     const auto mine = claimed.first(std::min({wish_.most, share, claimed.size()}));
     claimed_.clear();
     for (rules::claimed_message& each : mine) {
-        claimed_.push_back(leases_.make(
-            where_, std::move(each), wish_.visibility, wish_.counts_attempt));
+        claimed_.push_back(
+            leases_.make(where_, std::move(each), wish_.visibility, wish_.counts_attempt));
     }
     result.reserve(claimed_.size());
     return claimed.subspan(mine.size());

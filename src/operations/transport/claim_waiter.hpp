@@ -18,7 +18,7 @@ namespace skein::operations {
 /// A claim of at least one message.
 class claim_waiter final : public engine::waiter {
 public:
-    claim_waiter(std::shared_ptr<const file_transport> where, port::message_wish wish,
+    claim_waiter(std::shared_ptr<const file_transport> where, port::message_wish&& wish,
                  runtime::patience how_long);
 
     engine::source& origin() const noexcept override { return *where_->store; }

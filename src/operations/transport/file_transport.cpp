@@ -77,7 +77,7 @@ runtime::request<std::vector<message>> file_transport::claim(port::message_wish 
     return std::make_shared<claim_waiter>(self(), std::move(wish), how_long);
 }
 
-runtime::request<std::vector<bool>> file_transport::finish(port::ended_messages ended,
+runtime::request<std::vector<bool>> file_transport::finish(port::ended_messages&& ended,
                                                            bool waits_for_lock) const
 {
     return std::make_shared<finish_messages_unit>(std::move(ended), waits_for_lock);

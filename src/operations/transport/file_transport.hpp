@@ -29,7 +29,7 @@ public:
     runtime::request<void> publish(port::new_messages messages) const override;
     runtime::request<std::vector<message>> claim(port::message_wish wish,
                                                  runtime::patience how_long) const override;
-    runtime::request<std::vector<bool>> finish(port::ended_messages ended,
+    runtime::request<std::vector<bool>> finish(port::ended_messages&& ended,
                                                bool waits_for_lock) const override;
     runtime::request<std::shared_ptr<port::message_lease>>
     attach(rules::message_fence fence) const override;

@@ -138,6 +138,7 @@ void finish_messages_unit::run_together(std::span<unit* const> alike, engine::ba
 {
     const double now = runtime::to_epoch(batch.now());
     std::vector<const port::ended_message*> ended;
+    ended.reserve(alike.size());
     for (const unit* const each : alike) {
         for (const port::ended_message& message :
              static_cast<const finish_messages_unit*>(each)->ended_) {
@@ -154,13 +155,14 @@ void finish_messages_unit::run_together(std::span<unit* const> alike, engine::ba
             are_ours.push_back(finish(batch, claim_of(*next.lease), next.how, now));
         }
     }
-    auto next = are_ours.begin();
+    std::size_t next = 0;
     for (unit* const each : alike) {
         auto& one = static_cast<finish_messages_unit&>(*each);
-        const auto end = next + static_cast<std::ptrdiff_t>(one.ended_.size());
-        one.result.assign(next, end);
+        one.result.clear();
+        while (one.result.size() != one.ended_.size()) {
+            one.result.push_back(are_ours[next++]);
+        }
         one.done_at_ = now;
-        next = end;
     }
 }
 

@@ -18,7 +18,7 @@ namespace skein::operations {
 /// Finishes messages of one file by their leases. The result says for each if its fence was valid.
 class finish_messages_unit final : public set_unit {
 public:
-    finish_messages_unit(port::ended_messages ended, bool waits_for_lock)
+    finish_messages_unit(port::ended_messages&& ended, bool waits_for_lock)
         : ended_(std::move(ended)), waits_for_lock_(waits_for_lock)
     {
         result.reserve(ended_.size());

@@ -133,7 +133,7 @@ runtime::request<std::vector<enqueued_job>> server_queue::enqueue(port::new_jobs
     return std::make_shared<job_enqueue>(self(), std::move(jobs));
 }
 
-runtime::request<std::vector<retry_outcome>> server_queue::finish(port::ended_jobs ended,
+runtime::request<std::vector<retry_outcome>> server_queue::finish(port::ended_jobs&& ended,
                                                                   bool /*waits_for_lock*/) const
 {
     return std::make_shared<job_finish>(*engine(), std::move(ended));

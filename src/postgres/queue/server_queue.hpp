@@ -57,7 +57,7 @@ public:
     std::shared_ptr<runtime::operation> keep(std::shared_ptr<port::lease_book> leases,
                                              std::chrono::nanoseconds pause) const override;
     runtime::request<std::vector<enqueued_job>> enqueue(port::new_jobs jobs) const override;
-    runtime::request<std::vector<retry_outcome>> finish(port::ended_jobs ended,
+    runtime::request<std::vector<retry_outcome>> finish(port::ended_jobs&& ended,
                                                         bool waits_for_lock) const override;
     runtime::request<std::shared_ptr<port::job_lease>>
     attach(rules::job_fence fence) const override;

@@ -97,7 +97,7 @@ runtime::request<std::vector<message>> server_transport::claim(port::message_wis
     return std::make_shared<message_claim>(self(), std::move(wish), how_long);
 }
 
-runtime::request<std::vector<bool>> server_transport::finish(port::ended_messages ended,
+runtime::request<std::vector<bool>> server_transport::finish(port::ended_messages&& ended,
                                                              bool /*waits_for_lock*/) const
 {
     return std::make_shared<message_finish>(self(), std::move(ended));
