@@ -345,11 +345,11 @@ bool file_engine::write_batch()
         file_->lock.pause();
         return true;
     }
-    file_->statistics.check(file_->units, steady_now());
     if (!file_->writes.run(file_->units, file_->waiting)) {
         return false;
     }
     file_->lock.note_success();
+    file_->statistics.run_if_due(steady_now());
     file_->waiting.mark_lines(commit_waiter::lines);
     if (file_->commits_of_others.note_own_commit()) {
         file_->waiting.mark_all();

@@ -1,8 +1,10 @@
 #include "engine/statistics_guard.hpp"
 
+#include "sqlite/atomic_write.hpp"
 #include "store/planner_statistics.hpp"
 
 #include <chrono>
+#include <exception>
 
 namespace skein::engine {
 
@@ -11,22 +13,23 @@ namespace {
 // A queue must grow for a while before a plan for a small one hurts.
 constexpr std::chrono::seconds between_checks{1};
 
-class statistics_removal final : public unit {
-public:
-    void run(batch& batch) override { store::remove_planner_statistics(batch.connection()); }
-};
-
 } // namespace
 
-void statistics_guard::check(std::deque<std::shared_ptr<unit>>& queue, runtime::steady_time now)
+void statistics_guard::run_if_due(runtime::steady_time now) noexcept
 {
     if (checked_at_ && now - *checked_at_ < between_checks) {
         return;
     }
-    if (store::has_planner_statistics(connection_)) {
-        queue.push_front(std::make_shared<statistics_removal>());
-    }
     checked_at_ = now;
+    try {
+        if (store::has_planner_statistics(connection_)) {
+            sqlite::atomic_write(connection_, "skein_statistics").run([this] {
+                return store::remove_planner_statistics(connection_);
+            });
+        }
+    } catch (const std::exception&) { // NOLINT(bugprone-empty-catch)
+        // Nobody has asked for this. The next check tries again.
+    }
 }
 
 } // namespace skein::engine

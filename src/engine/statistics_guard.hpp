@@ -1,11 +1,8 @@
 #pragma once
 
-#include "engine/unit.hpp"
 #include "runtime/steady_time.hpp"
 #include "sqlite/connection.hpp"
 
-#include <deque>
-#include <memory>
 #include <optional>
 
 namespace skein::engine {
@@ -15,9 +12,9 @@ class statistics_guard {
 public:
     explicit statistics_guard(sqlite::connection connection) noexcept : connection_(connection) {}
 
-    /// Call it before a batch. At most once a second it looks for statistics. If there are any, it
-    /// adds a unit that removes them. Throws `sqlite::error`.
-    void check(std::deque<std::shared_ptr<unit>>& queue, runtime::steady_time now);
+    /// Call it after a batch. At most once a second it looks for statistics, and removes them in a
+    /// transaction of its own. It waits for no lock.
+    void run_if_due(runtime::steady_time now) noexcept;
 
 private:
     sqlite::connection connection_;

@@ -22,8 +22,11 @@ public:
     /// Rows that the last INSERT, UPDATE or DELETE changed itself, without triggers.
     [[nodiscard]] int changes() const noexcept { return sqlite3_changes(handle_); }
 
-    /// Rows changed so far, including by triggers. It may wrap around to the lowest number.
-    [[nodiscard]] int total_changes() const noexcept { return sqlite3_total_changes(handle_); }
+    /// Rows changed so far, including by triggers.
+    [[nodiscard]] std::int64_t total_changes() const noexcept
+    {
+        return sqlite3_total_changes64(handle_);
+    }
 
     [[nodiscard]] std::int64_t last_insert_rowid() const noexcept
     {

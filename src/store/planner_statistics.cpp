@@ -34,10 +34,10 @@ bool has_planner_statistics(sqlite::connection connection)
     return find.start().step();
 }
 
-void remove_planner_statistics(sqlite::connection connection)
+bool remove_planner_statistics(sqlite::connection connection)
 {
     if (!has_planner_statistics(connection)) {
-        return; // another process was faster
+        return false; // another process was faster
     }
     for (const std::string table : {"sqlite_stat1", "sqlite_stat4"}) {
         if (connection.has_table(table.c_str())) {
@@ -47,6 +47,7 @@ void remove_planner_statistics(sqlite::connection connection)
     // Only a connection that reads the schema again forgets the number of a table's rows.
     connection.execute("PRAGMA main.schema_version = " +
                        std::to_string(schema_version(connection) + 1));
+    return true;
 }
 
 } // namespace skein::store

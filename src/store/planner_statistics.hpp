@@ -13,7 +13,7 @@ namespace skein::store {
 [[nodiscard]] bool has_planner_statistics(sqlite::connection connection);
 
 /// Removes them, and lets every connection plan anew. Those about other tables stay. Needs a write
-/// transaction, in which no statement is running.
-void remove_planner_statistics(sqlite::connection connection);
+/// transaction, in which no statement is running. Returns whether there were any.
+bool remove_planner_statistics(sqlite::connection connection);
 
 } // namespace skein::store

@@ -1,6 +1,7 @@
 #include "support/manual_database.hpp"
 #include "support/plain_connection.hpp"
 #include "support/statement_cost.hpp"
+#include "support/statement_counter.hpp"
 
 #include <skein/skein.hpp>
 
@@ -43,13 +44,16 @@ protected:
         db_.run(jobs_.enqueue_many(jobs));
     }
 
+    sqlite3* connection()
+    {
+        const auto find = [](skein::transaction& tx) { return tx.database().getHandle(); };
+        return db_.run(db_.database().transaction(find));
+    }
+
     /// SQLite's steps to claim and acknowledge some jobs and messages.
     long cost()
     {
-        sqlite3* connection = nullptr;
-        const auto note = [&](skein::transaction& tx) { connection = tx.database().getHandle(); };
-        db_.run(db_.database().transaction(note));
-        return skein::support::steps_of(connection, [&] {
+        return skein::support::steps_of(connection(), [&] {
             const std::vector<skein::job> jobs = db_.run(jobs_.claim_many(20));
             db_.run(jobs_.ack_many(jobs));
             const std::vector<skein::message> messages = db_.run(messages_.claim_many(20));
@@ -72,8 +76,8 @@ protected:
 TEST_F(PlannerStatistics, DoNotMakeClaimsCostMoreWithMoreRows)
 {
     other_.sql("ANALYZE");
-    add(200);
     db_.advance(1s);
+    add(200);
     const long few = cost();
     add(5'000);
     EXPECT_GT(few, 0);
@@ -108,6 +112,23 @@ TEST_F(PlannerStatistics, AreForgottenByOtherConnectionsToo)
     db_.advance(1s);
     add(1);
     EXPECT_THAT(plan(), HasSubstr("SEARCH"));
+}
+
+TEST_F(PlannerStatistics, KeepNobodyWaitingForTheLockAndAreRemovedLater)
+{
+    {
+        skein::support::statement_counter statements(connection());
+        other_.sql("ANALYZE");
+        db_.advance(1s);
+        statements.when_finished("COMMIT", [&] { other_.sql("BEGIN IMMEDIATE"); });
+        db_.run(jobs_.enqueue("1"));
+    }
+    EXPECT_EQ(db_.clock().alarms(), 0U);
+    other_.sql("COMMIT");
+    EXPECT_GT(analyzed().size(), 1U);
+    db_.advance(1s);
+    add(1);
+    EXPECT_THAT(analyzed(), ElementsAre("bus_transport_groups"));
 }
 
 TEST_F(PlannerStatistics, AreRemovedByTheFirstWriteOfADatabaseAndByNoReading)

@@ -217,9 +217,9 @@ void ack_alike(engine::batch& batch, done_jobs alike)
     std::ranges::sort(ids);
     // Notes go with their jobs, and concern no others.
     const int notes = queue_of(*alike.front().job->lease).ready(batch).notes.count(ids);
-    const int changed_before = batch.connection().total_changes();
+    const std::int64_t changed_before = batch.connection().total_changes();
     run_alike(batch, alike, alike.front().job->how);
-    const int changed = batch.connection().total_changes() - changed_before - notes;
+    const std::int64_t changed = batch.connection().total_changes() - changed_before - notes;
     const auto removed = std::ranges::count_if(
         alike, [](const done_job& each) { return *each.outcome != retry_outcome::stale; });
     if (removed != 0 && removed != changed) {
