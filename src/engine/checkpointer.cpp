@@ -2,7 +2,7 @@
 
 #include "engine/write_back.hpp"
 #include "sqlite/file_identity.hpp"
-#include "sqlite/statement.hpp"
+#include "sqlite/number_in.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -33,22 +33,14 @@ constexpr std::int64_t megabyte = std::int64_t{1024} * 1024;
 // More than a burst leaves behind, and little for a disk.
 constexpr std::int64_t first_warning = 64 * megabyte;
 
-std::int64_t page_size_of(sqlite::connection connection)
-{
-    sqlite::statement read(connection, "PRAGMA page_size");
-    sqlite::execution once = read.start();
-    once.step();
-    return once.integer(0);
-}
-
 } // namespace
 
 checkpointer::checkpointer(sqlite::connection connection, durability level, const clock& time,
                            runtime::event_sink& told, std::function<void(const std::string&)> warn)
     : connection_(connection), time_(time), told_(told), warn_(std::move(warn)),
       unsynced_log_(level == durability::normal ? sqlite::write_ahead_log_file(connection) : ""),
-      page_size_(page_size_of(connection)), next_(pages_between_checkpoints),
-      next_warning_(first_warning)
+      page_size_(sqlite::number_in(connection, "PRAGMA page_size").value_or(0)),
+      next_(pages_between_checkpoints), next_warning_(first_warning)
 {
     sqlite3_wal_hook(connection_.handle(), &checkpointer::note_commit, this);
 }

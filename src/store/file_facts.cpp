@@ -2,6 +2,7 @@
 
 #include "rules/error.hpp"
 #include "rules/messages.hpp"
+#include "sqlite/number_in.hpp"
 #include "sqlite/schema_objects.hpp"
 #include "sqlite/statement.hpp"
 #include "store/stored_time.hpp"
@@ -16,14 +17,6 @@ namespace skein::store {
 namespace {
 
 constexpr std::string_view end_of_messages = "_transport_messages";
-
-/// The number in the only row, if there is one.
-std::optional<std::int64_t> number_in(sqlite::connection connection, const std::string& query)
-{
-    sqlite::statement read(connection, query);
-    sqlite::execution found = read.start();
-    return found.step() ? found.optional_integer(0) : std::nullopt;
-}
 
 /// Whether the table belongs to a transport, rather than to somebody who likes such names.
 bool is_transport(sqlite::connection connection, std::string_view prefix)
@@ -40,9 +33,9 @@ bool is_transport(sqlite::connection connection, std::string_view prefix)
 file_facts read_file_facts(sqlite::connection connection)
 {
     file_facts facts;
-    facts.page_size = number_in(connection, "PRAGMA page_size").value_or(0);
-    facts.pages = number_in(connection, "PRAGMA page_count").value_or(0);
-    facts.free_pages = number_in(connection, "PRAGMA freelist_count").value_or(0);
+    facts.page_size = sqlite::number_in(connection, "PRAGMA page_size").value_or(0);
+    facts.pages = sqlite::number_in(connection, "PRAGMA page_count").value_or(0);
+    facts.free_pages = sqlite::number_in(connection, "PRAGMA freelist_count").value_or(0);
     sqlite::schema_objects present(connection);
     if (present.include("_skein_meta")) {
         sqlite::statement read(connection, "SELECT name, version FROM _skein_meta");
@@ -55,8 +48,8 @@ file_facts read_file_facts(sqlite::connection connection)
         if (present.include(table)) {
             facts.newest = std::max(
                 facts.newest,
-                number_in(connection, "SELECT " + second_or_never("created_at") + " FROM " + table +
-                                          " ORDER BY rowid DESC LIMIT 1"));
+                sqlite::number_in(connection, "SELECT " + second_or_never("created_at") + " FROM " +
+                                                  table + " ORDER BY rowid DESC LIMIT 1"));
         }
     }
     facts.last_job = last_number(connection, "_honker_live");

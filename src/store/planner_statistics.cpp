@@ -1,8 +1,7 @@
 #include "store/planner_statistics.hpp"
 
-#include "sqlite/statement.hpp"
+#include "sqlite/number_in.hpp"
 
-#include <cstdint>
 #include <string>
 
 namespace skein::store {
@@ -15,23 +14,14 @@ WHERE tbl GLOB '_honker_*' OR tbl GLOB '_skein_*' OR tbl IN (SELECT tbl_name FRO
     WHERE name GLOB '*_transport_messages_by_group'
         OR name GLOB '*_transport_groups_by_last_claimed'))sql";
 
-std::int64_t schema_version(sqlite::connection connection)
-{
-    sqlite::statement read(connection, "PRAGMA main.schema_version");
-    sqlite::execution found = read.start();
-    found.step();
-    return found.integer(0);
-}
-
 } // namespace
 
 bool has_planner_statistics(sqlite::connection connection)
 {
-    if (!connection.has_table("sqlite_stat1")) {
-        return false;
-    }
-    sqlite::statement find(connection, std::string("SELECT 1 FROM main.sqlite_stat1") + about_ours);
-    return find.start().step();
+    return connection.has_table("sqlite_stat1") &&
+           sqlite::number_in(connection,
+                             std::string("SELECT 1 FROM main.sqlite_stat1") + about_ours)
+               .has_value();
 }
 
 bool remove_planner_statistics(sqlite::connection connection)
@@ -45,8 +35,8 @@ bool remove_planner_statistics(sqlite::connection connection)
         }
     }
     // Only a connection that reads the schema again forgets the number of a table's rows.
-    connection.execute("PRAGMA main.schema_version = " +
-                       std::to_string(schema_version(connection) + 1));
+    const auto version = sqlite::number_in(connection, "PRAGMA main.schema_version").value_or(0);
+    connection.execute("PRAGMA main.schema_version = " + std::to_string(version + 1));
     return true;
 }
 
