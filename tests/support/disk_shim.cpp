@@ -11,16 +11,22 @@ namespace {
 
 std::atomic<disk_shim*> active = nullptr;
 
-/// The functions of an open file, some of them replaced. SQLite passes the file itself, which
-/// begins with a pointer to them, so that the original ones can be found.
+/// The functions of an open file, some of them replaced.
 struct file_functions {
-    sqlite3_io_methods changed; ///< first: the file points here
+    sqlite3_io_methods changed;
     const sqlite3_io_methods* real = nullptr;
 };
 
-const sqlite3_io_methods& real_functions(const sqlite3_file* file)
+/// An open file has the original functions behind what the real disk keeps of it.
+const sqlite3_io_methods*& place_of_real_functions(sqlite3_file* file)
 {
-    return *reinterpret_cast<const file_functions*>(file->pMethods)->real;
+    static const int offset = sqlite3_vfs_find("unix-none")->szOsFile;
+    return *reinterpret_cast<const sqlite3_io_methods**>(reinterpret_cast<char*>(file) + offset);
+}
+
+const sqlite3_io_methods& real_functions(sqlite3_file* file)
+{
+    return *place_of_real_functions(file);
 }
 
 /// A file may be used a moment longer than the shim, by a thread that ends.
@@ -142,6 +148,7 @@ int open_file(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags,
     }
     code = real_disk(vfs)->xOpen(real_disk(vfs), name, file, flags, flags_out);
     if (file->pMethods != nullptr) {
+        place_of_real_functions(file) = file->pMethods;
         file->pMethods = changed_functions(file->pMethods);
         note(code, [&](disk_shim& shim) { shim.note_open(file, name); });
     }
@@ -166,9 +173,10 @@ int look_for_file(sqlite3_vfs* vfs, const char* name, int flags, int* found)
 
 } // namespace
 
-disk_shim::disk_shim() : real_(sqlite3_vfs_find(nullptr)), vfs_(*real_)
+disk_shim::disk_shim(const char* name) : real_(sqlite3_vfs_find(nullptr)), vfs_(*real_)
 {
-    vfs_.zName = "disk of a test";
+    vfs_.zName = name;
+    vfs_.szOsFile += static_cast<int>(sizeof(void*));
     vfs_.pAppData = real_;
     vfs_.xOpen = &open_file;
     vfs_.xDelete = &remove_file;

@@ -28,7 +28,8 @@ public:
     virtual void note_remove(const char* name);
 
 protected:
-    disk_shim();
+    /// By default it passes for SQLite's own layer, so that skein writes as it does there.
+    explicit disk_shim(const char* name = "unix");
     ~disk_shim();
 
 private:
