@@ -22,6 +22,11 @@ bool marks_commit(std::span<const char> header) noexcept
     return std::ranges::any_of(header.subspan(4, 4), [](char each) { return each != 0; });
 }
 
+bool is_page_size(std::size_t size) noexcept
+{
+    return std::has_single_bit(size);
+}
+
 bool has_plain_layer(sqlite::connection connection)
 {
     sqlite3_vfs* layer = nullptr;
@@ -64,7 +69,8 @@ void gathered_commit::run()
         gathered_commit& self;
         ~restore_at_end()
         {
-            if (self.log_->pMethods != nullptr) { // unless SQLite has closed it
+            // The program may have changed to a rollback journal after all, which a commit closes.
+            if (self.log_->pMethods != nullptr) {
                 self.log_->pMethods = self.real_;
             }
         }
@@ -101,7 +107,10 @@ int gathered_commit::write(std::span<const char> bytes, std::int64_t offset) noe
 int gathered_commit::read(std::span<char> bytes, std::int64_t offset) noexcept
 {
     const bool is_held = offset < end() && offset + std::ssize(bytes) > begin_;
-    if (is_held && flush() != SQLITE_OK) {
+    if (is_held) {
+        flush();
+    }
+    if (failure_ != SQLITE_OK) {
         return failure_;
     }
     return real_->xRead(log_, bytes.data(), static_cast<int>(bytes.size()), offset);
@@ -113,7 +122,7 @@ bool gathered_commit::takes(std::span<const char> bytes) noexcept
 {
     const bool is_header = next_ == part::header && bytes.size() == size_of_frame_header;
     const bool is_page =
-        (next_ == part::page || next_ == part::last_page) && std::has_single_bit(bytes.size());
+        (next_ == part::page || next_ == part::last_page) && is_page_size(bytes.size());
     if (is_header) {
         next_ = marks_commit(bytes) ? part::last_page : part::page;
     } else if (next_ != part::header) {

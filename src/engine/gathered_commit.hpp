@@ -20,6 +20,7 @@ namespace skein::engine {
 /// COMMIT. Layers for encryption or checksums expect the writes as SQLite makes them.
 class gathered_commit {
 public:
+    /// The connection must keep its journal mode, and must not share its cache.
     explicit gathered_commit(sqlite::connection connection);
 
     /// If it throws, roll back: pages of the transaction may be missing from the log.
@@ -33,6 +34,7 @@ private:
     };
 
     /// What SQLite writes next. A frame is a header and a page; that of a commit is marked.
+    /// The rest, after that frame or after anything unexpected, is not held.
     enum class part { header, page, last_page, rest };
 
     [[nodiscard]] static gathered_commit& owner_of(const sqlite3_file* log) noexcept;

@@ -20,6 +20,10 @@ namespace {
 // Longer than anybody waits, and still countable in nanoseconds.
 constexpr duration longest_option = std::chrono::hours{24 * 365 * 100};
 
+// Only one thread at a time uses a connection, so SQLite's mutex would be pure cost. That must hold
+// for its cache and its files, too, even if the program has turned on shared caches.
+constexpr int unshared = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE;
+
 constexpr int page_cache = 16 * 1024;
 
 // The log shrinks to this after a burst.
@@ -165,7 +169,7 @@ std::filesystem::path resolve(const std::filesystem::path& path)
 
 std::unique_ptr<SQLite::Database> open_to_read(const std::filesystem::path& path)
 {
-    const int flags = SQLite::OPEN_READONLY | SQLite::OPEN_NOMUTEX;
+    const int flags = SQLite::OPEN_READONLY | unshared;
     auto database = std::make_unique<SQLite::Database>(path.string(), flags);
     const sqlite::connection connection(database->getHandle());
     sqlite3_extended_result_codes(connection.handle(), 1);
@@ -179,8 +183,7 @@ std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& pat
 {
     const std::string file = path.string();
     try {
-        // Only the strand uses the connection: SQLite's own mutex would be pure cost.
-        const int flags = SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | SQLite::OPEN_NOMUTEX;
+        const int flags = SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | unshared;
         auto database = std::make_unique<SQLite::Database>(
             file, is_shared_memory(file) ? flags | SQLite::OPEN_URI : flags);
         const sqlite::connection connection(database->getHandle());

@@ -82,6 +82,8 @@ const transaction_case cases[] = {
     {"OfSeveralPieces", "", insert("t", 400), "ok|400|0"},
     {"WithTheSmallestPages", "PRAGMA page_size = 512", insert("t", 400), "ok|400|0"},
     {"WithTheLargestPages", "PRAGMA page_size = 65536", insert("t", 400), "ok|400|0"},
+    {"ThatBeginsTheLogAgain", "", "COMMIT; PRAGMA wal_checkpoint; BEGIN;" + insert("t", 40),
+     "ok|40|0"},
     // SQLite overwrites pages in the log, and then their checksums.
     {"WhosePagesWereWrittenBefore", "PRAGMA cache_size = 8",
      insert("t", 60) + "UPDATE t SET v = lower(v)", "ok|60|0"},
@@ -120,6 +122,17 @@ TEST_P(GatheredCommit, SurvivesALossOfPower)
 
     disk.lose_power(directory_ / "left", 1);
     EXPECT_EQ(state_of(plain_connection(directory_ / "left" / "file")), GetParam().state);
+}
+
+TEST_P(GatheredCommit, IsPaddedWhereAWriteMayDamageItsSector)
+{
+    const logged_file file(path_, GetParam().settings + "; PRAGMA synchronous = full");
+    const plain_connection padding("file:" + path_.string() + "?psow=0");
+    padding.sql(GetParam().settings + "; BEGIN;" + GetParam().work);
+
+    gathered_commit(skein::sqlite::connection(padding.handle())).run();
+
+    EXPECT_EQ(state_of(file), GetParam().state);
 }
 
 /// Commits the case while one call to the disk fails. Returns false if there are not so many.
@@ -246,6 +259,22 @@ TEST(SmallCommit, IsOneWrite)
 {
     counting_disk disk;
     EXPECT_EQ(writes_of_an_enqueue(disk), 1);
+}
+
+TEST(SharedCache, IsNotForTheConnectionOfADatabase)
+{
+    const temporary_directory directory;
+    asio::io_context context;
+    sqlite3_enable_shared_cache(1);
+    const skein::database database(context.get_executor(), directory / "file");
+    const plain_connection other(directory / "file");
+    sqlite3_enable_shared_cache(0);
+    run_coroutine(context, database.queue("q").enqueue("1"));
+
+    // In a shared cache, this would lock the table.
+    other.sql("BEGIN; SELECT * FROM _honker_live");
+
+    EXPECT_EQ(run_coroutine(context, database.queue("q").enqueue("2")).id, 2);
 }
 
 TEST(SmallCommit, ReachesAnotherLayerAsSqliteWritesIt)

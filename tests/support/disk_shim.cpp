@@ -20,6 +20,7 @@ struct file_functions {
 /// An open file has the original functions behind what the real disk keeps of it.
 const sqlite3_io_methods*& place_of_real_functions(sqlite3_file* file)
 {
+    // The shim hides "unix". Its sibling has files of the same size.
     static const int offset = sqlite3_vfs_find("unix-none")->szOsFile;
     return *reinterpret_cast<const sqlite3_io_methods**>(reinterpret_cast<char*>(file) + offset);
 }
