@@ -2,6 +2,12 @@
 // in a transaction: `rows`, `sets` and `format`, see support/plain_loop.hpp. Each has its own file.
 // A run is long enough for the write-ahead log to fill and be used again, as in a service.
 //
+// `waking`, beside a database on its own thread: `sets`, but after each commit it wakes a thread
+// that does nothing, and spins until that has run. A library that resumes its callers cannot do
+// less.
+//
+// With SKEIN_SYNC_DELAY_MS, each sync takes so much longer, for skein and for the loops.
+//
 // read: one consumer takes so many events a call, beside one SELECT for as many.
 
 #include "support/operations.hpp"
@@ -10,8 +16,19 @@
 #include "support/settings.hpp"
 #include "support/side_by_side.hpp"
 
+#include <asio/post.hpp>
+#include <asio/thread_pool.hpp>
+
+#include <sys/syscall.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstdlib>
+#include <map>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -44,6 +61,15 @@ struct reference {
     plain_loop loop;
 };
 
+void wake(asio::thread_pool& sleeping)
+{
+    std::atomic<bool> has_run = false;
+    asio::post(sleeping, [&] { has_run = true; });
+    while (!has_run) {
+        std::this_thread::yield();
+    }
+}
+
 void change(benchmark::State& state, setting with, task measured, task supply)
 {
     const auto count = static_cast<std::size_t>(state.range(0));
@@ -52,19 +78,29 @@ void change(benchmark::State& state, setting with, task measured, task supply)
     const scratch_file file;
     const skein::database database = open(with, io, file.path());
     const handles ours(database);
-    reference rows(with.level, plain_loop::style::rows);
-    reference sets(with.level, plain_loop::style::sets);
-    reference format(with.level, plain_loop::style::format);
+    asio::thread_pool callers(1);
+    std::map<std::string, reference> loops;
+    loops.try_emplace("rows", with.level, plain_loop::style::rows);
+    loops.try_emplace("sets", with.level, plain_loop::style::sets);
+    loops.try_emplace("format", with.level, plain_loop::style::format);
+    if (with.kind == form::own_thread) {
+        reference& waking =
+            loops.try_emplace("waking", with.level, plain_loop::style::sets).first->second;
+        waking.loop.committed = [&] { wake(callers); };
+    }
     const auto before = [&] {
         run_all(io, ours, supply.ours, count, rounds);
-        for (reference* const each : {&rows, &sets, &format}) {
-            each->run(supply, count, rounds);
+        for (auto& [name, each] : loops) {
+            each.run(supply, count, rounds);
         }
     };
-    compare(state, rounds * count, before, [&] { run_all(io, ours, measured.ours, count, rounds); },
-            {{"rows", [&] { rows.run(measured, count, rounds); }},
-             {"sets", [&] { sets.run(measured, count, rounds); }},
-             {"format", [&] { format.run(measured, count, rounds); }}});
+    std::map<std::string, timed_work> turns;
+    for (auto& [name, each] : loops) {
+        turns[name] = [&, theirs = &each] { theirs->run(measured, count, rounds); };
+    }
+    compare(
+        state, rounds * count, before, [&] { run_all(io, ours, measured.ours, count, rounds); },
+        turns);
 }
 
 constexpr task enqueuing{enqueue, &plain_loop::enqueue, 64};
@@ -125,6 +161,16 @@ void add(const std::string& name, void (*measure)(benchmark::State&, setting, Ta
 }
 
 } // namespace
+
+/// SQLite calls this one instead of the C library's.
+extern "C" int fdatasync(int descriptor)
+{
+    static const char* const delay = std::getenv("SKEIN_SYNC_DELAY_MS");
+    if (delay != nullptr) {
+        std::this_thread::sleep_for(std::chrono::duration<double, std::milli>(std::stod(delay)));
+    }
+    return static_cast<int>(syscall(SYS_fdatasync, descriptor));
+}
 
 int main(int count, char** arguments)
 {

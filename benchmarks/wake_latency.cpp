@@ -6,6 +6,8 @@
 // the part up to its BEGIN. their_commit_p50_ms is the whole transaction of the other process: the
 // cost of a commit on this disk.
 //
+// plain_program: the same without skein, in one thread that blocks on inotify and then claims.
+//
 // in_process: from the call of `publish` until the claim in another coroutine resumes, with the
 // commit that both share.
 //
@@ -24,6 +26,9 @@
 #include <asio/steady_timer.hpp>
 #include <asio/this_coro.hpp>
 #include <asio/use_awaitable.hpp>
+
+#include <sys/inotify.h>
+#include <unistd.h>
 
 #include <optional>
 #include <stdexcept>
@@ -66,6 +71,33 @@ asio::awaitable<void> receive_from_other(skein::database database, statement_tra
     note_wakes(shared, woken);
     shared.noticed_p50 = quantile(counted(noticed), 0.5);
     shared.noticed_p99 = quantile(counted(noticed), 0.99);
+}
+
+void receive_plainly(const std::string& path, const wake_setting& with, exchange& shared)
+{
+    create_tables(path);
+    plain_loop file(path, with.level);
+    file.publish(1); // opens the log
+    file.claim_and_ack_messages(1);
+    std::optional<steady::time_point> claimed;
+    file.committed = [&] { claimed = claimed.value_or(steady::now()); };
+    const int hints = inotify_init();
+    std::vector<double> woken;
+    for (int number = 1; number <= wakes; ++number) {
+        inotify_add_watch(hints, (path + "-wal").c_str(), IN_MODIFY | IN_ONESHOT);
+        shared.wanted.send();
+        for (inotify_event told{}; told.mask != IN_MODIFY;) {
+            if (read(hints, &told, sizeof told) < 0) {
+                throw std::runtime_error("inotify does not work");
+            }
+        }
+        const steady::time_point committed = time_of_commit(shared, number);
+        claimed.reset();
+        file.claim_and_ack_messages(1);
+        woken.push_back(milliseconds_between(committed, claimed.value()));
+    }
+    shared.wanted.send();
+    note_wakes(shared, woken);
 }
 
 asio::awaitable<void> publish_after(std::chrono::microseconds pause, skein::transport transport,
@@ -117,6 +149,16 @@ void another_process(benchmark::State& state, wake_setting with)
     });
 }
 
+void plain_program(benchmark::State& state, wake_setting with)
+{
+    run_wakes(state, [&](const std::string& path, exchange& shared) {
+        child publisher([&] { publish_when_wanted(path, with, shared); });
+        child receiver([&] { receive_plainly(path, with, shared); });
+        receiver.wait();
+        publisher.wait();
+    });
+}
+
 void in_process(benchmark::State& state, wake_setting with)
 {
     run_wakes(state, [&](const std::string& path, exchange& results) {
@@ -128,6 +170,7 @@ BENCHMARK_CAPTURE(another_process, full_timer, full_timer)->Apply(wake_settings)
 BENCHMARK_CAPTURE(another_process, full_hybrid, full_hybrid)->Apply(wake_settings);
 BENCHMARK_CAPTURE(another_process, normal_timer, normal_timer)->Apply(wake_settings);
 BENCHMARK_CAPTURE(another_process, normal_hybrid, normal_hybrid)->Apply(wake_settings);
+BENCHMARK_CAPTURE(plain_program, normal, normal_hybrid)->Apply(wake_settings);
 BENCHMARK_CAPTURE(in_process, full, full_timer)->Apply(wake_settings);
 BENCHMARK_CAPTURE(in_process, normal, normal_timer)->Apply(wake_settings);
 

@@ -64,6 +64,9 @@ void plain_loop::in_parts(std::size_t count, Work work)
         work(first, std::min(most, count - first));
     }
     file_.run("COMMIT");
+    if (committed) {
+        committed();
+    }
 }
 
 void plain_loop::enqueue(std::size_t count)

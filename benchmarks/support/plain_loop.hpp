@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,9 @@ public:
     void claim_and_ack_messages(std::size_t count);
     void publish_events(std::size_t count);
     void read_events(std::size_t count);
+
+    /// Called after each commit, if set.
+    std::function<void()> committed;
 
     /// JSON of 100 bytes.
     inline static const std::string payload = '"' + std::string(98, 'x') + '"';
