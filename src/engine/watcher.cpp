@@ -143,10 +143,7 @@ void watcher::look()
     } else if (pace_ == pace::fixed) {
         pause_ = quiet_looks_ == looks_until_idle ? 4 * interval_ : interval_;
     }
-    arm();
-    if (is_news) {
-        changed_();
-    }
+    tell(is_news);
 }
 
 /// The log has been written to.
@@ -167,9 +164,18 @@ void watcher::heed()
         go_on(is_news ? pace::trailing : pace::chasing);
         listen();
     }
-    arm();
+    tell(is_news);
+}
+
+/// The waiters come first: setting a timer takes long in a virtual machine, and it would ring in
+/// the middle of their claims. Once they are served, it may not be needed at all.
+void watcher::tell(bool is_news)
+{
     if (is_news) {
         changed_();
+    }
+    if (seen_) {
+        arm();
     }
 }
 

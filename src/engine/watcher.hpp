@@ -58,6 +58,7 @@ private:
     void listen();
     void look();
     void heed();
+    void tell(bool is_news);
     [[nodiscard]] bool has_changed();
     [[nodiscard]] bool is_burst();
     void go_on(pace wanted);
