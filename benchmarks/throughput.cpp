@@ -3,10 +3,9 @@
 // A run is long enough for the write-ahead log to fill and be used again, as in a service.
 //
 // `waking`, beside a database on its own thread: `sets`, but after each commit it wakes a thread
-// that does nothing, and spins until that has run. A library that resumes its callers cannot do
-// less.
+// that does nothing, and spins until that has run. With one caller, a library cannot do less.
 //
-// With SKEIN_SYNC_DELAY_MS, each sync takes so much longer, for skein and for the loops.
+// With SKEIN_SYNC_DELAY_MS, each fdatasync takes so much longer, for skein and for the loops.
 //
 // read: one consumer takes so many events a call, beside one SELECT for as many.
 
@@ -167,7 +166,8 @@ extern "C" int fdatasync(int descriptor)
 {
     static const char* const delay = std::getenv("SKEIN_SYNC_DELAY_MS");
     if (delay != nullptr) {
-        std::this_thread::sleep_for(std::chrono::duration<double, std::milli>(std::stod(delay)));
+        std::this_thread::sleep_for(
+            std::chrono::duration<double, std::milli>(std::strtod(delay, nullptr)));
     }
     return static_cast<int>(syscall(SYS_fdatasync, descriptor));
 }

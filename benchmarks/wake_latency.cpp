@@ -6,7 +6,8 @@
 // the part up to its BEGIN. their_commit_p50_ms is the whole transaction of the other process: the
 // cost of a commit on this disk.
 //
-// plain_program: the same without skein, in one thread that blocks on inotify and then claims.
+// plain_program: a lower bound without skein. One thread blocks on inotify, and claims as soon as
+// the other process says in shared memory that it has committed.
 //
 // in_process: from the call of `publish` until the claim in another coroutine resumes, with the
 // commit that both share.
@@ -84,7 +85,9 @@ void receive_plainly(const std::string& path, const wake_setting& with, exchange
     const int hints = inotify_init();
     std::vector<double> woken;
     for (int number = 1; number <= wakes; ++number) {
-        inotify_add_watch(hints, (path + "-wal").c_str(), IN_MODIFY | IN_ONESHOT);
+        if (inotify_add_watch(hints, (path + "-wal").c_str(), IN_MODIFY | IN_ONESHOT) < 0) {
+            throw std::runtime_error("inotify refuses the log");
+        }
         shared.wanted.send();
         for (inotify_event told{}; told.mask != IN_MODIFY;) {
             if (read(hints, &told, sizeof told) < 0) {

@@ -168,7 +168,7 @@ void watcher::heed()
 }
 
 /// The waiters come first: setting a timer takes long in a virtual machine, and it would ring in
-/// the middle of their claims. Once they are served, it may not be needed at all.
+/// the middle of their claims.
 void watcher::tell(bool is_news)
 {
     if (is_news) {
