@@ -33,6 +33,15 @@ void running_handlers::begin(const std::shared_ptr<handler_call>& call)
     if (call->is_abandoned) {
         return;
     }
+    // If a handler has blocked the thread, the call may have waited beyond its lease, and somebody
+    // else may have begun.
+    if (call->what->lease().has_lapsed(run_.engine().wall_now())) {
+        asio::post(run_.strand, [this, run = run_.shared_from_this(), call] {
+            call->reason = cancel_reason::stopping; // so that it is given back
+            note_end(*call, nullptr, {});
+        });
+        return;
+    }
     if (run_.settings.time_limit != no_limit) {
         asio::post(run_.strand, [this, run = run_.shared_from_this(), call] { set_limit(call); });
     }

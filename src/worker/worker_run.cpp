@@ -43,9 +43,7 @@ void worker_run::note_claimed(std::vector<std::shared_ptr<task>> claimed)
     }
     for (std::shared_ptr<task>& each : claimed) {
         hold(each);
-        // If a handler has blocked the thread, a claim may have waited here beyond its lease, and
-        // somebody else may have begun.
-        if (is_stopping_ || each->lease().has_lapsed(engine().wall_now())) {
+        if (is_stopping_) {
             give_back(std::move(each));
         } else {
             handlers_.start(std::move(each));

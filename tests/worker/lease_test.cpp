@@ -191,6 +191,28 @@ TEST_F(WorkerLease, ThatHasLapsedBeforeItsHandlerBeginsIsGivenBack)
     stop(run);
 }
 
+TEST_F(WorkerLease, ThatLapsesBehindAHandlerOfTheSameClaimIsGivenBack)
+{
+    for (int each = 0; each != 3; ++each) {
+        enqueue();
+    }
+    std::string begun;
+    const auto handler = [&](job& held) -> asio::awaitable<void> {
+        const auto retries = held.max_attempts() - held.attempt();
+        begun += std::to_string(held.id()) + " with " + std::to_string(retries) + " retries;";
+        if (held.id() == 1) {
+            db_.clock().advance(5s); // it blocks the thread
+            other_.sql("UPDATE _honker_live SET worker_id = 'another', attempts = 2,"
+                       " claim_expires_at = claim_expires_at + 1000 WHERE id = 2");
+        }
+        co_return;
+    };
+    auto run = start(handler, {.visibility = 1s});
+    EXPECT_EQ(begun, "1 with 2 retries;3 with 2 retries;");
+    EXPECT_EQ(value("SELECT id, worker_id FROM _honker_live"), "2|another");
+    stop(run);
+}
+
 TEST_F(WorkerLease, TellsThatTheJobIsAskedToStop)
 {
     auto run = start_waiting(2, {.visibility = 30s});
