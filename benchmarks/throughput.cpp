@@ -3,7 +3,7 @@
 // A run is long enough for the write-ahead log to fill and be used again, as in a service.
 //
 // `waking`, beside a database on its own thread: `sets`, but after each commit it wakes a thread
-// that does nothing, and spins until that has run. With one caller, a library cannot do less.
+// that does nothing, and spins until that has run. One caller whose thread sleeps costs as much.
 //
 // With SKEIN_SYNC_DELAY_MS, each fdatasync takes so much longer, for skein and for the loops.
 //

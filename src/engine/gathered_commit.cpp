@@ -1,11 +1,11 @@
 #include "engine/gathered_commit.hpp"
 
 #include "engine/opening.hpp"
+#include "sqlite/file_identity.hpp"
 
 #include <algorithm>
 #include <bit>
 #include <cstddef>
-#include <string_view>
 
 namespace skein::engine {
 
@@ -27,19 +27,11 @@ bool is_page_size(std::size_t size) noexcept
     return std::has_single_bit(size);
 }
 
-bool has_plain_layer(sqlite::connection connection)
-{
-    sqlite3_vfs* layer = nullptr;
-    sqlite3_file_control(connection.handle(), "main", SQLITE_FCNTL_VFS_POINTER,
-                         static_cast<void*>(&layer));
-    return layer != nullptr && std::string_view(layer->zName) == "unix";
-}
-
 } // namespace
 
 gathered_commit::gathered_commit(sqlite::connection connection)
     : connection_(connection), commit_(connection, "COMMIT"),
-      can_gather_(has_plain_layer(connection) && journal_of(connection) == "wal")
+      can_gather_(sqlite::layer_of(connection) == "unix" && journal_of(connection) == "wal")
 {
     held_.reserve(can_gather_ ? largest_piece : 0);
 }

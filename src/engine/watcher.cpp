@@ -26,10 +26,7 @@ constexpr int looks_until_idle = 1000;
 /// Newer versions of SQLite give a shared database in memory no name.
 bool can_be_shared(sqlite::connection connection)
 {
-    sqlite3_vfs* disk = nullptr;
-    sqlite3_file_control(connection.handle(), "main", SQLITE_FCNTL_VFS_POINTER,
-                         static_cast<void*>(&disk));
-    return !sqlite::database_file(connection).empty() || disk == sqlite3_vfs_find("memdb");
+    return !sqlite::database_file(connection).empty() || sqlite::layer_of(connection) == "memdb";
 }
 
 } // namespace

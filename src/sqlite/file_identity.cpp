@@ -66,6 +66,14 @@ std::string database_file(connection owner)
     return name == nullptr ? std::string() : std::string(name);
 }
 
+std::string_view layer_of(connection owner) noexcept
+{
+    sqlite3_vfs* layer = nullptr;
+    sqlite3_file_control(owner.handle(), "main", SQLITE_FCNTL_VFS_POINTER,
+                         static_cast<void*>(&layer));
+    return layer == nullptr ? "" : layer->zName;
+}
+
 std::string write_ahead_log_file(connection owner)
 {
     const std::string database = database_file(owner);

@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -40,6 +41,9 @@ private:
 
 /// SQLite's path of the database file, with symbolic links followed; empty if there is no file.
 [[nodiscard]] std::string database_file(connection owner);
+
+/// The name of the file system layer (VFS) under the database, such as `unix`.
+[[nodiscard]] std::string_view layer_of(connection owner) noexcept;
 
 /// SQLite's path of the write-ahead log, which need not exist.
 [[nodiscard]] std::string write_ahead_log_file(connection owner);

@@ -26,6 +26,8 @@ public:
 
     virtual void note_claimed(std::vector<std::shared_ptr<task>> claimed) = 0;
     virtual void note_handled(std::shared_ptr<task> what, handled&& came, cancel_reason why) = 0;
+    /// Returns a task unfinished, without counting the attempt. Call `note_change` afterwards.
+    virtual void give_back(std::shared_ptr<task> what) = 0;
     virtual void note_ended(const task& what, const verdict& how, task_end end) = 0;
     /// Its outcome may never be written: its lease then expires.
     virtual void note_given_up(const task& what) = 0;

@@ -37,8 +37,11 @@ void running_handlers::begin(const std::shared_ptr<handler_call>& call)
     // else may have begun.
     if (call->what->lease().has_lapsed(run_.engine().wall_now())) {
         asio::post(run_.strand, [this, run = run_.shared_from_this(), call] {
-            call->reason = cancel_reason::stopping; // so that it is given back
-            note_end(*call, nullptr, {});
+            if (!call->is_abandoned) {
+                calls_.erase(&call->what->lease());
+                run_.give_back(call->what);
+                run_.note_change();
+            }
         });
         return;
     }

@@ -36,6 +36,7 @@ public:
 private:
     void note_claimed(std::vector<std::shared_ptr<task>> claimed) override;
     void note_handled(std::shared_ptr<task> what, handled&& came, cancel_reason why) override;
+    void give_back(std::shared_ptr<task> what) override;
     void note_ended(const task& what, const verdict& how, task_end end) override;
     void note_given_up(const task& what) override;
     void note_final_failure(std::exception_ptr failure) override;
@@ -43,7 +44,6 @@ private:
 
     [[nodiscard]] std::shared_ptr<worker_run> self();
     void hold(const std::shared_ptr<task>& claimed);
-    void give_back(std::shared_ptr<task> what);
     void set_bell();
     void take_news();
     [[nodiscard]] verdict judge_call(handled& came, cancel_reason why);
