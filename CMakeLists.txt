@@ -8,13 +8,16 @@ project(
 )
 
 option(SKEIN_BUILD_EXTENSION "Build the loadable extension" ${PROJECT_IS_TOP_LEVEL})
-option(SKEIN_BUILD_POSTGRES "Build skein::postgres, which needs libpq" ${PROJECT_IS_TOP_LEVEL})
 option(SKEIN_INSTALL "Install the library, its headers and its packages" ${PROJECT_IS_TOP_LEVEL})
 option(SKEIN_DEBIAN_PACKAGES "Let cpack make Debian packages of what is installed" OFF)
+set(has_libpq OFF) # a project around skein may have found libpq for itself
 if(PROJECT_IS_TOP_LEVEL)
+    find_package(PostgreSQL QUIET)
     find_package(CLI11 QUIET)
     find_package(restinio QUIET)
+    set(has_libpq ${PostgreSQL_FOUND})
 endif()
+option(SKEIN_BUILD_POSTGRES "Build skein::postgres, which needs libpq" ${has_libpq})
 option(SKEIN_BUILD_COMMAND "Build the program skein, which needs CLI11" ${CLI11_FOUND})
 option(SKEIN_BUILD_WEB "Build skein::web, which needs RESTinio" ${restinio_FOUND})
 
@@ -155,6 +158,7 @@ if(PROJECT_IS_TOP_LEVEL)
     target_include_directories(skein_internals INTERFACE src)
     target_link_libraries(skein_internals PUBLIC skein_interface)
 
+    include(cmake/suites.cmake)
     if(SKEIN_BUILD_TESTS)
         enable_testing()
         add_subdirectory(tests)

@@ -1,9 +1,3 @@
-find_package(GTest QUIET)
-if(NOT GTest_FOUND OR NOT TARGET GTest::gmock)
-    message(
-        FATAL_ERROR "GoogleTest was not found. Debian: apt-get install libgtest-dev libgmock-dev"
-    )
-endif()
 include(GoogleTest)
 
 # Each source pays some seconds for the templates of Asio and GoogleTest.
@@ -14,6 +8,25 @@ set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
     add_link_options($<$<CXX_COMPILER_ID:GNU>:-Wno-error>)
 endif()
+
+# skein_test_program(<program> <sources> [<libraries>...])
+#
+# A program that tests start in processes of its own; support/paths.hpp has its path.
+function(skein_test_program program sources)
+    add_executable(${program} ${sources})
+    target_include_directories(
+        ${program} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}
+    )
+    target_compile_features(${program} PRIVATE cxx_std_20)
+    target_link_libraries(${program} PRIVATE ${ARGN})
+    set_target_properties(${program} PROPERTIES CXX_EXTENSIONS OFF)
+endfunction()
+
+# Counts the instructions of some operations, and so keeps the optimization of the preset.
+skein_test_program(instructions ${PROJECT_SOURCE_DIR}/benchmarks/instructions.cpp skein::skein)
+target_include_directories(instructions PRIVATE ${PROJECT_SOURCE_DIR}/benchmarks)
+
+skein_compile_quickly()
 
 # What the suites share, and the headers that nearly all of them include, compiled once. Each suite
 # chooses how it links skein.
@@ -37,33 +50,22 @@ file(
     INPUT ${CMAKE_CURRENT_SOURCE_DIR}/support/paths.hpp.in
 )
 
-# skein_test_program(<program> <sources> [<libraries>...])
-#
-# A program that tests start in processes of its own; support/paths.hpp has its path.
-function(skein_test_program program sources)
-    add_executable(${program} ${sources})
-    target_include_directories(
-        ${program} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}
-    )
-    target_compile_features(${program} PRIVATE cxx_std_20)
-    target_link_libraries(${program} PRIVATE ${ARGN})
-    set_target_properties(${program} PROPERTIES CXX_EXTENSIONS OFF)
-endfunction()
-
 skein_test_program(other_process support/other_process_main.cpp SQLite::SQLite3)
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/process/*.cpp)
-skein_test_program(skein_process "${sources}" skein::postgres PostgreSQL::PostgreSQL)
-skein_test_program(crash_service crash/service_main.cpp skein::postgres PostgreSQL::PostgreSQL)
+file(GLOB sources CONFIGURE_DEPENDS process/*.cpp process/file/*.cpp)
+skein_test_program(skein_process "${sources}" skein::skein)
 
 set(sanitized FALSE)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
     set(sanitized TRUE)
 endif()
 
+# These may also include files of src/; this one links only the module that SQLite loads.
+set(suites_with_internals queue_liveness runtime_internals sqlite store)
+set(suites_without_library extension)
+
 # skein_suite(<folder>)
 #
-# One executable, <folder>_tests, from the sources of the folder except programs (…_main.cpp). ctest
-# calls its tests <folder>.<fixture>.<test>, and the folder is their label.
+# One executable, <folder>_tests, from the sources of the folder except programs (…_main.cpp).
 function(skein_suite folder)
     set(target ${folder}_tests)
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cpp)
@@ -78,6 +80,10 @@ function(skein_suite folder)
     elseif(NOT folder IN_LIST suites_without_library)
         target_link_libraries(${target} PRIVATE skein::skein)
     endif()
+    if(TARGET skein::postgres AND folder IN_LIST suites_with_postgres)
+        target_link_libraries(${target} PRIVATE skein::postgres PostgreSQL::PostgreSQL)
+        target_compile_definitions(${target} PRIVATE SKEIN_TESTS_HAVE_POSTGRES)
+    endif()
     target_precompile_headers(${target} REUSE_FROM skein_test_support)
     set_target_properties(
         ${target}
@@ -85,57 +91,54 @@ function(skein_suite folder)
             CXX_EXTENSIONS OFF
             CROSSCOMPILING_EMULATOR ${CMAKE_CURRENT_SOURCE_DIR}/support/run_tests
     )
-    set(fixtures "")
-    if(folder IN_LIST suites_with_postgres)
-        target_link_libraries(${target} PRIVATE skein::postgres PostgreSQL::PostgreSQL)
-        set(fixtures FIXTURES_REQUIRED postgres_server)
+endfunction()
+
+# skein_register(<folder> [EXTENDED] [NEEDS <tools>...] [ONLY <patterns>...])
+#
+# Makes the tests of a suite known to ctest, as <folder>.<fixture>.<test>: those that match one of
+# GoogleTest's patterns or, without ONLY, all that no earlier call for the folder has taken.
+function(skein_register folder)
+    cmake_parse_arguments(PARSE_ARGV 1 tests EXTENDED "" "NEEDS;ONLY")
+    list(JOIN tests_ONLY ":" filter)
+    if(filter)
+        set(taken_from_${folder} "${taken_from_${folder}}:${filter}" PARENT_SCOPE)
+    else()
+        set(filter "*-${taken_from_${folder}}")
     endif()
-    if(sanitized)
-        skein_suite_in_parts(${folder} "${fixtures}")
-        return()
+    skein_test_properties(properties ${folder} ${tests_EXTENDED} ${tests_NEEDS})
+    if(NOT sanitized)
+        gtest_discover_tests(
+            ${folder}_tests
+            TEST_PREFIX ${folder}.
+            TEST_FILTER ${filter}
+            DISCOVERY_MODE PRE_TEST
+            DISCOVERY_TIMEOUT 60
+            PROPERTIES TIMEOUT 300 ${properties}
+        )
+    elseif(NOT tests_ONLY)
+        skein_register_in_parts(${folder} ${properties})
     endif()
-    gtest_discover_tests(
-        ${target}
-        TEST_PREFIX ${folder}.
-        DISCOVERY_MODE PRE_TEST
-        DISCOVERY_TIMEOUT 60
-        PROPERTIES LABELS ${folder} TIMEOUT 300 ${fixtures}
-    )
 endfunction()
 
 # Under a sanitizer, the start of a process takes longer than most tests. So each process runs a
-# quarter of a suite there.
-function(skein_suite_in_parts folder fixtures)
+# quarter of a whole suite there.
+function(skein_register_in_parts folder)
+    if(folder IN_LIST suites_with_postgres)
+        list(APPEND ARGN FIXTURES_REQUIRED postgres_server)
+    endif()
     foreach(part RANGE 3)
         add_test(NAME ${folder}.part_${part} COMMAND ${folder}_tests)
         set_tests_properties(
             ${folder}.part_${part}
             PROPERTIES
-                LABELS ${folder}
                 TIMEOUT 1200
                 ENVIRONMENT "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${part}"
-                ${fixtures}
+                ${ARGN}
         )
     endforeach()
 endfunction()
 
-# A server for all tests that need one.
-set(server ${CMAKE_CURRENT_BINARY_DIR}/postgres_server)
-add_test(NAME postgres_server.start COMMAND postgres_server start ${server})
-add_test(NAME postgres_server.stop COMMAND postgres_server stop ${server})
-set_tests_properties(
-    postgres_server.start postgres_server.stop
-    PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
-)
-set_tests_properties(postgres_server.start PROPERTIES FIXTURES_SETUP postgres_server)
-set_tests_properties(postgres_server.stop PROPERTIES FIXTURES_CLEANUP postgres_server)
-
-# These may also include files of src/; this one links only the module that SQLite loads.
-set(suites_with_internals queue_liveness runtime_internals sqlite store)
-set(suites_without_library extension)
-set(suites_with_postgres command conformance crash faults memory model postgres stress)
-
-# Each folder with tests in it is a suite.
+# Each folder with tests in it is a suite. The extended ones take long, and need skein::postgres.
 file(
     GLOB suites
     RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
@@ -143,104 +146,93 @@ file(
 )
 list(TRANSFORM suites REPLACE "/.*" "")
 list(REMOVE_DUPLICATES suites)
+set(extended_suites crash faults memory model postgres)
+set(suites_with_postgres ${extended_suites} command conformance stress)
+if(NOT TARGET skein::postgres)
+    list(REMOVE_ITEM suites ${extended_suites})
+endif()
+if(NOT TARGET skein_command)
+    list(REMOVE_ITEM suites command crash)
+endif()
 foreach(suite IN LISTS suites)
     skein_suite(${suite})
 endforeach()
 
-target_link_libraries(command_tests PRIVATE util) # for pseudo-terminals
-add_dependencies(command_tests skein_command)
-add_dependencies(crash_tests crash_service skein_command)
 target_sources(queue_liveness_tests PRIVATE store/keyed_jobs_model.cpp)
 
-# With -Og, g++ 12 wrongly reports a std::stop_source as uninitialized.
-set_source_files_properties(
-    worker/every_run_test.cpp process/worker_verbs.cpp worker/stop_test.cpp
-    PROPERTIES
-        COMPILE_OPTIONS $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-Wno-maybe-uninitialized>
-)
-
-# A program whose only SQLite is the one linked into it.
-find_library(SKEIN_STATIC_SQLITE libsqlite3.a)
-if(NOT SKEIN_STATIC_SQLITE)
-    message(FATAL_ERROR "libsqlite3.a was not found. Debian: apt-get install libsqlite3-dev")
-endif()
-skein_test_program(
-    private_sqlite_process support/other_process_main.cpp ${SKEIN_STATIC_SQLITE} ${CMAKE_DL_LIBS} m
-)
 skein_test_program(skein_unloaded_watcher extension/unloaded_watcher_main.cpp ${CMAKE_DL_LIBS})
-add_dependencies(extension_tests skein_extension private_sqlite_process skein_unloaded_watcher)
+add_dependencies(extension_tests skein_extension skein_unloaded_watcher)
+if(skein_has_static_sqlite) # a program whose only SQLite is the one linked into it
+    skein_test_program(
+        private_sqlite_process support/other_process_main.cpp
+        ${SKEIN_STATIC_SQLITE} ${CMAKE_DL_LIBS} m
+    )
+    add_dependencies(extension_tests private_sqlite_process)
+endif()
+skein_register(extension NEEDS static_sqlite ONLY *WithASQLiteOfItsOwn)
+
+skein_register(store EXTENDED ONLY FromManySeeds/*)
+
+if(TARGET command_tests)
+    target_link_libraries(command_tests PRIVATE util) # for pseudo-terminals
+    add_dependencies(command_tests skein_command)
+    set(needs_of_command sqlite3)
+    skein_register(command EXTENDED NEEDS fish ONLY *InFish)
+    skein_register(command EXTENDED NEEDS zsh ONLY *InZsh)
+    skein_register(command EXTENDED NEEDS libpq postgres ONLY *OnPostgres*)
+endif()
+if(TARGET crash_tests)
+    skein_test_program(crash_service crash/service_main.cpp skein::postgres PostgreSQL::PostgreSQL)
+    add_dependencies(crash_tests crash_service skein_command)
+endif()
+
+if(TARGET skein::postgres)
+    file(GLOB sources CONFIGURE_DEPENDS process/*.cpp process/postgres/*.cpp)
+    skein_test_program(skein_postgres_process "${sources}" skein::postgres PostgreSQL::PostgreSQL)
+    add_dependencies(postgres_tests skein_postgres_process)
+
+    skein_register(conformance EXTENDED NEEDS postgres ONLY */Postgres*)
+    skein_register(stress EXTENDED NEEDS postgres ONLY *OnAServer*)
+    skein_register(postgres EXTENDED NEEDS postgres pgbouncer ONLY PostgresPooler.*)
+    skein_register(faults EXTENDED NEEDS postgres faketime ONLY WildClock.*)
+endif()
+
+foreach(suite IN LISTS suites)
+    if(suite IN_LIST extended_suites)
+        skein_register(${suite} EXTENDED NEEDS postgres)
+    else()
+        skein_register(${suite} NEEDS ${needs_of_${suite}})
+    endif()
+endforeach()
+
+# A server for all tests that need one.
+if(skein_has_postgres)
+    foreach(step start stop)
+        add_test(
+            NAME postgres_server.${step}
+            COMMAND postgres_server ${step} ${CMAKE_CURRENT_BINARY_DIR}/postgres_server
+            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+        )
+    endforeach()
+    set_tests_properties(
+        postgres_server.start PROPERTIES LABELS server.extended FIXTURES_SETUP postgres_server
+    )
+    set_tests_properties(
+        postgres_server.stop PROPERTIES LABELS server.extended FIXTURES_CLEANUP postgres_server
+    )
+endif()
 
 if(SKEIN_BUILD_FUZZERS)
     include(fuzz/fuzzers.cmake)
 endif()
-
-# Checks that run none of skein's code: under a sanitizer they would find the same again.
-if(NOT sanitized)
-    include(refusals/refusals.cmake)
-
-    # What each folder of src/ may include, and a test that the check finds violations.
-    set(layers ${CMAKE_CURRENT_SOURCE_DIR}/layers)
-    add_test(NAME layers COMMAND ${CMAKE_COMMAND} -DTREE=${PROJECT_SOURCE_DIR} -P ${layers}.cmake)
-    add_test(NAME layers.self_test COMMAND ${CMAKE_COMMAND} -P ${layers}_test.cmake)
-
-    add_test(NAME test_names COMMAND test_names.py ${CMAKE_CTEST_COMMAND} ${PROJECT_BINARY_DIR})
-    add_test(NAME readme COMMAND readme.py ${PROJECT_SOURCE_DIR})
-    add_test(NAME plain_english COMMAND plain_english.py ${PROJECT_SOURCE_DIR})
-    add_test(NAME surface COMMAND ${PROJECT_SOURCE_DIR}/cmake/surface)
-    add_test(NAME docs COMMAND ${PROJECT_SOURCE_DIR}/cmake/dev docs)
-    set_tests_properties(
-        test_names readme plain_english PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
-    )
-endif()
-
-# What six operations cost, in instructions: a change of more than 5 % must be meant.
-skein_test_program(
-    instructions ${PROJECT_SOURCE_DIR}/benchmarks/instructions.cpp skein::skein
-)
-target_include_directories(instructions PRIVATE ${PROJECT_SOURCE_DIR}/benchmarks)
-cmake_path(GET PROJECT_BINARY_DIR FILENAME preset)
-if(preset MATCHES "^(dev|release)$") # only these have a record
-    add_test(NAME instructions COMMAND ${PROJECT_SOURCE_DIR}/benchmarks/instructions ${preset})
-    set_tests_properties(instructions PROPERTIES TIMEOUT 600)
-endif()
-
-# Each public header compiles alone.
-if(NOT sanitized)
-    add_test(
-        NAME headers
-        COMMAND
-            ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --parallel 2
-            --target all_verify_interface_header_sets
-    )
-    set_tests_properties(headers PROPERTIES TIMEOUT 600 PROCESSORS 2)
-endif()
-
-# What a shared skein exports. Where skein is static, its objects are linked into a shared library
-# for this test alone. Sanitizers add symbols of their own.
-if(NOT sanitized)
-    set(shared_skein skein)
-    if(skein_type STREQUAL STATIC_LIBRARY)
-        set(shared_skein shared_skein)
-        add_library(shared_skein SHARED EXCLUDE_FROM_ALL $<TARGET_OBJECTS:skein>)
-        target_link_libraries(shared_skein PRIVATE skein_interface)
-        target_link_options(shared_skein PRIVATE $<TARGET_PROPERTY:skein,LINK_OPTIONS>)
-        set_target_properties(shared_skein PROPERTIES LINKER_LANGUAGE CXX)
-    endif()
-    add_test(
-        NAME exports
-        COMMAND
-            ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -DTARGET=${shared_skein}
-            -DLIBRARY=$<TARGET_FILE:${shared_skein}> -DNM=${CMAKE_NM}
-            -P ${CMAKE_CURRENT_SOURCE_DIR}/exports.cmake
-    )
-    # Both build in the tree in which they run.
-    set_tests_properties(headers exports PROPERTIES RESOURCE_LOCK build_tree)
-endif()
-
-if(TARGET skein_web)
+if(TARGET skein_web AND TARGET skein_command)
     add_subdirectory(web)
 endif()
-if(NOT sanitized)
-    include(consumer.cmake)
-endif()
 add_subdirectory(extension/hosts)
+
+# These run none of skein's code, or build it again: under a sanitizer they would add nothing.
+if(NOT sanitized)
+    include(checks.cmake)
+    include(consumer.cmake)
+    include(refusals/refusals.cmake)
+endif()

@@ -8,19 +8,9 @@
 
 #include <exception>
 #include <iostream>
+#include <stdexcept>
 
 namespace package_log {
-namespace {
-
-std::variant<skein::database, skein::postgres::database> open(const std::string& where)
-{
-    if (where.starts_with("postgres") || where.find('=') != std::string::npos) {
-        return skein::postgres::database(where, {.schema = "package_log"});
-    }
-    return skein::database(where);
-}
-
-} // namespace
 
 sql sql_on(const SQLite::Database& file)
 {
@@ -40,6 +30,7 @@ sql sql_on(const SQLite::Database& file)
     };
 }
 
+#ifdef PACKAGE_LOG_HAS_POSTGRES
 sql sql_on(skein::postgres::transaction& tx)
 {
     return [&tx](const std::string& text, const std::vector<std::string>& values) {
@@ -54,48 +45,62 @@ sql sql_on(skein::postgres::transaction& tx)
         return rows;
     };
 }
+#endif
 
-storage::storage(const std::string& where) : db_(open(where)) {}
+storage::storage(const std::string& where)
+{
+    if (!where.starts_with("postgres") && where.find('=') == std::string::npos) {
+        file_.emplace(where);
+        return;
+    }
+#ifdef PACKAGE_LOG_HAS_POSTGRES
+    server_.emplace(where, skein::postgres::database_options{.schema = "package_log"});
+#else
+    throw std::runtime_error("this program was built without PostgreSQL");
+#endif
+}
 
 skein::transport storage::transport() const
 {
-    return std::visit([](const auto& db) { return db.transport(queue_options); }, db_);
+#ifdef PACKAGE_LOG_HAS_POSTGRES
+    if (server_) {
+        return server_->transport(queue_options);
+    }
+#endif
+    return file_->transport(queue_options);
 }
 
 asio::awaitable<void> storage::close() const
 {
-    return std::visit([](const auto& db) { return db.close(); }, db_);
+#ifdef PACKAGE_LOG_HAS_POSTGRES
+    if (server_) {
+        return server_->close();
+    }
+#endif
+    return file_->close();
 }
 
-scratch_schema::scratch_schema(const storage& where)
-    : server_(std::get_if<skein::postgres::database>(&where.db_))
+scratch_schema::scratch_schema(storage where) : where_(std::move(where))
 {
-    if (server_ != nullptr) {
-        remove(); // a killed demo has left it
-        const auto create = [](skein::postgres::transaction& tx) {
-            tx.execute("CREATE SCHEMA package_log");
-        };
-        skein::sync_wait(server_->transaction(create));
-    }
+    execute("DROP SCHEMA IF EXISTS package_log CASCADE"); // a killed demo has left it
+    execute("CREATE SCHEMA package_log");
 }
 
 scratch_schema::~scratch_schema()
 {
     try {
-        if (server_ != nullptr) {
-            remove();
-        }
+        execute("DROP SCHEMA IF EXISTS package_log CASCADE");
     } catch (const std::exception& failure) {
         std::cerr << "package_log: its schema remains on the server: " << failure.what() << '\n';
     }
 }
 
-void scratch_schema::remove() const
+void scratch_schema::execute(const std::string& statement) const
 {
-    const auto drop = [](skein::postgres::transaction& tx) {
-        tx.execute("DROP SCHEMA IF EXISTS package_log CASCADE");
-    };
-    skein::sync_wait(server_->transaction(drop));
+    if (where_.is_server()) {
+        const auto work = [&](skein::transaction& /*tx*/, const sql& run) { run(statement, {}); };
+        skein::sync_wait(where_.transaction(work));
+    }
 }
 
 } // namespace package_log

@@ -1,5 +1,4 @@
 # The program `skein`: everything that it does goes through the public headers.
-skein_find_package(CLI11 2.1 libcli11-dev)
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 if(NOT TARGET skein_web)

@@ -1,5 +1,3 @@
-skein_find_package(PostgreSQL "" libpq-dev)
-
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 add_library(skein_postgres ${sources})
 add_library(skein::postgres ALIAS skein_postgres)

@@ -1,8 +1,5 @@
 #include "command/shell.hpp"
 #include "command/terminal.hpp"
-#include "support/postgres_server.hpp"
-
-#include <unistd.h>
 
 namespace {
 
@@ -181,29 +178,6 @@ TEST_F(CommandInspection, ListsAndFreesGroups)
     output_of("sqlite3 app.db \"DELETE FROM harel_transport_groups; "
               "INSERT INTO harel_transport_groups (group_id) VALUES ('ghost')\"");
     EXPECT_EQ(output_of("skein group repair"), "3 repaired\n");
-}
-
-TEST_F(CommandInspection, IsTheSameOnAServer)
-{
-    const std::string server = skein::support::postgres_connection();
-    const std::string schema = "inspected_" + std::to_string(::getpid());
-    output_of("psql -q '" + server + "' -c 'CREATE SCHEMA IF NOT EXISTS " + schema + "'");
-    database_ = server + " options=-csearch_path=" + schema;
-    output_of(
-        "skein enqueue mail 1; skein publish ann 2; skein stream publish orders 3; skein notify "
-        "news 4");
-    EXPECT_THAT(output_of("skein ls"),
-                AllOf(HasSubstr("queue      mail        1  1 waiting"),
-                      HasSubstr("transport  harel       1  1 group, 1 waiting\n"),
-                      HasSubstr("stream     orders         offsets 1 to 1\n"),
-                      HasSubstr("channel    news        1  \n")));
-    EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein lock ls"),
-                HasSubstr("held by me#"));
-    EXPECT_EQ(output_of("skein check"), "all is well\n");
-    EXPECT_THAT(output_of("skein throughput on; skein enqueue mail 5; skein stats --json"),
-                HasSubstr(",\"enqueued\":1,\"ended\":0}"));
-    EXPECT_EQ(output_of("skein prune --read-events --yes"), "nothing to remove\n");
-    EXPECT_EQ(run("skein backup copy.db").code, 2);
 }
 
 } // namespace

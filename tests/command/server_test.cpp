@@ -5,6 +5,7 @@ namespace {
 
 using skein::support::child_process;
 using skein::support::script_end;
+using ::testing::AllOf;
 using ::testing::HasSubstr;
 
 /// The same commands on a schema of the test's own.
@@ -110,6 +111,25 @@ TEST_F(CommandOnPostgres, ReportAServerThatCannotBeReachedAsWorthAnotherTry)
     const script_end end = run("skein --db 'host=/nowhere dbname=app' --timeout 10ms enqueue q 1");
     EXPECT_EQ(end.code, 75);
     EXPECT_THAT(end.text, HasSubstr("/nowhere"));
+}
+
+TEST_F(CommandOnPostgres, InspectTheSame)
+{
+    output_of(
+        "skein enqueue mail 1; skein publish ann 2; skein stream publish orders 3; skein notify "
+        "news 4");
+    EXPECT_THAT(output_of("skein ls"),
+                AllOf(HasSubstr("queue      mail        1  1 waiting"),
+                      HasSubstr("transport  harel       1  1 group, 1 waiting\n"),
+                      HasSubstr("stream     orders         offsets 1 to 1\n"),
+                      HasSubstr("channel    news        1  \n")));
+    EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein lock ls"),
+                HasSubstr("held by me#"));
+    EXPECT_EQ(output_of("skein check"), "all is well\n");
+    EXPECT_THAT(output_of("skein throughput on; skein enqueue mail 5; skein stats --json"),
+                HasSubstr(",\"enqueued\":1,\"ended\":0}"));
+    EXPECT_EQ(output_of("skein prune --read-events --yes"), "nothing to remove\n");
+    EXPECT_EQ(run("skein backup copy.db").code, 2);
 }
 
 } // namespace

@@ -51,6 +51,9 @@ struct memory_engine {
     std::optional<testing::memory_engine> made;
 };
 
+struct postgres_engine;
+
+#ifdef SKEIN_TESTS_HAVE_POSTGRES
 /// A PostgreSQL database, in a schema of its own.
 struct postgres_engine {
     /// Counts what the server has answered.
@@ -96,6 +99,10 @@ using engines = ::testing::Types<file_engine, memory_engine, postgres_engine>;
 
 /// Those that also have locks, rate limits and schedules.
 using lasting_engines = ::testing::Types<file_engine, postgres_engine>;
+#else
+using engines = ::testing::Types<file_engine, memory_engine>;
+using lasting_engines = ::testing::Types<file_engine>;
+#endif
 
 struct engine_names {
     template <class Engine>

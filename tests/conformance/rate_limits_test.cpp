@@ -319,9 +319,11 @@ struct counting {
     static constexpr bool is_paced = IsPaced;
 };
 
-using limited_engines = ::testing::Types<
-    counting<conformance::file_engine, false>, counting<conformance::file_engine, true>,
-    counting<conformance::postgres_engine, false>, counting<conformance::postgres_engine, true>>;
+template <class... Engines>
+::testing::Types<counting<Engines, false>..., counting<Engines, true>...>
+    both_ways(::testing::Types<Engines...>);
+
+using limited_engines = decltype(both_ways(conformance::lasting_engines()));
 
 struct limited_engine_names {
     template <class Counting>

@@ -1,4 +1,5 @@
 #include "conformance/queue_suite.hpp"
+#include "support/refusal.hpp"
 #include "worker/gate.hpp"
 
 #include <skein/json.hpp>
@@ -218,6 +219,17 @@ TYPED_TEST(Worker, DrainsWhatIsDue)
     EXPECT_EQ(this->run(skein::testing::drain(this->queue_, handler)).finished, 1U);
     this->advance(5s);
     EXPECT_EQ(this->run(skein::testing::drain(this->queue_, handler)).finished, 1U);
+}
+
+TEST(MemoryEngine, RefusesAnObserverThatItWouldNeverCall)
+{
+    struct silent final : observer {};
+    asio::io_context context;
+    const database_options observed{.observer = std::make_shared<silent>()};
+    const auto make = [&] {
+        const skein::testing::memory_engine made(context.get_executor(), observed);
+    };
+    EXPECT_THAT(support::refusal_of(make), ::testing::HasSubstr("observer: "));
 }
 
 } // namespace

@@ -34,9 +34,12 @@ public:
 
 private:
     using socket = asio::generic::stream_protocol::socket;
+    class conversation;
+    enum class sender { client, server };
 
     asio::awaitable<void> accept();
-    asio::awaitable<void> pass(std::shared_ptr<socket> from, std::shared_ptr<socket> to);
+    asio::awaitable<void> pass(std::shared_ptr<socket> from, std::shared_ptr<socket> to,
+                               sender side, std::shared_ptr<conversation> messages);
     asio::awaitable<bool> send(std::string packet, std::shared_ptr<socket> to);
 
     const network_fault fault_;

@@ -74,8 +74,11 @@ TEST_P(FaultyNetwork, StopsNoWorker)
         worker.start([&](std::stop_token stop) {
             return skein::run(db.queue(name), handler, options, stop);
         });
-        const std::int64_t id = sync_wait(db_.queue(name).enqueue("1", {.max_attempts = 99})).id;
-        EXPECT_EQ(sync_wait(db_.results().wait(id)).state, skein::job_state::finished);
+        // The second job needs a second claim, whose answer can be repeated.
+        for (const char* const payload : {"1", "2"}) {
+            const auto added = sync_wait(db_.queue(name).enqueue(payload, {.max_attempts = 99}));
+            EXPECT_EQ(sync_wait(db_.results().wait(added.id)).state, skein::job_state::finished);
+        }
         worker.request_stop();
         sync_wait(worker.join());
     });

@@ -111,7 +111,7 @@ protected:
 
     [[nodiscard]] child start(int second) const
     {
-        return support::start_process("schedule.serve_on_server", support::postgres_connection(),
+        return support::start_process("postgres.serve_schedules", support::postgres_connection(),
                                       {schema_, std::to_string(second)});
     }
 

@@ -4,7 +4,8 @@
 //     skein_process <verb> <database> [<more>...]
 //
 // It prints what it does line by line, and ends by itself or is killed. See
-// support/skein_process.hpp.
+// support/skein_process.hpp. With the verbs of postgres/ in place of those of file/, it is
+// skein_postgres_process.
 
 #include "process/verbs.hpp"
 
@@ -35,21 +36,6 @@ void rethrow(std::exception_ptr failure)
         std::rethrow_exception(failure);
     }
 }
-
-namespace {
-
-verbs all_verbs()
-{
-    verbs all;
-    for (const auto& family :
-         {lock_verbs, maintenance_verbs, postgres_verbs, postgres_stream_verbs, queue_verbs,
-          schedule_verbs, stream_verbs, transport_verbs, worker_verbs}) {
-        all.merge(family());
-    }
-    return all;
-}
-
-} // namespace
 
 } // namespace skein::process
 

@@ -19,9 +19,10 @@ using arguments = std::vector<std::string>;
 /// The program's verbs, by name.
 using verbs = std::map<std::string, asio::awaitable<void> (*)(arguments)>;
 
+verbs all_verbs();
+
 verbs lock_verbs();
 verbs maintenance_verbs();
-verbs postgres_verbs();
 verbs postgres_stream_verbs();
 verbs queue_verbs();
 verbs schedule_verbs();

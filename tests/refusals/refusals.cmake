@@ -4,23 +4,23 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CXX_COMPILER_VERSION VERSIO
     return()
 endif()
 
-add_library(refusals OBJECT EXCLUDE_FROM_ALL refusals/refusals.cpp)
-target_link_libraries(refusals PRIVATE skein::skein)
+file(
+    GENERATE
+    OUTPUT refusals.flags
+    CONTENT "\"-I$<JOIN:$<TARGET_PROPERTY:skein_interface,INTERFACE_INCLUDE_DIRECTORIES>,\" \"-I>\"
+        -D$<JOIN:$<TARGET_PROPERTY:skein_interface,INTERFACE_COMPILE_DEFINITIONS>, -D>"
+)
 
 function(refusal name definition message)
-    add_test(
-        NAME refusals.${name}
+    skein_test(
+        refusals.${name} EXTENDED
         COMMAND
-            ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only ${definition}
-            "-I$<JOIN:$<TARGET_PROPERTY:refusals,INCLUDE_DIRECTORIES>,;-I>"
-            "-D$<JOIN:$<TARGET_PROPERTY:refusals,COMPILE_DEFINITIONS>,;-D>"
+            ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only ${definition} @refusals.flags
             ${CMAKE_CURRENT_SOURCE_DIR}/refusals/refusals.cpp
-        COMMAND_EXPAND_LISTS
     )
     if(message)
         set_tests_properties(refusals.${name} PROPERTIES PASS_REGULAR_EXPRESSION "${message}")
     endif()
-    set_tests_properties(refusals.${name} PROPERTIES LABELS "api" TIMEOUT 120)
 endfunction()
 
 refusal(nothing_of_what_is_named "" "")

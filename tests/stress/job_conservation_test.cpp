@@ -161,12 +161,14 @@ TEST_F(JobConservation, HoldsWhenClaimsRaceWithTimersOnManyThreads)
     race_on_many_threads(skein::database(directory_ / "test.db", quick()));
 }
 
+#ifdef SKEIN_TESTS_HAVE_POSTGRES
 TEST_F(JobConservation, HoldsOnAServerWhenClaimsRaceWithTimersOnManyThreads)
 {
     race_on_many_threads(skein::postgres::database(
         skein::support::postgres_connection(),
         {.schema = skein::support::new_schema_name(), .durability = skein::durability::off}));
 }
+#endif
 
 TEST_F(JobConservation, HoldsWhenAClaimAsksTwoFiles)
 {

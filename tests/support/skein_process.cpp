@@ -13,7 +13,8 @@ child start_process(const std::string& verb, const std::filesystem::path& databa
 {
     std::vector<std::string> arguments{verb, database.string()};
     arguments.insert(arguments.end(), more.begin(), more.end());
-    return std::make_unique<child_process>(paths::skein_process, arguments);
+    return std::make_unique<child_process>(
+        verb.starts_with("postgres.") ? paths::postgres_process : paths::skein_process, arguments);
 }
 
 std::vector<std::string> rest_of(child_process& process)

@@ -1,55 +1,11 @@
 # Tests the loadable extension in the programs that load it, each beside a program that uses the C++
 # interface.
 
-function(skein_find_host variable program debian_package)
-    find_program(${variable} NAMES ${program} ${ARGN})
-    if(NOT ${variable})
-        message(FATAL_ERROR "${program} was not found. Debian: apt-get install ${debian_package}")
-    endif()
-endfunction()
-
-# Not every build of Python can load extensions.
-function(skein_can_load_extensions result candidate)
-    execute_process(
-        COMMAND
-            ${candidate} -c
-            "import sqlite3; sqlite3.connect(':memory:').enable_load_extension(True)"
-        RESULT_VARIABLE status
-        OUTPUT_QUIET
-        ERROR_QUIET
-    )
-    if(NOT status EQUAL 0)
-        set(${result} FALSE PARENT_SCOPE)
-    endif()
-endfunction()
-
-skein_find_host(SKEIN_SQLITE_SHELL sqlite3 sqlite3)
-find_program(SKEIN_NM NAMES ${CMAKE_NM} nm)
-if(NOT SKEIN_NM)
-    message(FATAL_ERROR "nm was not found. Debian: apt-get install binutils")
-endif()
-find_program(
-    SKEIN_PYTHON
-    NAMES python3
-    HINTS /usr/bin
-    VALIDATOR skein_can_load_extensions
-)
-if(NOT SKEIN_PYTHON)
-    message(
-        FATAL_ERROR
-        "No python3 was found whose sqlite3 can load extensions. Debian: apt-get install python3"
-    )
-endif()
-skein_find_host(SKEIN_RUBY ruby "ruby ruby-sqlite3")
-execute_process(COMMAND ${SKEIN_RUBY} -e "require 'sqlite3'" RESULT_VARIABLE status ERROR_QUIET)
-if(NOT status EQUAL 0)
-    message(FATAL_ERROR "Ruby has no sqlite3. Debian: apt-get install ruby-sqlite3")
-endif()
-
 add_executable(skein_interop ../interop_main.cpp)
 target_include_directories(skein_interop PRIVATE ../..)
 target_link_libraries(skein_interop PRIVATE skein::skein)
 set_target_properties(skein_interop PROPERTIES CXX_EXTENSIONS OFF)
+add_dependencies(extension_tests skein_interop)
 
 # A sanitizer must be in a process from its start, which a foreign program does not ensure, and it
 # must find the library that throws exceptions there.
@@ -73,12 +29,13 @@ foreach(each address thread)
     endif()
 endforeach()
 
-# skein_host_test(<name> <program> <arguments>...)
-function(skein_host_test name)
-    add_test(NAME extension.${name} COMMAND ${ARGN})
-    set_tests_properties(
-        extension.${name} PROPERTIES LABELS extension TIMEOUT 120 ENVIRONMENT "${environment}"
-    )
+# skein_host_test(<name> <tools> <program> <arguments>...)
+function(skein_host_test name tools)
+    if(NOT tools STREQUAL sqlite3)
+        set(tier EXTENDED)
+    endif()
+    skein_test(extension.${name} ${tier} NEEDS ${tools} COMMAND ${ARGN})
+    set_tests_properties(extension.${name} PROPERTIES ENVIRONMENT "${environment}")
 endfunction()
 
 set(library $<TARGET_FILE:skein_extension>)
@@ -92,22 +49,22 @@ foreach(steps example both_ways)
             string(APPEND suffix .as_libhonker_ext)
         endif()
         set(arguments ${${name}} $<TARGET_FILE:skein_interop> ${here}/${steps}.steps)
-        skein_host_test(shell.${suffix} ${here}/run.sh ${SKEIN_SQLITE_SHELL} ${arguments})
-        skein_host_test(python.${suffix} ${SKEIN_PYTHON} ${here}/run.py ${arguments})
-        skein_host_test(ruby.${suffix} ${SKEIN_RUBY} ${here}/run.rb ${arguments})
+        skein_host_test(shell.${suffix} sqlite3 ${here}/run.sh ${SKEIN_SQLITE_SHELL} ${arguments})
+        skein_host_test(python.${suffix} python ${SKEIN_PYTHON} ${here}/run.py ${arguments})
+        skein_host_test(ruby.${suffix} ruby ${SKEIN_RUBY} ${here}/run.rb ${arguments})
     endforeach()
 endforeach()
 
 skein_host_test(
-    kills ${SKEIN_PYTHON} ${here}/kills.py ${library} $<TARGET_FILE:skein_process>
-    ${SKEIN_RUBY} ${SKEIN_SQLITE_SHELL}
+    kills "python;ruby;sqlite3" ${SKEIN_PYTHON} ${here}/kills.py ${library}
+    $<TARGET_FILE:skein_process> ${SKEIN_RUBY} ${SKEIN_SQLITE_SHELL}
 )
 # With a sanitizer each program starts slowly.
 set_tests_properties(extension.kills PROPERTIES TIMEOUT 400)
 
 # As honker's documentation describes it, in a directory where the system looks for libraries.
 skein_host_test(
-    shell.by_name
+    shell.by_name sqlite3
     ${SKEIN_SQLITE_SHELL} -batch -init /dev/null :memory: "SELECT load_extension('honker')"
     "SELECT honker_bootstrap()"
 )
@@ -116,20 +73,20 @@ set_property(
     APPEND PROPERTY ENVIRONMENT LD_LIBRARY_PATH=$<TARGET_FILE_DIR:skein_extension>
 )
 
-add_test(
-    NAME extension.symbols
-    COMMAND ${CMAKE_COMMAND} -DNM=${SKEIN_NM} -DEXTENSION=${library} -P ${here}/symbols.cmake
+skein_test(
+    extension.symbols
+    COMMAND ${CMAKE_COMMAND} -DNM=${CMAKE_NM} -DEXTENSION=${library} -P ${here}/symbols.cmake
 )
-set_tests_properties(extension.symbols PROPERTIES LABELS extension)
 
 skein_host_test(
-    python.orm_enqueue ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/examples/orm_enqueue.py ${library}
+    python.orm_enqueue python
+    ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/examples/orm_enqueue.py ${library}
 )
-skein_host_test(python.closing ${SKEIN_PYTHON} ${here}/closing.py ${library})
+skein_host_test(python.closing python ${SKEIN_PYTHON} ${here}/closing.py ${library})
 
 # The module that users copy, beside workers on the C++ interface.
 skein_host_test(
-    python.module
+    python.module python
     ${SKEIN_PYTHON}
     ${here}/module.py
     ${library}

@@ -189,7 +189,7 @@ def hold(path):
 
 
 def work(path, directory):
-    """As process/transport_verbs.cpp does it, and together with that."""
+    """As process/file/transport_verbs.cpp does it, and together with that."""
     db = skein.Database(path, extension)
     transport = db.transport()
     for message in transport.work():

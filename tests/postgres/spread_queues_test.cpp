@@ -1,8 +1,6 @@
 #include "conformance/engines.hpp"
-#include "support/refusal.hpp"
 #include "worker/gate.hpp"
 
-#include <skein/observer.hpp>
 #include <skein/testing/drain.hpp>
 
 #include <asio/error.hpp>
@@ -91,12 +89,12 @@ TEST_F(SpreadQueues, EndAClaimThatNoneOfThemCanServe)
     EXPECT_FALSE(run(choice_.try_claim()));
     EXPECT_THAT(run(choice_.claim_many_within(0s, 5)), IsEmpty());
     auto waiting = start(choice_.claim_within(10s));
-    auto many = start(choice_.claim_many_within(10s, 5));
+    auto several = start(choice_.claim_many_within(10s, 5));
     advance(9s);
     EXPECT_FALSE(waiting.is_done());
     advance(1s);
     EXPECT_FALSE(waiting.result());
-    EXPECT_THAT(many.result(), IsEmpty());
+    EXPECT_THAT(several.result(), IsEmpty());
 }
 
 TEST_F(SpreadQueues, LoseNothingToACancelledClaim)
@@ -133,17 +131,6 @@ TEST_F(SpreadQueues, KeepAContextRunningUntilWhatIsTooMuchIsGivenBack)
     context.run();
     ASSERT_TRUE(claimed.is_done());
     EXPECT_TRUE(sync_wait(slow.try_claim()));
-}
-
-TEST(MemoryEngine, RefusesAnObserverThatItWouldNeverCall)
-{
-    struct silent final : observer {};
-    asio::io_context context;
-    const database_options observed{.observer = std::make_shared<silent>()};
-    const auto make = [&] {
-        const skein::testing::memory_engine made(context.get_executor(), observed);
-    };
-    EXPECT_THAT(support::refusal_of(make), ::testing::HasSubstr("observer: "));
 }
 
 TEST_F(SpreadQueues, GoOnWithoutADatabaseThatIsClosed)

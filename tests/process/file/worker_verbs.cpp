@@ -88,7 +88,7 @@ asio::awaitable<void> note_message(const database& db, const message& taken)
 }
 
 /// Works on the transport with this concurrency.
-asio::awaitable<void> work_on_messages(arguments given)
+asio::awaitable<void> run_on_messages(arguments given)
 {
     const database db(given.at(0), patient(durability::off));
     const auto handler = [&](message& taken) { return note_message(db, taken); };
@@ -105,7 +105,7 @@ asio::awaitable<void> work_on_messages(arguments given)
 
 verbs worker_verbs()
 {
-    return {{"worker.jobs", work_on_jobs}, {"worker.messages", work_on_messages}};
+    return {{"worker.jobs", work_on_jobs}, {"worker.messages", run_on_messages}};
 }
 
 } // namespace skein::process

@@ -1,6 +1,7 @@
+#pragma once
+
 #include "process/verbs.hpp"
 
-#include <skein/postgres/database.hpp>
 #include <skein/skein.hpp>
 
 #include <asio/co_spawn.hpp>
@@ -15,12 +16,9 @@
 
 namespace skein::process {
 
-namespace {
-
-using namespace std::chrono_literals;
 using wall_time = clock::wall_time;
 
-wall_time at(const std::string& second)
+inline wall_time at(const std::string& second)
 {
     return wall_time(std::chrono::seconds{std::stoll(second)});
 }
@@ -48,11 +46,11 @@ private:
 };
 
 /// Returns when everything due has been served, by whichever process.
-asio::awaitable<void> wait_until_served(scheduler running, wall_time now)
+inline asio::awaitable<void> wait_until_served(scheduler running, wall_time now)
 {
     auto next_due = co_await running.next_due();
     while (next_due && *next_due <= now) {
-        co_await pause(1ms);
+        co_await pause(std::chrono::milliseconds{1});
         next_due = co_await running.next_due();
     }
 }
@@ -60,7 +58,7 @@ asio::awaitable<void> wait_until_served(scheduler running, wall_time now)
 /// Runs the scheduler, starting at the given second. Each line of the input is a second to set the
 /// wall clock to; the answer is "served". After "run <name>" it enqueues the job of that schedule,
 /// and answers with the job's id.
-void serve(const scheduler& schedules, told_clock& wall)
+inline void serve(const scheduler& schedules, told_clock& wall)
 {
     asio::io_context context; // of another thread, while this one reads
     asio::co_spawn(context, schedules.run(), rethrow);
@@ -79,30 +77,6 @@ void serve(const scheduler& schedules, told_clock& wall)
         say("served");
     }
     context.stop();
-}
-
-asio::awaitable<void> serve_file(arguments given)
-{
-    const auto wall = std::make_shared<told_clock>(at(given.at(1)));
-    const database db(given.at(0), {.durability = durability::off, .clock = wall});
-    serve(db.scheduler(), *wall);
-    co_return;
-}
-
-/// After the connection comes the schema.
-asio::awaitable<void> serve_on_server(arguments given)
-{
-    const auto wall = std::make_shared<told_clock>(at(given.at(2)));
-    const postgres::database db(given.at(0), {.schema = given.at(1), .clock = wall});
-    serve(db.scheduler(), *wall);
-    co_return;
-}
-
-} // namespace
-
-verbs schedule_verbs()
-{
-    return {{"schedule.serve", serve_file}, {"schedule.serve_on_server", serve_on_server}};
 }
 
 } // namespace skein::process

@@ -1,3 +1,4 @@
+#include "process/told_scheduler.hpp"
 #include "process/verbs.hpp"
 
 #include <skein/postgres/database.hpp>
@@ -173,14 +174,26 @@ asio::awaitable<void> move_all(arguments given)
     }
 }
 
+/// After the connection comes the schema.
+asio::awaitable<void> serve_schedules(arguments given)
+{
+    const auto wall = std::make_shared<told_clock>(at(given.at(2)));
+    const postgres::database db(given.at(0), {.schema = given.at(1), .clock = wall});
+    serve(db.scheduler(), *wall);
+    co_return;
+}
+
 } // namespace
 
-verbs postgres_verbs()
+verbs all_verbs()
 {
-    return {{"postgres.work", work_on_server},
-            {"postgres.take_lock", take_lock},
-            {"postgres.take_permits", take_permits},
-            {"postgres.transfer", move_all}};
+    verbs all{{"postgres.work", work_on_server},
+              {"postgres.take_lock", take_lock},
+              {"postgres.take_permits", take_permits},
+              {"postgres.serve_schedules", serve_schedules},
+              {"postgres.transfer", move_all}};
+    all.merge(postgres_stream_verbs());
+    return all;
 }
 
 } // namespace skein::process

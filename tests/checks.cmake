@@ -1,0 +1,56 @@
+# The suite `checks`: tests of the sources, the documents and the built library as a whole.
+
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+
+# What each folder of src/ may include, and a test that the check finds violations.
+skein_test(
+    checks.layers COMMAND ${CMAKE_COMMAND} -DTREE=${PROJECT_SOURCE_DIR} -P ${here}/layers.cmake
+)
+skein_test(checks.layers.self_test COMMAND ${CMAKE_COMMAND} -P ${here}/layers_test.cmake)
+
+skein_test(
+    checks.test_names NEEDS python
+    COMMAND ${here}/test_names.py ${CMAKE_CTEST_COMMAND} ${PROJECT_BINARY_DIR}
+)
+skein_test(checks.readme NEEDS python COMMAND ${here}/readme.py ${PROJECT_SOURCE_DIR})
+skein_test(checks.plain_english NEEDS python COMMAND ${here}/plain_english.py ${PROJECT_SOURCE_DIR})
+skein_test(checks.dev NEEDS python COMMAND ${here}/dev_test.py ${PROJECT_SOURCE_DIR}/cmake/dev)
+skein_test(checks.surface NEEDS python COMMAND ${PROJECT_SOURCE_DIR}/cmake/surface)
+skein_test(checks.docs EXTENDED NEEDS python doxygen COMMAND ${PROJECT_SOURCE_DIR}/cmake/dev docs)
+
+# What six operations cost, in instructions: a change of more than 5 % must be meant.
+cmake_path(GET PROJECT_BINARY_DIR FILENAME preset)
+if(preset MATCHES "^(dev|release)$") # only these have a record
+    skein_test(
+        checks.instructions EXTENDED NEEDS python valgrind BUILDS instructions
+        COMMAND ${PROJECT_SOURCE_DIR}/benchmarks/instructions ${preset}
+        PROPERTIES TIMEOUT 600
+    )
+endif()
+
+# Each public header compiles alone. This test and the next build in the tree in which they run.
+skein_test(
+    checks.headers EXTENDED
+    COMMAND
+        ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --parallel 2
+        --target all_verify_interface_header_sets
+    PROPERTIES TIMEOUT 600 PROCESSORS 2 RESOURCE_LOCK build_tree
+)
+
+# What a shared skein exports. Where skein is static, its objects are linked into a shared library
+# for this test alone.
+set(shared_skein skein)
+if(skein_type STREQUAL STATIC_LIBRARY)
+    set(shared_skein shared_skein)
+    add_library(shared_skein SHARED EXCLUDE_FROM_ALL $<TARGET_OBJECTS:skein>)
+    target_link_libraries(shared_skein PRIVATE skein_interface)
+    target_link_options(shared_skein PRIVATE $<TARGET_PROPERTY:skein,LINK_OPTIONS>)
+    set_target_properties(shared_skein PROPERTIES LINKER_LANGUAGE CXX)
+endif()
+skein_test(
+    checks.exports EXTENDED BUILDS skein
+    COMMAND
+        ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -DTARGET=${shared_skein}
+        -DLIBRARY=$<TARGET_FILE:${shared_skein}> -DNM=${CMAKE_NM} -P ${here}/exports.cmake
+    PROPERTIES RESOURCE_LOCK build_tree
+)

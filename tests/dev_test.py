@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Tests what cmake/dev installs, builds and runs: dev_test.py <cmake/dev>
+
+The programs that it calls are replaced by ones that record their arguments.
+"""
+
+import os
+import pathlib
+import pty
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+DEV = pathlib.Path(sys.argv.pop(1))
+RECORDED = "apt-get service update-rc.d cmake ninja g++ ctest".split()
+REAL = "cat chmod cut dirname env find grep ls mktemp nproc rm sed sh sort tail tr".split()
+
+
+class Dev(unittest.TestCase):
+    def setUp(self):
+        """A copy of the script, on a Debian on which root has installed nothing."""
+        scratch = tempfile.TemporaryDirectory()
+        self.addCleanup(scratch.cleanup)
+        self.root = pathlib.Path(scratch.name)
+        for folder in "bin", "cmake", "build/demo/examples", "build/dev/tests":
+            (self.root / folder).mkdir(parents=True)
+        shutil.copy(DEV, self.root / "cmake")
+        (self.root / "tests").symlink_to(DEV.parent.parent / "tests")
+        for name in REAL:
+            (self.root / "bin" / name).symlink_to(shutil.which(name))
+        for name in RECORDED:
+            self.program(f"bin/{name}", f'echo "{name} $*" >> {self.root}/calls')
+        self.program("bin/dpkg-query", "exit 1")
+        self.program("bin/id", "echo 0")
+        self.program("build/demo/examples/package_log", "true")
+        (self.root / "calls").touch()
+
+    def program(self, path, script):
+        (self.root / path).write_text(f"#!/bin/sh\n{script}\n")
+        (self.root / path).chmod(0o755)
+
+    def dev(self, *arguments, answer=None, status=0):
+        """Returns what it prints. With an answer, its input is a terminal."""
+        keyboard, terminal = pty.openpty()
+        os.write(keyboard, (answer or "").encode())
+        ended = subprocess.run(
+            [self.root / "cmake/dev", *arguments], env={"PATH": self.root / "bin"}, text=True,
+            stdin=terminal if answer else subprocess.DEVNULL,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        os.close(keyboard)
+        os.close(terminal)
+        self.assertEqual(ended.returncode, status, ended.stdout)
+        return ended.stdout
+
+    def words_of(self, call):
+        lines = (self.root / "calls").read_text().splitlines()
+        return {word for line in lines if line.startswith(call) for word in line.split()}
+
+    def test_installs_no_server_browser_or_other_language_unless_asked_for_all(self):
+        heavy = {"postgresql", "libpq-dev", "chromium", "ruby", "fish", "zsh", "clang-19"}
+        output = self.dev("test")
+        self.assertRegex(output, "About to install.* libasio-dev")
+        self.assertRegex(output, "(?s)Left out.* postgres.*./cmake/dev test all\n$")
+        self.assertIn("ccache", self.words_of("apt-get install"))
+        self.assertFalse(heavy & self.words_of("apt-get install"))
+        self.dev("test", "all")
+        self.assertLessEqual(heavy, self.words_of("apt-get install"))
+
+    def test_stops_and_disables_the_servers_that_it_installs(self):
+        self.dev("test", "postgres")
+        self.assertEqual(self.words_of("service"), {"service", "postgresql", "pgbouncer", "stop"})
+        self.assertLessEqual({"postgresql", "pgbouncer", "disable"}, self.words_of("update-rc.d"))
+
+    def test_leaves_a_server_alone_that_was_there(self):
+        self.program("bin/dpkg-query", 'case $3 in "postgresql-["*) echo installed ;; esac')
+        self.dev("test", "model")
+        self.assertNotIn("postgresql", self.words_of("apt-get") | self.words_of("service"))
+
+    def test_asks_on_a_terminal_and_runs_what_it_can_after_a_no(self):
+        self.assertIn("Go ahead?", self.dev("test", answer="n\n"))
+        self.assertFalse(self.words_of("apt-get"))
+        self.assertTrue(self.words_of("ctest"))
+        self.dev("test", answer="y\n")
+        self.assertTrue(self.words_of("apt-get install"))
+
+    def test_names_all_packages_to_a_user_who_may_not_install_them(self):
+        self.program("bin/id", "echo 1000")
+        self.assertRegex(self.dev("test", "all"), "apt-get install .*chromium.*libasio-dev.*zsh")
+        self.assertFalse(self.words_of("apt-get"))
+
+    def test_fails_if_the_build_or_a_test_does(self):
+        selections = (["test"], ["test", "all"], ["test", "queue"], ["sanitize", "queue"])
+        self.program("bin/ctest", "exit 8")
+        for arguments in selections:
+            self.dev(*arguments, status=8)
+        self.program("bin/cmake", '[ "$1" != --build ]')
+        for arguments in selections:
+            self.dev(*arguments, status=1)
+
+    def test_builds_only_the_suite_that_is_named_or_has_the_test(self):
+        for selection, target in (("queue", "queue_tests"), ("web.http", "web_tests"),
+                                  ("FaultyNetwork.StopsNoWorker/Repeat", "faults_tests")):
+            (self.root / "calls").write_text("")
+            self.dev("test", selection)
+            built = {word for word in self.words_of("cmake --build") if word.endswith("_tests")}
+            self.assertEqual(built, {target})
+        self.assertIn("no test", self.dev("test", "NoSuchTest", status=2))
+
+    def test_builds_the_demo_without_postgres_unless_it_gets_a_server(self):
+        self.dev("demo")
+        self.assertIn("package_log", self.words_of("cmake --build"))
+        self.assertFalse({"libpq-dev", "libgtest-dev"} & self.words_of("apt-get install"))
+        self.dev("demo", "--db", "host=db")
+        self.assertIn("libpq-dev", self.words_of("apt-get install"))
+
+
+unittest.main()
