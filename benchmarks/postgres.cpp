@@ -159,7 +159,7 @@ void work_with_others(const std::string& name, int processes, start_line& line)
     asio::io_context io;
     const skein::postgres::database database(server(), {.schema = "skein_benchmark"});
     const skein::queue queue = database.queue(name);
-    skein::sync_wait(queue.counts()); // now it is connected
+    skein::sync_wait(queue.sweep_expired()); // now it is connected
     line.wait_for_start();
     for (int each = 0; each != coroutines_of_each; ++each) {
         const int jobs = jobs_of_all / coroutines_of_each / processes;

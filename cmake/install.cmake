@@ -87,7 +87,12 @@ if(SKEIN_BUILD_COMMAND)
     endfunction()
     skein_install_text(skein.1 ${CMAKE_INSTALL_MANDIR}/man1 skein.1)
     skein_install_text(skein.bash ${CMAKE_INSTALL_DATADIR}/bash-completion/completions skein)
-    skein_install_text(_skein ${CMAKE_INSTALL_DATADIR}/zsh/site-functions _skein)
+    # Debian's zsh looks for site-functions below /usr/local only.
+    set(zsh_folder site-functions)
+    if(SKEIN_DEBIAN_PACKAGES)
+        set(zsh_folder vendor-completions)
+    endif()
+    skein_install_text(_skein ${CMAKE_INSTALL_DATADIR}/zsh/${zsh_folder} _skein)
     skein_install_text(skein.fish ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d skein.fish)
 endif()
 

@@ -229,8 +229,10 @@ public:
     /// that was awaited before.
     ///
     /// `to`: a path. What is there is replaced once the copy is complete; until then, the copy's
-    /// name ends with ".part". It gets the permissions of the file.
-    /// Throws: `errc::invalid_argument` from the call itself for the path of the file;
+    /// name ends with ".part-" and six characters, so backups may overlap. The next backup removes
+    /// such a file of one that was killed. The copy gets the permissions of the file.
+    /// Throws: `errc::invalid_argument` from the call itself for the path of the file, and when
+    /// awaited for the `-wal`, `-shm` or `-journal` of any database;
     /// `errc::storage_failure` when `to` is a database with a log beside it (`-wal` or `-journal`):
     /// it may be in use, and SQLite would take that log for the copy's.
     /// Cancellation: at any time; no copy is left then.

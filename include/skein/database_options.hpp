@@ -4,7 +4,12 @@
 #include <skein/log.hpp>
 
 #include <chrono>
+#include <functional>
 #include <memory>
+
+namespace SQLite {
+class Database;
+}
 
 namespace skein::inline v0_2 {
 
@@ -19,10 +24,11 @@ enum class durability {
 
 /// SQLite's journal mode.
 enum class journal_mode {
-    wal,      ///< write-ahead log: readers and the writer do not block each other
-    truncate, ///< rollback journal, emptied after each transaction; readers block the writer
-    persist,  ///< rollback journal, kept and overwritten; readers block the writer
-    remove,   ///< rollback journal, deleted after each transaction; readers block the writer
+    wal,       ///< write-ahead log: readers and the writer do not block each other
+    truncate,  ///< rollback journal, emptied after each transaction; readers block the writer
+    persist,   ///< rollback journal, kept and overwritten; readers block the writer
+    remove,    ///< rollback journal, deleted after each transaction; readers block the writer
+    unchanged, ///< whichever the file has; a new one gets `remove`
 };
 
 /// How a database notices commits of other processes while an operation waits.
@@ -61,6 +67,25 @@ struct database_options {
     /// which nobody can write: about a second for a million jobs or groups. Inside your own
     /// transaction, the whole upgrade is one step.
     bool create_schema = true;
+
+    /// Whether only to look. The file must exist, and is neither changed nor switched to `journal`;
+    /// operations that would write fail with `errc::storage_failure`. The right to read the file is
+    /// enough.
+    ///
+    /// SQLite cannot lock a file in WAL mode for a user who may not write it, unless another
+    /// program has it open. Such a file is read without locks, and once another program has changed
+    /// it, all operations fail with `errc::file_replaced`: open it again.
+    bool read_only = false;
+
+    /// Called for each connection that skein opens, before anything is read: the main one, those
+    /// for long reads, and the copy that `backup` writes. Register collations and functions here,
+    /// give SQLCipher its key, or run `PRAGMA foreign_keys = ON`. It may be called on any thread.
+    /// Its exception comes out of the constructor, or of the operation that needed the connection.
+    ///
+    /// Otherwise connections have SQLite's defaults, so foreign keys are not enforced. Afterwards
+    /// skein sets `journal_mode`, `synchronous`, `journal_size_limit`, `temp_store`, `cache_size`
+    /// and `wal_autocheckpoint`. Leave no transaction open, and set no hook and no busy handler.
+    std::function<void(SQLite::Database&)> on_open = {};
 
     /// How long an operation waits for a lock held by another process before it fails with
     /// `errc::busy`. Only opening a database blocks the thread meanwhile.

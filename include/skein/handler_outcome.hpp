@@ -10,7 +10,8 @@ namespace skein::inline v0_2 {
 
 // Exceptions with which a handler decides what happens to its job; see `run`.
 
-/// Another attempt cannot succeed: the job becomes a dead letter, with this text.
+/// Another attempt cannot succeed: the job becomes a dead letter, with this text. A relay skips
+/// the event.
 class SKEIN_EXPORT permanent_failure : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
@@ -21,7 +22,7 @@ class SKEIN_EXPORT snooze : public std::exception {
 public:
     /// Makes the exception.
     ///
-    /// `delay`: zero or negative means at once. A queue rounds it up to whole seconds.
+    /// `delay`: zero or negative means at once. A queue rounds its end up to a whole second.
     explicit snooze(duration delay) noexcept : delay_(delay) {}
 
     /// Return the delay, and the text "snooze".

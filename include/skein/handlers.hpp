@@ -30,8 +30,9 @@ struct opened_payload {
     std::string_view payload; ///< a part of the text
 };
 
-/// Throws `permanent_failure`, naming the known kinds, for an unknown kind and for text that is not
-/// an envelope.
+/// An empty name among the known kinds stands for the fallback, which gets the whole text. Without
+/// one, throws `std::runtime_error` for an unknown kind, and `permanent_failure` for text that is
+/// not an envelope. Both name the known kinds.
 [[nodiscard]] SKEIN_EXPORT opened_payload open_payload(std::string_view text,
                                                        std::span<const std::string> known);
 
@@ -113,16 +114,28 @@ template <class Payload = worker::its_own_payload, class Handler>
     return {worker::checked_kind(kind), std::forward<Handler>(handler)};
 }
 
+/// Makes the fallback for `handlers`: it gets the jobs whose kind has no handler, and those without
+/// a kind.
+///
+/// `handler`: as for `run`. It gets the whole payload, with its envelope.
+template <class Handler>
+[[nodiscard]] worker::handler_of_kind<std::decay_t<Handler>> otherwise(Handler&& handler)
+{
+    worker::require_passable<Handler>();
+    return {std::string(), std::forward<Handler>(handler)};
+}
+
 /// Handles a queue or transport that holds jobs of several kinds, with one handler for each:
 ///
 ///     co_await skein::run(work, skein::handlers(skein::on<email>("email", send),
 ///                                               skein::on<invoice>("invoice", bill)));
 ///
 /// Enqueue the jobs with `of_kind`, which also describes how other programs write them. A job of an
-/// unknown kind, or without one, becomes a dead letter whose text names the known kinds. Such a
-/// message has failed for good, see `run`.
+/// unknown kind fails with a text that names the known kinds, and is retried like any other, so
+/// that a newer worker can get it. A job without a kind becomes a dead letter at once. Add a
+/// handler made by `otherwise` to handle both yourself. The same holds for messages, see `run`.
 ///
-/// Throws: `errc::invalid_argument` when two are for the same kind.
+/// Throws: `errc::invalid_argument` when two are for the same kind, or two are fallbacks.
 template <class... Handlers>
 [[nodiscard]] worker::handlers_by_kind<Handlers...>
 handlers(worker::handler_of_kind<Handlers>... each)

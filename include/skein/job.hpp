@@ -121,7 +121,7 @@ public:
 
     /// Gives the job back for another attempt or, if this was the last, makes it a dead letter.
     ///
-    /// `delay`: until it is due again, rounded up to whole seconds. Zero or negative: at once.
+    /// `delay`: until it is due again, at the next whole second. Zero or negative: at once.
     /// `error`: the reason, made valid UTF-8. A dead letter keeps the first 4096 bytes; a job that
     /// waits for another attempt keeps the first 1024, see `job_info::errors`. If empty, a dead
     /// letter says "max attempts exceeded".
@@ -159,7 +159,7 @@ public:
 
     /// Saves a checkpoint, replacing the previous one, so that the next attempt can continue from
     /// there: see `checkpoint`. It survives retries, releases and lapsed leases, and stays with a
-    /// dead letter; it is removed when the job is done.
+    /// dead letter; it is removed when the job is done, or gets another payload.
     ///
     /// `state`: a value or JSON text, as for `queue::enqueue`.
     /// Returns: true when it is saved; false when the job is no longer ours, see `ack`. Nothing has
@@ -182,7 +182,7 @@ public:
 
     /// Postpones the job without counting the attempt: like `release`, but due after `delay`.
     ///
-    /// `delay`: rounded up to whole seconds; zero or negative means at once.
+    /// `delay`: as for `retry`.
     /// Returns: as `release`.
     [[nodiscard]] asio::awaitable<bool> snooze(duration delay);
 

@@ -15,7 +15,7 @@ namespace skein::inline v0_2 {
 /// The state of a job. Only a `job_end` has one of the last three.
 enum class job_state {
     pending,    ///< it can be claimed
-    scheduled,  ///< waits until it is due; the first claim after that makes it pending
+    scheduled,  ///< waits until it is due, or is held
     processing, ///< claimed; also after the lease has lapsed, until the next claim
     finished,   ///< acknowledged; to keep it, see `queue_options::keep_finished`
     dead,       ///< will not run again, see `dead_letters`
@@ -91,7 +91,7 @@ struct job_info {
 /// How many jobs a queue has, by state. Jobs in states that another program invented do not count.
 struct queue_counts {
     std::size_t pending = 0;
-    std::size_t scheduled = 0;  ///< includes those that fell due since the last claim
+    std::size_t scheduled = 0;
     std::size_t held = 0;       ///< part of `scheduled`, see `job_info::is_held`
     std::size_t processing = 0; ///< claimed, whether or not the lease has lapsed
     std::size_t lapsed = 0;     ///< part of `processing`: the lease has lapsed
@@ -100,7 +100,7 @@ struct queue_counts {
 
     /// When the pending job that has waited longest fell due.
     std::optional<clock::wall_time> oldest_ready;
-    /// When the first scheduled job that is not held is due, or was due if no claim has come since.
+    /// When the first scheduled job that is not held is due.
     std::optional<clock::wall_time> next_due;
 };
 

@@ -31,7 +31,8 @@ struct unique_options {
     /// zero. Absent: a job that has ended holds no key.
     std::optional<duration> period = {};
 
-    /// Whether a waiting job that holds the key gets the new payload.
+    /// Whether a waiting job that holds the key gets the new payload and the new job's attempts.
+    /// See `queue::change` for its checkpoint.
     bool replaces_payload = false;
 
     /// Whether a waiting job that holds the key becomes due when the new one would have been.

@@ -29,7 +29,8 @@ struct list_options {
 ///     } while (next);
 ///
 /// With a filter, a page may have fewer entries than its limit, or none, although more follow: it
-/// also ends after checking 1,000 entries, so that no page takes long.
+/// also ends after checking 1,000 entries, so that no page takes long. A page of jobs or events
+/// also ends with the entry that makes its payloads 1 MB long.
 template <class Entry, class Cursor = std::string>
 struct list_page : std::vector<Entry> {
     /// Pass this as `after` to the next call. Absent: the list ends here. It is a short text that

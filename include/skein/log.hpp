@@ -20,8 +20,9 @@ enum class log_level {
     error,
 };
 
-/// Receives log messages: whole sentences without a newline. They never contain payloads or other
-/// values of yours, except the names and expressions of schedules that cannot be served.
+/// Receives log messages: whole sentences without a newline. skein puts no payload and no
+/// header into them. They contain the names of queues, topics and schedules, and the texts of the
+/// exceptions that your handlers and sinks throw.
 ///
 /// Called on the thread that opens the database, and then on its strand until it is closed, one
 /// call at a time. It should return quickly and must not throw.

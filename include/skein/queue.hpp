@@ -58,8 +58,8 @@ struct queue_options {
 
 /// Options of a new job.
 struct enqueue_options {
-    /// How long until the job is due. Absent, zero or negative: at once. Rounded up to whole
-    /// seconds, counted from the second of the commit: the job may come up to one second early.
+    /// How long until the job is due. Absent, zero or negative: at once. It counts from the commit,
+    /// and its end is rounded up to a whole second: the job never comes early.
     std::optional<duration> delay = {};
 
     /// When the job is due, rounded up to a second; instead of a delay. A past moment means at
@@ -71,8 +71,9 @@ struct enqueue_options {
     /// have fallen due.)
     std::int64_t priority = 0;
 
-    /// How long after the commit the job expires. An expired job becomes a dead letter unless a
-    /// worker holds it at that moment. Absent: never. Zero or negative: it is dead at once.
+    /// How long after the commit the job expires, rounded up like `delay`. An expired job becomes a
+    /// dead letter unless a worker holds it at that moment. Absent: never. Zero or negative: it is
+    /// dead at once.
     std::optional<duration> expires_in = {};
 
     /// How many attempts it gets before it becomes a dead letter; at least 1. Absent:
@@ -122,8 +123,8 @@ struct new_job {
 /// `claim_many` and `claim_many_within`, and to claim from several queues at once. If you assign to
 /// a queue through a `queue_choice&`, only its claims change; its other functions keep the old one.
 ///
-/// The file stores whole seconds of the wall clock: delays, leases and all other durations are
-/// rounded up, `500ms` to one second.
+/// The file stores whole seconds of the wall clock. A delay ends at the next whole second, and
+/// leases and all other durations are rounded up, `500ms` to one second.
 ///
 /// A handle: cheap to copy, reference-counted, safe from any thread and executor. Made by
 /// `database::queue`; a moved-from one may only be assigned to or destroyed.
@@ -225,9 +226,10 @@ public:
     [[nodiscard]] asio::awaitable<std::optional<job_info>> find(std::int64_t id) const;
 
     /// Lists a page of the live jobs that match a filter; by default all. Scheduled jobs come
-    /// first, in the order they fall due; then pending jobs, in the order of their claim; then
-    /// processing jobs, in the order their leases end. Finished jobs are listed only if the filter
-    /// names that state, oldest acknowledgement first.
+    /// first, in the order they fall due, with those that have become pending since the last claim;
+    /// then the other pending jobs, in the order of their claim; then processing jobs, in the order
+    /// their leases end. Finished jobs are listed only if the filter names that state, oldest
+    /// acknowledgement first.
     ///
     /// Returns: a page; see `list_page` for reading all of them. A job that keeps its state comes
     /// once; one that changes state meanwhile may come again. If another program gave a pending job
@@ -278,6 +280,9 @@ public:
 
     /// Changes a job that waits to be claimed, whether due or not, held or not. A job whose lease
     /// has lapsed counts as waiting: its late worker can then no longer finish it.
+    ///
+    /// Another payload is other work: the checkpoint and the progress are removed, and earlier
+    /// attempts no longer count. Since `attempts` never goes down, `max_attempts` rises instead.
     ///
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
     /// Nothing has changed then.

@@ -3,6 +3,7 @@
 #include <skein/clock.hpp>
 
 #include <chrono>
+#include <optional>
 
 namespace skein::inline v0_2 {
 
@@ -29,6 +30,11 @@ namespace skein::inline v0_2 {
 /// `lock_ttl`, another replaces it; if it then resumes, it finishes its current event, which may
 /// be delivered twice.
 ///
+/// An event that the sink keeps refusing holds up all later ones. There are two ways to skip it.
+/// The sink throws `permanent_failure`: the relay logs the offset, and goes on. Or an operator
+/// saves its offset with `consumer::save` under the relay's name: the relay reads the saved offset
+/// again after each failure. The event stays in the stream.
+///
 /// A new name begins with the first event that is there. Nothing removes events automatically:
 /// `stream::prune` with `passed_by_all` removes what has been delivered.
 ///
@@ -45,6 +51,15 @@ struct relay_options {
     /// How long other relays of the same name wait when the process of the working one dies. More
     /// than zero.
     duration lock_ttl = std::chrono::seconds{30};
+
+    /// How long one call of the sink may take before it is cancelled and counts as failed; more
+    /// than zero. Absent: no limit.
+    std::optional<duration> time_limit = {};
+
+    /// How long after a stop request the sink may go on before it is cancelled, and before it is
+    /// abandoned; as in `worker_options`. Its event is then delivered again by the next relay.
+    duration soft_deadline = std::chrono::seconds{20};
+    duration hard_deadline = std::chrono::seconds{25};
 };
 
 } // namespace skein::inline v0_2

@@ -103,7 +103,7 @@ public:
     ///     }
     ///
     /// `offset`: any number; zero reads from the first event on.
-    /// `max_count`: 1 to 1000. Keep it small if payloads are large.
+    /// `max_count`: 1 to 1000. A page of large payloads has fewer events, see `list_page`.
     /// Returns: the events, none if there are none yet. `next` is the offset to continue after; it
     /// is absent if the topic ended before the page did.
     /// Throws: `errc::invalid_argument` from the call itself for another `max_count`.
@@ -159,8 +159,9 @@ public:
     /// valid until it ends. The id is `<topic>:<offset>`: unique in the file, and the same each
     /// time that any process delivers the event. The receiver can use it to detect repetitions.
     /// `stop`: requests a stop, from any thread. Cancelling the relay does the same; both work as
-    /// for `skein::run`. The sink is not cancelled, so it must limit its own time.
-    /// Returns: nothing, after a stop, once the sink has returned and the offset is saved.
+    /// for `skein::run`. See the deadlines in `relay_options`.
+    /// Returns: nothing, after a stop, once the sink has ended or was abandoned, and the offset is
+    /// saved.
     /// Throws: `errc::invalid_argument` from the call itself for invalid options; the final errors
     /// of `database`, such as `errc::closed`; `lagged` when events were removed before they were
     /// delivered. To continue after them, acknowledge the loss with `consumer::save` under its name

@@ -63,8 +63,16 @@ namespace skein::inline v0_2 {
 /// - it has settled the job itself (with `job.ack(tx)` in its own transaction, for example) or
 ///   moved it away: nothing more.
 ///
+/// Each failed attempt and each dead letter is logged as a warning, with the beginning of the text.
+///
 /// If the outcome cannot be written, for example because the disk is full, `run` retries after
 /// growing pauses until the lease has lapsed. The job is then claimed and run once more.
+///
+/// **If the process dies**, each job that it had claimed has used an attempt. A job whose lease has
+/// lapsed gets its last attempt alone: `run` waits for its other handlers, and claims nothing until
+/// that job has ended, for up to 5 minutes each. So a job that crashes its workers takes no others
+/// with it, provided that they have at least two attempts. Its dead letter says that its worker
+/// died. Other calls of `run` in the same process do not wait.
 ///
 /// **Leases** are extended together, three times per lease length, for as long as the handler runs,
 /// also after a stop. This happens on the database's executor: if that has its own thread, a
@@ -76,10 +84,12 @@ namespace skein::inline v0_2 {
 /// **A handler is cancelled** terminally, on its own executor: what it awaits ends with
 /// `operation_aborted`. This happens when its lease is lost, a stop of the job was requested, its
 /// time limit has passed, or a stop of `run` no longer waits. If the handler returns all the same,
-/// the job is done.
+/// the job is done. After a time limit or a lost lease, it gets the time from `soft_deadline` to
+/// `hard_deadline` to end, 5 s by default. Then it is abandoned with a warning: it goes on, but its
+/// place is free, and its job is treated as if the handler had thrown.
 ///
 /// **Stop** it through `stop`: any thread may call `request_stop()` of the source, at any time.
-/// From then on nothing is claimed, and jobs claimed at that moment are given back. Handlers go on
+/// From then on no handler begins, and jobs that have not begun are given back. Handlers go on
 /// until `soft_deadline` and are then cancelled. Those that still run at `hard_deadline` are left
 /// behind: they may finish, and what they need of `run` stays alive. The jobs of both are given
 /// back at once, and the attempt does not count. Then `run` returns, and holds nothing. An idle

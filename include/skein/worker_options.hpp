@@ -27,7 +27,7 @@ struct worker_options {
     std::optional<duration> visibility = {};
 
     /// The pause before another attempt. It grows with the failures, across all processes; snoozes,
-    /// releases and stops do not count. A queue rounds it up to whole seconds.
+    /// releases and stops do not count. A queue rounds its end up to a whole second.
     skein::backoff backoff = {};
 
     /// How long one call of the handler may take before it is cancelled and counts as failed; more
@@ -36,7 +36,8 @@ struct worker_options {
 
     /// How long after a stop request handlers may go on before they are cancelled, and before they
     /// are left behind; zero or more. The defaults fit into the 30 s after which Kubernetes, for
-    /// example, kills a program.
+    /// example, kills a program. The time between the two is also what a handler gets to end after
+    /// its time limit, or the loss of its lease.
     duration soft_deadline = std::chrono::seconds{20};
     duration hard_deadline = std::chrono::seconds{25};
 

@@ -83,6 +83,13 @@ port::job_ending ending(verb what, std::int64_t seconds = 0, std::string_view er
     return how;
 }
 
+port::job_ending delayed_ending(verb what, duration delay, std::string_view error)
+{
+    port::job_ending how = ending(what, 0, error);
+    how.delay = checked_length("delay", delay, accepted_length::any);
+    return how;
+}
+
 } // namespace
 
 std::int64_t checked_visibility(duration visibility)
@@ -140,7 +147,10 @@ port::job_request checked_job(std::string_view queue, std::string_view payload,
          .priority = options.priority,
          .max_attempts = options.max_attempts.value_or(max_attempts)},
         stored_keys(options.unique, options.concurrency_key, options.concurrency_limit),
-        port::header_text(options.headers)};
+        port::header_text(options.headers),
+        options.delay,
+        options.expires_in,
+        options.unique.period};
     if (options.expires_in) {
         wanted.job.expires_in =
             checked_seconds("expires_in", *options.expires_in, accepted_length::any);
@@ -190,7 +200,7 @@ port::job_change checked_change(const port::queue& of, const job_change& wanted)
                                    .run_at = due.run_at(),
                                    .delay = due.delay()};
     checked([&] { rules::require_change(change); });
-    return {std::string(payload.value_or("")), change};
+    return {std::string(payload.value_or("")), change, wanted.delay};
 }
 
 void require_no_messages(const claim_options& options)
@@ -282,7 +292,7 @@ port::job_ending ack()
 
 port::job_ending retry(duration delay, std::string_view error)
 {
-    return ending(verb::retry, checked_seconds("delay", delay, accepted_length::any), error);
+    return delayed_ending(verb::retry, delay, error);
 }
 
 port::job_ending fail(std::string_view error)
@@ -302,7 +312,7 @@ port::job_ending release()
 
 port::job_ending snooze(duration delay)
 {
-    return ending(verb::snooze, checked_seconds("delay", delay, accepted_length::any));
+    return delayed_ending(verb::snooze, delay, {});
 }
 
 } // namespace skein::arguments::job_endings

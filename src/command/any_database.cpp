@@ -1,11 +1,13 @@
 #include "command/any_database.hpp"
 
 #include "command/failure.hpp"
+#include "text/database_names.hpp"
 
-#include <algorithm>
-#include <array>
+#include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/VariadicBind.h>
+
+#include <chrono>
 #include <filesystem>
-#include <iostream>
 #include <system_error>
 
 namespace skein::command {
@@ -21,45 +23,84 @@ failure needs_a_file(std::string_view what)
 void print_warning(log_level level, std::string_view text)
 {
     if (level == log_level::warning) {
-        std::cerr << "skein: warning: " + std::string(text) + '\n';
+        print_error("warning: " + std::string(text));
     }
 }
 
-skein::database open_file(const std::string& name, missing_file how, duration patience)
+skein::database open_file(const std::string& name, intent how, duration patience)
 {
     std::error_code unknown;
-    if (how == missing_file::refuse && !std::filesystem::exists(name, unknown)) {
+    if (const std::string reason = text::why_no_path(name); !reason.empty()) {
+        throw failure(exit_code::misuse, "--db: " + reason);
+    }
+    if (how != intent::add && !std::filesystem::exists(name, unknown)) {
         throw failure(exit_code::unusable,
                       name + ": there is no such file. To make it: skein --db " + name + " init");
     }
     // `check` tells about SQLite's version; here it would come with every command.
     return skein::database{
-        name, {.busy_timeout = patience, .warn_of_wal_reset_bug = false, .log = print_warning}};
+        name,
+        {.journal = how == intent::add ? journal_mode::wal : journal_mode::unchanged,
+         .read_only = how == intent::look,
+         .busy_timeout = patience,
+         .warn_of_wal_reset_bug = false,
+         .log = print_warning}};
 }
+
+std::int64_t second_of(clock::wall_time time)
+{
+    return std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count();
+}
+
+asio::awaitable<void> write_deaths(const skein::database& file, std::vector<job_info> letters)
+{
+    const auto work = [restored = std::move(letters)](transaction& tx) {
+        SQLite::Statement update(tx.database(), "UPDATE _honker_dead SET last_error = ?2,"
+                                                " attempts = ?3, died_at = ?4 WHERE id = ?1");
+        for (const job_info& letter : restored) {
+            SQLite::bind(update, letter.id, *letter.last_error, letter.attempts,
+                         second_of(*letter.died_at));
+            update.exec();
+            update.reset();
+        }
+    };
+    return file.transaction(work);
+}
+
+#ifdef SKEIN_COMMAND_HAS_POSTGRES
+asio::awaitable<void> write_deaths(const postgres::database& server, std::vector<job_info> letters)
+{
+    const auto work = [restored = std::move(letters)](postgres::transaction& tx) {
+        for (const job_info& letter : restored) {
+            tx.execute(
+                "UPDATE skein_jobs SET last_error = $2, attempts = $3, ended_at = $4 WHERE id = $1",
+                {letter.id, *letter.last_error, letter.attempts, second_of(*letter.died_at)});
+        }
+    };
+    return server.transaction(work);
+}
+#endif
 
 } // namespace
 
 bool is_server(std::string_view name)
 {
-    constexpr std::array<std::string_view, 8> beginnings{
-        "postgresql://", "postgres://", "host=", "hostaddr=",
-        "port=",         "dbname=",     "user=", "service="};
-    return std::ranges::any_of(beginnings, [&](auto each) { return name.starts_with(each); });
+    return text::names_postgres(name);
 }
 
-any_database::any_database(const std::string& name, missing_file how, duration patience)
+any_database::any_database(const std::string& name, intent how, duration patience)
     : database_(open(name, how, patience))
 {
 }
 
-any_database::either any_database::open(const std::string& name, missing_file how,
-                                        duration patience)
+any_database::either any_database::open(const std::string& name, intent how, duration patience)
 {
     if (!is_server(name)) {
         return open_file(name, how, patience);
     }
 #ifdef SKEIN_COMMAND_HAS_POSTGRES
-    return postgres::database{name, {.timeout = patience, .log = print_warning}};
+    return postgres::database{
+        name, {.read_only = how == intent::look, .timeout = patience, .log = print_warning}};
 #else
     throw failure(exit_code::misuse, "this skein was built without PostgreSQL");
 #endif
@@ -124,6 +165,17 @@ asio::awaitable<void> any_database::count_throughput(bool is_on) const
 asio::awaitable<std::int64_t> any_database::changed(std::int64_t seen) const
 {
     return std::visit([seen](const auto& db) { return db.changed(seen); }, database_);
+}
+
+asio::awaitable<std::optional<job_info>> any_database::find_job(std::int64_t id) const
+{
+    return std::visit([id](const auto& db) { return db.find_job(id); }, database_);
+}
+
+asio::awaitable<void> any_database::restore_deaths(std::vector<job_info> letters) const
+{
+    return std::visit([&](const auto& db) { return write_deaths(db, std::move(letters)); },
+                      database_);
 }
 
 const skein::database& any_database::file(std::string_view what) const

@@ -12,10 +12,11 @@
 
 namespace skein::command {
 
-/// Whether a command that finds no file makes one.
-enum class missing_file {
-    refuse, ///< for commands that read, or change what is there
-    create, ///< for commands that add something, or wait for it
+/// What a command does with a database.
+enum class intent {
+    look,   ///< changes nothing, and needs no right to write
+    change, ///< changes what is there, or waits for it; the file keeps its journal mode
+    add,    ///< adds something, and makes the file if there is none
 };
 
 /// Whether it is a connection to a server, as PostgreSQL's own programs take it.
@@ -28,7 +29,7 @@ public:
     ///
     /// `name`: a path, or a connection such as "postgresql://db/app" or "host=db dbname=app".
     /// `patience`: how long to wait for a locked file, or an unreachable server.
-    any_database(const std::string& name, missing_file how, duration patience);
+    any_database(const std::string& name, intent how, duration patience);
 
     [[nodiscard]] skein::queue queue(std::string_view name,
                                      const queue_options& options = {}) const;
@@ -53,6 +54,11 @@ public:
     /// Waits for the next commit, as `skein::database::changed` does.
     [[nodiscard]] asio::awaitable<std::int64_t> changed(std::int64_t seen) const;
 
+    [[nodiscard]] asio::awaitable<std::optional<job_info>> find_job(std::int64_t id) const;
+
+    /// Gives dead letters the `last_error`, `attempts` and `died_at` of these, by their ids.
+    [[nodiscard]] asio::awaitable<void> restore_deaths(std::vector<job_info> letters) const;
+
     [[nodiscard]] bool is_file() const noexcept { return database_.index() == 0; }
 
     /// Calls a function with the database itself, a `skein::database` or a `postgres::database`.
@@ -74,7 +80,7 @@ private:
     using either = std::variant<skein::database>;
 #endif
 
-    [[nodiscard]] static either open(const std::string& name, missing_file how, duration patience);
+    [[nodiscard]] static either open(const std::string& name, intent how, duration patience);
 
     either database_;
 };

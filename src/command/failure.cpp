@@ -1,5 +1,7 @@
 #include "command/failure.hpp"
 
+#include "command/plain_text.hpp"
+
 #include <skein/error.hpp>
 
 #include <iostream>
@@ -52,12 +54,17 @@ failure explained(const error& thrown)
 exit_code print(const failure& what)
 {
     if (what.code() != exit_code::broken_pipe) {
-        std::cerr << "skein: " << what.what() << std::endl;
+        print_error(what.what());
     }
     return what.code();
 }
 
 } // namespace
+
+void print_error(std::string_view text)
+{
+    std::cerr << "skein: " + without_controls(text) + '\n';
+}
 
 exit_code report(const std::exception_ptr& thrown)
 {

@@ -5,6 +5,7 @@
 #include <exception>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 
 namespace skein::command {
 
@@ -23,5 +24,8 @@ private:
 /// Prints why a command has failed, in one line, and returns the program's exit code. A reader that
 /// has closed the pipe is not an error: nothing is printed.
 [[nodiscard]] exit_code report(const std::exception_ptr& thrown);
+
+/// Prints one line on standard error, without control characters.
+void print_error(std::string_view text);
 
 } // namespace skein::command

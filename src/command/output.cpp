@@ -1,6 +1,7 @@
 #include "command/output.hpp"
 
 #include "command/failure.hpp"
+#include "command/plain_text.hpp"
 #include "command/values.hpp"
 
 #include <poll.h>
@@ -91,6 +92,11 @@ void output::write(std::string_view text) const
     }
 }
 
+void output::write_stored(std::string_view text) const
+{
+    write(is_terminal_ ? without_controls(text, "\n\t") : text);
+}
+
 void output::print(std::string_view line) const
 {
     write(std::string(line) + '\n');
@@ -98,7 +104,7 @@ void output::print(std::string_view line) const
 
 void output::print(const json_object& object) const
 {
-    print(object.text());
+    write_stored(object.text() + '\n');
 }
 
 void output::print(const table& rows) const

@@ -39,6 +39,9 @@ public:
     /// Prints text as it is.
     void write(std::string_view text) const;
 
+    /// Prints text from the database: as it is, except that a terminal gets no control characters.
+    void write_stored(std::string_view text) const;
+
     /// Print a line, an object, or a table with its headings.
     void print(std::string_view line) const;
     void print(const json_object& object) const;

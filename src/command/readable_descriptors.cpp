@@ -27,6 +27,11 @@ bool readable_descriptors::add(int descriptor)
     return false;
 }
 
+void readable_descriptors::remove(int descriptor) noexcept
+{
+    ::epoll_ctl(set_.native_handle(), EPOLL_CTL_DEL, descriptor, nullptr);
+}
+
 asio::awaitable<void> readable_descriptors::wait()
 {
     return set_.async_wait(asio::posix::stream_descriptor::wait_read, asio::use_awaitable);

@@ -16,6 +16,7 @@ public:
     ///
     /// Returns: false for a regular file, which can always be read and is not added.
     bool add(int descriptor);
+    void remove(int descriptor) noexcept;
 
     /// Waits. Can be cancelled at any time.
     [[nodiscard]] asio::awaitable<void> wait();

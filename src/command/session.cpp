@@ -10,7 +10,7 @@
 
 namespace skein::command {
 
-any_database session::open(missing_file how) const
+any_database session::open(intent how) const
 {
     return {database(), how, patience_};
 }

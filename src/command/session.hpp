@@ -22,7 +22,7 @@ public:
     /// Opens the database that `--db` or SKEIN_DB names. It is closed with the last copy.
     ///
     /// Throws: `failure` if none is named, or if a file that must exist is missing.
-    [[nodiscard]] any_database open(missing_file how = missing_file::refuse) const;
+    [[nodiscard]] any_database open(intent how) const;
 
     /// Returns what `--db` or SKEIN_DB says. Throws a `failure` if that is nothing.
     [[nodiscard]] const std::string& database() const;

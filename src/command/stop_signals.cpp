@@ -7,11 +7,16 @@
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <asio/posix/stream_descriptor.hpp>
+#include <asio/steady_timer.hpp>
+#include <asio/this_coro.hpp>
+#include <asio/use_awaitable.hpp>
 
+#include <fcntl.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <exception>
 #include <functional>
@@ -37,9 +42,11 @@ namespace {
     return wanted;
 }
 
+bool has_taken_signal = false; // on the main thread, where commands run
+
 /// A command that runs, and the signals that cancel it.
 struct running_command {
-    explicit running_command(int signals) : descriptor(io, ::dup(signals)) {}
+    explicit running_command(int signals) : descriptor(io, ::fcntl(signals, F_DUPFD_CLOEXEC, 0)) {}
 
     void await_signal()
     {
@@ -57,6 +64,7 @@ struct running_command {
         ::signalfd_siginfo came = {};
         if (::read(descriptor.native_handle(), &came, sizeof came) == sizeof came) {
             number = static_cast<int>(came.ssi_signo);
+            has_taken_signal = true;
             cancel.emit(asio::cancellation_type::terminal);
         }
     }
@@ -132,6 +140,17 @@ asio::awaitable<void> until_stopped(asio::awaitable<void> work)
             throw;
         }
     }
+}
+
+asio::awaitable<bool> is_being_stopped()
+{
+    constexpr std::chrono::milliseconds pause{10};
+    asio::steady_timer timer(co_await asio::this_coro::executor);
+    for (int left = 25; left != 0 && !has_taken_signal; --left) {
+        timer.expires_after(pause);
+        co_await timer.async_wait(asio::use_awaitable);
+    }
+    co_return has_taken_signal;
 }
 
 void leave_interrupts(int descriptor) noexcept

@@ -34,6 +34,10 @@ private:
 /// Awaits work that has no end of its own: a signal is then a normal one.
 [[nodiscard]] asio::awaitable<void> until_stopped(asio::awaitable<void> work);
 
+/// Returns whether one of these signals has come, or comes within a quarter of a second. Whoever
+/// signals all processes of a service may reach a child first.
+[[nodiscard]] asio::awaitable<bool> is_being_stopped();
+
 /// Leaves SIGINT to a child that shares the terminal, as shells do: it reaches both.
 ///
 /// `descriptor`: that of `stop_signals`.

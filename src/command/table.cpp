@@ -1,6 +1,9 @@
 #include "command/table.hpp"
 
+#include "command/plain_text.hpp"
+
 #include <algorithm>
+#include <numeric>
 
 namespace skein::command {
 
@@ -8,74 +11,62 @@ namespace {
 
 constexpr std::size_t gap = 2;
 
-bool continues_a_character(char byte)
-{
-    return (static_cast<unsigned char>(byte) & 0xc0U) == 0x80;
-}
+// A column of text is not made narrower than this, or than its heading.
+constexpr std::size_t narrowest_text = 8;
 
-std::size_t width_of(std::string_view text)
-{
-    const auto continuing = std::ranges::count_if(text, continues_a_character);
-    return text.size() - static_cast<std::size_t>(continuing);
-}
-
-/// At most `width` characters; the last one says that there were more.
-std::string shortened(std::string_view text, std::size_t width)
-{
-    if (width_of(text) <= width) {
-        return std::string(text);
-    }
-    std::size_t end = 0;
-    for (std::size_t begun = 0; end < text.size(); ++end) {
-        if (!continues_a_character(text[end]) && ++begun >= width) {
-            break;
-        }
-    }
-    return std::string(text.substr(0, end)) + "…";
-}
-
-// Of the last cell, however narrow the terminal is.
-constexpr std::size_t least_room = 8;
-
-/// The cells side by side. Only what is in front of another cell is filled up.
+/// The cells side by side, each cut to its width. Only what is in front of another cell is filled
+/// up.
 std::string line_of(const std::vector<cell>& cells, const std::vector<column>& columns,
-                    const std::vector<std::size_t>& widths, std::size_t width, const painter& paint)
+                    const std::vector<std::size_t>& widths, const painter& paint)
 {
     std::string line;
-    std::size_t used = 0;
-    for (std::size_t i = 0; i < cells.size(); ++i) {
-        const bool is_last = i + 1 == cells.size();
-        const std::size_t room = width > used + least_room ? width - used : least_room;
-        const std::string text =
-            is_last && width != 0 ? shortened(cells[i].text, room) : cells[i].text;
+    for (std::size_t i = 0; i < widths.size(); ++i) {
+        const std::string text = shortened(cells[i].text, widths[i]);
         const std::string filling(widths[i] - std::min(widths[i], width_of(text)), ' ');
         if (columns[i].to_the_right) {
             line += filling;
         }
         line += paint(cells[i].in, text);
-        if (!is_last) {
+        if (i + 1 != widths.size()) {
             line += columns[i].to_the_right ? "" : filling;
             line.append(gap, ' ');
         }
-        used += widths[i] + gap;
     }
     return line;
 }
 
-} // namespace
-
-cell::cell(std::string_view given, colour how) : text(given), in(how)
+/// Narrows the widest columns of text until the table fits. Numbers are never cut: if that is not
+/// enough, the last columns are left out.
+std::vector<std::size_t> fitted(std::vector<std::size_t> widths, const std::vector<column>& columns,
+                                std::size_t room)
 {
-    std::ranges::replace_if(
-        text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
-    // Terminals also obey the control characters U+0080 to U+009F.
-    for (std::size_t i = 0; i + 1 < text.size(); ++i) {
-        if (text[i] == '\xc2' && continues_a_character(text[i + 1]) &&
-            static_cast<unsigned char>(text[i + 1]) < 0xa0) {
-            text.replace(i, 2, " ");
+    const auto excess = [&](std::size_t i) {
+        const std::size_t least = std::max(narrowest_text, width_of(columns[i].heading));
+        return columns[i].to_the_right ? 0 : widths[i] - std::min(widths[i], least);
+    };
+    const auto total = [&] {
+        return std::accumulate(widths.begin(), widths.end(), gap * (widths.size() - 1));
+    };
+    for (std::size_t& width : widths) {
+        width = std::min(width, room);
+    }
+    while (total() > room) {
+        std::size_t widest = 0;
+        for (std::size_t i = 0; i < widths.size(); ++i) {
+            widest = excess(i) >= excess(widest) ? i : widest;
+        }
+        if (excess(widest) > 0) {
+            --widths[widest];
+        } else {
+            widths.pop_back();
         }
     }
+    return widths;
 }
+
+} // namespace
+
+cell::cell(std::string_view given, colour how) : text(without_controls(given)), in(how) {}
 
 std::vector<std::size_t> table::widths() const
 {
@@ -92,15 +83,16 @@ std::vector<std::size_t> table::widths() const
 
 std::vector<std::string> table::lines(std::size_t width, const painter& paint) const
 {
-    const std::vector<std::size_t> widest = widths();
+    const std::vector<std::size_t> widest =
+        width == 0 ? widths() : fitted(widths(), columns_, width);
     std::vector<cell> headings;
     headings.reserve(columns_.size());
     for (const column& each : columns_) {
         headings.emplace_back(each.heading, colour::bold);
     }
-    std::vector<std::string> result{line_of(headings, columns_, widest, width, paint)};
+    std::vector<std::string> result{line_of(headings, columns_, widest, paint)};
     for (const std::vector<cell>& cells : rows_) {
-        result.push_back(line_of(cells, columns_, widest, width, paint));
+        result.push_back(line_of(cells, columns_, widest, paint));
     }
     return result;
 }

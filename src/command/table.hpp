@@ -57,7 +57,7 @@ public:
 
     /// Returns a line for the headings, and one for each row.
     ///
-    /// `width`: that of the terminal, where the last column ends; 0: no limit.
+    /// `width`: that of the terminal, into which the lines fit; 0: no limit.
     [[nodiscard]] std::vector<std::string> lines(std::size_t width, const painter& paint) const;
 
 private:

@@ -30,15 +30,24 @@ duration parse_duration(const std::string& text)
     if (text == "forever") {
         return duration::max();
     }
-    double number = 0;
-    const char* const end = text.data() + text.size();
-    const auto [rest, problem] = std::from_chars(text.data(), end, number);
-    const std::string_view suffix(rest, static_cast<std::size_t>(end - rest));
-    const auto* const found = std::ranges::find(units, suffix, &unit::name);
-    if (problem != std::errc{} || found == units.end() || !(number >= 0)) {
-        throw CLI::ValidationError("'" + text + "' is no duration; examples: 30s, 5min, 2h, 7d");
-    }
-    return duration(number * found->seconds);
+    duration total{0};
+    std::string_view rest = text;
+    do { // "1h30m"
+        double number = 0;
+        const auto [end, problem] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
+        const bool is_first = rest.size() == text.size();
+        rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
+        const std::string_view suffix = rest.substr(0, rest.find_first_of("0123456789"));
+        const auto* const found = std::ranges::find(units, suffix, &unit::name);
+        if (problem != std::errc{} || found == units.end() || !(number >= 0) ||
+            (suffix.empty() && !is_first)) {
+            throw CLI::ValidationError("'" + text +
+                                       "' is no duration; examples: 30s, 5min, 1h30m, 7d");
+        }
+        total += duration(number * found->seconds);
+        rest.remove_prefix(suffix.size());
+    } while (!rest.empty());
+    return total;
 }
 
 clock::wall_time parse_moment(const std::string& text)

@@ -9,6 +9,7 @@
 #include "runtime/failure.hpp"
 #include "runtime/memory.hpp"
 #include "runtime/own_thread.hpp"
+#include "sqlite/file_identity.hpp"
 
 #include <SQLiteCpp/Database.h>
 #include <asio/post.hpp>
@@ -485,7 +486,8 @@ void file_engine::finish() noexcept
 /// A test with its own clock runs the strand, and expects that to do all the work.
 bool file_engine::can_read_beside(sqlite::connection connection) const
 {
-    return has_system_clock() && journal_of(connection) == "wal";
+    return has_system_clock() && journal_of(connection) == "wal" &&
+           !sqlite::is_immutable(connection);
 }
 
 std::unique_ptr<wal_hint> file_engine::make_hint(sqlite::connection connection) const

@@ -66,6 +66,8 @@ public:
 
     [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }
 
+    [[nodiscard]] const database_options& options() const noexcept { return options_; }
+
     /// Whether the tables are ours to make; see `database_options::create_schema`.
     [[nodiscard]] bool creates_schema() const noexcept { return options_.create_schema; }
 

@@ -1,5 +1,6 @@
 #include "engine/file_guard.hpp"
 
+#include "engine/opening.hpp"
 #include "engine/refusal.hpp"
 #include "runtime/failure.hpp"
 
@@ -20,10 +21,25 @@ std::vector<sqlite::file_identity> files_of(sqlite::connection connection)
     }
     std::vector<sqlite::file_identity> files = sqlite::log_files(connection);
     files.emplace(files.begin(), database);
-    if (sqlite::has_moved(connection) || sqlite::has_deleted_index(connection)) {
+    // A log may also lie beside a file that does not use it.
+    const bool has_index = journal_of(connection) == "wal" && !sqlite::is_immutable(connection);
+    if (sqlite::has_moved(connection) || (has_index && sqlite::has_deleted_index(connection))) {
         throw file_replaced_error(database);
     }
     return files;
+}
+
+/// Changes once another program writes to the file. Its commits go to the log first.
+std::filesystem::file_time_type version_of(const sqlite::file_identity& file) noexcept
+{
+    std::error_code unknown;
+    try {
+        const std::uintmax_t log_size = std::filesystem::file_size(file.path() + "-wal", unknown);
+        return unknown || log_size == 0 ? std::filesystem::last_write_time(file.path(), unknown)
+                                        : std::filesystem::file_time_type::max();
+    } catch (const std::bad_alloc&) {
+        return std::filesystem::file_time_type::max();
+    }
 }
 
 } // namespace
@@ -34,6 +50,9 @@ file_guard::file_guard(sqlite::connection connection, std::unique_ptr<alarm> tim
       directory_(sqlite::database_file(connection)), timer_(std::move(timer)),
       found_(std::move(found))
 {
+    if (sqlite::is_immutable(connection)) {
+        unlocked_version_ = version_of(files_.front());
+    }
 }
 
 file_guard::~file_guard()
@@ -76,6 +95,9 @@ void file_guard::arm()
 
 bool file_guard::has_lost_one() noexcept
 {
+    if (unlocked_version_ && *unlocked_version_ != version_of(files_.front())) {
+        lost_ = &files_.front();
+    }
     if (lost_ == nullptr && !files_.empty() && !directory_.is_unchanged()) {
         const auto found =
             std::ranges::find_if(files_, [](const auto& each) { return each.is_replaced(); });

@@ -5,8 +5,10 @@
 
 #include <skein/clock.hpp>
 
+#include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace skein::engine {
@@ -45,6 +47,8 @@ private:
     sqlite::connection connection_;
     std::vector<sqlite::file_identity> files_; ///< empty for a database in memory
     directory_watch directory_;
+    /// Of a file that is read without locks: any change counts as a replacement.
+    std::optional<std::filesystem::file_time_type> unlocked_version_;
     const sqlite::file_identity* lost_ = nullptr;
     std::unique_ptr<alarm> timer_;
     std::function<void()> found_;

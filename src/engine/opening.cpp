@@ -5,6 +5,8 @@
 #include "runtime/failure.hpp"
 #include "sqlite/file_identity.hpp"
 #include "sqlite/statement.hpp"
+#include "text/database_names.hpp"
+#include "text/percent_codes.hpp"
 
 #include <SQLiteCpp/Database.h>
 #include <SQLiteCpp/Exception.h>
@@ -47,6 +49,8 @@ std::string_view pragma_value(journal_mode journal)
         return "persist";
     case journal_mode::remove:
         return "delete";
+    case journal_mode::unchanged:
+        return "";
     }
     throw error(errc::invalid_argument, "journal: not a value of journal_mode");
 }
@@ -100,7 +104,7 @@ void retry_while_busy(duration timeout, Step step)
 void set_journal(sqlite::connection connection, const database_options& options)
 {
     const std::string wanted(pragma_value(options.journal));
-    if (journal_of(connection) == wanted) {
+    if (wanted.empty() || options.read_only || journal_of(connection) == wanted) {
         return;
     }
     const std::string got = ask(connection, "PRAGMA journal_mode = " + wanted);
@@ -127,6 +131,69 @@ void set_up(sqlite::connection connection, const database_options& options)
     if (options.observer) {
         event_log::prepare(connection);
     }
+    if (options.read_only) {
+        connection.execute("PRAGMA query_only = ON");
+    }
+}
+
+bool has_log(const std::string& file)
+{
+    std::error_code unknown;
+    return std::filesystem::exists(file + "-wal", unknown);
+}
+
+/// Reads the header through SQLite: closing a descriptor of our own would drop the locks that other
+/// connections of this process have on the file.
+bool is_in_wal_mode(sqlite::connection connection)
+{
+    constexpr int read_version_at = 19; // see "The Database Header" in SQLite's file format
+    sqlite3_file* file = nullptr;
+    sqlite3_file_control(connection.handle(), "main", SQLITE_FCNTL_FILE_POINTER,
+                         static_cast<void*>(&file));
+    char version = 0;
+    return file != nullptr && file->pMethods != nullptr &&
+           file->pMethods->xRead(file, &version, 1, read_version_at) == SQLITE_OK && version == 2;
+}
+
+std::string immutable_uri(const std::string& file)
+{
+    return "file:" + text::percent_encoded(file) + "?immutable=1";
+}
+
+std::unique_ptr<SQLite::Database> open_to_write(const std::string& file)
+{
+    const int flags = SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | unshared;
+    auto database = std::make_unique<SQLite::Database>(
+        file, is_shared_memory(file) ? flags | SQLite::OPEN_URI : flags);
+    if (sqlite3_db_readonly(database->getHandle(), "main") == 1) {
+        throw error(errc::storage_failure, file + ": the file is not writable", SQLITE_READONLY);
+    }
+    return database;
+}
+
+/// To read a file in WAL mode, SQLite creates its log and the log's index. Only a connection that
+/// may write removes them again; another user's could keep the owner from writing.
+std::unique_ptr<SQLite::Database> open_to_look(const std::string& file)
+{
+    const int flags = SQLite::OPEN_READWRITE | unshared; // or only to read, if that is refused
+    auto database = std::make_unique<SQLite::Database>(
+        file, is_shared_memory(file) ? flags | SQLite::OPEN_URI : flags);
+    const sqlite::connection connection(database->getHandle());
+    if (has_log(file)) {
+        connection.leave_log_behind(); // a checkpoint would change the file
+        return database;
+    }
+    const std::string folder = std::filesystem::path(file).parent_path().string();
+    int may_create_log = 0;
+    sqlite3_vfs* const files = sqlite3_vfs_find(nullptr);
+    files->xAccess(files, folder.c_str(), SQLITE_ACCESS_READWRITE, &may_create_log);
+    const bool may_write =
+        may_create_log != 0 && sqlite3_db_readonly(connection.handle(), "main") == 0;
+    if (may_write || !is_in_wal_mode(connection)) {
+        return database;
+    }
+    return std::make_unique<SQLite::Database>(immutable_uri(file),
+                                              SQLite::OPEN_READONLY | SQLite::OPEN_URI | unshared);
 }
 
 } // namespace
@@ -154,11 +221,18 @@ std::string journal_of(sqlite::connection connection)
     return ask(connection, "PRAGMA journal_mode");
 }
 
+void require_path(std::string_view argument, const std::filesystem::path& path)
+{
+    const std::string reason =
+        path.empty() ? "empty; the path of a file is accepted" : text::why_no_path(path.string());
+    if (!reason.empty()) {
+        throw error(errc::invalid_argument, std::string(argument) + ": " + reason);
+    }
+}
+
 std::filesystem::path resolve(const std::filesystem::path& path)
 {
-    if (path.empty()) {
-        throw error(errc::invalid_argument, "path: empty; the path of a file is accepted");
-    }
+    require_path("path", path);
     const bool is_memory = path == ":memory:" || is_shared_memory(path.string());
     if (is_memory) {
         return path;
@@ -167,14 +241,18 @@ std::filesystem::path resolve(const std::filesystem::path& path)
     return name.empty() ? std::filesystem::absolute(path) : std::filesystem::path(name);
 }
 
-std::unique_ptr<SQLite::Database> open_to_read(const std::filesystem::path& path)
+std::unique_ptr<SQLite::Database> open_to_read(const std::filesystem::path& path,
+                                               const database_options& options)
 {
     const int flags = SQLite::OPEN_READONLY | unshared;
     auto database = std::make_unique<SQLite::Database>(path.string(), flags);
     const sqlite::connection connection(database->getHandle());
     sqlite3_extended_result_codes(connection.handle(), 1);
-    connection.execute("PRAGMA temp_store = MEMORY");
     connection.leave_log_behind();
+    if (options.on_open) {
+        options.on_open(*database);
+    }
+    connection.execute("PRAGMA temp_store = MEMORY");
     return database;
 }
 
@@ -183,14 +261,15 @@ std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& pat
 {
     const std::string file = path.string();
     try {
-        const int flags = SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | unshared;
-        auto database = std::make_unique<SQLite::Database>(
-            file, is_shared_memory(file) ? flags | SQLite::OPEN_URI : flags);
+        auto database = options.read_only ? open_to_look(file) : open_to_write(file);
         const sqlite::connection connection(database->getHandle());
         sqlite3_extended_result_codes(connection.handle(), 1);
-        if (sqlite3_db_readonly(connection.handle(), "main") == 1) {
-            throw error(errc::storage_failure, file + ": the file is not writable",
-                        SQLITE_READONLY);
+        if (options.on_open) {
+            // Its statements may have to wait for another process, as ours do below.
+            database->setBusyTimeout(
+                static_cast<int>(std::min(options.busy_timeout.count() * 1000, 2e9)));
+            options.on_open(*database);
+            database->setBusyTimeout(0);
         }
         retry_while_busy(options.busy_timeout, [&] { set_up(connection, options); });
         return database;

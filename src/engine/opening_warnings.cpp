@@ -5,12 +5,31 @@
 #include "sqlite/file_identity.hpp"
 #include "sqlite/wal_reset_bug.hpp"
 
+#include <fcntl.h>
+#include <sys/stat.h>
+
 #include <filesystem>
 #include <string>
 #include <system_error>
 #include <utility>
 
 namespace skein::engine {
+
+namespace {
+
+/// As by `docker run -v app.db:/app.db`. Linux says so since version 5.8.
+bool is_mounted_alone([[maybe_unused]] const std::string& file)
+{
+#ifdef STATX_ATTR_MOUNT_ROOT
+    struct statx found = {};
+    return statx(AT_FDCWD, file.c_str(), 0, 0, &found) == 0 &&
+           (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+#else
+    return false;
+#endif
+}
+
+} // namespace
 
 std::vector<skein::finding> opening_warnings(sqlite::connection connection)
 {
@@ -23,6 +42,11 @@ std::vector<skein::finding> opening_warnings(sqlite::connection connection)
                  "), where SQLite's locks and its write-ahead log cannot be relied on: commits may "
                  "be lost and the file corrupted",
              "keep it on a disk of this machine");
+    }
+    if (is_mounted_alone(sqlite::database_file(connection))) {
+        warn("the file is mounted without its folder, so its -wal and its journal lie elsewhere: "
+             "commits are lost with that folder, and programs outside corrupt the file",
+             "mount the folder that contains it instead");
     }
     std::error_code unknown;
     const auto names = std::filesystem::hard_link_count(sqlite::database_file(connection), unknown);

@@ -21,7 +21,7 @@ constexpr int steps_between_looks = 10'000;
 
 struct reading_thread::own_connection {
     explicit own_connection(const file_engine& owner)
-        : database(open_to_read(owner.path())),
+        : database(open_to_read(owner.path(), owner.options())),
           guard(owner, sqlite::connection(database->getHandle()), {}),
           reads(owner, *database, guard, &sources)
     {

@@ -81,7 +81,7 @@ void move_jobs(call& from, bool (store::queue_pauses::*toggle)(std::string_view)
         store::create_family(where.connection(), store::held_job_tables());
         store::queue_pauses& pauses = where.prepared().pauses;
         (pauses.*toggle)(queue);
-        return pauses.move_slice(queue, most_in_slice);
+        return pauses.move_slice(queue, most_in_slice).rows;
     }));
 }
 

@@ -8,6 +8,7 @@
 #include "arguments/retention.hpp"
 #include "arguments/texts.hpp"
 #include "engine/commit_waiter.hpp"
+#include "engine/opening.hpp"
 #include "engine/reading.hpp"
 #include "engine/unit.hpp"
 #include "file/database_owner.hpp"
@@ -201,13 +202,14 @@ asio::awaitable<std::vector<finding>> database::check() const
 asio::awaitable<void> database::backup(const std::filesystem::path& to) const
 {
     const std::shared_ptr<engine::file_engine>& engine = owner_->engine();
+    engine::require_path("to", to);
     std::error_code unknown;
     const std::filesystem::path copy = std::filesystem::absolute(to);
-    if (to.empty() || std::filesystem::equivalent(copy, engine->path(), unknown)) {
+    if (std::filesystem::equivalent(copy, engine->path(), unknown)) {
         throw error(errc::invalid_argument,
                     "to: the path of the database itself, or none; another path is accepted");
     }
-    return runtime::await_operation(engine, std::make_shared<operations::backup>(copy));
+    return runtime::await_operation(engine, std::make_shared<operations::backup>(engine, copy));
 }
 
 asio::awaitable<std::int64_t> database::changed(std::int64_t seen) const

@@ -1,6 +1,7 @@
 // The part of `kept_jobs` that ends jobs and keeps their dead letters.
 
 #include "memory/kept_jobs.hpp"
+#include "port/events.hpp"
 #include "rules/error_text.hpp"
 #include "rules/saturating.hpp"
 #include "runtime/seconds.hpp"
@@ -53,8 +54,9 @@ kept_job* kept_jobs::find_held(const rules::job_fence& fence)
 }
 
 retry_outcome kept_jobs::finish(kept_job& held, const port::job_ending& how,
-                                std::optional<std::int64_t> keep_finished, std::int64_t now)
+                                std::optional<std::int64_t> keep_finished, clock::wall_time time)
 {
+    const std::int64_t now = runtime::to_seconds(time);
     using verb = port::job_ending::verb;
     if (how.result) {
         results.save(held.id, *how.result, how.result_ttl, now);
@@ -72,7 +74,7 @@ retry_outcome kept_jobs::finish(kept_job& held, const port::job_ending& how,
         live_.erase(held.id);
         break;
     case verb::retry:
-        return retry(held, how, now);
+        return retry(held, how, time);
     case verb::fail:
         bury(held, how.error, now);
         break;
@@ -80,19 +82,21 @@ retry_outcome kept_jobs::finish(kept_job& held, const port::job_ending& how,
         held.leased_until = saturating_add(now, how.seconds);
         break;
     case verb::release:
-        held.state = job_state::pending;
+        held.state = how.stays_lapsed ? job_state::processing : job_state::pending;
+        held.leased_until = now - 1;
         forget_attempt(held);
         break;
     case verb::snooze:
-        give_back(held, how.seconds, now);
+        give_back(held, runtime::seconds_until(time, how.delay), now);
         forget_attempt(held);
         break;
     }
     return retry_outcome::waiting;
 }
 
-retry_outcome kept_jobs::retry(kept_job& held, const port::job_ending& how, std::int64_t now)
+retry_outcome kept_jobs::retry(kept_job& held, const port::job_ending& how, clock::wall_time time)
 {
+    const std::int64_t now = runtime::to_seconds(time);
     if (held.attempts >= held.max_attempts) {
         bury(held, how.error.empty() ? rules::exhausted_error : std::string_view(how.error), now);
         return retry_outcome::dead;
@@ -101,7 +105,9 @@ retry_outcome kept_jobs::retry(kept_job& held, const port::job_ending& how, std:
         held.add_error(held.attempts, now, how.error);
     }
     const std::int64_t failures = held.attempts - held.uncounted_attempts;
-    give_back(held, how.pause ? how.pause->after(failures) : how.seconds, now);
+    give_back(held,
+              runtime::seconds_until(time, how.pause ? how.pause->after(failures) : how.delay),
+              now);
     return retry_outcome::waiting;
 }
 
@@ -141,14 +147,17 @@ bool kept_jobs::bury_if_over(std::int64_t id, std::int64_t now)
     }
     const std::optional<std::int64_t> expires_at = found->second.expires_at;
     const bool has_expired = expires_at && *expires_at <= now;
-    bury(found->second, has_expired ? rules::expired_error : rules::exhausted_error, now);
+    if (!has_expired) {
+        port::log_lapsed_letter(owner_, found->second.queue, id);
+    }
+    bury(found->second, has_expired ? rules::expired_error : rules::lapsed_error, now);
     return true;
 }
 
 std::size_t kept_jobs::bury_all(std::string_view queue, std::int64_t now)
 {
     std::size_t count = 0;
-    for (const std::int64_t id : select(queue, {})) {
+    for (const std::int64_t id : select(queue, {}, now)) {
         count += bury_if_over(id, now) ? 1U : 0U;
     }
     return count;
@@ -174,8 +183,13 @@ bool kept_jobs::change(std::string_view queue, std::int64_t id, const rules::job
     if (job->state == job_state::processing) {
         job->state = job_state::pending; // its late worker must not finish the changed job
     }
-    if (wanted.payload) {
+    if (wanted.payload && *wanted.payload != job->payload) {
         job->payload = *wanted.payload;
+        job->checkpoint.reset();
+        job->progress.reset();
+        job->max_attempts =
+            saturating_add(job->max_attempts, job->attempts - job->uncounted_attempts);
+        job->uncounted_attempts = job->attempts;
     }
     job->priority = wanted.priority.value_or(job->priority);
     if (wanted.run_at || wanted.delay) {

@@ -15,7 +15,8 @@ retry_outcome finish_lease(port::job_lease& lease, const port::job_ending& how)
     const auto& queue = static_cast<const plain_queue&>(*lease.queue);
     kept_job* const job = queue.jobs().find_held(lease.fence);
     const retry_outcome outcome =
-        job != nullptr ? queue.jobs().finish(*job, how, queue.settings().keep_finished, queue.now())
+        job != nullptr ? queue.jobs().finish(*job, how, queue.settings().keep_finished,
+                                             queue.engine()->wall_now())
                        : retry_outcome::stale;
     if (how.what != verb::extend) {
         lease.is_kept = true;

@@ -4,6 +4,7 @@
 #include "port/header_text.hpp"
 #include "port/job_cursor.hpp"
 #include "rules/error_text.hpp"
+#include "rules/page_size.hpp"
 #include "runtime/seconds.hpp"
 
 #include <algorithm>
@@ -86,12 +87,14 @@ list_page<job_info> page_of(std::vector<job_info> all, const std::optional<port:
     const auto place_of = [](const job_info& each) { return *port::job_cursor::from(each.cursor); };
     std::ranges::sort(all, order, place_of);
     list_page<job_info> page;
+    std::size_t bytes = 0;
     for (job_info& each : all) {
         if (after && !order(*after, place_of(each))) {
             continue;
         }
+        bytes += each.payload.size();
         page.push_back(std::move(each));
-        if (std::cmp_equal(page.size(), limit)) {
+        if (std::cmp_equal(page.size(), limit) || bytes >= rules::longest_page) {
             page.next = page.back().cursor;
             break;
         }
@@ -113,12 +116,18 @@ port::job_cursor kept_jobs::place_of(const kept_job& live) const
             .state = state};
 }
 
+job_state kept_jobs::shown_state(const kept_job& live, std::int64_t now) const
+{
+    const bool is_due = live.state == job_state::scheduled && live.run_at <= now && !is_held(live);
+    return is_due ? job_state::pending : place_of(live).state;
+}
+
 job_info kept_jobs::shown_live(const kept_job& job, std::int64_t now) const
 {
     job_info info = shown(job);
     const port::job_cursor place = place_of(job);
     info.cursor = place.text();
-    info.state = place.state;
+    info.state = shown_state(job, now);
     info.is_held = is_held(job);
     if (job.expires_at) {
         info.expires_at = from_seconds(*job.expires_at);
@@ -133,9 +142,9 @@ job_info kept_jobs::shown_live(const kept_job& job, std::int64_t now) const
     return info;
 }
 
-bool kept_jobs::meets(const kept_job& job, const rules::job_filter& filter) const
+bool kept_jobs::meets(const kept_job& job, const rules::job_filter& filter, std::int64_t now) const
 {
-    const job_state state = place_of(job).state;
+    const job_state state = shown_state(job, now);
     const auto is_state = [&](rules::job_state wanted) {
         return wanted == rules::job_state::pending     ? state == job_state::pending
                : wanted == rules::job_state::scheduled ? state == job_state::scheduled
@@ -150,12 +159,12 @@ bool kept_jobs::meets(const kept_job& job, const rules::job_filter& filter) cons
            (!filter.payload_part || job.payload.find(*filter.payload_part) != std::string::npos);
 }
 
-std::vector<std::int64_t> kept_jobs::select(std::string_view queue,
-                                            const rules::job_filter& filter) const
+std::vector<std::int64_t> kept_jobs::select(std::string_view queue, const rules::job_filter& filter,
+                                            std::int64_t now) const
 {
     std::vector<std::int64_t> ids;
     for (const auto& [id, job] : live_) {
-        if (job.queue == queue && meets(job, filter)) {
+        if (job.queue == queue && meets(job, filter, now)) {
             ids.push_back(id);
         }
     }
@@ -167,10 +176,10 @@ list_page<job_info> kept_jobs::list(std::string_view queue, const rules::job_fil
                                     std::int64_t now) const
 {
     std::vector<job_info> all;
-    for (const std::int64_t id : select(queue, filter)) {
+    for (const std::int64_t id : select(queue, filter, now)) {
         all.push_back(shown_live(live_.at(id), now));
     }
-    if (after && filter.state && !all.empty()) {
+    if (after && filter.state && filter.state != rules::job_state::pending && !all.empty()) {
         after->state = all.front().state; // a list of one state ignores it
     }
     return page_of(std::move(all), after, limit, comes_first);
@@ -247,7 +256,7 @@ queue_counts kept_jobs::counts(std::string_view queue, std::int64_t now) const
         if (job.queue != queue) {
             continue;
         }
-        const job_state state = place_of(job).state;
+        const job_state state = shown_state(job, now);
         if (state == job_state::processing) {
             ++counts.processing;
             counts.lapsed += job.is_leased(now) ? 0 : 1;

@@ -104,6 +104,8 @@ enqueued_job kept_jobs::change_holder(std::int64_t id, const port::job_request& 
     holder.expires_at = rules::expiry_of(wanted.job, now); // the job now stands for this request
     if (different.payload) {
         holder.headers = wanted.headers;
+        holder.max_attempts = saturating_add(holder.attempts, wanted.job.max_attempts);
+        holder.uncounted_attempts = holder.attempts;
     }
     return {.id = id, .is_created = false, .is_changed = true};
 }
@@ -198,7 +200,28 @@ bool kept_jobs::keep_house(std::string_view queue, std::int64_t now)
             job.state = job_state::pending;
         }
     }
+    free_overtaken(queue, now);
     return buried != 0;
+}
+
+/// A lapsed job keeps its place in its key until a blocked job comes before it.
+void kept_jobs::free_overtaken(std::string_view queue, std::int64_t now)
+{
+    std::vector<kept_job*> overtaken;
+    for (auto& [id, job] : live_) {
+        const auto overtakes = [&, &lapsed = job](const auto& entry) {
+            const kept_job& other = entry.second;
+            return other.queue == queue && other.limit && other.limit->key == lapsed.limit->key &&
+                   other.precedes(lapsed) && is_blocked(other);
+        };
+        if (job.queue == queue && job.limit && job.state == job_state::processing &&
+            !job.is_leased(now) && std::ranges::any_of(live_, overtakes)) {
+            overtaken.push_back(&job);
+        }
+    }
+    for (kept_job* const job : overtaken) {
+        job->state = job_state::pending;
+    }
 }
 
 std::optional<rules::claimed_job> kept_jobs::claim(std::string_view queue,
@@ -214,12 +237,15 @@ std::optional<rules::claimed_job> kept_jobs::claim(std::string_view queue,
     if (next == nullptr) {
         return std::nullopt;
     }
+    const bool had_lapsed = next->state == job_state::processing;
     next->state = job_state::processing;
     next->worker = worker;
     next->claimed_at = now;
     next->leased_until = saturating_add(now, visibility);
     ++next->attempts;
-    return next->claimed();
+    rules::claimed_job claimed = next->claimed();
+    claimed.had_lapsed = had_lapsed;
+    return claimed;
 }
 
 std::optional<std::int64_t> kept_jobs::next_change(std::string_view queue, std::int64_t now) const

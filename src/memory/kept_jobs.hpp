@@ -8,6 +8,7 @@
 #include "port/new_jobs.hpp"
 #include "rules/jobs.hpp"
 #include "rules/moved_message.hpp"
+#include "runtime/engine.hpp"
 
 #include <skein/dead_letters.hpp>
 #include <skein/job.hpp>
@@ -29,6 +30,9 @@ namespace skein::memory {
 /// The jobs of all queues, and their outcomes. Times are epoch seconds.
 class kept_jobs {
 public:
+    /// `owner`: for its log.
+    explicit kept_jobs(const runtime::engine& owner) noexcept : owner_(owner) {}
+
     /// Adds a job, unless another one holds its key.
     enqueued_job enqueue(const port::job_request& wanted, std::int64_t now);
 
@@ -52,7 +56,7 @@ public:
     [[nodiscard]] kept_job* find_held(const rules::job_fence& fence);
     /// `keep_finished`: how many seconds an acknowledged job is kept.
     retry_outcome finish(kept_job& held, const port::job_ending& how,
-                         std::optional<std::int64_t> keep_finished, std::int64_t now);
+                         std::optional<std::int64_t> keep_finished, clock::wall_time time);
 
     // Control.
 
@@ -67,8 +71,8 @@ public:
     bool bury_if_over(std::int64_t id, std::int64_t now);
     std::size_t bury_all(std::string_view queue, std::int64_t now);
     /// The ids of the jobs that the filter selects.
-    [[nodiscard]] std::vector<std::int64_t> select(std::string_view queue,
-                                                   const rules::job_filter& filter) const;
+    [[nodiscard]] std::vector<std::int64_t>
+    select(std::string_view queue, const rules::job_filter& filter, std::int64_t now) const;
 
     // Inspection.
 
@@ -124,7 +128,7 @@ private:
     void set_due(kept_job& job, const std::optional<std::int64_t>& run_at,
                  const std::optional<std::int64_t>& delay, std::int64_t now) const;
     void bury(kept_job& live, std::string_view error, std::int64_t now);
-    retry_outcome retry(kept_job& held, const port::job_ending& how, std::int64_t now);
+    retry_outcome retry(kept_job& held, const port::job_ending& how, clock::wall_time time);
 
     [[nodiscard]] std::optional<std::int64_t> holder(const key& which, std::int64_t now) const;
     enqueued_job change_holder(std::int64_t id, const port::job_request& wanted, std::int64_t now);
@@ -133,13 +137,17 @@ private:
     void limit(kept_job& job, kept_limit wanted);
     void limit_again(kept_job& job, kept_limit wanted);
 
+    void free_overtaken(std::string_view queue, std::int64_t now);
     [[nodiscard]] bool is_blocked(const kept_job& job) const;
     [[nodiscard]] bool is_held(const kept_job& job) const;
     [[nodiscard]] bool is_claimable(const kept_job& job, std::int64_t now) const;
     [[nodiscard]] port::job_cursor place_of(const kept_job& live) const;
+    [[nodiscard]] job_state shown_state(const kept_job& live, std::int64_t now) const;
     [[nodiscard]] job_info shown_live(const kept_job& job, std::int64_t now) const;
-    [[nodiscard]] bool meets(const kept_job& job, const rules::job_filter& filter) const;
+    [[nodiscard]] bool meets(const kept_job& job, const rules::job_filter& filter,
+                             std::int64_t now) const;
 
+    const runtime::engine& owner_;
     jobs live_;
     jobs finished_;
     jobs dead_;

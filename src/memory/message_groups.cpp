@@ -71,9 +71,12 @@ std::optional<rules::claimed_message> message_groups::claim(const port::message_
     // Stamps rise even when the clock stands still: otherwise one group would always be first.
     chosen.last_claimed_at =
         std::max(now, std::nextafter(last_stamp(), std::numeric_limits<double>::infinity()));
+    const bool had_lapsed = chosen.lock && !chosen.lock->name.empty();
     chosen.lock = {wish.worker + '#' + std::to_string(++last_claim_), now + wish.visibility};
     head.note.attempts += wish.counts_attempt ? 1 : 0;
-    return find({head.seq, name, chosen.lock->name});
+    std::optional<rules::claimed_message> claimed = find({head.seq, name, chosen.lock->name});
+    claimed->had_lapsed = had_lapsed;
+    return claimed;
 }
 
 std::optional<double> message_groups::next_lapse(double now) const

@@ -77,7 +77,7 @@ private:
     runtime::steady_time next_try_;
     std::mutex transports_mutex_;
     std::map<std::string, message_groups> transports_;
-    kept_jobs jobs_;
+    kept_jobs jobs_{*this};
 };
 
 } // namespace skein::memory

@@ -50,7 +50,10 @@ runtime::request<std::vector<enqueued_job>> plain_queue::enqueue(port::new_jobs 
         std::vector<enqueued_job> done;
         done.reserve(all.jobs.size());
         for (const port::job_request& each : all.jobs) {
-            done.push_back(to->jobs().enqueue(each, to->now()));
+            const clock::wall_time now = to->engine()->wall_now();
+            port::job_request timed = each;
+            timed.count_from(now);
+            done.push_back(to->jobs().enqueue(timed, runtime::to_seconds(now)));
         }
         return done;
     });
@@ -134,7 +137,7 @@ asio::awaitable<std::size_t> plain_queue::cancel_many(port::job_filter filter) c
 {
     return run(engine(), [of = self(), wanted = std::move(filter)] {
         std::size_t count = 0;
-        for (const std::int64_t id : of->jobs().select(of->name(), wanted.view())) {
+        for (const std::int64_t id : of->jobs().select(of->name(), wanted.view(), of->now())) {
             count += of->jobs().cancel(of->name(), id) ? 1U : 0U;
         }
         return count;
@@ -144,7 +147,8 @@ asio::awaitable<std::size_t> plain_queue::cancel_many(port::job_filter filter) c
 runtime::request<bool> plain_queue::change(std::int64_t id, port::job_change wanted) const
 {
     return make_step([of = self(), id, different = std::move(wanted)] {
-        return of->jobs().change(of->name(), id, different.view(), of->now());
+        const clock::wall_time now = of->engine()->wall_now();
+        return of->jobs().change(of->name(), id, different.view(now), runtime::to_seconds(now));
     });
 }
 
@@ -153,8 +157,12 @@ asio::awaitable<std::size_t> plain_queue::change_many(port::job_filter filter,
 {
     return run(engine(), [of = self(), chosen = std::move(filter), different = std::move(wanted)] {
         std::size_t count = 0;
-        for (const std::int64_t id : of->jobs().select(of->name(), chosen.view())) {
-            count += of->jobs().change(of->name(), id, different.view(), of->now()) ? 1U : 0U;
+        for (const std::int64_t id : of->jobs().select(of->name(), chosen.view(), of->now())) {
+            const clock::wall_time now = of->engine()->wall_now();
+            count +=
+                of->jobs().change(of->name(), id, different.view(now), runtime::to_seconds(now))
+                    ? 1U
+                    : 0U;
         }
         return count;
     });

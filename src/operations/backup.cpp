@@ -1,5 +1,6 @@
 #include "operations/backup.hpp"
 
+#include "engine/new_file.hpp"
 #include "engine/refusal.hpp"
 #include "sqlite/file_identity.hpp"
 #include "sqlite/statement.hpp"
@@ -8,6 +9,13 @@
 
 #include <SQLiteCpp/Database.h>
 
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -28,22 +36,18 @@ constexpr const char* take_some_steps =
 /// A copy that is being written.
 class copied_file {
 public:
-    explicit copied_file(const std::filesystem::path& path) : name_(path.string())
+    copied_file(const std::filesystem::path& path, const database_options& options)
+        : name_(path.string()), database_(name_, SQLite::OPEN_READWRITE),
+          copy_(database_.getHandle())
     {
-        if (sqlite3_open_v2(name_.c_str(), &copy_, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
-                            nullptr) != SQLITE_OK) {
-            const error failure = refusal();
-            sqlite3_close(copy_);
-            throw error(failure);
+        if (options.on_open) {
+            options.on_open(database_);
         }
+        database_.exec("PRAGMA journal_mode = OFF"); // a copy that fails is removed
     }
     copied_file(const copied_file&) = delete;
     copied_file& operator=(const copied_file&) = delete;
-    ~copied_file()
-    {
-        sqlite3_backup_finish(backup_);
-        sqlite3_close(copy_);
-    }
+    ~copied_file() { sqlite3_backup_finish(backup_); }
 
     void begin(sqlite3* from)
     {
@@ -70,63 +74,116 @@ private:
     }
 
     std::string name_;
-    sqlite3* copy_ = nullptr;
+    SQLite::Database database_;
+    sqlite3* copy_;
     sqlite3_backup* backup_ = nullptr;
 };
 
-/// SQLite would play an old log over the new file, and so damage it.
-void refuse_logs_beside(const std::filesystem::path& to)
-{
-    for (const char* const ending : {"-wal", "-journal"}) {
-        std::filesystem::path log = to;
-        log += ending;
+/// The file that one backup writes before it takes the place of the target. Its name is new, and it
+/// is locked, so that other backups can tell it from one that a killed process has left.
+class partial_file {
+public:
+    explicit partial_file(const std::filesystem::path& target)
+        : target_(target), path_(target.string() + ".part-XXXXXX")
+    {
+        remove_abandoned();
+        descriptor_ = ::mkostemp(path_.data(), O_CLOEXEC);
+        if (descriptor_ < 0) {
+            fail();
+        }
+        ::flock(descriptor_, LOCK_EX);
+    }
+    partial_file(const partial_file&) = delete;
+    partial_file& operator=(const partial_file&) = delete;
+    ~partial_file()
+    {
+        ::unlink(path_.c_str());
+        ::close(descriptor_);
+    }
+
+    [[nodiscard]] const std::string& path() const noexcept { return path_; }
+
+    void replace_target() const
+    {
+        if (::fsync(descriptor_) != 0 || ::rename(path_.c_str(), target_.c_str()) != 0) {
+            fail();
+        }
+        engine::sync_folder_of(target_);
+    }
+
+private:
+    [[nodiscard]] std::filesystem::path folder_of_target() const
+    {
+        return std::filesystem::absolute(target_).parent_path();
+    }
+
+    /// An empty one may just have been created, and not be locked yet.
+    void remove_abandoned() const
+    {
+        const std::string own = std::filesystem::path(path_).filename().string();
+        const std::string prefix = own.substr(0, own.rfind('-') + 1);
         std::error_code unknown;
-        if (std::filesystem::exists(log, unknown)) {
-            throw error(errc::storage_failure,
-                        to.string() + ": a program uses this database, or was killed in it: " +
-                            log.string() + " exists. End that program, and remove both files");
+        for (const auto& entry : std::filesystem::directory_iterator(folder_of_target(), unknown)) {
+            const std::string name = entry.path().filename().string();
+            if (name.size() != own.size() || !name.starts_with(prefix) ||
+                entry.file_size(unknown) == 0) {
+                continue;
+            }
+            if (const int other = ::open(entry.path().c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+                other >= 0) {
+                if (::flock(other, LOCK_EX | LOCK_NB) == 0) {
+                    ::unlink(entry.path().c_str());
+                }
+                ::close(other);
+            }
         }
     }
-}
+
+    [[noreturn]] void fail() const
+    {
+        const int reason = errno;
+        throw error(reason == ENOSPC ? errc::disk_full : errc::storage_failure,
+                    target_.string() + ": " + std::generic_category().message(reason));
+    }
+
+    const std::filesystem::path target_;
+    std::string path_;
+    int descriptor_ = -1;
+};
 
 } // namespace
 
-backup::backup(std::filesystem::path to)
-    : reading(engine::reading_length::report), to_(std::move(to))
+backup::backup(std::shared_ptr<const engine::file_engine> from, std::filesystem::path to)
+    : reading(engine::reading_length::report), from_(std::move(from)), to_(std::move(to))
 {
 }
 
 void backup::run(const engine::reading_place& here)
 {
-    refuse_logs_beside(to_);
-    std::filesystem::path part = to_;
-    part += ".part";
-    std::error_code failure;
-    std::filesystem::remove(part, failure); // of a backup that was killed
-    try {
-        copy(here, part);
-        refuse_logs_beside(to_); // work may have begun there meanwhile
-    } catch (...) {
-        std::filesystem::remove(part, failure);
-        throw;
-    }
-    std::filesystem::rename(part, to_, failure);
-    if (failure) {
-        throw error(errc::storage_failure, to_.string() + ": " + failure.message());
-    }
-}
-
-void backup::copy(const engine::reading_place& here, const std::filesystem::path& part)
-{
-    sqlite3* const from = here.database.getHandle();
-    copied_file copied(part);
-    const std::string source = sqlite::database_file(sqlite::connection(from));
+    const sqlite::connection connection(here.database.getHandle());
+    const std::string source = sqlite::database_file(connection);
+    engine::require_free_target("to", to_);
     std::error_code unknown;
+    const auto written_at = std::filesystem::last_write_time(source, unknown);
+    const partial_file part(to_);
+    copy(here, part.path());
+    if (sqlite::is_immutable(connection) &&
+        written_at != std::filesystem::last_write_time(source, unknown)) {
+        throw engine::file_replaced_error(source); // without locks, the copy may be torn
+    }
     const std::filesystem::file_status allowed = std::filesystem::status(source, unknown);
     if (!unknown) {
         // Nobody may read the copy who may not read the file.
-        std::filesystem::permissions(part, allowed.permissions());
+        std::filesystem::permissions(part.path(), allowed.permissions());
     }
+    engine::require_free_target("to", to_); // work may have begun there meanwhile
+    part.replace_target();
+}
+
+void backup::copy(const engine::reading_place& here, const std::filesystem::path& part) const
+{
+    sqlite3* const from = here.database.getHandle();
+    copied_file copied(part, from_->options());
     copied.begin(from);
     sqlite::statement check(sqlite::connection(from), take_some_steps);
     while (copied.add_slice()) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "engine/file_engine.hpp"
 #include "engine/reading.hpp"
 
 #include <filesystem>
@@ -10,14 +11,14 @@ namespace skein::operations {
 /// Copies one state of the file, and then replaces what is at `to`.
 class backup final : public engine::reading {
 public:
-    /// `to` must not be the file itself.
-    explicit backup(std::filesystem::path to);
+    backup(std::shared_ptr<const engine::file_engine> from, std::filesystem::path to);
 
     void run(const engine::reading_place& here) override;
 
 private:
-    void copy(const engine::reading_place& here, const std::filesystem::path& part);
+    void copy(const engine::reading_place& here, const std::filesystem::path& part) const;
 
+    const std::shared_ptr<const engine::file_engine> from_;
     const std::filesystem::path to_;
 };
 

@@ -14,9 +14,11 @@
 #include "port/diagnosis.hpp"
 #include "runtime/epoch.hpp"
 #include "runtime/microseconds.hpp"
+#include "runtime/one_line.hpp"
 #include "sqlite/file_identity.hpp"
 #include "sqlite/schema_objects.hpp"
 #include "store/file_facts.hpp"
+#include "store/queue/queue_schema.hpp"
 #include "store/queue/throughput.hpp"
 
 #include <chrono>
@@ -254,15 +256,47 @@ void check_room(const std::filesystem::path& file, std::vector<finding>& to)
     }
 }
 
+void check_pages(sqlite::connection connection, std::vector<finding>& to)
+{
+    const store::damage_report report = store::find_damage(connection);
+    for (const std::string& text : report.damage) {
+        to.push_back(damage(text));
+    }
+    for (const std::string& table : report.unchecked_tables) {
+        to.push_back({log_level::info,
+                      "the table " + runtime::in_one_line(table) +
+                          " was not checked for damage: it needs a collation, a function or a "
+                          "module of its application",
+                      "nothing; a program can register those in database_options::on_open"});
+    }
+}
+
+void check_schema(sqlite::connection connection, std::int64_t now, std::vector<finding>& to)
+{
+    for (const std::string& index : store::find_altered_indexes(connection)) {
+        to.push_back({log_level::warning,
+                      "the index " + index +
+                          " is not defined as skein needs it, which makes operations slow",
+                      "restart a program that may create skein's tables, which then rebuilds it; "
+                      "and keep tools that dump and load schemas away from it"});
+    }
+    if (store::has_signs_of_older_workers(connection, now)) {
+        to.push_back(
+            {log_level::warning,
+             "a release of honker without the state 'scheduled' uses this file, or was the "
+             "last to use it: its workers never claim the delayed jobs of newer programs",
+             "upgrade all of its processes, or stop them before skein writes to the queues"});
+    }
+}
+
 std::vector<finding> find_all(engine::file_engine& engine, const engine::reading_place& here)
 {
     const sqlite::connection connection(here.database.getHandle());
     std::vector<finding> found = engine::opening_warnings(connection);
     check_room(engine.path(), found);
     try {
-        for (const std::string& each : store::find_damage(connection)) {
-            found.push_back(damage(each));
-        }
+        check_pages(connection, found);
+        check_schema(connection, runtime::to_seconds(engine.wall_now()), found);
         for (finding& each : port::diagnose(read_inventory(engine, here))) {
             found.push_back(std::move(each));
         }

@@ -21,7 +21,8 @@ namespace skein::operations {
 /// `name_of_older(connection, shape)`, the name of an upgrade, or nothing if there are no tables
 /// yet; and `find_older(connection, now)`, statements that read tables of an older shape as they
 /// are, or nothing. If they can be upgraded in slices: `is_large(connection)`, and
-/// `upgrade_some(connection, last, now)`; see `table_upgrade`.
+/// `upgrade_some(connection, last, now)`; see `table_upgrade`. If an upgrade concerns other
+/// programs: `upgrade_warning(connection)`.
 ///
 /// As a source, it serves waits; each kind of wait has its own lines.
 template <class Tables>
@@ -150,6 +151,13 @@ private:
             if (tables_.is_large(connection)) {
                 upgrade_.prepare(batch, [this, connection, now](std::int64_t last) {
                     return tables_.upgrade_some(connection, last, now);
+                });
+            }
+        }
+        if constexpr (requires { tables_.upgrade_warning(connection); }) {
+            if (std::string warning = tables_.upgrade_warning(connection); !warning.empty()) {
+                batch.after_commit([&database = batch.owner(), text = std::move(warning)] {
+                    database.log(log_level::warning, text);
                 });
             }
         }

@@ -49,6 +49,12 @@ public:
         last_ = 0;
         is_prepared_ = false;
         const std::chrono::nanoseconds duration = std::exchange(duration_, {});
+        if (!tables.empty()) {
+            batch.after_commit([&database = batch.owner(),
+                                text = "the tables of " + tables + " were upgraded or repaired"] {
+                database.log(log_level::info, text);
+            });
+        }
         if (!tables.empty() && batch.is_observed()) {
             batch.note([tables = std::move(tables), duration](runtime::event_sink& told) {
                 told.tell_storage({.what = storage_event::schema_upgraded,

@@ -139,7 +139,9 @@ private:
             add(log_level::warning,
                 "the write-ahead log has grown to " + std::to_string(of_.log_size / megabyte) +
                     " MB",
-                "end the transaction that some program keeps open, even if it only reads");
+                "end the transaction that some program keeps open, even if it only reads. A tool "
+                "that replicates the log, such as Litestream, does that on purpose: see that it "
+                "keeps up");
         }
         const std::uint64_t free = of_.free_pages * of_.page_size;
         if (free > much_free && free > of_.size / 2) {

@@ -3,6 +3,8 @@
 #include "port/header_text.hpp"
 #include "rules/error_text.hpp"
 #include "rules/saturating.hpp"
+#include "runtime/one_line.hpp"
+#include "runtime/seconds.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -100,6 +102,22 @@ item_event lapsed_event(std::string_view queue, std::int64_t id, std::int64_t at
     return {.what = item_event::lease_lapsed, .source = queue, .id = id, .attempt = attempt};
 }
 
+std::string name_of_job(std::string_view queue, std::int64_t id)
+{
+    return "job " + std::to_string(id) + " of '" + runtime::in_one_line(std::string(queue)) + '\'';
+}
+
+void log_lapsed_letter(const runtime::engine& database, std::string_view queue,
+                       std::int64_t id) noexcept
+{
+    try {
+        database.log(log_level::warning, name_of_job(queue, id) + " is a dead letter: " +
+                                             std::string(rules::lapsed_error));
+    } catch (
+        const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the letter itself says it, too
+    }
+}
+
 item_event buried_event(std::string_view queue, std::int64_t id, std::string_view reason)
 {
     return {.what = reason == rules::expired_error ? item_event::expired : item_event::exhausted,
@@ -144,7 +162,8 @@ void describe_end(item_event& event, const job_ending& how, retry_outcome outcom
         return;
     }
     event.error = how.error;
-    event.delay = std::chrono::seconds{std::max<std::int64_t>(how.seconds, 0)};
+    event.delay =
+        std::chrono::seconds{std::max<std::int64_t>(runtime::whole_seconds(how.delay), 0)};
     switch (how.what) {
     case job_ending::verb::ack:
         event.what = item_event::acked;

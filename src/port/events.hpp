@@ -4,6 +4,7 @@
 #include "port/job_lease.hpp"
 #include "port/message_ending.hpp"
 #include "port/message_lease.hpp"
+#include "runtime/engine.hpp"
 #include "runtime/event_sink.hpp"
 
 #include <skein/observer.hpp>
@@ -55,5 +56,12 @@ void describe_end(item_event& event, const job_ending& how, retry_outcome outcom
 
 /// `is_ours`: false if its fence was stale.
 void describe_end(item_event& event, const message_ending& how, bool is_ours);
+
+/// What the log calls a job: "job 3 of 'mail'".
+[[nodiscard]] std::string name_of_job(std::string_view queue, std::int64_t id);
+
+/// Logs a dead letter that a claim has made because its worker died: no worker can log that one.
+void log_lapsed_letter(const runtime::engine& database, std::string_view queue,
+                       std::int64_t id) noexcept;
 
 } // namespace skein::port

@@ -13,8 +13,11 @@ struct chosen_pause {
     backoff pauses;
     double random = 0; ///< which one, see `backoff`
 
-    /// In seconds, after so many failures.
-    [[nodiscard]] std::int64_t after(std::int64_t failures) const noexcept;
+    /// After so many failures.
+    [[nodiscard]] duration after(std::int64_t failures) const noexcept
+    {
+        return pauses.delay(failures, random);
+    }
 };
 
 /// What the holder of a claim does with the job.
@@ -29,7 +32,8 @@ struct job_ending {
     };
 
     verb what = verb::ack;
-    std::int64_t seconds = 0; ///< the delay, or the length of the lease
+    std::int64_t seconds = 0; ///< the length of the lease
+    duration delay{0};        ///< of a retry or a snooze
     std::string error = {};   ///< why it failed
     /// Replaces the delay of a retry: only the engine knows how often the job has failed.
     std::optional<chosen_pause> pause = {};
@@ -37,6 +41,8 @@ struct job_ending {
     /// it is removed.
     std::optional<std::string> result = {};
     std::int64_t result_ttl = 0;
+    /// With a release: whether the job is left with a lapsed lease, as the claim has found it.
+    bool stays_lapsed = false;
 };
 
 } // namespace skein::port

@@ -32,6 +32,7 @@ struct job_lease final : lease {
           max_attempts(claimed.max_attempts), run_at(claimed.run_at),
           claimed_at(claimed.claimed_at), visibility(length), leased_until(claimed.claim_expires_at)
     {
+        had_lapsed = claimed.had_lapsed;
     }
 
     [[nodiscard]] static job make_job(std::shared_ptr<job_lease> lease)

@@ -36,6 +36,9 @@ public:
     /// When it was handed out, if there is an observer; written before the handle exists.
     std::optional<runtime::steady_time> held_since;
 
+    /// Whether the claim took over a lease that had lapsed; written before the handle exists.
+    bool had_lapsed = false;
+
     // From any thread.
 
     /// Whether handling has begun, so that the attempt counts.

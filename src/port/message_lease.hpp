@@ -30,6 +30,7 @@ struct message_lease final : lease {
           attempt(is_counted ? std::optional(claimed.note.attempts) : std::nullopt),
           visibility(length), leased_until(claimed.expires_at)
     {
+        had_lapsed = claimed.had_lapsed;
     }
 
     [[nodiscard]] static message make_message(std::shared_ptr<message_lease> lease)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "rules/jobs.hpp"
+#include "runtime/seconds.hpp"
 #include "runtime/small_vector.hpp"
 
 #include <cstddef>
@@ -16,6 +17,25 @@ struct job_request {
     rules::new_job job;
     rules::job_keys plain_keys;
     std::optional<std::string> headers = {}; ///< as stored
+
+    // As the user has given them; `job` and `plain_keys` have them in whole seconds.
+    std::optional<duration> delay = {};
+    std::optional<duration> expires_in = {};
+    std::optional<duration> unique_period = {};
+
+    /// Sets those whole seconds for an enqueue that happens `now`, see `runtime::seconds_until`.
+    void count_from(clock::wall_time now) noexcept
+    {
+        if (delay) {
+            job.delay = runtime::seconds_until(now, *delay);
+        }
+        if (expires_in) {
+            job.expires_in = runtime::seconds_until(now, *expires_in);
+        }
+        if (unique_period && plain_keys.unique) {
+            plain_keys.unique->period = runtime::seconds_until(now, *unique_period);
+        }
+    }
 
     [[nodiscard]] bool has_keys() const noexcept { return headers || plain_keys.any(); }
 

@@ -9,6 +9,7 @@
 #include "runtime/engine.hpp"
 #include "runtime/patience.hpp"
 #include "runtime/request.hpp"
+#include "runtime/seconds.hpp"
 #include "runtime/small_vector.hpp"
 
 #include <skein/clock.hpp>
@@ -109,12 +110,16 @@ using ended_jobs = runtime::small_vector<ended_job>;
 /// A change of jobs; owns its payload.
 struct job_change {
     std::string payload;
-    rules::job_change numbers; ///< everything but the payload
+    rules::job_change numbers;     ///< everything but the payload
+    std::optional<duration> delay; ///< as the user has given it
 
-    /// Views of this object.
-    [[nodiscard]] rules::job_change view() const
+    /// Views of this object, for a change that happens `now`.
+    [[nodiscard]] rules::job_change view(clock::wall_time now) const
     {
         rules::job_change wanted = numbers;
+        if (delay) {
+            wanted.delay = runtime::seconds_until(now, *delay);
+        }
         if (wanted.payload) {
             wanted.payload = payload;
         }

@@ -2,6 +2,7 @@
 
 #include "port/followed_log.hpp"
 #include "port/named_lock.hpp"
+#include "rules/page_size.hpp"
 #include "runtime/small_vector.hpp"
 
 #include <skein/consumer.hpp>
@@ -47,7 +48,7 @@ struct event_limits {
                                                                    std::int64_t limit)
 {
     list_page<stream_event, std::int64_t> page{std::move(events)};
-    if (std::cmp_equal(page.size(), limit)) {
+    if (std::cmp_equal(page.size(), limit) || rules::fills_a_page(page)) {
         page.next = page.back().offset;
     }
     return page;

@@ -19,6 +19,11 @@ struct batch_part {
 
     [[nodiscard]] std::size_t size() const noexcept { return verbs.size() + waiters.size(); }
 
+    [[nodiscard]] bool only_reads() const noexcept
+    {
+        return !verbs.empty() && verbs.front()->only_reads();
+    }
+
     [[nodiscard]] call ask() const
     {
         return verbs.empty() ? waiters.front()->ask(waiters) : verbs.front()->ask(verbs);
@@ -73,6 +78,9 @@ missing_parts(const schema_maker& schema, const batch& wanted)
         }
     };
     for (const batch_part& each : wanted) {
+        if (each.only_reads()) {
+            continue;
+        }
         std::ranges::for_each(each.verbs, [&](const auto& one) { add(*one); });
         std::ranges::for_each(each.waiters, [&](const auto& one) { add(*one); });
     }

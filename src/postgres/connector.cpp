@@ -82,8 +82,11 @@ asio::awaitable<void> connector::set_up(shared_connection with, session kind) co
         calls.push_back(make_call(kind == session::of_skein ? only_its_schema : its_schema_first,
                                   {value_of(std::string_view(options_.schema))}));
     }
-    if (options_.durability != durability::full) {
-        calls.push_back(make_call("SET synchronous_commit = off"));
+    calls.push_back(make_call(options_.durability == durability::full
+                                  ? std::string(durable_commits)
+                                  : "SET synchronous_commit = off"));
+    if (options_.read_only) {
+        calls.push_back(make_call("SET default_transaction_read_only = on"));
     }
     const std::vector<outcome> found = co_await with->run(std::move(calls));
     require_success(found);

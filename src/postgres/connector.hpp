@@ -10,9 +10,17 @@
 #include <atomic>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace skein::postgres {
+
+/// Makes the commits of a session wait for the disk, whatever it has inherited. Stronger values
+/// stay. It sets those, too, since a reload of the server's configuration would change an inherited
+/// one.
+inline constexpr std::string_view durable_commits =
+    "SELECT set_config('synchronous_commit', CASE current_setting('synchronous_commit')"
+    " WHEN 'off' THEN 'on' ELSE current_setting('synchronous_commit') END, false)";
 
 using shared_connection = std::shared_ptr<connection>;
 

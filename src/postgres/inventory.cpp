@@ -30,7 +30,8 @@ SELECT split_part(current_setting('server_version'), ' ', 1), current_database()
     to_regclass('skein_parts') IS NOT NULL, to_regclass('skein_throughput') IS NOT NULL)sql";
 
 constexpr const char* last_number_sql = R"sql(
-SELECT pg_sequence_last_value(pg_get_serial_sequence($1::text, $2::text)::regclass))sql";
+SELECT CASE WHEN has_sequence_privilege(s, 'SELECT, USAGE') THEN pg_sequence_last_value(s::regclass) END
+FROM pg_get_serial_sequence($1::text, $2::text) AS s)sql";
 
 // All topics, each found by one step into the index.
 constexpr const char* streams_sql = R"sql(
@@ -59,6 +60,9 @@ JOIN skein_rate_windows w ON w.name = l.name AND w.starts_at = l.last ORDER BY w
 constexpr const char* oldest_transaction_sql = R"sql(
 SELECT floor(extract(epoch FROM max(now() - xact_start)) / 3600)::bigint FROM pg_stat_activity
 WHERE datname = current_database() AND backend_xmin IS NOT NULL)sql";
+
+constexpr const char* unsafe_function_sql = R"sql(
+SELECT 1 FROM pg_proc WHERE oid = to_regprocedure('skein_move_in()') AND prosecdef)sql";
 
 /// Of each queue, how many jobs have come and how many have ended.
 using throughput = std::map<std::string, std::pair<std::int64_t, std::int64_t>>;
@@ -300,6 +304,11 @@ ask_hours_of_oldest_transaction(const std::shared_ptr<server_engine>& engine)
     return ask(engine, make_call(oldest_transaction_sql), read_single_number);
 }
 
+asio::awaitable<std::int64_t> ask_unsafe_functions(const std::shared_ptr<server_engine>& engine)
+{
+    return ask(engine, make_call(unsafe_function_sql), read_single_number);
+}
+
 /// The prefix of the transport with this schema part; empty if it is another part.
 std::string prefix_in(const std::string& part)
 {
@@ -385,6 +394,14 @@ asio::awaitable<std::vector<finding>> check_server(std::shared_ptr<server_engine
     const inventory present = co_await take_inventory(engine);
     const std::int64_t hours = co_await ask_hours_of_oldest_transaction(engine);
     std::vector<finding> found = port::diagnose(present);
+    const std::int64_t unsafe_functions = co_await ask_unsafe_functions(engine);
+    if (unsafe_functions != 0) {
+        found.push_back({log_level::error,
+                         "any role can run code as the owner of the schema, through the function "
+                         "skein_move_in of skein 0.2",
+                         "upgrade the schema: run `skein init` as its owner, or the text of "
+                         "skein::postgres::schema_text"});
+    }
     if (hours != 0) {
         found.push_back({log_level::warning,
                          "a transaction has been open for " + std::to_string(hours) +

@@ -24,17 +24,31 @@ CREATE OR REPLACE FUNCTION skein_place() RETURNS TEXT LANGUAGE sql AS $$
 $$)sql",
     R"sql(
 INSERT INTO skein_home SELECT skein_place() WHERE NOT EXISTS (SELECT FROM skein_home))sql",
+    // Only the owner of a sequence may set it, so this is the one function that runs as its
+    // definer. As a trigger, it needs nobody to have EXECUTE: whoever may update `skein_home` sets
+    // it off. It finds nothing by the search path of its caller.
+    R"sql(
+CREATE OR REPLACE FUNCTION skein_raise_sequences() RETURNS TRIGGER LANGUAGE plpgsql
+SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    PERFORM setval(c.oid, greatest(pg_sequence_last_value(c.oid),
+        floor(extract(epoch FROM clock_timestamp()) * 1000000)::bigint))
+    FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+    WHERE n.nspname = TG_TABLE_SCHEMA AND c.relkind = 'S' AND c.relname IN (
+        'skein_jobs_id_seq', 'skein_event_ids', 'skein_notification_ids', 'skein_fences');
+    RETURN NULL;
+END $$)sql",
+    R"sql(
+REVOKE ALL ON FUNCTION skein_raise_sequences() FROM PUBLIC)sql",
+    R"sql(
+CREATE OR REPLACE TRIGGER skein_home_moved AFTER UPDATE ON skein_home
+FOR EACH ROW EXECUTE FUNCTION skein_raise_sequences())sql",
     R"sql(
 CREATE OR REPLACE FUNCTION skein_move_in() RETURNS VOID LANGUAGE plpgsql
-SECURITY DEFINER SET search_path FROM CURRENT AS $$
+SECURITY INVOKER SET search_path FROM CURRENT AS $$
 BEGIN
-    UPDATE skein_home SET place = skein_place() WHERE place <> skein_place();
-    IF FOUND THEN
-        PERFORM setval(s.id, greatest(pg_sequence_last_value(s.id),
-            floor(extract(epoch FROM clock_timestamp()) * 1000000)::bigint))
-        FROM (SELECT to_regclass(unnest(ARRAY['skein_jobs_id_seq', 'skein_event_ids',
-            'skein_notification_ids', 'skein_fences'])) AS id) AS s
-        WHERE s.id IS NOT NULL;
+    IF EXISTS (SELECT FROM skein_home WHERE place <> skein_place()) THEN
+        UPDATE skein_home SET place = skein_place() WHERE place <> skein_place();
     END IF;
 END $$)sql",
     // Call it first of all: it may wait for others who do the same. Once in a session is enough,

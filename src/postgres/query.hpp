@@ -26,6 +26,7 @@ public:
     }
 
     const void* kind() const noexcept override { return nullptr; }
+    bool only_reads() const noexcept override { return is_read; }
     std::size_t size() const noexcept override { return 1; }
     call ask(std::span<const std::shared_ptr<verb>> /*alike*/) const override { return wanted_; }
     void take(rows found) override { result = read_(std::move(found)); }
@@ -45,6 +46,7 @@ public:
     }
 
     result_type result{};
+    bool is_read = false;
 
     /// Reports the result to the observer; may be empty.
     std::function<void(runtime::event_sink&, const result_type&)> say;
@@ -63,6 +65,17 @@ template <class Read>
 {
     return std::make_shared<query<Read>>(std::move(needed), std::move(wanted), std::move(read),
                                          std::move(changed));
+}
+
+/// A query that only reads, see `verb::only_reads`.
+template <class Read>
+[[nodiscard]] std::shared_ptr<query<Read>> make_read(std::shared_ptr<const schema_part> needed,
+                                                     call wanted, Read read)
+{
+    std::shared_ptr<query<Read>> made =
+        make_query(std::move(needed), std::move(wanted), std::move(read));
+    made->is_read = true;
+    return made;
 }
 
 } // namespace skein::postgres

@@ -4,6 +4,7 @@
 
 #include <skein/error.hpp>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,17 @@ call version_call(const schema_part& part)
                      {value_of(std::string_view(part.name))});
 }
 
+bool is_undefined_table(const std::exception_ptr& failure)
+{
+    try {
+        std::rethrow_exception(failure);
+    } catch (const server_error& refusal) {
+        return refusal.state() == "42P01";
+    } catch (...) {
+        return false;
+    }
+}
+
 /// Begins a transaction in which no other process creates tables, and reads the version again.
 /// `new_schema`: empty if it is there.
 std::vector<call> locking_calls(const schema_part& part, const std::string& new_schema)
@@ -26,6 +38,7 @@ std::vector<call> locking_calls(const schema_part& part, const std::string& new_
     if (!new_schema.empty()) {
         calls.push_back(make_call("CREATE SCHEMA IF NOT EXISTS " + sql_name(new_schema)));
     }
+    calls.push_back(make_call(std::string(temporary_schema_last)));
     calls.push_back(make_call(std::string(parts_table)));
     calls.push_back(version_call(part));
     return calls;
@@ -45,7 +58,8 @@ std::vector<call> creating_calls(const schema_part& part)
 } // namespace
 
 schema_maker::schema_maker(std::string database, const database_options& options)
-    : database_(std::move(database)), schema_(options.schema), may_create_(options.create_schema)
+    : database_(std::move(database)), schema_(options.schema), may_create_(options.create_schema),
+      is_read_only_(options.read_only)
 {
 }
 
@@ -65,22 +79,67 @@ schema_maker::missing(std::shared_ptr<const schema_part> needed) const
 asio::awaitable<void> schema_maker::make(std::shared_ptr<connection> with,
                                          std::shared_ptr<const schema_part> part)
 {
+    if (is_read_only_) {
+        const bool has_tables = co_await can_read(with, part);
+        if (!has_tables) {
+            throw error(errc::storage_failure, database_ + ": it has no tables of " + part->name);
+        }
+        co_return;
+    }
     std::vector<call> calls{version_call(*part), make_call("SELECT current_schema()")};
     const std::vector<outcome> known = co_await with->run(std::move(calls));
     if (!is_there(*part, known.front())) {
         if (!may_create_) {
-            throw error(errc::storage_failure,
-                        database_ + ": the tables of " + part->name +
-                            " are missing or older, and database_options::create_schema is false;"
-                            " run the text of skein::postgres::schema_text");
+            throw missing_error(*part);
         }
         // Even for a schema that exists, CREATE SCHEMA needs a privilege of the whole database.
         const bool has_schema = PQgetisnull(known.back().result.get(), 0, 0) == 0;
         const std::string new_schema = has_schema ? "" : schema_;
         co_await create(with, part, new_schema);
     }
+    note_made(*part);
+}
+
+asio::awaitable<bool> schema_maker::can_read(std::shared_ptr<connection> with,
+                                             std::shared_ptr<const schema_part> part)
+{
+    if (std::ranges::count(missing(part), part) == 0) {
+        co_return true;
+    }
+    std::vector<call> calls{version_call(*part),
+                            make_call("SELECT to_regclass(nullif($1, '')) IS NOT NULL",
+                                      {value_of(std::string_view(part->shared_table))})};
+    const std::vector<outcome> known = co_await with->run(std::move(calls));
+    require_success({known.back()});
+    rows tables(known.back().result, 0, 1);
+    tables.next();
+    const outcome& version = known.front();
+    if (is_there(*part, version)) {
+        note_made(*part);
+        co_return true;
+    }
+    if (version.failure && !is_undefined_table(version.failure)) {
+        // A missing right, for example, is no reason to show an empty database.
+        std::rethrow_exception(version.failure);
+    }
+    if (!may_create_ && !is_read_only_) {
+        throw missing_error(*part);
+    }
+    co_return tables.flag(0) || (!version.failure && PQntuples(version.result.get()) != 0);
+}
+
+error schema_maker::missing_error(const schema_part& part) const
+{
+    return {errc::storage_failure,
+            database_ + ": the tables of " + part.name +
+                " are missing or older, and database_options::create_schema is false;"
+                " run the text of skein::postgres::schema_text"};
+}
+
+void schema_maker::note_made(const schema_part& part)
+{
     const std::lock_guard lock(mutex_);
-    made_.insert(part->name);
+    made_.insert(part.name);
 }
 
 /// Whether a part is there, by the answer to `version_call`.

@@ -3,6 +3,7 @@
 #include "postgres/connection.hpp"
 #include "postgres/schema_part.hpp"
 
+#include <skein/error.hpp>
 #include <skein/postgres/database.hpp>
 
 #include <asio/awaitable.hpp>
@@ -33,7 +34,16 @@ public:
     [[nodiscard]] asio::awaitable<void> make(std::shared_ptr<connection> with,
                                              std::shared_ptr<const schema_part> part);
 
+    /// Whether the tables of a part are there, in this version or an older one. Changes nothing.
+    ///
+    /// Throws: as `make`, except that a missing part is no error where it could be created, or if
+    /// the database is only read.
+    [[nodiscard]] asio::awaitable<bool> can_read(std::shared_ptr<connection> with,
+                                                 std::shared_ptr<const schema_part> part);
+
 private:
+    [[nodiscard]] error missing_error(const schema_part& part) const;
+    void note_made(const schema_part& part);
     [[nodiscard]] bool is_there(const schema_part& part, const outcome& version) const;
     [[nodiscard]] asio::awaitable<void> create(std::shared_ptr<connection> with,
                                                std::shared_ptr<const schema_part> part,
@@ -42,6 +52,7 @@ private:
     const std::string database_;
     const std::string schema_; ///< empty: the first one of the role's search path
     const bool may_create_;
+    const bool is_read_only_;
     mutable std::mutex mutex_;
     std::set<std::string> made_; ///< the names of the parts that exist
 };

@@ -50,6 +50,7 @@ std::string schema_text(const std::vector<std::string_view>& prefixes)
     }
     std::string text;
     add(text, schema_lock);
+    add(text, temporary_schema_last);
     add(text, parts_table);
     for (const std::shared_ptr<const schema_part>& each : schema_parts(checked)) {
         add(text, *each);

@@ -239,6 +239,9 @@ asio::awaitable<void> server_engine::run(shared_connection with, std::shared_ptr
         for (const std::shared_ptr<const schema_part>& each : missing) {
             co_await schema_.make(with, each);
         }
+        if (std::ranges::any_of(*wanted, &batch_part::only_reads)) {
+            co_await answer_reads_without_tables(with, wanted);
+        }
         has_begun = true;
         co_await run_parts(with, wanted);
     } catch (...) {
@@ -252,6 +255,24 @@ asio::awaitable<void> server_engine::run(shared_connection with, std::shared_ptr
         report_failure(*wanted, failure, has_begun);
     }
     end(with, first.get());
+}
+
+asio::awaitable<void> server_engine::answer_reads_without_tables(shared_connection with,
+                                                                 std::shared_ptr<batch> wanted)
+{
+    for (auto part = wanted->begin(); part != wanted->end();) {
+        bool has_tables = true;
+        if (part->only_reads()) {
+            has_tables = co_await schema_.can_read(with, part->verbs.front()->needed());
+        }
+        if (has_tables) {
+            ++part;
+        } else {
+            part->verbs.front()->complete();
+            part = wanted->erase(part);
+            events().tell_storage({.what = storage_event::batch_finished, .operations = 1});
+        }
+    }
 }
 
 void server_engine::end(const shared_connection& with, const verb* first_of_turn)

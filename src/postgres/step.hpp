@@ -75,6 +75,10 @@ public:
     /// of another program: they run one call at a time, and hold up no others. Empty: none.
     [[nodiscard]] virtual const std::string& turn() const noexcept;
 
+    /// Whether it only reads. It then creates and upgrades no tables; without them, it is not sent,
+    /// and its result stays empty. Such an operation shares no call.
+    [[nodiscard]] virtual bool only_reads() const noexcept { return false; }
+
     /// How many rows of the call are this operation's.
     [[nodiscard]] virtual std::size_t size() const noexcept = 0;
 

@@ -10,6 +10,11 @@ namespace skein::rules {
 inline constexpr std::string_view expired_error = "expired";
 inline constexpr std::string_view exhausted_error = "max attempts exceeded";
 
+/// The reason of a job or message whose last attempt ended without an outcome. The SQL functions
+/// record `exhausted_error` instead, as their contract says.
+inline constexpr std::string_view lapsed_error =
+    "max attempts exceeded: its worker died, or lost its lease";
+
 /// The longest error text that is kept, in bytes.
 inline constexpr std::size_t longest_error_text = 4096;
 

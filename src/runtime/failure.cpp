@@ -69,6 +69,11 @@ bool is_busy(const std::exception_ptr& failure)
     return has_code(failure, errc::busy);
 }
 
+bool is_outage(const std::exception_ptr& failure)
+{
+    return has_code(failure, errc::unavailable) || has_code(failure, errc::outcome_unknown);
+}
+
 bool is_final(const std::exception_ptr& failure)
 {
     try {

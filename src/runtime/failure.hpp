@@ -20,6 +20,8 @@ namespace skein::runtime {
 
 [[nodiscard]] bool is_cancellation(const std::exception_ptr& failure);
 [[nodiscard]] bool is_busy(const std::exception_ptr& failure);
+/// Whether a server could not be reached, or its answer was lost.
+[[nodiscard]] bool is_outage(const std::exception_ptr& failure);
 
 /// Whether a retry is pointless: it was cancelled, or the database is closed, replaced, left to the
 /// parent process or extended by a newer skein.

@@ -2,6 +2,7 @@
 
 #include <skein/clock.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cmath>
 #include <cstdint>
@@ -32,7 +33,19 @@ namespace skein::runtime {
     return seconds < -0x1p63 ? limits::min() : static_cast<std::int64_t>(seconds);
 }
 
-/// The reverse. Moments outside a time point's range become its first or last one.
+/// How many seconds after the current one a length of time that begins `now` is over. Its end is
+/// rounded up, so that nothing happens early. `length` must not be NaN.
+[[nodiscard]] inline std::int64_t seconds_until(clock::wall_time now, duration length) noexcept
+{
+    if (length <= duration::zero()) {
+        return whole_seconds(length);
+    }
+    constexpr std::chrono::nanoseconds rounding_error{500}; // of a server, whose time is a double
+    const duration fraction = now - std::chrono::floor<std::chrono::seconds>(now);
+    return std::max<std::int64_t>(whole_seconds(length + fraction - rounding_error), 1);
+}
+
+/// The reverse of `to_seconds`. Moments outside a time point's range become its first or last one.
 [[nodiscard]] inline clock::wall_time from_seconds(std::int64_t seconds) noexcept
 {
     using limits = clock::wall_time;

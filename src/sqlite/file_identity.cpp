@@ -99,6 +99,9 @@ bool has_deleted_index(connection owner)
     sqlite3_file* file = nullptr;
     sqlite3_file_control(owner.handle(), "main", SQLITE_FCNTL_FILE_POINTER,
                          static_cast<void*>(&file));
+    if (file->pMethods->iVersion < 2 || file->pMethods->xShmMap == nullptr) {
+        return false; // a layer without shared memory
+    }
     constexpr int size_of_first_part = 32 * 1024;
     volatile void* index = nullptr;
     file->pMethods->xShmMap(file, 0, size_of_first_part, 0, &index);
@@ -114,6 +117,12 @@ bool has_deleted_index(connection owner)
         }
     }
     return false;
+}
+
+bool is_immutable(connection owner) noexcept
+{
+    const char* const name = sqlite3_db_filename(owner.handle(), "main");
+    return name != nullptr && *name != '\0' && sqlite3_uri_boolean(name, "immutable", 0) != 0;
 }
 
 bool has_moved(connection owner) noexcept

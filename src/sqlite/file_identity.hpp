@@ -60,4 +60,7 @@ private:
 /// Whether the database's path no longer leads to the file that SQLite has open.
 [[nodiscard]] bool has_moved(connection owner) noexcept;
 
+/// Whether it was opened with the promise that the file does not change, and so takes no locks.
+[[nodiscard]] bool is_immutable(connection owner) noexcept;
+
 } // namespace skein::sqlite

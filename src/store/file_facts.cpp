@@ -5,8 +5,19 @@
 #include "sqlite/number_in.hpp"
 #include "sqlite/schema_objects.hpp"
 #include "sqlite/statement.hpp"
+#include "store/index_definitions.hpp"
+#include "store/lock/lock_schema.hpp"
+#include "store/log/notification_schema.hpp"
+#include "store/log/stream_schema.hpp"
+#include "store/queue/finished_jobs_schema.hpp"
+#include "store/queue/held_jobs_schema.hpp"
+#include "store/queue/queue_statements.hpp"
+#include "store/queue/unique_jobs_schema.hpp"
+#include "store/rate_limit/rate_limit_schema.hpp"
+#include "store/schedule/schedule_schema.hpp"
 #include "store/stored_time.hpp"
 #include "store/transport/transport_schema.hpp"
+#include "store/transport/transport_statements.hpp"
 
 #include <algorithm>
 #include <array>
@@ -24,6 +35,27 @@ bool is_transport(sqlite::connection connection, std::string_view prefix)
     try {
         return find_transport(connection, transport_names(prefix)).has_messages;
     } catch (const rules::invalid_argument&) {
+        return false;
+    }
+}
+
+/// Returns false if that needs a collation, a function or a module that the connection lacks.
+bool check_pages(sqlite::connection connection, const std::string& pragma,
+                 std::vector<std::string>& damage)
+{
+    try {
+        sqlite::statement check(connection, pragma);
+        sqlite::execution found = check.start();
+        while (found.step()) {
+            if (found.text(0) != "ok") {
+                damage.emplace_back(found.text(0));
+            }
+        }
+        return true;
+    } catch (const sqlite::error& refusal) {
+        if (refusal.primary_code() != SQLITE_ERROR) {
+            throw;
+        }
         return false;
     }
 }
@@ -82,18 +114,42 @@ std::int64_t last_number(sqlite::connection connection, std::string_view table)
     return found.step() ? found.integer(0) : 0;
 }
 
-std::vector<std::string> find_damage(sqlite::connection connection)
+damage_report find_damage(sqlite::connection connection)
 {
-    std::vector<std::string> damage;
-    sqlite::statement check(connection, "PRAGMA quick_check");
-    sqlite::execution found = check.start();
-    while (found.step()) {
-        damage.emplace_back(found.text(0));
+    damage_report report;
+    if (check_pages(connection, "PRAGMA quick_check", report.damage)) {
+        return report;
     }
-    if (damage == std::vector<std::string>{"ok"}) {
-        damage.clear();
+    sqlite::statement list(connection,
+                           "SELECT name, quote(name) FROM sqlite_schema WHERE type = 'table'");
+    sqlite::execution tables = list.start();
+    while (tables.step()) {
+        if (!check_pages(connection, "PRAGMA quick_check(" + std::string(tables.text(1)) + ")",
+                         report.damage)) {
+            report.unchecked_tables.emplace_back(tables.text(0));
+        }
     }
-    return damage;
+    return report;
+}
+
+std::vector<std::string> find_altered_indexes(sqlite::connection connection)
+{
+    std::vector<std::string> statements = completing_queue_statements({}, "0");
+    const auto add = [&](const std::vector<std::string>& more) {
+        statements.insert(statements.end(), more.begin(), more.end());
+    };
+    for (const auto family :
+         {stream_tables, notification_tables, rate_limit_tables, lock_tables, finished_job_tables,
+          held_job_tables, unique_job_tables, schedule_tables}) {
+        add(family().statements);
+    }
+    for (const std::string& prefix : transport_prefixes(connection)) {
+        const transport_names names(prefix);
+        add(completing_statements(names, find_transport(connection, names)));
+    }
+    std::vector<std::string> altered = find_altered_indexes(connection, statements);
+    std::erase(altered, "_honker_live_expiry"); // other programs create it with a column less
+    return altered;
 }
 
 } // namespace skein::store

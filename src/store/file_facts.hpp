@@ -30,7 +30,16 @@ struct file_facts {
 /// The last number that SQLite has given to a row of a table with AUTOINCREMENT.
 [[nodiscard]] std::int64_t last_number(sqlite::connection connection, std::string_view table);
 
+struct damage_report {
+    std::vector<std::string> damage;
+    /// Those that need a collation or the like of the application's, which the connection lacks.
+    std::vector<std::string> unchecked_tables;
+};
+
 /// What SQLite finds damaged in the file. Reads all of it.
-[[nodiscard]] std::vector<std::string> find_damage(sqlite::connection connection);
+[[nodiscard]] damage_report find_damage(sqlite::connection connection);
+
+/// The indexes of all features that exist with another definition than ours.
+[[nodiscard]] std::vector<std::string> find_altered_indexes(sqlite::connection connection);
 
 } // namespace skein::store

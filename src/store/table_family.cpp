@@ -2,6 +2,7 @@
 
 #include "sqlite/schema_objects.hpp"
 #include "store/additions.hpp"
+#include "store/index_definitions.hpp"
 
 #include <algorithm>
 
@@ -60,7 +61,7 @@ family_shape inspect_made_by(sqlite::connection connection,
             shape = family_shape::plain;
         }
     }
-    return shape;
+    return find_altered_indexes(connection, statements).empty() ? shape : family_shape::plain;
 }
 
 bool is_partly_there(sqlite::connection connection, const table_family& family)
@@ -86,9 +87,7 @@ void create_family(sqlite::connection connection, const table_family& family)
         return;
     }
     const bool wants_repairs = is_partly_there(connection, family);
-    for (const std::string& each : completing_statements(family)) {
-        connection.execute(each);
-    }
+    create_as_defined(connection, completing_statements(family));
     if (wants_repairs) {
         for (const std::string& each : family.repairs) {
             connection.execute(each);

@@ -65,6 +65,7 @@ void finisher::note(attempt& done, bool is_retry, const std::exception_ptr& fail
         retried_ -= done.tasks.size();
     } else {
         is_writing_ = false;
+        has_written_ = true;
     }
     if (failure && runtime::is_cancellation(failure)) {
         retry_all(std::move(done.tasks)); // see `hurry`
@@ -98,12 +99,16 @@ void finisher::note_failure(std::vector<ended_task> tasks, bool is_retry,
         ++untold_.tasks;
         runtime::once_there_is_memory([&] { untold_.reason = runtime::one_line_of(failure); });
         if (is_last_try_ && runtime::is_busy(failure)) {
-            run_.note_given_up(*each.what);
+            run_.let_lapse(*each.what);
             leave_behind(std::move(each));
         } else if (is_last_try) {
             ++untold_.given_up;
-            run_.note_given_up(*each.what);
+            run_.let_lapse(*each.what);
         } else {
+            // If only the outcome is refused, heartbeats would keep the task forever.
+            if (!runtime::is_busy(failure) && !runtime::is_outage(failure)) {
+                run_.let_lapse(*each.what);
+            }
             runtime::once_there_is_memory([&] { stuck_.push_back(std::move(each)); });
         }
     }

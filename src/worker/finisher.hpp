@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace skein::worker {
@@ -37,6 +38,10 @@ public:
     /// How many have failed to be written, and still take a place.
     [[nodiscard]] std::size_t stuck() const noexcept { return stuck_.size() + retried_; }
     [[nodiscard]] bool is_idle() const noexcept;
+    /// Whether outcomes are being written for the first time.
+    [[nodiscard]] bool is_writing() const noexcept { return is_writing_; }
+    /// Returns whether such a write has ended since the last call.
+    [[nodiscard]] bool take_has_written() noexcept { return std::exchange(has_written_, false); }
 
 private:
     /// Tasks that are written together.
@@ -62,6 +67,7 @@ private:
     std::vector<ended_task> stuck_; ///< failed, and wait
     std::size_t retried_ = 0;       ///< failed, and are being retried
     bool is_writing_ = false;       ///< those that are tried for the first time
+    bool has_written_ = false;
     bool is_last_try_ = false;
     std::int64_t failures_ = 0; ///< in a row
 

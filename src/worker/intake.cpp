@@ -8,23 +8,26 @@
 
 namespace skein::worker {
 
-namespace {
-
-runtime::patience patience_of(run_mode mode)
+void intake::want(std::size_t free)
 {
-    return mode == run_mode::until_empty ? runtime::patience{runtime::steady_time::duration::zero()}
-                                         : runtime::patience{};
+    begin_claim(free, {});
 }
 
-} // namespace
+void intake::want_at_once(std::size_t free)
+{
+    if (claim_.wanted && std::exchange(is_waiting_, false)) {
+        run_.engine().cancel(claim_.wanted); // its end leads here again
+    }
+    begin_claim(free, {runtime::steady_time::duration::zero()});
+}
 
-void intake::want(std::size_t free)
+void intake::begin_claim(std::size_t free, runtime::patience how_long)
 {
     if (free == 0 || is_stopped_ || claim_.wanted || pause_) {
         return;
     }
-    runtime::once_there_is_memory(
-        [&] { claim_ = run_.source->make_claim(free, patience_of(run_.settings.mode)); });
+    is_waiting_ = !how_long.limit;
+    runtime::once_there_is_memory([&] { claim_ = run_.source->make_claim(free, how_long); });
     runtime::perform(run_.engine(), run_.strand, claim_.wanted,
                      [this, run = run_.shared_from_this()](const std::exception_ptr& failure) {
                          note_claim(failure);

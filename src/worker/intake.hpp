@@ -19,17 +19,22 @@ public:
     /// Begins a claim for `free` tasks, unless one is under way or the last has just failed.
     void want(std::size_t free);
 
+    /// The same with a claim that does not wait, and so may be empty. It replaces one that waits.
+    void want_at_once(std::size_t free);
+
     /// Claims nothing more. The claim under way may still have got something.
     void stop();
 
     [[nodiscard]] bool is_idle() const noexcept { return claim_.wanted == nullptr; }
 
 private:
+    void begin_claim(std::size_t free, runtime::patience how_long);
     void note_claim(const std::exception_ptr& failure);
     void pause_after(const std::exception_ptr& failure);
 
     run_frame& run_;
-    task_claim claim_; ///< the one under way
+    task_claim claim_;        ///< the one under way
+    bool is_waiting_ = false; ///< whether that one waits until it gets something
     bool is_stopped_ = false;
     std::int64_t failures_ = 0; ///< in a row
     std::unique_ptr<skein::alarm> pause_;

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <stdexcept>
 
 namespace skein::worker {
 
@@ -125,8 +126,10 @@ void require_distinct_kinds(std::initializer_list<std::string_view> kinds)
 {
     for (const std::string_view* each = kinds.begin(); each != kinds.end(); ++each) {
         if (std::find(kinds.begin(), each, *each) != each) {
-            throw error(errc::invalid_argument, "handlers: the kind " + json_string(*each) +
-                                                    " has two; one for each kind is accepted");
+            throw error(errc::invalid_argument,
+                        each->empty() ? "handlers: there are two fallbacks; one is accepted"
+                                      : "handlers: the kind " + json_string(*each) +
+                                            " has two; one for each kind is accepted");
         }
     }
 }
@@ -134,17 +137,22 @@ void require_distinct_kinds(std::initializer_list<std::string_view> kinds)
 opened_payload open_payload(std::string_view text, std::span<const std::string> known)
 {
     const envelope found = read_envelope(text);
-    if (!found.kind || !found.payload) {
+    const bool has_kind = found.kind && !found.kind->empty() && found.payload;
+    if (const auto own = has_kind ? std::ranges::find(known, *found.kind) : known.end();
+        own != known.end()) {
+        return {static_cast<std::size_t>(own - known.begin()), *found.payload};
+    }
+    if (const auto fallback = std::ranges::find(known, ""); fallback != known.end()) {
+        return {static_cast<std::size_t>(fallback - known.begin()), text};
+    }
+    if (!has_kind) {
         throw permanent_failure(
             R"(the payload has no kind: {"kind":...,"payload":...} is expected; known kinds are )" +
             list_of(known));
     }
-    const auto place = std::ranges::find(known, *found.kind);
-    if (place == known.end()) {
-        throw permanent_failure("there is no handler for the kind " + json_string(*found.kind) +
-                                "; known kinds are " + list_of(known));
-    }
-    return {static_cast<std::size_t>(place - known.begin()), *found.payload};
+    // Not for good: in a rolling deploy, a newer worker knows the kind.
+    throw std::runtime_error("there is no handler for the kind " + json_string(*found.kind) +
+                             "; known kinds are " + list_of(known));
 }
 
 } // namespace skein::worker

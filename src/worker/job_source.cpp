@@ -4,7 +4,6 @@
 #include "arguments/misuse.hpp"
 #include "arguments/texts.hpp"
 #include "rules/json_text.hpp"
-#include "runtime/one_line.hpp"
 #include "runtime/seconds.hpp"
 
 #include <string>
@@ -61,7 +60,7 @@ asio::awaitable<handled> job_source::handle(task& claimed)
     return handler_(static_cast<job_task&>(claimed).handle());
 }
 
-port::job_ending job_source::ending_of(const verdict& how) const
+port::job_ending job_source::ending_of(const task& ended, const verdict& how) const
 {
     using verb = port::job_ending::verb;
     port::job_ending ending;
@@ -81,10 +80,11 @@ port::job_ending job_source::ending_of(const verdict& how) const
         break;
     case verdict::kind::put_off:
         ending.what = verb::snooze;
-        ending.seconds = whole_seconds(how.delay).count();
+        ending.delay = capped_delay(how.delay);
         break;
     case verdict::kind::give_back:
         ending.what = verb::release;
+        ending.stays_lapsed = ended.is_crash_suspect();
         break;
     }
     return ending;
@@ -97,7 +97,7 @@ task_finishing job_source::finish(const std::vector<ended_task>& ended, bool wai
     jobs.reserve(ended.size());
     kinds.reserve(ended.size());
     for (const ended_task& each : ended) {
-        jobs.emplace_back(lease_of(*each.what), ending_of(each.how));
+        jobs.emplace_back(lease_of(*each.what), ending_of(*each.what, each.how));
         kinds.push_back(each.how.what);
     }
     const port::queue& queue = *jobs.front().lease->queue;
@@ -119,10 +119,15 @@ void job_source::check_result(const std::string& result) const
 
 void job_source::note_end(const task& ended, const verdict& how, task_end end)
 {
+    const auto& job = static_cast<const job_task&>(ended);
     if (end == task_end::finished && !how.reason.empty()) {
-        const std::string id = std::to_string(lease_of(ended)->fence.id);
-        engine()->log_soon(log_level::warning, runtime::in_one_line("the result of job " + id +
-                                                                    " is not kept: " + how.reason));
+        warn("the result of job " + std::to_string(job.id()) + " is not kept", how.reason);
+    } else if (end == task_end::retried) {
+        warn(job.name() + " has failed in attempt " + std::to_string(job.attempt()) + " of " +
+                 std::to_string(job.held()->max_attempts),
+             how.reason);
+    } else if (end == task_end::dead) {
+        warn(job.name() + " is a dead letter", how.reason);
     }
 }
 

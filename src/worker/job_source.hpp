@@ -1,5 +1,6 @@
 #pragma once
 
+#include "port/events.hpp"
 #include "port/job_lease.hpp"
 #include "port/queue.hpp"
 #include "worker/run_settings.hpp"
@@ -7,11 +8,26 @@
 
 #include <skein/job.hpp>
 
+#include <cstdint>
 #include <memory>
+#include <string>
 
 namespace skein::worker {
 
-using job_task = held_task<job, port::job_lease>;
+/// A job that a worker holds.
+class job_task final : public held_task<job, port::job_lease> {
+public:
+    using held_task::held_task;
+
+    std::string name() const override { return port::name_of_job(held()->queue->name(), id()); }
+    bool is_crash_suspect() const noexcept override
+    {
+        return held()->had_lapsed && attempt() >= held()->max_attempts;
+    }
+
+    [[nodiscard]] std::int64_t id() const noexcept { return held()->fence.id; }
+    [[nodiscard]] std::int64_t attempt() const noexcept { return *held()->fence.attempts; }
+};
 
 /// Jobs of one or several queues.
 class job_source final : public task_source {
@@ -38,7 +54,7 @@ public:
     void note_end(const task& ended, const verdict& how, task_end end) override;
 
 private:
-    [[nodiscard]] port::job_ending ending_of(const verdict& how) const;
+    [[nodiscard]] port::job_ending ending_of(const task& ended, const verdict& how) const;
 
     const std::shared_ptr<const port::database_claims> from_;
     const run_settings settings_;

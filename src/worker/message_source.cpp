@@ -3,7 +3,6 @@
 #include "arguments/claims.hpp"
 #include "arguments/messages.hpp"
 #include "rules/error_text.hpp"
-#include "runtime/one_line.hpp"
 
 #include <skein/error.hpp>
 
@@ -55,7 +54,7 @@ asio::awaitable<handled> handle_exhausted()
 {
     handled came;
     came.how = handled::way::failed_for_good;
-    came.reason = rules::exhausted_error;
+    came.reason = rules::lapsed_error;
     co_return came;
 }
 
@@ -97,7 +96,10 @@ port::message_ending message_task::ending_of(const verdict& how) const
         ending.seconds = how.delay > duration::zero() ? how.delay.count() : 0;
         break;
     case verdict::kind::give_back:
-        ending.what = verb::snooze;
+        // A lease that ends in the past has lapsed, which the next worker sees.
+        ending.what = is_crash_suspect() ? verb::extend : verb::snooze;
+        ending.seconds = is_crash_suspect() ? -1 : 0;
+        ending.is_untried = true;
         break;
     }
     return ending;
@@ -172,12 +174,14 @@ void message_source::note_end(const task& ended, const verdict& how, task_end en
     } else if (end != task_end::given_back && end != task_end::snoozed) {
         failures_.forget(mine.seq());
     }
-    if (end == task_end::dead && !mine.can_be_moved()) {
-        engine()->log_soon(log_level::warning,
-                           runtime::in_one_line("message " + std::to_string(mine.seq()) +
-                                                " has failed for good (" + how.reason +
-                                                "): it, and its group, wait for " +
-                                                std::to_string(how.delay.count()) + " s"));
+    if (end == task_end::retried) {
+        warn(mine.name() + " has failed in attempt " + std::to_string(mine.attempt()), how.reason);
+    } else if (end == task_end::dead && mine.can_be_moved()) {
+        warn(mine.name() + " has failed for good, and is moved to its destination", how.reason);
+    } else if (end == task_end::dead) {
+        warn(mine.name() + " has failed for good; it and its group wait for " +
+                 std::to_string(how.delay.count()) + " s",
+             how.reason);
     }
 }
 

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 
 namespace skein::worker {
@@ -27,6 +28,13 @@ public:
     {
     }
 
+    std::string name() const override { return "message " + std::to_string(seq()); }
+    bool is_crash_suspect() const noexcept override
+    {
+        return held()->had_lapsed && attempt_ == max_attempts_;
+    }
+
+    [[nodiscard]] std::int64_t attempt() const noexcept { return attempt_; }
     [[nodiscard]] std::int64_t seq() const noexcept { return held()->fence.seq; }
     [[nodiscard]] bool can_be_moved() const noexcept { return place_ != nullptr; }
 

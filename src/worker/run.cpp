@@ -12,6 +12,7 @@
 #include <asio/this_coro.hpp>
 #include <asio/use_awaitable.hpp>
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <stop_token>
@@ -97,9 +98,11 @@ asio::awaitable<testing::drain_counts> empty_all(task_sources from, run_settings
 
 template <class From, class Held>
 asio::awaitable<testing::drain_counts> drain_tasks(const From& from, handler_function<Held> handler,
-                                                   const worker_options& options)
+                                                   const worker_options& options,
+                                                   std::size_t concurrency)
 {
-    const run_settings settings = checked_settings(options, run_mode::until_empty);
+    run_settings settings = checked_settings(options, run_mode::until_empty);
+    settings.concurrency = std::clamp<std::size_t>(concurrency, 1, settings.concurrency);
     return empty_all(sources_of(from, std::move(handler), options, settings), settings);
 }
 
@@ -117,17 +120,20 @@ asio::awaitable<void> run_messages(const transport& from, handler_function<messa
     return run_tasks(from, std::move(handler), options, std::move(stop));
 }
 
-asio::awaitable<testing::drain_counts>
-drain_jobs(const queue_choice& from, handler_function<job> handler, const worker_options& options)
+asio::awaitable<testing::drain_counts> drain_jobs(const queue_choice& from,
+                                                  handler_function<job> handler,
+                                                  const worker_options& options,
+                                                  std::size_t concurrency)
 {
-    return drain_tasks(from, std::move(handler), options);
+    return drain_tasks(from, std::move(handler), options, concurrency);
 }
 
 asio::awaitable<testing::drain_counts> drain_messages(const transport& from,
                                                       handler_function<message> handler,
-                                                      const worker_options& options)
+                                                      const worker_options& options,
+                                                      std::size_t concurrency)
 {
-    return drain_tasks(from, std::move(handler), options);
+    return drain_tasks(from, std::move(handler), options, concurrency);
 }
 
 } // namespace skein::worker

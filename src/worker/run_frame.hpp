@@ -6,6 +6,7 @@
 
 #include <asio/any_io_executor.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <exception>
 #include <memory>
@@ -26,11 +27,13 @@ public:
 
     virtual void note_claimed(std::vector<std::shared_ptr<task>> claimed) = 0;
     virtual void note_handled(std::shared_ptr<task> what, handled&& came, cancel_reason why) = 0;
+    /// The handler was cancelled for this reason, and still runs.
+    virtual void note_abandoned(std::shared_ptr<task> what, cancel_reason why) = 0;
     /// Returns a task unfinished, without counting the attempt. Call `note_change` afterwards.
     virtual void give_back(std::shared_ptr<task> what) = 0;
     virtual void note_ended(const task& what, const verdict& how, task_end end) = 0;
-    /// Its outcome may never be written: its lease then expires.
-    virtual void note_given_up(const task& what) = 0;
+    /// Its outcome may never be written, so its lease is no longer extended.
+    virtual void let_lapse(const task& what) = 0;
     /// A failure that no retry can repair.
     virtual void note_final_failure(std::exception_ptr failure) = 0;
     /// There may be something to do.
@@ -58,6 +61,9 @@ public:
     const runtime::strand strand;
     const std::shared_ptr<task_source> source;
     const run_settings settings;
+
+    /// Set by the thread that requests a stop, since handlers may keep the strand from learning it.
+    std::atomic<bool> is_stop_requested = false;
 
 private:
     std::mt19937_64 random_;

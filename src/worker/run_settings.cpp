@@ -17,8 +17,7 @@ namespace {
 
 constexpr std::size_t most_at_once = 1000;
 
-// Longer than anything runs, and still countable in nanoseconds.
-constexpr duration longest = std::chrono::hours{24 * 365 * 100};
+constexpr duration longest = arguments::longest_run;
 
 [[noreturn]] void refuse(std::string_view option, const std::string& value,
                          std::string_view accepted)
@@ -32,20 +31,6 @@ std::string in_seconds(duration length)
     return std::to_string(length.count()) + " s";
 }
 
-std::chrono::nanoseconds in_nanoseconds(duration length)
-{
-    return length < longest ? std::chrono::ceil<std::chrono::nanoseconds>(length) : no_limit;
-}
-
-/// Refuses NaN, too.
-std::chrono::nanoseconds checked_deadline(std::string_view option, duration length)
-{
-    if (!(length >= duration::zero())) {
-        refuse(option, in_seconds(length), "zero or more");
-    }
-    return in_nanoseconds(length);
-}
-
 backoff checked_backoff(const backoff& pauses)
 {
     if (!(pauses.initial >= duration::zero())) {
@@ -55,14 +40,6 @@ backoff checked_backoff(const backoff& pauses)
         refuse("backoff.max", in_seconds(pauses.max), "backoff.initial or more");
     }
     return {.initial = std::min(pauses.initial, longest), .max = std::min(pauses.max, longest)};
-}
-
-std::chrono::nanoseconds checked_time_limit(std::optional<duration> limit)
-{
-    if (limit && !(*limit > duration::zero())) {
-        refuse("time_limit", in_seconds(*limit), "more than zero");
-    }
-    return limit ? in_nanoseconds(*limit) : no_limit;
 }
 
 std::int64_t checked_ttl(std::optional<duration> ttl)
@@ -80,21 +57,16 @@ run_settings checked_settings(const worker_options& options, run_mode mode)
         refuse("concurrency", std::to_string(options.concurrency),
                "1 to " + std::to_string(most_at_once));
     }
-    run_settings checked{
-        .concurrency = mode == run_mode::until_empty ? 1 : options.concurrency,
+    return {
+        .concurrency = options.concurrency,
         .worker = std::string(options.worker),
         .visibility = options.visibility,
         .pauses = checked_backoff(options.backoff),
-        .time_limit = checked_time_limit(options.time_limit),
-        .soft_deadline = checked_deadline("soft_deadline", options.soft_deadline),
-        .hard_deadline = checked_deadline("hard_deadline", options.hard_deadline),
+        .deadlines = arguments::checked_deadlines(options.time_limit, options.soft_deadline,
+                                                  options.hard_deadline),
         .result_ttl = checked_ttl(options.result_ttl),
         .mode = mode,
     };
-    if (checked.hard_deadline < checked.soft_deadline) {
-        refuse("hard_deadline", in_seconds(options.hard_deadline), "soft_deadline or more");
-    }
-    return checked;
 }
 
 void require_no_messages(const worker_options& options)
@@ -117,12 +89,9 @@ void require_lease(duration visibility)
     }
 }
 
-std::chrono::seconds whole_seconds(duration delay) noexcept
+duration capped_delay(duration delay) noexcept
 {
-    if (!(delay > duration::zero())) {
-        return std::chrono::seconds{0};
-    }
-    return std::chrono::ceil<std::chrono::seconds>(std::min(delay, longest));
+    return delay > duration::zero() ? std::min(delay, longest) : duration::zero();
 }
 
 } // namespace skein::worker

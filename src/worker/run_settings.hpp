@@ -1,5 +1,7 @@
 #pragma once
 
+#include "arguments/deadlines.hpp"
+
 #include <skein/backoff.hpp>
 #include <skein/clock.hpp>
 #include <skein/worker_options.hpp>
@@ -15,20 +17,18 @@ namespace skein::worker {
 /// When a run ends by itself.
 enum class run_mode {
     endless,
-    until_empty, ///< at the first claim that finds nothing, or if the database fails
+    until_empty, ///< when nothing runs and nothing is due, or if the database fails
 };
 
-inline constexpr std::chrono::nanoseconds no_limit = std::chrono::nanoseconds::max();
+using arguments::no_limit;
 
-/// The options of a run, checked and owned. Times longer than anything runs are `no_limit`.
+/// The options of a run, checked and owned.
 struct run_settings {
     std::size_t concurrency = 1;
     std::string worker;
     std::optional<duration> visibility;
     backoff pauses;
-    std::chrono::nanoseconds time_limit = no_limit;
-    std::chrono::nanoseconds soft_deadline = no_limit;
-    std::chrono::nanoseconds hard_deadline = no_limit;
+    arguments::deadlines deadlines;
     std::int64_t result_ttl = 0; ///< seconds; 0: forever
     run_mode mode = run_mode::endless;
 };
@@ -42,7 +42,7 @@ void require_no_messages(const worker_options& options);
 /// Throws `errc::invalid_argument` if leases are shorter than a second.
 void require_lease(duration visibility);
 
-/// A delay as a queue takes it: in whole seconds, rounded up, and cut at 100 years.
-[[nodiscard]] std::chrono::seconds whole_seconds(duration delay) noexcept;
+/// A handler's delay as a queue takes it: zero to 100 years. NaN becomes zero.
+[[nodiscard]] duration capped_delay(duration delay) noexcept;
 
 } // namespace skein::worker

@@ -17,35 +17,80 @@ running_handlers::handler_call::handler_call(std::shared_ptr<task> claimed,
 {
 }
 
-void running_handlers::start(std::shared_ptr<task> what)
+void running_handlers::add(std::shared_ptr<task> what)
 {
-    std::shared_ptr<handler_call> call;
+    shared_call call;
     runtime::once_there_is_memory(
         [&] { call = std::make_shared<handler_call>(what, run_.executor); });
     runtime::once_there_is_memory([&] { calls_.emplace(&what->lease(), call); });
-    // Begun here, it would run up to its first wait before others get their turn.
-    asio::post(call->strand, [this, run = run_.shared_from_this(), call] { begin(call); });
+    runtime::append(unbegun_, std::move(call));
+}
+
+void running_handlers::launch()
+{
+    if (unbegun_.empty()) {
+        return;
+    }
+    has_postponed_ = false;
+    launch_began_ = runtime::steady_time::max();
+    for (const shared_call& call : unbegun_) {
+        if (call->reason != cancel_reason::none) { // cancelled while it was postponed
+            note_end(*call, nullptr, {});
+            continue;
+        }
+        // Begun here, it would run up to its first wait before others get their turn.
+        asio::post(call->strand, [this, run = run_.shared_from_this(), call] { begin(call); });
+    }
+    unbegun_.clear();
+}
+
+/// Takes a step for a call that does not begin now, on the strand of the run.
+template <class Step>
+void running_handlers::return_to_run(const shared_call& call, Step step)
+{
+    asio::post(run_.strand, [run = run_.shared_from_this(), call, step] {
+        if (!call->is_abandoned) {
+            step();
+            run->note_change();
+        }
+    });
 }
 
 /// On the strand of the call.
-void running_handlers::begin(const std::shared_ptr<handler_call>& call)
+void running_handlers::begin(const shared_call& call)
 {
     if (call->is_abandoned) {
         return;
     }
     // If a handler has blocked the thread, the call may have waited beyond its lease, and somebody
     // else may have begun.
-    if (call->what->lease().has_lapsed(run_.engine().wall_now())) {
-        asio::post(run_.strand, [this, run = run_.shared_from_this(), call] {
-            if (!call->is_abandoned) {
-                calls_.erase(&call->what->lease());
-                run_.give_back(call->what);
-                run_.note_change();
-            }
+    if (run_.is_stop_requested || call->what->lease().has_lapsed(run_.engine().wall_now())) {
+        return_to_run(call, [this, call] {
+            calls_.erase(&call->what->lease());
+            run_.give_back(call->what);
         });
-        return;
+    } else if (is_behind_blocking_call()) {
+        return_to_run(call, [this, call] {
+            has_postponed_ = true;
+            runtime::append(unbegun_, call);
+        });
+    } else {
+        spawn(call);
     }
-    if (run_.settings.time_limit != no_limit) {
+}
+
+/// The first call of a launch never is, so each launch makes progress.
+bool running_handlers::is_behind_blocking_call()
+{
+    constexpr std::chrono::milliseconds longest_turn{20};
+    const runtime::steady_time now = run_.engine().steady_now();
+    runtime::steady_time began = runtime::steady_time::max();
+    return !launch_began_.compare_exchange_strong(began, now) && now - began > longest_turn;
+}
+
+void running_handlers::spawn(const shared_call& call)
+{
+    if (run_.settings.deadlines.time_limit != no_limit) {
         asio::post(run_.strand, [this, run = run_.shared_from_this(), call] { set_limit(call); });
     }
     // If this throws for want of memory, the handler has not begun.
@@ -64,16 +109,17 @@ void running_handlers::begin(const std::shared_ptr<handler_call>& call)
 }
 
 /// Only once it has begun: it may have waited long for its turn.
-void running_handlers::set_limit(const std::shared_ptr<handler_call>& call)
+void running_handlers::set_limit(const shared_call& call)
 {
     if (!calls_.contains(&call->what->lease())) {
         return; // it has ended
     }
-    call->limit = run_.set_alarm(run_.settings.time_limit, [weak = std::weak_ptr(call)] {
-        if (const auto late = weak.lock()) {
-            cancel(late, cancel_reason::time_limit);
-        }
-    });
+    call->limit =
+        run_.set_alarm(run_.settings.deadlines.time_limit, [this, weak = std::weak_ptr(call)] {
+            if (const auto late = weak.lock()) {
+                cancel(late, cancel_reason::time_limit);
+            }
+        });
 }
 
 void running_handlers::cancel(const port::lease& what, cancel_reason why)
@@ -92,31 +138,46 @@ void running_handlers::cancel_all(cancel_reason why)
 }
 
 /// A handler that ignores a cancellation gets the next one, too; the first reason counts.
-void running_handlers::cancel(const std::shared_ptr<handler_call>& call, cancel_reason why)
+void running_handlers::cancel(const shared_call& call, cancel_reason why)
 {
+    asio::post(call->strand, [call] { call->signal.emit(asio::cancellation_type::terminal); });
     if (call->reason == cancel_reason::none) {
         call->reason = why;
     }
-    asio::post(call->strand, [call] { call->signal.emit(asio::cancellation_type::terminal); });
+    const bool may_abandon = why == cancel_reason::time_limit || why == cancel_reason::lost;
+    if (may_abandon && !call->grace && run_.settings.deadlines.grace() != no_limit) {
+        call->grace =
+            run_.set_alarm(run_.settings.deadlines.grace(), [this, weak = std::weak_ptr(call)] {
+                if (const auto late = weak.lock()) {
+                    abandon(late, late->reason);
+                }
+            });
+    }
 }
 
-std::vector<std::shared_ptr<task>> running_handlers::abandon()
+void running_handlers::abandon(const shared_call& call, cancel_reason why)
 {
-    std::vector<std::shared_ptr<task>> left;
-    runtime::once_there_is_memory([&] { left.reserve(calls_.size()); });
-    for (const auto& [what, call] : calls_) {
-        call->is_abandoned = true;
-        call->limit.reset();
-        left.push_back(call->what);
+    call->is_abandoned = true;
+    call->limit.reset();
+    calls_.erase(&call->what->lease());
+    std::erase(unbegun_, call);
+    run_.note_abandoned(call->what, why);
+    call->grace.reset();
+}
+
+void running_handlers::abandon_all()
+{
+    while (!calls_.empty()) {
+        const shared_call call = calls_.begin()->second;
+        abandon(call, cancel_reason::stopping);
     }
-    calls_.clear();
-    return left;
 }
 
 void running_handlers::note_end(handler_call& ended, const std::exception_ptr& failure,
                                 handled&& came)
 {
     ended.limit.reset();
+    ended.grace.reset();
     if (ended.is_abandoned) {
         return;
     }

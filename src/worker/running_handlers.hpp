@@ -20,14 +20,21 @@ class running_handlers {
 public:
     explicit running_handlers(run_frame& run) : run_(run) {}
 
-    void start(std::shared_ptr<task> what);
+    /// Adds a call, which takes a place from now on and begins after the next `launch`.
+    void add(std::shared_ptr<task> what);
 
-    /// Cancels one call, unless it has ended, or all calls.
+    /// Lets the calls that wait begin. If one of them blocks the thread, those behind it are
+    /// postponed until the next `launch`, so that outcomes and a stop need not wait for them all.
+    void launch();
+    [[nodiscard]] bool has_postponed() const noexcept { return has_postponed_; }
+
+    /// Cancels one call, unless it has ended, or all calls. A call that is over its time limit or
+    /// has lost its lease is abandoned if it has not ended after `deadlines::grace`.
     void cancel(const port::lease& what, cancel_reason why);
     void cancel_all(cancel_reason why);
 
-    /// Abandons all calls, whose outcomes are then ignored. Returns their tasks.
-    [[nodiscard]] std::vector<std::shared_ptr<task>> abandon();
+    /// Abandons all calls, whose outcomes are then ignored.
+    void abandon_all();
 
     [[nodiscard]] std::size_t size() const noexcept { return calls_.size(); }
 
@@ -40,16 +47,28 @@ private:
         asio::cancellation_signal signal; ///< emitted on `strand`
         cancel_reason reason = cancel_reason::none;
         std::unique_ptr<skein::alarm> limit;
+        std::unique_ptr<skein::alarm> grace;
         std::atomic<bool> is_abandoned = false;
     };
 
-    void begin(const std::shared_ptr<handler_call>& call);
-    void set_limit(const std::shared_ptr<handler_call>& call);
-    static void cancel(const std::shared_ptr<handler_call>& call, cancel_reason why);
+    using shared_call = std::shared_ptr<handler_call>;
+
+    void begin(const shared_call& call);
+    [[nodiscard]] bool is_behind_blocking_call();
+    template <class Step>
+    void return_to_run(const shared_call& call, Step step);
+    void spawn(const shared_call& call);
+    void set_limit(const shared_call& call);
+    void cancel(const shared_call& call, cancel_reason why);
+    void abandon(const shared_call& call, cancel_reason why);
     void note_end(handler_call& ended, const std::exception_ptr& failure, handled&& came);
 
     run_frame& run_;
-    std::unordered_map<const port::lease*, std::shared_ptr<handler_call>> calls_;
+    std::unordered_map<const port::lease*, shared_call> calls_;
+    std::vector<shared_call> unbegun_;
+    bool has_postponed_ = false;
+    /// When the first call of the last `launch` began; the maximum until then.
+    std::atomic<runtime::steady_time> launch_began_ = runtime::steady_time::max();
 };
 
 } // namespace skein::worker

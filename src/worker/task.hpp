@@ -4,6 +4,7 @@
 #include "worker/verdict.hpp"
 
 #include <memory>
+#include <string>
 #include <utility>
 
 namespace skein::worker {
@@ -21,6 +22,13 @@ public:
 
     /// Whether its handler, once ended, has moved the handle away: somebody else will finish it.
     [[nodiscard]] virtual bool is_moved_away() const noexcept = 0;
+
+    /// What the log calls it: "job 3 of 'mail'".
+    [[nodiscard]] virtual std::string name() const = 0;
+
+    /// Whether it may be what has crashed a worker, and would be given up after one more crash: it
+    /// is in its last attempt, and the lease of the attempt before has lapsed.
+    [[nodiscard]] virtual bool is_crash_suspect() const noexcept = 0;
 
     /// `how` is about to be written. Finished work must not be repeated: dropping it no longer
     /// gives it back.

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "port/lease_book.hpp"
+#include "rules/error_text.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/memory.hpp"
+#include "runtime/one_line.hpp"
 #include "runtime/patience.hpp"
 #include "worker/task.hpp"
 
@@ -17,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace skein::worker {
@@ -80,6 +83,16 @@ public:
     /// Throws if the result is refused.
     virtual void check_result(const std::string& /*result*/) const {}
     virtual void note_end(const task& /*ended*/, const verdict& /*how*/, task_end /*end*/) {}
+
+protected:
+    /// Logs what has happened to a task, with the beginning of the handler's error text.
+    void warn(const std::string& event, std::string_view reason) const
+    {
+        constexpr std::size_t longest_reason = 300;
+        engine()->log_soon(
+            log_level::warning,
+            runtime::in_one_line(event + ": " + rules::kept_error_text(reason, longest_reason)));
+    }
 };
 
 } // namespace skein::worker

@@ -1,5 +1,7 @@
 #include "worker/worker_run.hpp"
 
+#include "runtime/one_line.hpp"
+
 #include <skein/error.hpp>
 
 #include <asio/bind_executor.hpp>
@@ -21,6 +23,7 @@ void worker_run::start(std::unique_ptr<runtime::caller> waiting)
 
 void worker_run::cancel()
 {
+    is_stop_requested = true;
     // The stop counts from now, even if handlers keep the strand busy.
     asio::post(strand, [run = self(), at = engine().steady_now()] {
         if (run->is_stopping_) {
@@ -41,13 +44,25 @@ void worker_run::note_claimed(std::vector<std::shared_ptr<task>> claimed)
     if (claimed.empty() && settings.mode == run_mode::until_empty) {
         stop(engine().steady_now());
     }
-    for (std::shared_ptr<task>& each : claimed) {
-        hold(each);
-        if (is_stopping_) {
-            give_back(std::move(each));
-        } else {
-            handlers_.start(std::move(each));
+    const auto suspect = std::ranges::find_if(claimed, &task::is_crash_suspect);
+    expects_suspects_ = suspect != claimed.end();
+    std::shared_ptr<task> admitted;
+    if (!expects_suspects_) {
+        quarantine_.note_claim_without_suspects();
+    } else if (!is_stopping_) {
+        admitted = quarantine_.admits(handlers_.size()) ? *suspect : nullptr;
+        quarantine_.begin(admitted);
+    }
+    for (std::shared_ptr<task>& next : claimed) {
+        hold(next);
+        if (!is_stopping_ && !expects_suspects_) {
+            handlers_.add(std::move(next));
+        } else if (next != admitted) {
+            give_back(std::move(next));
         }
+    }
+    if (!handlers_.has_postponed()) {
+        handlers_.launch();
     }
     note_change();
 }
@@ -56,7 +71,27 @@ void worker_run::give_back(std::shared_ptr<task> what)
 {
     verdict how;
     runtime::once_there_is_memory([&] { how = interrupted(); });
+    finish(std::move(what), std::move(how));
+}
+
+void worker_run::finish(std::shared_ptr<task> what, verdict how)
+{
+    if (how.what == verdict::kind::give_back && what->is_crash_suspect()) {
+        let_lapse(*what); // it is given back as lapsed, which a heartbeat would undo
+    }
     finisher_.add({std::move(what), std::move(how)});
+}
+
+void worker_run::note_abandoned(std::shared_ptr<task> what, cancel_reason why)
+{
+    verdict how;
+    runtime::once_there_is_memory([&] {
+        warn(runtime::in_one_line("the handler of " + what->name() +
+                                  " has not ended after its cancellation, and is abandoned"));
+        how = judge({}, why, settings.pauses, random());
+    });
+    finish(std::move(what), std::move(how));
+    note_change();
 }
 
 /// From now on its lease is extended, for as long as the task exists.
@@ -113,7 +148,7 @@ void worker_run::note_handled(std::shared_ptr<task> what, handled&& came, cancel
     } else {
         verdict how;
         runtime::once_there_is_memory([&] { how = judge_call(came, why); });
-        finisher_.add({std::move(what), std::move(how)});
+        finish(std::move(what), std::move(how));
     }
     note_change();
 }
@@ -135,6 +170,7 @@ verdict worker_run::judge_call(handled& came, cancel_reason why)
 void worker_run::note_ended(const task& what, const verdict& how, task_end end)
 {
     leases_->remove(what.lease());
+    what.lease().is_kept = true; // dropping it must not release what was given back as lapsed
     runtime::once_there_is_memory([&] { source->note_end(what, how, end); });
     counts_.finished += end == task_end::finished ? 1U : 0U;
     counts_.retried += end == task_end::retried ? 1U : 0U;
@@ -143,7 +179,7 @@ void worker_run::note_ended(const task& what, const verdict& how, task_end end)
     counts_.lost += end == task_end::lost ? 1U : 0U;
 }
 
-void worker_run::note_given_up(const task& what)
+void worker_run::let_lapse(const task& what)
 {
     leases_->remove(what.lease());
 }
@@ -170,8 +206,37 @@ void worker_run::go_on()
 {
     is_change_noted_ = false;
     finisher_.flush();
-    intake_.want(free_places());
+    if (std::shared_ptr<task> suspect =
+            quarantine_.advance(handlers_.size(), finisher_.is_idle())) {
+        handlers_.add(std::move(suspect));
+        handlers_.launch();
+    }
+    // Postponed handlers may block the thread as well, so outcomes are written before they begin.
+    if (finisher_.take_has_written() || !finisher_.is_writing() || is_stopping_) {
+        handlers_.launch();
+    }
+    claim_more();
     end_if_over();
+}
+
+void worker_run::claim_more()
+{
+    if (quarantine_.is_in_force()) {
+        return;
+    }
+    const std::size_t most = std::min(free_places(), expects_suspects_ ? 1 : settings.concurrency);
+    // Running handlers and their outcomes may still make more due.
+    if (settings.mode == run_mode::until_empty && is_idle()) {
+        intake_.want_at_once(most);
+    } else {
+        intake_.want(most);
+    }
+}
+
+/// Whether no handler runs, and all outcomes are written.
+bool worker_run::is_idle() const noexcept
+{
+    return handlers_.size() == 0 && finisher_.is_idle();
 }
 
 std::size_t worker_run::free_places() const noexcept
@@ -184,8 +249,12 @@ void worker_run::stop(runtime::steady_time at)
 {
     if (!std::exchange(is_stopping_, true)) {
         stopped_at_ = at;
+        is_stop_requested = true;
         intake_.stop();
-        set_deadline(settings.soft_deadline, &worker_run::cancel_handlers);
+        if (std::shared_ptr<task> suspect = quarantine_.lift()) {
+            give_back(std::move(suspect));
+        }
+        set_deadline(settings.deadlines.soft, &worker_run::cancel_handlers);
         note_change();
     }
 }
@@ -193,14 +262,12 @@ void worker_run::stop(runtime::steady_time at)
 void worker_run::cancel_handlers()
 {
     handlers_.cancel_all(cancel_reason::stopping);
-    set_deadline(settings.hard_deadline, &worker_run::abandon_handlers);
+    set_deadline(settings.deadlines.hard, &worker_run::abandon_handlers);
 }
 
 void worker_run::abandon_handlers()
 {
-    for (std::shared_ptr<task>& each : handlers_.abandon()) {
-        give_back(std::move(each));
-    }
+    handlers_.abandon_all();
     finisher_.hurry();
     note_change();
 }
@@ -222,9 +289,7 @@ void worker_run::set_deadline(std::chrono::nanoseconds since_stop, void (worker_
 
 void worker_run::end_if_over()
 {
-    const bool is_over =
-        is_stopping_ && intake_.is_idle() && handlers_.size() == 0 && finisher_.is_idle();
-    if (is_over && caller_) {
+    if (is_stopping_ && intake_.is_idle() && is_idle() && caller_) {
         deadline_.reset();
         if (const auto keeper = leases_->close()) {
             engine().cancel(keeper); // its alarm would keep the database's context alive

@@ -4,6 +4,7 @@
 #include "runtime/caller.hpp"
 #include "worker/finisher.hpp"
 #include "worker/intake.hpp"
+#include "worker/quarantine.hpp"
 #include "worker/run_frame.hpp"
 #include "worker/running_handlers.hpp"
 
@@ -36,9 +37,10 @@ public:
 private:
     void note_claimed(std::vector<std::shared_ptr<task>> claimed) override;
     void note_handled(std::shared_ptr<task> what, handled&& came, cancel_reason why) override;
+    void note_abandoned(std::shared_ptr<task> what, cancel_reason why) override;
     void give_back(std::shared_ptr<task> what) override;
     void note_ended(const task& what, const verdict& how, task_end end) override;
-    void note_given_up(const task& what) override;
+    void let_lapse(const task& what) override;
     void note_final_failure(std::exception_ptr failure) override;
     void note_change() override;
 
@@ -47,7 +49,10 @@ private:
     void set_bell();
     void take_news();
     [[nodiscard]] verdict judge_call(handled& came, cancel_reason why);
+    void finish(std::shared_ptr<task> what, verdict how);
     void go_on();
+    void claim_more();
+    [[nodiscard]] bool is_idle() const noexcept;
     [[nodiscard]] std::size_t free_places() const noexcept;
     void stop(runtime::steady_time at);
     void cancel_handlers();
@@ -60,6 +65,9 @@ private:
     intake intake_{*this};
     running_handlers handlers_{*this};
     finisher finisher_{*this};
+    quarantine quarantine_{*this};
+    /// Whether the last claim had a crash suspect. They come in crowds, and each runs alone.
+    bool expects_suspects_ = false;
     testing::drain_counts counts_;
     bool is_change_noted_ = false;
     bool is_stopping_ = false;

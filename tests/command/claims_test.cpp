@@ -56,12 +56,13 @@ TEST_F(CommandClaims, ThatAreOverChangeNothing)
 
 TEST_F(CommandClaims, OfNothingReturnOneAtOnceOrAfterTheWait)
 {
-    EXPECT_EQ(run("skein claim q"), (script_end{1, ""}));
+    EXPECT_EQ(run("skein init; skein claim q"), (script_end{1, ""}));
     EXPECT_EQ(run("skein claim q --wait 10ms"), (script_end{1, ""}));
 }
 
 TEST_F(CommandClaims, WaitForAJobOfAnotherProcess)
 {
+    output_of("skein init");
     skein::support::child_process waiting("/bin/sh",
                                           arguments_for("exec skein claim q --wait forever"));
     output_of("skein enqueue q 7");

@@ -180,4 +180,13 @@ TEST_F(CommandInspection, ListsAndFreesGroups)
     EXPECT_EQ(output_of("skein group repair"), "3 repaired\n");
 }
 
+TEST_F(CommandInspection, ShowsAllRunningJobsHoweverLargeTheyAre)
+{
+    EXPECT_EQ(output_of(R"sh(
+for job in 1 2 3; do printf '"%01200000d"\n' $job; done | skein enqueue q
+for job in 1 2 3; do skein claim q > /dev/null; done
+skein top --json | wc -l)sh"),
+              "3\n");
+}
+
 } // namespace

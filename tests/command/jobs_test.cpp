@@ -112,7 +112,7 @@ TEST_F(CommandJobs, ThatAreDeadCanBeListedRedrivenAndRemoved)
                   "broken >&2; exit 3' 2>/dev/null"),
               (script_end{0, "1\n2\n3\n"}));
     EXPECT_THAT(output_of("skein dead ls q --newest -n 1"), HasSubstr("exit code 3: broken  3\n"));
-    EXPECT_THAT(output_of("skein dead show q 2"), HasSubstr("last_error    exit code 3: broken"));
+    EXPECT_THAT(output_of("skein dead show q 2"), HasSubstr("last_error\nexit code 3: broken\n"));
     EXPECT_EQ(output_of("skein dead redrive q 2"), "2 is now job 4\n");
     EXPECT_EQ(run("skein dead redrive q 2").code, 1);
     EXPECT_EQ(output_of("skein dead purge q 3 --dry-run --json | wc -l; skein dead purge q 3"),
@@ -128,6 +128,15 @@ TEST_F(CommandJobs, RefusesAMomentThatTheClockCannotHold)
 {
     EXPECT_THAT(output_of("skein find q --due-before 9999-01-01 2>&1 || true"),
                 ::testing::HasSubstr("the years 1678 to 2261"));
+}
+
+TEST_F(CommandJobs, TakeADelayOfSeveralUnits)
+{
+    EXPECT_EQ(output_of(R"sh(
+skein enqueue q 1 --delay 1h30m > /dev/null
+sqlite3 app.db 'SELECT (run_at - created_at) / 60 FROM _honker_live')sh"),
+              "90\n");
+    EXPECT_EQ(run("skein enqueue q 1 --delay 1h30").code, 2);
 }
 
 } // namespace

@@ -1,5 +1,9 @@
 #include "command/shell.hpp"
+#include "postgres/own_server.hpp"
 #include "support/postgres_server.hpp"
+
+#include <array>
+#include <memory>
 
 namespace {
 
@@ -76,9 +80,9 @@ TEST_F(CommandOnPostgres, CopyAllButMessagesToAFile)
     EXPECT_EQ(output_of(R"sh(
 skein enqueue copied 1 --priority 3 > /dev/null
 skein publish left_behind 2
-skein export --queue copied | skein --db app.db import
+skein export --queue copied 2> /dev/null | skein --db app.db import
 skein --db app.db find copied --priority 3 --json | wc -l
-skein export 2>&1 > /dev/null)sh"),
+skein export 2>&1 > /dev/null | grep warning)sh"),
               "1\nskein: warning: the messages of 'harel' are left out: they can only be exported "
               "from a file\n");
     EXPECT_EQ(run("skein prune --dry-run").code, 2);
@@ -111,6 +115,38 @@ TEST_F(CommandOnPostgres, ReportAServerThatCannotBeReachedAsWorthAnotherTry)
     const script_end end = run("skein --db 'host=/nowhere dbname=app' --timeout 10ms enqueue q 1");
     EXPECT_EQ(end.code, 75);
     EXPECT_THAT(end.text, HasSubstr("/nowhere"));
+}
+
+TEST_F(CommandOnPostgres, ThatRunUntilTheyAreStoppedOutlastAnOutage)
+{
+    const skein::support::own_server server;
+    database_ = server.connection();
+    output_of("skein stream publish t 1; skein notify news 1");
+    const auto start = [this](const std::string& command) {
+        return std::make_unique<child_process>(
+            "/bin/sh", arguments_for("exec skein --timeout 100ms " + command + " 2>&1"));
+    };
+    const auto read_until = [](child_process& process, std::string_view text) {
+        std::optional<std::string> line = process.read_line();
+        while (line && line->find(text) == std::string::npos) {
+            line = process.read_line();
+        }
+        return line.has_value();
+    };
+    server.kill();
+    const std::array commands{start("stream tail t --after 1"), start("listen news"),
+                              start("stream tail t --consumer c"), start("stats --watch")};
+    for (const auto& command : commands) {
+        EXPECT_TRUE(read_until(*command, "trying again"));
+    }
+    server.crash();
+    child_process sender("/bin/sh", arguments_for(R"sh(skein enqueue back 1 > /dev/null
+while skein stream publish t '"back"' && skein notify news '"back"'; do sleep 0.1; done > /dev/null)sh"));
+    for (const auto& command : commands) {
+        EXPECT_TRUE(read_until(*command, "back"));
+        command->kill();
+    }
+    sender.kill();
 }
 
 TEST_F(CommandOnPostgres, InspectTheSame)

@@ -13,9 +13,9 @@ skein enqueue q '{ "n": 1.10, "big": 123456789012345678901234567890 }' --priorit
     --header a=b --at 2100-01-01 > /dev/null
 skein stream publish t '"payload"' --key '"payload":"}' > /dev/null
 skein schedule add s q '0 0 1 1 *' '[7]' > /dev/null
-skein export > first
+skein export > first 2> notes
 skein --db copy.db import < first
-skein --db copy.db export | sed 's/"created_at":"[^"]*"//' > second
+skein --db copy.db export 2> notes | sed 's/"created_at":"[^"]*"//' > second
 sed 's/"created_at":"[^"]*"//' first | diff - second && wc -l < second
 grep -c '"payload":{ "n": 1.10, "big": 123456789012345678901234567890 }' second)sh"),
               "3\n1\n");
@@ -44,16 +44,33 @@ skein group ls --json | grep -o '"messages":.')sh"),
 
 TEST_F(CommandTransfer, CopiesDeadLettersWithTheirErrors)
 {
-    EXPECT_EQ(output_of(R"sh(
+    EXPECT_EQ(
+        output_of(R"sh(
 skein enqueue q '"to ann"' --priority 5 > /dev/null
 skein fail $(skein claim q | head -n 1) --error 'no such address'
-skein export | skein --db second.db import
-skein --db second.db export --queue q | skein --db third.db import
+skein export 2> notes | skein --db second.db import
+skein --db second.db export --queue q 2> notes | skein --db third.db import
 skein --db third.db find q || echo 'none is alive'
 skein --db third.db dead ls q --json |
-    grep -o '"priority":5\|"last_error":"expired"\|"headers.*')sh"),
-              "none is alive\n\"priority\":5\n\"last_error\":\"expired\"\n"
-              "\"headers\":{\"skein-error\":\"no such address\"},\"payload\":\"to ann\"}\n");
+    grep -o '"priority":5\|"attempts":1\|"last_error":"[a-z ]*"')sh"),
+        "none is alive\n\"priority\":5\n\"attempts\":1\n\"last_error\":\"no such address\"\n");
+}
+
+TEST_F(CommandTransfer, KeepsOffsetsPausesAndLineBreaksAndSaysWhatItLeavesOut)
+{
+    EXPECT_THAT(output_of(R"sh(
+seq 5 | skein stream publish t
+skein stream tail t --consumer c -n 3 > /dev/null
+skein stream trim t --keep 4 --yes > /dev/null
+skein enqueue q "$(printf '[1,\n2]')" > /dev/null
+skein pause q
+skein export 2> notes | skein --db copy.db import
+export SKEIN_DB=copy.db
+skein stream tail t --consumer c -n 1
+skein claim q || skein resume q
+skein claim q | tail -n 2
+cat notes)sh"),
+                ::testing::StartsWith("4\n[1,\n2]\nskein: note: left out are results"));
 }
 
 TEST_F(CommandTransfer, TakesWhatOtherCommandsPrint)

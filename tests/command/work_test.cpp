@@ -82,9 +82,12 @@ TEST_F(CommandWork, OnGroupsMovesWhatFailsForGoodToAQueue)
 skein publish ann bad good
 skein group work --until-empty --pause 0 --dead lost --attempts 2 -- \
     sh -c 'read -r text; echo "$text"; [ "$text" = good ]' 2> errors
-cat errors
+sed "s|$SKEIN_DB: ||" errors
 skein dead ls lost --json | grep -o '"last_error":"exit code 1"\|"payload":"bad"')sh"),
-              "bad\nbad\ngood\nskein: message 1: exit code 1\nskein: message 1: exit code 1\n"
+              "bad\nbad\ngood\n"
+              "skein: warning: message 1 has failed in attempt 1: exit code 1\n"
+              "skein: warning: message 1 has failed for good, and is moved to its destination: "
+              "exit code 1\n"
               "\"last_error\":\"exit code 1\"\n\"payload\":\"bad\"\n");
 }
 
@@ -146,6 +149,100 @@ TEST_F(CommandWork, OfTwoProcessesSharesTheJobs)
     EXPECT_EQ(output_of("seq 200 | skein enqueue q; for i in 1 2; do skein work q --until-empty "
                         "--concurrency 4 -- cat >> done & done; wait; grep -o . done | wc -l"),
               "492\n");
+}
+
+TEST_F(CommandWork, NeverTakesACommandThatItHasInterruptedForDone)
+{
+    output_of(R"sh(skein enqueue q 1 --attempts 1
+echo 'trap "exit 0" TERM; echo begun; sleep 1000 & wait' > polite)sh");
+    child_process stopped("/bin/sh", arguments_for("exec skein work q --grace 0 -- sh polite"));
+    EXPECT_EQ(stopped.read_line(), "begun");
+    ::kill(stopped.id(), SIGTERM);
+    EXPECT_EQ(stopped.wait(), 0);
+    EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
+
+    output_of("skein work q --until-empty --time-limit 200ms -- sh polite");
+    EXPECT_THAT(output_of("skein dead ls q --json"), HasSubstr("the time limit has passed"));
+}
+
+TEST_F(CommandWork, EndsEvenTheProcessesThatIgnoreSigtermOrLeaveTheGroup)
+{
+    EXPECT_EQ(output_of(R"sh(
+skein enqueue q 1 > /dev/null
+mkfifo ready
+echo 'trap "" TERM; echo $$ > stubborn; echo > ready; exec sleep 1000' > daemon
+skein work q --until-empty -- sh -c 'setsid sh daemon & read -r _ < ready'
+kill -0 "$(cat stubborn)" 2> /dev/null || echo ended)sh"),
+              "ended\n");
+}
+
+TEST_F(CommandWork, ThatIsKilledLeavesNoGrandchildBehind)
+{
+    output_of("skein enqueue q 1; echo 'trap \"\" TERM; echo begun; sleep 1000' > long");
+    for (const std::string_view command : {"work q", "lock run l --ttl 1h"}) {
+        child_process killed("/bin/sh", arguments_for("exec skein " + std::string(command) +
+                                                      " -- sh -c 'setsid sh long; true'"));
+        EXPECT_EQ(killed.read_line(), "begun");
+        killed.kill();
+        EXPECT_EQ(killed.read_line(), std::nullopt) << "all that could still write have ended";
+    }
+}
+
+TEST_F(CommandWork, WhoseSupervisorIsKilledEndsTheGroupOfTheCommand)
+{
+    // `cat` ends when nobody has the pipe any longer.
+    EXPECT_THAT(output_of(R"sh(
+skein enqueue q 1 --attempts 1
+skein work q --until-empty -- sh -c 'sleep 1000 & kill -KILL $PPID; wait' 2>&1 | cat)sh"),
+                HasSubstr("killed by SIGKILL"));
+}
+
+TEST_F(CommandWork, GivesBackAJobWhoseCommandDiesOfTheSignalThatStopsIt)
+{
+    output_of("skein enqueue q 1 --attempts 1");
+    child_process worker("/bin/sh",
+                         arguments_for("exec skein work q -- sh -c 'echo $$; exec sleep 1000'"));
+    const pid_t command = std::stoi(worker.read_line().value_or("none"));
+    ::kill(worker.id(), SIGTERM);
+    ::kill(command, SIGTERM);
+    EXPECT_EQ(worker.wait(), 0);
+    EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
+}
+
+TEST_F(CommandWork, SaysWhyACommandHasFailed)
+{
+    const auto error_of = [this](const std::string& command) {
+        return output_of("skein enqueue q 1 --attempts 1; skein work q --until-empty -- " +
+                         command +
+                         " 2> /dev/null; skein dead ls q --json; skein dead purge q --all --yes");
+    };
+    EXPECT_THAT(error_of(R"(sh -c 'printf "TypeError\n  at main\n\nNode.js v20\n" >&2; exit 1')"),
+                HasSubstr(R"("last_error":"exit code 1: TypeError\n  at main\n\nNode.js v20")"));
+    EXPECT_THAT(error_of("sh -c 'seq 100000 >&2; exit 1'"), HasSubstr(R"(99999\n100000","errors)"));
+    EXPECT_THAT(error_of("sh -c 'kill -KILL $$'"), HasSubstr("killed by SIGKILL"));
+    output_of("echo '#!/no/such/shell' > script; chmod +x script");
+    EXPECT_THAT(error_of("./script"), HasSubstr("./script cannot be started: No such file"));
+}
+
+TEST_F(CommandWork, KeepsItsConcurrencyUntilNothingIsLeft)
+{
+    // The jobs that the first one enqueues wait for each other.
+    EXPECT_EQ(output_of(R"sh(
+mkfifo a b
+skein enqueue q 0 > /dev/null
+skein work q --until-empty -c 4 -- sh -c 'case $(cat) in
+    0) skein enqueue q 1 2 > /dev/null ;;
+    1) echo x > a; cat b ;;
+    2) cat a; echo y > b ;;
+esac' | sort)sh"),
+              "x\ny\n");
+}
+
+TEST_F(CommandWork, LeavesNoneOfItsDescriptorsToACommand)
+{
+    EXPECT_THAT(output_of("skein enqueue q 1; skein work q --until-empty -- ls -l /proc/self/fd;"
+                          "skein lock run l -- ls -l /proc/self/fd"),
+                ::testing::Not(::testing::AnyOf(HasSubstr("anon_inode"), HasSubstr("app.db"))));
 }
 
 } // namespace

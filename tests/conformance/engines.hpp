@@ -19,17 +19,37 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 namespace skein::conformance {
 
 using shared_clock = std::shared_ptr<testing::manual_clock>;
 
+/// Keeps the warnings of an engine.
+struct logged_engine {
+    [[nodiscard]] log_function log() const
+    {
+        return [kept = warnings](log_level level, std::string_view text) {
+            if (level == log_level::warning) {
+                kept->emplace_back(text);
+            }
+        };
+    }
+
+    std::shared_ptr<std::vector<std::string>> warnings =
+        std::make_shared<std::vector<std::string>>();
+};
+
 /// A SQLite file.
-struct file_engine {
+struct file_engine : logged_engine {
     file_engine(asio::io_context& context, const shared_clock& time)
         : made(std::in_place, context.get_executor(), directory / "test.db",
-               database_options{.durability = durability::off, .clock = time})
+               database_options{.durability = durability::off,
+                                .warn_of_wal_reset_bug = false,
+                                .log = log(),
+                                .clock = time})
     {
     }
 
@@ -40,9 +60,9 @@ struct file_engine {
 };
 
 /// Containers in memory.
-struct memory_engine {
+struct memory_engine : logged_engine {
     memory_engine(asio::io_context& context, const shared_clock& time)
-        : made(std::in_place, context.get_executor(), database_options{.clock = time})
+        : made(std::in_place, context.get_executor(), database_options{.log = log(), .clock = time})
     {
     }
 
@@ -55,7 +75,7 @@ struct postgres_engine;
 
 #ifdef SKEIN_TESTS_HAVE_POSTGRES
 /// A PostgreSQL database, in a schema of its own.
-struct postgres_engine {
+struct postgres_engine : logged_engine {
     /// Counts what the server has answered.
     struct answer_counter : observer {
         void on_storage(const storage_event& event) override { count += event.operations; }
@@ -66,6 +86,7 @@ struct postgres_engine {
         : made(std::in_place, context.get_executor(), support::postgres_connection(),
                postgres::database_options{.schema = support::new_schema_name(),
                                           .connections = 1,
+                                          .log = log(),
                                           .observer = answers,
                                           .clock = time})
     {
@@ -140,6 +161,8 @@ protected:
     }
 
     [[nodiscard]] clock::wall_time now() const { return clock_->wall_now(); }
+
+    [[nodiscard]] const std::vector<std::string>& warnings() const { return *engine_.warnings; }
 
     /// Starts a coroutine, which runs while the test settles.
     template <class Result>

@@ -200,7 +200,8 @@ TYPED_TEST(JobClaim, MakesADeadLetterOfWhatHasLapsedInItsLastAttempt)
     const job late = this->claim();
     this->advance(6min);
     EXPECT_TRUE(this->is_empty());
-    EXPECT_EQ(this->info(id).last_error, "max attempts exceeded");
+    EXPECT_EQ(this->info(id).last_error,
+              "max attempts exceeded: its worker died, or lost its lease");
 }
 
 TYPED_TEST(JobClaim, EndsWhenTheEngineIsClosed)

@@ -1,6 +1,10 @@
 #include "conformance/queue_suite.hpp"
 
 #include <skein/error.hpp>
+#include <skein/json.hpp>
+
+#include <algorithm>
+#include <iterator>
 
 namespace {
 
@@ -214,6 +218,103 @@ TYPED_TEST(JobControl, WakesWhoeverWaitsForThePlaceOfACancelledJob)
     this->settle();
     ASSERT_TRUE(claiming.is_done());
     EXPECT_EQ(claiming.result().id(), second);
+}
+
+TYPED_TEST(JobControl, DropsTheCheckpointAndTheFailuresOfAPayloadThatIsChanged)
+{
+    const std::int64_t id = this->enqueue(R"("old.csv")");
+    job held = this->claim();
+    EXPECT_TRUE(this->run(held.save_checkpoint("9000")));
+    this->run(held.retry(0s, "broken"));
+
+    EXPECT_TRUE(this->run(this->queue_.change(id, {.payload = R"("old.csv")", .priority = 1})));
+    held = this->claim();
+    EXPECT_EQ(held.checkpoint<int>(), 9000) << "the payload is the same";
+    this->run(held.retry(0s, "broken"));
+
+    EXPECT_TRUE(this->run(this->queue_.change(id, {.payload = R"("new.csv")"})));
+    EXPECT_EQ(this->info(id).max_attempts - this->info(id).attempts, 3);
+    EXPECT_EQ(this->claim().template checkpoint<int>(), std::nullopt);
+}
+
+TYPED_TEST(JobControl, EndsNoDelayEarly)
+{
+    this->advance(700ms);
+    const std::int64_t retried = this->enqueue();
+    this->run(this->claim().retry(1s));
+    const std::int64_t snoozed = this->enqueue();
+    this->run(this->claim().snooze(1s));
+    const std::int64_t changed = this->enqueue();
+    this->run(this->queue_.change(changed, {.delay = 1s}));
+    const std::int64_t delayed = this->enqueue("1", {.delay = 1s});
+    const std::int64_t short_lived = this->enqueue("1", {.delay = 1h, .expires_in = 1s});
+    const clock::wall_time next_but_one(102s);
+    for (const std::int64_t id : {retried, snoozed, changed, delayed}) {
+        EXPECT_EQ(this->info(id).run_at, next_but_one) << id;
+    }
+    EXPECT_EQ(this->info(short_lived).expires_at, next_but_one);
+    this->advance(999ms);
+    EXPECT_TRUE(this->is_empty());
+    this->advance(301ms);
+    EXPECT_EQ(this->serve().size(), 4U);
+}
+
+TYPED_TEST(JobControl, PutsOffNothingWithoutADelayAndNoMoreThanItMust)
+{
+    this->advance(700ms);
+    const std::int64_t id = this->enqueue("1", {.delay = 200ms});
+    EXPECT_EQ(this->info(id).run_at, clock::wall_time(101s));
+    this->enqueue("2", {.delay = 0s});
+    this->run(this->claim().retry(0s));
+    EXPECT_EQ(this->serve().size(), 1U);
+}
+
+TYPED_TEST(JobControl, ShowsAJobThatIsDueAsPendingWithoutAnyClaim)
+{
+    const std::int64_t due = this->enqueue("1", {.delay = 1s});
+    const std::int64_t later = this->enqueue("2", {.delay = 1h});
+    const std::int64_t waiting = this->enqueue("3");
+    this->advance(2s);
+    const queue_counts counts = this->run(this->queue_.counts());
+    EXPECT_EQ(counts.pending, 2U);
+    EXPECT_EQ(counts.scheduled, 1U);
+    EXPECT_EQ(counts.next_due, clock::wall_time(100s + 1h));
+    EXPECT_EQ(this->state_of(due), job_state::pending);
+    const auto ids = [this](job_state state) {
+        std::vector<std::int64_t> all;
+        std::optional<std::string> next;
+        do {
+            const auto page = this->run(this->queue_.list({.state = state}, {1, next}));
+            std::ranges::copy(conformance::ids_of(page), std::back_inserter(all));
+            next = page.next;
+        } while (next);
+        return all;
+    };
+    EXPECT_THAT(ids(job_state::pending), ::testing::UnorderedElementsAre(due, waiting));
+    EXPECT_THAT(ids(job_state::scheduled), ::testing::ElementsAre(later));
+    EXPECT_EQ(this->run(this->queue_.cancel_many({.state = job_state::scheduled})), 1U);
+    EXPECT_EQ(this->serve().size(), 2U);
+}
+
+TYPED_TEST(JobControl, EndsAPageOfLargeJobsEarly)
+{
+    const std::string large = '"' + std::string(600'000, 'x') + '"';
+    for (int i = 0; i < 3; ++i) {
+        this->enqueue(large);
+    }
+    const list_page<job_info> first = this->run(this->queue_.list());
+    EXPECT_EQ(first.size(), 2U);
+    ASSERT_TRUE(first.next);
+    EXPECT_EQ(this->run(this->queue_.list({}, {.after = first.next})).size(), 1U);
+
+    for (job& held : this->run(this->queue_.claim_many(3))) {
+        this->run(held.fail("no"));
+    }
+    const dead_letters letters = this->queue_.dead_letters();
+    const list_page<job_info> dead = this->run(letters.list());
+    EXPECT_EQ(dead.size(), 2U);
+    ASSERT_TRUE(dead.next);
+    EXPECT_EQ(this->run(letters.list({}, {.after = dead.next})).size(), 1U);
 }
 
 template <class Engine>

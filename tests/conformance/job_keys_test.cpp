@@ -1,6 +1,8 @@
 #include "conformance/queue_suite.hpp"
 #include "support/outcome_text.hpp"
 
+#include <skein/json.hpp>
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -127,6 +129,34 @@ TYPED_TEST(JobKeys, KeepThePlaceOfAWorkerThatHasDied)
     const std::vector<job> next = this->run(this->queue_.claim_many_within(0s, 5));
     ASSERT_EQ(next.size(), 1U);
     EXPECT_EQ(next[0].payload(), "1");
+}
+
+TYPED_TEST(JobKeys, GiveANewPayloadAFreshStart)
+{
+    const std::int64_t id = this->add(R"("old.csv")", {.key = "k"}).id;
+    for (int attempt = 1; attempt <= 2; ++attempt) {
+        job held = this->claim();
+        held.set_progress(0.9);
+        EXPECT_TRUE(this->run(held.extend(30s)));
+        EXPECT_TRUE(this->run(held.save_checkpoint("9000")));
+        this->run(held.retry(0s, "broken"));
+    }
+    this->run(this->queue_.enqueue(
+        R"("new.csv")", {.max_attempts = 4, .unique = {.key = "k", .replaces_payload = true}}));
+    const job_info replaced = this->info(id);
+    EXPECT_EQ(replaced.max_attempts - replaced.attempts, 4);
+    EXPECT_EQ(replaced.progress, std::nullopt);
+    EXPECT_EQ(this->claim().template checkpoint<int>(), std::nullopt);
+}
+
+TYPED_TEST(JobKeys, LetAnUrgentJobPassOneWhoseLeaseHasLapsed)
+{
+    this->limited(R"("lapsed")", 1, 0);
+    static_cast<void>(this->claim({.visibility = 10s}).detach());
+    this->limited(R"("urgent")", 1, 100);
+    this->enqueue(R"("usual")", {.priority = 1});
+    this->advance(11s);
+    EXPECT_THAT(this->serve(), ElementsAre(R"("urgent")", R"("usual")", R"("lapsed")"));
 }
 
 } // namespace

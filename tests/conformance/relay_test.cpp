@@ -1,5 +1,6 @@
 #include "conformance/log_suites.hpp"
 #include "support/refusal.hpp"
+#include "worker/gate.hpp"
 
 #include <asio/post.hpp>
 
@@ -11,7 +12,9 @@ namespace {
 using namespace std::chrono_literals;
 using namespace skein;
 using support::code_of;
+using ::testing::Contains;
 using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 template <class Engine>
@@ -309,6 +312,89 @@ TYPED_TEST(Relay, RefusesPausesThatAreNone)
     EXPECT_EQ(refused({.lock_ttl = 0s}), errc::invalid_argument);
     EXPECT_EQ(refused({.initial_pause = duration::max(), .max_pause = duration::max()}),
               std::error_code());
+}
+
+TYPED_TEST(Relay, SkipsAnEventThatFailsForGood)
+{
+    this->publish_many(3);
+    const auto take = [this](std::string_view, const stream_event& event) -> asio::awaitable<void> {
+        if (event.offset == 2) {
+            throw permanent_failure("malformed");
+        }
+        this->taken_.push_back(event.offset);
+        co_return;
+    };
+    const auto relay = this->start(this->stream_.relay("r", take));
+    EXPECT_THAT(this->taken_, ElementsAre(1, 3));
+    EXPECT_EQ(this->saved("r"), 3);
+    EXPECT_THAT(this->warnings(), ElementsAre(HasSubstr("event 2 is skipped: malformed")));
+}
+
+TYPED_TEST(Relay, GoesOnAfterAnOffsetThatAnOperatorHasSaved)
+{
+    this->publish_many(3);
+    this->failures_ = 1;
+    const auto relay = this->start_relay("r", {.initial_pause = 1s, .max_pause = 1s});
+    consumer by_hand = this->consume("r");
+    this->run(by_hand.save(1));
+    this->advance(1s);
+    EXPECT_THAT(this->taken_, ElementsAre(2, 3));
+}
+
+TYPED_TEST(Relay, CancelsASinkAtItsTimeLimitAndTriesAgain)
+{
+    this->publish_many(1);
+    support::gate broker(this->context_);
+    const auto take = [&](std::string_view id, const stream_event&) {
+        this->calls_.emplace_back(id);
+        return broker.pass();
+    };
+    const auto relay = this->start(
+        this->stream_.relay("r", take, {.initial_pause = 1s, .max_pause = 1s, .time_limit = 2s}));
+    this->advance(2s);
+    EXPECT_THAT(this->warnings(), Contains(HasSubstr("the time limit has passed")));
+    broker.open();
+    this->advance(1s);
+    EXPECT_THAT(this->calls_, ElementsAre("orders:1", "orders:1"));
+    EXPECT_EQ(this->saved("r"), 1);
+}
+
+TYPED_TEST(Relay, CancelsASinkAtTheSoftDeadlineOfAStop)
+{
+    this->publish_many(1);
+    support::gate broker(this->context_);
+    const auto take = [&](std::string_view, const stream_event&) { return broker.pass(); };
+    auto relay = this->start(this->stream_.relay("r", take, {.soft_deadline = 2s}));
+    relay.cancel();
+    this->settle();
+    this->advance(1s);
+    EXPECT_FALSE(relay.is_done());
+    this->advance(1s);
+    ASSERT_TRUE(relay.is_done());
+    EXPECT_NO_THROW(relay.result());
+    EXPECT_EQ(this->saved("r"), 0);
+}
+
+TYPED_TEST(Relay, AbandonsASinkAtTheHardDeadlineOfAStop)
+{
+    this->publish_many(1);
+    support::gate broker(this->context_);
+    const auto take = [&](std::string_view, const stream_event&) -> asio::awaitable<void> {
+        co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
+        co_await broker.pass();
+    };
+    auto relay =
+        this->start(this->stream_.relay("r", take, {.soft_deadline = 2s, .hard_deadline = 3s}));
+    relay.cancel();
+    this->settle();
+    this->advance(2s);
+    EXPECT_FALSE(relay.is_done());
+    this->advance(1s);
+    EXPECT_TRUE(relay.is_done());
+    EXPECT_THAT(this->warnings(), Contains(HasSubstr("is abandoned")));
+    broker.open();
+    this->settle();
+    EXPECT_EQ(this->saved("r"), 0) << "the next relay delivers it again";
 }
 
 } // namespace

@@ -208,6 +208,19 @@ TYPED_TEST(StreamFilter, EndsAPageThatLeavesOutManyAndGoesOnBehindThem)
     EXPECT_THAT(this->pages({.key = "rare"}, 100), ElementsAre(rare));
 }
 
+TYPED_TEST(StreamFilter, EndsAPageOfLargeEventsEarly)
+{
+    for (int i = 0; i < 3; ++i) {
+        this->publish('"' + std::string(600'000, 'x') + '"');
+    }
+    const event_filter any{.created_since = clock::wall_time()};
+    for (const auto& page : {this->run(this->stream_.read_since(0, 100)),
+                             this->run(this->stream_.read_since(0, 100, any))}) {
+        EXPECT_EQ(page.size(), 2U);
+        EXPECT_EQ(page.next, 2);
+    }
+}
+
 template <class Engine>
 class StreamHeaders : public conformance::stream_suite<Engine> {
 protected:

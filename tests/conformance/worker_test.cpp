@@ -5,13 +5,18 @@
 #include <skein/json.hpp>
 #include <skein/testing/drain.hpp>
 
+#include <algorithm>
 #include <stdexcept>
+#include <stop_token>
 
 namespace {
 
 using namespace std::chrono_literals;
 using namespace skein;
+using ::testing::AllOf;
+using ::testing::Contains;
 using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 
 /// `skein::run` on the handles of each engine.
 template <class Engine>
@@ -41,6 +46,22 @@ protected:
         this->settle();
         ASSERT_TRUE(run.is_done());
         EXPECT_NO_THROW(run.result());
+    }
+
+    /// As a worker that claims these jobs and dies.
+    void crash_with(std::size_t count)
+    {
+        for (job& claimed : this->run(this->queue_.claim_many(count, {.visibility = 10s}))) {
+            static_cast<void>(claimed.detach());
+        }
+        this->advance(11s);
+    }
+
+    /// Waits at the gate, whatever cancels it.
+    asio::awaitable<void> wait_deaf()
+    {
+        co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
+        co_await gate_.pass();
     }
 
     support::gate gate_{this->context_};
@@ -219,6 +240,214 @@ TYPED_TEST(Worker, DrainsWhatIsDue)
     EXPECT_EQ(this->run(skein::testing::drain(this->queue_, handler)).finished, 1U);
     this->advance(5s);
     EXPECT_EQ(this->run(skein::testing::drain(this->queue_, handler)).finished, 1U);
+}
+
+TYPED_TEST(Worker, RunsEachJobAloneThatMayHaveCrashedAWorkerAndHasOneAttemptLeft)
+{
+    for (const char* payload : {"1", "2", "3"}) {
+        this->enqueue(payload, {.max_attempts = 2});
+    }
+    this->crash_with(3);
+    this->enqueue("4");
+    this->enqueue("5");
+    int most_beside_a_suspect = 0;
+    int running = 0;
+    const auto handler = [&](job& held) -> asio::awaitable<void> {
+        this->seen_.emplace_back(held.payload());
+        ++running;
+        const queue_counts counts = co_await this->queue_.counts();
+        if (held.payload() <= "3") {
+            most_beside_a_suspect = std::max(most_beside_a_suspect, running - 1);
+            EXPECT_EQ(counts.processing - counts.lapsed, 1U) << "no other job is at stake";
+        }
+        --running;
+    };
+    auto run = this->work(handler);
+    this->settle();
+    EXPECT_THAT(this->seen_, ::testing::UnorderedElementsAre("1", "2", "3", "4", "5"));
+    EXPECT_EQ(most_beside_a_suspect, 0);
+    EXPECT_EQ(this->run(this->queue_.counts()).dead, 0U);
+    this->stop(run);
+}
+
+TYPED_TEST(Worker, LeavesTheLastAttemptOfOtherSuspectsToThemWhileOneRuns)
+{
+    const std::int64_t first = this->enqueue("1", {.max_attempts = 2});
+    const std::int64_t second = this->enqueue("2", {.max_attempts = 2});
+    this->crash_with(2);
+    const auto handler = [this](job& /*held*/) { return this->gate_.pass(); };
+    auto run = this->work(handler);
+    EXPECT_EQ(this->gate_.waiting(), 1);
+    EXPECT_EQ(this->info(first).attempts, this->info(first).max_attempts);
+    EXPECT_EQ(this->info(second).max_attempts - this->info(second).attempts, 1);
+    this->advance(4min);
+    EXPECT_EQ(this->gate_.waiting(), 1);
+    this->advance(1min);
+    EXPECT_EQ(this->gate_.waiting(), 2) << "it does not wait forever";
+    this->gate_.open();
+    this->stop(run);
+}
+
+TYPED_TEST(Worker, PutsTheLastAttemptOfASuspectAtNoRiskWhileOtherHandlersRun)
+{
+    const std::int64_t suspect = this->enqueue("1", {.max_attempts = 2});
+    static_cast<void>(this->claim({.visibility = 10s}).detach());
+    this->enqueue("2");
+    const auto handler = [this](job& held) {
+        this->seen_.emplace_back(held.payload());
+        return this->gate_.pass();
+    };
+    auto run = this->work(handler);
+    this->advance(11s);
+    this->enqueue("3");
+    EXPECT_THAT(this->seen_, ElementsAre("2"));
+    EXPECT_EQ(this->info(suspect).max_attempts - this->info(suspect).attempts, 1);
+    this->gate_.open();
+    this->settle();
+    EXPECT_THAT(this->seen_, ElementsAre("2", "1", "3"));
+    this->stop(run);
+}
+
+TYPED_TEST(Worker, DoesNotCountTheAttemptOfASuspectThatItGivesBack)
+{
+    this->enqueue("1", {.max_attempts = 2});
+    const std::int64_t id = this->enqueue("2", {.max_attempts = 2});
+    this->crash_with(2);
+    auto run = this->work([this](job& /*held*/) { return this->gate_.pass(); });
+    EXPECT_TRUE(this->run(this->queue_.change(id, {.payload = "3"})));
+    EXPECT_EQ(this->info(id).max_attempts - this->info(id).attempts, 2);
+    this->gate_.open();
+    this->stop(run);
+}
+
+TYPED_TEST(Worker, RunsEachMessageAloneThatMayHaveCrashedAWorkerAndHasOneAttemptLeft)
+{
+    const transport mails = this->engine().transport();
+    for (const char* group : {"a", "b", "c"}) {
+        this->run(mails.publish(group, "1"));
+    }
+    for (message& claimed :
+         this->run(mails.claim_many(3, {.visibility = 10s, .counts_attempt = true}))) {
+        static_cast<void>(claimed.detach());
+    }
+    this->advance(11s);
+    const auto handler = [this](message& held) {
+        this->seen_.emplace_back(held.group());
+        return this->gate_.pass();
+    };
+    const worker_options twice{.max_attempts = 2, .destination = {.dead_letters_of = "q"}};
+    auto run = this->start(skein::run(mails, handler, twice));
+    EXPECT_EQ(this->gate_.waiting(), 1);
+    this->gate_.open();
+    this->settle();
+    EXPECT_THAT(this->seen_, ::testing::UnorderedElementsAre("a", "b", "c"));
+    EXPECT_EQ(this->run(this->queue_.counts()).dead, 0U);
+    this->stop(run);
+}
+
+TYPED_TEST(Worker, SaysInTheDeadLetterAndInTheLogThatAWorkerHasDied)
+{
+    const std::int64_t id = this->enqueue("1", {.max_attempts = 1});
+    this->crash_with(1);
+    auto run = this->work([](job& /*held*/) -> asio::awaitable<void> { co_return; });
+    EXPECT_THAT(this->info(id).last_error, ::testing::Optional(HasSubstr("its worker died")));
+    EXPECT_THAT(this->warnings(), ElementsAre(AllOf(HasSubstr("of 'q' is a dead letter"),
+                                                    HasSubstr("its worker died"))));
+    this->stop(run);
+}
+
+TYPED_TEST(Worker, BeginsNoHandlerAfterAStopWasRequested)
+{
+    for (int i = 0; i < 10; ++i) {
+        this->enqueue("1", {.max_attempts = 1});
+    }
+    std::stop_source stopping;
+    const auto handler = [&](job& /*held*/) -> asio::awaitable<void> {
+        this->seen_.emplace_back("called");
+        stopping.request_stop();
+        co_return;
+    };
+    auto run = this->start(skein::run(this->queue_, handler, {}, stopping.get_token()));
+    ASSERT_TRUE(run.is_done());
+    EXPECT_EQ(this->seen_.size(), 1U);
+    EXPECT_EQ(this->serve().size(), 9U) << "the others have lost no attempt";
+}
+
+TYPED_TEST(Worker, AbandonsAHandlerThatOutlastsItsTimeLimit)
+{
+    const std::int64_t id = this->enqueue("1", {.max_attempts = 1});
+    this->enqueue("2");
+    const auto handler = [this](job& held) {
+        this->seen_.emplace_back(held.payload());
+        return this->wait_deaf();
+    };
+    auto run = this->work(handler, {.concurrency = 1, .time_limit = 1s});
+    this->advance(1s);
+    this->advance(4s);
+    EXPECT_THAT(this->seen_, ElementsAre("1"));
+    this->advance(1s);
+    EXPECT_THAT(this->seen_, ElementsAre("1", "2")) << "its place is free";
+    EXPECT_THAT(this->info(id).last_error, ::testing::Optional(HasSubstr("time limit")));
+    EXPECT_THAT(this->warnings(), Contains(HasSubstr("is abandoned")));
+    this->gate_.open();
+    this->stop(run);
+    EXPECT_EQ(this->state_of(id), job_state::dead) << "its late end changes nothing";
+}
+
+TYPED_TEST(Worker, AbandonsAHandlerThatOutlastsItsCancelledJob)
+{
+    const std::int64_t id = this->enqueue("1");
+    this->enqueue("2");
+    const auto handler = [this](job& /*held*/) { return this->wait_deaf(); };
+    auto run = this->work(handler, {.concurrency = 1, .visibility = 30s});
+    EXPECT_TRUE(this->run(this->queue_.cancel(id)));
+    this->advance(10s);
+    this->advance(5s);
+    EXPECT_EQ(this->gate_.waiting(), 2);
+    this->gate_.open();
+    this->stop(run);
+}
+
+TYPED_TEST(Worker, LeavesAnUnknownKindToANewerWorkerAndLogsEachFailure)
+{
+    const std::int64_t id = this->enqueue(R"({"kind":"sms","payload":1})", {.max_attempts = 2});
+    const auto send = [](std::string_view) -> asio::awaitable<void> { co_return; };
+    auto run = this->work(handlers(on("email", send)));
+    EXPECT_NE(this->state_of(id), job_state::dead);
+    this->pass(2s);
+    EXPECT_EQ(this->state_of(id), job_state::dead);
+    const auto reason = HasSubstr(R"(no handler for the kind "sms")");
+    EXPECT_THAT(this->warnings(), ElementsAre(AllOf(HasSubstr("failed in attempt 1 of 2"), reason),
+                                              AllOf(HasSubstr("is a dead letter"), reason)));
+    this->stop(run);
+}
+
+TYPED_TEST(Worker, LogsMessagesThatFail)
+{
+    const transport mails = this->engine().transport();
+    this->run(mails.publish("a", "1"));
+    const auto handler = [](std::string_view) -> asio::awaitable<void> {
+        throw std::runtime_error("refused");
+        co_return;
+    };
+    const worker_options twice{
+        .backoff = this->short_pauses, .max_attempts = 2, .destination = {.dead_letters_of = "q"}};
+    auto run = this->start(skein::run(mails, handler, twice));
+    this->pass(2s);
+    EXPECT_THAT(this->warnings(), ElementsAre(HasSubstr("failed in attempt 1: refused"),
+                                              HasSubstr("moved to its destination: refused")));
+    this->stop(run);
+}
+
+TYPED_TEST(Worker, DrainsJobsOfOneKeyToTheLast)
+{
+    for (int i = 0; i < 20; ++i) {
+        this->enqueue("1", {.concurrency_key = "k"});
+    }
+    const auto handler = [](job& /*held*/) -> asio::awaitable<void> { co_return; };
+    auto drain = this->start(skein::testing::drain(this->queue_, handler));
+    support::run_until(this->context_, [&] { return drain.is_done(); });
+    EXPECT_EQ(drain.result().finished, 20U);
 }
 
 TEST(MemoryEngine, RefusesAnObserverThatItWouldNeverCall)

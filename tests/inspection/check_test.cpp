@@ -1,10 +1,13 @@
 #include "support/manual_database.hpp"
+#include "support/older_queue_program.hpp"
 #include "support/plain_connection.hpp"
 
 #include <skein/skein.hpp>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include <sqlite3.h>
 
 #include <fstream>
 #include <string>
@@ -119,6 +122,59 @@ TEST_F(Check, FindsDamage)
     manual_database damaged(path);
     const std::vector<skein::finding> all = damaged.run(damaged.database().check());
     EXPECT_THAT(all, Contains(found(log_level::error, "the file is damaged")));
+}
+
+TEST_F(Check, FindsDelayedJobsThatHaveFallenDueAndThatNobodyWorksOn)
+{
+    db_.run(mails_.enqueue("1", {.delay = 1s}));
+    db_.advance(72h);
+    EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "nobody works on the queue")));
+}
+
+TEST_F(Check, FindsAnIndexWithAnotherDefinitionWhichTheNextStartRebuilds)
+{
+    db_.run(mails_.enqueue("1"));
+    const plain_connection other(db_.path());
+    const std::string query = "SELECT sql FROM sqlite_schema WHERE name = '_honker_live_ready'";
+    const std::string ours = other.value(query);
+    other.sql("DROP INDEX _honker_live_ready; CREATE INDEX \"_honker_live_ready\" ON"
+              " \"_honker_live\" (\"queue\", \"priority\" DESC, \"run_at\" ASC, \"id\")"
+              " WHERE (state='pending')");
+    EXPECT_THAT(check(), IsEmpty()) << "it is only written differently";
+
+    other.sql("DROP INDEX _honker_live_ready; CREATE INDEX _honker_live_ready ON"
+              " _honker_live (queue, priority, run_at, id) WHERE state = 'pending'");
+    EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "index _honker_live_ready")));
+    manual_database restarted(db_.path());
+    restarted.run(restarted.database().queue("mails").try_claim());
+    EXPECT_EQ(other.value(query), ours);
+}
+
+TEST_F(Check, FindsTheSignsOfAnOlderHonkerWhoseUpgradeIsLogged)
+{
+    const plain_connection other(db_.path());
+    skein::store::create_queue_format(other, skein::store::queue_format::without_scheduled);
+    const auto older = found(log_level::warning, "without the state 'scheduled'");
+    EXPECT_THAT(check(), ElementsAre(older));
+
+    db_.run(mails_.enqueue("1"));
+    EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("upgraded to the state 'scheduled'")));
+    EXPECT_THAT(check(), IsEmpty());
+
+    other.sql("INSERT INTO _honker_live (queue, payload, state, run_at, created_at)"
+              " VALUES ('mails', '2', 'pending', 500, 100)");
+    EXPECT_THAT(check(), Contains(older)) << "it still enqueues";
+}
+
+TEST_F(Check, PassesOverATableThatNeedsACollationOfTheApplication)
+{
+    const plain_connection application(db_.path());
+    const auto compare = [](void*, int, const void*, int, const void*) { return 0; };
+    sqlite3_create_collation(application.handle(), "german", SQLITE_UTF8, nullptr, compare);
+    application.sql("CREATE TABLE names (name TEXT COLLATE german);"
+                    "CREATE INDEX by_name ON names (name); INSERT INTO names VALUES ('a')");
+    db_.run(mails_.enqueue("1"));
+    EXPECT_THAT(check(), ::testing::Each(Field(&skein::finding::level, log_level::info)));
 }
 
 } // namespace

@@ -184,7 +184,8 @@ TEST_F(ObservedJobs, AreToldWhenTimeHasMadeThemDeadLettersAndAClaimFindsOut)
     EXPECT_THAT(take_deeds(),
                 ElementsAre("died q#2 attempt 0 expired: expired",
                             "died q#3 attempt 0 expired: expired", "lapsed q#1 attempt 1",
-                            "died q#1 attempt 0 exhausted: max attempts exceeded"));
+                            "died q#1 attempt 0 exhausted: max attempts exceeded: its worker died, "
+                            "or lost its lease"));
 }
 
 TEST_F(ObservedJobs, AreToldWhenAClaimFindsThatTheirLeaseHasLapsed)

@@ -71,7 +71,7 @@ protected:
     template <class Handle, class Write>
     void expect_the_slowest(const Handle& from, Write write) const
     {
-        sync_wait(from.counts()); // makes the tables
+        sync_wait(from.try_claim()); // makes the tables
         const support::plain_server_connection quick(server_);
         const postgres::outbox others(quick.handle(), {.schema = schema_});
         write(others, 1); // makes the mark
@@ -92,7 +92,7 @@ protected:
     template <class Handle, class Write>
     void expect_all(const Handle& from, Write write) const
     {
-        sync_wait(from.counts()); // makes the tables
+        sync_wait(from.try_claim()); // makes the tables
         std::atomic<int> done = 0;
         std::vector<std::thread> workers;
         for (int each = 0; each != 3; ++each) {

@@ -13,9 +13,9 @@ class PostgresOutbox : public support::postgres_fixture {
 protected:
     PostgresOutbox()
     {
-        sync_wait(emails_.counts()); // makes the tables
-        sync_wait(orders_.counts());
-        sync_wait(events_.last_offset());
+        sync_wait(emails_.sweep_expired()); // makes the tables
+        sync_wait(orders_.repair());
+        sync_wait(events_.forget_consumer("none"));
     }
 
     const queue emails_ = db_.queue("emails");

@@ -27,6 +27,9 @@ public:
     }
     ~own_server() { control("stop"); }
 
+    /// Kills its processes.
+    void kill() const { control("kill"); }
+
     /// Kills its processes, and starts it again.
     void crash() const { control("crash"); }
 

@@ -30,7 +30,7 @@ TEST_F(PostgresPooler, InSessionModeServesADatabase)
 
 TEST_F(PostgresPooler, InTransactionModeServesAnOutbox)
 {
-    sync_wait(db_.queue("q").counts()); // makes the tables
+    sync_wait(db_.queue("q").sweep_expired()); // makes the tables
     const support::own_server pooler("transaction");
     const support::plain_server_connection first(pooler.connection());
     const support::plain_server_connection second(pooler.connection());

@@ -95,7 +95,7 @@ TEST_F(PostgresRace, IsDecidedAlikeWhateverIsolationIsTheDefault)
     const postgres::database strict(support::postgres_connection() +
                                         " options=-cdefault_transaction_isolation=serializable",
                                     {.schema = schema_});
-    sync_wait(jobs_.counts());
+    sync_wait(jobs_.sweep_expired()); // makes the tables
     other_.sql(
         "ALTER TABLE skein_jobs ADD level TEXT DEFAULT current_setting('transaction_isolation')");
     sync_wait(strict.queue("q").enqueue("1"));

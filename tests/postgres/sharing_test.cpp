@@ -109,7 +109,7 @@ TEST_F(PostgresSharing, GivesEachMessageToOneWorkerInOrder)
 /// The first rows of two partitions have the same place.
 TEST_F(PostgresSharing, AcknowledgesOneMessageOfATableThatAnotherProgramHasPartitioned)
 {
-    sync_wait(orders_.counts()); // makes the schema
+    sync_wait(orders_.repair()); // makes the schema
     other_.sql(
         "CREATE TABLE parted_transport_messages (seq BIGSERIAL PRIMARY KEY,"
         " group_id TEXT NOT NULL, event TEXT NOT NULL) PARTITION BY RANGE (seq);"

@@ -24,7 +24,7 @@ using ::testing::ElementsAre;
 
 class PostgresStreams : public support::postgres_fixture {
 protected:
-    PostgresStreams() { sync_wait(orders_.last_offset()); } // makes the tables
+    PostgresStreams() { sync_wait(orders_.forget_consumer("none")); } // makes the tables
 
     [[nodiscard]] child start(const std::string& verb, std::vector<std::string> more) const
     {

@@ -34,7 +34,7 @@ protected:
 
     PostgresTransaction()
     {
-        sync_wait(db_.queue("q").counts()); // creates the schema
+        sync_wait(db_.queue("q").sweep_expired()); // creates the schema
         run([](postgres::transaction& tx) {
             tx.execute("CREATE TABLE orders (id BIGINT PRIMARY KEY, customer TEXT,"
                        " total DOUBLE PRECISION, is_paid BOOLEAN)");

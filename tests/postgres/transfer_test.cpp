@@ -17,6 +17,7 @@
 #include <chrono>
 #include <exception>
 #include <filesystem>
+#include <fstream>
 #include <future>
 #include <stop_token>
 #include <thread>
@@ -103,7 +104,7 @@ TEST_F(PostgresTransfer, KeepsJobsWithTheirAttemptsErrorsAndCheckpoints)
         sync_wait(first.ack());
         sync_wait(second.ack());
         EXPECT_EQ(sync_wait(mail.enqueue("4", {.delay = 2h})).id, 4);
-        time.advance(1h);
+        time.advance(1h + 1s);
         job third = sync_wait(mail.claim());
         EXPECT_EQ(third.id(), 3);
         EXPECT_EQ(third.max_attempts(), 7);
@@ -333,6 +334,20 @@ TEST_F(PostgresTransfer, IsRefusedWhereThereIsSomethingElse)
     expect_refusal(
         transfer(folder_ / "app.db", support::postgres_connection(), elsewhere).to_server(),
         errc::invalid_argument, "was moved elsewhere");
+}
+
+TEST_F(PostgresTransfer, HarmsNoFileOfAnotherDatabase)
+{
+    sync_wait(db_.queue("q").enqueue("1"));
+    std::ofstream(folder_ / "live.db").flush();
+    std::ofstream(folder_ / "deleted.db-wal").flush();
+    expect_refusal(with("live.db-wal").to_file(), errc::invalid_argument, "belongs to");
+    expect_refusal(with("deleted.db").to_file(), errc::storage_failure, "deleted.db-wal exists");
+
+    transfer_options overtaken;
+    overtaken.on_open = [&](SQLite::Database&) { std::ofstream(folder_ / "new.db") << "jobs"; };
+    expect_refusal(with("new.db", overtaken).to_file(), errc::invalid_argument, "such a file");
+    EXPECT_EQ(std::filesystem::file_size(folder_ / "new.db"), 4U);
 }
 
 TEST_F(PostgresTransfer, NamesWhatPostgresCannotStoreAndChangesNothing)

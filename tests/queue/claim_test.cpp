@@ -205,7 +205,7 @@ TEST_F(QueueClaim, CountsAnAttemptThatNobodyFinished)
         db_.advance(2s);
     }
     EXPECT_FALSE(db_.run(queue_.try_claim()));
-    EXPECT_EQ(state_of(id), "dead: max attempts exceeded");
+    EXPECT_EQ(state_of(id), "dead: max attempts exceeded: its worker died, or lost its lease");
 }
 
 TEST_F(QueueClaim, DoesNotTakeWhatHasExpired)

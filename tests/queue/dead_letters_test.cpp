@@ -318,11 +318,12 @@ TEST_F(DeadLetters, GiveTheirNumberToAJobThatDiesWithIt)
     job second = claim();
     EXPECT_TRUE(db_.run(first.fail("no route")));
     EXPECT_EQ(db_.run(second.retry()), retry_outcome::dead);
-    EXPECT_EQ(state_of(lapsed), "dead: max attempts exceeded");
+    EXPECT_EQ(state_of(lapsed), "dead: max attempts exceeded: its worker died, or lost its lease");
     EXPECT_EQ(state_of(expired), "dead: expired");
     EXPECT_EQ(state_of(failed), "dead: no route");
     EXPECT_EQ(state_of(retried), "dead: max attempts exceeded");
-    EXPECT_EQ(waiting.result().last_error, "max attempts exceeded");
+    EXPECT_EQ(waiting.result().last_error,
+              "max attempts exceeded: its worker died, or lost its lease");
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead WHERE last_error = 'old'"), "4");
 
     const std::int64_t next = enqueue();

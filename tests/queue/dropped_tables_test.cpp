@@ -38,7 +38,7 @@ TEST_F(DroppedTables, DoNotKeepAJobFromBeingBuried)
     drop("TABLE _skein_limited_letters");
     db_.advance(3s);
     EXPECT_FALSE(db_.run(queue_.try_claim()));
-    EXPECT_EQ(state_of(id), "dead: max attempts exceeded");
+    EXPECT_EQ(state_of(id), "dead: max attempts exceeded: its worker died, or lost its lease");
 }
 
 TEST_F(DroppedTables, HoldNoJobForEver)

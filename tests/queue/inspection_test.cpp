@@ -71,7 +71,7 @@ TEST_F(QueueInspection, FindsAJobThatWaitsUntilItIsDue)
     EXPECT_EQ(job.run_at, at(110));
     EXPECT_EQ(job.expires_at, std::nullopt);
     db_.advance(20s);
-    EXPECT_EQ(find(id)->state, job_state::scheduled) << "until a claim comes";
+    EXPECT_EQ(find(id)->state, job_state::pending) << "although no claim has come";
 }
 
 TEST_F(QueueInspection, TellsSinceWhenAJobHasBeenRunningWhileItsLeaseHolds)
@@ -225,8 +225,9 @@ TEST_F(QueueInspection, CountsJobsByTheirState)
     EXPECT_EQ(all.next_due, at(107));
     db_.advance(8s);
     all = counts();
-    EXPECT_EQ(all.scheduled, 2U) << "no claim has come";
-    EXPECT_EQ(all.next_due, at(107));
+    EXPECT_EQ(all.pending, 3U) << "although no claim has come";
+    EXPECT_EQ(all.scheduled, 1U);
+    EXPECT_EQ(all.next_due, at(110));
     EXPECT_EQ(all.processing, 2U);
     EXPECT_EQ(all.lapsed, 1U);
 }
@@ -312,9 +313,9 @@ TEST_F(QueueInspection, ChangesNothing)
     const std::string before = other_.value("PRAGMA data_version");
     db_.advance(20s);
     EXPECT_TRUE(find(id));
-    EXPECT_EQ(counts().pending, 1U);
+    EXPECT_EQ(counts().pending, 2U);
     EXPECT_TRUE(next_due());
-    EXPECT_EQ(list(job_state::scheduled).size(), 1U);
+    EXPECT_EQ(list(job_state::pending).size(), 2U);
     EXPECT_EQ(db_.run(db_.database().queues()).size(), 1U);
     EXPECT_EQ(other_.value("PRAGMA data_version"), before);
 }

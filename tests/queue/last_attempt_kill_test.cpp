@@ -72,7 +72,7 @@ TEST_F(KilledInItsLastAttempt, AJobDiesAndItsScheduleGoesOn)
 
     const std::optional<job_end> end = waiting.get();
     ASSERT_TRUE(end && end->died_at);
-    EXPECT_EQ(end->last_error, "max attempts exceeded");
+    EXPECT_EQ(end->last_error, "max attempts exceeded: its worker died, or lost its lease");
     std::future<std::int64_t> next = next_.get_future();
     ASSERT_EQ(next.wait_for(patience), std::future_status::ready);
     EXPECT_GT(next.get(), lost);

@@ -100,7 +100,9 @@ protected:
                   both(numbers(11, 30), numbers(41, 50)))
             << "those without attempts left, and those that claims have found lapsed";
         EXPECT_THAT(file.sql("SELECT DISTINCT last_error FROM _honker_dead"),
-                    ElementsAre("max attempts exceeded"));
+                    ::testing::UnorderedElementsAre(
+                        "max attempts exceeded",
+                        "max attempts exceeded: its worker died, or lost its lease"));
         EXPECT_EQ(file.sql("SELECT id FROM _honker_live WHERE state = 'scheduled' ORDER BY id"),
                   numbers(1, 10));
         EXPECT_EQ(file.sql("SELECT id FROM _honker_live WHERE state = 'processing'"

@@ -182,7 +182,7 @@ TEST_F(Progress, EndsWithTheLastLease)
     EXPECT_FALSE(waiting.is_done());
     db_.advance(3s);
     EXPECT_EQ(waiting.result(), std::nullopt);
-    EXPECT_EQ(state_of(1), "dead: max attempts exceeded");
+    EXPECT_EQ(state_of(1), "dead: max attempts exceeded: its worker died, or lost its lease");
 }
 
 TEST_F(Progress, CostsNoQueryWhileNothingHappens)

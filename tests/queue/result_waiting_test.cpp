@@ -262,7 +262,7 @@ TEST_F(ResultWaiting, EndsWithADeathThatAWaitingClaimWakesUpFor)
     enqueue("null", {.delay = 10s});
     db_.advance(11s);
     EXPECT_TRUE(worker.is_done());
-    EXPECT_EQ(outcome(wait), "dead: max attempts exceeded");
+    EXPECT_EQ(outcome(wait), "dead: max attempts exceeded: its worker died, or lost its lease");
 }
 
 TEST_F(ResultWaiting, TellsADeathWithoutAnError)

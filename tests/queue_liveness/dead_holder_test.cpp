@@ -18,7 +18,10 @@ using namespace skein;
 using namespace std::chrono_literals;
 using ::testing::ElementsAre;
 
-constexpr std::string_view exhausted = "dead: max attempts exceeded";
+constexpr std::string_view worker_died =
+    "max attempts exceeded: its worker died, or lost its lease";
+constexpr std::string_view exhausted =
+    "dead: max attempts exceeded: its worker died, or lost its lease";
 constexpr std::string_view expired = "dead: expired";
 
 class DeadHolder : public support::queue_fixture {
@@ -105,7 +108,7 @@ TEST_F(DeadHolder, EndsTheWaitForItsResult)
     EXPECT_FALSE(first.is_done());
     db_.advance(1s);
     ASSERT_TRUE(first.is_done());
-    EXPECT_EQ(first.result().last_error, "max attempts exceeded");
+    EXPECT_EQ(first.result().last_error, worker_died);
 }
 
 TEST_F(DeadHolder, IsWaitedForAsLongAsItsLeaseIsExtended)
@@ -133,9 +136,9 @@ TEST_F(DeadHolder, EndsTheWaitForItsResultThoughNobodyClaims)
     db_.advance(30s);
     EXPECT_FALSE(first.is_done() || second.is_done() || third.is_done());
     db_.advance(1s);
-    EXPECT_EQ(error_of(first), "max attempts exceeded");
+    EXPECT_EQ(error_of(first), worker_died);
     EXPECT_EQ(error_of(second), "expired");
-    EXPECT_EQ(error_of(third), "max attempts exceeded");
+    EXPECT_EQ(error_of(third), worker_died);
     EXPECT_EQ(state_of(tried_out), exhausted);
     EXPECT_EQ(state_of(worthless), expired);
 }
@@ -177,7 +180,7 @@ TEST_F(DeadHolder, EndsTheWaitOnceItsDeadLetterCanBeWritten)
     EXPECT_FALSE(waiting.is_done());
     other_.sql("COMMIT");
     db_.advance(1s);
-    EXPECT_EQ(error_of(waiting), "max attempts exceeded");
+    EXPECT_EQ(error_of(waiting), worker_died);
 }
 
 TEST_F(DeadHolder, IsWaitedForWithoutAWriteWhileItsLeaseIsExtended)
@@ -192,7 +195,7 @@ TEST_F(DeadHolder, IsWaitedForWithoutAWriteWhileItsLeaseIsExtended)
     EXPECT_EQ(statements.count("BEGIN"), 0U);
     EXPECT_FALSE(waiting.is_done());
     db_.advance(1s);
-    EXPECT_EQ(error_of(waiting), "max attempts exceeded");
+    EXPECT_EQ(error_of(waiting), worker_died);
     static_cast<void>(running.detach());
 }
 

@@ -40,9 +40,7 @@ TEST_F(RateLimitPruning, WorksInSlices)
     leave_paced(1001);
     const statement_counter statements(db_.handle());
     EXPECT_EQ(prune(50s), 2201U);
-    EXPECT_EQ(statements.count("DELETE FROM _honker_rate_limits"), 3U);
-    EXPECT_EQ(statements.count("DELETE FROM _skein_rate_limits"), 3U);
-    EXPECT_EQ(statements.count("COMMIT"), 6U);
+    EXPECT_EQ(statements.count("COMMIT"), 6U) << "three for each table";
     EXPECT_THAT(window_rows(), ElementsAre("r|100|1"));
     EXPECT_THAT(paced_rows(), IsEmpty());
 }

@@ -320,7 +320,7 @@ bool keyed_jobs_program::resume(std::string_view queue)
 
 std::int64_t keyed_jobs_program::move_slice(std::string_view queue, std::int64_t most)
 {
-    return write([&] { return with_->pauses.move_slice(queue, most); });
+    return write([&] { return with_->pauses.move_slice(queue, most); }).rows;
 }
 
 bool keyed_jobs_program::request_stop(std::string_view queue, std::int64_t id, std::int64_t now)

@@ -66,6 +66,11 @@ enqueued_job keyed_jobs_model::enqueue(const rules::new_job& what, const rules::
             if (is_changed) {
                 set_expiry(live_.at(*found), what, now);
             }
+            if (is_changed && wanted.payload) {
+                stored_job& job = live_.at(*found);
+                job.max_attempts = job.attempts + what.max_attempts;
+                job.uncounted = job.attempts;
+            }
             return {*found, is_changed ? enqueue_outcome::changed : enqueue_outcome::skipped};
         }
     }
@@ -114,7 +119,11 @@ bool keyed_jobs_model::change(std::string_view queue, std::int64_t id,
         found->second.held.reset();
         found->second.is_ready = true;
     }
-    found->second.payload = wanted.payload.value_or(found->second.payload);
+    if (stored_job& job = found->second; wanted.payload && *wanted.payload != job.payload) {
+        job.payload = *wanted.payload;
+        job.max_attempts += job.attempts - job.uncounted;
+        job.uncounted = job.attempts;
+    }
     found->second.priority = wanted.priority.value_or(found->second.priority);
     if (wanted.delay || wanted.run_at) {
         set_due(found->second, wanted.delay ? now + *wanted.delay : *wanted.run_at, now);
@@ -192,10 +201,28 @@ void keyed_jobs_model::keep_house(std::string_view queue, const ids& aside, std:
     }
 }
 
+void keyed_jobs_model::free_overtaken(std::string_view queue, std::int64_t now)
+{
+    const ids waiting = blocked();
+    for (auto& entry : live_) {
+        stored_job& job = entry.second;
+        const auto overtakes = [&](std::int64_t id) {
+            const auto other = live_.find(id);
+            return other->second.queue == queue && other->second.limit == job.limit &&
+                   place_of(*other) < place_of(entry);
+        };
+        if (job.queue == queue && is_lapsed(job, now) && std::ranges::any_of(waiting, overtakes)) {
+            job.held.reset();
+            job.is_ready = true;
+        }
+    }
+}
+
 std::vector<rules::job_fence> keyed_jobs_model::claim(const std::string& queue,
                                                       const std::string& worker,
                                                       std::int64_t visibility, std::size_t most,
-                                                      const ids& aside, std::int64_t now)
+                                                      const ids& aside, std::int64_t now,
+                                                      bool knows_keys)
 {
     const bool is_refused = is_paused(queue);
     // In a paused queue, a job that changes its place is set aside.
@@ -209,6 +236,9 @@ std::vector<rules::job_fence> keyed_jobs_model::claim(const std::string& queue,
         }
     }
     keep_house(queue, aside, now);
+    if (knows_keys) {
+        free_overtaken(queue, now);
+    }
     not_claimable.merge(blocked());
 
     std::vector<position> order;
@@ -368,6 +398,7 @@ bool keyed_jobs_model::release(const rules::job_fence& fence, std::int64_t now)
         found->second.held.reset();
         found->second.is_ready = true;
         ++found->second.max_attempts;
+        ++found->second.uncounted;
     }
     return holds;
 }
@@ -379,6 +410,7 @@ bool keyed_jobs_model::snooze(const rules::job_fence& fence, std::int64_t delay,
     if (holds) {
         free(found->second, delay, now);
         ++found->second.max_attempts;
+        ++found->second.uncounted;
     }
     return holds;
 }

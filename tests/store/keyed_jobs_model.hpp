@@ -30,9 +30,10 @@ public:
                 std::int64_t now);
 
     /// The jobs that a claim returns. Jobs that it finds in a paused queue are set aside.
+    /// `knows_keys`: false for a program that knows only the shared tables.
     std::vector<rules::job_fence> claim(const std::string& queue, const std::string& worker,
                                         std::int64_t visibility, std::size_t most, const ids& aside,
-                                        std::int64_t now);
+                                        std::int64_t now, bool knows_keys = true);
     std::int64_t sweep_expired(std::string_view queue, std::int64_t now);
 
     bool ack(const rules::job_fence& fence, std::int64_t now);
@@ -106,6 +107,7 @@ private:
         std::optional<std::int64_t> expires_at;
         std::optional<std::string> limit;
         std::optional<lease> held;
+        std::int64_t uncounted = 0; ///< attempts that were released, or were for another payload
     };
 
     struct unique_entry {
@@ -131,6 +133,8 @@ private:
     jobs::iterator bury(jobs::iterator which);
     jobs::iterator remove(jobs::iterator which);
     void keep_house(std::string_view queue, const ids& aside, std::int64_t now);
+    /// Lapsed jobs wait again once a blocked job of their key comes before them.
+    void free_overtaken(std::string_view queue, std::int64_t now);
     /// The jobs that are held because their key is full.
     [[nodiscard]] ids blocked() const;
 

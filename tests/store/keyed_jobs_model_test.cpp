@@ -234,8 +234,9 @@ private:
         const ids those_aside = aside(queue);
         const bool has_work = first_.has_work(queue, now_);
         const std::vector<job_fence> ours = program.claim(queue, worker, visibility, most, now_);
-        const std::vector<job_fence> expected = model_.claim(
-            queue, worker, visibility, static_cast<std::size_t>(most), those_aside, now_);
+        const std::vector<job_fence> expected =
+            model_.claim(queue, worker, visibility, static_cast<std::size_t>(most), those_aside,
+                         now_, &program != &plain_);
         EXPECT_TRUE(has_work || ours.empty());
         EXPECT_EQ(ours.size(), expected.size()) << "of " << queue << " at " << now_;
         for (std::size_t each = 0; each < std::min(ours.size(), expected.size()); ++each) {

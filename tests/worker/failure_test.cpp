@@ -276,4 +276,16 @@ TEST_F(WorkerFailure, IsToldWithoutThePayload)
     other_.sql("DROP TRIGGER refusal");
 }
 
+TEST_F(WorkerFailure, OfAnAckAloneLetsTheLeaseLapse)
+{
+    other_.sql("CREATE TRIGGER refusal BEFORE DELETE ON _honker_live WHEN old.attempts = 1"
+               " BEGIN SELECT RAISE(ABORT, 'not this one'); END");
+    const std::int64_t id = enqueue();
+    auto run = start(counting(), {.visibility = 30s});
+    pass(70);
+    EXPECT_EQ(calls_, 2);
+    EXPECT_EQ(state_of(id), "gone");
+    stop(run);
+}
+
 } // namespace

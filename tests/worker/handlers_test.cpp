@@ -95,12 +95,28 @@ TEST_F(Handlers, ReadWhatOtherProgramsWrite)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "0");
 }
 
-TEST_F(Handlers, MakeADeadLetterOfAnUnknownKind)
+TEST_F(Handlers, NameTheKnownKindsInTheErrorOfAnUnknownOne)
 {
-    const std::int64_t id = enqueue(R"({"kind":"sms","payload":1})");
+    const std::int64_t id = enqueue(R"({"kind":"sms","payload":1})", {.max_attempts = 1});
     work();
     EXPECT_EQ(state_of(id), "dead: there is no handler for the kind \"sms\"; known kinds are "
                             "\"email\", \"invoice\", \"raw\"");
+}
+
+TEST_F(Handlers, LeaveAllOtherJobsToTheFallback)
+{
+    enqueue(R"({"kind":"sms","payload":1})");
+    enqueue("7");
+    enqueue(R"({"kind":"raw","payload":2})");
+    const auto note = [this](std::string_view payload) -> asio::awaitable<void> {
+        seen_.emplace_back(payload);
+        co_return;
+    };
+    auto run = start(handlers(otherwise(note), on("raw", note)));
+    stop(run);
+    EXPECT_THAT(seen_, ElementsAre(R"({"kind":"sms","payload":1})", "7", "2"));
+    const auto twice = [&] { static_cast<void>(handlers(otherwise(note), otherwise(note))); };
+    EXPECT_THAT(refusal(twice, errc::invalid_argument), HasSubstr("two fallbacks"));
 }
 
 TEST_F(Handlers, MakeADeadLetterOfWhatHasNoKind)

@@ -71,7 +71,7 @@ TEST_F(MessageFailure, EndsInTheDeadLettersAfterItsLastAttemptAndTheGroupGoesOn)
     EXPECT_THAT(letters(), ElementsAre("1: no 2"));
     EXPECT_EQ(value("SELECT attempts FROM _honker_dead"), "2");
     EXPECT_EQ(messages(), 0U);
-    EXPECT_THAT(db_.warnings(), IsEmpty());
+    EXPECT_THAT(db_.warnings(), SizeIs(2)) << "one for each attempt";
     stop(run);
 }
 
@@ -111,7 +111,8 @@ TEST_F(MessageFailure, ThatEndsItsWorkerEachTimeEndsInTheDeadLetters)
     };
     auto run = work(handler, twice_);
     EXPECT_THAT(seen_, ElementsAre("2"));
-    EXPECT_THAT(letters(), ElementsAre("1: max attempts exceeded"));
+    EXPECT_THAT(letters(),
+                ElementsAre("1: max attempts exceeded: its worker died, or lost its lease"));
     stop(run);
 }
 
@@ -150,8 +151,9 @@ TEST_F(MessageFailure, InTheGroupOfFailedMessagesWaitsThere)
     auto run = work(handler, {.max_attempts = 1, .destination = {.group = "failed"}});
     EXPECT_THAT(seen_, ElementsAre("a", "failed"));
     EXPECT_EQ(messages(), 1U);
-    ASSERT_THAT(db_.warnings(), SizeIs(1));
-    EXPECT_THAT(db_.warnings().front(), HasSubstr("message 2 has failed for good"));
+    ASSERT_THAT(db_.warnings(), SizeIs(2));
+    EXPECT_THAT(db_.warnings().back(),
+                HasSubstr("message 2 has failed for good; it and its group"));
     db_.advance(9s);
     EXPECT_THAT(seen_, ElementsAre("a", "failed", "failed"));
     EXPECT_EQ(messages(), 1U);

@@ -1,9 +1,12 @@
+#include "support/in_child.hpp"
+#include "support/manual_database.hpp"
 #include "support/plain_connection.hpp"
 #include "support/skein_process.hpp"
 #include "support/tables.hpp"
 #include "support/temporary_directory.hpp"
 
 #include <skein/schema.hpp>
+#include <skein/worker.hpp>
 
 #include <gtest/gtest.h>
 
@@ -190,7 +193,39 @@ TEST_F(MessageWorkerProcesses, AreNotAllKilledByOneMessage)
     EXPECT_EQ(file_.value("SELECT group_concat(payload, ' ') FROM handled"), "deadly deadly 1");
     EXPECT_EQ(file_.value("SELECT payload || ' ' || attempts || ' ' || last_error"
                           " FROM _honker_dead"),
-              "\"deadly\" 2 max attempts exceeded");
+              "\"deadly\" 2 max attempts exceeded: its worker died, or lost its lease");
+}
+
+TEST(WorkerThatCrashes, LosesOnlyTheJobThatCrashesIt)
+{
+    const support::temporary_directory directory;
+    const std::filesystem::path path = directory / "test.db";
+    const auto work = [&](int restarts) {
+        support::manual_database db(path);
+        db.advance(std::chrono::hours{restarts}); // the leases have lapsed
+        const queue jobs = db.database().queue("q");
+        for (int i = 0; restarts == 0 && i < 30; ++i) {
+            db.run(jobs.enqueue(std::to_string(i)));
+        }
+        const auto handler = [](std::string_view payload) -> asio::awaitable<void> {
+            if (payload == "4") {
+                ::kill(::getpid(), SIGKILL);
+            }
+            co_return;
+        };
+        const auto run = db.start(skein::run(jobs, handler));
+        db.settle();
+        return 0;
+    };
+    int crashes = 0;
+    while (crashes < 10 && support::in_child([&] { return work(crashes); }) != 0) {
+        ++crashes;
+    }
+    EXPECT_EQ(crashes, 3);
+    const plain_connection file(path);
+    EXPECT_EQ(file.value("SELECT count(*) FROM _honker_live"), "0");
+    EXPECT_EQ(file.value("SELECT payload, last_error FROM _honker_dead"),
+              "4|max attempts exceeded: its worker died, or lost its lease");
 }
 
 } // namespace

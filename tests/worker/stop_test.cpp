@@ -321,4 +321,20 @@ TEST_F(WorkerStop, OfTheContextGivesBackTheJobs)
     EXPECT_EQ(count("pending"), "2");
 }
 
+TEST_F(WorkerStop, FindsTheOutcomesOfHandlersThatBlockWritten)
+{
+    for (int i = 0; i < 4; ++i) {
+        enqueue();
+    }
+    std::vector<std::string> unfinished;
+    const auto handler = [&](std::string_view) -> asio::awaitable<void> {
+        unfinished.push_back(left());
+        db_.clock().advance(1s); // as if it blocked the thread
+        co_return;
+    };
+    auto run = start(handler);
+    EXPECT_THAT(unfinished, ::testing::ElementsAre("4", "3", "2", "1"));
+    stop(run);
+}
+
 } // namespace

@@ -54,13 +54,20 @@ struct database_options {
     /// processes change, and up to as many again run calls of `transaction`.
     std::size_t connections = 4;
 
-    /// `full`: a commit is on disk before its operation returns. Otherwise a crash of the server
-    /// may lose the commits of the last moments (`synchronous_commit = off`).
+    /// `full`: a commit is on disk before its operation returns. If the server, the database or the
+    /// role has `synchronous_commit = off`, skein's connections use `on`; they keep other values.
+    /// With the other levels, a crash of the server may lose the commits of the last moments
+    /// (`synchronous_commit = off`).
     skein::durability durability = durability::full;
 
-    /// Whether to create or upgrade tables and functions on first use. False if you run your own
-    /// migrations, see `schema_text`: the first use then fails if something is missing.
+    /// Whether to create or upgrade tables and functions on first use; operations that only read do
+    /// neither. False if you run your own migrations, see `schema_text`: the first use then fails
+    /// if something is missing.
     bool create_schema = true;
+
+    /// Whether only to look: nothing is created or upgraded, and operations that would write fail
+    /// with `errc::storage_failure`. The role needs no other right than SELECT.
+    bool read_only = false;
 
     /// How long operations wait for a server that cannot be reached before they fail with
     /// `errc::unavailable`.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/database_options.hpp>
 #include <skein/export.hpp>
 
 #include <asio/awaitable.hpp>
@@ -29,6 +30,9 @@ struct transfer_options {
     /// Receives, after each commit, how many rows have arrived, and how many there are. Called on
     /// another thread, but not after the end of the transfer.
     std::function<void(std::size_t moved, std::size_t total)> on_progress = {};
+
+    /// Called for the connection to the file, as `skein::database_options::on_open` is.
+    std::function<void(SQLite::Database&)> on_open = {};
 };
 
 /// How many of each kind were moved: "jobs", "events", "harel_messages".
@@ -81,7 +85,8 @@ public:
     /// ".part".
     ///
     /// Returns: as `to_server`.
-    /// Throws: also `errc::invalid_argument` if there is such a file already.
+    /// Throws: also `errc::invalid_argument` if there is such a file already. Otherwise a name is
+    /// refused as by `skein::database::backup`.
     [[nodiscard]] asio::awaitable<transfer_counts> to_file() const;
 
     /// Return a place to its programs whose content was moved, or was to be. What is in the other

@@ -30,12 +30,13 @@ struct drain_counts {
 
 namespace skein::worker {
 
-// What `drain` calls.
+// What `drain` calls. `concurrency`: 1 to that of the options.
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<testing::drain_counts>
-drain_jobs(const queue_choice& from, handler_function<job> handler, const worker_options& options);
+drain_jobs(const queue_choice& from, handler_function<job> handler, const worker_options& options,
+           std::size_t concurrency = 1);
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<testing::drain_counts>
 drain_messages(const transport& from, handler_function<message> handler,
-               const worker_options& options);
+               const worker_options& options, std::size_t concurrency = 1);
 
 } // namespace skein::worker
 

@@ -45,7 +45,9 @@ void exclusive_run::cancel()
 {
     asio::post(strand_, [self = shared_from_this()] {
         self->is_stopping_ = true;
-        if (!self->is_shielded_) {
+        if (self->is_shielded_) {
+            self->on_shielded_stop();
+        } else {
             self->signal_.emit(asio::cancellation_type::terminal);
         }
     });

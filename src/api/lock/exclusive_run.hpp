@@ -60,6 +60,9 @@ protected:
     /// Works while `holds_lock()`.
     virtual asio::awaitable<void> work(run_handle self) = 0;
 
+    /// Called for each stop request that a shield keeps from the work.
+    virtual void on_shielded_stop() {}
+
     /// Releases what `work` has used, before another run can get the lock.
     virtual void end_work() noexcept {}
 
@@ -69,6 +72,8 @@ protected:
     /// Whether a retry is pointless, so that the caller gets the failure.
     [[nodiscard]] virtual bool is_final(const std::exception_ptr& failure) const;
 
+    [[nodiscard]] const runtime::strand& strand() const noexcept { return strand_; }
+    [[nodiscard]] const std::string& subject() const noexcept { return settings_.subject; }
     [[nodiscard]] bool holds_lock() const { return guard_.is_held(); }
     [[nodiscard]] bool is_stopping() const noexcept { return is_stopping_; }
 

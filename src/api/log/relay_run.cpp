@@ -2,23 +2,22 @@
 
 #include "api/lock/exclusive_run.hpp"
 #include "api/log/consumer_place.hpp"
+#include "api/log/sink_call.hpp"
 #include "runtime/await_run.hpp"
 #include "runtime/awaiting.hpp"
 #include "runtime/one_line.hpp"
 
 #include <skein/consumer.hpp>
 #include <skein/error.hpp>
+#include <skein/handler_outcome.hpp>
 
-#include <asio/post.hpp>
 #include <asio/this_coro.hpp>
-#include <asio/use_awaitable.hpp>
 
 #include <chrono>
 #include <cstdint>
 #include <exception>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -31,18 +30,19 @@ namespace {
 constexpr std::size_t longest_page = 100;
 constexpr std::chrono::seconds longest_unsaved{1};
 
-bool is_lagged(const std::exception_ptr& failure)
+template <class Exception>
+bool is_a(const std::exception_ptr& failure)
 {
     try {
         std::rethrow_exception(failure);
-    } catch (const lagged&) {
+    } catch (const Exception&) {
         return true;
     } catch (...) {
         return false;
     }
 }
 
-/// One call of `stream::relay`. A stop interrupts neither the sink while it has an event, nor the
+/// One call of `stream::relay`. A stop interrupts the sink only at its deadline, and never the
 /// saving of the offset.
 class relay_run final : public exclusive_run {
 public:
@@ -51,7 +51,7 @@ public:
         : exclusive_run(executor, {state->lock,
                                    "relay '" + state->name + "' of '" + state->topic->name() + "'",
                                    state->first_pause, state->longest_pause}),
-          state_(std::move(state)), sink_(std::move(sink))
+          state_(std::move(state)), sink_(std::make_shared<relay_sink>(std::move(sink)))
     {
     }
 
@@ -63,66 +63,87 @@ private:
         return serve(std::static_pointer_cast<relay_run>(std::move(self)));
     }
 
+    void on_shielded_stop() override
+    {
+        if (call_) {
+            call_->cancel();
+        }
+    }
     void end_work() noexcept override { reader_.reset(); }
     void end() noexcept override { sink_ = nullptr; }
 
     [[nodiscard]] bool is_final(const std::exception_ptr& failure) const override
     {
-        return exclusive_run::is_final(failure) || is_lagged(failure);
+        return exclusive_run::is_final(failure) || is_a<lagged>(failure);
     }
 
-    /// Starts at the saved offset, since another process may have worked meanwhile.
+    /// Starts at the saved offset, also after each failure of the sink: another process may have
+    /// worked meanwhile, or an operator may have skipped the event.
     static asio::awaitable<void> serve(self_handle self)
     {
         const relay_state& state = *self->state_;
         co_await save(self);
-        self->reader_ = co_await consumer_place::make(state.topic, state.name, {});
         while (self->holds_lock()) {
-            self->page_ = co_await self->reader_->next_many(longest_page);
-            self->unsaved_since_ = state.topic->engine()->steady_now();
-            for (stream_event& each : self->page_) {
-                self->event_ = std::move(each);
-                self->id_ = state.topic->name() + ':' + std::to_string(self->event_.offset);
-                co_await deliver(self);
+            self->reader_ = co_await consumer_place::make(state.topic, state.name, {});
+            bool is_taken = true;
+            while (is_taken && self->holds_lock()) {
+                is_taken = co_await deliver_page(self);
             }
-            co_await save(self);
         }
     }
 
-    /// Offers the event until the sink takes it or the lock is lost. Saves the offset before a
+    /// Returns false, after a pause, if the sink has refused an event. Saves the offset before a
     /// pause or the end, which may take long.
-    static asio::awaitable<void> deliver(self_handle self)
+    static asio::awaitable<bool> deliver_page(self_handle self)
     {
-        bool is_taken = false;
-        while (!is_taken && self->holds_lock()) {
+        std::vector<stream_event> events = co_await self->reader_->next_many(longest_page);
+        self->unsaved_since_ = self->state_->topic->engine()->steady_now();
+        for (std::size_t next = 0; next != events.size() && self->holds_lock(); ++next) {
             self->require_going_on();
-            const std::exception_ptr failure = co_await try_delivery(self);
-            is_taken = failure == nullptr;
-            if (!is_taken || self->is_stopping() || self->has_long_been_unsaved()) {
+            const std::string event = "event " + std::to_string(events[next].offset);
+            const std::exception_ptr failure = co_await deliver(self, std::move(events[next]));
+            if (failure || self->is_stopping() || self->has_long_been_unsaved()) {
                 co_await save(self);
             }
             self->require_going_on();
-            if (!is_taken) {
-                co_await rest(self, "event " + std::to_string(self->event_.offset) +
-                                        " was not taken: " + runtime::one_line_of(failure));
+            if (failure) {
+                co_await rest(self, event + " was not taken: " + runtime::one_line_of(failure));
+                co_return false;
             }
         }
+        co_await save(self);
+        co_return true;
     }
 
-    static asio::awaitable<std::exception_ptr> try_delivery(self_handle self)
+    /// Returns the sink's failure; null if the event is taken or skipped.
+    static asio::awaitable<std::exception_ptr> deliver(self_handle self, stream_event event)
     {
+        const std::int64_t offset = event.offset;
         const shield delivering(*self);
         std::exception_ptr failure;
+        self->call_ = std::make_shared<sink_call>(self->strand(), self->state_, self->sink_,
+                                                  std::move(event));
         try {
-            const std::string_view id = self->id_;
-            co_await self->sink_(id, self->event_);
-            self->delivered_ = self->event_.offset;
+            co_await runtime::await_run(self->call_);
         } catch (...) {
             failure = std::current_exception();
         }
-        // A sink may never suspend; this lets it notice a stop.
-        co_await asio::post(asio::use_awaitable);
+        self->call_.reset();
+        if (failure && is_a<permanent_failure>(failure)) {
+            self->log_skipped(offset, std::exchange(failure, nullptr));
+        }
+        if (!failure) {
+            self->delivered_ = offset;
+        }
         co_return failure;
+    }
+
+    void log_skipped(std::int64_t offset, const std::exception_ptr& failure) const
+    {
+        state_->topic->engine()->log_soon(
+            log_level::warning,
+            runtime::in_one_line(subject() + ": event " + std::to_string(offset) +
+                                 " is skipped: " + runtime::one_line_of(failure)));
     }
 
     [[nodiscard]] bool has_long_been_unsaved() const
@@ -147,11 +168,9 @@ private:
     }
 
     const std::shared_ptr<const relay_state> state_;
-    relay_sink sink_;
+    std::shared_ptr<relay_sink> sink_; ///< shared with calls that were abandoned
+    std::shared_ptr<sink_call> call_;  ///< the one under way
     std::optional<consumer> reader_;
-    std::vector<stream_event> page_;
-    stream_event event_;
-    std::string id_;                        ///< of that event
     std::optional<std::int64_t> delivered_; ///< the last offset that the sink took, if not saved
     runtime::steady_time unsaved_since_;    ///< the last save, or the start of the page
 };

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "arguments/deadlines.hpp"
 #include "port/named_lock.hpp"
 #include "port/topic.hpp"
 
@@ -17,6 +18,7 @@ struct relay_state {
     std::string name;                             ///< the consumer's
     runtime::steady_time::duration first_pause;
     runtime::steady_time::duration longest_pause;
+    arguments::deadlines deadlines;
 };
 
 } // namespace skein::api

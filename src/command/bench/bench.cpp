@@ -61,31 +61,34 @@ struct measurement {
 struct measured {
     std::size_t done = 0;
     std::vector<duration> times; ///< of each call
+    duration taken{0};           ///< more than was asked for: the last calls end later
 };
 
 // All of them live in the frame that awaits this.
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters)
 asio::awaitable<void> repeat(const measured_work& work, steady::time_point end, measured& total)
 {
-    for (steady::time_point begin = steady::now(); begin < end;) {
+    steady::time_point begin = steady::now();
+    do {
         const std::size_t count = co_await work();
         const steady::time_point now = steady::now();
         total.done += count;
         total.times.emplace_back(now - begin);
         begin = now;
-    }
+    } while (begin < end);
 }
 
 asio::awaitable<measured> measure(measurement what, duration time)
 {
     measured total;
-    const steady::time_point end =
-        steady::now() + std::chrono::duration_cast<steady::duration>(time);
+    const steady::time_point begin = steady::now();
+    const steady::time_point end = begin + std::chrono::duration_cast<steady::duration>(time);
     task_group callers;
     for (std::size_t i = 0; i < what.callers; ++i) {
         callers.start([&](const std::stop_token&) { return repeat(what.work, end, total); });
     }
     co_await callers.join();
+    total.taken = steady::now() - begin;
     co_return total;
 }
 
@@ -104,8 +107,11 @@ asio::awaitable<std::size_t> enqueue_set(skein::queue queue, std::size_t count)
 
 asio::awaitable<std::size_t> work_on_one(skein::queue queue)
 {
-    skein::job job = co_await queue.claim();
-    const bool is_ours = co_await job.ack();
+    std::optional<skein::job> job = co_await queue.try_claim();
+    if (!job) {
+        co_return 0; // a very short run has enqueued too few
+    }
+    const bool is_ours = co_await job->ack();
     co_return is_ours ? 1 : 0;
 }
 
@@ -150,7 +156,7 @@ asio::awaitable<exit_code> bench(session here, bench_arguments given)
         std::ranges::sort(total.times);
         const duration median = total.times.at(total.times.size() / 2);
         const auto rate =
-            static_cast<std::size_t>(static_cast<double>(total.done) / given.time.count());
+            static_cast<std::size_t>(static_cast<double>(total.done) / total.taken.count());
         if (here.out.is_json()) {
             json_object object;
             object.add("name", each.name)

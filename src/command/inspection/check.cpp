@@ -54,7 +54,7 @@ asio::awaitable<void> repair_all(session here, any_database db)
 
 asio::awaitable<exit_code> check(session here, check_arguments given)
 {
-    const any_database db = here.open();
+    const any_database db = here.open(given.is_repairing ? intent::change : intent::look);
     if (given.is_repairing) {
         co_await repair_all(here, db);
     }

@@ -1,6 +1,7 @@
 #include "command/inspection/live_view.hpp"
 
 #include "command/failure.hpp"
+#include "command/outages.hpp"
 #include "command/stop_signals.hpp"
 
 #include <asio/co_spawn.hpp>
@@ -72,7 +73,7 @@ asio::awaitable<void> ring_after_commits(any_database db, std::shared_ptr<commit
 {
     try {
         for (std::int64_t seen = 0;;) {
-            seen = co_await db.changed(seen);
+            seen = co_await despite_outages([&] { return db.changed(seen); });
             bell->has_rung = true;
             bell->timer.cancel();
             asio::steady_timer pause(bell->timer.get_executor(), shortest_pause);
@@ -112,10 +113,12 @@ asio::awaitable<void> show_until_cancelled(session here, any_database db, pictur
         const bool has_changed = co_await next_look(bell);
         const steady::time_point begin = steady::now();
         if (terminal) {
-            const std::vector<std::string> lines = co_await look(has_changed);
+            const std::vector<std::string> lines =
+                co_await despite_outages([&] { return look(has_changed); });
             terminal->show(lines);
         } else if (has_changed) {
-            const std::vector<std::string> lines = co_await look(true);
+            const std::vector<std::string> lines =
+                co_await despite_outages([&] { return look(true); });
             for (const std::string& line : lines) {
                 here.out.print(line);
             }

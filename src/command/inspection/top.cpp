@@ -29,11 +29,14 @@ asio::awaitable<std::vector<job_info>> running_jobs(any_database db, std::size_t
     const inventory present = co_await db.inspect();
     std::vector<job_info> all;
     for (const auto& [name, counts] : present.queues) {
-        if (counts.processing != 0) {
-            const list_options options{.limit = most};
+        std::optional<std::string> next;
+        for (std::size_t left = std::min(most, counts.processing); left != 0;) {
+            const list_options options{left, next};
             const list_page<job_info> page =
                 co_await db.queue(name).list({.state = job_state::processing}, options);
             all.insert(all.end(), page.begin(), page.end());
+            left = page.next ? left - page.size() : 0; // large payloads end a page early
+            next = page.next;
         }
     }
     std::ranges::sort(all, runs_longer);
@@ -76,7 +79,7 @@ asio::awaitable<std::vector<std::string>> draw_jobs(output out, any_database db,
 
 asio::awaitable<exit_code> print_running(session here, top_arguments given)
 {
-    const any_database db = here.open();
+    const any_database db = here.open(intent::look);
     if (here.out.is_terminal() && !here.out.is_json()) {
         const auto shown = std::make_shared<std::vector<job_info>>();
         const picture look = [out = here.out, db, shown, most = given.most](bool has_changed) {

@@ -26,14 +26,17 @@ asio::awaitable<int> run_child(child_options options)
 {
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
     child_process child(executor, options);
-    const int code = co_await child.run();
-    co_return code;
+    const child_end end = co_await child.run();
+    if (!end.has_started) {
+        print_error(end.text);
+    }
+    co_return end.code;
 }
 
 asio::awaitable<exit_code> run_locked(session here, lock_arguments given)
 {
     require_program(given.command.front());
-    const any_database db = here.open(missing_file::create);
+    const any_database db = here.open(intent::add);
     std::optional<lock_guard> guard =
         co_await db.lock(given.name, given.ttl, given.owner).acquire_within(given.patience);
     if (!guard) {

@@ -1,5 +1,6 @@
 #include "command/commands.hpp"
 #include "command/log/log_entry.hpp"
+#include "command/outages.hpp"
 #include "command/payloads.hpp"
 #include "command/stop_signals.hpp"
 
@@ -59,7 +60,7 @@ asio::awaitable<std::vector<sent_payload>> notify_set(skein::channel channel,
 
 asio::awaitable<exit_code> notify(session here, notify_arguments given)
 {
-    const any_database db = here.open(missing_file::create);
+    const any_database db = here.open(intent::add);
     const auto kept = std::make_shared<const notify_arguments>(given);
     const payload_sender send = [channel = db.channel(given.channel),
                                  kept](const std::vector<std::string>& payloads) {
@@ -71,16 +72,16 @@ asio::awaitable<exit_code> notify(session here, notify_arguments given)
 
 asio::awaitable<void> print_notifications(session here, any_database db, listen_arguments given)
 {
-    listener inbox = co_await db.channel(given.channel).listen();
+    listener inbox = co_await despite_outages([&] { return db.channel(given.channel).listen(); });
     for (std::size_t i = 0; i < given.count; ++i) {
-        const notification note = co_await inbox.next();
-        here.out.print(line_of(here.out, note));
+        const notification note = co_await despite_outages([&] { return inbox.next(); });
+        here.out.write_stored(line_of(here.out, note) + '\n');
     }
 }
 
 asio::awaitable<exit_code> listen(session here, listen_arguments given)
 {
-    const any_database db = here.open(missing_file::create);
+    const any_database db = here.open(intent::change);
     co_await until_stopped(print_notifications(here, db, given));
     co_return exit_code::done;
 }

@@ -1,5 +1,6 @@
 #include "command/log/log_entry.hpp"
 #include "command/log/stream_commands.hpp"
+#include "command/outages.hpp"
 #include "command/process/child_process.hpp"
 #include "command/stop_signals.hpp"
 #include "command/values.hpp"
@@ -51,7 +52,7 @@ void leave_wanted(std::vector<stream_event>& events, const read_arguments& given
 
 asio::awaitable<exit_code> read_stream(session here, read_arguments given)
 {
-    const any_database db = here.open();
+    const any_database db = here.open(intent::look);
     const skein::stream stream = db.stream(given.topic);
     event_filter filter;
     filter.key = given.key;
@@ -61,7 +62,7 @@ asio::awaitable<exit_code> read_stream(session here, read_arguments given)
     while (next && left > 0) {
         const list_page<stream_event, std::int64_t> page =
             co_await stream.read_since(*next, std::min(left, largest_page), filter);
-        here.out.write(lines_of(here.out, given.topic, page));
+        here.out.write_stored(lines_of(here.out, given.topic, page));
         left -= page.size();
         next = page.next;
     }
@@ -74,26 +75,25 @@ asio::awaitable<void> follow(session here, any_database db, read_arguments given
     const skein::stream stream = db.stream(given.topic);
     std::int64_t offset = given.after.value_or(0);
     if (!given.after) {
-        offset = co_await stream.last_offset();
+        offset = co_await despite_outages([&] { return stream.last_offset(); });
     }
     std::int64_t seen = 0;
     while (given.count > 0) {
-        auto events = co_await stream.read_since(offset, std::min(given.count, largest_page));
+        auto events = co_await despite_outages(
+            [&] { return stream.read_since(offset, std::min(given.count, largest_page)); });
         if (events.empty()) {
-            seen = co_await db.changed(seen);
+            seen = co_await despite_outages([&] { return db.changed(seen); });
         } else {
             offset = events.back().offset;
             leave_wanted(events, given);
             given.count -= events.size();
-            here.out.write(lines_of(here.out, given.topic, events));
+            here.out.write_stored(lines_of(here.out, given.topic, events));
         }
     }
 }
 
 /// Hands lines to a command until it succeeds, with growing pauses.
-///
-/// Returns: false when a signal has ended that.
-asio::awaitable<bool> deliver(std::vector<std::string> command, std::string lines)
+asio::awaitable<void> deliver(std::vector<std::string> command, std::string lines)
 {
     constexpr backoff pauses{std::chrono::seconds{1}, std::chrono::minutes{1}};
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
@@ -102,13 +102,13 @@ asio::awaitable<bool> deliver(std::vector<std::string> command, std::string line
     options.input = std::move(lines);
     for (std::int64_t failures = 1;; ++failures) {
         child_process child(executor, options);
-        const int code = co_await child.run();
-        if (code == 0 || child.was_stopped()) {
-            co_return code == 0;
+        const child_end end = co_await child.run();
+        if (end.code == 0 && !end.saw_sigterm) {
+            co_return;
         }
         const duration pause = pauses.delay(failures, 1.0);
-        std::cerr << "skein: exit code " + std::to_string(code) + "; the next try is in " +
-                         std::to_string(std::llround(pause.count())) + " s\n";
+        print_error(end.text + "; the next try is in " +
+                    std::to_string(std::llround(pause.count())) + " s");
         asio::steady_timer timer(executor,
                                  std::chrono::duration_cast<std::chrono::nanoseconds>(pause));
         co_await timer.async_wait(asio::use_awaitable);
@@ -121,9 +121,9 @@ asio::awaitable<std::vector<stream_event>> next_events(std::shared_ptr<skein::co
 {
     std::vector<stream_event> events;
     try {
-        events = co_await reader->next_many(most);
+        events = co_await despite_outages([&] { return reader->next_many(most); });
     } catch (const lagged& gap) {
-        std::cerr << "skein: " + std::string(gap.what()) + '\n';
+        print_error(gap.what());
     }
     co_return events;
 }
@@ -134,8 +134,9 @@ asio::awaitable<void> follow_as_consumer(session here, any_database db, read_arg
 {
     consumer_options options;
     options.after = given.after;
-    const auto reader = std::make_shared<skein::consumer>(
-        co_await db.stream(given.topic).consumer(*given.consumer, options));
+    skein::consumer made = co_await despite_outages(
+        [&] { return db.stream(given.topic).consumer(*given.consumer, options); });
+    const auto reader = std::make_shared<skein::consumer>(std::move(made));
     while (given.count > 0) {
         std::vector<stream_event> events =
             co_await next_events(reader, std::min(given.count, largest_page));
@@ -143,14 +144,11 @@ asio::awaitable<void> follow_as_consumer(session here, any_database db, read_arg
         given.count -= events.size();
         const std::string lines = lines_of(here.out, given.topic, events);
         if (given.command.empty()) {
-            here.out.write(lines);
+            here.out.write_stored(lines);
         } else if (!lines.empty()) {
-            const bool is_delivered = co_await deliver(given.command, lines);
-            if (!is_delivered) {
-                co_return;
-            }
+            co_await deliver(given.command, lines);
         }
-        co_await reader->save();
+        co_await despite_outages([&] { return reader->save(); });
     }
 }
 
@@ -159,7 +157,7 @@ asio::awaitable<exit_code> tail_stream(session here, read_arguments given)
     if (!given.command.empty()) {
         require_program(given.command.front());
     }
-    const any_database db = here.open(missing_file::create);
+    const any_database db = here.open(given.consumer ? intent::change : intent::look);
     if (given.consumer) {
         co_await until_stopped(follow_as_consumer(here, db, given));
     } else {

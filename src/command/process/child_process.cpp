@@ -1,13 +1,11 @@
 #include "command/process/child_process.hpp"
 
 #include "command/failure.hpp"
-#include "command/stop_signals.hpp"
 
+#include <asio/error.hpp>
 #include <asio/this_coro.hpp>
 
 #include <fcntl.h>
-#include <sys/prctl.h>
-#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,66 +14,63 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
-#include <exception>
+#include <cstring>
 #include <filesystem>
 #include <sstream>
 #include <system_error>
-
-extern "C" {
-#include <sys/pidfd.h> // glibc 2.36 declares these functions for C alone
-}
+#include <tuple>
+#include <utility>
 
 namespace skein::command {
 
 namespace {
 
-constexpr std::size_t kept_errors = 4096;
+// With the words about its end, they fit into the error of a dead letter.
+constexpr std::size_t kept_errors = 3800;
 
-/// All that the child needs between fork and exec, where it may not allocate.
-struct child_start {
-    explicit child_start(const child_options& options) : texts(options.environment)
-    {
-        for (const std::string& each : options.command) {
-            arguments.push_back(const_cast<char*>(each.c_str()));
-        }
-        arguments.push_back(nullptr);
-        for (const std::string& each : texts) {
-            environment.push_back(const_cast<char*>(each.c_str()));
-        }
-        // The first of two values counts.
-        for (char** each = environ; *each != nullptr; ++each) {
-            environment.push_back(*each);
-        }
-        environment.push_back(nullptr);
+/// As `execve` takes them, valid as long as the texts. The null at the end is still missing.
+std::vector<char*> pointers_to(const std::vector<std::string>& texts)
+{
+    std::vector<char*> pointers;
+    pointers.reserve(texts.size() + 1);
+    for (const std::string& text : texts) {
+        pointers.push_back(const_cast<char*>(text.c_str()));
     }
+    return pointers;
+}
 
-    [[noreturn]] void run() const noexcept
-    {
-        ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-        if (::getppid() != parent) {
-            ::_exit(EXIT_FAILURE);
-        }
-        if (has_group) {
-            ::setpgid(0, 0);
-        }
-        restore_signals();
-        for (int target = 0; target < 3; ++target) {
-            if (standard.at(static_cast<std::size_t>(target)) >= 0) {
-                ::dup2(standard.at(static_cast<std::size_t>(target)), target);
-            }
-        }
-        ::execvpe(arguments.front(), arguments.data(), environment.data());
-        constexpr int not_executable = 126; // as shells have it
-        ::_exit(not_executable);
+/// Returns the end for reading, which does not block, and the end for writing.
+std::pair<file_descriptor, file_descriptor> make_pipe()
+{
+    std::array<int, 2> ends{};
+    if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
+        throw std::system_error(errno, std::generic_category(), "pipe");
     }
+    ::fcntl(ends[0], F_SETFL, O_NONBLOCK);
+    return {file_descriptor(ends[0]), file_descriptor(ends[1])};
+}
 
-    std::vector<std::string> texts;
-    std::vector<char*> arguments;
-    std::vector<char*> environment;
-    std::array<int, 3> standard{-1, -1, -1};
-    ::pid_t parent = ::getpid();
-    bool has_group = false;
-};
+child_end end_of(const supervisor_report& report, const std::string& program)
+{
+    if (report.start_error != 0) {
+        const bool is_missing = report.start_error == ENOENT;
+        return {.code = is_missing ? 127 : 126,
+                .text = program + " cannot be started: " +
+                        std::generic_category().message(report.start_error) +
+                        (is_missing ? " (the program, or the interpreter in its first line)" : ""),
+                .has_started = false};
+    }
+    if (WIFEXITED(report.status)) {
+        const int code = WEXITSTATUS(report.status);
+        return {code, "exit code " + std::to_string(code), true, report.saw_sigterm};
+    }
+    const int signal = WTERMSIG(report.status);
+    const char* const name = ::sigabbrev_np(signal);
+    return {128 + signal,
+            name != nullptr ? "killed by SIG" + std::string(name)
+                            : "killed by signal " + std::to_string(signal),
+            true, report.saw_sigterm};
+}
 
 } // namespace
 
@@ -95,70 +90,61 @@ void require_program(const std::string& name)
 }
 
 child_process::child_process(const asio::any_io_executor& executor, const child_options& options)
-    // A signal must reach all that the child starts. On a terminal a group of its own could not
-    // read; there, Ctrl-C reaches everybody.
-    : events_(executor), has_group_(options.input.has_value() || ::isatty(STDIN_FILENO) == 0)
+    : program_(options.command.front()), events_(executor)
 {
-    child_start start(options);
-    start.has_group = has_group_;
+    std::vector<char*> arguments = pointers_to(options.command);
+    arguments.push_back(nullptr);
+    std::vector<char*> environment = pointers_to(options.environment);
+    for (char** inherited = environ; *inherited != nullptr; ++inherited) {
+        environment.push_back(*inherited); // the first of two values counts
+    }
+    environment.push_back(nullptr);
+
     file_descriptor input;
     file_descriptor errors_end;
     if (options.input) {
         input = memory_file(*options.input);
-        std::array<int, 2> ends{};
-        if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-            throw std::system_error(errno, std::generic_category(), "pipe");
-        }
-        errors_ = file_descriptor(ends[0]);
-        errors_end = file_descriptor(ends[1]);
-        ::fcntl(errors_.number(), F_SETFL, O_NONBLOCK);
+        std::tie(errors_, errors_end) = make_pipe();
         events_.add(errors_.number());
     }
     if (options.keeps_output) {
         output_ = memory_file("");
     }
-    start.standard = {input.number(), output_.number(), errors_end.number()};
-    id_ = ::fork();
-    if (id_ == 0) {
-        start.run();
-    }
-    if (id_ < 0) {
-        throw std::system_error(errno, std::generic_category(), "fork");
-    }
-    if (has_group_) {
-        ::setpgid(id_, id_); // whoever comes first
-    }
-    process_ = file_descriptor(::pidfd_open(id_, 0));
-    if (process_.number() < 0) {
-        const int reason = errno;
-        send(SIGKILL);
-        ::waitpid(id_, nullptr, 0);
-        throw std::system_error(reason, std::generic_category(), "pidfd_open");
-    }
-    events_.add(process_.number());
+    file_descriptor report_end;
+    std::tie(report_, report_end) = make_pipe();
+    events_.add(report_.number());
+    supervisor_ = start_supervisor(
+        {.arguments = arguments.data(),
+         .environment = environment.data(),
+         .standard = {input.number(), output_.number(), errors_end.number()},
+         .report = report_end.number(),
+         // A group of its own could not read from a terminal.
+         .has_own_group = options.input.has_value() || ::isatty(STDIN_FILENO) == 0});
 }
 
 child_process::~child_process()
 {
-    if (!code_) {
-        send(SIGKILL);
-        ::waitpid(id_, nullptr, 0);
+    if (!end_) {
+        ::kill(supervisor_, kill_tree);
+        ::waitpid(supervisor_, nullptr, 0);
     }
 }
 
-asio::awaitable<int> child_process::run()
+asio::awaitable<child_end> child_process::run()
 {
+    bool is_cancelled = false;
     try {
         co_await wait();
     } catch (const std::system_error&) {
-        was_stopped_ = true;
+        is_cancelled = true;
     }
-    if (was_stopped_) {
+    if (is_cancelled && !has_ended()) {
         co_await asio::this_coro::reset_cancellation_state(asio::enable_terminal_cancellation());
-        terminate();
+        ::kill(supervisor_, terminate_tree);
         co_await wait();
+        throw std::system_error(asio::error::operation_aborted);
     }
-    co_return *code_;
+    co_return *end_;
 }
 
 asio::awaitable<void> child_process::wait()
@@ -172,15 +158,23 @@ asio::awaitable<void> child_process::wait()
 
 bool child_process::has_ended()
 {
-    std::uint64_t late = 0;
-    if (patience_.number() >= 0 && ::read(patience_.number(), &late, sizeof late) > 0) {
-        send(SIGKILL);
+    while (!end_) {
+        const ::ssize_t size = ::read(report_.number(), &last_report_, sizeof last_report_);
+        if (size < 0) {
+            return false;
+        }
+        if (size == 0 || last_report_.is_final) {
+            ::waitpid(supervisor_, nullptr, 0);
+            if (size == 0) { // it was killed, and the command with it, but not what that started
+                last_report_.status = SIGKILL;
+                if (last_report_.group != 0) {
+                    ::kill(-last_report_.group, SIGKILL);
+                }
+            }
+            end_ = end_of(last_report_, program_);
+        }
     }
-    int status = 0;
-    if (!code_ && ::waitpid(id_, &status, WNOHANG) == id_) {
-        code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-    }
-    return code_.has_value();
+    return true;
 }
 
 void child_process::relay_errors()
@@ -189,6 +183,7 @@ void child_process::relay_errors()
     while (errors_.number() >= 0) {
         const ::ssize_t count = ::read(errors_.number(), buffer.data(), buffer.size());
         if (count == 0) {
+            events_.remove(errors_.number()); // a new supervisor may still have a copy of it
             errors_.close();
         }
         if (count <= 0) {
@@ -203,28 +198,9 @@ void child_process::relay_errors()
     }
 }
 
-void child_process::terminate()
+std::string child_process::last_errors() const
 {
-    constexpr ::itimerspec limit{{0, 0}, {3, 0}};
-    patience_ = file_descriptor(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
-    ::timerfd_settime(patience_.number(), 0, &limit, nullptr);
-    events_.add(patience_.number());
-    send(SIGTERM);
-}
-
-void child_process::send(int signal) const noexcept
-{
-    ::kill(has_group_ ? -id_ : id_, signal);
-}
-
-std::string child_process::last_error() const
-{
-    const std::size_t end = error_text_.find_last_not_of(" \t\r\n");
-    if (end == std::string::npos) {
-        return {};
-    }
-    const std::size_t begin = error_text_.rfind('\n', end);
-    return error_text_.substr(begin + 1, end - begin); // npos + 1 is 0
+    return error_text_.substr(0, error_text_.find_last_not_of(" \t\r\n") + 1); // npos + 1 is 0
 }
 
 } // namespace skein::command

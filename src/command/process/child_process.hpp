@@ -1,6 +1,7 @@
 #pragma once
 
 #include "command/process/file_descriptor.hpp"
+#include "command/process/supervisor.hpp"
 #include "command/readable_descriptors.hpp"
 
 #include <asio/any_io_executor.hpp>
@@ -29,47 +30,52 @@ struct child_options {
 /// Throws `failure` if there is no such program: better now than for each job.
 void require_program(const std::string& name);
 
-/// A command of the user that runs in a process of its own. It ends with this program, even if that
-/// is killed.
+/// How a command has ended.
+struct child_end {
+    /// As shells have it: the exit code; 128 and the number of a signal; 126 or 127 if it could not
+    /// be started.
+    int code = 0;
+    std::string text; ///< the same in words: "exit code 3", "killed by SIGSEGV"
+    bool has_started = true;
+    bool saw_sigterm = false; ///< see `supervisor_report`
+};
+
+/// A command of the user, with all processes that it starts. They end with this program, even if
+/// that is killed; see supervisor.hpp.
 class child_process {
 public:
     child_process(const asio::any_io_executor& executor, const child_options& options);
-    /// Kills it, with what it has started, if it still runs.
+    /// Kills the processes that still run, and waits for them.
     ~child_process();
     child_process(const child_process&) = delete;
     child_process& operator=(const child_process&) = delete;
 
-    /// Waits until it ends. Its standard error appears on ours as it comes.
+    /// Waits until the command has ended. Processes that it leaves behind are then ended as by a
+    /// cancellation. Its standard error appears on ours as it comes.
     ///
-    /// Returns: its exit code, or 128 and the number of the signal that ended it.
-    /// Cancellation: asks it to end (SIGTERM), kills it after 3 s, and returns all the same.
-    [[nodiscard]] asio::awaitable<int> run();
-
-    /// Returns whether that was cancelled.
-    [[nodiscard]] bool was_stopped() const noexcept { return was_stopped_; }
+    /// Cancellation: sends SIGTERM to all processes, and SIGKILL after 3 s. Once they have ended,
+    /// it throws `operation_aborted`, whatever the exit code: many programs exit with 0 on SIGTERM.
+    [[nodiscard]] asio::awaitable<child_end> run();
 
     /// Returns what it has written to its standard output.
     [[nodiscard]] std::string output() const { return contents_of(output_); }
 
-    /// Returns the last line that it has written to standard error.
-    [[nodiscard]] std::string last_error() const;
+    /// Returns the last few kB that it has written to standard error.
+    [[nodiscard]] std::string last_errors() const;
 
 private:
     [[nodiscard]] asio::awaitable<void> wait();
     [[nodiscard]] bool has_ended();
     void relay_errors();
-    void terminate();
-    void send(int signal) const noexcept;
 
+    const std::string program_;
     readable_descriptors events_;
     file_descriptor output_;
     file_descriptor errors_;
-    file_descriptor process_; ///< can be read once the process has ended
-    file_descriptor patience_;
-    ::pid_t id_ = 0;
-    bool has_group_;
-    bool was_stopped_ = false;
-    std::optional<int> code_;
+    file_descriptor report_; ///< can be read once all processes have ended
+    ::pid_t supervisor_ = 0;
+    supervisor_report last_report_;
+    std::optional<child_end> end_;
     std::string error_text_; ///< the end of what it wrote
 };
 

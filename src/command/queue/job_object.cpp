@@ -1,5 +1,6 @@
 #include "command/queue/job_object.hpp"
 
+#include "command/plain_text.hpp"
 #include "command/values.hpp"
 #include "text/names.hpp"
 
@@ -24,7 +25,10 @@ std::string detail_of(const job_info& job)
         return "by " + job.worker.value_or("?");
     }
     if (job.state == job_state::dead) {
-        return distance(job.died_at) + ": " + job.last_error.value_or("no reason given");
+        constexpr std::size_t widest_error = 60; // `dead show` has all of it
+        return distance(job.died_at) + ": " +
+               shortened(without_controls(job.last_error.value_or("no reason given")),
+                         widest_error);
     }
     if (job.is_held) {
         return "held";
@@ -78,11 +82,14 @@ void print_job(const output& out, const job_info& job)
     const nlohmann::ordered_json members = nlohmann::ordered_json::parse(object_of(job).text());
     table facts({{"JOB"}, {std::to_string(job.id)}});
     for (const auto& [name, value] : members.items()) {
-        if (name != "id") {
+        if (name != "id" && name != "last_error") {
             facts.add({cell(name), value.is_string() ? value.get<std::string>() : value.dump()});
         }
     }
     out.print(facts);
+    if (job.last_error) { // it may have many lines
+        out.write("last_error\n" + without_controls(*job.last_error, "\n\t") + '\n');
+    }
 }
 
 void print_jobs(const output& out, const std::vector<job_info>& jobs)
@@ -92,7 +99,7 @@ void print_jobs(const output& out, const std::vector<job_info>& jobs)
         for (const job_info& job : jobs) {
             text += object_of(job).text() + '\n';
         }
-        out.write(text);
+        out.write_stored(text);
         return;
     }
     table rows({{"ID", true}, {"STATE"}, {"ATTEMPTS", true}, {"DETAIL"}, {"PAYLOAD"}});

@@ -1,5 +1,7 @@
 #include "command/commands.hpp"
 
+#include "command/failure.hpp"
+
 #include <memory>
 #include <string>
 
@@ -11,17 +13,32 @@ struct queue_state_options {
     std::string queue;
 };
 
+/// Queues need not be created, so a mistyped name would go unnoticed.
+asio::awaitable<void> warn_if_unused(skein::queue queue)
+{
+    const queue_counts counts = co_await queue.counts();
+    if (counts.pending + counts.scheduled + counts.processing + counts.finished + counts.dead ==
+        0) {
+        print_error("warning: the queue '" + std::string(queue.name()) +
+                    "' has no jobs, and may never have been used. `skein ls` lists the queues");
+    }
+}
+
 asio::awaitable<exit_code> pause_queue(session here, queue_state_options options)
 {
-    const any_database db = here.open();
+    const any_database db = here.open(intent::change);
     const bool is_new = co_await db.queue(options.queue).pause();
+    co_await warn_if_unused(db.queue(options.queue));
     co_return is_new ? exit_code::done : exit_code::nothing;
 }
 
 asio::awaitable<exit_code> resume_queue(session here, queue_state_options options)
 {
-    const any_database db = here.open();
+    const any_database db = here.open(intent::change);
     const bool is_new = co_await db.queue(options.queue).resume();
+    if (!is_new) {
+        co_await warn_if_unused(db.queue(options.queue));
+    }
     co_return is_new ? exit_code::done : exit_code::nothing;
 }
 

@@ -3,7 +3,6 @@
 #include "command/values.hpp"
 #include "text/names.hpp"
 
-#include <iostream>
 #include <memory>
 
 namespace skein::command {
@@ -29,17 +28,40 @@ void print_end(const output& out, std::int64_t id, const job_end& end)
         }
         out.print(object);
     } else if (end.result) {
-        out.print(*end.result);
+        out.write_stored(*end.result + '\n');
     } else if (end.state != job_state::finished) {
         const std::string reason = end.died_at ? ": " + end.last_error.value_or("") : "";
-        std::cerr << "skein: job " + std::to_string(id) + " is " + outcome + reason + '\n';
+        print_error("job " + std::to_string(id) + " is " + outcome + reason);
     }
+}
+
+/// Only looks, unless that fails for a job that is there: one that has expired, or has lost its
+/// last lease, must first become a dead letter.
+asio::awaitable<std::optional<job_end>> find_end(session here, result_arguments given)
+{
+    const any_database db = here.open(intent::look);
+    try {
+        std::optional<job_end> end = co_await db.results().wait_within(given.patience, given.id);
+        co_return end;
+    } catch (const error& refusal) {
+        if (refusal.code() != errc::storage_failure) {
+            throw;
+        }
+    }
+    const std::optional<job_info> job = co_await db.find_job(given.id);
+    if (!job) {
+        job_end none;
+        none.state = job_state::unknown;
+        co_return none;
+    }
+    const any_database writable = here.open(intent::change);
+    std::optional<job_end> end = co_await writable.results().wait_within(given.patience, given.id);
+    co_return end;
 }
 
 asio::awaitable<exit_code> print_result(session here, result_arguments given)
 {
-    const any_database db = here.open();
-    const std::optional<job_end> end = co_await db.results().wait_within(given.patience, given.id);
+    const std::optional<job_end> end = co_await find_end(here, given);
     if (!end) {
         throw failure(exit_code::nothing, "job " + std::to_string(given.id) +
                                               " has not ended. To wait for it: --wait forever");

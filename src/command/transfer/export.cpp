@@ -1,4 +1,5 @@
 #include "command/commands.hpp"
+#include "command/failure.hpp"
 #include "command/file_copy.hpp"
 #include "command/log/log_entry.hpp"
 #include "command/queue/job_object.hpp"
@@ -10,7 +11,7 @@
 #include <skein/testing/manual_clock.hpp>
 
 #include <chrono>
-#include <iostream>
+#include <map>
 #include <memory>
 
 namespace skein::command {
@@ -23,6 +24,18 @@ struct export_arguments {
     std::vector<std::string> transports;
 };
 
+/// One line has no line breaks, and white space around a value does not count. So a payload with
+/// either also comes as a string.
+std::string exported_line(std::string object, const std::string& payload)
+{
+    if (payload.find_first_of("\r\n") != std::string::npos || payload.starts_with(' ') ||
+        payload.starts_with('\t') || payload.ends_with(' ') || payload.ends_with('\t')) {
+        object.back() = ',';
+        object += json_object().add("payload_text", payload).text().substr(1);
+    }
+    return object + '\n';
+}
+
 asio::awaitable<void> export_jobs(output out, page_reader read)
 {
     std::optional<std::string> next;
@@ -31,32 +44,53 @@ asio::awaitable<void> export_jobs(output out, page_reader read)
         const list_page<job_info> page = co_await read(options);
         std::string lines;
         for (const job_info& job : page) {
-            lines += object_of(job).text() + '\n';
+            lines += exported_line(object_of(job).text(), job.payload);
         }
-        out.write(lines);
+        out.write_stored(lines);
         next = page.next;
     } while (next);
 }
 
+/// Offsets change in an import, so the line of a consumer follows the last event that it has done.
 asio::awaitable<void> export_events(output out, skein::stream stream)
 {
-    std::int64_t offset = 0;
-    while (true) {
-        const auto events = co_await stream.read_since(offset, 500);
-        if (events.empty()) {
-            break;
+    const std::map<std::string, std::int64_t> saved = co_await stream.consumers();
+    std::multimap<std::int64_t, std::string> consumers;
+    for (const auto& [name, offset] : saved) {
+        consumers.emplace(offset, name);
+    }
+    const auto consumers_before = [&](std::optional<std::int64_t> offset) {
+        std::string lines;
+        while (!consumers.empty() && (!offset || consumers.begin()->first < *offset)) {
+            const auto next = consumers.extract(consumers.begin());
+            lines += json_object()
+                         .add("topic", stream.topic())
+                         .add("consumer", next.mapped())
+                         .add("offset", next.key())
+                         .text() +
+                     '\n';
         }
+        return lines;
+    };
+    for (std::optional<std::int64_t> next = 0; next;) {
+        const auto events = co_await stream.read_since(*next, 500);
         std::string lines;
         for (const stream_event& event : events) {
-            lines += line_of(out, stream.topic(), event) + '\n';
+            lines += consumers_before(event.offset);
+            lines += exported_line(line_of(out, stream.topic(), event), event.payload);
         }
-        out.write(lines);
-        offset = events.back().offset;
+        out.write_stored(lines);
+        next = events.next;
     }
+    out.write_stored(consumers_before(std::nullopt));
 }
 
 asio::awaitable<void> export_queue(output out, skein::queue queue)
 {
+    const bool is_paused = co_await queue.is_paused();
+    if (is_paused) { // first, so that none of its jobs runs there
+        out.print(json_object().add("queue", queue.name()).add("is_paused", true));
+    }
     const page_reader live = [&](list_options options) { return queue.list({}, options); };
     co_await export_jobs(out, live);
     const skein::dead_letters letters = queue.dead_letters();
@@ -93,8 +127,8 @@ void add_all(export_arguments& given, const inventory& found, bool is_file)
         if (counts.messages != 0 && is_file) {
             given.transports.push_back(prefix);
         } else if (counts.messages != 0) {
-            std::cerr << "skein: warning: the messages of '" + prefix +
-                             "' are left out: they can only be exported from a file\n";
+            print_error("warning: the messages of '" + prefix +
+                        "' are left out: they can only be exported from a file");
         }
     }
 }
@@ -102,17 +136,21 @@ void add_all(export_arguments& given, const inventory& found, bool is_file)
 asio::awaitable<exit_code> export_all(session here, export_arguments given)
 {
     const output out = here.out.as_json();
-    const any_database db = here.open();
+    const any_database db = here.open(intent::look);
     if (given.queues.empty() && given.topics.empty() && given.transports.empty()) {
         const inventory found = co_await db.inspect();
         add_all(given, found, db.is_file());
         const std::vector<skein::schedule> schedules = co_await db.scheduler().list();
         for (const skein::schedule& each : schedules) {
-            out.print(object_of(each));
+            out.write_stored(exported_line(object_of(each).text(), each.payload));
         }
     }
     for (const std::string& name : given.queues) {
         co_await export_queue(out, db.queue(name));
+    }
+    if (!given.queues.empty()) {
+        print_error("note: left out are results and finished jobs, and the keys, checkpoints and "
+                    "earlier errors of jobs. `skein backup` and `skein move` keep everything");
     }
     for (const std::string& topic : given.topics) {
         co_await export_events(out, db.stream(topic));
@@ -135,14 +173,15 @@ void add_export(const command_group& program)
     command.add_option("--transport", given->transports,
                        "Only the messages of this transport; can be repeated");
     command.footer(
-        R"text(Without options: all schedules, jobs that wait or run, dead letters, events and messages.
+        R"text(Without options: all schedules, pauses, jobs that wait or run, dead letters, events,
+offsets of consumers, and messages.
 
-`import` adds them as new ones. Jobs and events get new numbers, and all their attempts;
-a dead letter has died just now, and its last error is in the header skein-error. Left
-out are the unique and limited keys of jobs, which cannot be read; results, which belong
-to the old numbers; and finished jobs. No queue is paused there. Messages are read from
-a copy of the file, which needs room in TMPDIR; on a PostgreSQL server they are left out.
-Bytes in them that are no UTF-8 are replaced. To copy a file as it is, see `skein backup`.)text");
+`import` adds them as new ones. Jobs and events get new numbers, and jobs all their
+attempts. Left out are the unique and limited keys of jobs, their checkpoints, progress and
+earlier errors; results, which belong to the old numbers; finished jobs; notifications,
+locks and rate limits. Messages are read from a copy of the file, which needs room in
+TMPDIR; on a PostgreSQL server they are left out. Bytes in them that are no UTF-8 are
+replaced, with a warning. `skein backup` and `skein move` keep everything.)text");
 }
 
 } // namespace skein::command

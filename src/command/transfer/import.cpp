@@ -19,19 +19,8 @@ namespace skein::command {
 
 namespace {
 
-/// As much of an error as fits into the headers.
-std::string beginning_of(const std::string& error)
-{
-    constexpr std::size_t most = 1000;
-    std::size_t end = std::min(error.size(), most);
-    while (end < error.size() && (static_cast<unsigned char>(error[end]) & 0xC0U) == 0x80U) {
-        --end; // not within a character
-    }
-    return error.substr(0, end);
-}
-
 /// A line to import, and what it is: a job of a queue, an event of a topic, a message of a group,
-/// or a schedule.
+/// a schedule, the offset of a consumer, or the pause of a queue.
 class record {
 public:
     explicit record(const std::string& line) : members_(nlohmann::json::parse(line, nullptr, false))
@@ -40,20 +29,22 @@ public:
             throw failure(exit_code::misuse, "the next line is no JSON object");
         }
         const std::optional<std::string_view> payload = json_member(line, "payload");
-        if (!payload) {
+        if (!payload && !members_.contains("consumer") && !members_.contains("is_paused")) {
             throw failure(exit_code::misuse, "the next line has no \"payload\"");
         }
-        payload_ = *payload;
+        has_payload_ = payload.has_value();
+        payload_ = member<std::string>("payload_text").value_or(std::string(payload.value_or("")));
         headers_ = member<skein::headers>("headers").value_or(skein::headers());
-        if (is_dead() && members_.contains("last_error")) {
-            headers_.try_emplace("skein-error",
-                                 beginning_of(member<std::string>("last_error").value_or("")));
-        }
     }
 
     /// Returns the member that says what it is, and its value; for a message, its transport.
     [[nodiscard]] std::pair<std::string, std::string> target() const
     {
+        if (!has_payload_) {
+            return members_.contains("consumer")
+                       ? std::pair("consumer", member<std::string>("topic").value_or(""))
+                       : std::pair("is_paused", member<std::string>("queue").value_or(""));
+        }
         for (const char* const kind : {"expression", "queue", "topic"}) {
             if (members_.contains(kind)) {
                 return {kind, member<std::string>(kind).value_or("")};
@@ -101,11 +92,13 @@ public:
 
 private:
     nlohmann::json members_;
+    bool has_payload_ = false;
     std::string payload_;
     skein::headers headers_;
 };
 
-asio::awaitable<void> import_jobs(skein::queue queue, std::span<const record> records)
+asio::awaitable<void> import_jobs(any_database db, skein::queue queue,
+                                  std::span<const record> records)
 {
     std::vector<new_job> jobs;
     for (const record& each : records) {
@@ -122,9 +115,30 @@ asio::awaitable<void> import_jobs(skein::queue queue, std::span<const record> re
         }
         jobs.push_back({each.payload(), options});
     }
-    co_await queue.enqueue_many(jobs);
-    if (std::ranges::any_of(records, &record::is_dead)) {
+    const std::vector<enqueued_job> added = co_await queue.enqueue_many(jobs);
+    std::vector<job_info> letters;
+    for (std::size_t i = 0; i < records.size(); ++i) {
+        if (records[i].is_dead()) {
+            job_info& letter = letters.emplace_back();
+            letter.id = added[i].id;
+            letter.attempts = records[i].member<std::int64_t>("attempts").value_or(0);
+            letter.last_error = records[i].member<std::string>("last_error").value_or("");
+            letter.died_at =
+                records[i].moment("died_at").value_or(std::chrono::system_clock::now());
+        }
+    }
+    if (!letters.empty()) {
         co_await queue.sweep_expired(); // otherwise the next claim would write the letters
+        co_await db.restore_deaths(std::move(letters));
+    }
+}
+
+/// A new consumer goes on after the events that are there now; one that exists stays where it is.
+asio::awaitable<void> import_consumers(skein::stream stream, std::span<const record> records)
+{
+    for (const record& each : records) {
+        const std::string name = each.member<std::string>("consumer").value_or("");
+        co_await stream.consumer(name, {.starts_at_end = true});
     }
 }
 
@@ -212,7 +226,13 @@ asio::awaitable<void> import_set(any_database db, std::span<const record> record
 {
     const auto [kind, name] = records.front().target();
     if (kind == "queue") {
-        co_await import_jobs(db.queue(name), records);
+        co_await import_jobs(db, db.queue(name), records);
+    } else if (kind == "consumer") {
+        co_await import_consumers(db.stream(name), records);
+    } else if (kind == "is_paused") {
+        if (records.back().member<bool>("is_paused").value_or(false)) {
+            co_await db.queue(name).pause();
+        }
     } else if (kind == "topic") {
         co_await import_events(db.stream(name), records);
     } else if (kind == "group") {
@@ -256,7 +276,7 @@ asio::awaitable<void> import_lines(any_database db, std::vector<std::string> lin
 
 asio::awaitable<exit_code> import(session here)
 {
-    const any_database db = here.open(missing_file::create);
+    const any_database db = here.open(intent::add);
     const auto done = std::make_shared<progress>("lines");
     input source;
     while (true) {
@@ -280,6 +300,8 @@ void add_import(const command_group& program)
         R"text(Each line of the input is a JSON object with a "payload". It becomes a job if it has a
 "queue", or a dead letter if its "state" is "dead"; an event if it has a "topic"; a message
 if it has a "group"; and a schedule if it has a "name", a "queue" and an "expression".
+A line with a "topic" and a "consumer" starts that consumer after the events before it.
+One with a "queue" and "is_paused" pauses it.
 `skein export --help` says what is not as it was.)text");
 }
 

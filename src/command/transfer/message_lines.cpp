@@ -1,5 +1,7 @@
 #include "command/transfer/message_lines.hpp"
 
+#include "command/failure.hpp"
+
 #include <map>
 #include <optional>
 #include <vector>
@@ -55,9 +57,15 @@ asio::awaitable<void> print_messages(output out, std::shared_ptr<const skein::da
         }
         std::string lines;
         for (const message& each : claimed) {
+            const nlohmann::json text = std::string(each.payload());
+            if (text.dump(-1, ' ', false, nlohmann::json::error_handler_t::ignore) !=
+                text.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)) {
+                print_error("warning: message " + std::to_string(each.seq()) +
+                            " has bytes that are no UTF-8, which are replaced");
+            }
             lines += message_object(each, groups.find(each.group())->second, prefix).text() + '\n';
         }
-        out.write(lines);
+        out.write_stored(lines);
         co_await transport.ack_many(claimed);
     }
 }

@@ -2,6 +2,7 @@
 #include "command/failure.hpp"
 #include "command/progress.hpp"
 #include "command/values.hpp"
+#include "text/database_names.hpp"
 
 #include <skein/error.hpp>
 #include <skein/postgres/transfer.hpp>
@@ -79,6 +80,12 @@ asio::awaitable<exit_code> move(session here, move_arguments given)
     if (given.is_undone) {
         const exit_code code = co_await reopen(from);
         co_return code;
+    }
+    for (const std::string& place : {from, given.to}) {
+        if (const std::string reason = text::why_no_path(place);
+            !is_server(place) && !reason.empty()) {
+            throw failure(exit_code::misuse, reason);
+        }
     }
     if (given.to.empty() || is_server(from) == is_server(given.to)) {
         throw failure(exit_code::misuse,

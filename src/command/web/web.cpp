@@ -5,6 +5,8 @@
 
 #include <skein/web/server.hpp>
 
+#include <asio/io_context.hpp>
+#include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
 #include <asio/this_coro.hpp>
 #include <asio/use_awaitable.hpp>
@@ -24,7 +26,26 @@ struct web_arguments {
     web::dashboard_options options;
 };
 
-/// Reads "127.0.0.1:8080", "[::1]:8080" or "8080".
+/// Returns the address of a host, preferably of IPv4.
+std::string resolved(const std::string& host)
+{
+    asio::io_context context;
+    asio::error_code unknown;
+    std::string address;
+    for (const auto& entry : asio::ip::tcp::resolver(context).resolve(
+             host, "0", asio::ip::resolver_base::flags(), unknown)) {
+        if (address.empty() || entry.endpoint().address().is_v4()) {
+            address = entry.endpoint().address().to_string();
+        }
+    }
+    if (address.empty()) {
+        throw failure(exit_code::misuse,
+                      "--listen: '" + host + "' is no address, and no name of one");
+    }
+    return address;
+}
+
+/// Reads "localhost:8080", "127.0.0.1:8080", "[::1]:8080" or "8080".
 web::server_options address_of(const std::string& given)
 {
     web::server_options options;
@@ -40,6 +61,7 @@ web::server_options address_of(const std::string& given)
     if (!port) {
         throw failure(exit_code::misuse, "--listen wants an address and a port: 127.0.0.1:8080");
     }
+    options.address = resolved(options.address);
     options.port = *port;
     return options;
 }
@@ -78,7 +100,7 @@ asio::awaitable<exit_code> serve_pages(session here, web_arguments given)
         std::cerr << "skein: warning: others on the network can read what your browser sends, the "
                      "secret in the link included. Put a proxy with TLS in front\n";
     }
-    const any_database db = here.open();
+    const any_database db = here.open(given.options.is_read_only ? intent::look : intent::change);
     const auto server = db.visit([&](const auto& each) {
         return std::make_shared<web::server>(each, where, given.options);
     });

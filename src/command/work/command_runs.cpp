@@ -1,12 +1,9 @@
 #include "command/work/command_runs.hpp"
 
+#include "command/stop_signals.hpp"
 #include "command/values.hpp"
 
-#include <asio/bind_cancellation_slot.hpp>
-#include <asio/cancellation_signal.hpp>
-#include <asio/co_spawn.hpp>
 #include <asio/this_coro.hpp>
-#include <asio/use_awaitable.hpp>
 
 #include <poll.h>
 #include <unistd.h>
@@ -14,7 +11,6 @@
 #include <algorithm>
 #include <cctype>
 #include <csignal>
-#include <iostream>
 #include <stdexcept>
 
 namespace skein::command {
@@ -84,11 +80,19 @@ std::vector<std::string> variables_of(const skein::headers& headers)
     return variables;
 }
 
-asio::awaitable<std::string> run_command(std::string what, duration later, child_options options)
+asio::awaitable<std::string> run_command(duration later, child_options options)
 {
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
     child_process child(executor, options);
-    const int code = co_await child.run();
+    const child_end end = co_await child.run();
+    const int code = end.code;
+    if (end.saw_sigterm || code == 128 + SIGTERM || code == 128 + SIGINT || code == 128 + SIGHUP) {
+        const bool is_stop = co_await is_being_stopped();
+        if (is_stop) {
+            // The signal was for the worker, and no fault of the job.
+            throw snooze(duration::zero());
+        }
+    }
     if (code == retry_later) {
         throw snooze(later);
     }
@@ -98,29 +102,16 @@ asio::awaitable<std::string> run_command(std::string what, duration later, child
         throw snooze(duration::zero());
     }
     if (code != 0) {
-        const std::string reason = child.last_error();
-        const std::string text =
-            "exit code " + std::to_string(code) + (reason.empty() ? "" : ": " + reason);
-        std::cerr << "skein: " + what + ": " + text + '\n';
-        throw std::runtime_error(text);
+        const std::string errors = child.last_errors();
+        throw std::runtime_error(end.text + (errors.empty() ? "" : ": " + errors));
     }
     co_return options.keeps_output ? child.output() : "";
 }
 
-asio::awaitable<void> run_silently(std::string what, duration later, child_options options)
+asio::awaitable<void> run_silently(duration later, child_options options)
 {
-    asio::awaitable<std::string> run = run_command(std::move(what), later, std::move(options));
+    asio::awaitable<std::string> run = run_command(later, std::move(options));
     co_await std::move(run);
-}
-
-asio::awaitable<void> drain(asio::awaitable<testing::drain_counts> work, std::stop_token stop)
-{
-    asio::cancellation_signal cancel;
-    const std::stop_callback on_stop(std::move(stop),
-                                     [&cancel] { cancel.emit(asio::cancellation_type::terminal); });
-    const asio::any_io_executor executor = co_await asio::this_coro::executor;
-    co_await asio::co_spawn(executor, std::move(work),
-                            asio::bind_cancellation_slot(cancel.slot(), asio::use_awaitable));
 }
 
 } // namespace skein::command

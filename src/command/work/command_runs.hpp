@@ -3,7 +3,6 @@
 #include "command/process/child_process.hpp"
 
 #include <skein/headers.hpp>
-#include <skein/task_group.hpp>
 #include <skein/testing/drain.hpp>
 #include <skein/worker.hpp>
 
@@ -14,8 +13,8 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
-#include <stop_token>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -45,19 +44,12 @@ void add_run_options(CLI::App& command, run_arguments& given);
 
 /// Runs the command once. Any end but success is an exception, as `skein::run` expects.
 ///
-/// `what`: for errors: "job 3".
 /// `later`: the pause after exit code 75.
 /// Returns: what it has printed, if that is kept.
-[[nodiscard]] asio::awaitable<std::string> run_command(std::string what, duration later,
-                                                       child_options options);
+[[nodiscard]] asio::awaitable<std::string> run_command(duration later, child_options options);
 
 /// Does the same without a result.
-[[nodiscard]] asio::awaitable<void> run_silently(std::string what, duration later,
-                                                 child_options options);
-
-/// One of several workers that end when nothing is due.
-[[nodiscard]] asio::awaitable<void> drain(asio::awaitable<testing::drain_counts> work,
-                                          std::stop_token stop);
+[[nodiscard]] asio::awaitable<void> run_silently(duration later, child_options options);
 
 /// Works until it is stopped or, if that is wanted, until nothing is due.
 ///
@@ -72,13 +64,16 @@ asio::awaitable<void> work_with(Source from, const Handler& handler, worker_opti
         co_await skein::run(from, handler, options);
         co_return;
     }
-    task_group workers;
-    for (std::size_t i = 0; i < options.concurrency; ++i) {
-        workers.start([&](std::stop_token stop) {
-            return drain(testing::drain(from, handler, options), std::move(stop));
-        });
+    // `testing::drain`, but with all places.
+    if constexpr (std::is_same_v<Source, transport>) {
+        auto work = worker::drain_messages(from, worker::make_handler<message>(handler), options,
+                                           options.concurrency);
+        co_await std::move(work);
+    } else {
+        auto work = worker::drain_jobs(from, worker::make_handler<job>(handler), options,
+                                       options.concurrency);
+        co_await std::move(work);
     }
-    co_await workers.join();
 }
 
 } // namespace skein::command

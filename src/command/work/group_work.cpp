@@ -30,7 +30,7 @@ child_options child_for(const run_arguments& given, const message& each)
 asio::awaitable<exit_code> work_on_groups(session here, group_work_arguments given)
 {
     require_program(given.runs.command.front());
-    const any_database db = here.open(missing_file::create);
+    const any_database db = here.open(intent::change);
     const std::vector<std::string_view> keys(given.routing_keys.begin(), given.routing_keys.end());
     worker_options options = options_of(given.runs);
     options.min_priority = given.min_priority;
@@ -43,8 +43,7 @@ asio::awaitable<exit_code> work_on_groups(session here, group_work_arguments giv
     }
     const auto kept = std::make_shared<const run_arguments>(given.runs);
     const auto handler = [kept](message& each) {
-        return run_silently("message " + std::to_string(each.seq()), kept->later,
-                            child_for(*kept, each));
+        return run_silently(kept->later, child_for(*kept, each));
     };
     const skein::transport transport = db.transport({.prefix = given.transport});
     co_await work_with(transport, handler, options, given.runs.until_empty);

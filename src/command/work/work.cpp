@@ -63,11 +63,6 @@ child_options child_for(const work_arguments& given, const skein::job& job)
     return child;
 }
 
-std::string name_of(const skein::job& job)
-{
-    return "job " + std::to_string(job.id());
-}
-
 asio::awaitable<printed_result> with_result(asio::awaitable<std::string> work)
 {
     std::string printed = co_await std::move(work);
@@ -77,19 +72,19 @@ asio::awaitable<printed_result> with_result(asio::awaitable<std::string> work)
 asio::awaitable<exit_code> work(session here, work_arguments given)
 {
     require_program(given.runs.command.front());
-    const any_database db = here.open(missing_file::create);
+    const any_database db = here.open(intent::change);
     const skein::queue queue = db.queue(given.queue);
     const worker_options options = options_of(given.runs);
     // A worker that is stopped may leave a handler behind, which then needs what it works with.
     const auto kept = std::make_shared<const work_arguments>(given);
     if (given.keeps_result) {
         const auto handler = [kept](skein::job& job) {
-            return with_result(run_command(name_of(job), kept->runs.later, child_for(*kept, job)));
+            return with_result(run_command(kept->runs.later, child_for(*kept, job)));
         };
         co_await work_with(queue, handler, options, given.runs.until_empty);
     } else {
         const auto handler = [kept](skein::job& job) {
-            return run_silently(name_of(job), kept->runs.later, child_for(*kept, job));
+            return run_silently(kept->runs.later, child_for(*kept, job));
         };
         co_await work_with(queue, handler, options, given.runs.until_empty);
     }
@@ -112,7 +107,10 @@ void add_work(const command_group& program)
     command.footer(
         R"(The exit code of the command decides: 0 means done; 75 means try again later, without
 counting the attempt; any other is a failure. The job is then tried again until its
-attempts are used up, and becomes a dead letter with the last line of its errors.
+attempts are used up, and becomes a dead letter with the end of its errors.
+
+A command that skein interrupts is not done, whatever its exit code. Processes that a
+command leaves behind get SIGTERM, and SIGKILL 3 s later, before its job ends.
 
 The command finds in its environment: SKEIN_JOB_ID, SKEIN_ATTEMPT, SKEIN_MAX_ATTEMPTS,
 SKEIN_QUEUE, SKEIN_DB, and SKEIN_HEADER_name for each header.)");

@@ -35,21 +35,22 @@ template <class Store>
 removed_count remove_where_there(const state_handle& state, const std::shared_ptr<Store>& store,
                                  std::vector<operations::removal> removals)
 {
-    for (operations::removal& each : removals) {
-        each = [store, wanted = std::move(each)](engine::batch& batch) {
-            return store->is_there(batch.connection()) ? wanted(batch) : std::int64_t{0};
+    for (operations::removal& removal : removals) {
+        removal = [store, remove = std::move(removal)](engine::batch& batch, std::int64_t most) {
+            return store->is_there(batch.connection()) ? remove(batch, most) : std::int64_t{0};
         };
     }
     return operations::remove_in_slices(state->engine, std::move(removals));
 }
 
-/// The same for a table that only some queues use: `sweep(jobs, now)` removes one slice.
+/// The same for a table that only some queues use: `sweep(jobs, most, now)` removes some rows.
 template <class Store, class Sweep>
 removed_count sweep_feature(const state_handle& state, const std::shared_ptr<Store>& store,
                             Sweep sweep)
 {
-    const operations::removal sweep_slice = [store, sweep](engine::batch& batch) {
-        return sweep(store->ready(batch).jobs, runtime::to_seconds(batch.now()));
+    const operations::removal sweep_slice = [store, sweep](engine::batch& batch,
+                                                           std::int64_t most) {
+        return sweep(store->ready(batch).jobs, most, runtime::to_seconds(batch.now()));
     };
     return remove_where_there(state, store, {sweep_slice});
 }
@@ -79,18 +80,20 @@ removed_count remove_finished_jobs(const state_handle& state)
 {
     const auto features = operations::queue_features_of(*state->engine);
     const std::shared_ptr<operations::finished_job_store> store(features, &features->finished);
-    return sweep_feature(state, store, [](store::finished_jobs& jobs, std::int64_t now) {
-        return jobs.sweep(operations::most_in_slice, now);
-    });
+    return sweep_feature(state, store,
+                         [](store::finished_jobs& jobs, std::int64_t most, std::int64_t now) {
+                             return jobs.sweep(most, now);
+                         });
 }
 
 removed_count remove_unique_keys(const state_handle& state)
 {
     const auto features = operations::queue_features_of(*state->engine);
     const std::shared_ptr<operations::unique_job_store> store(features, &features->unique);
-    return sweep_feature(state, store, [](store::unique_jobs& jobs, std::int64_t now) {
-        return jobs.sweep(operations::most_in_slice, now);
-    });
+    return sweep_feature(state, store,
+                         [](store::unique_jobs& jobs, std::int64_t most, std::int64_t now) {
+                             return jobs.sweep(most, now);
+                         });
 }
 
 removed_count remove_notifications(const state_handle& state)

@@ -36,6 +36,7 @@ public:
     [[nodiscard]] sqlite::connection connection() const noexcept { return connection_; }
     [[nodiscard]] std::size_t length_limit() const noexcept { return connection_.length_limit(); }
     [[nodiscard]] bool creates_schema() const noexcept { return create_schema_; }
+    [[nodiscard]] clock::wall_time wall_now() const noexcept { return clock_->wall_now(); }
     [[nodiscard]] bool fair_turns() const noexcept { return fair_turns_; }
 
     /// Runs `work(statements, now)` atomically, with `now` in epoch seconds, and returns its

@@ -39,7 +39,9 @@ runtime::request<list_page<stream_event, std::int64_t>>
 file_topic::read_since(std::int64_t offset, std::int64_t limit) const
 {
     const auto read = [topic = name(), offset, limit](store::streams& there, std::int64_t /*now*/) {
-        return port::page_of(shown_entries(there.read_since(topic, offset, limit)), limit);
+        std::vector<store::stream_event> events =
+            there.select_since(topic, offset, {}, limit).events;
+        return port::page_of(shown_entries(std::move(events)), limit);
     };
     return make_scan(engine(), store, read);
 }

@@ -9,9 +9,9 @@ namespace {
 
 removal removal_by_age(const std::shared_ptr<notification_store>& there, std::int64_t age)
 {
-    return [there, age](engine::batch& batch) {
+    return [there, age](engine::batch& batch, std::int64_t most) {
         const std::int64_t now = runtime::to_seconds(batch.now());
-        return there->ready(batch).purge(rules::saturating_subtract(now, age), most_in_slice);
+        return there->ready(batch).purge(rules::saturating_subtract(now, age), most);
     };
 }
 
@@ -19,8 +19,8 @@ removal removal_by_number(const std::shared_ptr<notification_store>& there, std:
 {
     return removal_up_to(
         [there, kept](engine::batch& batch) { return there->ready(batch).newest_but(kept); },
-        [there](engine::batch& batch, std::int64_t last) {
-            return there->ready(batch).remove_through(last, most_in_slice);
+        [there](engine::batch& batch, std::int64_t last, std::int64_t most) {
+            return there->ready(batch).remove_through(last, most);
         });
 }
 

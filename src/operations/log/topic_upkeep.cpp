@@ -13,10 +13,10 @@ using topic_handle = std::shared_ptr<const file_topic>;
 
 removal removal_by_age(topic_handle topic, std::int64_t age)
 {
-    return [topic = std::move(topic), age](engine::batch& batch) {
+    return [topic = std::move(topic), age](engine::batch& batch, std::int64_t most) {
         const std::int64_t before =
             rules::saturating_subtract(runtime::to_seconds(batch.now()), age);
-        return topic->ready(batch).trim_older(topic->name(), before, most_in_slice);
+        return topic->ready(batch).trim_older(topic->name(), before, most);
     };
 }
 
@@ -26,18 +26,18 @@ removal removal_by_number(const topic_handle& topic, std::int64_t kept)
         [topic, kept](engine::batch& batch) {
             return topic->ready(batch).last_but(topic->name(), kept);
         },
-        [topic](engine::batch& batch, std::int64_t last) {
-            return topic->ready(batch).trim_through(topic->name(), last, most_in_slice);
+        [topic](engine::batch& batch, std::int64_t last, std::int64_t most) {
+            return topic->ready(batch).trim_through(topic->name(), last, most);
         });
 }
 
 /// Determined anew for each slice: a new consumer may still need the rest.
 removal removal_of_what_is_passed(topic_handle topic)
 {
-    return [topic = std::move(topic)](engine::batch& batch) {
+    return [topic = std::move(topic)](engine::batch& batch, std::int64_t most) {
         store::streams& there = topic->ready(batch);
         const std::optional<std::int64_t> last = there.passed_by_all(topic->name());
-        return last ? there.trim_through(topic->name(), *last, most_in_slice) : 0;
+        return last ? there.trim_through(topic->name(), *last, most) : 0;
     };
 }
 

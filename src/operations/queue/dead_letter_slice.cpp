@@ -3,6 +3,7 @@
 #include "operations/queue/job_events.hpp"
 #include "operations/slices.hpp"
 #include "runtime/seconds.hpp"
+#include "store/slice.hpp"
 
 namespace skein::operations {
 
@@ -14,16 +15,19 @@ void dead_letter_slice::run(engine::batch& batch)
         end_.last =
             letters.last_within(where_->name(), task_->limits, runtime::to_seconds(batch.now()));
     }
-    const store::dead_letter_slice chosen = letters.next_slice(
-        {task_->filter.view(where_->name()), begin_.after, *end_.last}, most_in_slice);
     result.clear();
-    if (task_->what == dead_letter_task::action::redrive) {
-        redrive(batch, chosen.ids);
-    } else {
-        remove(batch, chosen.ids);
-    }
-    end_.after = chosen.end;
-    end_.is_done = chosen.is_last;
+    store::run_slice(batch.connection(), most_in_slice, [&](std::int64_t most) {
+        const store::dead_letter_slice chosen = where_->ready(batch).dead.next_slice(
+            {task_->filter.view(where_->name()), end_.after, *end_.last}, most);
+        if (task_->what == dead_letter_task::action::redrive) {
+            redrive(batch, chosen.ids);
+        } else {
+            remove(batch, chosen.ids);
+        }
+        end_.after = chosen.end;
+        end_.is_done = chosen.is_last;
+        return chosen.is_last ? 0 : most;
+    });
 }
 
 void dead_letter_slice::redrive(engine::batch& batch, const std::vector<std::int64_t>& ids)

@@ -67,7 +67,8 @@ void enqueue_unit::run_together(std::span<engine::unit* const> alike, engine::ba
         auto& one = static_cast<enqueue_unit&>(*each);
         one.result.assign(one.wanted_.jobs.size(), {});
         for (std::size_t job = 0; job != one.result.size(); ++job) {
-            const port::job_request& wanted = one.wanted_.jobs[job];
+            port::job_request& wanted = one.wanted_.jobs[job];
+            wanted.count_from(batch.now());
             if (wanted.has_keys()) {
                 plain.enqueue(enqueuer, now); // first, since they came first
                 one.result[job] = one.enqueue_keyed(batch, wanted);

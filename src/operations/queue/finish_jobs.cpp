@@ -56,35 +56,38 @@ bool keep_finished(engine::batch& batch, const held_job& claim)
 }
 
 retry_outcome run(store::job_finisher& finisher, const rules::job_fence& fence,
-                  const job_ending& how, std::int64_t now)
+                  const job_ending& how, clock::wall_time time)
 {
+    const std::int64_t now = runtime::to_seconds(time);
     switch (how.what) {
     case verb::ack:
         return acted(finisher.ack(fence, now));
     case verb::retry:
-        return public_outcome(
-            finisher.retry(fence, how.seconds, port::error_of_last_attempt(how), now));
+        return public_outcome(finisher.retry(fence, runtime::seconds_until(time, how.delay),
+                                             port::error_of_last_attempt(how), now));
     case verb::fail:
         return acted(finisher.fail(fence, how.error, now));
     case verb::extend:
         return acted(finisher.extend(fence, how.seconds, now));
     case verb::release:
-        return acted(finisher.release(fence, now));
+        return acted(how.stays_lapsed ? finisher.release_as_lapsed(fence, now)
+                                      : finisher.release(fence, now));
     case verb::snooze:
-        return acted(finisher.snooze(fence, how.seconds, now));
+        return acted(finisher.snooze(fence, runtime::seconds_until(time, how.delay), now));
     }
     return retry_outcome::stale;
 }
 
 /// Returns false if they must be finished one by one.
 bool run_as_set(store::job_sets& sets, store::job_sets::fences alike, const job_ending& how,
-                std::int64_t now)
+                clock::wall_time time)
 {
+    const std::int64_t now = runtime::to_seconds(time);
     switch (how.what) {
     case verb::ack:
         return sets.ack(alike);
     case verb::retry:
-        return sets.give_back(alike, how.seconds, now);
+        return sets.give_back(alike, runtime::seconds_until(time, how.delay), now);
     case verb::fail:
         return sets.fail(alike, how.error, now);
     case verb::extend:
@@ -131,7 +134,7 @@ job_ending with_delay(engine::batch& batch, const held_job& claim, const job_end
 {
     const std::int64_t uncounted = claim.queue.ready(batch).uncounted.of(claim.fence.id);
     job_ending timed = how;
-    timed.seconds = how.pause->after(*claim.fence.attempts - uncounted);
+    timed.delay = how.pause->after(*claim.fence.attempts - uncounted);
     timed.pause.reset();
     return timed;
 }
@@ -153,7 +156,7 @@ void conclude(engine::batch& batch, const held_job& claim, const job_ending& how
 retry_outcome finish(engine::batch& batch, const held_job& claim, const job_ending& how)
 {
     const retry_outcome outcome =
-        run(claim.queue.ready(batch).finisher, claim.fence, how, runtime::to_seconds(batch.now()));
+        run(claim.queue.ready(batch).finisher, claim.fence, how, batch.now());
     conclude(batch, claim, how, outcome);
     return outcome;
 }
@@ -181,8 +184,9 @@ done_jobs first_alike(done_jobs all)
     const port::ended_job& first = *all.front().job;
     const auto other = std::ranges::find_if_not(all, [&](const done_job& each) {
         const auto& [lease, how] = *each.job;
-        return how.what == first.how.what && how.seconds == first.how.seconds && !how.pause &&
-               how.error == first.how.error && !is_kept_when_done(*each.job) &&
+        return how.what == first.how.what && how.seconds == first.how.seconds &&
+               how.delay == first.how.delay && !how.pause && how.error == first.how.error &&
+               !is_kept_when_done(*each.job) &&
                lease->fence.attempts == first.lease->fence.attempts &&
                lease->fence.worker_id == first.lease->fence.worker_id;
     });
@@ -193,7 +197,7 @@ done_jobs first_alike(done_jobs all)
 void run_alike(engine::batch& batch, done_jobs alike, const job_ending& how)
 {
     queue_statements& there = queue_of(*alike.front().job->lease).ready(batch);
-    const std::int64_t now = runtime::to_seconds(batch.now());
+    const clock::wall_time now = batch.now();
     std::vector<const rules::job_fence*> fences;
     fences.reserve(alike.size());
     for (const done_job& each : alike) {
@@ -201,8 +205,8 @@ void run_alike(engine::batch& batch, done_jobs alike, const job_ending& how)
     }
     const bool are_done = alike.size() > 1 && run_as_set(there.sets, fences, how, now);
     for (const done_job& each : alike) {
-        *each.outcome =
-            are_done ? acted(true) : run(there.finisher, each.job->lease->fence, how, now);
+        *each.outcome = are_done ? acted(true)
+                                 : run(there.finisher, each.job->lease->fence, each.job->how, now);
     }
 }
 

@@ -1,6 +1,7 @@
 #include "operations/queue/job_events.hpp"
 
 #include "port/events.hpp"
+#include "rules/error_text.hpp"
 #include "store/queue/job_burial.hpp"
 
 #include <algorithm>
@@ -86,6 +87,13 @@ void note_lapsed(engine::batch& batch, const queue_source& queue,
 void note_buried(engine::batch& batch, const queue_source& queue,
                  const std::vector<store::buried_job>& buried)
 {
+    for (const store::buried_job& job : buried) {
+        if (job.error == rules::lapsed_error) {
+            batch.after_commit([&database = batch.owner(), name = queue.name, id = job.id] {
+                port::log_lapsed_letter(database, name, id);
+            });
+        }
+    }
     if (buried.empty() || !batch.is_observed()) {
         return;
     }

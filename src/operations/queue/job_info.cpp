@@ -126,6 +126,9 @@ job_info make_info(store::live_job job, store::job_notes& notes, std::int64_t no
                          .id = job.id,
                          .state = info.state}
             .text();
+    if (info.state == job_state::scheduled && job.run_at <= now) {
+        info.state = job_state::pending; // no claim has come since it fell due
+    }
     add_notes(info, notes);
     return info;
 }

@@ -2,6 +2,8 @@
 
 #include "operations/slices.hpp"
 #include "operations/small_unit.hpp"
+#include "runtime/seconds.hpp"
+#include "store/slice.hpp"
 
 #include <limits>
 #include <optional>
@@ -31,13 +33,17 @@ job_progress do_slice(const job_task& task, engine::batch& batch, job_progress p
     if (!progress.last) {
         progress.last = selection.last_id();
     }
-    const store::job_slice slice = selection.next_slice(
-        queue.name(), task.filter.view(), progress.after, *progress.last, most_in_slice);
-    for (const std::int64_t id : slice.ids) {
-        progress.count += task.action(queue, batch, id) ? 1U : 0U;
-    }
-    progress.after = slice.end;
-    progress.is_done = slice.is_last;
+    const std::int64_t now = runtime::to_seconds(batch.now());
+    store::run_slice(batch.connection(), most_in_slice, [&](std::int64_t most) {
+        const store::job_slice step = selection.next_slice(
+            queue.name(), task.filter.view(), progress.after, *progress.last, most, now);
+        for (const std::int64_t id : step.ids) {
+            progress.count += task.action(queue, batch, id) ? 1U : 0U;
+        }
+        progress.after = step.end;
+        progress.is_done = step.is_last;
+        return step.is_last ? 0 : most;
+    });
     return progress;
 }
 

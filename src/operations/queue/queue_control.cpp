@@ -15,8 +15,8 @@ using queue_handle = std::shared_ptr<const file_queue>;
 bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
                const port::job_change& wanted)
 {
-    const bool has_changed = queue.ready(batch).changer.change(queue.name(), id, wanted.view(),
-                                                               runtime::to_seconds(batch.now()));
+    const bool has_changed = queue.ready(batch).changer.change(
+        queue.name(), id, wanted.view(batch.now()), runtime::to_seconds(batch.now()));
     if (has_changed) {
         batch.touch(*queue.source);
     }
@@ -36,16 +36,17 @@ store::queue_pauses& pauses_of(const file_queue& queue, engine::batch& batch)
     return queue.features->held.ready(batch).pauses;
 }
 
-/// The first slice of a pause or its end: whether it changed anything, and how many jobs it moved.
+/// The first slice of a pause or its end: whether it changed anything, and whether jobs are left.
 struct first_slice {
     bool has_changed = false;
-    std::int64_t moved = 0;
+    bool has_more = false;
 };
 
-std::int64_t move_slice(const file_queue& queue, engine::batch& batch)
+/// Returns whether more jobs may be left.
+bool move_slice(const file_queue& queue, engine::batch& batch)
 {
     batch.touch(*queue.source);
-    return pauses_of(queue, batch).move_slice(queue.name(), most_in_slice);
+    return pauses_of(queue, batch).move_slice(queue.name(), most_in_slice).may_have_more;
 }
 
 /// `toggle` runs in the same commit as the first slice.
@@ -58,9 +59,9 @@ asio::awaitable<bool> move_jobs(queue_handle queue,
     };
     auto go_on = [queue](engine::batch& batch) { return move_slice(*queue, batch); };
     const first_slice first = co_await write(queue->engine(), begin);
-    std::int64_t moved = first.moved;
-    while (moved == most_in_slice) {
-        moved = co_await write(queue->engine(), go_on);
+    bool has_more = first.has_more;
+    while (has_more) {
+        has_more = co_await write(queue->engine(), go_on);
     }
     co_return first.has_changed;
 }

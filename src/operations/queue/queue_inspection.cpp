@@ -3,6 +3,7 @@
 #include "operations/queue/file_queue.hpp"
 #include "operations/queue/job_info.hpp"
 #include "operations/table_reading.hpp"
+#include "rules/page_size.hpp"
 
 #include <map>
 #include <string>
@@ -31,11 +32,14 @@ rules::job_state stored_state(job_state state) noexcept
     return rules::job_state::pending;
 }
 
-/// In a list of one state, that state counts, whatever the cursor says.
+/// In a list of one state, that state counts, whatever the cursor says. A list of pending jobs
+/// begins with those that are due but still stored as scheduled.
 store::job_position position_of(const port::job_cursor& place,
                                 const std::optional<rules::job_state>& listed)
 {
-    return {.state = listed.value_or(stored_state(place.state)),
+    const bool is_among_due =
+        listed == rules::job_state::pending && place.state == job_state::scheduled;
+    return {.state = listed && !is_among_due ? *listed : stored_state(place.state),
             .priority = place.priority,
             .at = {place.time, place.fraction, place.id}};
 }
@@ -66,8 +70,14 @@ list_page<job_info> read_page(queue_statements& there, const store::job_position
                               std::int64_t now)
 {
     list_page<job_info> page;
+    std::size_t bytes = 0;
     for (const store::job_position& each : listed.jobs) {
+        if (bytes >= rules::longest_page) {
+            page.next = page.back().cursor;
+            return page;
+        }
         if (std::optional<store::live_job> found = there.inspection.find_live(each.at.id)) {
+            bytes += found->payload.size();
             page.push_back(make_info(*std::move(found), there.notes, now, place_of(each)));
         }
     }
@@ -126,7 +136,8 @@ runtime::request<list_page<job_info>> file_queue::list(port::job_filter filter,
     const auto place = after ? position_of(*after, filter.numbers.state) : store::job_position();
     const auto look = [queue = self(), limit, place,
                        wanted = std::move(filter)](queue_statements& there, std::int64_t now) {
-        return read_page(there, there.lists.page(queue->name(), wanted.view(), place, limit), now);
+        return read_page(there, there.lists.page(queue->name(), wanted.view(), place, limit, now),
+                         now);
     };
     return make_scan(engine(), store, look);
 }
@@ -144,7 +155,7 @@ file_queue::list_finished(const std::optional<port::job_cursor>& after, std::int
         for (store::finished_job& each : there.finished.list(queue->name(), place, limit)) {
             page.push_back(make_info(std::move(each)));
         }
-        if (std::cmp_equal(page.size(), limit)) {
+        if (std::cmp_equal(page.size(), limit) || rules::fills_a_page(page)) {
             page.next = page.back().cursor;
         }
         return page;

@@ -8,11 +8,12 @@ queue_statements::queue_statements(sqlite::connection connection, store::family_
 }
 
 queue_statements::queue_statements(sqlite::connection connection, const store::live_rows& rows)
-    : enqueuer(connection), keyed(connection), claimer(connection), forecast(connection),
-      housekeeping(connection), finisher(connection), sets(connection), canceller(connection),
-      changer(connection), held(connection), dead(connection), finished(connection),
-      inspection(connection, rows), lists(connection, rows), selection(connection, rows),
-      results(connection), ends(connection), uncounted(connection), notes(connection)
+    : enqueuer(connection), keyed(connection), claimer(connection, rules::lapsed_error),
+      forecast(connection), housekeeping(connection, rules::lapsed_error), finisher(connection),
+      sets(connection), canceller(connection), changer(connection), held(connection),
+      dead(connection), finished(connection), inspection(connection, rows), lists(connection, rows),
+      selection(connection, rows), results(connection), ends(connection), uncounted(connection),
+      notes(connection)
 {
 }
 

@@ -90,6 +90,13 @@ struct queue_tables {
     {
         return std::string(connection.has_table("_honker_live") ? store::queue_addition : "");
     }
+    [[nodiscard]] static std::string upgrade_warning(sqlite::connection connection)
+    {
+        return store::find_queue(connection).has_older_indexes
+                   ? "the queues were upgraded to the state 'scheduled': workers of a honker "
+                     "release without that state no longer claim delayed jobs, and must be upgraded"
+                   : "";
+    }
     [[nodiscard]] static std::unique_ptr<statements> find_older(sqlite::connection connection,
                                                                 std::int64_t now)
     {

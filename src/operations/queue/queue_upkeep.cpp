@@ -67,8 +67,8 @@ asio::awaitable<std::size_t> file_queue::cancel_many(port::job_filter filter) co
 
 asio::awaitable<std::size_t> file_queue::sweep() const
 {
-    return remove_in_slices(engine(), {[queue = self()](engine::batch& batch) {
-                                return sweep_in(*queue, batch, most_in_slice);
+    return remove_in_slices(engine(), {[queue = self()](engine::batch& batch, std::int64_t most) {
+                                return sweep_in(*queue, batch, most);
                             }});
 }
 

@@ -13,10 +13,10 @@ using store_handle = std::shared_ptr<rate_limit_store>;
 
 removal removal_of_windows(store_handle there, std::int64_t older_than)
 {
-    return [there = std::move(there), older_than](engine::batch& batch) {
+    return [there = std::move(there), older_than](engine::batch& batch, std::int64_t most) {
         store::rate_limits& windows = there->ready(batch).windows;
         const std::int64_t forgotten =
-            windows.sweep(older_than, most_in_slice, runtime::to_seconds(batch.now()));
+            windows.sweep(older_than, most, runtime::to_seconds(batch.now()));
         if (forgotten != 0) {
             // The current window may be among them.
             batch.touch(*there);
@@ -28,11 +28,10 @@ removal removal_of_windows(store_handle there, std::int64_t older_than)
 /// A limit with its full burst allows the same without its row, so no waiter is woken.
 removal removal_of_paced(store_handle there)
 {
-    return [there = std::move(there)](engine::batch& batch) {
+    return [there = std::move(there)](engine::batch& batch, std::int64_t most) {
         store::paced_limits& paced = there->ready(batch).paced;
-        return there->has_additions()
-                   ? paced.sweep(most_in_slice, runtime::to_microseconds(batch.now()))
-                   : std::int64_t{0};
+        return there->has_additions() ? paced.sweep(most, runtime::to_microseconds(batch.now()))
+                                      : std::int64_t{0};
     };
 }
 

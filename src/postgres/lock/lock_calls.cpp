@@ -88,7 +88,7 @@ std::shared_ptr<const schema_part> make_lock_schema()
 {
     const auto part = std::make_shared<schema_part>();
     part->name = "locks";
-    part->version = 2;
+    part->version = 3;
     part->statements.assign(time_statements.begin(), time_statements.end());
     part->statements.insert(part->statements.end(), number_statements.begin(),
                             number_statements.end());

@@ -76,7 +76,7 @@ runtime::request<std::optional<lock_guard>> server_lock::acquire(runtime::patien
 
 runtime::request<std::optional<lock_holder>> server_lock::holder() const
 {
-    return make_query(
+    return make_read(
         lock_calls::all().schema,
         {lock_calls::all().find, {value_of(std::string_view(name())), server().moment()}},
         [](rows found) {

@@ -17,7 +17,7 @@ SELECT 1::bigint AS number, r.last AS id, NULL AS key, NULL AS payload, NULL AS 
 FROM skein_removed_events r WHERE r.topic = $1
 UNION ALL
 SELECT 1, e.id, e.key, e.payload, e.headers, e.created_at
-FROM (SELECT f.*, sum(octet_length(f.payload) + coalesce(octet_length(f.headers), 0))
+FROM (SELECT f.*, sum(octet_length(f.payload))
         OVER (ORDER BY f.id ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS length_before
     FROM (SELECT * FROM skein_events WHERE topic = $1 AND id > $2 ORDER BY id LIMIT $3) AS f) AS e
 WHERE coalesce(e.length_before, 0) < $4::bigint

@@ -167,7 +167,7 @@ const std::shared_ptr<const schema_part>& log_schema()
     static const std::shared_ptr<const schema_part> part = [] {
         const auto made = std::make_shared<schema_part>();
         made->name = "logs";
-        made->version = 2;
+        made->version = 3;
         made->statements.assign(time_statements.begin(), time_statements.end());
         made->statements.insert(made->statements.end(), number_statements.begin(),
                                 number_statements.end());

@@ -5,6 +5,7 @@
 #include "postgres/log/log_schema.hpp"
 #include "postgres/log/read_page.hpp"
 #include "postgres/step.hpp"
+#include "rules/page_size.hpp"
 #include "runtime/memory.hpp"
 
 #include <cstddef>
@@ -42,7 +43,7 @@ public:
         }
         return {calls_.read,
                 {value_of(std::string_view(log_)), value_of(from_.read), value_of(most_),
-                 value_of(longest_page)}};
+                 value_of(std::int64_t{rules::longest_page})}};
     }
 
     bool take(rows found) override
@@ -60,9 +61,6 @@ public:
 
 private:
     using page = port::log_page<Entry>;
-
-    // In bytes; a page ends with the entry that makes its payloads and headers this long.
-    static constexpr std::int64_t longest_page = std::int64_t{1} << 20U;
 
     const log_calls& calls_;
     const std::string log_;

@@ -5,6 +5,7 @@
 #include "postgres/log/log_wait.hpp"
 #include "postgres/log/topic_calls.hpp"
 #include "postgres/query.hpp"
+#include "rules/page_size.hpp"
 #include "runtime/awaiting.hpp"
 
 #include <chrono>
@@ -59,6 +60,16 @@ auto ask_about(const std::string& topic, const std::shared_ptr<const statement>&
 {
     others.insert(others.begin(), value_of(std::string_view(topic)));
     return make_query(log_schema(), {what, std::move(others)}, read);
+}
+
+/// The same for a statement that only reads.
+template <class Read>
+auto read_about(const std::string& topic, const std::shared_ptr<const statement>& what,
+                std::vector<parameter> others, Read read)
+{
+    auto reading = ask_about(topic, what, std::move(others), read);
+    reading->is_read = true;
+    return reading;
 }
 
 std::int64_t number_in(rows found)
@@ -127,9 +138,9 @@ runtime::request<std::vector<std::int64_t>> server_topic::publish(port::new_even
 runtime::request<list_page<stream_event, std::int64_t>>
 server_topic::read_since(std::int64_t offset, std::int64_t limit) const
 {
-    constexpr std::int64_t any_length = std::numeric_limits<std::int64_t>::max();
-    return ask_about(
-        name(), log_calls::events().read, {value_of(offset), value_of(limit), value_of(any_length)},
+    return read_about(
+        name(), log_calls::events().read,
+        {value_of(offset), value_of(limit), value_of(std::int64_t{rules::longest_page})},
         [limit](rows found) {
             return port::page_of(read_page<stream_event>(std::move(found)).entries, limit);
         });
@@ -150,20 +161,21 @@ server_topic::read_since(std::int64_t offset, port::event_filter filter, std::in
         }
         return page;
     };
-    return ask_about(name(), topic_calls::all().select,
-                     {value_of(offset), value_of(optional_view(filter.key)),
-                      value_of(filter.created_since), value_of(limit)},
-                     read);
+    return read_about(name(), topic_calls::all().select,
+                      {value_of(offset), value_of(optional_view(filter.key)),
+                       value_of(filter.created_since), value_of(limit),
+                       value_of(std::int64_t{rules::longest_page})},
+                      read);
 }
 
 runtime::request<std::int64_t> server_topic::first_offset() const
 {
-    return ask_about(name(), topic_calls::all().first, {}, number_in);
+    return read_about(name(), topic_calls::all().first, {}, number_in);
 }
 
 runtime::request<std::int64_t> server_topic::last_offset() const
 {
-    return ask_about(name(), log_calls::events().last, {}, number_in);
+    return read_about(name(), log_calls::events().last, {}, number_in);
 }
 
 asio::awaitable<port::consumer_position> server_topic::enter(std::string consumer,
@@ -190,7 +202,7 @@ runtime::request<bool> server_topic::save_offset(std::string consumer,
 
 runtime::request<std::map<std::string, std::int64_t>> server_topic::consumers() const
 {
-    return ask_about(name(), topic_calls::all().consumers, {}, [](rows found) {
+    return read_about(name(), topic_calls::all().consumers, {}, [](rows found) {
         std::map<std::string, std::int64_t> all;
         while (found.next()) {
             all.emplace(found.text(0), found.integer(1));
@@ -207,12 +219,12 @@ runtime::request<bool> server_topic::forget_consumer(std::string consumer) const
 
 runtime::request<stream_backlog> server_topic::backlog(std::string consumer) const
 {
-    return ask_about(name(), topic_calls::all().backlog,
-                     {value_of(std::string_view(consumer)), here_->moment()}, [](rows found) {
-                         found.next();
-                         return stream_backlog{static_cast<std::size_t>(found.integer(0)),
-                                               std::chrono::seconds{found.integer(1)}};
-                     });
+    return read_about(name(), topic_calls::all().backlog,
+                      {value_of(std::string_view(consumer)), here_->moment()}, [](rows found) {
+                          found.next();
+                          return stream_backlog{static_cast<std::size_t>(found.integer(0)),
+                                                std::chrono::seconds{found.integer(1)}};
+                      });
 }
 
 asio::awaitable<std::size_t> server_topic::prune(port::event_limits limits) const

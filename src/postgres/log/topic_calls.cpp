@@ -8,14 +8,16 @@ namespace {
 // leaves out. Then its last row says so, whether it is selected or not.
 constexpr const char* select_events_sql = R"sql(
 SELECT 1::bigint, v.id, v.key, CASE WHEN v.fits THEN v.payload END, v.headers, v.created_at, v.fits,
-    v.fitting = $5 OR v.others = 1000
+    v.fitting = $5 OR v.others = 1000 OR v.length >= $6::bigint
 FROM (SELECT e.*, count(*) FILTER (WHERE e.fits) OVER (ORDER BY e.id) AS fitting,
-        count(*) FILTER (WHERE NOT e.fits) OVER (ORDER BY e.id) AS others
+        count(*) FILTER (WHERE NOT e.fits) OVER (ORDER BY e.id) AS others,
+        coalesce(sum(octet_length(e.payload)) FILTER (WHERE e.fits) OVER (ORDER BY e.id), 0) AS length
     FROM (SELECT *, ($3::text IS NULL OR key IS NOT DISTINCT FROM $3)
                 AND ($4::bigint IS NULL OR created_at >= $4) AS fits
         FROM skein_events WHERE topic = $1 AND id > $2
         ORDER BY id LIMIT $5::bigint + 1000) AS e) AS v
 WHERE v.fitting - v.fits::int < $5 AND v.others - (NOT v.fits)::int < 1000
+    AND v.length - v.fits::int * octet_length(v.payload) < $6::bigint
     AND (v.fits OR v.others = 1000)
 ORDER BY v.id)sql";
 

@@ -10,10 +10,10 @@ namespace skein::postgres {
 
 namespace {
 
-runtime::request<std::optional<job_info>> finding(std::int64_t id)
+runtime::request<std::optional<job_info>> finding(const server_engine& here, std::int64_t id)
 {
-    return make_query(
-        queue_calls::all().schema, {queue_calls::all().find_any, {value_of(id)}},
+    return make_read(
+        queue_calls::all().schema, {queue_calls::all().find_any, {value_of(id), here.moment()}},
         [](rows found) { return found.next() ? std::optional(read_info(found)) : std::nullopt; });
 }
 
@@ -29,21 +29,21 @@ runtime::request<bool> cancelling(const std::shared_ptr<server_engine>& here, co
 asio::awaitable<std::optional<job_info>> find_job(const std::shared_ptr<server_engine>& here,
                                                   std::int64_t id)
 {
-    return runtime::await_request(here, finding(id));
+    return runtime::await_request(here, finding(*here, id));
 }
 
 asio::awaitable<std::map<std::string, queue_counts>>
 count_queues(const std::shared_ptr<server_engine>& here)
 {
     const auto counting =
-        make_query(queue_calls::all().schema, {queue_calls::all().all_counts, {here->moment()}},
-                   [](rows found) {
-                       std::map<std::string, queue_counts> all;
-                       while (found.next()) {
-                           all.emplace(found.text(0), read_queue_counts(found));
-                       }
-                       return all;
-                   });
+        make_read(queue_calls::all().schema, {queue_calls::all().all_counts, {here->moment()}},
+                  [](rows found) {
+                      std::map<std::string, queue_counts> all;
+                      while (found.next()) {
+                          all.emplace(found.text(0), read_queue_counts(found));
+                      }
+                      return all;
+                  });
     return runtime::await_result(here, counting);
 }
 
@@ -60,7 +60,7 @@ asio::awaitable<bool> cancel_job(std::shared_ptr<server_engine> here, std::int64
 bool cancel_job(runtime::open_transaction& tx, const std::shared_ptr<server_engine>& here,
                 std::int64_t id)
 {
-    const std::optional<job_info> found = runtime::run_in(tx, *here, finding(id));
+    const std::optional<job_info> found = runtime::run_in(tx, *here, finding(*here, id));
     return found && runtime::run_in(tx, *here, cancelling(here, *found));
 }
 

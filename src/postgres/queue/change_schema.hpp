@@ -108,7 +108,7 @@ BEGIN
     WITH buried AS (
         UPDATE skein_jobs j SET state = 5, ended_at = moment,
             last_error = CASE WHEN j.expires_at <= moment THEN 'expired'
-                ELSE 'max attempts exceeded' END
+                ELSE 'max attempts exceeded: its worker died, or lost its lease' END
         WHERE j.id = ANY (over) RETURNING j.limit_key
     )
     SELECT array_agg(b.limit_key) FILTER (WHERE b.limit_key IS NOT NULL) INTO keys FROM buried b;

@@ -48,6 +48,11 @@ BEGIN
             END IF;
         END IF;
         CONTINUE WHEN EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = its_queue);
+        IF EXISTS (SELECT FROM skein_jobs j WHERE j.queue = its_queue AND j.state = 0
+            AND j.worker IS NOT NULL AND j.limit_key IS NOT NULL)
+        THEN
+            PERFORM skein_free_overtaken(its_queue);
+        END IF;
 
         chosen := '{}';
         FOR mark IN SELECT * FROM skein_marks m WHERE m.list = 'queue ' || its_queue
@@ -98,6 +103,30 @@ BEGIN
             AS n (next);
     END IF;
 END $$)sql",
+    // A lapsed job keeps its place in its key, and its worker may still finish it, until a held job
+    // comes before it. Then it waits like any other.
+    R"sql(
+CREATE OR REPLACE FUNCTION skein_free_overtaken(its_queue TEXT) RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    keys TEXT[];
+BEGIN
+    WITH freed AS (
+        UPDATE skein_jobs j SET state = 3, worker = NULL, leased_until = NULL, claimed_at = NULL
+        WHERE j.id = ANY (ARRAY(SELECT l.id FROM skein_jobs l
+            WHERE l.queue = its_queue AND l.state = 0 AND l.worker IS NOT NULL
+                AND l.limit_key IS NOT NULL
+                AND (-l.priority::numeric, l.run_at, l.id) > (
+                    SELECT -h.priority::numeric, h.run_at, h.id FROM skein_jobs h
+                    WHERE h.queue = its_queue AND h.limit_key = l.limit_key AND h.state = 3
+                    ORDER BY h.priority DESC, h.run_at, h.id LIMIT 1)
+            FOR UPDATE SKIP LOCKED))
+        RETURNING j.limit_key
+    )
+    SELECT array_agg(f.limit_key) INTO keys FROM freed f;
+    IF keys IS NOT NULL THEN
+        PERFORM skein_share_all_places(array_fill(its_queue, ARRAY[cardinality(keys)]), keys);
+    END IF;
+END $$)sql",
     // When time alone next changes what can be claimed, if that is until `last`. Waiters ask again
     // every 5 s, anyway.
     R"sql(
@@ -116,7 +145,9 @@ BEGIN
     RETURN CASE WHEN next IS NOT NULL THEN greatest(moment + 1, next) END;
 END $$)sql",
     // What the holders of jobs do. Returns the numbers of those whose fence holds; of two endings
-    // of one job, the first counts. Extensions come in calls of their own.
+    // of one job, the first counts. Extensions come in calls of their own. A delay is in
+    // `first_pauses`, without a random. The verb 'lapse' releases a job as one whose lease has
+    // lapsed.
     R"sql(
 CREATE OR REPLACE FUNCTION skein_finish(clock DOUBLE PRECISION, ids BIGINT[], workers TEXT[],
     all_attempts BIGINT[], verbs TEXT[], seconds BIGINT[], all_errors TEXT[],
@@ -128,7 +159,8 @@ LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
-    moment CONSTANT BIGINT := skein_now(clock);
+    instant CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    moment CONSTANT BIGINT := floor(instant);
     gone BIGINT[];
     held BIGINT[];
     queues TEXT[];
@@ -180,17 +212,19 @@ BEGIN
                     WHEN verbs[n] = 'ack' THEN 4
                     WHEN verbs[n] = 'extend' THEN 2
                     WHEN verbs[n] = 'fail' OR verbs[n] = 'retry' AND j.attempts >= j.max_attempts THEN 5
+                    WHEN verbs[n] = 'lapse' THEN 0
                     WHEN p.pause > 0 THEN 1
                     WHEN j.limit_key IS NOT NULL THEN 3
                     ELSE 0 END,
-                run_at = CASE WHEN verbs[n] IN ('retry', 'snooze') THEN skein_add(moment, p.pause)
+                run_at = CASE WHEN verbs[n] IN ('retry', 'snooze') THEN skein_end_of(instant, p.pause)
                     ELSE j.run_at END,
-                worker = CASE WHEN verbs[n] = 'extend' THEN j.worker END,
-                claimed_at = CASE WHEN verbs[n] = 'extend' THEN j.claimed_at END,
-                leased_until = CASE WHEN verbs[n] = 'extend' THEN skein_add(moment, seconds[n]) END,
-                max_attempts = CASE WHEN verbs[n] IN ('release', 'snooze')
+                worker = CASE WHEN verbs[n] IN ('extend', 'lapse') THEN j.worker END,
+                claimed_at = CASE WHEN verbs[n] IN ('extend', 'lapse') THEN j.claimed_at END,
+                leased_until = CASE verbs[n] WHEN 'extend' THEN skein_add(moment, seconds[n])
+                    WHEN 'lapse' THEN moment - 1 END,
+                max_attempts = CASE WHEN verbs[n] IN ('release', 'snooze', 'lapse')
                     THEN skein_add(j.max_attempts, 1) ELSE j.max_attempts END,
-                uncounted = j.uncounted + (verbs[n] IN ('release', 'snooze'))::int,
+                uncounted = j.uncounted + (verbs[n] IN ('release', 'snooze', 'lapse'))::int,
                 errors = CASE WHEN verbs[n] = 'retry' AND all_errors[n] <> '' AND j.attempts < j.max_attempts
                     THEN skein_add_error(j.errors, j.attempts, moment, left(all_errors[n], 1024))
                     ELSE j.errors END,
@@ -202,10 +236,10 @@ BEGIN
                 last_error = CASE verbs[n] WHEN 'fail' THEN all_errors[n]
                     WHEN 'retry' THEN coalesce(nullif(all_errors[n], ''), 'max attempts exceeded') END
             FROM unnest(held) AS n CROSS JOIN LATERAL (SELECT CASE WHEN verbs[n] = 'release' THEN 0
-                WHEN randoms[n] IS NULL THEN greatest(seconds[n], 0)
-                ELSE ceil(randoms[n] * least(longest_pauses[n], first_pauses[n] * power(2::float8,
+                WHEN randoms[n] IS NULL THEN greatest(coalesce(first_pauses[n], seconds[n]), 0)
+                ELSE (randoms[n] * least(longest_pauses[n], first_pauses[n] * power(2::float8,
                     (SELECT least(greatest(a.attempts - a.uncounted, 1), 1000) - 1 FROM skein_jobs a
-                    WHERE a.id = ids[n]))))::bigint END AS pause) AS p
+                    WHERE a.id = ids[n])))) END AS pause) AS p
             WHERE j.id = ANY (ARRAY[ids[n]]) AND (verbs[n] <> 'ack' OR kept[n] IS NOT NULL)
             RETURNING j.id, j.state = 5 AS is_dead, j.leased_until, j.stopping_attempt = j.attempts
                 AS is_stopping

@@ -160,6 +160,8 @@ BEGIN
         SELECT * INTO its_end FROM skein_job_ends e WHERE e.id = its_id;
         outcome := CASE WHEN its_end.id IS NOT NULL AND its_end.died_at IS NULL THEN 2
             WHEN its_end.id IS NOT NULL THEN 1
+            WHEN NOT has_sequence_privilege(pg_get_serial_sequence('skein_jobs', 'id'),
+                'SELECT, USAGE') THEN 3 -- a role that may only read the tables cannot know
             WHEN its_id BETWEEN 1 AND coalesce(pg_sequence_last_value(
                 pg_get_serial_sequence('skein_jobs', 'id')::regclass), 0) THEN 0
             ELSE 4 END;

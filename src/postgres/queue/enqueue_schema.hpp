@@ -42,6 +42,13 @@ DECLARE
 BEGIN
     UPDATE skein_jobs j SET
         payload = coalesce(new_payload, j.payload),
+        -- What was derived from the old payload goes with it. Attempts are the fence, and stay.
+        checkpoint = CASE WHEN new_payload <> j.payload THEN NULL ELSE j.checkpoint END,
+        progress = CASE WHEN new_payload <> j.payload THEN NULL ELSE j.progress END,
+        progress_text = CASE WHEN new_payload <> j.payload THEN NULL ELSE j.progress_text END,
+        max_attempts = CASE WHEN new_payload <> j.payload
+            THEN skein_add(j.max_attempts, j.attempts - j.uncounted) ELSE j.max_attempts END,
+        uncounted = CASE WHEN new_payload <> j.payload THEN j.attempts ELSE j.uncounted END,
         priority = coalesce(new_priority, j.priority),
         run_at = coalesce(due, j.run_at),
         state = CASE WHEN coalesce(due, CASE j.state WHEN 1 THEN j.run_at END) > moment THEN 1
@@ -92,6 +99,10 @@ BEGIN
             THEN
                 outcome := 'changed';
                 UPDATE skein_jobs j SET expires_at = given.expires_at,
+                    max_attempts = CASE WHEN conflict LIKE 'replace%'
+                        THEN skein_add(j.attempts, given.max_attempts) ELSE j.max_attempts END,
+                    uncounted = CASE WHEN conflict LIKE 'replace%' THEN j.attempts
+                        ELSE j.uncounted END,
                     headers = CASE WHEN conflict LIKE 'replace%' THEN given.headers
                         ELSE j.headers END
                 WHERE j.id = skein_enqueue_keyed.id;
@@ -124,11 +135,19 @@ BEGIN
         PERFORM skein_share_places(given.queue, given.limit_key);
     END IF;
 END $$)sql",
+    // The function below takes the place of this one, also for its callers.
+    R"sql(
+DROP FUNCTION IF EXISTS skein_enqueue(DOUBLE PRECISION, TEXT[], TEXT[], BIGINT[], BIGINT[], BIGINT[],
+    BIGINT[], BIGINT[], TEXT[], TEXT[], BOOLEAN[], BIGINT[], TEXT[], TEXT[], BIGINT[]))sql",
+    // `delays`, `lives` and `periods` count from the start of the current second, as schedules do.
+    // The exact ones count from this instant, and take precedence.
     R"sql(
 CREATE OR REPLACE FUNCTION skein_enqueue(clock DOUBLE PRECISION, queues TEXT[], payloads TEXT[],
     priorities BIGINT[], run_ats BIGINT[], delays BIGINT[], all_max_attempts BIGINT[],
     lives BIGINT[], all_headers TEXT[], unique_keys TEXT[], are_unique_running BOOLEAN[],
-    periods BIGINT[], conflicts TEXT[], limit_keys TEXT[], limits BIGINT[])
+    periods BIGINT[], conflicts TEXT[], limit_keys TEXT[], limits BIGINT[],
+    exact_delays DOUBLE PRECISION[] = '{}', exact_lives DOUBLE PRECISION[] = '{}',
+    exact_periods DOUBLE PRECISION[] = '{}')
 RETURNS TABLE (number BIGINT, id BIGINT, outcome TEXT)
 LANGUAGE plpgsql SET search_path FROM CURRENT
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
@@ -137,7 +156,8 @@ DECLARE
     -- These two make it a writer before the clock is read: see skein_marks.
     its_transaction CONSTANT XID8 := pg_current_xact_id();
     uses_marks CONSTANT BOOLEAN := NOT EXISTS (SELECT FROM skein_marks LIMIT 0);
-    moment CONSTANT BIGINT := skein_now(clock);
+    instant CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    moment CONSTANT BIGINT := floor(instant);
     has_keys CONSTANT BOOLEAN := num_nonnulls(VARIADIC unique_keys || limit_keys) > 0;
     are_alike CONSTANT BOOLEAN := queues[1] = ALL (queues) AND priorities[1] = ALL (priorities);
     differing CONSTANT INT := CASE WHEN are_alike THEN 1 ELSE cardinality(queues) END;
@@ -158,16 +178,18 @@ BEGIN
             given.queue := queues[n];
             given.payload := payloads[n];
             given.priority := priorities[n];
-            given.run_at := CASE WHEN delays[n] IS NOT NULL THEN skein_add(moment, delays[n])
-                ELSE coalesce(run_ats[n], moment) END;
+            given.run_at := coalesce(skein_end_of(instant, exact_delays[n]),
+                skein_add(moment, delays[n]), run_ats[n], moment);
             given.max_attempts := all_max_attempts[n];
-            given.expires_at := skein_add(moment, lives[n]);
+            given.expires_at := coalesce(skein_end_of(instant, exact_lives[n]),
+                skein_add(moment, lives[n]));
             given.headers := all_headers[n];
             given.unique_key := unique_keys[n];
             given.is_unique_running := coalesce(are_unique_running[n], false);
             given.limit_key := limit_keys[n];
             RETURN QUERY SELECT n::bigint, k.* FROM skein_enqueue_keyed(moment, given, delays[n],
-                periods[n], conflicts[n], limits[n]) AS k;
+                coalesce(skein_end_of(instant, exact_periods[n]) - moment, periods[n]),
+                conflicts[n], limits[n]) AS k;
         END LOOP;
     ELSE
         RETURN QUERY
@@ -175,13 +197,15 @@ BEGIN
             INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts,
                 created_at, expires_at, headers)
             SELECT j.queue, (j.due > moment)::int, j.payload, j.priority, j.due, j.max_attempts,
-                moment, skein_add(moment, j.life), j.headers
-            FROM (SELECT *, CASE WHEN delay IS NOT NULL THEN skein_add(moment, delay)
-                    ELSE coalesce(run_at, moment) END AS due
+                moment, coalesce(skein_end_of(instant, j.exact_life), skein_add(moment, j.life)),
+                j.headers
+            FROM (SELECT *, coalesce(skein_end_of(instant, exact_delay), skein_add(moment, delay),
+                    run_at, moment) AS due
                 FROM (SELECT unnest(queues) AS queue, unnest(payloads) AS payload,
                     unnest(priorities) AS priority, unnest(run_ats) AS run_at,
                     unnest(delays) AS delay, unnest(all_max_attempts) AS max_attempts,
-                    unnest(lives) AS life, unnest(all_headers) AS headers) AS new) AS j
+                    unnest(lives) AS life, unnest(all_headers) AS headers,
+                    unnest(exact_delays) AS exact_delay, unnest(exact_lives) AS exact_life) AS new) AS j
             RETURNING id
         )
         SELECT generate_subscripts(a.ids, 1)::bigint, unnest(a.ids), 'created'

@@ -103,7 +103,16 @@ void job_claim::take_death(const rows& found)
     }
     const bool has_expired = found.text(4) == rules::expired_error;
     deaths_.push_back(
-        port::buried_event(queue, id, has_expired ? rules::expired_error : rules::exhausted_error));
+        port::buried_event(queue, id, has_expired ? rules::expired_error : rules::lapsed_error));
+}
+
+void job_claim::committed() noexcept
+{
+    for (const item_event& death : deaths_) {
+        if (death.error == rules::lapsed_error) {
+            port::log_lapsed_letter(*from_->engine(), death.source, death.id);
+        }
+    }
 }
 
 void job_claim::report(runtime::event_sink& to) const

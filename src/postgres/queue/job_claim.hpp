@@ -23,6 +23,7 @@ public:
     std::size_t size() const noexcept override { return wish_.most; }
     call ask(std::span<const std::shared_ptr<waiter>> line) const override;
     bool take(rows found) override;
+    void committed() noexcept override;
     void report(runtime::event_sink& to) const override;
 
     std::vector<job> result;

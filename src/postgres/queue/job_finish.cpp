@@ -26,7 +26,7 @@ struct job_endings {
     array<std::string_view> verbs;
     array<std::int64_t> seconds;
     array<std::string_view> errors;
-    // A retry's backoff.
+    // A retry's backoff, or a delay.
     array<double> first_pauses;
     array<double> longest_pauses;
     array<double> randoms;
@@ -43,11 +43,12 @@ struct job_endings {
         ids.add(fence.id);
         workers.add(fence.worker_id);
         attempts.add(*fence.attempts);
-        verbs.add(port::name_of(how.what));
+        verbs.add(how.stays_lapsed ? "lapse" : port::name_of(how.what));
         seconds.add_if(how.what != job_verb::ack, how.seconds);
         errors.add_if(how.what != job_verb::ack, rules::kept_error_text(how.error));
         const port::chosen_pause pause = how.pause.value_or(port::chosen_pause());
-        first_pauses.add_if(how.pause.has_value(), pause.pauses.initial.count());
+        first_pauses.add_if(how.what != job_verb::ack,
+                            (how.pause ? pause.pauses.initial : how.delay).count());
         longest_pauses.add_if(how.pause.has_value(), pause.pauses.max.count());
         randoms.add_if(how.pause.has_value(), pause.random);
         kept.add_optional(how.what == job_verb::ack ? ended.lease->queue->settings().keep_finished

@@ -119,6 +119,9 @@ job_info read_info(const rows& found)
                                    .id = info.id,
                                    .state = info.state}
                       .text();
+    if (found.flag(22)) {
+        info.state = job_state::pending; // no claim has come since it fell due
+    }
     return info;
 }
 

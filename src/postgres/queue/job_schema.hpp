@@ -58,6 +58,9 @@ CREATE INDEX IF NOT EXISTS skein_jobs_limited
 ON skein_jobs (queue, limit_key, state, priority DESC, run_at, id)
 WHERE limit_key IS NOT NULL)sql",
     R"sql(
+CREATE INDEX IF NOT EXISTS skein_jobs_lapsed_limited ON skein_jobs (queue)
+WHERE state = 0 AND worker IS NOT NULL AND limit_key IS NOT NULL)sql",
+    R"sql(
 CREATE INDEX IF NOT EXISTS skein_jobs_ended ON skein_jobs (queue, state, ended_at, id)
 WHERE state >= 4)sql",
     R"sql(

@@ -5,6 +5,15 @@
 
 namespace skein::postgres {
 
+namespace {
+
+std::optional<double> in_seconds(const std::optional<duration>& length)
+{
+    return length ? std::optional(length->count()) : std::nullopt;
+}
+
+} // namespace
+
 void new_rows::add(const port::job_request& wanted)
 {
     const rules::new_job& job = wanted.job;
@@ -12,9 +21,10 @@ void new_rows::add(const port::job_request& wanted)
     payloads_.add(job.payload);
     priorities_.add(job.priority);
     run_ats_.add_optional(job.run_at);
-    delays_.add_optional(job.delay);
+    delays_.add_optional(in_seconds(wanted.delay));
     max_attempts_.add(job.max_attempts);
-    lives_.add_optional(job.expires_in);
+    lives_.add_optional(in_seconds(wanted.expires_in));
+    periods_.add_optional(in_seconds(wanted.unique_period));
     headers_.add_optional(optional_view(wanted.headers));
     add_keys(wanted.plain_keys);
 }
@@ -23,7 +33,6 @@ void new_rows::add_keys(const rules::job_keys& keys)
 {
     unique_keys_.add_optional(keys.unique ? std::optional(keys.unique->key) : std::nullopt);
     are_unique_running_.add_if(keys.unique && keys.unique->while_running, true);
-    periods_.add_optional(keys.unique ? keys.unique->period : std::nullopt);
     conflicts_.add_if(keys.unique.has_value(), rules::text_of(keys.on_conflict));
     limit_keys_.add_optional(keys.limit ? std::optional(keys.limit->key) : std::nullopt);
     limits_.add_optional(keys.limit ? std::optional(keys.limit->most) : std::nullopt);
@@ -31,21 +40,15 @@ void new_rows::add_keys(const rules::job_keys& keys)
 
 std::vector<parameter> new_rows::take(parameter moment)
 {
-    return {std::move(moment),
-            queues_.take(),
-            payloads_.take(),
-            priorities_.take(),
-            run_ats_.take(),
-            delays_.take(),
+    return {std::move(moment),    queues_.take(),      payloads_.take(),
+            priorities_.take(),   run_ats_.take(),
+            std::nullopt, // see `delays_` below
             max_attempts_.take(),
-            lives_.take(),
-            headers_.take(),
-            unique_keys_.take(),
-            are_unique_running_.take(),
-            periods_.take(),
-            conflicts_.take(),
-            limit_keys_.take(),
-            limits_.take()};
+            std::nullopt, // see `lives_` below
+            headers_.take(),      unique_keys_.take(), are_unique_running_.take(),
+            std::nullopt, // see `periods_` below
+            conflicts_.take(),    limit_keys_.take(),  limits_.take(),
+            delays_.take(),       lives_.take(),       periods_.take()};
 }
 
 enqueued_job enqueued_job_of(std::int64_t id, std::string_view outcome) noexcept

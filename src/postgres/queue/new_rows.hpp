@@ -28,13 +28,13 @@ private:
     array<std::string_view> payloads_;
     array<std::int64_t> priorities_;
     array<std::int64_t> run_ats_;
-    array<std::int64_t> delays_;
+    array<double> delays_;
     array<std::int64_t> max_attempts_;
-    array<std::int64_t> lives_;
+    array<double> lives_;
     array<std::string_view> headers_;
     array<std::string_view> unique_keys_;
     array<bool> are_unique_running_;
-    array<std::int64_t> periods_;
+    array<double> periods_;
     array<std::string_view> conflicts_;
     array<std::string_view> limit_keys_;
     array<std::int64_t> limits_;

@@ -1,6 +1,7 @@
 #include "postgres/queue/queue_calls.hpp"
 
 #include "postgres/queue/queue_schema.hpp"
+#include "rules/page_size.hpp"
 
 #include <absl/strings/str_replace.h>
 
@@ -8,16 +9,28 @@ namespace skein::postgres {
 
 namespace {
 
+// Only a claim changes the stored state of a job that has fallen due, and none may come.
+constexpr std::string_view is_due =
+    "(j.shown = 1 AND NOT j.is_held AND j.run_at <= (SELECT skein_now(<clock>)))";
+
+// Ends a page with the job that makes the payloads long enough. PostgreSQL knows their lengths
+// without reading them, and keeps the order of the rows.
+constexpr std::string_view page_sql = R"sql(
+SELECT * FROM (SELECT p.*, sum(octet_length(p.payload))
+    OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS length_before FROM (<list>) AS p) AS page
+WHERE coalesce(page.length_before, 0) < <longest>)sql";
+
 // The members of a `job_info`; see `read_info`.
 constexpr std::string_view info_columns = R"sql(
 SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.worker, j.leased_until,
     j.claimed_at, j.attempts, j.max_attempts, j.created_at, j.expires_at, j.ended_at, j.headers,
-    j.errors, j.progress, j.progress_text, j.last_error, j.turn_priority, j.turn_time
+    j.errors, j.progress, j.progress_text, j.last_error, j.turn_priority, j.turn_time,
+    <due> AS is_due
 FROM skein_shown_jobs j)sql";
 
 // Live jobs that a filter selects. $1 is the queue, $2 to $8 are the conditions.
 constexpr std::string_view live_jobs = R"sql(
-WHERE j.queue = $1 AND j.state < 4 AND ($2::bigint IS NULL OR j.shown = $2)
+WHERE j.queue = $1 AND j.state < 4 AND ($2::bigint IS NULL OR $2 = CASE WHEN <due> THEN 0 ELSE j.shown END)
     AND ($3::text IS NULL OR j.unique_key = $3) AND ($4::text IS NULL OR j.limit_key = $4)
     AND ($5::bigint IS NULL OR j.priority >= $5) AND ($6::bigint IS NULL OR j.created_at < $6)
     AND ($7::bigint IS NULL OR j.run_at < $7)
@@ -57,12 +70,13 @@ ORDER BY j.ended_at, j.id LIMIT 500)sql";
 
 // $1 is the time.
 constexpr std::string_view counts_sql = R"sql(
-SELECT j.queue, count(*) FILTER (WHERE j.shown = 0), count(*) FILTER (WHERE j.shown = 1),
+SELECT j.queue, count(*) FILTER (WHERE j.shown = 0 OR <due>),
+    count(*) FILTER (WHERE j.shown = 1 AND NOT <due>),
     count(*) FILTER (WHERE j.is_held), count(*) FILTER (WHERE j.shown = 2),
     count(*) FILTER (WHERE j.shown = 2 AND j.leased_until < skein_now($1)),
     count(*) FILTER (WHERE j.shown = 3), count(*) FILTER (WHERE j.shown = 4),
-    min(j.run_at) FILTER (WHERE j.shown = 0),
-    min(j.run_at) FILTER (WHERE j.shown = 1 AND NOT j.is_held)
+    min(j.run_at) FILTER (WHERE j.shown = 0 OR <due>),
+    min(j.run_at) FILTER (WHERE j.shown = 1 AND NOT j.is_held AND NOT <due>)
 FROM skein_shown_jobs j)sql";
 
 // Where jobs are held, any end may let one of them run.
@@ -77,6 +91,10 @@ SELECT greatest(least(
         SELECT FROM skein_shown_jobs j WHERE j.queue = $1 AND j.is_held))),
     skein_now($2)) AS next
 WHERE EXISTS (SELECT FROM skein_jobs j WHERE j.queue = $1 AND j.state < 4))sql";
+
+constexpr std::string_view change_sql = R"sql(
+SELECT skein_change($1, $2, floor(instant)::bigint, $4, $5, coalesce(skein_end_of(instant, $7), $6), NULL)
+FROM skein_instant($3) AS instant)sql";
 
 constexpr std::string_view pause_sql = R"sql(
 INSERT INTO skein_paused_queues VALUES ($1) ON CONFLICT DO NOTHING RETURNING 1)sql";
@@ -122,12 +140,23 @@ UNION ALL
 SELECT 0, pause, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM found
 ORDER BY number DESC)sql";
 
-std::shared_ptr<const statement> make(const char* name, std::string_view sql)
+std::string page_of(std::string_view list)
 {
-    const std::string whole =
+    return absl::StrReplaceAll(
+        std::string(page_sql),
+        {{"<list>", std::string(list)}, {"<longest>", std::to_string(rules::longest_page)}});
+}
+
+/// `clock`: the parameter that has the time, for a statement that shows the states of jobs.
+std::shared_ptr<const statement> make(const char* name, std::string_view sql,
+                                      const char* clock = "")
+{
+    std::string whole =
         absl::StrReplaceAll(std::string(sql), {{"<columns>", std::string(info_columns)},
                                                {"<live>", std::string(live_jobs)},
                                                {"<ended>", std::string(ended_jobs)}});
+    absl::StrReplaceAll({{"<due>", absl::StrReplaceAll(std::string(is_due), {{"<clock>", clock}})}},
+                        &whole);
     return std::make_shared<statement>(
         statement{.name = "skein_queue_" + std::string(name), .sql = whole});
 }
@@ -137,21 +166,22 @@ std::shared_ptr<const statement> make(const char* name, std::string_view sql)
 queue_calls::queue_calls()
     : schema(queue_schema()),
       enqueue(make("enqueue", "SELECT * FROM skein_enqueue($1, $2, $3, $4, $5, $6, $7, $8, $9, $10,"
-                              " $11, $12, $13, $14, $15)")),
+                              " $11, $12, $13, $14, $15, $16, $17, $18)")),
       claim(make("claim", "SELECT * FROM skein_claim($1, $2, $3, $4, $5)")),
       finish(make("finish", "SELECT * FROM skein_finish($1, $2, $3, $4, $5, $6, $7, $8, $9, $10,"
                             " $11, $12, $13, $14, $15)")),
       attach(make("attach", attach_sql)), save_checkpoint(make("checkpoint", checkpoint_sql)),
-      find(make("find", "<columns> WHERE j.queue = $1 AND j.id = $2")),
-      list(make("list", list_sql)), list_ended(make("list_ended", list_ended_sql)),
-      list_newest(make("list_newest", list_newest_sql)),
-      counts(make("counts", std::string(counts_sql) + " WHERE j.queue = $2 GROUP BY j.queue")),
-      next_due(make("next_due", next_due_sql)), select(make("select", select_sql)),
+      find(make("find", "<columns> WHERE j.queue = $1 AND j.id = $2", "$3")),
+      list(make("list", page_of(list_sql), "$14")),
+      list_ended(make("list_ended", page_of(list_ended_sql), "$11")),
+      list_newest(make("list_newest", page_of(list_newest_sql), "$11")),
+      counts(
+          make("counts", std::string(counts_sql) + " WHERE j.queue = $2 GROUP BY j.queue", "$1")),
+      next_due(make("next_due", next_due_sql)), select(make("select", select_sql, "$10")),
       select_letters(make("select_letters", select_letters_sql)),
       cancel(make("cancel", "SELECT * FROM skein_cancel($1, $2)")),
-      change(make("change", "SELECT skein_change($1, $2, skein_now($3), $4, $5, $6, $7)")),
-      request_stop(make("request_stop", stop_sql)), pause(make("pause", pause_sql)),
-      resume(make("resume", resume_sql)),
+      change(make("change", change_sql)), request_stop(make("request_stop", stop_sql)),
+      pause(make("pause", pause_sql)), resume(make("resume", resume_sql)),
       is_paused(make("is_paused", "SELECT 1 FROM skein_paused_queues WHERE queue = $1")),
       sweep(make("sweep", "SELECT cardinality(skein_bury_over($1, -9223372036854775808,"
                           " skein_now($2), $3))")),
@@ -160,8 +190,8 @@ queue_calls::queue_calls()
                                           "SELECT id FROM skein_jobs WHERE queue = $1 AND id = $2"
                                           "))")),
       remove_letters(make("remove_letters", "SELECT skein_remove_letters($1)")),
-      find_any(make("find_any", "<columns> WHERE j.id = $1")),
-      all_counts(make("all_counts", std::string(counts_sql) + " GROUP BY j.queue")),
+      find_any(make("find_any", "<columns> WHERE j.id = $1", "$2")),
+      all_counts(make("all_counts", std::string(counts_sql) + " GROUP BY j.queue", "$1")),
       save_result(make("save_result", "SELECT skein_save_results(skein_now($1), ARRAY[$2::bigint],"
                                       " ARRAY[$3::text], ARRAY[$4::bigint])")),
       get_result(make("get_result", "SELECT result FROM skein_job_results WHERE id = $1"

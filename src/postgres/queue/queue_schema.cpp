@@ -20,7 +20,7 @@ const std::shared_ptr<const schema_part>& queue_schema()
     static const std::shared_ptr<const schema_part> part = [] {
         const auto made = std::make_shared<schema_part>();
         made->name = "queues";
-        made->version = 6;
+        made->version = 7;
         for (const auto some : std::initializer_list<std::span<const char* const>>{
                  mark_statements, time_statements, number_statements, job_statements,
                  change_statements, ready_statements, enqueue_statements, claim_statements,

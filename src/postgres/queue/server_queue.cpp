@@ -7,6 +7,7 @@
 #include "postgres/queue/job_creation.hpp"
 #include "postgres/queue/job_finish.hpp"
 #include "postgres/queue/job_rows.hpp"
+#include "rules/page_size.hpp"
 #include "rules/saturating.hpp"
 #include "runtime/awaiting.hpp"
 #include "runtime/seconds.hpp"
@@ -185,9 +186,9 @@ runtime::request<bool> server_queue::save_checkpoint(std::shared_ptr<port::job_l
 
 runtime::request<std::optional<job_info>> server_queue::find(std::int64_t id) const
 {
-    return make_query(calls().schema, {calls().find, {its_name(), value_of(id)}}, [](rows found) {
-        return found.next() ? std::optional(read_info(found)) : std::nullopt;
-    });
+    return make_read(
+        calls().schema, {calls().find, {its_name(), value_of(id), moment()}},
+        [](rows found) { return found.next() ? std::optional(read_info(found)) : std::nullopt; });
 }
 
 runtime::request<list_page<job_info>>
@@ -195,12 +196,13 @@ server_queue::list_with(const std::shared_ptr<const statement>& which,
                         std::vector<parameter> parameters, std::int64_t limit) const
 {
     parameters.push_back(value_of(limit));
-    return make_query(calls().schema, {which, std::move(parameters)}, [limit](rows found) {
+    parameters.push_back(moment());
+    return make_read(calls().schema, {which, std::move(parameters)}, [limit](rows found) {
         list_page<job_info> page;
         while (found.next()) {
             page.push_back(read_info(found));
         }
-        if (std::cmp_equal(page.size(), limit)) {
+        if (std::cmp_equal(page.size(), limit) || rules::fills_a_page(page)) {
             page.next = page.back().cursor;
         }
         return page;
@@ -237,20 +239,20 @@ server_queue::list_finished(const std::optional<port::job_cursor>& after, std::i
 
 runtime::request<queue_counts> server_queue::counts() const
 {
-    return make_query(calls().schema, {calls().counts, {moment(), its_name()}}, [](rows found) {
+    return make_read(calls().schema, {calls().counts, {moment(), its_name()}}, [](rows found) {
         return found.next() ? read_queue_counts(found) : queue_counts();
     });
 }
 
 runtime::request<bool> server_queue::is_paused() const
 {
-    return make_query(calls().schema, {calls().is_paused, {its_name()}}, has_row);
+    return make_read(calls().schema, {calls().is_paused, {its_name()}}, has_row);
 }
 
 runtime::request<std::optional<clock::wall_time>> server_queue::next_due() const
 {
-    return make_query(calls().schema, {calls().next_due, {its_name(), moment()}},
-                      [](rows found) { return found.next() ? read_time(found, 0) : std::nullopt; });
+    return make_read(calls().schema, {calls().next_due, {its_name(), moment()}},
+                     [](rows found) { return found.next() ? read_time(found, 0) : std::nullopt; });
 }
 
 runtime::request<bool> server_queue::cancel(std::int64_t id) const
@@ -272,6 +274,7 @@ asio::awaitable<std::vector<std::int64_t>> server_queue::select(const port::job_
     std::vector<parameter> parameters{its_name()};
     add_filter(parameters, filter);
     parameters.push_back(value_of(after));
+    parameters.push_back(moment());
     return await_result(
         engine(), make_query(calls().schema, {calls().select, std::move(parameters)}, read_ids));
 }
@@ -305,12 +308,12 @@ asio::awaitable<std::size_t> server_queue::cancel_selected(queue_handle of, port
 
 runtime::request<bool> server_queue::change(std::int64_t id, port::job_change wanted) const
 {
-    const rules::job_change change = wanted.view();
+    const rules::job_change change = wanted.view(engine()->wall_now());
     return make_query(
         calls().schema,
         {calls().change,
          {its_name(), value_of(id), moment(), value_of(change.payload), value_of(change.priority),
-          value_of(change.run_at), value_of(change.delay)}},
+          value_of(change.run_at), wanted.delay ? value_of(wanted.delay->count()) : std::nullopt}},
         [](rows found) { return found.next() && found.flag(0); }, {source_});
 }
 
@@ -389,13 +392,14 @@ runtime::request<std::size_t> server_queue::sweep(std::int64_t most) const
 
 runtime::request<std::optional<job_info>> server_queue::find_letter(std::int64_t id) const
 {
-    return make_query(calls().schema, {calls().find, {its_name(), value_of(id)}}, [](rows found) {
-        std::optional<job_info> letter;
-        if (found.next()) {
-            letter = read_info(found);
-        }
-        return letter && letter->state == job_state::dead ? std::move(letter) : std::nullopt;
-    });
+    return make_read(
+        calls().schema, {calls().find, {its_name(), value_of(id), moment()}}, [](rows found) {
+            std::optional<job_info> letter;
+            if (found.next()) {
+                letter = read_info(found);
+            }
+            return letter && letter->state == job_state::dead ? std::move(letter) : std::nullopt;
+        });
 }
 
 runtime::request<list_page<job_info>>

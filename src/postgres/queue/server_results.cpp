@@ -111,7 +111,7 @@ runtime::request<void> server_results::save(std::int64_t job_id, std::string tex
 
 runtime::request<std::optional<std::string>> server_results::get(std::int64_t job_id) const
 {
-    return make_query(
+    return make_read(
         queue_calls::all().schema, {queue_calls::all().get_result, {value_of(job_id), moment()}},
         [](rows found) { return found.next() ? found.optional_text(0) : std::nullopt; });
 }

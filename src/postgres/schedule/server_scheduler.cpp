@@ -127,30 +127,29 @@ runtime::request<std::optional<enqueued_job>> server_scheduler::run_now(std::str
 
 runtime::request<std::vector<schedule>> server_scheduler::list() const
 {
-    return make_query(schedule_calls::all().schema, list_call(moment(), {}, {}, {}),
-                      read_schedules);
+    return make_read(schedule_calls::all().schema, list_call(moment(), {}, {}, {}), read_schedules);
 }
 
 runtime::request<list_page<schedule>> server_scheduler::list(port::schedule_filter filter,
                                                              std::int64_t limit,
                                                              std::optional<std::string> after) const
 {
-    return make_query(schedule_calls::all().schema,
-                      list_call(moment(), filter.view(), after, limit), [limit](rows found) {
-                          list_page<schedule> page;
-                          for (schedule& each : read_schedules(std::move(found))) {
-                              page.push_back(std::move(each));
-                          }
-                          if (std::cmp_equal(page.size(), limit)) {
-                              page.next = page.back().name;
-                          }
-                          return page;
-                      });
+    return make_read(schedule_calls::all().schema, list_call(moment(), filter.view(), after, limit),
+                     [limit](rows found) {
+                         list_page<schedule> page;
+                         for (schedule& each : read_schedules(std::move(found))) {
+                             page.push_back(std::move(each));
+                         }
+                         if (std::cmp_equal(page.size(), limit)) {
+                             page.next = page.back().name;
+                         }
+                         return page;
+                     });
 }
 
 runtime::request<std::optional<schedule>> server_scheduler::find(std::string name) const
 {
-    return make_query(
+    return make_read(
         schedule_calls::all().schema,
         {schedule_calls::all().find, {moment(), value_of(std::string_view(name))}}, [](rows found) {
             return found.next() ? std::optional(read_shown_schedule(found)) : std::nullopt;
@@ -159,8 +158,8 @@ runtime::request<std::optional<schedule>> server_scheduler::find(std::string nam
 
 runtime::request<std::optional<clock::wall_time>> server_scheduler::next_due() const
 {
-    return make_query(schedule_calls::all().schema, {schedule_calls::all().next_due, {}},
-                      [](rows found) { return found.next() ? read_time(found, 0) : std::nullopt; });
+    return make_read(schedule_calls::all().schema, {schedule_calls::all().next_due, {}},
+                     [](rows found) { return found.next() ? read_time(found, 0) : std::nullopt; });
 }
 
 runtime::request<std::optional<port::tick_pause>>

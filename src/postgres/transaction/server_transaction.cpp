@@ -187,6 +187,8 @@ void server_transaction::make_tables(const step& wanted)
     for (const std::shared_ptr<const schema_part>& each : missing) {
         run_here(owner_.its_schema().make(other, each));
     }
+    // An open transaction learns of a new schema only when it locks a table.
+    static_cast<void>(ask(make_call("SELECT FROM skein_parts LIMIT 0")));
 }
 
 shared_result server_transaction::ask(call wanted)

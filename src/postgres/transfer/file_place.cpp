@@ -23,6 +23,9 @@
 
 #include <skein/error.hpp>
 
+#include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Exception.h>
+
 #include <absl/strings/str_cat.h>
 
 #include <chrono>
@@ -87,25 +90,27 @@ std::string refusal_trigger(const std::string& name, const std::string& event,
 
 } // namespace
 
-file_place::file_place(std::filesystem::path path, bool is_new)
+file_place::file_place(std::filesystem::path path, bool is_new, const transfer_options& options)
     : path_(std::move(path)), is_new_(is_new)
 {
-    sqlite3* opened = nullptr;
-    const int result = sqlite3_open_v2(
-        path_.c_str(), &opened, SQLITE_OPEN_READWRITE | (is_new ? SQLITE_OPEN_CREATE : 0), nullptr);
-    handle_.reset(opened);
-    if (result != SQLITE_OK) {
-        throw sqlite::error(result, sqlite3_errstr(result));
+    try {
+        database_ = std::make_unique<SQLite::Database>(
+            path_.string(), SQLite::OPEN_READWRITE | (is_new ? SQLite::OPEN_CREATE : 0),
+            patience_ms);
+    } catch (const SQLite::Exception& refusal) {
+        throw sqlite::error(refusal.getErrorCode(), refusal.getErrorStr());
     }
-    connection_ = sqlite::connection(opened);
-    sqlite3_extended_result_codes(opened, 1);
-    sqlite3_busy_timeout(opened, patience_ms);
+    connection_ = sqlite::connection(database_->getHandle());
+    sqlite3_extended_result_codes(connection_.handle(), 1);
+    if (options.on_open) {
+        options.on_open(*database_);
+    }
     execute("PRAGMA cache_size = -65536"); // in kB: indexes of many rows
 }
 
 file_place::~file_place()
 {
-    handle_.reset();
+    database_.reset();
     std::error_code unknown;
     if (is_new_ && std::filesystem::file_size(path_, unknown) == 0) {
         std::filesystem::remove(path_, unknown); // nothing was moved

@@ -3,6 +3,8 @@
 #include "postgres/transfer/place.hpp"
 #include "sqlite/connection.hpp"
 
+#include <skein/postgres/transfer.hpp>
+
 #include <filesystem>
 #include <memory>
 
@@ -13,7 +15,7 @@ class file_place final : public place {
 public:
     /// `is_new`: creates it if it is missing, and later only the tables that are needed. Otherwise,
     /// it gets all tables, so that statements need not ask which ones there are.
-    file_place(std::filesystem::path path, bool is_new);
+    file_place(std::filesystem::path path, bool is_new, const transfer_options& options);
     ~file_place() override;
 
     [[nodiscard]] std::string name() const override { return path_.string(); }
@@ -32,13 +34,9 @@ public:
     void write(const transfer_part& part, row_reader& rows) override;
 
 private:
-    struct closer {
-        void operator()(sqlite3* handle) const noexcept { sqlite3_close(handle); }
-    };
-
     const std::filesystem::path path_;
     const bool is_new_;
-    std::unique_ptr<sqlite3, closer> handle_;
+    std::unique_ptr<SQLite::Database> database_;
     sqlite::connection connection_{nullptr};
 };
 

@@ -1,6 +1,7 @@
 #include "postgres/transfer/server_place.hpp"
 
 #include "postgres/call.hpp"
+#include "postgres/connector.hpp"
 #include "postgres/failure.hpp"
 #include "postgres/schema_part.hpp"
 #include "postgres/schema_parts.hpp"
@@ -50,6 +51,7 @@ server_place::server_place(const std::string& settings, const std::string& schem
     }
     PQsetNoticeReceiver(handle_.get(), [](void*, const PGresult*) {}, nullptr);
     execute("SET skein.is_mover = 'yes'; SET lock_timeout = '10s'");
+    execute(std::string(durable_commits));
     execute(transfer_lock);
     if (!schema.empty()) {
         execute("SET search_path TO " + sql_name(schema));
@@ -92,6 +94,7 @@ void server_place::make_tables(const std::vector<std::string>& transports)
     if (!schema_.empty() && read_value(*this, "SELECT current_schema()").empty()) {
         execute("CREATE SCHEMA " + sql_name(schema_));
     }
+    execute(std::string(temporary_schema_last));
     execute(std::string(parts_table));
     for (const auto& part : schema_parts(transports)) {
         const std::string version = read_value(

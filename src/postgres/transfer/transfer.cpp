@@ -1,5 +1,7 @@
 #include <skein/postgres/transfer.hpp>
 
+#include "engine/new_file.hpp"
+#include "engine/opening.hpp"
 #include "engine/refusal.hpp"
 #include "postgres/failure.hpp"
 #include "postgres/transfer/file_place.hpp"
@@ -121,23 +123,32 @@ transfer_counts move_all(transfer_run& here, place& from, place& to,
 transfer_counts fill_file(transfer_run& here, const std::filesystem::path& file, place& from,
                           const transfer_options& options)
 {
+    const auto refuse_name = [&] {
+        throw error(errc::invalid_argument,
+                    file.string() + ": there is such a file already; choose another name");
+    };
     if (std::filesystem::exists(file)) {
-        file_place present(file, false);
+        file_place present(file, false, options);
         if (!are_joined(from, present)) {
-            throw error(errc::invalid_argument,
-                        file.string() + ": there is such a file already; choose another name");
+            refuse_name();
         }
         return move_all(here, from, present, &plan_to_file, options);
     }
+    engine::require_free_target("file", file);
     std::filesystem::path part = file;
     part += ".part";
     transfer_counts counts;
     {
-        file_place made(part, true);
+        file_place made(part, true, options);
         counts = move_all(here, from, made, &plan_to_file, options);
     }
     if (!options.is_trial) {
+        if (std::filesystem::exists(file)) {
+            refuse_name(); // a program has made it meanwhile
+        }
+        engine::require_free_target("file", file);
         std::filesystem::rename(part, file);
+        engine::sync_folder_of(file);
     }
     return counts;
 }
@@ -147,12 +158,15 @@ transfer_counts fill_file(transfer_run& here, const std::filesystem::path& file,
 transfer::transfer(std::filesystem::path file, std::string server, transfer_options options)
     : file_(std::move(file)), server_(std::move(server)), options_(std::move(options))
 {
+    if (!file_.empty()) {
+        engine::require_path("file", file_);
+    }
 }
 
 asio::awaitable<transfer_counts> transfer::to_server() const
 {
     return await_counts(make_run(file_, [*this](transfer_run& here) {
-        file_place from(file_, false);
+        file_place from(file_, false, options_);
         server_place to(server_, options_.schema);
         return move_all(here, from, to, &plan_to_server, options_);
     }));
@@ -168,8 +182,8 @@ asio::awaitable<transfer_counts> transfer::to_file() const
 
 asio::awaitable<void> transfer::reopen_file() const
 {
-    return await_end(make_run(file_, [file = file_](transfer_run& /*here*/) {
-        file_place where(file, false);
+    return await_end(make_run(file_, [*this](transfer_run& /*here*/) {
+        file_place where(file_, false, options_);
         reopen(where);
         return transfer_counts();
     }));

@@ -154,7 +154,7 @@ transport_counts read_transport_counts(rows found)
 
 runtime::request<transport_counts> server_transport::counts() const
 {
-    return make_query(calls->schema, {calls->counts, {moment()}}, read_transport_counts);
+    return make_read(calls->schema, {calls->counts, {moment()}}, read_transport_counts);
 }
 
 runtime::request<list_page<transport_group>> server_transport::groups(port::group_wish wish) const
@@ -175,7 +175,7 @@ runtime::request<list_page<transport_group>> server_transport::groups(port::grou
         }
         return page;
     };
-    return make_query(calls->schema, std::move(wanted), read);
+    return make_read(calls->schema, std::move(wanted), read);
 }
 
 runtime::request<bool> server_transport::unpark(std::string group) const

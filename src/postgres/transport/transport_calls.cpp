@@ -41,16 +41,18 @@ SELECT (SELECT count(*) FROM harel_transport_messages),
     min(first), (SELECT m.group_id FROM harel_transport_messages m WHERE m.seq = min(heads.first))
 FROM heads)sql";
 
+// Tables that only another program has used lack two of the columns.
 constexpr std::string_view groups_sql = R"sql(
 SELECT g.group_id, (SELECT count(*) FROM harel_transport_messages m WHERE m.group_id = g.group_id),
-    g.priority, g.routing_key, g.claimed_at, s.state, g.lock_expiry, g.locked_by
+    g.priority, to_jsonb(g) ->> 'routing_key', (to_jsonb(g) ->> 'claimed_at')::float8,
+    s.state, g.lock_expiry, g.locked_by
 FROM harel_transport_groups g CROSS JOIN LATERAL (
     SELECT CASE WHEN g.locked_by IS NULL
             OR g.lock_expiry < coalesce($1::float8, extract(epoch FROM now())::float8) THEN 0
         WHEN g.locked_by = '__parked__' THEN 2 ELSE 1 END::bigint AS state) AS s
 WHERE g.group_id COLLATE "C" > coalesce($3, '') AND starts_with(g.group_id, $4)
     AND ($5::bigint IS NULL OR s.state = $5) AND ($6::bigint IS NULL OR g.priority >= $6)
-    AND ($7::text IS NULL OR g.routing_key = $7)
+    AND ($7::text IS NULL OR to_jsonb(g) ->> 'routing_key' = $7)
 ORDER BY g.group_id COLLATE "C" LIMIT $2)sql";
 
 constexpr std::string_view repair_sql = R"sql(

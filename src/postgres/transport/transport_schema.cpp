@@ -58,7 +58,8 @@ WHERE locked_by IS NOT NULL)sql",
 
     // A program that knows only the format claims a group without taking a new turn.
     R"sql(
-CREATE OR REPLACE FUNCTION skein_harel_take_turn() RETURNS TRIGGER LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION skein_harel_take_turn() RETURNS TRIGGER LANGUAGE plpgsql
+SET search_path FROM CURRENT AS $$
 BEGIN
     NEW.turn := nextval('skein_harel_turns');
     RETURN NEW;
@@ -392,7 +393,8 @@ std::shared_ptr<const schema_part> transport_schema(const std::string& prefix)
 {
     const auto part = std::make_shared<schema_part>();
     part->name = "transport " + prefix + '_';
-    part->version = 6;
+    part->version = 7;
+    part->shared_table = prefix + "_transport_groups";
     part->statements.assign(mark_statements.begin(), mark_statements.end());
     for (const char* each : statements) {
         part->statements.push_back(for_prefix(each, prefix));

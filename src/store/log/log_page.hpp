@@ -1,5 +1,6 @@
 #pragma once
 
+#include "rules/page_size.hpp"
 #include "sqlite/statement.hpp"
 #include "store/table_family.hpp"
 
@@ -15,13 +16,10 @@ namespace skein::store {
 template <class Entry>
 using entry_sink = std::function<void(Entry&&)>;
 
-// In bytes; a page ends with the entry that makes its payloads and headers this long.
-inline constexpr std::size_t longest_page = std::size_t{1} << 20U;
-
 template <class Entry, class ReadRow>
 void read_entries(sqlite::execution& found, ReadRow& read_row, const entry_sink<Entry>& take)
 {
-    for (std::size_t length = 0; length < longest_page && found.step();) {
+    for (std::size_t length = 0; length < rules::longest_page && found.step();) {
         Entry next = read_row(found);
         length += next.payload.size() + (next.headers ? next.headers->size() : 0);
         take(std::move(next));

@@ -1,5 +1,6 @@
 #include "store/log/streams.hpp"
 
+#include "rules/page_size.hpp"
 #include "store/distinct_names.hpp"
 #include "store/log/stream_schema.hpp"
 #include "store/page_limits.hpp"
@@ -126,9 +127,11 @@ event_page streams::select_since(std::string_view topic, std::int64_t offset,
 {
     event_page page;
     std::int64_t left_out = 0;
+    std::size_t bytes = 0;
     auto read_event = row_reader();
     sqlite::execution found = select_.start(topic, offset, filter.key, filter.created_since);
-    while (std::cmp_less(page.events.size(), limit) && left_out < most_left_out) {
+    while (std::cmp_less(page.events.size(), limit) && left_out < most_left_out &&
+           bytes < rules::longest_page) {
         if (!found.step()) {
             page.next.reset();
             break;
@@ -137,7 +140,7 @@ event_page streams::select_since(std::string_view topic, std::int64_t offset,
         if (found.is_null(2)) {
             ++left_out;
         } else {
-            page.events.push_back(read_event(found));
+            bytes += page.events.emplace_back(read_event(found)).payload.size();
         }
     }
     return page;

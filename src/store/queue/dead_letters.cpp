@@ -1,5 +1,6 @@
 #include "store/queue/dead_letters.hpp"
 
+#include "rules/page_size.hpp"
 #include "rules/saturating.hpp"
 #include "store/page_limits.hpp"
 
@@ -99,6 +100,7 @@ dead_letter_page dead_letters::list(const rules::dead_letter_filter& filter,
     const time_place from = after.value_or(order.begin());
     dead_letter_page page;
     std::int64_t left_out = 0;
+    std::size_t bytes = 0;
     const auto take = [&](const time_place& here) {
         if (is_ascending ? here > range.end : here < range.begin) {
             page.next.reset();
@@ -110,11 +112,13 @@ dead_letter_page dead_letters::list(const rules::dead_letter_filter& filter,
             found = find(here.id); // a damaged file may lack it
         }
         if (found) {
+            bytes += found->payload.size();
             page.letters.push_back(*std::move(found));
         } else {
             ++left_out;
         }
-        return static_cast<std::int64_t>(page.letters.size()) < limit && left_out < most_left_out;
+        return static_cast<std::int64_t>(page.letters.size()) < limit && left_out < most_left_out &&
+               bytes < rules::longest_page;
     };
     if (limit > 0 &&
         order.walk(filter.queue, 0,

@@ -1,5 +1,6 @@
 #include "store/queue/finished_jobs.hpp"
 
+#include "rules/page_size.hpp"
 #include "rules/saturating.hpp"
 #include "store/stored_time.hpp"
 
@@ -34,8 +35,8 @@ finished_job finished_job_in(const sqlite::execution& found)
 
 void take_rows(std::vector<finished_job>& jobs, sqlite::execution found)
 {
-    while (found.step()) {
-        jobs.push_back(finished_job_in(found));
+    for (std::size_t bytes = 0; bytes < rules::longest_page && found.step();) {
+        bytes += jobs.emplace_back(finished_job_in(found)).payload.size();
     }
 }
 
@@ -106,7 +107,7 @@ finished_jobs::list(std::string_view queue, const finished_job_position& after, 
     }
     take_rows(jobs, list_at_.start(queue, limit, after.finished_at, after.id));
     const std::int64_t left = limit - static_cast<std::int64_t>(jobs.size());
-    if (left > 0) {
+    if (left > 0 && !rules::fills_a_page(jobs)) {
         take_rows(jobs, list_after_.start(queue, left, after.finished_at));
     }
     return jobs;

@@ -2,6 +2,8 @@
 
 #include "rules/jobs.hpp"
 #include "sqlite/statement.hpp"
+#include "store/queue/job_notes.hpp"
+#include "store/queue/uncounted_attempts.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -19,7 +21,17 @@ public:
     bool change(std::string_view queue, std::int64_t id, const rules::job_change& wanted,
                 std::int64_t now);
 
+    /// Lets the earlier attempts of a waiting job no longer count. It gets `allowed` attempts from
+    /// now on; by default, as many as it had at first. `change` does this for another payload, and
+    /// also drops its checkpoint and progress.
+    void renew_attempts(std::int64_t id, std::optional<std::int64_t> allowed);
+
 private:
+    job_notes notes_;
+    uncounted_attempts uncounted_;
+    sqlite::statement find_other_payload_;
+    sqlite::statement find_attempts_;
+    sqlite::statement set_max_attempts_;
     sqlite::statement change_;
     sqlite::statement make_due_;
 };

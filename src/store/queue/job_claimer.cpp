@@ -61,11 +61,11 @@ std::string nearest_jobs()
 
 // To choose the jobs, and then to lease them by their ids, costs half as much as one UPDATE that
 // returns them.
-job_claimer::job_claimer(sqlite::connection connection)
-    : housekeeping_(connection), held_(connection), pauses_(connection), notes_(connection),
-      has_work_(connection, "SELECT 1 WHERE " + is_first_ready() + " OR " +
-                                queue_housekeeping::has_chores() + " OR EXISTS (SELECT 1" +
-                                ready_jobs() + ")"),
+job_claimer::job_claimer(sqlite::connection connection, std::string_view lapse_error)
+    : housekeeping_(connection, lapse_error), held_(connection), pauses_(connection),
+      notes_(connection), has_work_(connection, "SELECT 1 WHERE " + is_first_ready() + " OR " +
+                                                    queue_housekeeping::has_chores() +
+                                                    " OR EXISTS (SELECT 1" + ready_jobs() + ")"),
       find_ready_(connection, "SELECT 1" + ready_jobs() + " LIMIT 1"),
       choose_ready_(connection, select_claimed + ready_jobs() + in_order),
       choose_any_(connection, choose_from(ready_or_lapsed_jobs())),

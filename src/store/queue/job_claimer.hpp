@@ -26,7 +26,9 @@ struct job_claim {
 /// have attempts left and have not expired.
 class job_claimer {
 public:
-    explicit job_claimer(sqlite::connection connection);
+    /// `lapse_error`: see `queue_housekeeping`.
+    explicit job_claimer(sqlite::connection connection,
+                         std::string_view lapse_error = rules::exhausted_error);
 
     /// Whether a claim would do anything, even housekeeping. Only reads.
     [[nodiscard]] bool has_work(std::string_view queue, std::int64_t now);

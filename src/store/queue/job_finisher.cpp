@@ -27,7 +27,8 @@ constexpr const char* one_more_attempt =
 } // namespace
 
 job_finisher::job_finisher(sqlite::connection connection)
-    : room_(connection), ack_(connection, "DELETE FROM _honker_live", unfenced_guard::leased),
+    : room_(connection), uncounted_(connection),
+      ack_(connection, "DELETE FROM _honker_live", unfenced_guard::leased),
       give_back_(connection, free_job() + after_delay, unfenced_guard::processing,
                  " AND attempts < max_attempts"),
       is_exhausted_(connection, "SELECT 1 FROM _honker_live", unfenced_guard::processing,
@@ -39,6 +40,10 @@ job_finisher::job_finisher(sqlite::connection connection)
               unfenced_guard::processing),
       release_(connection, free_job() + ", state = 'pending'" + one_more_attempt,
                unfenced_guard::processing),
+      release_as_lapsed_(connection,
+                         std::string("UPDATE _honker_live SET claim_expires_at = ?4") +
+                             one_more_attempt,
+                         unfenced_guard::processing),
       snooze_(connection, free_job() + after_delay + one_more_attempt, unfenced_guard::processing),
       remove_(connection, "DELETE FROM _honker_live WHERE id = ?1"),
       find_lease_(connection, "SELECT claim_expires_at FROM _honker_live WHERE id = ?1"
@@ -92,6 +97,15 @@ bool job_finisher::extend(const rules::job_fence& fence, std::int64_t seconds, s
 bool job_finisher::release(const rules::job_fence& fence, std::int64_t now)
 {
     return release_.run(fence, now);
+}
+
+bool job_finisher::release_as_lapsed(const rules::job_fence& fence, std::int64_t now)
+{
+    const bool is_released = release_as_lapsed_.run(fence, now, now - 1);
+    if (is_released) { // the trigger counts only jobs whose state changes
+        uncounted_.set(fence.id, uncounted_.of(fence.id) + 1);
+    }
+    return is_released;
 }
 
 bool job_finisher::snooze(const rules::job_fence& fence, std::int64_t delay, std::int64_t now)

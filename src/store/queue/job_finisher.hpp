@@ -4,6 +4,7 @@
 #include "sqlite/statement.hpp"
 #include "store/queue/dead_letter_room.hpp"
 #include "store/queue/fenced_statement.hpp"
+#include "store/queue/uncounted_attempts.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -52,6 +53,9 @@ public:
     /// attempts is the fence, so this allows one more instead of lowering it.
     bool release(const rules::job_fence& fence, std::int64_t now);
 
+    /// The same, but the next claim finds the job with a lapsed lease.
+    bool release_as_lapsed(const rules::job_fence& fence, std::int64_t now);
+
     /// Gives the job back for `delay` seconds, without counting the attempt.
     bool snooze(const rules::job_fence& fence, std::int64_t delay, std::int64_t now);
 
@@ -62,6 +66,7 @@ private:
     bool remove_buried(std::int64_t id, bool is_buried);
 
     dead_letter_room room_;
+    uncounted_attempts uncounted_;
     fenced_statement ack_;
     fenced_statement give_back_;
     fenced_statement is_exhausted_;
@@ -69,6 +74,7 @@ private:
     fenced_statement fail_;
     fenced_statement extend_;
     fenced_statement release_;
+    fenced_statement release_as_lapsed_;
     fenced_statement snooze_;
     sqlite::statement remove_;
     sqlite::statement find_lease_;

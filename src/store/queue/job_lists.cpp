@@ -2,7 +2,9 @@
 
 #include "store/page_limits.hpp"
 
+#include <algorithm>
 #include <array>
+#include <limits>
 #include <string>
 
 namespace skein::store {
@@ -64,14 +66,15 @@ job_lists::job_lists(sqlite::connection connection, const live_rows& rows)
 }
 
 job_positions job_lists::page(std::string_view queue, const rules::job_filter& filter,
-                              const job_position& after, std::int64_t limit)
+                              const job_position& after, std::int64_t limit,
+                              std::optional<std::int64_t> now)
 {
     const bool selects_all = filter == rules::job_filter{.state = filter.state};
     job_positions page;
     std::int64_t left_out = 0;
     const auto take = [&](const job_position& here) {
         page.next = here;
-        if (selects_all || selection_.includes(queue, here.at.id, filter)) {
+        if (selects_all || selection_.includes(queue, here.at.id, filter, now)) {
             page.jobs.push_back(here);
         } else {
             ++left_out;
@@ -82,8 +85,15 @@ job_positions job_lists::page(std::string_view queue, const rules::job_filter& f
     bool is_reached = false;
     for (const rules::job_state each : states) {
         is_reached = is_reached || each == after.state;
-        if (goes_on && is_reached && (!filter.state || *filter.state == each)) {
-            goes_on = walk(queue, each == after.state ? after : job_position{.state = each}, take);
+        if (!goes_on || !is_reached) {
+            continue;
+        }
+        const job_position from = each == after.state ? after : job_position{.state = each};
+        if (now && each == rules::job_state::scheduled && filter.state &&
+            filter.state != rules::job_state::processing) {
+            goes_on = walk_scheduled(queue, from, *filter.state, *now, take);
+        } else if (!filter.state || *filter.state == each) {
+            goes_on = walk(queue, from, take);
         }
     }
     if (goes_on) {
@@ -100,6 +110,22 @@ bool job_lists::walk(std::string_view queue, const job_position& after, const ta
     time_order& order = after.state == rules::job_state::scheduled ? scheduled_ : processing_;
     return order.walk(queue, 0, after.at,
                       [&](const time_place& here) { return take({after.state, 0, here}); });
+}
+
+/// Walks those that are due if pending jobs are listed, and otherwise the rest.
+bool job_lists::walk_scheduled(std::string_view queue, const job_position& after,
+                               rules::job_state listed, std::int64_t now, const taker& take)
+{
+    const time_place last_due{now, 0, std::numeric_limits<std::int64_t>::max()};
+    if (listed == rules::job_state::scheduled) {
+        return walk(queue, {after.state, 0, std::max(after.at, last_due)}, take);
+    }
+    bool is_past_due = false;
+    const bool goes_on = walk(queue, after, [&](const job_position& here) {
+        is_past_due = here.at > last_due;
+        return !is_past_due && take(here);
+    });
+    return goes_on || is_past_due;
 }
 
 bool job_lists::walk_pending(std::string_view queue, const job_position& after, const taker& take)

@@ -36,13 +36,17 @@ public:
 
     /// At most `limit` selected jobs after `after`. The cost grows with the jobs on the page and
     /// those that it skips.
+    /// With `now`, scheduled jobs that are due count as pending, and come before the others.
     [[nodiscard]] job_positions page(std::string_view queue, const rules::job_filter& filter,
-                                     const job_position& after, std::int64_t limit);
+                                     const job_position& after, std::int64_t limit,
+                                     std::optional<std::int64_t> now = std::nullopt);
 
 private:
     using taker = std::function<bool(const job_position&)>;
 
     bool walk(std::string_view queue, const job_position& after, const taker& take);
+    bool walk_scheduled(std::string_view queue, const job_position& after, rules::job_state listed,
+                        std::int64_t now, const taker& take);
     bool walk_pending(std::string_view queue, const job_position& after, const taker& take);
     bool walk_priority(std::string_view queue, std::int64_t priority, const time_place& after,
                        const std::function<bool(const time_place&)>& take);

@@ -54,6 +54,8 @@ job_notes::job_notes(sqlite::connection connection)
                                 " VALUES (?1, ?2, ?3) ON CONFLICT (id) DO UPDATE SET"
                                 " progress = excluded.progress,"
                                 " progress_text = excluded.progress_text"),
+      forget_progress_(connection, "UPDATE _skein_job_notes SET progress = NULL,"
+                                   " progress_text = NULL, checkpoint = NULL WHERE id = ?1"),
       save_checkpoint_(connection,
                        "INSERT INTO _skein_job_notes (id, checkpoint)"
                        " SELECT id, ?4 FROM _honker_live",
@@ -129,6 +131,13 @@ void job_notes::add_error(std::int64_t id, std::int64_t attempt, std::string_vie
 void job_notes::set_progress(std::int64_t id, double fraction, std::string_view text)
 {
     set_progress_.run(id, fraction, text);
+}
+
+void job_notes::forget_progress(std::int64_t id)
+{
+    if (has_table()) {
+        forget_progress_.run(id);
+    }
 }
 
 bool job_notes::save_checkpoint(const rules::job_fence& fence, std::string_view checkpoint,

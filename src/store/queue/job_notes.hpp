@@ -60,6 +60,9 @@ public:
 
     void set_progress(std::int64_t id, double fraction, std::string_view text);
 
+    /// Removes progress and checkpoint. Needs no table.
+    void forget_progress(std::int64_t id);
+
     /// Does nothing and returns false if the fence does not hold.
     bool save_checkpoint(const rules::job_fence& fence, std::string_view checkpoint,
                          std::int64_t now);
@@ -78,6 +81,7 @@ private:
     sqlite::statement find_attempt_;
     sqlite::statement add_error_;
     sqlite::statement set_progress_;
+    sqlite::statement forget_progress_;
     fenced_statement save_checkpoint_;
     sqlite::statement inherit_;
     sqlite::statement find_death_;

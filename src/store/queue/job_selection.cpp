@@ -41,7 +41,9 @@ job_selection::job_selection(sqlite::connection connection, const live_rows& row
       find_(connection, "SELECT " + is_held() + " FROM " + rows.by_id() +
                             " WHERE id = ?1 AND queue = ?2"
                             " AND state IN ('pending', 'scheduled', 'processing')"
-                            " AND (?3 IS NULL OR state = ?3) AND (?4 IS NULL OR priority >= ?4)"
+                            " AND (?3 IS NULL OR ?3 = iif(state = 'scheduled' AND run_at <= ?8, "
+                            "'pending', state))"
+                            " AND (?4 IS NULL OR priority >= ?4)"
                             " AND (?5 IS NULL OR created_at < ?5)"
                             " AND (?6 IS NULL OR run_at < ?6 OR " +
                             is_held() + ") AND (?7 IS NULL OR instr(payload, ?7))"),
@@ -55,13 +57,13 @@ job_selection::job_selection(sqlite::connection connection, const live_rows& row
 }
 
 bool job_selection::includes(std::string_view queue, std::int64_t id,
-                             const rules::job_filter& filter)
+                             const rules::job_filter& filter, std::optional<std::int64_t> now)
 {
     bool is_held = false;
     {
         sqlite::execution found =
             find_.start(id, queue, name_of(filter.state), filter.min_priority,
-                        filter.created_before, filter.due_before, filter.payload_part);
+                        filter.created_before, filter.due_before, filter.payload_part, now);
         if (!found.step()) {
             return false;
         }
@@ -81,7 +83,8 @@ std::int64_t job_selection::last_id()
 }
 
 job_slice job_selection::next_slice(std::string_view queue, const rules::job_filter& filter,
-                                    std::int64_t after, std::int64_t last, std::int64_t most)
+                                    std::int64_t after, std::int64_t last, std::int64_t most,
+                                    std::optional<std::int64_t> now)
 {
     job_slice slice{{}, after, true};
     std::int64_t seen = 0;
@@ -89,7 +92,7 @@ job_slice job_selection::next_slice(std::string_view queue, const rules::job_fil
     while (found.step()) {
         ++seen;
         slice.end = found.integer(0);
-        if (found.integer(1) != 0 && includes(queue, slice.end, filter)) {
+        if (found.integer(1) != 0 && includes(queue, slice.end, filter, now)) {
             slice.ids.push_back(slice.end);
         }
     }

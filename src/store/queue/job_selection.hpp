@@ -26,8 +26,10 @@ public:
     explicit job_selection(sqlite::connection connection, const live_rows& rows = {});
 
     /// Whether the queue has this live job and the filter selects it.
+    /// With `now`, here and below, a scheduled job that is due counts as pending.
     [[nodiscard]] bool includes(std::string_view queue, std::int64_t id,
-                                const rules::job_filter& filter);
+                                const rules::job_filter& filter,
+                                std::optional<std::int64_t> now = std::nullopt);
 
     /// The highest number of a live job; the lowest possible number if there is none.
     [[nodiscard]] std::int64_t last_id();
@@ -35,7 +37,8 @@ public:
     /// Reads the next `most` live jobs of all queues after `after`, up to `last`, by number. Jobs
     /// keep their numbers, so a walk meets each exactly once.
     [[nodiscard]] job_slice next_slice(std::string_view queue, const rules::job_filter& filter,
-                                       std::int64_t after, std::int64_t last, std::int64_t most);
+                                       std::int64_t after, std::int64_t last, std::int64_t most,
+                                       std::optional<std::int64_t> now = std::nullopt);
 
 private:
     [[nodiscard]] bool has_unique_key(std::string_view queue, std::int64_t id,

@@ -67,6 +67,9 @@ enqueued_job keyed_enqueuer::change_holder(std::int64_t holder, const rules::new
     if (is_changed) {
         set_expiry_.run(holder, rules::expiry_of(job, now)); // it now stands for this request
     }
+    if (is_changed && wanted.payload) {
+        changer_.renew_attempts(holder, job.max_attempts);
+    }
     if (is_changed && wanted.payload && (keys.headers || notes_.has_table())) {
         notes_.set_headers(holder, keys.headers);
     }

@@ -2,6 +2,7 @@
 
 #include "rules/error_text.hpp"
 #include "store/queue/job_life.hpp"
+#include "store/slice.hpp"
 
 #include <algorithm>
 
@@ -16,11 +17,6 @@ constexpr std::int64_t no_limit = -1;
 constexpr const char* due = "FROM _honker_live INDEXED BY _honker_live_scheduled"
                             " WHERE state = 'scheduled' AND queue = ?1 AND run_at <= ?2";
 
-std::string_view error_of(bool has_expired)
-{
-    return has_expired ? rules::expired_error : rules::exhausted_error;
-}
-
 std::string exists(const std::string& what)
 {
     return "EXISTS (SELECT 1 " + what + ")";
@@ -33,11 +29,26 @@ std::string choose_lapsed(const std::string& condition)
            " ORDER BY claim_expires_at, id LIMIT ?3";
 }
 
+/// A lapsed job keeps its place in its key, and its worker may still finish it, until a blocked job
+/// (place 2) comes before it. Then it waits like any other, and the triggers share the places
+/// again.
+std::string free_overtaken()
+{
+    return "UPDATE _honker_live SET state = 'pending', worker_id = NULL, claim_expires_at = NULL,"
+           " claimed_at = NULL WHERE id IN (SELECT id" +
+           lapsed_jobs() + " AND " + is_wanted() +
+           " AND (-priority, run_at, id) > (SELECT -blocked.priority, blocked.run_at, blocked.id"
+           " FROM _skein_limited_jobs AS blocked WHERE blocked.queue = ?1 AND blocked.place = 2"
+           " AND blocked.key = (SELECT key FROM _skein_limited_jobs WHERE id = _honker_live.id)"
+           " ORDER BY blocked.priority DESC, blocked.run_at, blocked.id LIMIT 1))";
+}
+
 } // namespace
 
-queue_housekeeping::queue_housekeeping(sqlite::connection connection)
-    : burial_(connection), look_(connection, "SELECT " + exists(due) + ", " + has_expired_jobs() +
-                                                 ", " + exists(lapsed_jobs())),
+queue_housekeeping::queue_housekeeping(sqlite::connection connection, std::string_view lapse_error)
+    : connection_(connection), lapse_error_(lapse_error), burial_(connection),
+      look_(connection,
+            "SELECT " + exists(due) + ", " + has_expired_jobs() + ", " + exists(lapsed_jobs())),
       make_ready_(connection, "UPDATE _honker_live SET state = 'pending' WHERE id IN (SELECT id " +
                                   std::string(due) + " ORDER BY run_at, id LIMIT ?3)"),
       choose_expired_(connection, "SELECT id, 0, 1" + expired_jobs() + " LIMIT ?3"),
@@ -46,8 +57,14 @@ queue_housekeeping::queue_housekeeping(sqlite::connection connection)
       find_dead_(connection,
                  "SELECT queue, expires_at <= ?2, iif(state = 'processing', attempts, 0)"
                  " FROM _honker_live WHERE id = ?1 AND NOT " +
-                     is_alive())
+                     is_alive()),
+      free_overtaken_(connection, free_overtaken())
 {
+}
+
+std::string_view queue_housekeeping::error_of(bool has_expired) const noexcept
+{
+    return has_expired ? rules::expired_error : lapse_error_;
 }
 
 queue_housekeeping::chores queue_housekeeping::look(std::string_view queue, std::int64_t now)
@@ -70,14 +87,20 @@ queue_housekeeping::chores queue_housekeeping::run(std::string_view queue, std::
 {
     chores there_is = look(queue, now);
     buried_ = {};
-    if (there_is.due) {
-        there_is.more_due = make_ready_.run(queue, now, most_at_once) == most_at_once;
-    }
-    if (there_is.expired) {
-        there_is.more_expired = bury(choose_expired_, queue, now, most_at_once) == most_at_once;
-    }
-    if (there_is.lapsed) {
-        there_is.more_lapsed = bury(choose_lapsed_dead_, queue, now, most_at_once) == most_at_once;
+    const auto leaves_some = [&](auto step) {
+        return run_slice(connection_, most_at_once, step).may_have_more;
+    };
+    there_is.more_due = there_is.due && leaves_some([&](std::int64_t most) {
+                            return make_ready_.run(queue, now, most);
+                        });
+    there_is.more_expired = there_is.expired && leaves_some([&](std::int64_t most) {
+                                return bury(choose_expired_, queue, now, most);
+                            });
+    there_is.more_lapsed = there_is.lapsed && leaves_some([&](std::int64_t most) {
+                               return bury(choose_lapsed_dead_, queue, now, most);
+                           });
+    if (there_is.lapsed && connection_.has_table("_skein_limited_jobs")) {
+        free_overtaken_.run(queue, now);
     }
     return there_is;
 }
@@ -127,7 +150,7 @@ std::int64_t queue_housekeeping::bury(sqlite::statement& choose, std::string_vie
     }
     const auto chosen = std::span<const buried_job>(buried_).subspan(first);
     bury(chosen, rules::expired_error, now);
-    bury(chosen, rules::exhausted_error, now);
+    bury(chosen, lapse_error_, now);
     return static_cast<std::int64_t>(chosen.size());
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "rules/error_text.hpp"
 #include "sqlite/statement.hpp"
 #include "store/queue/job_burial.hpp"
 
@@ -15,17 +16,20 @@ namespace skein::store {
 /// A job that time has turned into a dead letter.
 struct buried_job {
     std::int64_t id = 0;
-    std::string_view error; ///< `expired_error` or `exhausted_error`
+    std::string_view error; ///< `expired_error`, or the error for a lapse
     /// The attempt whose lease lapsed; 0 if nobody had claimed the job.
     std::int64_t lapsed_attempt = 0;
 };
 
 /// What time alone does to the jobs of a queue: due ones become ready; expired ones, and those
-/// whose last lease has lapsed, become dead letters. A job that expires while leased is left to its
-/// worker. Changes need a write transaction with a savepoint.
+/// whose last lease has lapsed, become dead letters; lapsed ones compete for their concurrency key.
+/// A job that expires while leased is left to its worker. Changes need a write transaction with a
+/// savepoint.
 class queue_housekeeping {
 public:
-    explicit queue_housekeeping(sqlite::connection connection);
+    /// `lapse_error`: the error of a job whose last lease has lapsed; a constant.
+    explicit queue_housekeeping(sqlite::connection connection,
+                                std::string_view lapse_error = rules::exhausted_error);
 
     struct chores {
         bool due = false;
@@ -44,8 +48,8 @@ public:
     /// A condition in SQL: whether there are any chores in queue `?1` at `?2`.
     [[nodiscard]] static std::string has_chores();
 
-    /// Handles at most a thousand jobs of each kind, so that no claim holds the write lock for
-    /// long; the next ones do the rest. Returns what there was to do.
+    /// Handles at most a thousand jobs of each kind, and fewer large ones, so that no claim holds
+    /// the write lock for long; the next ones do the rest. Returns what there was to do.
     chores run(std::string_view queue, std::int64_t now);
 
     /// Makes dead letters of all expired jobs that nobody holds, and returns how many.
@@ -68,6 +72,10 @@ private:
                       std::int64_t most);
     void bury(std::span<const buried_job> jobs, std::string_view error, std::int64_t now);
 
+    [[nodiscard]] std::string_view error_of(bool has_expired) const noexcept;
+
+    sqlite::connection connection_;
+    std::string_view lapse_error_;
     job_burial burial_;
     sqlite::statement look_;
     sqlite::statement make_ready_;
@@ -75,6 +83,7 @@ private:
     sqlite::statement choose_lapsed_expired_;
     sqlite::statement choose_lapsed_dead_;
     sqlite::statement find_dead_;
+    sqlite::statement free_overtaken_;
     std::vector<buried_job> buried_;
 };
 

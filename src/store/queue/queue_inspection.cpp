@@ -3,6 +3,8 @@
 #include "store/queue/held_jobs_schema.hpp"
 #include "store/stored_time.hpp"
 
+#include <algorithm>
+
 namespace skein::store {
 
 namespace {
@@ -101,9 +103,13 @@ queue_inspection::queue_inspection(sqlite::connection connection, const live_row
                      of_pending(rows, "count(*), min(run_at) FILTER (WHERE run_at <= ?2)")),
       count_scheduled_(
           connection,
-          of_scheduled(rows, "count(*), min(run_at) FILTER (WHERE NOT " + is_held() +
-                                 " AND run_at <= 9223372036854775807), count(*) FILTER (WHERE " +
-                                 is_held() + ")")),
+          of_scheduled(rows, "count(*) FILTER (WHERE run_at > ?2), min(run_at) FILTER (WHERE NOT " +
+                                 is_held() +
+                                 " AND run_at > ?2 AND run_at <= 9223372036854775807),"
+                                 " count(*) FILTER (WHERE " +
+                                 is_held() +
+                                 "), count(*) FILTER (WHERE run_at <= ?2),"
+                                 " min(run_at) FILTER (WHERE run_at <= ?2)")),
       count_processing_(
           connection,
           of_processing(rows, "count(*), count(*) FILTER (WHERE claim_expires_at < ?2)")),
@@ -155,11 +161,16 @@ queue_counts queue_inspection::counts(std::string_view queue, std::int64_t now)
         counts.oldest_ready = number(found, 1);
     }
     {
-        sqlite::execution found = count_scheduled_.start(queue);
+        sqlite::execution found = count_scheduled_.start(queue, now);
         found.step();
         counts.scheduled = found.integer(0);
         counts.next_due = number(found, 1);
         counts.held = found.integer(2);
+        // Only a claim changes the stored state of a job that has fallen due, and none may come.
+        counts.pending += found.integer(3);
+        if (const std::optional<std::int64_t> due = number(found, 4)) {
+            counts.oldest_ready = std::min(*due, counts.oldest_ready.value_or(*due));
+        }
     }
     {
         sqlite::execution found = count_processing_.start(queue, now);

@@ -19,7 +19,8 @@ std::string hold(const std::string& state, const std::string& index, const std::
 } // namespace
 
 queue_pauses::queue_pauses(sqlite::connection connection)
-    : pause_(connection, "INSERT INTO _skein_paused_queues (queue) VALUES (?1)"
+    : connection_(connection),
+      pause_(connection, "INSERT INTO _skein_paused_queues (queue) VALUES (?1)"
                          " ON CONFLICT DO NOTHING"),
       resume_(connection, "DELETE FROM _skein_paused_queues WHERE queue = ?1"),
       find_(connection, "SELECT 1 FROM _skein_paused_queues WHERE queue = ?1"),
@@ -45,13 +46,16 @@ bool queue_pauses::is_paused(std::string_view queue)
     return find_.start(queue).step();
 }
 
-std::int64_t queue_pauses::move_slice(std::string_view queue, std::int64_t most)
+slice_outcome queue_pauses::move_slice(std::string_view queue, std::int64_t most)
 {
-    if (!is_paused(queue)) {
-        return give_back_.run(queue, most);
-    }
-    const std::int64_t held = hold_pending_.run(queue, most);
-    return held + hold_scheduled_.run(queue, most - held);
+    const bool is_holding = is_paused(queue);
+    return run_slice(connection_, most, [&](std::int64_t count) -> std::int64_t {
+        if (!is_holding) {
+            return give_back_.run(queue, count);
+        }
+        const std::int64_t held = hold_pending_.run(queue, count);
+        return held + hold_scheduled_.run(queue, count - held);
+    });
 }
 
 } // namespace skein::store

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "sqlite/statement.hpp"
+#include "store/slice.hpp"
 
 #include <cstdint>
 #include <string_view>
@@ -22,10 +23,11 @@ public:
     bool resume(std::string_view queue);
 
     /// Puts aside at most `most` jobs of a paused queue, or gives back as many of another one,
-    /// earliest due first. Returns how many; fewer than `most` when it is done. Needs a savepoint.
-    std::int64_t move_slice(std::string_view queue, std::int64_t most);
+    /// earliest due first. Needs a savepoint.
+    slice_outcome move_slice(std::string_view queue, std::int64_t most);
 
 private:
+    sqlite::connection connection_;
     [[nodiscard]] bool is_paused(std::string_view queue);
 
     sqlite::statement pause_;

@@ -2,6 +2,7 @@
 
 #include "sqlite/schema_objects.hpp"
 #include "store/additions.hpp"
+#include "store/index_definitions.hpp"
 #include "store/queue/held_jobs_schema.hpp"
 #include "store/queue/job_notes_schema.hpp"
 #include "store/queue/queue_statements.hpp"
@@ -53,6 +54,19 @@ family_shape inspect_queue(sqlite::connection connection)
                : family_shape::plain;
 }
 
+bool has_signs_of_older_workers(sqlite::connection connection, std::int64_t now)
+{
+    const queue_tables tables = find_queue(connection);
+    if (!tables.has_live || tables.has_older_indexes) {
+        return tables.has_older_indexes;
+    }
+    sqlite::statement find_early(
+        connection, "SELECT 1 FROM (SELECT state, run_at, created_at, attempts FROM _honker_live"
+                    " ORDER BY id DESC LIMIT 1000) WHERE state = 'pending' AND run_at > ?1"
+                    " AND run_at > created_at AND created_at <= ?1 AND attempts = 0");
+    return find_early.start(now).step();
+}
+
 void create_queue(sqlite::connection connection, std::int64_t now, std::int64_t last_upgraded)
 {
     if (inspect_queue(connection) == family_shape::complete) {
@@ -60,9 +74,7 @@ void create_queue(sqlite::connection connection, std::int64_t now, std::int64_t 
     }
     queue_tables present = find_queue(connection);
     present.last_upgraded = last_upgraded;
-    for (const std::string& each : completing_queue_statements(present, std::to_string(now))) {
-        connection.execute(each);
-    }
+    create_as_defined(connection, completing_queue_statements(present, std::to_string(now)));
     for (const auto feature : features) {
         if (const table_family family = feature(); is_partly_there(connection, family)) {
             create_family(connection, family);

@@ -49,4 +49,8 @@ struct queue_tables {
 /// the file is upgraded again. `last_upgraded`: see `queue_tables`.
 void create_queue(sqlite::connection connection, std::int64_t now, std::int64_t last_upgraded = 0);
 
+/// Whether a program without the state `scheduled` has been at work: its indexes are there, or the
+/// newest jobs include one that is pending before its time. Only reads.
+[[nodiscard]] bool has_signs_of_older_workers(sqlite::connection connection, std::int64_t now);
+
 } // namespace skein::store

@@ -35,7 +35,9 @@ END;
 uncounted_attempts::uncounted_attempts(sqlite::connection connection)
     : find_table_(connection,
                   "SELECT 1 FROM sqlite_schema WHERE name = '_skein_uncounted_attempts'"),
-      find_(connection, "SELECT attempts FROM _skein_uncounted_attempts WHERE id = ?1")
+      find_(connection, "SELECT attempts FROM _skein_uncounted_attempts WHERE id = ?1"),
+      set_(connection, "INSERT INTO _skein_uncounted_attempts VALUES (?1, ?2)"
+                       " ON CONFLICT (id) DO UPDATE SET attempts = excluded.attempts")
 {
 }
 
@@ -47,6 +49,14 @@ std::int64_t uncounted_attempts::of(std::int64_t id)
     }
     sqlite::execution found = find_.start(id);
     return found.step() ? found.integer(0) : 0;
+}
+
+void uncounted_attempts::set(std::int64_t id, std::int64_t attempts)
+{
+    const bool has_table = find_table_.start().step();
+    if (has_table) {
+        set_.run(id, attempts);
+    }
 }
 
 std::vector<std::string> uncounted_attempts_statements()

@@ -20,9 +20,13 @@ public:
     /// 0 if the file has no such table. Only reads.
     [[nodiscard]] std::int64_t of(std::int64_t id);
 
+    /// Does nothing if the file has no such table.
+    void set(std::int64_t id, std::int64_t attempts);
+
 private:
     sqlite::statement find_table_;
     sqlite::statement find_;
+    sqlite::statement set_;
 };
 
 /// The statements that create the table, beside those of the queues.

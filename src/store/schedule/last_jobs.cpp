@@ -52,7 +52,7 @@ job_end last_jobs::dead_by_time(std::int64_t id, bool is_exhausted, std::int64_t
     end.how = job_end::kind::dead;
     dead_letter& death = end.death.emplace();
     death.id = id;
-    death.last_error = is_exhausted ? rules::exhausted_error : rules::expired_error;
+    death.last_error = is_exhausted ? rules::lapsed_error : rules::expired_error;
     death.died_at = ends_.dies_at(id, now).value_or(now);
     return end;
 }

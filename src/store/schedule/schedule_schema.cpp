@@ -2,6 +2,7 @@
 
 #include "sqlite/script.hpp"
 #include "sqlite/statement.hpp"
+#include "store/index_definitions.hpp"
 
 namespace skein::store {
 
@@ -113,9 +114,7 @@ void create_schedules(sqlite::connection connection)
     if (inspect_schedules(connection) == family_shape::complete) {
         return;
     }
-    for (const std::string& each : completing_schedule_statements(find_schedules(connection))) {
-        connection.execute(each);
-    }
+    create_as_defined(connection, completing_schedule_statements(find_schedules(connection)));
 }
 
 } // namespace skein::store

@@ -3,6 +3,7 @@
 #include "rules/messages.hpp"
 #include "sqlite/schema_objects.hpp"
 #include "store/additions.hpp"
+#include "store/index_definitions.hpp"
 #include "store/table_family.hpp"
 #include "store/transport/message_notes_schema.hpp"
 #include "store/transport/transport_statements.hpp"
@@ -89,9 +90,7 @@ void create_transport(sqlite::connection connection, const transport_names& name
     }
     transport_tables present = find_transport(connection, names);
     present.has_true_blocks = has_true_blocks(connection, names);
-    for (const std::string& each : completing_statements(names, present)) {
-        connection.execute(each);
-    }
+    create_as_defined(connection, completing_statements(names, present));
     if (has_damaged_notes(connection, names)) {
         create_family(connection, message_note_tables(names));
     }

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace skein::command {
+
+/// Returns the text with a space for each control character, which a terminal would obey, and with
+/// U+FFFD for each byte that is not UTF-8. `kept`: control characters that stay, such as "\n".
+[[nodiscard]] std::string without_controls(std::string_view text, std::string_view kept = {});
+
+/// Returns how many columns of a terminal a text without control characters takes.
+[[nodiscard]] std::size_t width_of(std::string_view text);
+
+/// Returns such a text in at most `width` columns; the last one says if there was more.
+[[nodiscard]] std::string shortened(std::string_view text, std::size_t width);
+
+} // namespace skein::command

@@ -1,0 +1,255 @@
+#include "command/process/supervisor.hpp"
+
+#include "command/stop_signals.hpp"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <chrono>
+#include <cstdlib>
+#include <cstring>
+#include <optional>
+#include <string_view>
+#include <system_error>
+
+namespace skein::command {
+
+namespace {
+
+using std::chrono::steady_clock;
+
+constexpr std::chrono::seconds time_to_terminate{3};
+
+/// Returns the beginning of a file below /proc; empty if it cannot be read.
+template <std::size_t Size>
+std::string_view read_beginning(const char* path, std::array<char, Size>& buffer) noexcept
+{
+    const int file = ::open(path, O_RDONLY | O_CLOEXEC);
+    const ::ssize_t size = ::read(file, buffer.data(), buffer.size());
+    ::close(file);
+    return {buffer.data(), size > 0 ? static_cast<std::size_t>(size) : 0};
+}
+
+/// Returns 0 if the process is gone.
+::pid_t parent_of(::pid_t process) noexcept
+{
+    std::array<char, 32> path{"/proc/"};
+    char* const end =
+        std::to_chars(path.data() + std::strlen(path.data()), &path.back(), process).ptr;
+    std::ranges::copy(std::string_view("/stat"), end);
+    std::array<char, 256> buffer{};
+    const std::string_view line = read_beginning(path.data(), buffer); // "7 (name) S 1 …"
+    const std::size_t name_end = line.rfind(')');
+    ::pid_t parent = 0;
+    if (name_end != std::string_view::npos && name_end + 4 < line.size()) {
+        std::from_chars(&line[name_end + 4], line.data() + line.size(), parent);
+    }
+    return parent;
+}
+
+bool is_descendant(::pid_t process) noexcept
+{
+    while (process > 1) {
+        process = parent_of(process);
+        if (process == ::getpid()) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/// Sends a signal to all processes below this one, once. `group`: one that has only such processes;
+/// 0 if there is none. A group gets it at once, so that no fork in it escapes.
+void signal_descendants(int signal, ::pid_t group) noexcept
+{
+    if (group != 0) {
+        ::kill(-group, signal);
+    }
+    const int folder = ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    alignas(::dirent64) std::array<char, 8192> entries{};
+    for (::ssize_t size = 0; (size = ::getdents64(folder, entries.data(), entries.size())) > 0;) {
+        for (::ssize_t offset = 0; offset < size;) {
+            const auto* const entry = reinterpret_cast<const ::dirent64*>(entries.data() + offset);
+            offset += entry->d_reclen;
+            ::pid_t process = 0;
+            std::from_chars(entry->d_name, entry->d_name + std::strlen(entry->d_name), process);
+            if (is_descendant(process) && ::getpgid(process) != group) {
+                ::kill(process, signal);
+            }
+        }
+    }
+    ::close(folder);
+}
+
+/// Signals for skein are often sent by name, as with `pkill -f`. They must not reach the
+/// supervisor. Linux shows what is in the memory of the program's arguments.
+void take_own_name() noexcept
+{
+    constexpr std::string_view name = "supervisor";
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): a literal
+    ::prctl(PR_SET_NAME, name.data());
+    std::array<char, 4096> buffer{};
+    const std::string_view arguments = read_beginning("/proc/self/cmdline", buffer);
+    if (arguments.size() > name.size() && arguments.starts_with(program_invocation_name)) {
+        std::memset(program_invocation_name, 0, arguments.size());
+        std::ranges::copy(name, program_invocation_name);
+    }
+}
+
+/// In the fork of a supervisor. `failure`: a pipe for the `errno`.
+[[noreturn]] void become_command(const supervisor_orders& orders, ::pid_t group,
+                                 int failure) noexcept
+{
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    ::setpgid(0, group);
+    restore_signals();
+    for (int target = 0; target < 3; ++target) {
+        if (const int source = orders.standard[static_cast<std::size_t>(target)]; source >= 0) {
+            ::dup2(source, target);
+        }
+    }
+    ::execvpe(orders.arguments[0], orders.arguments, orders.environment);
+    const int reason = errno;
+    [[maybe_unused]] const ::ssize_t written = ::write(failure, &reason, sizeof reason);
+    ::_exit(EXIT_FAILURE);
+}
+
+/// Runs with all signals blocked, and takes them one by one.
+class supervisor {
+public:
+    explicit supervisor(const supervisor_orders& orders) noexcept : orders_(orders) {}
+
+    [[noreturn]] void run(::pid_t parent) noexcept
+    {
+        ::prctl(PR_SET_PDEATHSIG, kill_tree);
+        ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+        if (::getppid() != parent) {
+            ::_exit(EXIT_FAILURE);
+        }
+        ::signal(SIGCHLD, SIG_DFL); // NOLINT(cert-err33-c): if it is ignored, no status is kept
+        take_own_name();
+        start_command();
+        while (reap()) {
+            if (command_ == 0) {
+                terminate(); // what the command has left behind
+            }
+            if (kill_at_ && steady_clock::now() >= *kill_at_) {
+                signal_descendants(SIGKILL, group_);
+            }
+            take_signal();
+        }
+        ::sigset_t pending;
+        ::sigpending(&pending);
+        report_.saw_sigterm = ::sigismember(&pending, SIGTERM) == 1;
+        report_.is_final = true;
+        send_report();
+        ::_exit(EXIT_SUCCESS);
+    }
+
+private:
+    void send_report() const noexcept
+    {
+        [[maybe_unused]] const ::ssize_t written =
+            ::write(orders_.report, &report_, sizeof report_);
+    }
+
+    void start_command() noexcept
+    {
+        const ::pid_t parents_group = ::getpgrp();
+        ::setpgid(0, 0); // a signal for that group must not end the supervisor, too
+        std::array<int, 2> failure{-1, -1};
+        command_ = ::pipe2(failure.data(), O_CLOEXEC) == 0 ? ::_Fork() : -1;
+        if (command_ == 0) {
+            become_command(orders_, orders_.has_own_group ? 0 : parents_group, failure[1]);
+        }
+        if (command_ < 0) {
+            report_.start_error = errno;
+            return;
+        }
+        group_ = orders_.has_own_group ? command_ : 0;
+        report_.group = group_;
+        send_report();
+        ::close(failure[1]);
+        [[maybe_unused]] const ::ssize_t size =
+            ::read(failure[0], &report_.start_error, sizeof(int));
+        // They are the program's connections and files, which must close when it closes them.
+        ::close_range(0, static_cast<unsigned>(orders_.report) - 1, 0);
+        ::close_range(static_cast<unsigned>(orders_.report) + 1, ~0U, 0);
+    }
+
+    /// Returns whether processes are left.
+    bool reap() noexcept
+    {
+        while (true) {
+            int status = 0;
+            const ::pid_t ended = ::waitpid(-1, &status, WNOHANG);
+            if (ended <= 0) {
+                return ended == 0;
+            }
+            if (ended == command_) {
+                report_.status = status;
+                command_ = 0;
+                group_ = 0; // its number may be given to others now
+            }
+        }
+    }
+
+    void terminate() noexcept
+    {
+        if (!kill_at_) {
+            kill_at_ = steady_clock::now() + time_to_terminate;
+            signal_descendants(SIGTERM, group_);
+        }
+    }
+
+    void take_signal() noexcept
+    {
+        ::sigset_t awaited;
+        ::sigemptyset(&awaited);
+        for (const int signal : {SIGCHLD, terminate_tree, kill_tree}) {
+            ::sigaddset(&awaited, signal);
+        }
+        constexpr ::timespec between_kills{0, 50'000'000};
+        const int signal = ::sigtimedwait(&awaited, nullptr, kill_at_ ? &between_kills : nullptr);
+        if (signal == terminate_tree) {
+            terminate();
+        } else if (signal == kill_tree) {
+            kill_at_ = steady_clock::now();
+        }
+    }
+
+    const supervisor_orders& orders_;
+    supervisor_report report_;
+    ::pid_t command_ = 0; ///< 0 once it has ended
+    ::pid_t group_ = 0;
+    std::optional<steady_clock::time_point> kill_at_;
+};
+
+} // namespace
+
+::pid_t start_supervisor(const supervisor_orders& orders)
+{
+    const ::pid_t parent = ::getpid();
+    ::sigset_t all;
+    ::sigset_t before;
+    ::sigfillset(&all);
+    ::pthread_sigmask(SIG_SETMASK, &all, &before); // a request may come before it is ready
+    const ::pid_t started = ::fork();
+    if (started == 0) {
+        supervisor(orders).run(parent);
+    }
+    const int reason = errno;
+    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    if (started < 0) {
+        throw std::system_error(reason, std::generic_category(), "fork");
+    }
+    return started;
+}
+
+} // namespace skein::command

@@ -1,0 +1,107 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace skein::text {
+
+/// The scheme of a URL, such as "postgresql" or "jdbc:postgresql"; empty if it is no URL.
+[[nodiscard]] inline std::string_view scheme_of(std::string_view name)
+{
+    name.remove_prefix(std::min(name.size(), name.find_first_not_of(" \t\r\n")));
+    const std::string_view scheme = name.substr(0, name.find("://"));
+    const auto is_of_scheme = [](unsigned char c) {
+        return std::isalnum(c) != 0 ||
+               std::string_view("+-.:_").find(static_cast<char>(c)) != std::string_view::npos;
+    };
+    const bool is_url = scheme.size() < name.size() && scheme.size() > 1 &&
+                        !scheme.starts_with('.') && std::ranges::all_of(scheme, is_of_scheme);
+    return is_url ? scheme : std::string_view();
+}
+
+/// Whether it is a list of `keyword=value` with one of libpq's keywords in it. Other lists, such as
+/// "year=2026/app.db", are paths. So is everything that begins with "./" or "/".
+[[nodiscard]] inline bool is_keyword_list(std::string_view name)
+{
+    // Or their beginnings: "ssl" stands for sslmode, sslcert and so on.
+    constexpr auto keywords = std::to_array<std::string_view>({"host",
+                                                               "port",
+                                                               "dbname",
+                                                               "user",
+                                                               "pass",
+                                                               "require",
+                                                               "channel_binding",
+                                                               "connect_timeout",
+                                                               "client_encoding",
+                                                               "options",
+                                                               "application_name",
+                                                               "fallback_application_name",
+                                                               "keepalives",
+                                                               "tcp_user_timeout",
+                                                               "replication",
+                                                               "gss",
+                                                               "ssl",
+                                                               "krbsrvname",
+                                                               "service",
+                                                               "oauth_",
+                                                               "scram_",
+                                                               "target_session_attrs",
+                                                               "load_balance_hosts",
+                                                               "min_protocol_version",
+                                                               "max_protocol_version",
+                                                               "pwd"});
+    std::string word;
+    bool is_first = true;
+    bool is_word_over = false;
+    for (const unsigned char c : name) {
+        if (c == '=') {
+            const auto begins_word = [&](std::string_view keyword) {
+                return word.starts_with(keyword);
+            };
+            if (std::ranges::any_of(keywords, begins_word)) {
+                return true;
+            }
+            word.clear();
+            is_first = false;
+        } else if (std::isalnum(c) != 0 || c == '_') {
+            word = (std::exchange(is_word_over, false) ? "" : word) +
+                   static_cast<char>(std::tolower(c));
+        } else if (std::isspace(c) != 0 || c == ';') {
+            is_word_over = true;
+        } else if (is_first) {
+            return false;
+        } else {
+            word = "/"; // a part of a value, which is no keyword
+            is_word_over = false;
+        }
+    }
+    return false;
+}
+
+/// Whether libpq takes it for a connection to a server.
+[[nodiscard]] inline bool names_postgres(std::string_view name)
+{
+    return name.starts_with("postgresql://") || name.starts_with("postgres://") ||
+           is_keyword_list(name);
+}
+
+/// Returns why it cannot be the path of a file; empty if it can. That text does not repeat the
+/// name, which may have a password in it.
+[[nodiscard]] inline std::string why_no_path(std::string_view name)
+{
+    if (names_postgres(name)) {
+        return "it is a connection to a PostgreSQL server; the path of a file is accepted. For a "
+               "file of such a name, begin with ./";
+    }
+    const std::string_view scheme = scheme_of(name);
+    return scheme.empty() ? std::string()
+                          : "it is a URL with the scheme " + std::string(scheme) +
+                                ", which skein does not know. Those of PostgreSQL begin with "
+                                "postgresql://";
+}
+
+} // namespace skein::text
