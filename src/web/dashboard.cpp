@@ -41,6 +41,7 @@ request read_request(const restinio::request_handle_t& asked)
     request result;
     result.method = header.method().c_str();
     result.page = page_in({header.path().data(), header.path().size()});
+    result.folder = folder_in({header.path().data(), header.path().size()});
     result.query = form::parse({header.query().data(), header.query().size()});
     if (asked->body().size() <= largest_body) {
         result.body = form::parse(asked->body());
@@ -48,6 +49,11 @@ request read_request(const restinio::request_handle_t& asked)
     result.host = field(restinio::http_field::host);
     result.origin = field(restinio::http_field::origin);
     result.cookies = field(restinio::http_field::cookie);
+    result.came_over_tls =
+        std::string(header.get_field_or("X-Forwarded-Proto", std::string())).starts_with("https") ||
+        std::string(header.get_field_or("Forwarded", std::string())).find("proto=https") !=
+            std::string::npos ||
+        field(restinio::http_field::referer).starts_with("https://" + result.host + '/');
     return result;
 }
 

@@ -127,7 +127,9 @@ request request_of(std::string_view text)
     std::string_view line = take(text, '\n');
     asked.method = take(line, ' ');
     std::string_view target = take(line, ' ');
-    asked.page = page_in(take(target, '?'));
+    const std::string_view path = take(target, '?');
+    asked.page = page_in(path);
+    asked.folder = folder_in(path);
     asked.query = form::parse(target);
     while (!(line = take(text, '\n')).empty()) {
         const std::string_view name = take(line, ':');

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """Uses the dashboard in Chromium: browser_test.py <skein> <folder for pictures> [<test>...]"""
 
+import http.server
 import pathlib
 import sys
+import threading
 import unittest
 
 from browser import Browser
@@ -14,10 +16,12 @@ class InABrowser(Dashboard):
         super().setUp()
         self.browser = self.enterContext(Browser())
         self.browser.open(self.links["url"])
-        self.browser.wait_for_page()  # it goes on to the first page by itself
+        for _ in ("its folder", "the first page"):  # it goes on by itself
+            self.browser.wait_for_page()
+        self.home = self.browser.run("location.href")
 
     def open(self, page):
-        self.browser.open(f"http://127.0.0.1:{self.port}/{page}")
+        self.browser.open(self.home + page)
 
     def text(self):
         return self.browser.run("document.body.innerText")
@@ -62,6 +66,24 @@ class ItsUser(InABrowser):
         self.enqueue("emails", "2", "3")
         self.browser.wait_until("/^emails.*\\t2\\t0$/s.test(document.querySelector('#queues tbody tr').innerText)")
         self.assertEqual(self.browser.problems, [])
+
+    def test_another_server_of_the_host_gets_no_secret(self):
+        seen = []
+
+        class Curious(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                seen.append((self.headers["Cookie"], self.headers["Referer"]))
+                self.send_error(404)
+
+            def log_message(self, *_):
+                pass
+
+        with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Curious) as other:
+            threading.Thread(target=other.serve_forever, daemon=True).start()
+            self.browser.run(f"location = 'http://127.0.0.1:{other.server_port}/'")
+            self.browser.wait_for_page()
+            other.shutdown()
+        self.assertEqual(seen[0], (None, None))
 
     def test_hostile_text_does_nothing(self):
         name = "<img src=x onerror=document.title=1>"

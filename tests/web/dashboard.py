@@ -19,6 +19,7 @@ class Page(html.parser.HTMLParser):
     def __init__(self, text):
         super().__init__()
         self.open, self.ids, self.words, self.links, self.buttons = [], set(), [], [], []
+        self.hidden = {}
         self.feed(text)
         assert not self.open, f"not closed: {self.open}"
         self.text = "".join(self.words)
@@ -32,6 +33,8 @@ class Page(html.parser.HTMLParser):
         self.ids.update({values["id"]} if "id" in values else ())
         self.links += [values["href"]] if tag == "a" else []
         self.buttons += [(values["name"], values["value"])] if "value" in values and tag == "button" else []
+        if values.get("type") == "hidden":
+            self.hidden[values["name"]] = values["value"]
         if tag not in VOID:
             self.open.append(tag)
 
@@ -96,7 +99,7 @@ class Dashboard(unittest.TestCase):
 
     def start(self):
         self.server = subprocess.Popen(
-            [self.program, "--json", "web", "--listen", "127.0.0.1:0", *self.options],
+            [self.program, "--json", "web", "--listen", "localhost:0", *self.options],
             env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(self.stop)
         self.links = json.loads(self.server.stdout.readline())
@@ -109,9 +112,13 @@ class Dashboard(unittest.TestCase):
         errors = self.server.communicate(timeout=60)[1]
         self.assertEqual((self.server.returncode, errors), (0, ""))
 
+    def follow(self, link, **headers):
+        """Follows a link as a browser does. Returns the folder of the pages, and the answer there."""
+        inside = self.get("?" + urllib.parse.urlsplit(link).query).page.links[-1]
+        return inside.split("?")[0], self.get(inside, **headers)
+
     def sign_in(self, link):
-        answer = self.get("?" + urllib.parse.urlsplit(link).query)
-        return answer.headers["Set-Cookie"].split(";")[0]
+        return self.follow(link)[1].headers["Set-Cookie"].split(";")[0]
 
     def ask(self, method, page, body=None, **headers):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)

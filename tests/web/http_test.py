@@ -10,7 +10,7 @@ import time
 import unittest
 
 from dashboard import Dashboard, Page
-from urllib.parse import quote
+from urllib.parse import quote, urlsplit
 
 PAGES = ("", "queue?name=emails", "queue?name=emails&state=dead", "job?queue=emails&id=1", "groups",
          "streams", "stream?topic=orders", "schedules", "locks")
@@ -158,6 +158,17 @@ class Forms(Dashboard):
         refused = self.post("job?queue=emails&id=5", {"do": "change", "payload": "{"})
         self.assertEqual(refused.status, 400)
 
+    def test_send_only_the_fields_that_were_edited(self):
+        self.skein("enqueue", "emails", "[1,\n2]")
+        page = "job?queue=emails&id=1"
+        shown = self.get(page).page.hidden | {"do": "change", "priority": 0, "payload": "[1,\r\n2]"}
+        self.skein("change", "emails", "1", "--set-payload=3")
+        self.do(page, **shown | {"priority": 7})
+        self.assertEqual([(job["priority"], job["payload"]) for job in self.jobs("emails")], [(7, 3)])
+        self.do(page, **shown | {"payload": "[4,\r\n5]"})
+        self.assertEqual(self.jobs("emails")[0]["priority"], 7)
+        self.assertEqual(self.get("payload?queue=emails&id=1").body, b"[4,\n5]")
+
     def test_ask_before_they_remove_dead_letters(self):
         self.enqueue("emails", *"12345", attempts=1)
         self.fail_all("emails")
@@ -246,8 +257,28 @@ class Strangers(Dashboard):
                        f"http://127.0.0.1:{self.port}.evil.example"):
             answer = self.post("queue?name=emails", {"do": "pause"}, Origin=origin)
             self.assertEqual(answer.status, 403, origin)
-        self.assertIn("SameSite=Strict", self.get("?" + self.links["url"].split("?")[1])
-                      .headers["Set-Cookie"])
+        self.assertIn("SameSite=Strict", self.follow(self.links["url"])[1].headers["Set-Cookie"])
+
+    def test_get_no_cookie_that_other_servers_would_get_too(self):
+        token = urlsplit(self.links["url"]).query
+        self.assertNotIn("Set-Cookie", self.get("?" + token).headers)
+        folder, answer = self.follow(self.links["url"])
+        self.assertRegex(folder, "^[0-9a-z]{26}/$")
+        self.assertNotIn("Path", answer.headers["Set-Cookie"], "it belongs to that folder")
+        self.assertNotEqual(self.follow(self.links["read_only_url"])[0], folder)
+
+    def test_get_no_cookie_without_tls_that_was_set_with_it(self):
+        link = self.links["url"]
+        self.assertNotIn("Secure", self.follow(link)[1].headers["Set-Cookie"])
+        for header in ({"X-Forwarded-Proto": "https"}, {"Forwarded": "for=ann;proto=https"}):
+            self.assertIn("; Secure", self.follow(link, **header)[1].headers["Set-Cookie"])
+
+    def test_cannot_lead_a_user_to_another_site(self):
+        token = urlsplit(self.links["url"]).query
+        folder = self.follow(self.links["url"])[0]
+        for page in ("%2F%2Fevil.example", "%5C%5Cevil.example", "https:evil.example"):
+            for path in (page, folder + page):
+                self.assertNotIn(b"evil", self.get(f"{path}?{token}").body, path)
 
     def raw(self, *parts):
         """Sends bytes, and returns what comes back until the connection is closed."""

@@ -6,7 +6,10 @@ import socket
 import subprocess
 import sys
 import tempfile
+import urllib.parse
 import urllib.request
+
+from dashboard import Page
 
 with socket.create_server(("127.0.0.1", 0)) as free:
     port = free.getsockname()[1]
@@ -16,13 +19,14 @@ with tempfile.TemporaryDirectory() as folder:
         link = service.stdout.readline().strip()
         browser = urllib.request.build_opener(
             urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
-        browser.open(link).read()
-        pages = {"": "Welcome to the shop.", "queues/": "emails", "queues/queue?name=emails": "ann@",
-                 "queues/style.css": "color-scheme"}
+        inside = urllib.parse.urljoin(link, Page(browser.open(link).read().decode()).links[-1])
+        browser.open(inside).read()
+        pages = {"/": "Welcome to the shop.", "./": "emails", "queue?name=emails": "ann@",
+                 "style.css": "color-scheme"}
         for page, text in pages.items():
-            found = browser.open(f"http://127.0.0.1:{port}/{page}").read().decode()
+            found = browser.open(urllib.parse.urljoin(inside, page)).read().decode()
             if text not in found:
-                sys.exit(f"/{page} has no {text!r}:\n{found}")
+                sys.exit(f"{page} has no {text!r}:\n{found}")
     finally:
         service.terminate()
     sys.exit(service.wait(60))

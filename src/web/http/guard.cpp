@@ -68,13 +68,24 @@ std::string cookie_name(std::string_view host)
 } // namespace
 
 guard::guard(dashboard_options options)
-    : options_(std::move(options)), read_secret_(make_secret()), change_secret_(make_secret())
+    : options_(std::move(options)), read_secret_(make_secret()), change_secret_(make_secret()),
+      read_folder_(make_secret()), change_folder_(make_secret())
 {
 }
 
 const std::string& guard::secret(access who) const noexcept
 {
     return limited(who) == access::change ? change_secret_ : read_secret_;
+}
+
+const std::string& guard::folder(access who) const noexcept
+{
+    return limited(who) == access::change ? change_folder_ : read_folder_;
+}
+
+bool guard::is_folder(std::string_view name) const noexcept
+{
+    return is_same_secret(name, read_folder_) || is_same_secret(name, change_folder_);
 }
 
 access guard::access_by(std::string_view secret) const noexcept
@@ -103,8 +114,9 @@ access guard::access_of(const request& asked) const
 
 std::string guard::cookie(const request& asked) const
 {
+    // Without a path it gets the folder of the request, as the browser knows it behind any proxy.
     return cookie_name(asked.host) + '=' + secret(access_by(asked.query["token"])) +
-           "; HttpOnly; SameSite=Strict";
+           "; HttpOnly; SameSite=Strict" + (asked.came_over_tls ? "; Secure" : "");
 }
 
 std::optional<std::string_view> guard::objection(const request& asked) const

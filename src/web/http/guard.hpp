@@ -25,8 +25,17 @@ public:
     /// Returns what a browser with these cookies may do.
     [[nodiscard]] access access_of(const request& asked) const;
 
-    /// Returns the cookie that lets a browser in. Browsers send it to this host alone, never when
-    /// another site has started the request, and show it to no script.
+    /// Returns the folder below which the pages are for those who have this access.
+    ///
+    /// Browsers send a cookie to every port of its host, and so to other servers. They only keep it
+    /// from other paths. So the cookie belongs to a folder whose name is a secret, too.
+    [[nodiscard]] const std::string& folder(access who) const noexcept;
+
+    /// Returns whether a path's folder is one of those.
+    [[nodiscard]] bool is_folder(std::string_view name) const noexcept;
+
+    /// Returns the cookie that lets a browser in, for a request in its folder. Browsers never send
+    /// it when another site has started the request, and show it to no script.
     [[nodiscard]] std::string cookie(const request& asked) const;
 
     /// Returns why a request is refused whoever sends it; nothing if it is not.
@@ -44,6 +53,8 @@ private:
     dashboard_options options_;
     std::string read_secret_;
     std::string change_secret_;
+    std::string read_folder_;
+    std::string change_folder_;
 };
 
 } // namespace skein::web

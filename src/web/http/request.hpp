@@ -13,7 +13,8 @@ namespace skein::web {
 /// What a browser asks for.
 struct request {
     std::string method;
-    std::string page; ///< the last part of the path: "queue"; empty for the overview
+    std::string page;   ///< the last part of the path: "queue"; empty for the overview
+    std::string folder; ///< the part before that
     form query;
     form body; ///< of a form that was sent
 
@@ -21,12 +22,20 @@ struct request {
     std::string host;
     std::string origin;
     std::string cookies;
+    bool came_over_tls = false; ///< as far as its headers say: a proxy has ended that
 };
 
 /// Returns the page that a path names: its last part, since the dashboard can be anywhere.
 [[nodiscard]] inline std::string page_in(std::string_view path)
 {
     return text::percent_decoded(path.substr(path.rfind('/') + 1));
+}
+
+/// Returns the part of a path before its page, as it is written.
+[[nodiscard]] inline std::string folder_in(std::string_view path)
+{
+    path = path.substr(0, path.rfind('/'));
+    return std::string(path.substr(path.rfind('/') + 1));
 }
 
 /// An answer.

@@ -33,20 +33,31 @@ constexpr std::array<route, 10> routes{{
     {"task", show_task, change_task},
 }};
 
-/// The browser gets a cookie and goes on to the page itself. A redirection would not do: after a
-/// link on another site, browsers send no such cookie until a page of ours asks for it.
-reply sign_in(const visit& at)
+/// The browser goes to the folder for its access, gets a cookie there, and goes on to the page
+/// itself. Redirections would not do: after a link on another site, browsers send no such cookie
+/// until a page of ours asks for it. `found`: null for an unknown page, whose name may be any
+/// address.
+reply sign_in(const visit& at, const route* found)
 {
-    if (at.here->guard.access_by(at.asked.query["token"]) == access::none) {
+    const web::guard& guard = at.here->guard;
+    const access who = guard.access_by(at.asked.query["token"]);
+    if (who == access::none) {
         return message_page(at, 401, "This link is no longer valid",
                             "The dashboard has a new one each time it starts. The program that "
                             "started it has printed it.");
     }
-    const std::string next = url(at.asked.page, at.asked.query.with("token", ""));
+    const std::string_view page = found != nullptr ? found->page : "";
+    const bool is_in_folder = at.asked.folder == guard.folder(who);
+    const std::string folder =
+        (guard.is_folder(at.asked.folder) ? "../" : "") + guard.folder(who) + '/';
+    const std::string next = is_in_folder ? url(page, at.asked.query.with("token", ""))
+                                          : url(folder + std::string(page), at.asked.query);
     reply result =
         in_frame(at, "Welcome", html(R"(<p>Go on to <a href="{}">the dashboard</a>.</p>)", next),
                  200, html(R"(<meta http-equiv="refresh" content="0;url={}">)", next));
-    result.headers.emplace_back("Set-Cookie", at.here->guard.cookie(at.asked));
+    if (is_in_folder) {
+        result.headers.emplace_back("Set-Cookie", guard.cookie(at.asked));
+    }
     return result;
 }
 
@@ -58,7 +69,7 @@ std::optional<reply> turned_away(const visit& at, const route* found)
         return message_page(at, 403, "Refused", *objection);
     }
     if (at.asked.method == "GET" && at.asked.query.given("token")) {
-        return sign_in(at);
+        return sign_in(at, found);
     }
     if (at.who == access::none) {
         return message_page(at, 401, "Who are you?",

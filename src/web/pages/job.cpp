@@ -3,6 +3,7 @@
 #include "web/pages/jobs.hpp"
 #include "web/pages/selection.hpp"
 
+#include <functional>
 #include <optional>
 #include <ranges>
 #include <utility>
@@ -112,6 +113,24 @@ bool is_editable(const job_info& job)
            html("{}", job.payload).text().find("&#9") == std::string::npos;
 }
 
+/// Browsers send each line break of a text area as CRLF.
+std::string with_line_feeds(std::string_view text)
+{
+    std::string plain;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        if (!text.substr(i).starts_with("\r\n")) {
+            plain += text[i] == '\r' ? '\n' : text[i];
+        }
+    }
+    return plain;
+}
+
+/// By which a form remembers the payload that it has shown.
+std::string digest_of(std::string_view payload)
+{
+    return std::to_string(std::hash<std::string>()(with_line_feeds(payload)));
+}
+
 markup change_form(const visit& at, const job_info& job)
 {
     const bool is_waiting = job.state == job_state::pending || job.state == job_state::scheduled;
@@ -121,15 +140,17 @@ markup change_form(const visit& at, const job_info& job)
     const markup payload =
         is_editable(job) ? html(R"(<label class="long">Payload <textarea name="payload" rows="6")"
                                 R"( spellcheck="false">)"
-                                "\n{}</textarea></label>",
-                                job.payload)
+                                "\n{}</textarea></label>"
+                                R"(<input type="hidden" name="shown_payload" value="{}">)",
+                                job.payload, digest_of(job.payload))
                          : markup();
     return html(
         R"(<details><summary>Change</summary><form method="post" action="{}" class="change">)"
         R"(<label>Priority <input name="priority" value="{}" size="5" inputmode="numeric"></label>)"
+        R"(<input type="hidden" name="shown_priority" value="{}">)"
         R"(<label>Due in seconds <input name="delay" size="8" placeholder="unchanged")"
         R"( inputmode="numeric"></label>{}<p>{}</p></form></details>)",
-        at.address(), job.priority, payload, button("do", "change", "Change"));
+        at.address(), job.priority, job.priority, payload, button("do", "change", "Change"));
 }
 
 markup description(const visit& at, const known_job& known)
@@ -181,12 +202,21 @@ asio::awaitable<reply> change_details(visitor at)
     const form& given = at->asked.body;
     const skein::queue queue = at->here->db.queue(at->asked.query["queue"]);
     job_change change;
-    change.priority = given.number("priority");
+    // Only what was edited: somebody else may have changed the rest since the form was shown.
+    if (given.number("priority") != given.number("shown_priority")) {
+        change.priority = given.number("priority");
+    }
     const std::optional<std::int64_t> delay = given.number("delay");
     if (delay) {
         change.delay = std::chrono::seconds{*delay};
     }
-    change.payload = given.given("payload");
+    const std::string payload = with_line_feeds(given["payload"]);
+    if (!payload.empty() && digest_of(payload) != given["shown_payload"]) {
+        change.payload = payload;
+    }
+    if (!change.priority && !change.delay && !change.payload) {
+        co_return back(*at, "Nothing was changed: no field was edited.");
+    }
     const bool was_waiting = co_await queue.change(id_in(*at), change);
     co_return back(*at, was_waiting ? "The job is changed."
                                     : "Nothing was changed: the job no longer waits.");
