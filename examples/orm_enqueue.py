@@ -7,6 +7,7 @@ Any library that lets its users run SQL in its transactions can do the same; her
 own. EXTENSION is skein.so, also known as libhonker_ext.so.
 """
 
+import contextlib
 import json
 import os
 import sqlite3
@@ -15,11 +16,23 @@ import tempfile
 
 
 def connect(path, extension):
-    connection = sqlite3.connect(path)
+    connection = sqlite3.connect(path, isolation_level=None)
     connection.enable_load_extension(True)
     connection.load_extension(extension)
     connection.enable_load_extension(False)
     return connection
+
+
+@contextlib.contextmanager
+def transaction(connection):
+    """Commits at its end, or rolls back when something is raised.
+
+    `with connection:` alone is not enough. The driver sends BEGIN only before an INSERT, UPDATE or
+    DELETE, so a function of skein in an earlier SELECT would be committed at once, by itself.
+    """
+    connection.execute("BEGIN IMMEDIATE")
+    with connection:
+        yield
 
 
 def enqueue(connection, queue, value):
@@ -30,7 +43,7 @@ def enqueue(connection, queue, value):
 
 
 def place_order(connection, customer, cents):
-    with connection:  # commits at its end, or rolls back when something is raised
+    with transaction(connection):
         order = connection.execute(
             "INSERT INTO orders (customer, cents) VALUES (?, ?)", (customer, cents)).lastrowid
         enqueue(connection, "receipts", {"order": order})
@@ -39,26 +52,29 @@ def place_order(connection, customer, cents):
     return order
 
 
-def work(connection):
-    """What a worker does, in this language or another; this one does one job."""
-    claimed = json.loads(connection.execute(
-        "SELECT honker_claim_batch('receipts', 'worker-1', 1, 60)").fetchone()[0])
-    connection.commit()
-    for job in claimed:
-        order = json.loads(job["payload"])["order"]
-        with connection:  # the effect and the end of the job are one, too
-            connection.execute("UPDATE orders SET receipt = 'sent' WHERE id = ?", (order,))
-            connection.execute(
-                "SELECT honker_ack(?, ?, ?)", (job["id"], job["worker_id"], job["attempts"]))
-        print(f"order {order} has its receipt")
-    return len(claimed)
+def claim(connection):
+    """What a worker does, in this language or another. Returns a list of jobs."""
+    row = connection.execute("SELECT honker_claim_batch('receipts', 'worker-1', 10, 60)")
+    return json.loads(row.fetchone()[0])
+
+
+def send_receipt(connection, job, receipt):
+    """The end of the job and its effect are one, too."""
+    order = json.loads(job["payload"])["order"]
+    with transaction(connection):
+        row = connection.execute(
+            "SELECT honker_ack(?, ?, ?)", (job["id"], job["worker_id"], job["attempts"]))
+        if row.fetchone()[0] == 1:  # otherwise the job is no longer ours
+            connection.execute("UPDATE orders SET receipt = ? WHERE id = ?", (receipt, order))
+            print(f"order {order} has its receipt")
 
 
 def main(extension):
     with tempfile.TemporaryDirectory() as directory:
         connection = connect(os.path.join(directory, "shop.db"), extension)
         connection.execute("SELECT honker_bootstrap()")
-        connection.execute("CREATE TABLE orders (id INTEGER PRIMARY KEY, customer, cents, receipt)")
+        connection.execute("CREATE TABLE orders"
+                           " (id INTEGER PRIMARY KEY, customer, cents, receipt CHECK (receipt <> ''))")
 
         place_order(connection, "ann", 1999)
         try:
@@ -66,10 +82,16 @@ def main(extension):
         except ValueError as refusal:
             print(f"refused, with its job: {refusal}")
 
-        done = work(connection) + work(connection)
+        jobs = claim(connection)
+        try:
+            send_receipt(connection, jobs[0], "")
+        except sqlite3.IntegrityError as refusal:
+            print(f"refused, and the job is not done: {refusal}")
+        send_receipt(connection, jobs[0], "sent")
+
         orders = connection.execute("SELECT customer, receipt FROM orders").fetchall()
         connection.close()
-        return 0 if done == 1 and orders == [("ann", "sent")] else 1
+        return 0 if len(jobs) == 1 and orders == [("ann", "sent")] else 1
 
 
 if __name__ == "__main__":
