@@ -4,6 +4,7 @@
 #include "postgres/failure.hpp"
 
 #include <skein/clock.hpp>
+#include <skein/error.hpp>
 
 #include <asio/this_coro.hpp>
 
@@ -37,7 +38,40 @@ constexpr const char* its_schema_first =
     "SELECT set_config('search_path', concat_ws(', ', quote_ident($1),"
     " nullif(current_setting('search_path'), '')), false)";
 
+/// A password with a bare @ or / in it leaves an @ in what libpq takes for the host or the path.
+bool has_stray_at_sign(std::string_view url)
+{
+    url.remove_prefix(url.find("://") + 3);
+    url = url.substr(0, url.find('?', url.find('/')));
+    const std::size_t last = url.rfind('@');
+    return last != std::string_view::npos && url.find_first_of("@/") < last;
+}
+
+bool is_well_formed(const std::string& text)
+{
+    const bool is_url = text.starts_with("postgresql://") || text.starts_with("postgres://");
+    if (!is_url && text.find('=') == std::string::npos) {
+        return text.find(':') == std::string::npos; // only the name of a database
+    }
+    PQconninfoOption* const options = PQconninfoParse(text.c_str(), nullptr);
+    const bool is_parsed = options != nullptr;
+    PQconninfoFree(options);
+    return is_parsed && !(is_url && has_stray_at_sign(text));
+}
+
 } // namespace
+
+std::string checked_connection(std::string text)
+{
+    if (!is_well_formed(text)) {
+        throw error(
+            errc::invalid_argument,
+            "connection: malformed, and not shown, since it may contain a password. Accepted "
+            "are libpq's keywords, as in \"host=db password='a b'\", and URLs such as "
+            "postgresql://user:password@db/app, with %40 for @ and %2F for / in a password");
+    }
+    return text;
+}
 
 asio::awaitable<void> connector::open(shared_connection with, session kind) const
 {

@@ -22,6 +22,10 @@ inline constexpr std::string_view durable_commits =
     "SELECT set_config('synchronous_commit', CASE current_setting('synchronous_commit')"
     " WHEN 'off' THEN 'on' ELSE current_setting('synchronous_commit') END, false)";
 
+/// Returns the text if libpq can read it, and would take no part of a password for something else.
+/// Otherwise throws `errc::invalid_argument`. libpq's own errors would quote the text.
+[[nodiscard]] std::string checked_connection(std::string text);
+
 using shared_connection = std::shared_ptr<connection>;
 
 /// Who writes the statements of a session.

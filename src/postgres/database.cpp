@@ -8,6 +8,7 @@
 #include "arguments/retention.hpp"
 #include "arguments/texts.hpp"
 #include "postgres/commit_waiter.hpp"
+#include "postgres/connector.hpp"
 #include "postgres/database_owner.hpp"
 #include "postgres/inventory.hpp"
 #include "postgres/lock/server_lock.hpp"
@@ -42,12 +43,13 @@ database_options checked(database_options options)
 } // namespace
 
 database::database(std::string connection, database_options options)
-    : database(std::make_shared<database_owner>(std::move(connection), checked(std::move(options))))
+    : database(std::make_shared<database_owner>(checked_connection(std::move(connection)),
+                                                checked(std::move(options))))
 {
 }
 
 database::database(asio::any_io_executor executor, std::string connection, database_options options)
-    : database(std::make_shared<database_owner>(executor, std::move(connection),
+    : database(std::make_shared<database_owner>(executor, checked_connection(std::move(connection)),
                                                 checked(std::move(options))))
 {
     owner_->engine()->remember_users_executor(executor);

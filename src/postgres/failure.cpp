@@ -30,16 +30,6 @@ std::string without_newline(std::string text)
     return text;
 }
 
-/// libpq quotes what it cannot read of a connection string, which may be a part of the password. It
-/// then has set no options.
-std::string text_of(const PGconn* lost)
-{
-    return PQdb(lost) != nullptr
-               ? PQerrorMessage(lost)
-               : "the connection string is malformed, has an unknown keyword, or names an unknown "
-                 "service; it is not shown, since it may contain a password";
-}
-
 errc code_of(std::string_view state) noexcept
 {
     if (state == "53100") {
@@ -66,8 +56,8 @@ std::string advice(std::string_view state)
         return "; PostgreSQL stores texts, so payloads and names are valid UTF-8 without NUL bytes";
     }
     if (state == "42501") {
-        return "; grant this role the privileges, or write once with a role that has "
-               "them";
+        return "; grant this role the privileges. If skein's tables are missing or older, their "
+               "owner must first run `skein init`, or the text of skein::postgres::schema_text";
     }
     if (state == "42P05" || state == "26000") { // a prepared statement of another session
         return "; connect to the server itself, or through a pooler in session mode";
@@ -112,7 +102,7 @@ server_error::server_error(const PGresult* refused)
 }
 
 connection_error::connection_error(const PGconn* lost)
-    : std::runtime_error(without_newline(lost != nullptr ? text_of(lost) : "out of memory"))
+    : std::runtime_error(without_newline(lost != nullptr ? PQerrorMessage(lost) : "out of memory"))
 {
 }
 

@@ -3,6 +3,7 @@
 #include "port/diagnosis.hpp"
 #include "postgres/query.hpp"
 #include "postgres/queue/any_queue.hpp"
+#include "postgres/schema_parts.hpp"
 #include "postgres/transport/server_transport.hpp"
 #include "postgres/transport/transport_calls.hpp"
 #include "rules/pace.hpp"
@@ -309,14 +310,6 @@ asio::awaitable<std::int64_t> ask_unsafe_functions(const std::shared_ptr<server_
     return ask(engine, make_call(unsafe_function_sql), read_single_number);
 }
 
-/// The prefix of the transport with this schema part; empty if it is another part.
-std::string prefix_in(const std::string& part)
-{
-    constexpr std::string_view begin = "transport ";
-    return part.starts_with(begin) ? part.substr(begin.size(), part.size() - begin.size() - 1)
-                                   : std::string();
-}
-
 void add_paused(inventory& to, const std::vector<std::string>& paused)
 {
     for (const std::string& name : paused) {
@@ -360,7 +353,7 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
         found.last_job = co_await ask_last_number(engine, "skein_jobs", "id");
     }
     for (const auto& [part, version] : parts) {
-        const std::string prefix = prefix_in(part);
+        const std::string prefix = transport_prefix_in(part);
         if (!prefix.empty()) {
             const std::string messages = prefix + "_transport_messages";
             const transport_counts counts = co_await ask_counts(engine, prefix);

@@ -1,10 +1,13 @@
 #include "postgres/schema_maker.hpp"
 
 #include "postgres/failure.hpp"
+#include "postgres/schema_parts.hpp"
 
 #include <skein/error.hpp>
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -96,8 +99,36 @@ asio::awaitable<void> schema_maker::make(std::shared_ptr<connection> with,
         const bool has_schema = PQgetisnull(known.back().result.get(), 0, 0) == 0;
         const std::string new_schema = has_schema ? "" : schema_;
         co_await create(with, part, new_schema);
+        co_await upgrade_others(with);
     }
     note_made(*part);
+}
+
+/// Parts that this program never uses may have faults, too, and others may lack the right to
+/// upgrade them.
+asio::awaitable<void> schema_maker::upgrade_others(std::shared_ptr<connection> with)
+{
+    std::vector<call> calls{make_call("SELECT name, version FROM skein_parts")};
+    const std::vector<outcome> found = co_await with->run(std::move(calls));
+    require_success(found);
+    std::map<std::string, std::int64_t> versions;
+    std::vector<std::string> transports;
+    for (rows stored(found.front().result, 0, PQntuples(found.front().result.get()));
+         stored.next();) {
+        const std::string name(stored.text(0));
+        versions.emplace(name, stored.integer(1));
+        if (const std::string prefix = transport_prefix_in(name); !prefix.empty()) {
+            transports.push_back(prefix);
+        }
+    }
+    const std::vector<std::shared_ptr<const schema_part>> parts = schema_parts(transports);
+    const std::string no_new_schema;
+    for (const std::shared_ptr<const schema_part>& part : parts) {
+        const auto stored = versions.find(part->name);
+        if (stored != versions.end() && stored->second < part->version) {
+            co_await create(with, part, no_new_schema);
+        }
+    }
 }
 
 asio::awaitable<bool> schema_maker::can_read(std::shared_ptr<connection> with,

@@ -27,7 +27,7 @@ public:
     [[nodiscard]] std::vector<std::shared_ptr<const schema_part>>
     missing(std::shared_ptr<const schema_part> needed) const;
 
-    /// Creates or upgrades a part, unless it is up to date.
+    /// Creates or upgrades a part, unless it is up to date. Then it upgrades all other parts, too.
     ///
     /// Throws: `errc::schema_too_new` if a newer skein has made it; `errc::storage_failure` if it
     /// is missing and may not be created; `server_error` for what the server refuses.
@@ -42,6 +42,7 @@ public:
                                                  std::shared_ptr<const schema_part> part);
 
 private:
+    [[nodiscard]] asio::awaitable<void> upgrade_others(std::shared_ptr<connection> with);
     [[nodiscard]] error missing_error(const schema_part& part) const;
     void note_made(const schema_part& part);
     [[nodiscard]] bool is_there(const schema_part& part, const outcome& version) const;

@@ -12,4 +12,7 @@ namespace skein::postgres {
 [[nodiscard]] std::vector<std::shared_ptr<const schema_part>>
 schema_parts(const std::vector<std::string>& transports);
 
+/// The prefix of the transport whose part has this name; empty if it is another part.
+[[nodiscard]] std::string transport_prefix_in(const std::string& part);
+
 } // namespace skein::postgres

@@ -41,6 +41,13 @@ schema_parts(const std::vector<std::string>& transports)
     return parts;
 }
 
+std::string transport_prefix_in(const std::string& part)
+{
+    constexpr std::string_view begin = "transport ";
+    return part.starts_with(begin) ? part.substr(begin.size(), part.size() - begin.size() - 1)
+                                   : std::string();
+}
+
 std::string schema_text(const std::vector<std::string_view>& prefixes)
 {
     std::vector<std::string> checked;

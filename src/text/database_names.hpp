@@ -12,8 +12,9 @@ namespace skein::text {
 /// The scheme of a URL, such as "postgresql" or "jdbc:postgresql"; empty if it is no URL.
 [[nodiscard]] inline std::string_view scheme_of(std::string_view name)
 {
-    name.remove_prefix(std::min(name.size(), name.find_first_not_of(" \t\r\n")));
-    const std::string_view scheme = name.substr(0, name.find("://"));
+    name.remove_prefix(std::min(name.size(), name.find_first_not_of(" \t\r\n\"'")));
+    const bool is_mistyped = name.starts_with("postgres:") || name.starts_with("postgresql:");
+    const std::string_view scheme = name.substr(0, name.find(is_mistyped ? ":" : "://"));
     const auto is_of_scheme = [](unsigned char c) {
         return std::isalnum(c) != 0 ||
                std::string_view("+-.:_").find(static_cast<char>(c)) != std::string_view::npos;
@@ -70,7 +71,7 @@ namespace skein::text {
         } else if (std::isalnum(c) != 0 || c == '_') {
             word = (std::exchange(is_word_over, false) ? "" : word) +
                    static_cast<char>(std::tolower(c));
-        } else if (std::isspace(c) != 0 || c == ';') {
+        } else if (std::isspace(c) != 0 || c == ';' || (is_first && (c == '"' || c == '\''))) {
             is_word_over = true;
         } else if (is_first) {
             return false;
@@ -99,9 +100,8 @@ namespace skein::text {
     }
     const std::string_view scheme = scheme_of(name);
     return scheme.empty() ? std::string()
-                          : "it is a URL with the scheme " + std::string(scheme) +
-                                ", which skein does not know. Those of PostgreSQL begin with "
-                                "postgresql://";
+                          : "it looks like a URL with the scheme " + std::string(scheme) +
+                                ". That of a PostgreSQL server begins exactly with postgresql://";
 }
 
 } // namespace skein::text

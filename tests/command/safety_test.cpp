@@ -29,7 +29,8 @@ TEST_F(CommandSafety, MakesNoFileOfTheNameOfAServerAndShowsNoPassword)
     for (const std::string name :
          {"sslmode=disable host=/nowhere password=s3cret", "password=s3cret host=/nowhere",
           "mysql://ann:s3cret@db/app", "postgresql+psycopg://ann:s3cret@db/app",
-          "host=/nowhere password=top s3cret"}) {
+          "host=/nowhere password=top s3cret", "\"host=h password=s3cret\"",
+          "postgres:/ann:s3cret@db/app", " postgresql://ann:s3cret@db/app"}) {
         for (const std::string& command :
              {"--db '" + name + "' enqueue q 1", "--db '" + name + "' ls"}) {
             const script_end end = run("skein --timeout 10ms " + command);

@@ -93,8 +93,10 @@ skein dead ls lost --json | grep -o '"last_error":"exit code 1"\|"payload":"bad"
 
 TEST_F(CommandWork, RefusesAProgramThatIsNotThere)
 {
-    EXPECT_EQ(run("skein enqueue q 1; skein work q -- no-such-program"),
-              (script_end{2, "1\nskein: no-such-program: there is no such program\n"}));
+    EXPECT_EQ(
+        run("skein enqueue q 1; skein work q -- no-such-program"),
+        (script_end{
+            2, "1\nskein: no-such-program: there is no such program, or it is not executable\n"}));
 }
 
 TEST_F(CommandWork, FinishesWhatRunsWhenItIsStopped)
@@ -195,6 +197,27 @@ TEST_F(CommandWork, WhoseSupervisorIsKilledEndsTheGroupOfTheCommand)
 skein enqueue q 1 --attempts 1
 skein work q --until-empty -- sh -c 'sleep 1000 & kill -KILL $PPID; wait' 2>&1 | cat)sh"),
                 HasSubstr("killed by SIGKILL"));
+}
+
+TEST_F(CommandWork, ThatIsKilledWithItsSupervisorLeavesNoGroupBehind)
+{
+    child_process killed(
+        "/bin/sh", arguments_for("exec skein lock run l -- sh -c 'sleep 1000 & echo $PPID; wait'"));
+    const pid_t supervisor = std::stoi(killed.read_line().value_or("none"));
+    ::kill(killed.id(), SIGSTOP); // so that neither can act on the other's death
+    ::kill(supervisor, SIGKILL);
+    killed.kill();
+    EXPECT_EQ(killed.read_line(), std::nullopt) << "all that could still write have ended";
+}
+
+TEST_F(CommandWork, TakesACommandForDoneThatHasEndedInTimeWhateverItLeavesBehind)
+{
+    // What it leaves is killed after 3 s.
+    EXPECT_EQ(output_of(R"sh(
+skein enqueue q 1 --attempts 1 > /dev/null
+skein work q --until-empty --time-limit 2500ms -- sh -c 'trap "" TERM; sleep 1000 &'
+skein dead ls q --json || echo none)sh"),
+              "none\n");
 }
 
 TEST_F(CommandWork, GivesBackAJobWhoseCommandDiesOfTheSignalThatStopsIt)

@@ -115,7 +115,7 @@ TEST_F(PostgresSafety, ReportsAndReplacesTheUnsafeFunctionOfAnOlderSchema)
                "UPDATE skein_parts SET version = version - 1");
     const auto unsafe = ::testing::Field(&finding::what, HasSubstr("any role can run code"));
     EXPECT_THAT(sync_wait(open().check()), ::testing::Contains(unsafe));
-    sync_wait(open().queue("").sweep_expired()); // as `skein init` does
+    sync_wait(open().transport().publish("g", "1")); // which itself does not use the function
     EXPECT_THAT(sync_wait(open().check()), Not(::testing::Contains(unsafe)));
 }
 
@@ -147,15 +147,14 @@ TEST_F(PostgresSafety, ShowsAllToARoleThatMayOnlyRead)
 
 TEST_F(PostgresSafety, ShowsNoPasswordOfAConnectionStringThatIsMalformed)
 {
-    for (const char* name : {"host=db password=top s3cret", "postgresql://ann:s3cret%zz@db/app",
-                             "mysql://ann:s3cret@db/app"}) {
-        try {
-            sync_wait(postgres::database(name, {.timeout = 1ms}).queue("q").counts());
-            ADD_FAILURE() << name;
-        } catch (const error& refusal) {
-            EXPECT_THAT(refusal.what(), Not(HasSubstr("s3cret")));
-        }
+    for (const char* name :
+         {"host=db password=top s3cret", "hots=db password=s3cret", "mysql://ann:s3cret@db/app",
+          "postgresql://ann:s3cret%zz@db/app", "postgresql://ann:top@s3cret@db/app",
+          "postgresql://ann:s3cret/top@db/app"}) {
+        EXPECT_THAT(support::refusal_of([&] { return postgres::database(name); }),
+                    Not(HasSubstr("s3cret")));
     }
+    EXPECT_NO_THROW(postgres::database("postgresql://ann:a%40b@db/app?application_name=a@b"));
 }
 
 } // namespace

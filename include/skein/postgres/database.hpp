@@ -118,7 +118,7 @@ public:
     /// `connection`: as PostgreSQL's own programs take it, "host=db dbname=app user=service" or
     /// "postgresql://service@db/app". Passwords may come from `PGPASSWORD` or `~/.pgpass`; none is
     /// ever logged.
-    /// Throws: `errc::invalid_argument` for invalid options.
+    /// Throws: `errc::invalid_argument` for a malformed connection, and for invalid options.
     explicit database(std::string connection, database_options options = {});
 
     /// Like the above, but on a strand over the caller's executor. Nothing blocks there, except

@@ -1,4 +1,5 @@
 #include "command/commands.hpp"
+#include "command/plain_text.hpp"
 #include "text/names.hpp"
 
 #include <algorithm>
@@ -26,7 +27,8 @@ void print_finding(const output& out, const finding& found)
     }
     constexpr std::array colours{colour::dim, colour::yellow, colour::red};
     const colour in = colours.at(static_cast<std::size_t>(found.level));
-    out.print(out.paint(in, name + ':') + ' ' + found.what + ".\n    To do: " + found.advice + '.');
+    out.print(out.paint(in, name + ':') + ' ' + without_controls(found.what) +
+              ".\n    To do: " + without_controls(found.advice) + '.');
 }
 
 /// Repairs what can be repaired without a decision: groups that another program has left without
@@ -46,8 +48,8 @@ asio::awaitable<void> repair_all(session here, any_database db)
         const skein::queue queue = db.queue(name);
         const std::size_t buried = co_await queue.sweep_expired();
         if (!here.out.is_json() && buried != 0) {
-            here.out.print("moved " + std::to_string(buried) + " jobs of '" + name +
-                           "' that were over to the dead letters");
+            here.out.print("moved " + std::to_string(buried) + " jobs of '" +
+                           without_controls(name) + "' that were over to the dead letters");
         }
     }
 }

@@ -49,7 +49,7 @@ void print_groups(const output& out, const std::vector<transport_group>& groups)
         objects += group_object(each).text() + '\n';
     }
     if (out.is_json()) {
-        out.write(objects);
+        out.write_stored(objects);
     } else if (!rows.empty()) {
         out.print(rows);
     }

@@ -188,7 +188,7 @@ exit_code print_things(const output& out, const inventory& found, std::string_vi
         }
     }
     if (out.is_json()) {
-        out.write(objects);
+        out.write_stored(objects);
     } else if (!rows.empty()) {
         out.print(rows);
     }

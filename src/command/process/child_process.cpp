@@ -1,6 +1,7 @@
 #include "command/process/child_process.hpp"
 
 #include "command/failure.hpp"
+#include "command/process/supervisor.hpp"
 
 #include <asio/error.hpp>
 #include <asio/this_coro.hpp>
@@ -86,7 +87,7 @@ void require_program(const std::string& name)
             return;
         }
     }
-    throw failure(exit_code::misuse, name + ": there is no such program");
+    throw failure(exit_code::misuse, name + ": there is no such program, or it is not executable");
 }
 
 child_process::child_process(const asio::any_io_executor& executor, const child_options& options)
@@ -113,11 +114,14 @@ child_process::child_process(const asio::any_io_executor& executor, const child_
     file_descriptor report_end;
     std::tie(report_, report_end) = make_pipe();
     events_.add(report_.number());
+    file_descriptor lifeline_end;
+    std::tie(lifeline_, lifeline_end) = make_pipe();
     supervisor_ = start_supervisor(
         {.arguments = arguments.data(),
          .environment = environment.data(),
          .standard = {input.number(), output_.number(), errors_end.number()},
          .report = report_end.number(),
+         .lifeline = {lifeline_.number(), lifeline_end.number()},
          // A group of its own could not read from a terminal.
          .has_own_group = options.input.has_value() || ::isatty(STDIN_FILENO) == 0});
 }
@@ -142,6 +146,8 @@ asio::awaitable<child_end> child_process::run()
         co_await asio::this_coro::reset_cancellation_state(asio::enable_terminal_cancellation());
         ::kill(supervisor_, terminate_tree);
         co_await wait();
+    }
+    if (was_interrupted_) {
         throw std::system_error(asio::error::operation_aborted);
     }
     co_return *end_;
@@ -158,23 +164,17 @@ asio::awaitable<void> child_process::wait()
 
 bool child_process::has_ended()
 {
-    while (!end_) {
-        const ::ssize_t size = ::read(report_.number(), &last_report_, sizeof last_report_);
-        if (size < 0) {
-            return false;
+    supervisor_report report;
+    const ::ssize_t size = end_ ? -1 : ::read(report_.number(), &report, sizeof report);
+    if (size >= 0) {
+        ::waitpid(supervisor_, nullptr, 0);
+        if (size == 0) { // it was killed, and the command with it
+            report.status = SIGKILL;
         }
-        if (size == 0 || last_report_.is_final) {
-            ::waitpid(supervisor_, nullptr, 0);
-            if (size == 0) { // it was killed, and the command with it, but not what that started
-                last_report_.status = SIGKILL;
-                if (last_report_.group != 0) {
-                    ::kill(-last_report_.group, SIGKILL);
-                }
-            }
-            end_ = end_of(last_report_, program_);
-        }
+        was_interrupted_ = report.was_interrupted;
+        end_ = end_of(report, program_);
     }
-    return true;
+    return end_.has_value();
 }
 
 void child_process::relay_errors()
@@ -200,7 +200,9 @@ void child_process::relay_errors()
 
 std::string child_process::last_errors() const
 {
-    return error_text_.substr(0, error_text_.find_last_not_of(" \t\r\n") + 1); // npos + 1 is 0
+    std::string text = error_text_;
+    std::ranges::replace(text, '\0', ' '); // the text of an exception would end there
+    return text.substr(0, text.find_last_not_of(" \t\r\n") + 1); // npos + 1 is 0
 }
 
 } // namespace skein::command

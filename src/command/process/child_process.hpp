@@ -1,7 +1,6 @@
 #pragma once
 
 #include "command/process/file_descriptor.hpp"
-#include "command/process/supervisor.hpp"
 #include "command/readable_descriptors.hpp"
 
 #include <asio/any_io_executor.hpp>
@@ -55,6 +54,7 @@ public:
     ///
     /// Cancellation: sends SIGTERM to all processes, and SIGKILL after 3 s. Once they have ended,
     /// it throws `operation_aborted`, whatever the exit code: many programs exit with 0 on SIGTERM.
+    /// If the command itself had ended before, it returns as usual.
     [[nodiscard]] asio::awaitable<child_end> run();
 
     /// Returns what it has written to its standard output.
@@ -72,9 +72,10 @@ private:
     readable_descriptors events_;
     file_descriptor output_;
     file_descriptor errors_;
-    file_descriptor report_; ///< can be read once all processes have ended
+    file_descriptor report_;   ///< can be read once all processes have ended
+    file_descriptor lifeline_; ///< see `supervisor_orders`
     ::pid_t supervisor_ = 0;
-    supervisor_report last_report_;
+    bool was_interrupted_ = false;
     std::optional<child_end> end_;
     std::string error_text_; ///< the end of what it wrote
 };

@@ -102,12 +102,26 @@ void take_own_name() noexcept
     }
 }
 
+/// When one end of a pipe is closed, Linux signals the owner of the other. So this process group
+/// gets SIGKILL as soon as the supervisor or its parent has died, also if both are killed at once.
+void tie_group_to(const std::array<int, 2>& lifeline) noexcept
+{
+    for (const int end : lifeline) {
+        ::fcntl(end, F_SETOWN, -::getpid());
+        ::fcntl(end, F_SETSIG, SIGKILL);
+        ::fcntl(end, F_SETFL, O_ASYNC);
+    }
+}
+
 /// In the fork of a supervisor. `failure`: a pipe for the `errno`.
 [[noreturn]] void become_command(const supervisor_orders& orders, ::pid_t group,
                                  int failure) noexcept
 {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::setpgid(0, group);
+    if (orders.has_own_group) {
+        tie_group_to(orders.lifeline);
+    }
     restore_signals();
     for (int target = 0; target < 3; ++target) {
         if (const int source = orders.standard[static_cast<std::size_t>(target)]; source >= 0) {
@@ -147,18 +161,12 @@ public:
         ::sigset_t pending;
         ::sigpending(&pending);
         report_.saw_sigterm = ::sigismember(&pending, SIGTERM) == 1;
-        report_.is_final = true;
-        send_report();
+        [[maybe_unused]] const ::ssize_t written =
+            ::write(orders_.report, &report_, sizeof report_);
         ::_exit(EXIT_SUCCESS);
     }
 
 private:
-    void send_report() const noexcept
-    {
-        [[maybe_unused]] const ::ssize_t written =
-            ::write(orders_.report, &report_, sizeof report_);
-    }
-
     void start_command() noexcept
     {
         const ::pid_t parents_group = ::getpgrp();
@@ -173,13 +181,12 @@ private:
             return;
         }
         group_ = orders_.has_own_group ? command_ : 0;
-        report_.group = group_;
-        send_report();
         ::close(failure[1]);
         [[maybe_unused]] const ::ssize_t size =
             ::read(failure[0], &report_.start_error, sizeof(int));
         // They are the program's connections and files, which must close when it closes them.
-        ::close_range(0, static_cast<unsigned>(orders_.report) - 1, 0);
+        ::dup2(orders_.lifeline[1], 0);
+        ::close_range(1, static_cast<unsigned>(orders_.report) - 1, 0);
         ::close_range(static_cast<unsigned>(orders_.report) + 1, ~0U, 0);
     }
 
@@ -218,6 +225,7 @@ private:
         constexpr ::timespec between_kills{0, 50'000'000};
         const int signal = ::sigtimedwait(&awaited, nullptr, kill_at_ ? &between_kills : nullptr);
         if (signal == terminate_tree) {
+            report_.was_interrupted = command_ != 0;
             terminate();
         } else if (signal == kill_tree) {
             kill_at_ = steady_clock::now();

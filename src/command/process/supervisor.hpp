@@ -10,7 +10,7 @@ namespace skein::command {
 // Each command of the user runs below a supervisor: a fork of this program that adopts whatever the
 // command starts, and ends only when all of that has ended. So a lock or a job is never given up
 // while a process still works for it. If this program dies, even by SIGKILL, the supervisor kills
-// them all.
+// them all. If the supervisor dies, too, the kernel still kills the command's process group.
 //
 //     skein ── supervisor ── command ── its children …
 
@@ -19,12 +19,12 @@ inline constexpr int terminate_tree = SIGUSR1;
 /// Asks a supervisor to kill its processes at once.
 inline constexpr int kill_tree = SIGUSR2;
 
-/// What a supervisor writes into its pipe when it has started the command, and before it ends.
+/// What a supervisor writes into its pipe before it ends.
 struct supervisor_report {
-    bool is_final = false;
-    ::pid_t group = 0;   ///< the command's own process group; 0 if it has none
     int status = 0;      ///< of the command, as `waitpid` gives it
     int start_error = 0; ///< the `errno` if the command could not be started
+    /// Whether the command itself still ran when the supervisor was asked to end its processes.
+    bool was_interrupted = false;
     /// Whether SIGTERM has reached the supervisor: somebody, such as systemd, has then sent it to
     /// all processes of the service.
     bool saw_sigterm = false;
@@ -36,6 +36,8 @@ struct supervisor_orders {
     char* const* environment = nullptr;
     std::array<int, 3> standard{-1, -1, -1}; ///< the command's input, output and errors; -1: ours
     int report = -1;                         ///< the pipe for the `supervisor_report`
+    /// Both ends of a pipe without data. The supervisor keeps the second, its parent the first.
+    std::array<int, 2> lifeline{-1, -1};
     /// Whether the command gets a process group of its own. Otherwise it stays in ours.
     bool has_own_group = false;
 };

@@ -108,7 +108,8 @@ asio::awaitable<void> import_jobs(any_database db, skein::queue queue,
         options.run_at = each.moment("run_at");
         options.headers = each.headers();
         if (const auto expires_at = each.moment("expires_at")) {
-            options.expires_in = text::from_now(*expires_at);
+            // It counts from the commit, and its end is rounded up.
+            options.expires_in = text::from_now(*expires_at) - std::chrono::milliseconds{900};
         }
         if (each.is_dead()) {
             options.expires_in = duration::zero();

@@ -3,6 +3,7 @@
 #include "engine/new_file.hpp"
 #include "engine/opening.hpp"
 #include "engine/refusal.hpp"
+#include "postgres/connector.hpp"
 #include "postgres/failure.hpp"
 #include "postgres/transfer/file_place.hpp"
 #include "postgres/transfer/mover.hpp"
@@ -156,7 +157,8 @@ transfer_counts fill_file(transfer_run& here, const std::filesystem::path& file,
 } // namespace
 
 transfer::transfer(std::filesystem::path file, std::string server, transfer_options options)
-    : file_(std::move(file)), server_(std::move(server)), options_(std::move(options))
+    : file_(std::move(file)), server_(checked_connection(std::move(server))),
+      options_(std::move(options))
 {
     if (!file_.empty()) {
         engine::require_path("file", file_);
