@@ -34,8 +34,9 @@ void for_each_character(std::string_view text, Visit visit)
     for (bool goes_on = true; goes_on && !text.empty();) {
         wchar_t character = 0;
         std::mbstate_t state{};
-        const std::size_t length =
-            std::max<std::size_t>(std::mbrtowc(&character, text.data(), text.size(), &state), 1);
+        // NOLINTNEXTLINE(concurrency-mt-unsafe): it is safe with a state of its own
+        const std::size_t read = std::mbrtowc(&character, text.data(), text.size(), &state);
+        const std::size_t length = std::max<std::size_t>(read, 1);
         const bool is_valid = length <= text.size();
         goes_on = is_valid ? visit(character, text.substr(0, length)) : visit(L'\uFFFD', "\uFFFD");
         text.remove_prefix(is_valid ? length : 1);

@@ -10,25 +10,33 @@
 
 namespace skein::engine {
 
+namespace {
+
+void require_free_name(const std::string& argument, const std::string& name,
+                       const std::string& ending)
+{
+    std::error_code unknown;
+    const std::string owner = name.substr(0, name.size() - ending.size());
+    if (name.ends_with(ending) && std::filesystem::exists(owner, unknown)) {
+        throw error(errc::invalid_argument, argument + ": " + name + " belongs to the database " +
+                                                owner + "; another name is accepted");
+    }
+    if (ending != "-shm" && std::filesystem::exists(name + ending, unknown)) {
+        throw error(errc::storage_failure,
+                    name + ": a program uses this database, or was killed in it: " + name + ending +
+                        " exists. End that program, and remove both files");
+    }
+}
+
+} // namespace
+
 void require_free_target(std::string_view argument, const std::filesystem::path& target)
 {
     std::error_code unknown;
-    for (const std::string& name :
-         {target.string(), std::filesystem::weakly_canonical(target, unknown).string()}) {
-        for (const std::string_view ending : {"-wal", "-shm", "-journal"}) {
-            const std::string owner = name.substr(0, name.size() - ending.size());
-            if (name.ends_with(ending) && std::filesystem::exists(owner, unknown)) {
-                throw error(errc::invalid_argument, std::string(argument) + ": " + name +
-                                                        " belongs to the database " + owner +
-                                                        "; another name is accepted");
-            }
-            const std::string log = name + std::string(ending);
-            if (ending != "-shm" && std::filesystem::exists(log, unknown)) {
-                throw error(errc::storage_failure,
-                            target.string() +
-                                ": a program uses this database, or was killed in it: " + log +
-                                " exists. End that program, and remove both files");
-            }
+    for (const std::filesystem::path& name :
+         {target, std::filesystem::weakly_canonical(target, unknown)}) {
+        for (const char* const ending : {"-wal", "-shm", "-journal"}) {
+            require_free_name(std::string(argument), name.string(), ending);
         }
     }
 }

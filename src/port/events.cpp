@@ -113,8 +113,7 @@ void log_lapsed_letter(const runtime::engine& database, std::string_view queue,
     try {
         database.log(log_level::warning, name_of_job(queue, id) + " is a dead letter: " +
                                              std::string(rules::lapsed_error));
-    } catch (
-        const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the letter itself says it, too
+    } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the letter says it, too
     }
 }
 

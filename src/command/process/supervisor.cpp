@@ -27,13 +27,13 @@ using std::chrono::steady_clock;
 constexpr std::chrono::seconds time_to_terminate{3};
 
 /// Returns the beginning of a file below /proc; empty if it cannot be read.
-template <std::size_t Size>
-std::string_view read_beginning(const char* path, std::array<char, Size>& buffer) noexcept
+template <std::size_t size>
+std::string_view read_beginning(const char* path, std::array<char, size>& buffer) noexcept
 {
     const int file = ::open(path, O_RDONLY | O_CLOEXEC);
-    const ::ssize_t size = ::read(file, buffer.data(), buffer.size());
+    const ::ssize_t count = ::read(file, buffer.data(), size);
     ::close(file);
-    return {buffer.data(), size > 0 ? static_cast<std::size_t>(size) : 0};
+    return {buffer.data(), count > 0 ? static_cast<std::size_t>(count) : 0};
 }
 
 /// Returns 0 if the process is gone.
