@@ -63,7 +63,8 @@ namespace skein::inline v0_2 {
 /// - it has settled the job itself (with `job.ack(tx)` in its own transaction, for example) or
 ///   moved it away: nothing more.
 ///
-/// Each failed attempt and each dead letter is logged as a warning, with the beginning of the text.
+/// Each failed attempt, and each dead letter of a job that has not merely expired, is logged as a
+/// warning, with the beginning of the text.
 ///
 /// If the outcome cannot be written, for example because the disk is full, `run` retries after
 /// growing pauses until the lease has lapsed. The job is then claimed and run once more.
@@ -72,7 +73,8 @@ namespace skein::inline v0_2 {
 /// lapsed gets its last attempt alone: `run` waits for its other handlers, and claims nothing until
 /// that job has ended, for up to 5 minutes each. So a job that crashes its workers takes no others
 /// with it, provided that they have at least two attempts. Its dead letter says that its worker
-/// died. Other calls of `run` in the same process do not wait.
+/// died. Other calls of `run` in the same process do not wait. A job does not run alone if another
+/// job of its concurrency key has overtaken it since its lease lapsed.
 ///
 /// **Leases** are extended together, three times per lease length, for as long as the handler runs,
 /// also after a stop. This happens on the database's executor: if that has its own thread, a

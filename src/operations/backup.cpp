@@ -158,15 +158,15 @@ backup::backup(std::shared_ptr<const engine::file_engine> from, std::filesystem:
 {
 }
 
-void backup::run(const engine::reading_place& here)
+void backup::run(const engine::reading_place& reader)
 {
-    const sqlite::connection connection(here.database.getHandle());
+    const sqlite::connection connection(reader.database.getHandle());
     const std::string source = sqlite::database_file(connection);
     engine::require_free_target("to", to_);
     std::error_code unknown;
     const auto written_at = std::filesystem::last_write_time(source, unknown);
     const partial_file part(to_);
-    copy(here, part.path());
+    copy(reader, part.path());
     if (sqlite::is_immutable(connection) &&
         written_at != std::filesystem::last_write_time(source, unknown)) {
         throw engine::file_replaced_error(source); // without locks, the copy may be torn
@@ -180,9 +180,9 @@ void backup::run(const engine::reading_place& here)
     part.replace_target();
 }
 
-void backup::copy(const engine::reading_place& here, const std::filesystem::path& part) const
+void backup::copy(const engine::reading_place& reader, const std::filesystem::path& part) const
 {
-    sqlite3* const from = here.database.getHandle();
+    sqlite3* const from = reader.database.getHandle();
     copied_file copied(part, from_->options());
     copied.begin(from);
     sqlite::statement check(sqlite::connection(from), take_some_steps);

@@ -13,10 +13,10 @@ class backup final : public engine::reading {
 public:
     backup(std::shared_ptr<const engine::file_engine> from, std::filesystem::path to);
 
-    void run(const engine::reading_place& here) override;
+    void run(const engine::reading_place& reader) override;
 
 private:
-    void copy(const engine::reading_place& here, const std::filesystem::path& part) const;
+    void copy(const engine::reading_place& reader, const std::filesystem::path& part) const;
 
     const std::shared_ptr<const engine::file_engine> from_;
     const std::filesystem::path to_;

@@ -70,10 +70,10 @@ template <class Read>
 /// A query that only reads, see `verb::only_reads`.
 template <class Read>
 [[nodiscard]] std::shared_ptr<query<Read>> make_read(std::shared_ptr<const schema_part> needed,
-                                                     call wanted, Read read)
+                                                     call statement_call, Read read)
 {
     std::shared_ptr<query<Read>> made =
-        make_query(std::move(needed), std::move(wanted), std::move(read));
+        make_query(std::move(needed), std::move(statement_call), std::move(read));
     made->is_read = true;
     return made;
 }

@@ -258,9 +258,9 @@ asio::awaitable<void> server_engine::run(shared_connection with, std::shared_ptr
 }
 
 asio::awaitable<void> server_engine::answer_reads_without_tables(shared_connection with,
-                                                                 std::shared_ptr<batch> wanted)
+                                                                 std::shared_ptr<batch> parts)
 {
-    for (auto part = wanted->begin(); part != wanted->end();) {
+    for (auto part = parts->begin(); part != parts->end();) {
         bool has_tables = true;
         if (part->only_reads()) {
             has_tables = co_await schema_.can_read(with, part->verbs.front()->needed());
@@ -269,7 +269,7 @@ asio::awaitable<void> server_engine::answer_reads_without_tables(shared_connecti
             ++part;
         } else {
             part->verbs.front()->complete();
-            part = wanted->erase(part);
+            part = parts->erase(part);
             events().tell_storage({.what = storage_event::batch_finished, .operations = 1});
         }
     }

@@ -80,7 +80,7 @@ private:
     void begin(batch wanted);
     [[nodiscard]] asio::awaitable<void> run(shared_connection with, std::shared_ptr<batch> wanted);
     asio::awaitable<void> answer_reads_without_tables(shared_connection with,
-                                                      std::shared_ptr<batch> wanted);
+                                                      std::shared_ptr<batch> parts);
     void end(const shared_connection& with, const verb* first_of_turn);
     [[nodiscard]] asio::awaitable<void> run_parts(shared_connection with,
                                                   std::shared_ptr<batch> wanted);

@@ -93,6 +93,21 @@ skein fail $(skein claim "$queue" | head -n 1) --error "$(seq -s ' ' 100)")sh");
     }
 }
 
+TEST_F(CommandSafety, LetsNoStoredNameControlTheTerminalThroughJsonOrCompletion)
+{
+    // JSON does not escape U+009B, which terminals take for the start of a command.
+    output_of(
+        R"sh(name=$(printf 'evil\302\2332J'); skein enqueue "$name" 1; skein pause "$name")sh");
+    for (const std::string command : {"stats --json", "ls --json", "check", "export"}) {
+        EXPECT_THAT(shown_by("skein " + command),
+                    AllOf(HasSubstr("evil"), Not(HasSubstr("\u009b"))))
+            << command;
+    }
+    terminal watching(arguments_for("exec skein stats --watch --json"));
+    EXPECT_THAT(watching.read_until("2J"), AllOf(HasSubstr("evil"), Not(HasSubstr("\u009b"))));
+    EXPECT_EQ(output_of("skein enqueue even 1 > /dev/null; skein complete -- find ev"), "even\n");
+}
+
 TEST_F(CommandSafety, LetsNoStoredTextControlTheTerminal)
 {
     output_of(R"sh(

@@ -167,6 +167,20 @@ echo 'trap "exit 0" TERM; echo begun; sleep 1000 & wait' > polite)sh");
     EXPECT_THAT(output_of("skein dead ls q --json"), HasSubstr("the time limit has passed"));
 }
 
+TEST_F(CommandWork, SavesNoOffsetForACommandThatItHasInterrupted)
+{
+    output_of(R"sh(skein stream publish t 7
+echo 'trap "exit 0" TERM; echo begun; sleep 1000 & wait' > polite)sh");
+    child_process stopped("/bin/sh",
+                          arguments_for("exec skein stream tail t --consumer c -- sh polite"));
+    EXPECT_EQ(stopped.read_line(), "begun");
+    ::kill(stopped.id(), SIGTERM);
+    EXPECT_EQ(stopped.wait(), 0);
+    EXPECT_EQ(
+        output_of("skein stream publish t 8 > /dev/null; skein stream tail t --consumer c -n 1"),
+        "7\n");
+}
+
 TEST_F(CommandWork, EndsEvenTheProcessesThatIgnoreSigtermOrLeaveTheGroup)
 {
     EXPECT_EQ(output_of(R"sh(

@@ -40,6 +40,13 @@ TEST_F(OutboxVerbs, EnqueueTakesAllOptions)
               "scheduled105/150/7,scheduled200/-/3");
 }
 
+TEST_F(OutboxVerbs, EnqueueEndsNoDelayEarly)
+{
+    db_.advance(700ms);
+    make().enqueue("q", "1", {.delay = 1s, .expires_in = 2s});
+    EXPECT_EQ(value("SELECT run_at || ' ' || expires_at FROM _honker_live"), "102 103");
+}
+
 TEST_F(OutboxVerbs, EnqueueTakesHeaders)
 {
     const headers about{{"tenant", "7"}};

@@ -1,6 +1,7 @@
 #include "command/commands.hpp"
 #include "command/failure.hpp"
 #include "command/help/help_formatter.hpp"
+#include "command/plain_text.hpp"
 
 #include <exception>
 #include <memory>
@@ -128,7 +129,8 @@ asio::awaitable<exit_code> complete(session here, completion_arguments given)
     const std::string begun = given.words.empty() ? "" : given.words.back();
     const CLI::App* const command = command_at(given.program, given.words);
     const auto offer = [&](const std::string& word, const std::string& about) {
-        if (word.starts_with(begun)) {
+        // The shell shows the words in a terminal, and some are stored names.
+        if (word.starts_with(begun) && without_controls(word) == word) {
             here.out.print(about.empty() ? word : word + '\t' + about);
         }
     };

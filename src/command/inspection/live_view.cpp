@@ -120,7 +120,7 @@ asio::awaitable<void> show_until_cancelled(session here, any_database db, pictur
             const std::vector<std::string> lines =
                 co_await despite_outages([&] { return look(true); });
             for (const std::string& line : lines) {
-                here.out.print(line);
+                here.out.write_stored(line + '\n');
             }
         }
         rest.expires_after(4 * (steady::now() - begin));

@@ -203,8 +203,14 @@ asio::awaitable<exit_code> print_stats(session here, stats_arguments given)
     }
     const inventory found = co_await db.inspect();
     shown->take(found);
-    for (const std::string& line : here.out.is_json() ? shown->objects() : shown->lines(false)) {
-        here.out.print(line);
+    if (here.out.is_json()) {
+        for (const std::string& object : shown->objects()) {
+            here.out.write_stored(object + '\n');
+        }
+    } else {
+        for (const std::string& line : shown->lines(false)) {
+            here.out.print(line);
+        }
     }
     co_return exit_code::done;
 }

@@ -37,25 +37,27 @@ void print_end(const output& out, std::int64_t id, const job_end& end)
 
 /// Only looks, unless that fails for a job that is there: one that has expired, or has lost its
 /// last lease, must first become a dead letter.
-asio::awaitable<std::optional<job_end>> find_end(session here, result_arguments given)
+asio::awaitable<std::optional<job_end>> find_end(session command, result_arguments arguments)
 {
-    const any_database db = here.open(intent::look);
+    const any_database db = command.open(intent::look);
     try {
-        std::optional<job_end> end = co_await db.results().wait_within(given.patience, given.id);
+        std::optional<job_end> end =
+            co_await db.results().wait_within(arguments.patience, arguments.id);
         co_return end;
     } catch (const error& refusal) {
         if (refusal.code() != errc::storage_failure) {
             throw;
         }
     }
-    const std::optional<job_info> job = co_await db.find_job(given.id);
+    const std::optional<job_info> job = co_await db.find_job(arguments.id);
     if (!job) {
         job_end none;
         none.state = job_state::unknown;
         co_return none;
     }
-    const any_database writable = here.open(intent::change);
-    std::optional<job_end> end = co_await writable.results().wait_within(given.patience, given.id);
+    const any_database writable = command.open(intent::change);
+    std::optional<job_end> end =
+        co_await writable.results().wait_within(arguments.patience, arguments.id);
     co_return end;
 }
 

@@ -137,8 +137,8 @@ asio::awaitable<void> import_jobs(any_database db, skein::queue queue,
 /// A new consumer goes on after the events that are there now; one that exists stays where it is.
 asio::awaitable<void> import_consumers(skein::stream stream, std::span<const record> records)
 {
-    for (const record& each : records) {
-        const std::string name = each.member<std::string>("consumer").value_or("");
+    for (const record& line : records) {
+        const std::string name = line.member<std::string>("consumer").value_or("");
         co_await stream.consumer(name, {.starts_at_end = true});
     }
 }

@@ -75,17 +75,17 @@ std::vector<enqueued_job> outbox::enqueue_many(std::string_view queue,
         checked.push_back(arguments::checked_job(queue, each.payload, each.options,
                                                  queue_options().max_attempts));
     }
-    return state_->write(
-        state_->queues, [&](operations::queue_statements& there, std::int64_t /*now*/) {
-            const clock::wall_time now = state_->wall_now();
-            std::vector<enqueued_job> enqueued;
-            enqueued.reserve(checked.size());
-            for (port::job_request& each : checked) {
-                each.count_from(now);
-                enqueued.push_back(enqueue_one(*state_, there, each, runtime::to_seconds(now)));
-            }
-            return enqueued;
-        });
+    return state_->write(state_->queues, [&](operations::queue_statements& statements,
+                                             std::int64_t /*now*/) {
+        const clock::wall_time now = state_->wall_now();
+        std::vector<enqueued_job> enqueued;
+        enqueued.reserve(checked.size());
+        for (port::job_request& request : checked) {
+            request.count_from(now);
+            enqueued.push_back(enqueue_one(*state_, statements, request, runtime::to_seconds(now)));
+        }
+        return enqueued;
+    });
 }
 
 void outbox::publish(std::string_view group, const new_payload& payload, publish_options options)

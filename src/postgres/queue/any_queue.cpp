@@ -10,10 +10,10 @@ namespace skein::postgres {
 
 namespace {
 
-runtime::request<std::optional<job_info>> finding(const server_engine& here, std::int64_t id)
+runtime::request<std::optional<job_info>> finding(const server_engine& engine, std::int64_t id)
 {
     return make_read(
-        queue_calls::all().schema, {queue_calls::all().find_any, {value_of(id), here.moment()}},
+        queue_calls::all().schema, {queue_calls::all().find_any, {value_of(id), engine.moment()}},
         [](rows found) { return found.next() ? std::optional(read_info(found)) : std::nullopt; });
 }
 

@@ -40,15 +40,26 @@ void new_rows::add_keys(const rules::job_keys& keys)
 
 std::vector<parameter> new_rows::take(parameter moment)
 {
-    return {std::move(moment),    queues_.take(),      payloads_.take(),
-            priorities_.take(),   run_ats_.take(),
-            std::nullopt, // see `delays_` below
+    // Schedules give delays, lives and periods in whole seconds; these rows give them exactly.
+    const parameter no_whole_seconds;
+    return {std::move(moment),
+            queues_.take(),
+            payloads_.take(),
+            priorities_.take(),
+            run_ats_.take(),
+            no_whole_seconds,
             max_attempts_.take(),
-            std::nullopt, // see `lives_` below
-            headers_.take(),      unique_keys_.take(), are_unique_running_.take(),
-            std::nullopt, // see `periods_` below
-            conflicts_.take(),    limit_keys_.take(),  limits_.take(),
-            delays_.take(),       lives_.take(),       periods_.take()};
+            no_whole_seconds,
+            headers_.take(),
+            unique_keys_.take(),
+            are_unique_running_.take(),
+            no_whole_seconds,
+            conflicts_.take(),
+            limit_keys_.take(),
+            limits_.take(),
+            delays_.take(),
+            lives_.take(),
+            periods_.take()};
 }
 
 enqueued_job enqueued_job_of(std::int64_t id, std::string_view outcome) noexcept
