@@ -31,7 +31,7 @@
 #include SKEIN_ASIO_HEADER(execution_context.hpp)
 #include SKEIN_ASIO_HEADER(this_coro.hpp)
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 #ifdef SKEIN_USE_BOOST_ASIO
 namespace asio = boost::asio;
@@ -47,7 +47,7 @@ using asio_error_code = std::error_code;
 using asio_system_error = std::system_error;
 #endif
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3
 
 // The linker does not see return types, so it would let a source that was compiled for one Asio
 // await a library that was built with the other. Each source therefore calls a function that only

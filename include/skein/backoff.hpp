@@ -6,7 +6,7 @@
 #include <chrono>
 #include <cstdint>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Pauses between attempts: exponential backoff with full jitter. The longest possible pause
 /// doubles with each failure, and the actual pause is random up to it, so that jobs that failed
@@ -25,4 +25,4 @@ struct backoff {
     [[nodiscard]] SKEIN_EXPORT duration delay(std::int64_t failures, double random) const noexcept;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

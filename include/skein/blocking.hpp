@@ -160,7 +160,7 @@ raw_handler<Held> make_gated(Handler handler, std::vector<start_gate<Held>> gate
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Makes a handler of a plain function that blocks or computes for long. The function runs on
 /// `executor`, while the worker goes on extending leases and watching time limits:
@@ -221,4 +221,4 @@ template <std::derived_from<asio::execution_context> Context, class Function>
     return skein::blocking(context.get_executor(), std::forward<Function>(function));
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

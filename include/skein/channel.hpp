@@ -16,7 +16,7 @@ namespace skein::backend {
 class channel;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// A channel of notifications. Each notification goes to all current listeners, in any process,
 /// when it is committed.
@@ -68,4 +68,4 @@ private:
     std::shared_ptr<const backend::channel> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -6,7 +6,7 @@
 
 #include <optional>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Who claims a job, and for how long.
 struct claim_options {
@@ -48,4 +48,4 @@ struct message_claim_options {
     bool counts_attempt = false;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

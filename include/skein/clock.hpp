@@ -7,7 +7,7 @@
 #include <functional>
 #include <memory>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The type of all durations in this library. Every `std::chrono` duration converts to it (`500ms`,
 /// `5min`), and even the longest does not overflow. Where the file stores whole seconds (queues,
@@ -62,4 +62,4 @@ protected:
 /// Returns the machine's clocks, which a database uses by default.
 [[nodiscard]] SKEIN_EXPORT std::shared_ptr<clock> system_clock();
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

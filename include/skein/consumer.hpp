@@ -18,7 +18,7 @@ namespace skein::api {
 class consumer_state;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Where a consumer starts.
 enum class consumer_start {
@@ -162,4 +162,4 @@ private:
     std::shared_ptr<api::consumer_state> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -47,7 +47,7 @@ class driver;
 class database_owner;
 } // namespace skein::backend
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The engine that keeps the data of a `database`.
 enum class engine_kind {
@@ -489,4 +489,4 @@ private:
     std::shared_ptr<backend::database_owner> owner_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

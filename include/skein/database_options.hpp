@@ -13,7 +13,7 @@ namespace SQLite {
 class Database;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 class observer;
 
@@ -155,4 +155,4 @@ struct database_options {
     postgres_options postgres = {};
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -20,7 +20,7 @@ namespace skein::backend {
 class queue;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Selects the dead letters of a queue that meet every given condition.
 struct dead_letter_filter {
@@ -141,4 +141,4 @@ private:
     std::shared_ptr<const backend::queue> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

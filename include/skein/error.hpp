@@ -9,7 +9,7 @@
 #include <string_view>
 #include <system_error>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The codes of skein's errors. The values are stable: they are never renumbered.
 enum class errc {
@@ -93,7 +93,7 @@ private:
     std::int64_t last_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3
 
 template <>
 struct std::is_error_code_enum<skein::errc> : std::true_type {};

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Identifies one claim of one job. `job::detach` returns it, and `queue::attach` takes it back.
 /// Each claim raises the job's attempt number and nothing lowers it, so fences of earlier claims
@@ -114,4 +114,4 @@ private:
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const message_fence& fence);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(lock_fence fence);
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

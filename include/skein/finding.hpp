@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Something that `database::check` has found.
 struct finding {
@@ -13,4 +13,4 @@ struct finding {
     std::string advice;                ///< what to do about it, likewise
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

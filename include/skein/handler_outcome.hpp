@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <string>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 // Exceptions with which a handler decides what happens to its job; see `run`.
 
@@ -36,4 +36,4 @@ private:
     duration delay_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

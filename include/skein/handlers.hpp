@@ -155,7 +155,7 @@ struct deduced_payload {};
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Makes the handler for a kind that no type declares, for `handlers`.
 ///
@@ -215,4 +215,4 @@ template <class... Entries>
     return detail::handlers_by_kind(detail::to_handler_of_kind(std::forward<Entries>(entries))...);
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Short named texts that travel with a payload, such as a trace context, a tenant or an origin.
 /// The publisher gives them in its options:
@@ -18,4 +18,4 @@ namespace skein::inline v0_2 {
 /// Names are not empty; names and values are UTF-8. Their JSON is at most 8 KiB long.
 using headers = std::map<std::string, std::string, std::less<>>;
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The events of one topic, and who reads them.
 struct stream_inventory {
@@ -84,4 +84,4 @@ struct inventory {
     std::optional<clock::wall_time> newest;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -19,7 +19,7 @@ namespace skein::backend {
 struct job_lease;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The outcome of a retry.
 enum class retry_outcome {
@@ -213,4 +213,4 @@ private:
     std::shared_ptr<backend::job_lease> lease_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The states of a live job, as in `job_state`. For the other states, see `queue::list_finished`
 /// and `dead_letters`.
@@ -44,4 +44,4 @@ struct job_filter {
     std::optional<text_ref> kind = {};
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

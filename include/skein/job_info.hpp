@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The state of a job that the database holds.
 enum class job_state {
@@ -121,4 +121,4 @@ struct queue_counts {
     std::optional<clock::wall_time> next_due;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

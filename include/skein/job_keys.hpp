@@ -12,7 +12,7 @@
 #include <string>
 #include <variant>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// When a job is due: after a delay (`5min`), or at a moment of the wall clock.
 ///
@@ -101,4 +101,4 @@ struct job_change {
     std::optional<due_time> due = {};
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

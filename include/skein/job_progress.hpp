@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// How far the work on a job has come, as set by its worker with `job::set_progress`.
 ///
@@ -22,4 +22,4 @@ public:
     friend bool operator==(const job_progress&, const job_progress&) = default;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

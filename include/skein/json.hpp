@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Encodes payloads as JSON: `nlohmann::json` itself, and every type with `to_json` and `from_json`
 /// (see NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE). The text is compact. `std::string` is not among them:
@@ -46,4 +46,4 @@ struct payload_codec<Value> {
     }
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -13,7 +13,7 @@ namespace skein::api {
 class listener_state;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Receives every notification of a channel that is committed after `channel::listen` has returned,
 /// from any process, in commit order.
@@ -75,4 +75,4 @@ private:
     std::shared_ptr<api::listener_state> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

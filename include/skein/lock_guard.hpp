@@ -19,7 +19,7 @@ namespace skein::backend {
 class held_lock;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Holds a named lock: renews it in the background after each third of its time, and releases it
 /// when destroyed.
@@ -125,4 +125,4 @@ private:
     std::shared_ptr<backend::held_lock> held_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -10,7 +10,7 @@
 #include <type_traits>
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// How bad a log message or a `finding` is.
 enum class log_level {
@@ -44,4 +44,4 @@ public:
     }
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

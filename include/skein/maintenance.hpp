@@ -7,7 +7,7 @@
 #include <chrono>
 #include <cstddef>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// What `database::maintain` removes.
 ///
@@ -48,4 +48,4 @@ struct maintenance_report {
     friend bool operator==(const maintenance_report&, const maintenance_report&) = default;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

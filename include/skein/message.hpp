@@ -20,7 +20,7 @@ namespace skein::backend {
 struct message_lease;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// A claimed message and its lease. Move-only.
 ///
@@ -153,4 +153,4 @@ private:
     std::shared_ptr<backend::message_lease> lease_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -6,7 +6,7 @@
 #include <optional>
 #include <variant>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Makes a failed message a dead letter of a queue. The error becomes the letter's `last_error`.
 ///
@@ -37,4 +37,4 @@ struct to_group {
 /// `skein-seq`, the first group that it was in and its number there.
 using message_destination = std::variant<to_dead_letters, to_group>;
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

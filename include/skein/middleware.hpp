@@ -69,7 +69,7 @@ private:
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Wraps a handler in middleware: code that runs for every job, whatever its handler does.
 ///
@@ -109,4 +109,4 @@ around(Middleware&& middleware, Handler&& handler)
     return {std::forward<Middleware>(middleware), std::forward<Handler>(handler)};
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

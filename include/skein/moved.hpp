@@ -38,7 +38,7 @@ private:
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Passes a handler or middleware that cannot be copied, for example because it owns a connection:
 ///
@@ -54,4 +54,4 @@ template <class Handler>
     return detail::moved_handler<Handler>(std::move(handler));
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -18,7 +18,7 @@ namespace skein::backend {
 class named_lock;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The holder of a lock.
 struct lock_holder {
@@ -88,4 +88,4 @@ private:
     std::shared_ptr<const backend::named_lock> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// A notification, as a listener receives it.
 struct notification {
@@ -42,4 +42,4 @@ struct notification_options {
     const skein::headers* headers = nullptr;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

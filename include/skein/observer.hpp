@@ -3,7 +3,7 @@
 #include <skein/export.hpp>
 #include <skein/observer_events.hpp>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Receives events of one database object, for metrics and tracing; set it in
 /// `database_options::observer`. Each function does nothing unless overridden. Later versions may
@@ -68,4 +68,4 @@ protected:
     observer() = default;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -16,7 +16,7 @@
 // What an `observer` receives. Texts, headers and errors are valid only during the call. Later
 // versions may add alternatives to each `what`.
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The time since a claim, by the steady clock. Absent for an attached claim, see `queue::attach`
 /// and `transport::attach`.
@@ -268,4 +268,4 @@ struct storage_event {
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const channel_event& event);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const storage_event& event);
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -21,7 +21,7 @@
 #define SKEIN_OPEN_NAMESPACE without_postgres
 #endif
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Returns the engine that `skein::open` uses for a name.
 ///
@@ -30,7 +30,7 @@ namespace skein::inline v0_2 {
 /// path; so is whatever begins with "./" or "/".
 [[nodiscard]] SKEIN_EXPORT engine_kind engine_of(std::string_view name);
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3
 
 namespace skein::detail {
 
@@ -57,7 +57,7 @@ database open(std::string_view name, database_options options, const Executor&..
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2::inline SKEIN_OPEN_NAMESPACE {
+namespace skein::inline v0_3::inline SKEIN_OPEN_NAMESPACE {
 
 /// Opens whatever a configuration names, and serves it on a thread of its own.
 ///
@@ -79,6 +79,6 @@ namespace skein::inline v0_2::inline SKEIN_OPEN_NAMESPACE {
     return detail::SKEIN_OPEN_NAMESPACE::open(name, std::move(options), executor);
 }
 
-} // namespace skein::inline v0_2::inline SKEIN_OPEN_NAMESPACE
+} // namespace skein::inline v0_3::inline SKEIN_OPEN_NAMESPACE
 
 #undef SKEIN_OPEN_NAMESPACE

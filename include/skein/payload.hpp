@@ -26,7 +26,7 @@ concept lacks_codec = !std::derived_from<Type, Payload> &&
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The payload of a new job, message or event: text as it is, or a value, which its `payload_codec`
 /// encodes. Functions that take one accept either: `jobs.enqueue(tx, "[7]")`, `jobs.enqueue(tx,
@@ -135,4 +135,4 @@ template <class Source>
     return detail::in_envelope(kind, awaited_payload(std::forward<Source>(payload)).text(encoded));
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// What a `payload_codec` makes of a value.
 enum class payload_format {
@@ -48,7 +48,7 @@ concept encodable =
         { payload_codec<Value>::encode(value) } -> std::convertible_to<std::string>;
     };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3
 
 namespace skein::detail {
 
@@ -120,7 +120,7 @@ template <class Value>
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Decodes a stored text, such as `job_info::payload`, as `job::payload` does: it opens the
 /// envelope of a type that has a `job_kind`, undoes base64, and calls the codec.
@@ -137,4 +137,4 @@ template <class Value>
     return detail::decode_bare<Value>(text);
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -6,7 +6,7 @@
 #include <concepts>
 #include <type_traits>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The payload in a `job_change` or a `schedule_change`: a `new_payload` that cannot be made from a
 /// temporary, so that a change which you keep in a variable does not dangle. See `text_ref`.
@@ -27,4 +27,4 @@ public:
     }
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

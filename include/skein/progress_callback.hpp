@@ -8,7 +8,7 @@
 #include <type_traits>
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Follows an operation that works in slices, such as `queue::cancel_many`.
 ///
@@ -49,4 +49,4 @@ private:
     std::function<void(std::size_t)> function_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -32,7 +32,7 @@ namespace skein::backend {
 class queue;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 class dead_letters;
 
@@ -409,4 +409,4 @@ private:
     std::shared_ptr<const backend::queue> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

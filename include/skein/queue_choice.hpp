@@ -18,7 +18,7 @@ namespace skein::backend {
 class claim_source;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 class queue;
 
@@ -68,4 +68,4 @@ private:
     std::shared_ptr<const backend::claim_source> claims_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

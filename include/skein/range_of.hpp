@@ -24,7 +24,7 @@ concept range_of_items =
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The parameter of `enqueue_many` and `publish_many`: any range of `Item`s, such as a vector of
 /// `new_job`. For jobs and events, a range of values or of JSON texts works, too:
@@ -90,4 +90,4 @@ private:
     void (*collect_)(const void*, std::vector<Item>&) = nullptr;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

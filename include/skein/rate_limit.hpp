@@ -16,7 +16,7 @@ namespace skein::backend {
 class rate_limit;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Allows `permits` in each of adjacent windows of length `per`, which are counted from the epoch.
 /// Around the end of a window, twice as many may be taken. Compatible with `honker_rate_limit_try`
@@ -167,4 +167,4 @@ private:
     std::shared_ptr<const backend::rate_limit> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <optional>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// How a relay works; `stream::relay` runs one.
 ///
@@ -62,4 +62,4 @@ struct relay_options {
     duration hard_deadline = std::chrono::seconds{25};
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

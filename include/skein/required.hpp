@@ -10,7 +10,7 @@ inline constexpr left_out_t left_out;
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// A `Value` that an initializer cannot leave out.
 ///
@@ -34,4 +34,4 @@ struct required : Value {
     constexpr required(detail::left_out_t /*unused*/) : Value() {}
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

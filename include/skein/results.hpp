@@ -24,7 +24,7 @@ namespace skein::backend {
 class results;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The end of a job, with its result or its last error.
 struct SKEIN_EXPORT job_end {
@@ -196,4 +196,4 @@ private:
     std::shared_ptr<const backend::results> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <optional>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// What is kept when old rows are removed. A limit that is absent removes none.
 struct retention {
@@ -28,4 +28,4 @@ struct event_retention {
     bool passed_by_all = false;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

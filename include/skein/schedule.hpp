@@ -15,7 +15,7 @@
 #include <string>
 #include <variant>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// How a schedule treats moments that it missed, because no scheduler ran or it was paused.
 enum class missed_moments {
@@ -185,4 +185,4 @@ struct schedule_filter {
     std::optional<bool> has_ended = {};
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -22,7 +22,7 @@ namespace skein::backend {
 class scheduler;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Enqueues jobs at set times. The file stores the schedules, and all processes that call `run`
 /// serve them together. Each moment of a schedule gets its job exactly once, since one commit
@@ -199,4 +199,4 @@ private:
     std::shared_ptr<const backend::scheduler> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

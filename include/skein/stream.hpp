@@ -34,7 +34,7 @@ namespace skein::backend {
 class topic;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Selects the events of a topic that meet every given condition.
 struct event_filter {
@@ -227,4 +227,4 @@ private:
     std::shared_ptr<const backend::topic> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

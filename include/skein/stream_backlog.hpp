@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstddef>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// How far a consumer or a relay is behind its topic, by its saved offset.
 struct stream_backlog {
@@ -17,4 +17,4 @@ struct stream_backlog {
     friend bool operator==(const stream_backlog&, const stream_backlog&) = default;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// An event read from a stream.
 struct stream_event {
@@ -74,4 +74,4 @@ private:
     headers headers_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -16,7 +16,7 @@ SKEIN_EXPORT void run_to_end(asio::awaitable<void> work);
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Runs `work` to its end on the calling thread, for programs without an `io_context`:
 ///
@@ -44,4 +44,4 @@ Result sync_wait(asio::awaitable<Result> work)
     }
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

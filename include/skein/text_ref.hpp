@@ -20,7 +20,7 @@ concept outlives_statement =
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// A text in options or in a filter: a `std::string_view` that cannot be made from a temporary
 /// string, so that options which you keep in a variable do not dangle. Name such a string first:
@@ -67,4 +67,4 @@ public:
     }
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -156,7 +156,7 @@ inline constexpr bool takes_gates<throttled_handler<Key, Handler>> = takes_gates
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Makes a handler that is called only with a permit of a rate limit. At most one request every two
 /// seconds for each host, across all processes:
@@ -223,4 +223,4 @@ throttled(rate_limit limit, Handler&& handler)
     return {std::move(limit), detail::no_limit_key(), std::forward<Handler>(handler)};
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

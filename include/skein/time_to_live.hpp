@@ -5,7 +5,7 @@
 #include <chrono>
 #include <optional>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The longest duration. As a time limit or a `time_to_live`, it means no limit.
 inline constexpr duration forever = duration::max();
@@ -36,4 +36,4 @@ private:
     std::optional<duration> length_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -10,7 +10,7 @@ namespace skein::runtime {
 class open_transaction;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// The write transaction in which the callback of `database::transaction` runs.
 ///
@@ -64,4 +64,4 @@ private:
     runtime::open_transaction& open_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -28,7 +28,7 @@ namespace skein::backend {
 class transport;
 }
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Selects a transport of the file, and how it treats its messages.
 struct transport_options {
@@ -282,4 +282,4 @@ private:
     std::shared_ptr<const backend::transport> state_;
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// How many messages and groups a transport has. `messages` is the sum of `waiting`, `in_flight`
 /// and `parked`.
@@ -70,4 +70,4 @@ struct group_filter {
     std::optional<text_ref> routing_key = {};
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

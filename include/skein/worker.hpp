@@ -29,7 +29,7 @@ namespace skein::detail {
 
 } // namespace skein::detail
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// Processes the jobs of a queue until it is stopped: claims them, calls the handler for each,
 /// several at once, and records the outcome.
@@ -171,4 +171,4 @@ template <class Handler>
     });
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

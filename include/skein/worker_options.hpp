@@ -13,7 +13,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// How `run` and `testing::drain` work on jobs. Where a duration is a limit, the longest duration
 /// means no limit.
@@ -100,4 +100,4 @@ struct message_worker_options {
     message_failure_options failures = {.destination = detail::left_out};
 };
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -27,7 +27,7 @@
 // Maintenance is in maintenance.cpp. The constructors that open a file, and the functions that only
 // SQLite offers, are in sqlite/operations.
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 using backend::driver;
 
@@ -241,7 +241,7 @@ SQLite::Database& transaction::sqlite() const
     return open_.database();
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3
 
 namespace skein::detail {
 

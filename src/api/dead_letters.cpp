@@ -10,7 +10,7 @@
 
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 dead_letters::dead_letters(std::shared_ptr<const backend::queue> state) noexcept
     : database_handle(*state->engine()), state_(std::move(state))
@@ -92,4 +92,4 @@ bool dead_letters::operator==(const dead_letters& other) const noexcept
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

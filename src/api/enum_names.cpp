@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 std::string to_string(job_state state)
 {
@@ -33,4 +33,4 @@ std::string to_string(log_level level)
     return std::string(level == log_level::info ? "info" : text::name_of(level));
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

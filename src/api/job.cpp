@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -269,4 +269,4 @@ job_fence job::detach()
     return fence;
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -174,7 +174,7 @@ asio::awaitable<void> run_guarded(std::shared_ptr<backend::held_lock> held,
 
 } // namespace skein::api
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 lock_guard::lock_guard() noexcept = default;
 
@@ -322,4 +322,4 @@ bool named_lock::operator==(const named_lock& other) const noexcept
     return state_->engine() == other.state_->engine() && name() == other.name();
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -190,4 +190,4 @@ message_fence message::detach()
     return fence;
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

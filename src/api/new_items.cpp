@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -92,4 +92,4 @@ event_options new_event::options() const& noexcept
     return options;
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

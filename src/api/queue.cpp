@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -384,4 +384,4 @@ bool queue::operator==(const queue& other) const noexcept
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -210,7 +210,7 @@ void claim_race::end(std::exception_ptr failure)
 
 } // namespace skein::api
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -407,4 +407,4 @@ asio::awaitable<std::vector<job>> queue::claim_many_within(duration limit, std::
     });
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

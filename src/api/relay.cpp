@@ -347,7 +347,7 @@ asio::awaitable<void> run_relay(std::shared_ptr<const relay_state> state, relay_
 
 } // namespace skein::api
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -391,4 +391,4 @@ asio::awaitable<void> stream::relay_into(std::string_view name, api::relay_sink 
     return api::run_relay(std::move(state), std::move(sink), std::move(stop));
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

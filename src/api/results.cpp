@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -220,4 +220,4 @@ bool results::operator==(const results& other) const noexcept
     return state_->engine() == other.state_->engine();
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -98,7 +98,7 @@ asio::awaitable<void> run_scheduler(std::shared_ptr<const backend::scheduler> st
 
 } // namespace skein::api
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -284,4 +284,4 @@ std::vector<clock::wall_time> scheduler::moments(std::string_view expression, st
     });
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

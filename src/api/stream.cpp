@@ -12,7 +12,7 @@
 
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -164,4 +164,4 @@ bool stream::operator==(const stream& other) const noexcept
     return state_->engine() == other.state_->engine() && state_->name() == other.state_->name();
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

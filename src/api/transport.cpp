@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -300,4 +300,4 @@ bool transport::operator==(const transport& other) const noexcept
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -93,7 +93,7 @@ bool error::is_retryable() const noexcept
            primary == interrupted;
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3
 
 namespace skein::runtime {
 

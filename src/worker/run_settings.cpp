@@ -96,7 +96,7 @@ duration capped_delay(duration delay) noexcept
 
 } // namespace skein::worker
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 duration backoff::delay(std::int64_t failures, double random) const noexcept
 {
@@ -107,4 +107,4 @@ duration backoff::delay(std::int64_t failures, double random) const noexcept
     return std::min(duration(grown), max) * std::clamp(random, 0.0, 1.0);
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -173,7 +173,7 @@ void running_tasks::start(std::unique_ptr<runtime::caller> waiter)
 
 } // namespace skein::worker
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -217,4 +217,4 @@ asio::awaitable<void> task_group::join()
     return detail::defer_errors([&] { return wait_for_all(tasks_); });
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -2,7 +2,7 @@
 
 #include <type_traits>
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 /// g++ before version 13 destroys certain temporaries twice inside a `co_await` expression:
 /// aggregates and lambdas that own something. Arguments that are lvalues or trivially destructible
@@ -17,4 +17,4 @@ template <class Argument>
 inline constexpr bool is_safe_await_argument = true;
 #endif
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3

@@ -252,7 +252,7 @@ backend::driver::factory file_factory(const std::filesystem::path& path,
 
 // The functions of `database` that only SQLite supports. The others are in api/database.cpp.
 
-namespace skein::inline v0_2 {
+namespace skein::inline v0_3 {
 
 namespace {
 
@@ -349,4 +349,4 @@ database::run_long_read(std::function<void(const SQLite::Database&)> work) const
         std::make_shared<callback_read_op>(std::move(work), sqlite::engine::read_length::report));
 }
 
-} // namespace skein::inline v0_2
+} // namespace skein::inline v0_3
