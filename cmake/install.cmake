@@ -93,6 +93,11 @@ if(SKEIN_BUILD_COMMAND)
     endif()
     skein_install_text(_skein ${CMAKE_INSTALL_DATADIR}/zsh/${zsh_folder} _skein)
     skein_install_text(skein.fish ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d skein.fish)
+    install(
+        FILES src/command/services/alerts.yml src/command/services/nginx.conf
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/skein
+        COMPONENT skein_command
+    )
 endif()
 
 configure_package_config_file(

@@ -153,4 +153,14 @@ install(
     COMPONENT skein_command
 )
 
+# The units name /usr/bin/skein, so only the package has them.
+set(services ${PROJECT_SOURCE_DIR}/src/command/services)
+file(GLOB units ${services}/*.service)
+install(FILES ${units} DESTINATION lib/systemd/system COMPONENT skein_command)
+install(
+    FILES ${services}/sysusers.conf
+    DESTINATION lib/sysusers.d RENAME skein.conf COMPONENT skein_command
+)
+set(CPACK_DEBIAN_SKEIN_COMMAND_PACKAGE_CONTROL_EXTRA ${services}/postinst)
+
 include(CPack)

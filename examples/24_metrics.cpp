@@ -1,4 +1,4 @@
-// Metrics: an observer counts what the database does and prints it in Prometheus' text format.
+// Metrics: an observer counts what the database does with prometheus-cpp, and prints it.
 
 #include "prometheus_observer.hpp"
 #include "rethrow.hpp"

@@ -63,15 +63,22 @@ skein_test(
         PASS_REGULAR_EXPRESSION "a spinning wheel\n.*and wool for it\n"
 )
 
-# What it prints is what it is about.
-skein_example(24_metrics 24_metrics.cpp prometheus_observer.cpp)
-skein_test(example.24_metrics BUILDS 24_metrics COMMAND 24_metrics)
-set_tests_properties(
-    example.24_metrics
-    PROPERTIES
-        PASS_REGULAR_EXPRESSION
-        "messaging_client_sent_messages_total{[^}]*=\"emails\"} 6.*outcome=\"acked\"} 4.*outcome=\"dead\"} 2.*outcome=\"retried\"} 2.*messaging_process_duration_seconds_count{[^}]*=\"emails\"} 8.*batch_operations [01]\n"
-)
+# Its CMake package also asks for an HTTP server and a client, which the examples do not use.
+find_library(SKEIN_PROMETHEUS_CPP prometheus-cpp-core)
+if(SKEIN_PROMETHEUS_CPP)
+    skein_example(24_metrics 24_metrics.cpp prometheus_observer.cpp)
+    target_link_libraries(24_metrics PRIVATE ${SKEIN_PROMETHEUS_CPP})
+    # prometheus-cpp prints the lines of a metric in any order.
+    skein_test(
+        example.24_metrics BUILDS 24_metrics
+        COMMAND sh -c "\"$0\" | LC_ALL=C sort" $<TARGET_FILE:24_metrics>
+        PROPERTIES
+            PASS_REGULAR_EXPRESSION
+            "\"acked\"[^}]*} 4.*\"dead\"[^}]*} 2.*\"retried\"[^}]*} 2.*sent_messages_total{[^}]*\"emails\"[^}]*} 6.*duration_seconds_count{[^}]*} 8.*batch_operations [01]\n"
+    )
+else()
+    message(STATUS "examples/24_metrics is left out. It needs: apt-get install prometheus-cpp-dev")
+endif()
 
 # Both spans belong to one trace, and the second is a child of the first.
 skein_example(25_traces)
@@ -123,19 +130,21 @@ if(TARGET skein::web)
         example.27_dashboard NEEDS python BUILDS 27_dashboard
         COMMAND ${PROJECT_SOURCE_DIR}/tests/web/mounted_test.py $<TARGET_FILE:27_dashboard>
     )
+endif()
 
+if(TARGET skein::web AND SKEIN_PROMETHEUS_CPP)
     # RESTinio's own target defines macros that change Asio, which the library was built without.
     find_package(fmt REQUIRED)
     file(GLOB sources CONFIGURE_DEPENDS server/*.cpp)
     skein_example(server prometheus_observer.cpp ${sources})
-    target_link_libraries(server PRIVATE fmt::fmt ${SKEIN_HTTP_PARSER})
+    target_link_libraries(server PRIVATE fmt::fmt ${SKEIN_HTTP_PARSER} ${SKEIN_PROMETHEUS_CPP})
     skein_test(
         example.server NEEDS python BUILDS server
         COMMAND ${here}/server/test.py $<TARGET_FILE:server>
         PROPERTIES WORKING_DIRECTORY ${here}
     )
 else()
-    message(STATUS "examples/server is left out. It needs RESTinio: apt-get install librestinio-dev")
+    message(STATUS "examples/server is left out. It needs: apt-get install librestinio-dev prometheus-cpp-dev")
 endif()
 
 find_package(Protobuf QUIET)

@@ -2,32 +2,14 @@
 
 #include <skein/observer.hpp>
 
-#include <array>
-#include <cstddef>
-#include <cstdint>
-#include <iosfwd>
-#include <map>
-#include <mutex>
+#include <prometheus/counter.h>
+#include <prometheus/gauge.h>
+#include <prometheus/histogram.h>
+#include <prometheus/registry.h>
+
 #include <string>
-#include <string_view>
 
-/// A Prometheus histogram, in seconds.
-class histogram {
-public:
-    void observe(double seconds);
-
-    /// `labels` without braces.
-    void write(std::ostream& to, std::string_view name, const std::string& labels) const;
-
-private:
-    static constexpr std::array<double, 8> bounds{0.001, 0.01, 0.1, 0.5, 1, 10, 60, 600};
-
-    std::array<std::uint64_t, bounds.size()> at_most_{};
-    std::uint64_t count_ = 0;
-    double sum_ = 0;
-};
-
-/// Exposes what a database does as Prometheus metrics in text format, with OpenTelemetry's names
+/// Exposes what a database does as metrics of prometheus-cpp, with OpenTelemetry's names
 /// for messaging where they exist. May observe several databases; can be read on any thread.
 class prometheus_observer final : public skein::observer {
 public:
@@ -38,21 +20,27 @@ public:
     void on_storage(const skein::storage_event& event) override;
 
 private:
-    void count_end(const std::string& labels, std::string_view outcome, skein::held_time held);
+    using counters = prometheus::Family<prometheus::Counter>;
+    using histograms = prometheus::Family<prometheus::Histogram>;
 
-    // By label, without braces.
-    using counters = std::map<std::string, std::uint64_t>;
-    using histograms = std::map<std::string, histogram>;
+    counters& counter(const char* name, const char* help);
+    histograms& histogram(const char* name, const char* help);
+    void count_end(prometheus::Labels labels, const char* outcome, skein::held_time held);
 
-    mutable std::mutex mutex_;
-    counters enqueued_;
-    counters ended_;
-    counters lapsed_;
-    histograms waited_;
-    histograms handled_;
-    histogram commits_;
-    histogram lock_waits_;
-    histogram checkpoints_;
-    std::uint64_t failed_batches_ = 0;
-    std::size_t last_batch_ = 0;
+    prometheus::Registry registry_;
+    counters& enqueued_ = counter("messaging_client_sent_messages_total", "Jobs enqueued.");
+    counters& ended_ = counter("messaging_client_consumed_messages_total", "Attempts by outcome.");
+    counters& lapsed_ = counter("skein_leases_lapsed_total", "Attempts whose workers were lost.");
+    counters& failed_batches_ = counter("skein_failed_batches_total", "Batches undone.");
+    histograms& waited_ = histogram("skein_job_wait_seconds", "From due to claimed.");
+    histograms& handled_ =
+        histogram("messaging_process_duration_seconds", "From claimed to ended.");
+    histograms& commits_ = histogram("skein_commit_seconds", "What the disk takes.");
+    histograms& lock_waits_ = histogram("skein_lock_wait_seconds", "For other processes.");
+    histograms& checkpoints_ = histogram("skein_checkpoint_seconds", "Log into file.");
+    prometheus::Gauge& last_batch_ = prometheus::BuildGauge()
+                                         .Name("skein_batch_operations")
+                                         .Help("Operations in the last commit.")
+                                         .Register(registry_)
+                                         .Add({});
 };

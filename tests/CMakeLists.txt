@@ -228,6 +228,14 @@ if(TARGET command_tests)
     skein_register(command EXTENDED NEEDS fish ONLY *InFish)
     skein_register(command EXTENDED NEEDS zsh ONLY *InZsh)
     skein_register(command EXTENDED NEEDS libpq postgres ONLY *OnPostgres*)
+    skein_test(
+        command.alerts EXTENDED NEEDS promtool
+        COMMAND promtool test rules ${CMAKE_CURRENT_SOURCE_DIR}/command/alerts_test.yml
+    )
+    skein_test(
+        command.services EXTENDED NEEDS python restinio systemd
+        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/command/services_test.py $<TARGET_FILE:skein_command>
+    )
 endif()
 if(TARGET crash_tests)
     skein_test_program(crash_service crash/service_main.cpp skein::postgres PostgreSQL::PostgreSQL)

@@ -12,7 +12,7 @@ set(neutral platform core runtime backend api/arguments) # what both engines bui
 set(may_include_core platform)
 set(may_include_text "")
 set(may_include_runtime platform core)
-set(may_include_backend core runtime)
+set(may_include_backend core runtime text)
 set(may_include_api/arguments core runtime backend text)
 set(may_include_api ${neutral} text)
 set(may_include_worker ${neutral})

@@ -11,7 +11,7 @@ namespace skein::inline v0_3 {
 /// Who claims a job, and for how long.
 struct claim_options {
     /// The worker's name, stored with the lease for inspection, and part of the fence. It does not
-    /// protect the lease, so workers may share one. Empty: an id of the database object.
+    /// protect the lease, so workers may share one. Empty: "host:pid".
     text_ref worker = {};
 
     /// How long the job is leased. Zero or more. Absent: `queue_options::visibility`.

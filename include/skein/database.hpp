@@ -11,6 +11,7 @@
 #include <skein/export.hpp>
 #include <skein/finding.hpp>
 #include <skein/inventory.hpp>
+#include <skein/job_explanation.hpp>
 #include <skein/job_info.hpp>
 #include <skein/maintenance.hpp>
 #include <skein/named_lock.hpp>
@@ -23,6 +24,7 @@
 #include <skein/stream.hpp>
 #include <skein/transaction.hpp>
 #include <skein/transport.hpp>
+#include <skein/worker_info.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -164,7 +166,7 @@ public:
     /// `name`: any text.
     /// `ttl`: how long the lock is held without being renewed, and so how long others wait if its
     /// holder dies. More than zero. Rounded up to whole seconds; may last up to one second longer.
-    /// `owner`: the holder's name, stored for inspection. Empty: an id of the database object. Each
+    /// `owner`: the holder's name, stored for inspection. Empty: "host:pid". Each
     /// guard is a separate owner even with the same name, since a random token is appended.
     /// Throws: `errc::invalid_argument` for an invalid argument.
     /// Cost: none; the tables are created when the lock is first taken.
@@ -217,6 +219,19 @@ public:
     /// Returns: nothing when there is no such job, or no longer.
     [[nodiscard]] asio::awaitable<std::optional<job_info>> find_job(std::int64_t id) const;
 
+    /// Says in words why a job of any queue is not running, and what would change that. Only reads.
+    ///
+    /// Returns: at least one reason, also for an id that no job has had.
+    /// Cost: for a job that waits, that of `queue::counts`, and a step for each throttled job.
+    [[nodiscard]] asio::awaitable<job_explanation> explain_job(std::int64_t id) const;
+
+    /// Lists the workers of all processes, including idle ones, with the jobs that they hold. Only
+    /// reads. A program that claims without `run` is not listed.
+    ///
+    /// Returns: the live ones first, then by name; none if no worker is registered.
+    /// Cost: that of listing the processing jobs of their queues.
+    [[nodiscard]] asio::awaitable<std::vector<worker_info>> workers() const;
+
     /// Cancels a job in any queue; see `queue::cancel`.
     ///
     /// Returns: false when there is no such live job, or no longer. Nothing has changed then.
@@ -229,23 +244,23 @@ public:
 
     /// Counts the contents of every queue that has jobs, finished jobs or dead letters.
     ///
-    /// Returns: the queues by name, ordered by the bytes of the names. Queues whose only jobs are
-    /// in states that another program invented are left out.
+    /// Returns: the queues by name, ordered by the bytes of the names.
     /// Cost: that of `queue::counts` for each queue. In a file, finding the queues costs the same
     /// however many jobs they have.
     [[nodiscard]] asio::awaitable<std::map<std::string, queue_counts>> queues() const;
 
-    /// Returns everything that is in the database; of a file, from one state of it. Creates no
-    /// tables.
+    /// Returns everything that is in the database. In a file, all jobs and messages are counted in
+    /// one state. Creates no tables.
     ///
-    /// Cost: that of `queue::counts` for each queue and of `transport::counts` for each transport,
-    /// and an index entry of each notification; the rest does not depend on how much there is.
-    /// Other operations go on meanwhile.
+    /// Cost: that of `queue::counts` for each queue, of `transport::counts` for each transport and
+    /// of `stream::backlog` for each consumer, and an index entry of each notification. It lists
+    /// the schedules if one is overdue. Other operations go on meanwhile.
     [[nodiscard]] asio::awaitable<inventory> inspect() const;
 
     /// Begins or ends counting the jobs that come to each queue and leave it, whichever program
     /// moves them: see `inventory::enqueued`. The database remembers it. Off by default, since
-    /// it adds about a tenth to the work for each job.
+    /// it adds about a tenth to the work for each job. Work that is done by `run` is counted
+    /// without it: see `inventory::queue_totals`.
     ///
     /// `is_on`: false also forgets what was counted.
     /// Throws: `errc::busy` when, on a server, a transaction that has written jobs stays open for 2
@@ -265,15 +280,17 @@ public:
     /// Cancellation: at any time.
     [[nodiscard]] asio::awaitable<void> ping(duration limit = std::chrono::seconds{5}) const;
 
-    /// Looks for what is wrong or soon may be: damage in the file, queues that nobody works on,
-    /// groups that claims cannot find, a disk that is nearly full, a clock that is behind, a
+    /// Looks for what is wrong or soon may be: damage in the file, backlogs, queues that nobody
+    /// works on, dead letters, lagging consumers, overdue schedules, a disk that is nearly full, a
     /// transaction on the server that has been open for hours, and so on.
     ///
-    /// Returns: nothing when all is well.
+    /// `options`: the thresholds.
+    /// Returns: the worst first; none when all is well.
+    /// Throws: `errc::invalid_argument` for a negative threshold.
     /// Cancellation: at any time.
     /// Cost: reads the whole file, on a thread of its own as `read_long` describes. On a server,
     /// that of `inspect`.
-    [[nodiscard]] asio::awaitable<std::vector<finding>> check() const;
+    [[nodiscard]] asio::awaitable<std::vector<finding>> check(check_options options = {}) const;
 
     /// Copies the file while work goes on. The copy is one state of it, which includes every commit
     /// that was awaited before.

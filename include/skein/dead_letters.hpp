@@ -15,6 +15,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 namespace skein::backend {
 class queue;
@@ -45,6 +47,23 @@ struct dead_letter_filter {
 
     /// Exactly this kind, see `job_info::kind`. Not empty.
     std::optional<text_ref> kind = {};
+
+    /// The letters of one group, by its `error_group::id`. Not empty.
+    std::optional<text_ref> error_group = {};
+};
+
+/// Dead letters whose errors differ only in numbers, ids and mail addresses.
+struct error_group {
+    /// Twelve hexadecimal digits that depend only on the pattern.
+    std::string id;
+    /// The error with `#` for what differs: "order # timed out after #ms". Empty for letters
+    /// without an error.
+    std::string pattern;
+    std::size_t count = 0;
+    clock::wall_time first_died_at;
+    clock::wall_time last_died_at;
+    std::int64_t sample_id = 0; ///< the newest letter of the group
+    std::string sample_error;   ///< the error of that letter
 };
 
 /// The order of a list of dead letters, by their time of death.
@@ -62,8 +81,7 @@ enum class dead_letter_order { oldest_first, newest_first };
 /// throws `asio::error::operation_aborted`, `errc::closed` or the error. Earlier slices stay done,
 /// and only `on_progress` has reported them; repeating the operation does the rest.
 ///
-/// A letter has the id of its job. If another program put a job back under the id of an existing
-/// letter, and that job dies too, the earlier letter gets a new id.
+/// A letter has the id of its job.
 ///
 /// A handle like `queue`, made by `queue::dead_letters`. What `queue` says of all operations also
 /// applies here.
@@ -77,12 +95,26 @@ public:
     /// Lists a page of the letters that match a filter; by default all, the oldest first.
     ///
     /// Returns: a page; see `list_page` for reading all of them. Each letter that stays comes once.
-    /// If another program wrote a letter's time of death as text, the letter counts as the newest.
     /// Throws: `errc::invalid_argument` for a limit of zero, for an empty text that a letter should
     /// contain, and for `all` together with a condition.
     [[nodiscard]] asio::awaitable<list_page<job_info>>
     list(dead_letter_filter filter = {}, list_options options = {},
          dead_letter_order order = dead_letter_order::oldest_first) const;
+
+    /// Counts the letters that match a filter, such as those that `purge_many` would remove.
+    ///
+    /// Throws: as `list`.
+    /// Cost: that of `queue::counts` without a condition; otherwise that of listing them.
+    [[nodiscard]] asio::awaitable<std::size_t> count(dead_letter_filter filter) const;
+
+    /// Groups the letters that match a filter by their errors. To list, redrive or remove a group,
+    /// pass its id as `dead_letter_filter::error_group`.
+    ///
+    /// Returns: the largest group first; none if there are no such letters.
+    /// Throws: as `list`.
+    /// Cost: that of listing them.
+    [[nodiscard]] asio::awaitable<std::vector<error_group>>
+    errors(dead_letter_filter filter = {}) const;
 
     /// Makes a new job from a letter, and removes the letter. The job is due at once and never
     /// expires. It has the old job's payload, priority, headers, checkpoint, errors, limit per key

@@ -31,7 +31,6 @@ enum class errc {
 
 /// Return the category of `errc`, whose name is "skein", and the code as a `std::error_code`.
 [[nodiscard]] SKEIN_EXPORT const std::error_category& error_category() noexcept;
-
 [[nodiscard]] SKEIN_EXPORT std::error_code make_error_code(errc code) noexcept;
 
 /// Every failure that skein reports, except cancellation, which is an `asio_system_error`.

@@ -4,7 +4,9 @@
 #include <skein/job_info.hpp>
 #include <skein/named_lock.hpp>
 #include <skein/rate_limit.hpp>
+#include <skein/stream_backlog.hpp>
 #include <skein/transport_inspection.hpp>
+#include <skein/worker_info.hpp>
 
 #include <cstddef>
 #include <cstdint>
@@ -21,6 +23,7 @@ struct stream_inventory {
     std::int64_t first_offset = 0; ///< of the first event that is still there
     std::int64_t last_offset = 0;
     std::size_t consumers = 0;
+    std::map<std::string, stream_backlog> backlogs = {}; ///< by consumer
 };
 
 /// One rate limit, and what was taken of it.
@@ -56,8 +59,8 @@ struct inventory {
     /// messages. The difference between two inventories is how many were published in between.
     std::map<std::string, std::int64_t> last_seqs;
 
-    /// By name: those that have jobs, finished jobs or dead letters, paused ones, and those whose
-    /// jobs were counted.
+    /// By name: those that have jobs, finished jobs or dead letters, paused ones, those of
+    /// `workers` and `queue_totals`, and those whose jobs were counted.
     std::map<std::string, queue_counts> queues;
     std::set<std::string> paused_queues; ///< the names of those that are paused
     /// How many jobs have come to each of the `queues`, and how many were done, cancelled or died,
@@ -68,11 +71,17 @@ struct inventory {
     /// in between, in all queues; a few less where ids are left out.
     std::int64_t last_job = 0;
 
+    std::vector<worker_info> workers;                    ///< as `database::workers`, without jobs
+    std::map<std::string, work_totals> queue_totals;     ///< by name
+    std::map<std::string, work_totals> transport_totals; ///< by prefix
+
     std::map<std::string, stream_inventory> streams; ///< by topic: those that have events
     std::map<std::string, std::size_t> channels;     ///< how many notifications each one has
 
     std::size_t active_schedules = 0; ///< those that fire again: neither paused nor ended
     std::optional<clock::wall_time> next_schedule_at; ///< when the first of them is due
+    /// The active schedules that were due before `at`, by name, with their due times.
+    std::map<std::string, clock::wall_time> overdue_schedules;
 
     std::map<std::string, lock_holder> locks; ///< those that are held
     /// By name, at most 1000 of each algorithm, until they are removed: see

@@ -42,6 +42,10 @@ struct job_filter {
 
     /// Exactly this kind, see `job_info::kind`. Not empty.
     std::optional<text_ref> kind = {};
+
+    /// Selects the jobs that are being retried: an earlier attempt has failed or lost its lease.
+    /// Snoozes and releases do not count. False: no condition.
+    bool is_retrying = false;
 };
 
 } // namespace skein::inline v0_3

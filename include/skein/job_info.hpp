@@ -20,13 +20,12 @@ enum class job_state {
     processing, ///< claimed; also after the lease has lapsed, until the next claim
     finished,   ///< acknowledged; to keep it, see `queue_options::keep_finished`
     dead,       ///< will not run again, see `dead_letters`
-    other,      ///< a state that another program invented: no claim takes it
+    other,      ///< a state that skein does not know: no claim takes it
 };
 
 /// How a job has ended, see `job_end`.
 enum class job_outcome {
-    /// It was acknowledged, or its handler has returned. A job whose row another program simply
-    /// deleted counts as finished, too.
+    /// It was acknowledged, or its handler has returned.
     finished,
 
     /// It became a dead letter, which may have been removed or redriven since.
@@ -67,7 +66,7 @@ struct job_info {
     std::int64_t priority = 0;
     clock::wall_time run_at; ///< when it is or was due
     /// Whether something prevents its claim: its queue is paused, or too many jobs of its key run
-    /// (see `enqueue_options::concurrency`). Other programs see only `scheduled`.
+    /// (see `enqueue_options::concurrency`).
     bool is_held = false;
 
     /// The current or lapsed claim: the worker, and the last second in which the lease holds.
@@ -105,7 +104,7 @@ struct job_info {
     std::string cursor;
 };
 
-/// How many jobs a queue has, by state. Jobs in states that another program invented do not count.
+/// How many jobs a queue has, by state.
 struct queue_counts {
     std::size_t pending = 0;
     std::size_t scheduled = 0;

@@ -14,11 +14,11 @@ namespace skein::inline v0_3 {
 
 /// How bad a log message or a `finding` is.
 enum class log_level {
-    /// Worth knowing: a database was opened or closed, or a check has found dead letters.
+    /// Worth knowing: a database was opened or closed, or a check has found a paused queue.
     info,
     /// Something does not go on, or may go wrong later. Check it; skein goes on.
     warning,
-    /// Data is damaged. Only findings have this level today; the log never uses it.
+    /// Data is damaged, or work is far behind. Only findings have this level.
     error,
 };
 

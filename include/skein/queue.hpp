@@ -268,9 +268,7 @@ public:
     /// their leases end.
     ///
     /// Returns: a page; see `list_page` for reading all of them. A job that keeps its state comes
-    /// once; one that changes state meanwhile may come again. If another program gave a pending job
-    /// a fractional priority, it is listed with the whole number below; one with a text comes
-    /// first.
+    /// once; one that changes state meanwhile may come again.
     /// Throws: `errc::invalid_argument` for a limit of zero, for an empty text that a payload
     /// should contain, and for `all` together with a condition.
     /// Cost: that of the page, however many jobs there are.
@@ -291,6 +289,12 @@ public:
     /// Cost: reads an index entry of each job, including finished jobs and dead letters. Other
     /// operations go on meanwhile, see `database`.
     [[nodiscard]] asio::awaitable<queue_counts> counts() const;
+
+    /// Counts the live jobs that match a filter, such as those that `cancel_many` would cancel.
+    ///
+    /// Throws: as `list`.
+    /// Cost: that of `counts` if only the state is given; otherwise that of listing them.
+    [[nodiscard]] asio::awaitable<std::size_t> count(job_filter filter) const;
 
     /// Predicts when a claim will find a job if nothing else happens: the current second if one is
     /// due now, otherwise the end of a delay or of a lease. Never too late; too early if dozens of

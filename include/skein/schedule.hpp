@@ -157,7 +157,7 @@ struct schedule {
     skein::headers headers; ///< of its jobs
 
     /// The job that skein enqueued last, at a moment or by `scheduler::run_now`. Absent when there
-    /// was none. Other programs that serve the schedule do not record theirs.
+    /// was none.
     std::optional<std::int64_t> last_job_id;
     /// When that job was enqueued, in whole seconds. Also absent when skein 0.1 enqueued the job,
     /// and the job is done.

@@ -136,8 +136,7 @@ public:
     /// Lists a page of the schedules that match a filter, in the same order; `{}` matches all.
     ///
     /// Returns: a page; see `list_page` for reading all of them. Each schedule that stays comes
-    /// once, even if it changes meanwhile. A name that is not text, which only another program can
-    /// store, appears only in the unfiltered list above.
+    /// once, even if it changes meanwhile.
     /// Throws: `errc::invalid_argument` for a limit of zero, and for an empty text that a name
     /// should contain.
     /// Cost: that of the page, however many schedules there are.

@@ -40,6 +40,8 @@ enum class tables {
 
     schedules,      ///< `skein::scheduler`; schedules that fire need `queue`
     scheduled_jobs, ///< keys and headers of their jobs, `schedule::last_job_id`; needs `schedules`
+
+    workers, ///< what `skein::run` reports; see `worker_options::registers`
 };
 
 /// Returns the statements that create tables.

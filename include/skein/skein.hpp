@@ -20,6 +20,7 @@
 #include <skein/headers.hpp>
 #include <skein/inventory.hpp>
 #include <skein/job.hpp>
+#include <skein/job_explanation.hpp>
 #include <skein/job_filter.hpp>
 #include <skein/job_info.hpp>
 #include <skein/job_keys.hpp>
@@ -66,4 +67,5 @@
 #include <skein/transport_inspection.hpp>
 #include <skein/version.hpp>
 #include <skein/worker.hpp>
+#include <skein/worker_info.hpp>
 #include <skein/worker_options.hpp>

@@ -211,6 +211,12 @@ public:
     /// long.
     [[nodiscard]] asio::awaitable<std::size_t> prune(event_retention limits) const;
 
+    /// Counts the events that `prune` would remove now. Only reads.
+    ///
+    /// Throws: as `prune`.
+    /// Cost: reads those events or, with `event_retention::keep`, all events of the topic.
+    [[nodiscard]] asio::awaitable<std::size_t> count_prunable(event_retention limits) const;
+
     /// Handles are equal when they refer to the same topic of the same database object.
     [[nodiscard]] bool operator==(const stream& other) const noexcept;
 

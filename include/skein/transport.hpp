@@ -208,6 +208,21 @@ public:
     /// also because its delay is over, and when there is no such group; nothing has changed then.
     [[nodiscard]] asio::awaitable<bool> unpark(std::string_view group) const;
 
+    /// Reads the first message of a group without claiming it, whatever the group's state.
+    ///
+    /// Returns: nothing when the group has no messages.
+    [[nodiscard]] asio::awaitable<std::optional<message_info>> peek(std::string_view group) const;
+
+    /// Moves the first message of a parked group out of the way, as `message::fail` does, so that
+    /// the group goes on. Its error is `message_info::last_error`, or else "skipped".
+    ///
+    /// `seq`: from `peek`, so that no other message is skipped by mistake.
+    /// Returns: false when that message is not parked, or has been claimed since. Nothing has
+    /// changed then.
+    /// Throws: `errc::invalid_argument` if the destination is the same group.
+    [[nodiscard]] asio::awaitable<bool> skip(std::string_view group, std::int64_t seq,
+                                             const message_destination& destination) const;
+
     /// Counts messages and groups on one consistent state of the file, without the write lock.
     ///
     /// Returns: zeros when there are no tables yet. It neither creates nor upgrades tables.

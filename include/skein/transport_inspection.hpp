@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/headers.hpp>
 #include <skein/text_ref.hpp>
 
 #include <cstddef>
@@ -46,7 +47,7 @@ enum class group_state {
 struct transport_group {
     std::string name;
     std::size_t messages = 0; ///< zero: a ghost, see `transport_counts`
-    int priority = 0;         ///< 0 to 4, unless another program wrote another number
+    int priority = 0;         ///< 0 to 4
     std::optional<std::string> routing_key;
     std::optional<clock::wall_time> last_claimed_at; ///< absent: not since its first message came
     group_state state = group_state::free;
@@ -54,6 +55,17 @@ struct transport_group {
     std::optional<clock::wall_time> until;
     /// The worker named in the claim; empty unless the group is in flight.
     std::string worker;
+};
+
+/// The first message of a group, as returned by `transport::peek`.
+struct message_info {
+    std::int64_t seq = 0; ///< its position in the order of all messages
+    std::string payload;
+    skein::headers headers;
+    /// The first 1024 bytes of the error of its last failed attempt. A worker reports it within
+    /// about 2 s; see `message_worker_options::registers`. It is kept for an hour beyond the
+    /// longest pause after that attempt.
+    std::optional<std::string> last_error;
 };
 
 /// Selects the groups that meet every given condition.

@@ -39,7 +39,7 @@ struct worker_options {
     ///   gain nothing.
     std::size_t prefetch = 0;
 
-    /// The worker's name, stored in the file for inspection. Empty: an id of the database object.
+    /// The worker's name, stored with its leases for inspection. Empty: "host:pid".
     text_ref worker = {};
 
     /// How long a lease holds without a heartbeat, and so how long the jobs of a killed worker wait
@@ -66,6 +66,11 @@ struct worker_options {
     /// How long a handler's result is kept, see `results`; more than zero. By default 7 days;
     /// `skein::forever`: until it is removed.
     time_to_live result_ttl = {};
+
+    /// Whether `run` reports itself and its work; see `worker_info` and `work_totals`. That costs
+    /// one small write in 30 s while it is idle, and at most one in 2 s while it works. A stop
+    /// waits for the last report, for at most 1 s. `testing::drain` never reports.
+    bool registers = true;
 };
 
 /// What a worker does with a message that has failed for good.
@@ -98,6 +103,9 @@ struct message_worker_options {
     /// For example `{.destination = skein::to_dead_letters{"orders"}, .max_attempts = 5}`. By
     /// default a message stays in its group until a handler succeeds.
     message_failure_options failures = {.destination = detail::left_out};
+
+    /// As in `worker_options`. The reports also carry the errors that `transport::peek` shows.
+    bool registers = true;
 };
 
 } // namespace skein::inline v0_3

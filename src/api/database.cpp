@@ -24,8 +24,9 @@
 #include <utility>
 #include <vector>
 
-// Maintenance is in maintenance.cpp. The constructors that open a file, and the functions that only
-// SQLite offers, are in sqlite/operations.
+// Maintenance is in maintenance.cpp, and what looks at the whole database is in inspection/. The
+// constructors that open a file, and the functions that only SQLite offers, are in
+// sqlite/operations.
 
 namespace skein::inline v0_3 {
 
@@ -157,15 +158,6 @@ asio::awaitable<std::map<std::string, queue_counts>> database::queues() const
     });
 }
 
-asio::awaitable<inventory> database::inspect() const
-{
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
-        impl.engine()->require_outside_callback();
-        return impl.inspect();
-    });
-}
-
 asio::awaitable<void> database::count_throughput(bool is_on) const
 {
     return detail::defer_errors([&] {
@@ -181,15 +173,6 @@ asio::awaitable<void> database::ping(duration limit) const
         impl.engine()->require_outside_callback();
         arguments::checked_length("limit", limit, arguments::accepted_length::more_than_zero);
         return expect_answer(impl.engine(), impl.ping(), limit);
-    });
-}
-
-asio::awaitable<std::vector<finding>> database::check() const
-{
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
-        impl.engine()->require_outside_callback();
-        return impl.check();
     });
 }
 

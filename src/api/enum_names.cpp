@@ -1,5 +1,6 @@
 #include "text/format.hpp"
 
+#include <skein/job_explanation.hpp>
 #include <skein/job_info.hpp>
 #include <skein/job_keys.hpp>
 #include <skein/log.hpp>
@@ -25,6 +26,14 @@ std::string to_string(enqueue_outcome outcome)
 {
     constexpr std::array<std::string_view, 3> names{"created", "changed", "skipped"};
     return std::string(names.at(static_cast<std::size_t>(outcome)));
+}
+
+std::string to_string(reason_kind kind)
+{
+    constexpr std::array<std::string_view, 12> names{
+        "running", "not_due",      "rate_limited", "paused", "key_full", "no_worker",
+        "queued",  "lease_lapsed", "expired",      "dead",   "ended",    "unknown"};
+    return std::string(names.at(static_cast<std::size_t>(kind)));
 }
 
 std::string to_string(log_level level)

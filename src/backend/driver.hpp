@@ -7,6 +7,7 @@
 #include "backend/scheduler.hpp"
 #include "backend/stream.hpp"
 #include "backend/transport.hpp"
+#include "backend/worker_registry.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/io_thread.hpp"
 #include "runtime/operation.hpp"
@@ -43,6 +44,12 @@ namespace skein::backend {
 
 /// The groups of tables that an engine creates on first use.
 enum class feature { jobs, finished_jobs, unique_keys, notifications, streams, rate_limits };
+
+/// What an engine contributes to `database::check`.
+struct storage_check {
+    std::vector<finding> findings;
+    std::optional<inventory> contents; ///< absent if a finding says why it cannot be read
+};
 
 /// The entry point of an engine, and the object behind a `database` handle.
 ///
@@ -86,6 +93,7 @@ public:
     [[nodiscard]] virtual std::shared_ptr<const rate_limit>
     make_rate_limit(rate_limit_settings settings) const = 0;
     [[nodiscard]] virtual std::shared_ptr<const scheduler> make_scheduler() const = 0;
+    [[nodiscard]] virtual std::shared_ptr<const worker_registry> make_registry() const = 0;
 
     // Operations on the whole database.
 
@@ -99,8 +107,12 @@ public:
     [[nodiscard]] virtual runtime::request<std::int64_t> changed(std::int64_t seen) const = 0;
     /// Reaches the storage without writing, and without needing a table. It has no time limit.
     [[nodiscard]] virtual runtime::request<void> ping() const = 0;
+    /// Leaves out workers, totals, backlogs and overdue schedules, which api/inspection.cpp adds.
     [[nodiscard]] virtual asio::awaitable<inventory> inspect() const = 0;
-    [[nodiscard]] virtual asio::awaitable<std::vector<finding>> check() const = 0;
+    [[nodiscard]] virtual asio::awaitable<storage_check> check() const = 0;
+    /// Returns the name of a rate limit that has a row with this `core::ticket_label`.
+    [[nodiscard]] virtual runtime::request<std::optional<std::string>>
+    find_ticket(std::string label) const = 0;
 
     // Operations for maintenance. Times are in seconds.
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "backend/lease.hpp"
 #include "core/job.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
@@ -118,6 +119,14 @@ struct job_action {
     /// `release`: leave the job with a lapsed lease, as the claim found it. The next worker can
     /// then still tell that the job may have crashed a worker.
     bool stays_lapsed = false;
+
+    [[nodiscard]] settlement settles_as() const noexcept
+    {
+        return what == kind::ack     ? settlement::acked
+               : what == kind::retry ? settlement::retried
+               : what == kind::fail  ? settlement::failed
+                                     : settlement::none;
+    }
 };
 
 /// A position in a list of jobs. It stays valid whatever happens to the job at that position.

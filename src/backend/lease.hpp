@@ -22,6 +22,9 @@ enum class lock_wait {
     unless_row_is_locked,
 };
 
+/// How the holder of a lease has ended it.
+enum class settlement { none, acked, retried, failed };
+
 /// The state that a claimed job and a claimed message have in common. An engine creates it when the
 /// claim commits. The handle, the worker and the heartbeat share it.
 class lease {
@@ -62,6 +65,8 @@ public:
     std::atomic<bool> is_attempt_started = false;
     /// The claim has ended or the work is done, so dropping the handle must not give it back.
     std::atomic<bool> is_settled = false;
+    /// Set after the commit. It stays `none` after a snooze or a release.
+    std::atomic<settlement> settled_as = settlement::none;
     /// The holder is awaiting an outcome, which may already have been committed.
     std::atomic<bool> is_settling = false;
     /// A worker has begun to record the outcome.
@@ -128,6 +133,7 @@ protected:
         if (leased_until) {
             update.lease->leased_until = *leased_until;
         } else if (update.action.what != kind::extend) {
+            update.lease->settled_as = update.action.settles_as();
             update.lease->is_settled = true;
         }
     }

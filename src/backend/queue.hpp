@@ -33,6 +33,7 @@ namespace skein::backend {
 
 class local_claim_source;
 class scheduler;
+class worker_registry;
 struct job_lease;
 
 /// The checked arguments of a claim.
@@ -105,11 +106,8 @@ public:
         return engine_;
     }
 
-    /// The shortest default lease among its queues, in seconds.
-    [[nodiscard]] virtual std::int64_t shortest_visibility() const noexcept = 0;
-
-    /// The schedules of its database, for a drain. Null if the engine has none.
-    [[nodiscard]] virtual std::shared_ptr<const scheduler> make_scheduler() const = 0;
+    /// Its queues, which live as long as it does. The result is never empty.
+    [[nodiscard]] virtual std::vector<const queue*> queues() const = 0;
 
     /// Waits for jobs and claims between one and `max_count`. The result is empty on timeout. The
     /// engine wraps each job in its handle at the commit, so that the job is given back if the
@@ -132,6 +130,12 @@ class queue : public local_claim_source {
 public:
     [[nodiscard]] virtual const std::string& name() const noexcept = 0;
     [[nodiscard]] const queue_settings& settings() const noexcept { return settings_; }
+
+    [[nodiscard]] std::vector<const queue*> queues() const final { return {this}; }
+
+    /// The schedules and the workers of its database. Null if the engine has none.
+    [[nodiscard]] virtual std::shared_ptr<const scheduler> make_scheduler() const = 0;
+    [[nodiscard]] virtual std::shared_ptr<const worker_registry> make_registry() const = 0;
 
     /// Whether both are the same queue of one database object.
     [[nodiscard]] virtual bool is_same_as(const queue& other) const noexcept = 0;
@@ -175,6 +179,7 @@ public:
     [[nodiscard]] virtual runtime::request<list_page<job_info>>
     list_finished(const std::optional<job_cursor>& after, std::int64_t limit) const = 0;
     [[nodiscard]] virtual runtime::request<queue_counts> counts() const = 0;
+    [[nodiscard]] virtual runtime::request<core::job_standing> standing(std::int64_t id) const = 0;
     [[nodiscard]] virtual runtime::request<bool> is_paused() const = 0;
     [[nodiscard]] virtual runtime::request<std::optional<clock::wall_time>> next_due() const = 0;
 

@@ -39,6 +39,14 @@ public:
     [[nodiscard]] virtual runtime::request<std::optional<job_end>>
     wait(std::int64_t job_id, runtime::timeout timeout) const = 0;
 
+    /// Reads how a job that is no longer live has ended. It neither creates nor upgrades tables, so
+    /// an engine whose waits do that overrides it.
+    [[nodiscard]] virtual runtime::request<std::optional<job_end>>
+    find_end(std::int64_t job_id) const
+    {
+        return wait(job_id, {std::chrono::seconds::zero()});
+    }
+
     /// Waits until the job's progress differs from `last`. The result is empty if the job has
     /// ended.
     [[nodiscard]] virtual runtime::request<std::optional<job_progress>>

@@ -81,6 +81,14 @@ struct message_action {
     std::shared_ptr<const failure_destination> destination; ///< `fail`
     /// The claim counted an attempt, but no handler ran, so the engine takes that attempt back.
     bool is_unattempted = false;
+
+    [[nodiscard]] settlement settles_as() const noexcept
+    {
+        return what == kind::ack    ? settlement::acked
+               : what == kind::nack ? settlement::retried
+               : what == kind::fail ? settlement::failed
+                                    : settlement::none;
+    }
 };
 
 /// An action, and the message that it applies to.
@@ -126,6 +134,9 @@ public:
         return engine_;
     }
 
+    /// In lower case.
+    [[nodiscard]] const std::string& prefix() const noexcept { return prefix_; }
+
     /// The default length of a lease, in seconds.
     [[nodiscard]] double visibility() const noexcept { return visibility_; }
     [[nodiscard]] bool has_fair_turns() const noexcept { return has_fair_turns_; }
@@ -143,7 +154,7 @@ public:
     claim(message_claim_request request, runtime::timeout timeout) const = 0;
 
     /// Applies the actions in one transaction; see `finish_operation`. The result says for each
-    /// update whether its fence was valid.
+    /// update whether its fence was valid. The fence of a parked message has `core::parked_marker`.
     [[nodiscard]] virtual runtime::request<std::vector<bool>>
     finish(message_updates&& updates, lock_wait waiting = lock_wait::wait) const = 0;
 
@@ -154,6 +165,9 @@ public:
     [[nodiscard]] virtual runtime::request<transport_counts> counts() const = 0;
     [[nodiscard]] virtual runtime::request<list_page<transport_group>>
     groups(group_query query) const = 0;
+    /// Reads the first message of a group. Its fence has no `locked_by`.
+    [[nodiscard]] virtual runtime::request<std::optional<core::claimed_message>>
+    peek(std::string group) const = 0;
 
     [[nodiscard]] virtual runtime::request<bool> unpark(std::string group) const = 0;
 
@@ -167,16 +181,19 @@ public:
 
     /// Returns a queue of the same database, to receive failed messages as dead letters.
     [[nodiscard]] virtual std::shared_ptr<const queue> make_queue(std::string_view name) const = 0;
+    /// The workers of the same database. Null if the engine has none.
+    [[nodiscard]] virtual std::shared_ptr<const worker_registry> make_registry() const = 0;
 
 protected:
-    /// `visibility` is in seconds.
-    transport(std::shared_ptr<runtime::engine> engine, double visibility, bool has_fair_turns)
-        : engine_(std::move(engine)), visibility_(visibility), has_fair_turns_(has_fair_turns)
+    transport(std::shared_ptr<runtime::engine> engine, const transport_settings& settings)
+        : engine_(std::move(engine)), prefix_(settings.folded_prefix),
+          visibility_(settings.visibility), has_fair_turns_(settings.has_fair_turns)
     {
     }
 
 private:
     const std::shared_ptr<runtime::engine> engine_;
+    const std::string prefix_;
     const double visibility_;
     const bool has_fair_turns_;
 };

@@ -90,12 +90,15 @@ void add_commands(const command_group& program)
     add_stats(program);
     add_throughput(program);
     add_top(program);
+    add_workers(program);
     add_check(program);
+    add_metrics(program);
     add_prune(program);
     add_backup(program);
     add_enqueue(program);
     add_work(program);
     add_result(program);
+    add_why(program);
     add_jobs(program);
     add_queue_state(program);
     add_dead(program);

@@ -97,12 +97,14 @@ const std::string& session::database() const
     return database_;
 }
 
-asio::awaitable<void> session::confirm(std::string question, bool is_confirmed) const
+bool can_ask()
 {
-    if (is_confirmed) {
-        co_return;
-    }
-    if (!leads_to_terminal(standard_input)) {
+    return leads_to_terminal(standard_input);
+}
+
+asio::awaitable<void> confirm(std::string question)
+{
+    if (!can_ask()) {
         throw failure(exit_code::misuse, question + " If so, give --yes");
     }
     std::cerr << question << " [y/N] " << std::flush;

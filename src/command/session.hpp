@@ -50,17 +50,18 @@ public:
     /// Returns the value of `--db` or SKEIN_DB. Throws a `failure` if neither is set.
     [[nodiscard]] const std::string& database() const;
 
-    /// Asks for confirmation of a destructive action. Without a terminal, `--yes` is required.
-    ///
-    /// `question`: "Remove 3 dead letters of 'mail'?".
-    /// `is_confirmed`: whether `--yes` was given.
-    /// Throws: `failure` if the answer is no.
-    [[nodiscard]] asio::awaitable<void> confirm(std::string question, bool is_confirmed) const;
-
 private:
     std::string database_;
     duration timeout_;
 };
+
+/// Asks a question such as "Remove 3 dead letters of 'mail'?".
+///
+/// Throws: `failure` if the answer is no, or if there is no terminal; it then recommends `--yes`.
+[[nodiscard]] asio::awaitable<void> confirm(std::string question);
+
+/// Whether there is a terminal to ask on. Without one, an action that loses nothing goes ahead.
+[[nodiscard]] bool can_ask();
 
 /// Copies the file of a database into the folder for temporary files (TMPDIR), for dry runs and
 /// destructive reads. The copy is removed with the last pointer.

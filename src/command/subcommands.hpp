@@ -80,9 +80,15 @@ private:
 // admin.cpp
 void add_init(const command_group& program);
 void add_throughput(const command_group& program);
-void add_check(const command_group& program);
 void add_prune(const command_group& program);
 void add_backup(const command_group& program);
+
+// monitoring.cpp
+void add_check(const command_group& program);
+void add_metrics(const command_group& program);
+void add_workers(const command_group& program);
+void add_why(const command_group& program);
+void add_thresholds(CLI::App& command, check_options& thresholds); ///< of `check` and `web`
 
 // inventory.cpp
 void add_ls(const command_group& program);

@@ -1,6 +1,8 @@
 #include "core/job.hpp"
 
+#include "core/envelope.hpp"
 #include "core/error.hpp"
+#include "core/error_pattern.hpp"
 #include "core/json.hpp"
 #include "core/saturating.hpp"
 
@@ -85,6 +87,12 @@ void require_change(const job_change& change)
     if (change.payload) {
         require_json(*change.payload);
     }
+}
+
+bool dead_letter_filter::accepts(std::string_view payload, std::string_view error) const
+{
+    return (!kind || kind_of(payload) == *kind) &&
+           (!error_group || error_group_of(error) == *error_group);
 }
 
 } // namespace skein::core

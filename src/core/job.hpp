@@ -147,10 +147,18 @@ struct job_filter {
     std::optional<std::int64_t> due_before = std::nullopt; ///< ignores whether a job is held
     std::optional<std::string> payload_part = std::nullopt;
     std::optional<std::string> kind = std::nullopt; ///< see `kind_of`
+    bool is_retrying = false;
 
     friend bool operator==(const job_filter&, const job_filter&) = default;
 
     [[nodiscard]] bool selects_all() const { return *this == job_filter(); }
+};
+
+/// Where a live job stands among the others of its queue.
+struct job_standing {
+    std::int64_t jobs_ahead = 0; ///< those that are due, not held, and claimed before it
+    std::optional<std::string> concurrency_key = std::nullopt;
+    std::int64_t key_slots = 0; ///< the limit of that key
 };
 
 /// Selects dead letters of one queue that meet every given condition.
@@ -161,13 +169,19 @@ struct dead_letter_filter {
     std::optional<std::string> last_error = std::nullopt;   ///< must match the whole text
     std::optional<std::string> error_part = std::nullopt;
     std::optional<std::string> payload_part = std::nullopt;
-    std::optional<std::string> kind = std::nullopt; ///< see `kind_of`
-    bool newest_first = false;                      ///< the order of a list; not a condition
+    std::optional<std::string> kind = std::nullopt;        ///< see `kind_of`
+    std::optional<std::string> error_group = std::nullopt; ///< see `error_group_of`
+    bool newest_first = false;                             ///< the order of a list; not a condition
 
     [[nodiscard]] bool selects_all() const
     {
-        return !died_before && !died_since && !last_error && !error_part && !payload_part && !kind;
+        return !died_before && !died_since && !last_error && !error_part && !payload_part &&
+               !kind && !error_group;
     }
+
+    /// Whether it has conditions that SQL cannot decide, and whether a letter meets those.
+    [[nodiscard]] bool needs_contents() const noexcept { return kind || error_group; }
+    [[nodiscard]] bool accepts(std::string_view payload, std::string_view error) const;
 };
 
 /// Which dead letters or notifications to keep. An entry that exceeds either limit is removed.

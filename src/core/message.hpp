@@ -16,6 +16,9 @@ struct message_fence {
     std::string locked_by;
 };
 
+/// The `locked_by` of a parked message, as the shared format spells it.
+inline constexpr std::string_view parked_marker = "__parked__";
+
 /// The headers and attempt count of a message, which are stored outside its row.
 struct message_metadata {
     std::optional<std::string> headers; ///< a JSON object of strings

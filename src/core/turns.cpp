@@ -1,5 +1,7 @@
 #include "core/turns.hpp"
 
+#include "core/hash.hpp"
+
 #include <algorithm>
 
 namespace skein::core {
@@ -47,6 +49,12 @@ std::int64_t turn_rule::first_slot_after(std::int64_t now, std::int64_t wait) co
 std::int64_t turn_rule::last_slot_until(std::int64_t time) const noexcept
 {
     return first_slot(time) + window_ - 1 + tolerance_;
+}
+
+std::string ticket_label(std::string_view source, std::int64_t id)
+{
+    return "4/" + std::to_string(stable_hash(source)) + '/' +
+           std::to_string(static_cast<std::uint64_t>(id));
 }
 
 } // namespace skein::core

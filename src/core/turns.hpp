@@ -3,6 +3,8 @@
 #include "core/pace.hpp"
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 namespace skein::core {
 
@@ -43,5 +45,9 @@ private:
     std::int64_t tolerance_; ///< how far a burst lets a turn precede its slot
     std::int64_t window_;    ///< all slots of a window share one turn; 1 for a paced limit
 };
+
+/// Returns the stored label of the row that holds the turn of a job or a message. `source` is its
+/// queue or its group. A label has only digits and slashes, so it holds the hash of that name.
+[[nodiscard]] std::string ticket_label(std::string_view source, std::int64_t id);
 
 } // namespace skein::core

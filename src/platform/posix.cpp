@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -118,6 +119,18 @@ bool is_writable(int socket) noexcept
 void shut_down_socket(int socket) noexcept
 {
     ::shutdown(socket, SHUT_RDWR);
+}
+
+std::string host_name()
+{
+    std::array<char, 256> name{};
+    const bool has_name = ::gethostname(name.data(), name.size() - 1) == 0 && name.front() != '\0';
+    return has_name ? name.data() : "localhost";
+}
+
+std::int64_t process_id() noexcept
+{
+    return ::getpid();
 }
 
 void add_fork_handlers(const fork_handlers& handlers)

@@ -2,10 +2,16 @@
 
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <string>
 #include <thread>
 
 namespace skein::platform {
+
+/// The name of this machine; "localhost" if it has none.
+[[nodiscard]] std::string host_name();
+[[nodiscard]] std::int64_t process_id() noexcept;
 
 /// What runs around a fork. Each may be null.
 struct fork_handlers {

@@ -156,6 +156,19 @@ void temporary_file::remove_if_abandoned(const std::filesystem::path& file) noex
     }
 }
 
+std::string host_name()
+{
+    std::array<wchar_t, 256> name{};
+    auto length = static_cast<DWORD>(name.size());
+    const bool has_name = ::GetComputerNameExW(ComputerNameDnsHostname, name.data(), &length) != 0;
+    return has_name ? to_utf8(name.data()) : "localhost";
+}
+
+std::int64_t process_id() noexcept
+{
+    return ::GetCurrentProcessId();
+}
+
 void add_fork_handlers(const fork_handlers& /*handlers*/) {}
 
 std::thread start_background_thread(const char* /*name*/, std::function<void()> work)

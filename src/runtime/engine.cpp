@@ -1,6 +1,7 @@
 #include "runtime/engine.hpp"
 
 #include "core/saturating.hpp"
+#include "platform/process.hpp"
 #include "runtime/asio.hpp"
 #include "runtime/errors.hpp"
 
@@ -114,8 +115,7 @@ namespace {
 
 constexpr nanoseconds max_sleep = std::chrono::seconds{60};
 
-/// The id fits the small-string buffer, because every claim copies it.
-std::string make_worker_id()
+std::string make_instance_id()
 {
     constexpr std::string_view digits = "0123456789abcdefghijklmnopqrstuv";
     std::random_device random;
@@ -129,7 +129,8 @@ std::string make_worker_id()
 } // namespace
 
 engine::engine(std::string name, asio::any_io_executor strand, const database_options& options)
-    : name_(std::move(name)), worker_id_(make_worker_id()),
+    : name_(std::move(name)), instance_id_(make_instance_id()),
+      process_name_(platform::host_name() + ':' + std::to_string(platform::process_id())),
       clock_(options.clock ? options.clock : system_clock()), log_(options.log),
       closed_(closed_error(name_)),
       events_(options.observer, [this](const std::string& text) { log(log_level::warning, text); }),

@@ -169,8 +169,11 @@ public:
     /// The database's name in errors and in the log, such as its path.
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
 
-    /// Identifies this database object to tools that inspect the database.
-    [[nodiscard]] const std::string& worker_id() const noexcept { return worker_id_; }
+    /// A random text that no other database object has.
+    [[nodiscard]] const std::string& instance_id() const noexcept { return instance_id_; }
+
+    /// "host:pid": the default name of workers and lock holders.
+    [[nodiscard]] const std::string& process_name() const noexcept { return process_name_; }
 
     /// The maximum size of a row, in bytes.
     [[nodiscard]] std::size_t length_limit() const noexcept { return length_limit_; }
@@ -288,7 +291,8 @@ private:
 
     const fork_detector fork_detector_;
     const std::string name_;
-    const std::string worker_id_;
+    const std::string instance_id_;
+    const std::string process_name_;
     const std::shared_ptr<clock> clock_;
     const log_function log_;
     const error closed_;

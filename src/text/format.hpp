@@ -32,6 +32,12 @@ namespace skein::text {
     return digits;
 }
 
+/// Returns a number and its noun: "1 job", "1,234 jobs".
+[[nodiscard]] inline std::string counted(std::size_t number, std::string_view noun)
+{
+    return grouped(number) + ' ' + std::string(noun) + (number == 1 ? "" : "s");
+}
+
 /// Reads a whole number. Returns nothing for any other text, and for one that is too large.
 template <std::integral Number = std::int64_t>
 [[nodiscard]] std::optional<Number> parse_number(std::string_view digits)

@@ -1,11 +1,14 @@
 #pragma once
 
 #include <skein/job_info.hpp>
+#include <skein/worker_info.hpp>
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace skein::text {
 
@@ -39,6 +42,43 @@ template <class Value>
         keep_earlier(sum.next_due, counts.next_due);
     }
     return sum;
+}
+
+/// The live workers of a queue or a transport. Those of several queues count for each.
+struct worker_capacity {
+    std::size_t workers = 0;
+    std::size_t slots = 0;
+    std::size_t busy_slots = 0;
+};
+
+template <class Predicate>
+[[nodiscard]] worker_capacity capacity_where(const std::vector<worker_info>& workers,
+                                             Predicate serves)
+{
+    worker_capacity sum;
+    for (const worker_info& worker : workers) {
+        if (worker.is_alive && serves(worker)) {
+            ++sum.workers;
+            sum.slots += worker.slots;
+            sum.busy_slots += worker.busy_slots;
+        }
+    }
+    return sum;
+}
+
+[[nodiscard]] inline worker_capacity queue_capacity(const std::vector<worker_info>& workers,
+                                                    const std::string& queue)
+{
+    return capacity_where(workers, [&](const worker_info& worker) {
+        return std::ranges::find(worker.queues, queue) != worker.queues.end();
+    });
+}
+
+[[nodiscard]] inline worker_capacity transport_capacity(const std::vector<worker_info>& workers,
+                                                        const std::string& prefix)
+{
+    return capacity_where(workers,
+                          [&](const worker_info& worker) { return worker.transport == prefix; });
 }
 
 /// Orders the consumers of a stream by their offsets, then by their names.

@@ -12,4 +12,11 @@ extern const std::string_view icon;
 /// Differs when one of them does, so that browsers can keep them.
 extern const std::string_view version;
 
+/// A proxy may turn "/queues" into "/". Only the browser then knows that the slash is missing, and
+/// it would not find a script file. So this one is inline, and allowed by its SHA-256.
+inline constexpr const char* add_slash =
+    R"(<script>location.pathname.endsWith("/")||)"
+    R"(location.replace(location.pathname+"/"+location.search)</script>)";
+inline constexpr std::string_view add_slash_hash = "kbbzojmaRS37l0Lj/bIoSUOSyyRxm6hxLtYYp7gy3hc=";
+
 } // namespace skein::web::assets

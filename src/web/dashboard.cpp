@@ -1,5 +1,6 @@
 #include <skein/web/dashboard.hpp>
 
+#include "web/assets.hpp"
 #include "web/http/routes.hpp"
 
 #include <asio/co_spawn.hpp>
@@ -33,10 +34,10 @@ using request_handle = restinio::request_handle_t;
 
 constexpr std::size_t largest_body = std::size_t{1024} * 1024;
 
-request read_request(const restinio::request_handle_t& incoming)
+request read_request(const request_handle& incoming, const std::string& user_header)
 {
     const restinio::http_request_header_t& header = incoming->header();
-    const auto field = [&](restinio::http_field name) {
+    const auto field = [&](const auto& name) {
         return std::string(header.get_field_or(name, std::string()));
     };
     request result;
@@ -50,10 +51,15 @@ request read_request(const restinio::request_handle_t& incoming)
     result.host = field(restinio::http_field::host);
     result.origin = field(restinio::http_field::origin);
     result.cookies = field(restinio::http_field::cookie);
+    result.authorization = field(restinio::http_field::authorization);
+    result.fetch_site = field("Sec-Fetch-Site");
+    result.user = user_header.empty() ? "" : field(user_header);
+    result.sender = field("X-Forwarded-For");
+    result.sender +=
+        (result.sender.empty() ? "" : ", ") + incoming->remote_endpoint().address().to_string();
     result.came_over_tls =
-        std::string(header.get_field_or("X-Forwarded-Proto", std::string())).starts_with("https") ||
-        std::string(header.get_field_or("Forwarded", std::string())).find("proto=https") !=
-            std::string::npos ||
+        field("X-Forwarded-Proto").starts_with("https") ||
+        field("Forwarded").find("proto=https") != std::string::npos ||
         field(restinio::http_field::referer).starts_with("https://" + result.host + '/');
     return result;
 }
@@ -65,9 +71,10 @@ void append_usual_headers(Response& response, const std::string& type)
 {
     response.append_header(restinio::http_field::content_type, type)
         .append_header("Content-Security-Policy",
-                       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
-                       "connect-src 'self'; form-action 'self'; base-uri 'none'; "
-                       "frame-ancestors 'none'")
+                       "default-src 'none'; script-src 'self' 'sha256-" +
+                           std::string(assets::add_slash_hash) +
+                           "'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+                           "form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
         .append_header("X-Content-Type-Options", "nosniff")
         .append_header("Referrer-Policy", "same-origin")
         .append_header("Cross-Origin-Opener-Policy", "same-origin")
@@ -103,6 +110,7 @@ asio::awaitable<void> send_events(std::shared_ptr<monitor> state, request_handle
     auto response = incoming->create_response<restinio::chunked_output_t>();
     append_usual_headers(response, "text/event-stream");
     response.append_header(restinio::http_field::cache_control, "no-store");
+    response.append_header("X-Accel-Buffering", "no"); // or nginx holds the events back
     const auto reader = std::make_shared<event_reader>();
     std::uint64_t seen = state->updates.count();
     while (!reader->is_gone && !state->is_stopped) {
@@ -120,11 +128,14 @@ asio::awaitable<void> send_events(std::shared_ptr<monitor> state, request_handle
 }
 
 asio::awaitable<void> serve(std::shared_ptr<monitor> state, request_handle incoming,
-                            std::optional<access> granted)
+                            std::optional<access> granted, std::string user)
 {
     auto ctx = std::make_shared<page_context>();
     ctx->monitor = state;
-    ctx->request = read_request(incoming);
+    ctx->request = read_request(incoming, state->guard.options().user_header);
+    if (granted) {
+        ctx->request.user = std::move(user);
+    }
     ctx->rights = granted ? state->guard.limited(*granted) : state->guard.access_of(ctx->request);
     std::optional<reply> asset = find_asset(ctx->request.page);
     const bool wants_events = ctx->request.page == "events" && ctx->rights != access::none &&
@@ -141,9 +152,10 @@ asio::awaitable<void> serve(std::shared_ptr<monitor> state, request_handle incom
 
 restinio::request_handling_status_t begin(const std::shared_ptr<monitor>& state,
                                           const request_handle& incoming,
-                                          std::optional<access> granted)
+                                          std::optional<access> granted, std::string user)
 {
-    asio::co_spawn(state->strand(), serve(state, incoming, granted), asio::detached);
+    asio::co_spawn(state->strand(), serve(state, incoming, granted, std::move(user)),
+                   asio::detached);
     return restinio::request_accepted();
 }
 
@@ -159,18 +171,19 @@ dashboard::dashboard(const asio::any_io_executor& executor, skein::database db,
 restinio::request_handling_status_t
 dashboard::operator()(const restinio::request_handle_t& incoming) const
 {
-    return begin(owner_->state, incoming, std::nullopt);
+    return begin(owner_->state, incoming, std::nullopt, {});
 }
 
 restinio::request_handling_status_t
-dashboard::operator()(const restinio::request_handle_t& incoming, access rights) const
+dashboard::operator()(const restinio::request_handle_t& incoming, access rights,
+                      std::string_view user) const
 {
-    return begin(owner_->state, incoming, rights);
+    return begin(owner_->state, incoming, rights, std::string(user));
 }
 
 std::string dashboard::query(access rights) const
 {
-    return "?token=" + owner_->state->guard.secret(rights);
+    return "?token=" + text::percent_encoded(owner_->state->guard.secret(rights));
 }
 
 } // namespace skein::web

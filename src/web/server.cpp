@@ -6,7 +6,9 @@
 #include <asio/ip/address.hpp>
 #include <restinio/all.hpp>
 
+#include <algorithm>
 #include <chrono>
+#include <deque>
 #include <set>
 #include <thread>
 #include <utility>
@@ -15,15 +17,85 @@ namespace skein::web {
 
 namespace {
 
-/// Refuses connections while there are too many.
+/// The sockets of a context that wait for a request or the rest of one, the longest-waiting first.
+class idle_sockets final : public asio::execution_context::service {
+public:
+    using key_type = idle_sockets;
+
+    explicit idle_sockets(asio::execution_context& context) : service(context) {}
+
+    void add(asio::ip::tcp::socket& socket)
+    {
+        if (std::ranges::find(sockets_, &socket) == sockets_.end()) {
+            sockets_.push_back(&socket);
+        }
+    }
+
+    void remove(asio::ip::tcp::socket& socket) noexcept { std::erase(sockets_, &socket); }
+
+    /// Ends the input of the first one, so that RESTinio closes it. A request that has arrived is
+    /// still answered. Returns false if there is none.
+    bool evict() noexcept
+    {
+        if (sockets_.empty()) {
+            return false;
+        }
+        asio::error_code ignored;
+        sockets_.front()->shutdown(asio::socket_base::shutdown_receive, ignored);
+        sockets_.pop_front();
+        return true;
+    }
+
+private:
+    void shutdown() override {}
+
+    std::deque<asio::ip::tcp::socket*> sockets_;
+};
+
+/// A socket that counts as idle from a read until the next write. RESTinio moves it only before
+/// its first read.
+class evictable_socket : public asio::ip::tcp::socket {
+public:
+    explicit evictable_socket(asio::io_context& context)
+        : basic_stream_socket(context),
+          idle_(&asio::use_service<idle_sockets>(static_cast<asio::execution_context&>(context)))
+    {
+    }
+    evictable_socket(evictable_socket&&) noexcept = default;
+    ~evictable_socket() { idle_->remove(*this); }
+
+    template <class Buffers, class Handler>
+    void async_read_some(const Buffers& buffers, Handler&& handler)
+    {
+        idle_->add(*this);
+        basic_stream_socket::async_read_some(buffers, std::forward<Handler>(handler));
+    }
+
+    template <class Buffers, class Handler>
+    void async_write_some(const Buffers& buffers, Handler&& handler)
+    {
+        idle_->remove(*this);
+        basic_stream_socket::async_write_some(buffers, std::forward<Handler>(handler));
+    }
+
+private:
+    idle_sockets* idle_;
+};
+
+/// Limits the connections. Idle ones give way, or anybody could lock everybody out.
 class connection_gate {
 public:
-    explicit connection_gate(std::size_t limit) : limit_(limit) {}
+    connection_gate(std::size_t limit, asio::execution_context& context)
+        : limit_(limit), idle_(asio::use_service<idle_sockets>(context))
+    {
+    }
 
     restinio::ip_blocker::inspection_result_t
     inspect(const restinio::ip_blocker::incoming_info_t& /*from*/) const noexcept
     {
-        return open_.size() < limit_ ? restinio::ip_blocker::allow() : restinio::ip_blocker::deny();
+        // An evicted connection may stay open for its answer, so evictions need a bound too.
+        const bool has_room = open_.size() < limit_ || (open_.size() / 2 < limit_ && idle_.evict());
+        return has_room ? restinio::ip_blocker::allow() : restinio::ip_blocker::deny();
     }
 
     void state_changed(const restinio::connection_state::notice_t& notice)
@@ -38,11 +110,13 @@ public:
 
 private:
     std::size_t limit_;
+    idle_sockets& idle_;
     std::set<restinio::connection_id_t> open_;
 };
 
 struct traits : restinio::default_single_thread_traits_t {
     using request_handler_t = dashboard;
+    using stream_socket_t = evictable_socket;
     using ip_blocker_t = connection_gate;
     using connection_state_listener_t = connection_gate;
 };
@@ -84,7 +158,7 @@ private:
     restinio::server_settings_t<traits> settings(const server_options& options)
     {
         using namespace std::chrono_literals;
-        const auto gate = std::make_shared<connection_gate>(options.connections);
+        const auto gate = std::make_shared<connection_gate>(options.connections, io_);
         restinio::server_settings_t<traits> result;
         result.address(address_)
             .port(options.port)

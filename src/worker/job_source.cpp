@@ -37,10 +37,25 @@ job_source::job_source(std::shared_ptr<const backend::local_claim_source> source
     arguments::require_room(*engine(), {}, {{"worker", settings_.worker}});
 }
 
-duration job_source::shortest_lease() const noexcept
+duration job_source::shortest_lease() const
 {
-    return std::chrono::seconds{settings_.visibility ? runtime::whole_seconds(*settings_.visibility)
-                                                     : source_->shortest_visibility()};
+    if (settings_.visibility) {
+        return std::chrono::seconds{runtime::whole_seconds(*settings_.visibility)};
+    }
+    std::chrono::seconds shortest = std::chrono::seconds::max();
+    for (const backend::queue* const queue : source_->queues()) {
+        shortest = std::min(shortest, std::chrono::seconds{queue->settings().visibility});
+    }
+    return shortest;
+}
+
+worker_info job_source::describe() const
+{
+    worker_info worker;
+    for (const backend::queue* const queue : source_->queues()) {
+        worker.queues.push_back(queue->name());
+    }
+    return worker;
 }
 
 task_claim job_source::make_claim(std::size_t max_count, claim_kind kind)

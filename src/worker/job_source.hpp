@@ -21,6 +21,11 @@ public:
     using held_task::held_task;
 
     std::string name() const override { return backend::name_of_job(held()->queue->name(), id()); }
+    const std::string& source_name() const noexcept override { return held()->queue->name(); }
+    std::optional<duration> time_in_queue() const noexcept override
+    {
+        return std::max(duration(held()->claimed_at) - duration(held()->run_at), duration::zero());
+    }
     testing::failed_attempt identity() const override
     {
         return {.source = held()->queue->name(), .id = id(), .attempt = attempt()};
@@ -61,11 +66,16 @@ public:
         return source_->engine();
     }
     const char* item_name() const noexcept override { return "jobs"; }
-    duration shortest_lease() const noexcept override;
+    duration shortest_lease() const override;
     std::shared_ptr<const backend::scheduler> make_scheduler() const override
     {
-        return source_->make_scheduler();
+        return source_->queues().front()->make_scheduler();
     }
+    std::shared_ptr<const backend::worker_registry> make_registry() const override
+    {
+        return source_->queues().front()->make_registry();
+    }
+    worker_info describe() const override;
     task_claim make_claim(std::size_t max_count, claim_kind kind) override;
     asio::awaitable<handled> handle(task& claimed) override;
     finish_request finish(const std::vector<ended_task>& ended,

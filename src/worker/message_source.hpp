@@ -56,6 +56,7 @@ public:
     }
 
     std::string name() const override { return "message " + std::to_string(seq()); }
+    const std::string& source_name() const noexcept override { return held()->transport->prefix(); }
     testing::failed_attempt identity() const override
     {
         return {.source = held()->fence.group_id, .id = seq(), .attempt = attempt_};
@@ -105,6 +106,16 @@ public:
     }
     const char* item_name() const noexcept override { return "messages"; }
     duration shortest_lease() const noexcept override { return duration(request_.visibility); }
+    std::shared_ptr<const backend::worker_registry> make_registry() const override
+    {
+        return source_->make_registry();
+    }
+    worker_info describe() const override
+    {
+        worker_info worker;
+        worker.transport = source_->prefix();
+        return worker;
+    }
     task_claim make_claim(std::size_t max_count, claim_kind kind) override;
     asio::awaitable<handled> handle(task& claimed) override;
     finish_request finish(const std::vector<ended_task>& ended,

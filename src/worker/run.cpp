@@ -204,6 +204,7 @@ drain_tasks(const Source& source, handler_function<Held> handler, const Options&
 {
     run_settings settings = checked_settings(options, run_mode::until_empty);
     settings.is_for_tests = purpose == detail::drain_purpose::test;
+    settings.registers = settings.registers && !settings.is_for_tests;
     return drain_all(sources_of(source, std::move(handler), options, settings), settings);
 }
 

@@ -66,6 +66,7 @@ run_settings checked_settings(const worker_options& options, run_mode mode)
         .deadlines = arguments::checked_deadlines(options.time_limit, options.soft_deadline,
                                                   options.hard_deadline),
         .result_ttl = arguments::checked_result_ttl("result_ttl", options.result_ttl),
+        .registers = options.registers,
         .mode = mode,
     };
 }
@@ -78,7 +79,8 @@ run_settings checked_settings(const message_worker_options& options, run_mode mo
                                 .backoff = options.backoff,
                                 .time_limit = options.time_limit,
                                 .soft_deadline = options.soft_deadline,
-                                .hard_deadline = options.hard_deadline};
+                                .hard_deadline = options.hard_deadline,
+                                .registers = options.registers};
     return checked_settings(shared, mode);
 }
 

@@ -56,6 +56,7 @@ void running_handlers::begin(const shared_call& call)
     if (call->is_abandoned) {
         return;
     }
+    const runtime::steady_time now = run_.engine().steady_now();
     // If another handler blocked the thread, the lease may have lapsed while this call waited, and
     // another worker may have claimed the task.
     if (run_.is_stop_requested || call->claimed->lease().has_lapsed(run_.engine().wall_now())) {
@@ -63,21 +64,21 @@ void running_handlers::begin(const shared_call& call)
             calls_.erase(&call->claimed->lease());
             run_.give_back(call->claimed);
         });
-    } else if (is_behind_blocking_call()) {
+    } else if (is_behind_blocking_call(now)) {
         return_to_run(call, [this, call] {
             has_postponed_ = true;
             unstarted_.push_back(call);
         });
     } else {
+        call->began_at = now;
         spawn(call);
     }
 }
 
 /// Always false for the first call of a launch, so that every launch makes progress.
-bool running_handlers::is_behind_blocking_call()
+bool running_handlers::is_behind_blocking_call(runtime::steady_time now)
 {
     constexpr std::chrono::milliseconds longest_turn{20};
-    const runtime::steady_time now = run_.engine().steady_now();
     runtime::steady_time began = runtime::steady_time::max();
     return !launch_began_.compare_exchange_strong(began, now) && now - began > longest_turn;
 }
@@ -172,12 +173,21 @@ void running_handlers::cancel(const shared_call& call, cancel_reason reason)
     }
 }
 
+void running_handlers::measure(const handler_call& call) const
+{
+    const runtime::steady_time began = call.began_at;
+    if (run_.settings.registers && began != runtime::steady_time::max()) {
+        call.claimed->running_time = run_.engine().steady_now() - began;
+    }
+}
+
 void running_handlers::abandon(const shared_call& call, cancel_reason reason)
 {
     call->is_abandoned = true;
     call->limit.reset();
     calls_.erase(&call->claimed->lease());
     std::erase(unstarted_, call);
+    measure(*call);
     run_.on_abandoned(call->claimed, reason);
     call->grace.reset();
 }
@@ -205,6 +215,7 @@ void running_handlers::on_ended(handler_call& ended, const std::exception_ptr& f
     if (ended.reason == cancel_reason::none && ended.claimed->lease().handler.is_withdrawn) {
         ended.reason = cancel_reason::stopping;
     }
+    measure(ended);
     run_.on_handled(ended.claimed, std::move(outcome), ended.reason);
 }
 

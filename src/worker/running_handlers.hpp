@@ -53,12 +53,15 @@ private:
         std::unique_ptr<skein::alarm> limit;
         std::unique_ptr<skein::alarm> grace;
         std::atomic<bool> is_abandoned = false;
+        /// The maximum until it has begun.
+        std::atomic<runtime::steady_time> began_at = runtime::steady_time::max();
     };
 
     using shared_call = std::shared_ptr<handler_call>;
 
     void begin(const shared_call& call);
-    [[nodiscard]] bool is_behind_blocking_call();
+    [[nodiscard]] bool is_behind_blocking_call(runtime::steady_time now);
+    void measure(const handler_call& call) const;
     template <class Step>
     void return_to_run(const shared_call& call, Step step);
     void spawn(const shared_call& call);

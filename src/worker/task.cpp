@@ -76,6 +76,21 @@ task_end end_of(verdict::kind type) noexcept
     return task_end::given_back;
 }
 
+task_end end_of(backend::settlement settled_as) noexcept
+{
+    switch (settled_as) {
+    case backend::settlement::acked:
+        return task_end::finished;
+    case backend::settlement::retried:
+        return task_end::retried;
+    case backend::settlement::failed:
+        return task_end::dead;
+    case backend::settlement::none:
+        break;
+    }
+    return task_end::given_back;
+}
+
 verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_policy, double random)
 {
     verdict decision;

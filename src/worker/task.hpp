@@ -2,6 +2,7 @@
 
 #include "backend/lease.hpp"
 #include "backend/scheduler.hpp"
+#include "backend/worker_registry.hpp"
 #include "core/error.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/errors.hpp"
@@ -68,6 +69,8 @@ enum class task_end { lost, finished, retried, dead, snoozed, given_back };
 
 /// Returns what recording a verdict does if the fence is valid.
 [[nodiscard]] task_end end_of(verdict::kind type) noexcept;
+/// The same for a task that its handler has settled itself.
+[[nodiscard]] task_end end_of(backend::settlement settled_as) noexcept;
 
 /// Turns a handler's outcome into a verdict. `random` is from 0 to 1.
 [[nodiscard]] verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_policy,
@@ -89,6 +92,12 @@ public:
 
     /// Returns its name in log lines: "job 3 of 'mail'".
     [[nodiscard]] virtual std::string name() const = 0;
+
+    /// Returns the name of its queue, or the prefix of its transport.
+    [[nodiscard]] virtual const std::string& source_name() const noexcept = 0;
+
+    /// Returns how long it was due before this claim, if that is known.
+    [[nodiscard]] virtual std::optional<duration> time_in_queue() const noexcept { return {}; }
 
     /// Returns what identifies this attempt in the report of a drain.
     [[nodiscard]] virtual testing::failed_attempt identity() const = 0;
@@ -112,6 +121,8 @@ public:
 
     /// The kind that its handler declares, or null. Set when it is claimed.
     const job_kind* declared_kind = nullptr;
+    /// How long the last call of its handler took. Absent if there was none.
+    std::optional<duration> running_time;
 };
 
 /// A task with its handle, a `job` or a `message`.
@@ -197,13 +208,18 @@ public:
     [[nodiscard]] virtual const std::shared_ptr<runtime::engine>& engine() const noexcept = 0;
     /// Returns "jobs" or "messages", for log lines.
     [[nodiscard]] virtual const char* item_name() const noexcept = 0;
-    [[nodiscard]] virtual duration shortest_lease() const noexcept = 0;
+    [[nodiscard]] virtual duration shortest_lease() const = 0;
 
     /// Returns null if no schedule can add tasks.
     [[nodiscard]] virtual std::shared_ptr<const backend::scheduler> make_scheduler() const
     {
         return nullptr;
     }
+
+    /// Returns null if the engine has none.
+    [[nodiscard]] virtual std::shared_ptr<const backend::worker_registry> make_registry() const = 0;
+    /// Returns a worker with only the queues or the transport filled in.
+    [[nodiscard]] virtual worker_info describe() const = 0;
 
     [[nodiscard]] virtual task_claim make_claim(std::size_t max_count, claim_kind kind) = 0;
     [[nodiscard]] virtual asio::awaitable<handled> handle(task& claimed) = 0;

@@ -41,11 +41,11 @@ namespace {
 using core::turn_rule;
 using std::chrono::microseconds;
 
-// The labels of the rows. They are stored, and shared by all processes.
+// The labels of the rows, besides `core::ticket_label`. They are stored, and shared by all
+// processes.
 constexpr const char* line_label = "1";
 constexpr const char* late_line_label = "2";
 constexpr const char* lifeline_label = "3";
-constexpr const char* ticket_label_prefix = "4/";
 
 /// A row can be pruned once its time has passed, so a ticket stores its turn plus this.
 constexpr std::int64_t ticket_lifetime = microseconds(std::chrono::hours{1}).count();
@@ -55,18 +55,6 @@ constexpr microseconds almost_a_second = waiting_room::max_wait - std::chrono::m
 
 constexpr std::int64_t lifeline_margin = microseconds(std::chrono::seconds{5}).count();
 constexpr std::chrono::seconds pause_after_failure{1};
-
-/// `source` is the job's queue or the message's group. A label has only digits and slashes, so it
-/// holds the FNV-1a hash of that name.
-std::string ticket_label(std::string_view source, std::int64_t id)
-{
-    std::uint64_t hash = 0xcbf29ce484222325;
-    for (const char byte : source) {
-        hash = (hash ^ static_cast<unsigned char>(byte)) * 0x100000001b3;
-    }
-    return ticket_label_prefix + std::to_string(hash) + '/' +
-           std::to_string(static_cast<std::uint64_t>(id));
-}
 
 /// Other programs may have stored any number.
 std::int64_t bounded(std::int64_t time) noexcept
@@ -325,7 +313,7 @@ asio::awaitable<void> await_turn(const rate_limit& limit, const std::optional<st
     const std::shared_ptr<backend::job_lease>& lease = backend::job_lease::of(held);
     return worker::take_turn(worker::limit_for(limit, key),
                              {lease, lease->queue->engine(),
-                              worker::ticket_label(held.queue(), held.id()),
+                              core::ticket_label(held.queue(), held.id()),
                               held.attempt() >= held.max_attempts()});
 }
 
@@ -335,7 +323,7 @@ asio::awaitable<void> await_turn(const rate_limit& limit, const std::optional<st
     const std::shared_ptr<backend::message_lease>& lease = backend::message_lease::of(held);
     return worker::take_turn(
         worker::limit_for(limit, key),
-        {lease, lease->transport->engine(), worker::ticket_label(held.group(), held.seq())});
+        {lease, lease->transport->engine(), core::ticket_label(held.group(), held.seq())});
 }
 
 } // namespace skein::detail

@@ -1,6 +1,7 @@
 #include "worker/worker_run.hpp"
 
 #include "runtime/asio.hpp"
+#include "runtime/await.hpp"
 #include "runtime/errors.hpp"
 #include "worker/kind_policy.hpp"
 
@@ -11,10 +12,19 @@
 
 namespace skein::worker {
 
+/// A run whose context has ended is destroyed without a stop.
+worker_run::~worker_run()
+{
+    if (reporter_ && !engine().is_forked_child()) {
+        engine().submit(reporter_->make_stop());
+    }
+}
+
 void worker_run::start(std::unique_ptr<runtime::caller> caller)
 {
     asio::post(strand, [run = self(), caller = std::move(caller)]() mutable {
         run->caller_ = std::move(caller);
+        run->register_worker();
         run->listen_to_heartbeat();
         run->request_update();
     });
@@ -36,6 +46,31 @@ void worker_run::cancel()
 std::shared_ptr<worker_run> worker_run::self()
 {
     return std::static_pointer_cast<worker_run>(shared_from_this());
+}
+
+void worker_run::register_worker()
+{
+    const bool registers = settings.registers && !is_stop_requested && !engine().is_forked_child();
+    if (auto registry = registers ? source->make_registry() : nullptr) {
+        worker_info worker = source->describe();
+        worker.name = settings.worker.empty() ? engine().process_name() : settings.worker;
+        worker.slots = settings.concurrency;
+        reporter_ =
+            std::make_shared<reporter>(source->engine(), std::move(registry), std::move(worker));
+        reporter_->start();
+    }
+}
+
+void worker_run::deregister_worker()
+{
+    if (const auto leaving = std::exchange(reporter_, nullptr)) {
+        is_deregistering_ = true;
+        runtime::perform(engine(), strand, leaving->make_stop(),
+                         [run = self()](const std::exception_ptr& /*closed*/) {
+                             run->is_deregistering_ = false;
+                             run->end_if_over();
+                         });
+    }
 }
 
 void worker_run::on_claimed(std::vector<std::shared_ptr<task>> claimed)
@@ -172,6 +207,9 @@ void worker_run::on_handled(std::shared_ptr<task> claimed, handled&& outcome, ca
         (claimed->lease().is_settled && outcome.how == handled::way::returned);
     if (is_left_to_handler) {
         ++counts_.settled;
+        if (reporter_) {
+            reporter_->record(*claimed, {}, end_of(claimed->lease().settled_as));
+        }
         heartbeat_->remove(claimed->lease());
     } else if (outcome.keeps_lease && reason == cancel_reason::none && can_keep_lease(*claimed)) {
         waiting_room_.add(std::move(claimed), outcome.delay);
@@ -200,6 +238,9 @@ void worker_run::on_recorded(const task& claimed, const verdict& decision, task_
     heartbeat_->remove(claimed.lease());
     claimed.lease().is_settled = true; // dropping a suspect must not release its lapsed lease
     source->on_recorded(claimed, decision, end);
+    if (reporter_) {
+        reporter_->record(claimed, decision, end);
+    }
     counts_.finished += end == task_end::finished ? 1U : 0U;
     counts_.retried += end == task_end::retried ? 1U : 0U;
     counts_.dead += end == task_end::dead ? 1U : 0U;
@@ -248,6 +289,9 @@ void worker_run::update()
         handlers_.launch();
     }
     claim_more();
+    if (reporter_) {
+        reporter_->set_busy_slots(handlers_.size());
+    }
     end_if_over();
 }
 
@@ -319,6 +363,7 @@ void worker_run::cancel_handlers()
 
 void worker_run::abandon_handlers()
 {
+    is_past_hard_deadline_ = true;
     handlers_.abandon_all();
     finisher_.stop_waiting();
     request_update();
@@ -341,7 +386,11 @@ void worker_run::set_deadline(std::chrono::nanoseconds since_stop, void (worker_
 
 void worker_run::end_if_over()
 {
-    if (is_stopping_ && intake_.is_idle() && is_idle() && caller_) {
+    if (!is_stopping_ || !intake_.is_idle() || !is_idle() || !caller_) {
+        return;
+    }
+    deregister_worker();
+    if (!is_deregistering_ || is_past_hard_deadline_) {
         deadline_.reset();
         heartbeat_->stop();
         const std::unique_ptr<runtime::caller> caller = std::move(caller_);

@@ -5,6 +5,7 @@
 #include "worker/heartbeat.hpp"
 #include "worker/intake.hpp"
 #include "worker/prefetch_buffer.hpp"
+#include "worker/reporter.hpp"
 #include "worker/run_context.hpp"
 #include "worker/running_handlers.hpp"
 #include "worker/waiting_room.hpp"
@@ -113,6 +114,7 @@ private:
 class worker_run final : public run_context {
 public:
     using run_context::run_context;
+    ~worker_run() override;
 
     // Thread-safe.
 
@@ -141,6 +143,8 @@ private:
     void request_update() override;
 
     [[nodiscard]] std::shared_ptr<worker_run> self();
+    void register_worker();
+    void deregister_worker();
     void listen_to_heartbeat();
     void take_lease_events();
     [[nodiscard]] verdict decide_call(handled& outcome, cancel_reason reason);
@@ -163,6 +167,7 @@ private:
     std::unique_ptr<runtime::caller> caller_; ///< null once the run has ended
     const std::shared_ptr<heartbeat> heartbeat_ =
         std::make_shared<heartbeat>(source->engine(), source->shortest_lease());
+    std::shared_ptr<reporter> reporter_; ///< null unless the worker is registered
     intake intake_{*this};
     running_handlers handlers_{*this};
     waiting_room waiting_room_{*this};
@@ -179,6 +184,8 @@ private:
     std::vector<testing::failed_attempt> failures_;
     bool is_update_posted_ = false;
     bool is_stopping_ = false;
+    bool is_deregistering_ = false;
+    bool is_past_hard_deadline_ = false;
     runtime::steady_time stopped_at_;
     std::unique_ptr<skein::alarm> deadline_;
     std::exception_ptr failure_; ///< the first fatal error, which the caller receives

@@ -200,6 +200,11 @@ TEST_F(InsideACallback, VerbsWithoutAnotherFormAreRefusedToo)
     expect_later("next_due", [&] { return queue.next_due(); });
     expect_later("find_job", [&] { return database_.find_job(1); });
     expect_later("queues", [&] { return database_.queues(); });
+    expect_later("workers", [&] { return database_.workers(); });
+    expect_later("explain_job", [&] { return database_.explain_job(1); });
+    expect_later("count", [&] { return queue.count({}); });
+    expect_later("dead count", [&] { return queue.dead_letters().count({}); });
+    expect_later("errors", [&] { return queue.dead_letters().errors(); });
     expect_later("inspect", [&] { return database_.inspect(); });
     expect_later("check", [&] { return database_.check(); });
     if (is_on_sqlite_) {
@@ -230,6 +235,8 @@ TEST_F(InsideACallback, VerbsOfTheOtherHandlesWithoutAnotherFormAreRefusedToo)
     expect_later("adopt_unprefixed_tables",
                  [&] { return database_.transport().adopt_unprefixed_tables(); });
     expect_later("transport claim", [&] { return messages.claim(); });
+    expect_later("peek", [&] { return messages.peek("g"); });
+    expect_later("skip", [&] { return messages.skip("g", 1, skein::to_group{"h"}); });
     expect_later("transport counts", [&] { return messages.counts(); });
     expect_later("transport groups", [&] { return messages.groups(); });
     const skein::stream topic = database_.stream("t");
@@ -238,6 +245,7 @@ TEST_F(InsideACallback, VerbsOfTheOtherHandlesWithoutAnotherFormAreRefusedToo)
     expect_later("consumer", [&] { return topic.consumer("d"); });
     expect_later("consumers", [&] { return topic.consumers(); });
     expect_later("forget", [&] { return topic.forget_consumer("c"); });
+    expect_later("count_prunable", [&] { return topic.count_prunable({.keep = 1}); });
     expect_later("stream prune", [&] { return topic.prune({.keep = 1}); });
     const auto take = [](std::string_view, const stream_event&) -> asio::awaitable<void> {
         co_return;

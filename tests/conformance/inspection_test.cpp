@@ -173,7 +173,7 @@ TEST_F(Check, FindsAQueueThatNobodyWorksOn)
                                                                ": a job has waited for 61 s")));
     db_.run(mails_.pause());
     EXPECT_THAT(check(),
-                ElementsAre(found(log_level::info, "\"mails\" is paused, and 1 job in it")));
+                ElementsAre(found(log_level::info, "\"mails\" is paused, with 1 job in it")));
 }
 
 TEST_F(Check, FindsAJobThatHasWaitedLongerThanNanosecondsCanSay)
@@ -183,7 +183,7 @@ TEST_F(Check, FindsAJobThatHasWaitedLongerThanNanosecondsCanSay)
     const auto days =
         std::chrono::floor<std::chrono::days>(skein::clock::wall_time::duration::max());
     EXPECT_THAT(check(),
-                ElementsAre(found(log_level::warning,
+                ElementsAre(found(log_level::error,
                                   "has waited for " + std::to_string(days.count()) + " days")));
 }
 
@@ -208,7 +208,7 @@ TEST_F(Check, FindsDelayedJobsThatHaveFallenDueAndThatNobodyWorksOn)
 {
     db_.run(mails_.enqueue("1", {.due = 1s}));
     db_.advance(72h);
-    EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "nobody works on the queue")));
+    EXPECT_THAT(check(), ElementsAre(found(log_level::error, "nobody works on the queue")));
 }
 
 class Changes : public conformance::changes_fixture {};

@@ -1,9 +1,9 @@
 // An input is a cron expression.
 
-#include "command/format/cron_words.hpp"
 #include "core/cron_occurrence.hpp"
 #include "core/error.hpp"
 #include "fuzz/check.hpp"
+#include "text/cron_words.hpp"
 
 using namespace skein::core;
 using namespace skein::fuzz;
@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
                   "it is also the next one a second before");
             const cron_expression stored = parse_cron(read.text, cron_grammar::extended);
             check(next_occurrence(stored, zone, after) == next, "what is stored means the same");
-            check(grammar != cron_grammar::registered || !skein::command::cron_words(text).empty(),
+            check(grammar != cron_grammar::registered || !skein::text::cron_words(text).empty(),
                   "it can be put in words");
         });
     }

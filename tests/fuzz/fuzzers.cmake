@@ -11,7 +11,7 @@ function(skein_fuzzer name sources)
 endfunction()
 
 set(command ${PROJECT_SOURCE_DIR}/src/command)
-skein_fuzzer(cron "fuzz/cron_main.cpp;${command}/format/cron_words.cpp" skein_internals)
+skein_fuzzer(cron fuzz/cron_main.cpp skein_internals)
 skein_fuzzer(json fuzz/json_main.cpp skein_internals)
 skein_fuzzer(options fuzz/options_main.cpp skein::skein)
 skein_fuzzer(http fuzz/http_main.cpp skein::web)

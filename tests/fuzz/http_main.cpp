@@ -56,7 +56,9 @@ public:
     small_dashboard()
         : db_(io_.get_executor(), ":memory:", {.sqlite = {.warn_of_wal_reset_bug = false}})
     {
-        monitor_ = std::make_shared<monitor>(io_.get_executor(), db_, dashboard_options{});
+        monitor_ = std::make_shared<monitor>(
+            io_.get_executor(), db_,
+            dashboard_options{.audit_log = [](skein::log_level, std::string_view) {}});
         run(fill(db_));
         run(monitor_->refresh());
     }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "web/assets.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -56,8 +58,10 @@ private:
         const bool is_end = rest_.starts_with('/');
         rest_.remove_prefix(is_end || rest_.starts_with('!') ? 1 : 0);
         const std::string_view name = take_name();
-        require(name != "script" || is_end || rest_.starts_with(" src=\"live.js?"),
-                "there is a script");
+        require(
+            name != "script" || is_end || rest_.starts_with(" src=\"live.js?") ||
+                rest_.starts_with(std::string_view(web::assets::add_slash).substr(name.size() + 1)),
+            "there is a script");
         while (!rest_.starts_with('>') && !rest_.starts_with("/>")) {
             require(rest_.starts_with(' '), "a tag does not end");
             rest_.remove_prefix(1);

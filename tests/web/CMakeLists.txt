@@ -6,7 +6,19 @@ skein_test(
     web.browser EXTENDED NEEDS python chromium
     COMMAND ${folder}/browser_test.py ${program} ${CMAKE_CURRENT_BINARY_DIR}/pictures
 )
+skein_test(
+    web.incidents.sqlite EXTENDED NEEDS python chromium promtool
+    COMMAND ${folder}/incidents_test.py ${program} sqlite
+)
+skein_test(
+    web.proxy EXTENDED NEEDS python chromium nginx
+    COMMAND ${folder}/proxy_test.py ${program} ${SKEIN_NGINX}
+)
 if(TARGET skein::postgres)
+    skein_test(
+        web.incidents.postgres EXTENDED NEEDS python chromium promtool postgres
+        COMMAND ${folder}/incidents_test.py ${program} postgres
+    )
     skein_test(
         web.postgres EXTENDED NEEDS python postgres
         COMMAND ${folder}/postgres_test.py ${program} ${PROJECT_BINARY_DIR}/tests/postgres_server

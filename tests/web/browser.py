@@ -1,11 +1,13 @@
 """A headless Chromium that does what its user would, driven through a pipe."""
 
 import base64
+import contextlib
 import json
 import os
 import shutil
 import subprocess
 import tempfile
+import time
 
 
 class Browser:
@@ -92,6 +94,16 @@ class Browser:
         """Waits until a script returns true, without asking more often than the page changes."""
         self.run(f"new Promise(done => {{ const look = () => ({condition}) ? done() :"
                  " requestAnimationFrame(look); look(); })")
+
+    def wait_for_text(self, text, selector="body"):
+        """Waits until an element has a text, also across pages that go on by themselves."""
+        script = f"document.querySelector({json.dumps(selector)})?.innerText ?? ''"
+        end, seen = time.monotonic() + 60, ""
+        while text not in seen:
+            assert time.monotonic() < end, f"no {text!r} in {seen!r}"
+            time.sleep(0.05)
+            with contextlib.suppress(RuntimeError):  # the page was just left
+                seen = self.run(script)
 
     def look(self, width=1280, height=900, scheme="light"):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height,

@@ -7,24 +7,7 @@ import sys
 import threading
 import unittest
 
-from browser import Browser
-from dashboard import Dashboard
-
-
-class InABrowser(Dashboard):
-    def setUp(self):
-        super().setUp()
-        self.browser = self.enterContext(Browser())
-        self.browser.open(self.links["url"])
-        for _ in ("its folder", "the first page"):  # it goes on by itself
-            self.browser.wait_for_page()
-        self.home = self.browser.run("location.href")
-
-    def open(self, page):
-        self.browser.open(self.home + page)
-
-    def text(self):
-        return self.browser.run("document.body.innerText")
+from dashboard import Dashboard, InABrowser
 
 
 class ItsUser(InABrowser):
@@ -64,7 +47,18 @@ class ItsUser(InABrowser):
         self.browser.wait_until("document.querySelector('button[name=count]')")
         self.browser.click("button[name=count]")
         self.enqueue("emails", "2", "3")
-        self.browser.wait_until("/^emails.*\\t2\\t0$/s.test(document.querySelector('#queues tbody tr').innerText)")
+        self.browser.wait_until("/^emails.*\\t2\\t0\\t0$/s.test(document.querySelector('#queues tbody tr').innerText)")
+        self.assertEqual(self.browser.problems, [])
+
+    def test_a_chart_shows_its_values_under_the_pointer(self):
+        self.enqueue("emails", "1", "2", attempts=1)
+        self.fail_all("emails")
+        self.browser.wait_until("document.querySelector('.tile .line.failed')")
+        self.assertIn("1 h ago", self.text())
+        box = self.browser.run("document.querySelector('.tile:last-child .chart').getBoundingClientRect().toJSON()")
+        self.browser.call("Input.dispatchMouseEvent", type="mouseMoved", x=box["right"] - 1, y=box["top"] + 5)
+        self.browser.wait_until("document.getElementById('values')")
+        self.assertIn("2 out, 2 failed", self.text())
         self.assertEqual(self.browser.problems, [])
 
     def test_another_server_of_the_host_gets_no_secret(self):
@@ -103,7 +97,8 @@ class OnEveryScreen(InABrowser):
     pictures = None
     pages = {"overview": "", "queue": "queue?name=emails", "dead": "queue?name=emails&state=dead",
              "job": "job?queue=emails&id=1", "groups": "groups", "stream": "stream?topic=orders",
-             "schedules": "schedules", "locks": "locks"}
+             "schedules": "schedules", "locks": "locks", "errors": "errors?name=emails",
+             "workers": "workers", "group": "group?name=customer-7", "streams": "streams"}
 
     def test_pages_are_no_wider_than_it(self):
         self.work()

@@ -10,7 +10,11 @@ import time
 import unittest
 import urllib.parse
 
+from browser import Browser
+
 VOID = {"meta", "link", "input", "path"}
+ADD_SLASH = ('<script>location.pathname.endsWith("/")||'
+             'location.replace(location.pathname+"/"+location.search)</script>')
 
 
 class Page(html.parser.HTMLParser):
@@ -20,7 +24,7 @@ class Page(html.parser.HTMLParser):
         super().__init__()
         self.open, self.ids, self.words, self.links, self.buttons = [], set(), [], [], []
         self.hidden = {}
-        self.feed(text)
+        self.feed(text.replace(ADD_SLASH, "", 1))
         assert not self.open, f"not closed: {self.open}"
         self.text = "".join(self.words)
 
@@ -65,6 +69,7 @@ class Dashboard(unittest.TestCase):
     program = None
     cookie = ""
     options = ()
+    expected_lines = ("time=",)
 
     def setUp(self):
         self.folder = tempfile.TemporaryDirectory()
@@ -78,7 +83,7 @@ class Dashboard(unittest.TestCase):
 
     def skein(self, *arguments, stdin=None, code=0):
         """Runs a command, and returns what it prints."""
-        end = subprocess.run([self.program, *arguments], env=self.environment, input=stdin,
+        end = subprocess.run([self.program, *arguments], env=self.environment, input=stdin or "",
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.assertEqual(end.returncode, code, end.stdout)
         return end.stdout
@@ -97,20 +102,22 @@ class Dashboard(unittest.TestCase):
     def fail_all(self, queue, why="no such customer"):
         self.skein("work", queue, "--until-empty", "--", "sh", "-c", f"echo '{why}' >&2; exit 1")
 
-    def start(self):
+    def start(self, port=0):
         self.server = subprocess.Popen(
-            [self.program, "--json", "web", "--listen", "localhost:0", *self.options],
+            [self.program, "--json", "web", "--listen", f"localhost:{port}", *self.options],
             env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        self.addCleanup(self.stop)
+        self.addCleanup(lambda: self.server.returncode is not None or self.stop())
         self.links = json.loads(self.server.stdout.readline())
         self.port = urllib.parse.urlsplit(self.links["url"]).port
-        self.cookie = self.sign_in(self.links["url"])
+        self.cookie = self.sign_in(self.links["url"]) if "?" in self.links["url"] else ""
 
     def stop(self):
-        """Ends it as Ctrl-C does. It has said nothing, and no secret."""
+        """Ends it as Ctrl-C does, and returns its audit log. It has said nothing else."""
         self.server.terminate()
-        errors = self.server.communicate(timeout=60)[1]
-        self.assertEqual((self.server.returncode, errors), (0, ""))
+        lines = self.server.communicate(timeout=60)[1].splitlines()
+        others = [line for line in lines if not line.startswith(self.expected_lines)]
+        self.assertEqual((self.server.returncode, others), (0, []))
+        return [line.split(" ", 1)[1] for line in lines]
 
     def follow(self, link, **headers):
         """Follows a link as a browser does. Returns the folder of the pages, and the answer there."""
@@ -148,3 +155,19 @@ class Dashboard(unittest.TestCase):
         answer = self.post(page, fields)
         self.assertEqual(answer.status, 303, answer.body)
         return self.get(answer.headers["Location"]).page.text
+
+
+class InABrowser(Dashboard):
+    def setUp(self):
+        super().setUp()
+        self.browser = self.enterContext(Browser())
+        self.browser.open(self.links["url"])
+        for _ in ("its folder", "the first page"):  # it goes on by itself
+            self.browser.wait_for_page()
+        self.home = self.browser.run("location.href")
+
+    def open(self, page):
+        self.browser.open(self.home + page)
+
+    def text(self):
+        return self.browser.run("document.body.innerText")

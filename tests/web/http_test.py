@@ -13,7 +13,7 @@ from dashboard import Dashboard, Page
 from urllib.parse import quote, urlsplit
 
 PAGES = ("", "queue?name=emails", "queue?name=emails&state=dead", "job?queue=emails&id=1", "groups",
-         "streams", "stream?topic=orders", "schedules", "locks")
+         "streams", "stream?topic=orders", "schedules", "locks", "workers", "errors?name=emails", "group?name=g")
 
 
 class Pages(Dashboard):
@@ -28,7 +28,7 @@ class Pages(Dashboard):
         told = {"": "1 dead letter in the queue", "queue?name=emails": '{"to":"ben"}',
                 "queue?name=emails&state=dead": "no such customer",
                 "job?queue=emails&id=1": "no such customer", "groups": "customer-7",
-                "streams": "orders", "stream?topic=orders": '{"order":2}', "schedules": "0 3 * * *",
+                "streams": "orders", "stream?topic=orders": '{"order":2}', "schedules": "at 03:00",
                 "locks": "cache"}
         self.wait_for("", "1 dead letter in the queue")
         for page, text in told.items():
@@ -82,12 +82,12 @@ class Pages(Dashboard):
     def test_show_what_comes_to_a_queue_and_ends_once_that_is_counted(self):
         self.enqueue("emails", "1")
         self.wait_for("", "are not counted")
-        self.assertIn("is not counted", self.get("queue?name=emails").page.text)
+        self.assertNotIn(" in, ", self.get("queue?name=emails").page.text)
         self.assertIn("are counted.", self.do("", count="on"))
         self.enqueue("emails", "2", "3")
         self.skein("work", "emails", "--until-empty", "--", "true")
         self.wait_for("queue?name=emails", "2 in, 3 out")
-        self.assertIn("Out / min", self.get("").page.text)
+        self.assertIn("In / min", self.get("").page.text)
         self.assertIn("are not counted", self.do("", count="off"))
 
     def test_show_hostile_names_and_payloads_as_text(self):
@@ -376,6 +376,58 @@ class ReadOnly(Dashboard):
         self.assertEqual(self.get("queue?name=emails").page.buttons, [])
         self.assertEqual(self.post("queue?name=emails", {"do": "pause"}).status, 403)
         self.assertEqual(self.get("", Host="queues.example.org", Cookie="").status, 401)
+
+
+class Shared(Dashboard):
+    options = ("--token", "change; or not 1234", "--read-token", "read-read-read-read", "--hide-payloads",
+               "--user-header", "X-User", "--editor", "ann")
+    ann, ben = {"X-User": "ann"}, {"X-User": "ben"}
+
+    def test_takes_the_configured_tokens_and_does_not_print_them(self):
+        self.assertNotIn("token", str(self.links))
+        self.assertEqual(self.get("metrics").status, 401)
+        self.assertEqual(self.get("metrics", Authorization="Bearer ").status, 401)
+        self.assertIn(b"skein_workers", self.get("metrics", Authorization="Bearer read-read-read-read").body)
+        self.assertEqual(self.get("healthz", Host="unknown.example").body, b"ok\n")
+        self.cookie = self.sign_in("?token=" + quote(self.options[1]))
+        self.assertIn("is paused", self.do("queue?name=emails", do="pause"))
+        self.assertIn("16 characters", self.skein("web", "--token=short", code=2))
+
+    def test_hides_payloads_from_readers(self):
+        self.enqueue("emails", '"s3cret"', header="key=s3cret")
+        self.enqueue("done", '"s3cret"')
+        self.skein("work", "done", "--until-empty", "--result", "--", "cat")
+        self.skein("publish", "g", "s3cret")
+        self.skein("stream", "publish", "orders", '"s3cret"')
+        for page in ("queue?name=emails", "job?id=1", "job?id=2", "payload?id=1", "group?name=g",
+                     "stream?topic=orders"):
+            with self.subTest(page):
+                self.assertIn(b"s3cret", self.get(page, **self.ann).body)
+                self.assertNotIn(b"s3cret", self.get(page, **self.ben).body)
+        self.assertEqual(self.get("queue?name=emails&payload=s3", **self.ben).status, 400)
+
+    def test_logs_every_change(self):
+        self.enqueue("a\nb", "1", "2", "3", "4")
+        self.skein("schedule", "add", "nightly", "reports", "0 3 * * *", "{}")
+        self.assertEqual(self.post("job?id=1", {"do": "cancel", "sure": 1}, **self.ben).status, 403)
+        for page, form in (("job?id=1", {"do": "cancel"}), ("job?id=2", {"do": "change", "priority": 3}),
+                           ("queue?name=a%0Ab", {"do": "cancel", "id": [1, 2]}),
+                           ("queue?name=c", {"do": "pause"}), ("schedules", {"run": "nightly"}),
+                           ("groups", {"unpark": "g"}), ("", {"count": "on"}),
+                           ("queue?name=a%0Ab", {"do": "cancel", "which": "all"})):
+            answer = self.post(page, form | {"sure": 1}, **self.ann)
+        while "Finished" not in self.get(answer.headers["Location"], **self.ann).page.text:
+            pass
+        self.assertEqual([line.removeprefix('user="ann" from="127.0.0.1" action=') for line in self.stop()], [
+            r'"cancel" target="queue a\nb: 1" count=1',
+            r'"change priority" target="queue a\nb: 2" count=1',
+            r'"cancel" target="queue a\nb: 1 2" count=1',
+            '"pause" target="queue c" count=1',
+            '"run" target="schedule nightly" count=1',
+            '"unpark" target="transport harel: group g" count=0',
+            '"throughput on" target="database" count=1',
+            r'"cancel" target="queue a\nb: all" count=0 status="started"',
+            r'"cancel" target="queue a\nb: all" count=2 status="finished"'])
 
 
 if __name__ == "__main__":

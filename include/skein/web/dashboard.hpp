@@ -9,6 +9,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace skein::web {
 
@@ -17,12 +18,16 @@ class dashboard_owner;
 /// The dashboard as a request handler for a RESTinio server of your own:
 ///
 ///     const skein::web::dashboard queues(io.get_executor(), db);
-///     const auto handle = [queues](const restinio::request_handle_t& asked) {
-///         return asked->header().path().starts_with("/queues/") ? queues(asked) : serve(asked);
+///     const auto handle = [queues](const restinio::request_handle_t& request) {
+///         return request->header().path().starts_with("/queues/") ? queues(request) :
+///         serve(request);
 ///     };
 ///
 /// It answers under any path that ends with a slash, here http://…/queues/. A program without
 /// RESTinio starts a `server` instead.
+///
+/// `metrics` below that path has the text for Prometheus. `healthz` needs no secret, and has the
+/// status 200 if the database answers, otherwise 503.
 ///
 /// Link `skein::web` for it. Your server sets the limits on connections, headers and bodies, as
 /// well as TLS. Its `handle_request_timeout` must be longer than 15 s, or pages stop updating
@@ -39,21 +44,23 @@ public:
     ///
     /// `executor`: where it runs. Its context must outlive this object, and may have many threads.
     /// `db`: stays open as long as this.
+    /// Throws: `errc::invalid_argument` for invalid options.
     dashboard(const asio::any_io_executor& executor, database db, dashboard_options options = {});
 
     /// Answers a request of whoever has the link; see `query`.
     ///
     /// Returns: at once, always `restinio::request_accepted()`. The answer follows.
-    restinio::request_handling_status_t operator()(const restinio::request_handle_t& asked) const;
+    restinio::request_handling_status_t operator()(const restinio::request_handle_t& request) const;
 
     /// Answers a request of somebody whom your service knows: links are not needed.
     ///
     /// `who`: what that viewer may do.
-    restinio::request_handling_status_t operator()(const restinio::request_handle_t& asked,
-                                                   access who) const;
+    /// `user`: the name in `dashboard_options::audit_log`.
+    restinio::request_handling_status_t operator()(const restinio::request_handle_t& request,
+                                                   access who, std::string_view user = {}) const;
 
-    /// Returns what to add to the dashboard's address to get in: "?token=" and a secret. The secret
-    /// is a new one for each dashboard. The browser keeps it in a cookie.
+    /// Returns what to add to the dashboard's address to get in: "?token=" and a secret. See
+    /// `dashboard_options::token`. The browser keeps it in a cookie.
     ///
     /// `who`: `access::read`, or `access::change`.
     [[nodiscard]] std::string query(access who) const;

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <skein/finding.hpp>
+#include <skein/log.hpp>
+
 #include <string>
 #include <vector>
 
@@ -8,11 +11,11 @@ namespace skein::web {
 /// What a viewer of the dashboard may do.
 enum class access {
     none,   ///< nothing: gets a page that asks for the link
-    read,   ///< sees everything, payloads included
+    read,   ///< sees everything; but see `dashboard_options::hides_payloads`
     change, ///< also retries, cancels, pauses and so on
 };
 
-/// Who may use a dashboard, and under which names of its host.
+/// Who may use a dashboard, and what it shows and logs.
 struct dashboard_options {
     /// The names of the host that browsers may use, such as "queues.example.org", in lower case and
     /// without a port. `localhost` and addresses such as 127.0.0.1 are always accepted. Requests to
@@ -21,6 +24,32 @@ struct dashboard_options {
 
     /// Whether nobody may change anything.
     bool is_read_only = false;
+
+    /// The secrets for `access::change` and `access::read`: at least 16 characters, and different
+    /// from each other. Empty: a random one for each dashboard. A browser passes it in its link,
+    /// see `dashboard::query`; a program sends `Authorization: Bearer` and the secret.
+    std::string token = {};
+    std::string read_token = {};
+
+    /// The header in which an authenticating proxy names the user, such as "X-Forwarded-User". A
+    /// request with it needs no secret. So the proxy must set it on every request, and nobody else
+    /// may be able to reach the dashboard. Empty: no header is trusted.
+    std::string user_header = {};
+
+    /// The users of that proxy who get `access::change`; the others may read. Empty: all of them.
+    std::vector<std::string> editors = {};
+
+    /// Whether viewers with `access::read` can neither see nor search payloads, results and
+    /// headers. They still see names, keys, kinds and errors.
+    bool hides_payloads = false;
+
+    /// When it shows a warning or an error.
+    check_options thresholds = {};
+
+    /// Receives a line for each change, on the dashboard's executor:
+    /// `user="ann" from="10.0.0.7" action="redrive" target="queue mail: all state=dead" count=3`.
+    /// An action on all jobs that match also has a line when it starts. Empty: standard error.
+    log_function audit_log = {};
 };
 
 } // namespace skein::web

@@ -19,7 +19,8 @@ struct server_options {
 
     std::uint16_t port = 8080; ///< 0: any that is free
 
-    /// More connections than these are closed at once. Each open page needs one.
+    /// Each open page needs one. At the limit, a new connection replaces the one that has waited
+    /// longest for a request; if all are being answered, it is closed at once.
     std::size_t connections = 100;
 };
 

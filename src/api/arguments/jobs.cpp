@@ -243,7 +243,7 @@ backend::job_claim_request checked_claim(const runtime::engine& database, std::s
 {
     backend::job_claim_request request;
     request.max_count = checked_max_count(max_count);
-    request.worker = options.worker.empty() ? database.worker_id()
+    request.worker = options.worker.empty() ? database.process_name()
                                             : owned_text(database, "worker", options.worker);
     if (options.visibility) {
         request.visibility = checked_visibility(*options.visibility);
@@ -262,6 +262,7 @@ core::job_filter checked_filter(const backend::queue& queue, const job_filter& f
         owned_condition(*queue.engine(), "concurrency_key", filter.concurrency_key);
     result.payload_part = owned_part(*queue.engine(), "payload_contains", filter.payload_contains);
     result.kind = owned_part(*queue.engine(), "kind", filter.kind);
+    result.is_retrying = filter.is_retrying;
     if (filter.state) {
         result.state = stored_state(*filter.state);
     }
@@ -279,6 +280,7 @@ core::dead_letter_filter checked_filter(const backend::queue& queue,
     result.error_part = owned_part(*queue.engine(), "error_contains", filter.error_contains);
     result.payload_part = owned_part(*queue.engine(), "payload_contains", filter.payload_contains);
     result.kind = owned_part(*queue.engine(), "kind", filter.kind);
+    result.error_group = owned_part(*queue.engine(), "error_group", filter.error_group);
     require_all_alone(filter, result);
     return result;
 }

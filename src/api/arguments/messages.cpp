@@ -97,7 +97,7 @@ backend::message_claim_request checked_claim(const backend::transport& transport
 {
     const runtime::engine& database = *transport.engine();
     return {.max_count = checked_max_count(max_count),
-            .worker = options.worker.empty() ? std::string(database.worker_id())
+            .worker = options.worker.empty() ? std::string(database.process_name())
                                              : owned_text(database, "worker", options.worker),
             .visibility =
                 options.visibility ? checked_lease(*options.visibility) : transport.visibility(),

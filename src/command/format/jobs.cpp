@@ -27,17 +27,21 @@ nlohmann::ordered_json errors_of(const job_info& job)
 /// Returns the DETAIL column: the most useful fact about a job in its state.
 std::string detail_of(const job_info& job)
 {
+    constexpr std::size_t widest_error = 60; // `show` has all of it
     if (job.state == job_state::processing) {
         return "by " + job.worker.value_or("?");
     }
     if (job.state == job_state::dead) {
-        constexpr std::size_t widest_error = 60; // `dead show` has all of it
         return distance(job.died_at) + ": " +
                shortened(without_controls(job.last_error.value_or("no reason given")),
                          widest_error);
     }
     if (job.is_held) {
         return "held";
+    }
+    if (!job.finished_at && !job.errors.empty()) {
+        return distance(job.run_at) +
+               ", after: " + shortened(without_controls(job.errors.back().text), widest_error);
     }
     return distance(job.finished_at ? *job.finished_at : job.run_at);
 }
@@ -169,6 +173,12 @@ asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> li
         std::cerr << "There may be more: see -n\n";
     }
     co_return count == 0 ? exit_code::nothing : exit_code::done;
+}
+
+exit_code end_dry_run(std::size_t count, std::string_view noun, std::string_view outcome)
+{
+    std::cerr << counted(count, noun) << " would be " << outcome << '\n';
+    return count == 0 ? exit_code::nothing : exit_code::done;
 }
 
 void add_count(CLI::App& command, std::optional<std::size_t>& limit)

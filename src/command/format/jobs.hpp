@@ -32,6 +32,10 @@ using page_reader = std::function<asio::awaitable<list_page<job_info>>(list_opti
 [[nodiscard]] asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> limit,
                                                      page_reader read);
 
+/// Prints "3 jobs would be cancelled" on standard error, after the list of a `--dry-run`.
+[[nodiscard]] exit_code end_dry_run(std::size_t count, std::string_view noun,
+                                    std::string_view outcome);
+
 /// Adds `-n`.
 void add_count(CLI::App& command, std::optional<std::size_t>& limit);
 

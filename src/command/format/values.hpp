@@ -36,6 +36,7 @@ struct due_arguments {
     [[nodiscard]] std::optional<due_time> time() const;
 };
 
+using text::counted;
 using text::distance;
 using text::grouped;
 

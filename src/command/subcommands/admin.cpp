@@ -1,15 +1,12 @@
-// init, check, prune, backup and throughput: commands that manage the database as a whole.
+// init, prune, backup and throughput: commands that manage the database as a whole.
 
 #include "command/format/values.hpp"
 #include "command/session.hpp"
 #include "command/subcommands.hpp"
-#include "command/terminal/plain_text.hpp"
 #include "text/format.hpp"
 
-#include <skein/schema.hpp>
+#include <skein/dead_letters.hpp>
 
-#include <algorithm>
-#include <array>
 #include <cstdint>
 #include <filesystem>
 #include <limits>
@@ -36,69 +33,6 @@ asio::awaitable<exit_code> init(session ctx)
     co_return exit_code::done;
 }
 
-struct check_arguments {
-    bool is_repairing = false;
-};
-
-void print_finding(const output& out, const finding& problem)
-{
-    const std::string name(text::name_of(problem.level));
-    if (out.is_json()) {
-        out.print(json_object()
-                      .add("severity", name)
-                      .add("what", problem.what)
-                      .add("advice", problem.advice));
-        return;
-    }
-    constexpr std::array colours{colour::dim, colour::yellow, colour::red};
-    const colour tint = colours.at(static_cast<std::size_t>(problem.level));
-    out.print(out.paint(tint, name + ':') + ' ' + without_controls(problem.what) +
-              ".\n    To do: " + without_controls(problem.advice) + '.');
-}
-
-/// Repairs what can be repaired without a decision: groups that another program has left without
-/// their row, and jobs that have expired or have lost their last lease.
-asio::awaitable<void> repair_all(session ctx, skein::database db)
-{
-    const inventory snapshot = co_await db.inspect();
-    for (const auto& [prefix, counts] : snapshot.transports) {
-        const skein::transport transport = db.transport({.prefix = prefix});
-        const std::size_t repaired = co_await transport.repair();
-        if (!ctx.out.is_json() && repaired != 0) {
-            ctx.out.print("repaired " + std::to_string(repaired) + " groups of the transport '" +
-                          prefix + "'");
-        }
-    }
-    for (const auto& [name, counts] : snapshot.queues) {
-        const skein::queue queue = db.queue(name);
-        const std::size_t swept = co_await queue.sweep_expired();
-        if (!ctx.out.is_json() && swept != 0) {
-            ctx.out.print("moved " + std::to_string(swept) + " jobs of '" + without_controls(name) +
-                          "' that were over to the dead letters");
-        }
-    }
-}
-
-asio::awaitable<exit_code> check(session ctx, check_arguments args)
-{
-    const skein::database db = ctx.open(args.is_repairing ? intent::change : intent::read);
-    if (args.is_repairing) {
-        co_await repair_all(ctx, db);
-    }
-    const std::vector<finding> findings = co_await db.check();
-    auto worst = log_level::info;
-    for (const finding& problem : findings) {
-        print_finding(ctx.out, problem);
-        worst = std::max(worst, problem.level);
-    }
-    if (findings.empty() && !ctx.out.is_json()) {
-        ctx.out.print("all is well");
-    }
-    co_return worst == log_level::info ? exit_code::done
-    : worst == log_level::warning      ? exit_code::nothing
-                                       : exit_code::unusable;
-}
-
 struct prune_arguments {
     maintenance_options options;
     bool is_dry_run = false;
@@ -109,17 +43,51 @@ struct backup_arguments {
     std::string target;
 };
 
+/// Counts the dead letters and events that maintenance would remove. Only reads.
+asio::awaitable<maintenance_report> count_old_data(skein::database db, maintenance_options options)
+{
+    const inventory snapshot = co_await db.inspect();
+    maintenance_report report;
+    if (const auto age = options.dead_letters.older_than;
+        age && *age < snapshot.at.time_since_epoch()) {
+        const dead_letter_filter old{.died_before =
+                                         std::chrono::floor<std::chrono::seconds>(snapshot.at) -
+                                         std::chrono::ceil<std::chrono::seconds>(*age)};
+        for (const auto& queue : snapshot.queues) {
+            const skein::dead_letters letters = db.queue(queue.first).dead_letters();
+            const std::size_t count = co_await letters.count(old);
+            report.dead_letters += count;
+        }
+    }
+    if (options.events.older_than || options.events.passed_by_all) {
+        for (const auto& topic : snapshot.streams) {
+            const skein::stream events = db.stream(topic.first);
+            const std::size_t count = co_await events.count_prunable(options.events);
+            report.events += count;
+        }
+    }
+    co_return report;
+}
+
 asio::awaitable<maintenance_report> prune_database(session ctx, prune_arguments args)
 {
     const skein::database db = ctx.open(args.is_dry_run ? intent::read : intent::change);
+    if (args.is_dry_run && db.engine() == engine_kind::postgres) {
+        print_error("on a server, --dry-run counts only dead letters and events");
+        const maintenance_report report = co_await count_old_data(db, args.options);
+        co_return report;
+    }
     if (args.is_dry_run) {
         const std::shared_ptr<const skein::database> copy = co_await copy_of(db, "prune --dry-run");
         const maintenance_report report = co_await copy->maintain_once(args.options);
         co_return report;
     }
-    if (args.options.dead_letters.older_than || args.options.events.older_than ||
-        args.options.events.passed_by_all) {
-        co_await ctx.confirm("Remove old dead letters or events for good?", args.is_confirmed);
+    const bool removes_data = args.options.dead_letters.older_than ||
+                              args.options.events.older_than || args.options.events.passed_by_all;
+    if (removes_data && !args.is_confirmed) {
+        const maintenance_report old = co_await count_old_data(db, args.options);
+        co_await confirm("Remove " + counted(old.dead_letters, "dead letter") + " and " +
+                         counted(old.events, "event") + " for good?");
     }
     const maintenance_report removed = co_await db.maintain_once(args.options);
     co_return removed;
@@ -189,20 +157,6 @@ void add_init(const command_group& program)
         .group("Database");
 }
 
-void add_check(const command_group& program)
-{
-    const auto args = std::make_shared<check_arguments>();
-    CLI::App& command =
-        program.add("check", "Look for what is wrong, and say what to do about it", args, check);
-    command.group("Database");
-    command.add_flag("--repair", args->is_repairing,
-                     "First repair groups without their row, and bury jobs that are over");
-    command.footer(
-        R"text(The exit code is 0 if there is nothing to do, 1 after a warning, and 3 if the
-file is damaged. With --json, each finding has the members severity (note,
-warning or error), what and advice.)text");
-}
-
 void add_prune(const command_group& program)
 {
     const auto args = std::make_shared<prune_arguments>();
@@ -245,7 +199,8 @@ void add_throughput(const command_group& program)
     command.footer(
         R"text(The database counts, whichever program moves the jobs, and remembers that it
 does. It is off at first, since it adds about a tenth to the work for each job.
-`skein stats` and `skein web` show the numbers.)text");
+`skein stats`, `metrics` and `web` show the numbers. Workers report what they
+finish and fail without it; it adds arrivals, and the work of other programs.)text");
 }
 
 } // namespace skein::command

@@ -1,9 +1,10 @@
-// dead: list, show, redrive and purge dead letters.
+// dead: list, show, group, redrive and purge dead letters.
 
 #include "command/failure.hpp"
 #include "command/format/jobs.hpp"
 #include "command/format/values.hpp"
 #include "command/subcommands.hpp"
+#include "command/terminal/plain_text.hpp"
 
 #include <skein/dead_letters.hpp>
 
@@ -25,6 +26,7 @@ struct dead_arguments {
     std::optional<std::size_t> limit;
     std::optional<std::string> kind;
     std::optional<std::string> error;
+    std::optional<std::string> group;
     std::optional<std::string> payload;
     std::optional<clock::wall_time> since;
     std::optional<clock::wall_time> before;
@@ -40,13 +42,14 @@ dead_letter_filter dead_filter_of(const dead_arguments& args)
     filter.error_contains = args.error;
     filter.payload_contains = args.payload;
     filter.kind = args.kind;
+    filter.error_group = args.group;
     return filter;
 }
 
 void require_one_selection(const dead_arguments& args)
 {
     const bool has_conditions =
-        args.kind || args.error || args.payload || args.since || args.before;
+        args.kind || args.error || args.group || args.payload || args.since || args.before;
     if (int{!args.ids.empty()} + int{has_conditions} + int{args.is_all} != 1) {
         throw failure(exit_code::misuse,
                       "which dead letters? Give their ids, or conditions, or --all");
@@ -110,13 +113,77 @@ void print_redriven(const output& out, const std::map<std::int64_t, std::int64_t
     }
 }
 
+void print_error_group(const output& out, const error_group& group)
+{
+    if (out.is_json()) {
+        out.print(json_object()
+                      .add("group", group.id)
+                      .add("count", group.count)
+                      .add("pattern", group.pattern)
+                      .add("first_died_at", json_time(group.first_died_at))
+                      .add("last_died_at", json_time(group.last_died_at))
+                      .add("sample_id", group.sample_id)
+                      .add("sample_error", group.sample_error));
+        return;
+    }
+    constexpr std::size_t widest_error = 300; // `dead show` has all of it
+    const auto in_one_line = [](const std::string& error) {
+        return error.empty() ? "no reason given" : shortened(without_controls(error), widest_error);
+    };
+    out.print(out.paint(colour::bold, grouped(group.count) + " x " + in_one_line(group.pattern)));
+    out.print("    --group " + group.id + ", first " + distance(group.first_died_at) + ", last " +
+              distance(group.last_died_at));
+    out.print("    job " + std::to_string(group.sample_id) + ": " +
+              in_one_line(group.sample_error));
+}
+
+asio::awaitable<exit_code> list_errors(session ctx, dead_arguments args)
+{
+    const skein::database db = ctx.open(intent::read);
+    const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
+    const std::vector<error_group> groups = co_await dead_jobs.errors(dead_filter_of(args));
+    const std::size_t shown = std::min(groups.size(), args.limit.value_or(100));
+    for (std::size_t index = 0; index != shown; ++index) {
+        print_error_group(ctx.out, groups[index]);
+    }
+    if (shown != groups.size() && !args.limit) {
+        print_error("these are the largest of " + counted(groups.size(), "group") + ": see -n");
+    }
+    co_return groups.empty() ? exit_code::nothing : exit_code::done;
+}
+
+/// Lists the selected letters, for `--dry-run`.
+asio::awaitable<exit_code> preview_dead(session ctx, dead_arguments args, std::string outcome)
+{
+    const skein::database db = ctx.open(intent::read);
+    const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
+    const std::vector<job_info> jobs = co_await find_dead_jobs(dead_jobs, args);
+    print_jobs(ctx.out, jobs);
+    std::size_t count = jobs.size();
+    if (args.ids.empty()) {
+        args.limit = std::numeric_limits<std::size_t>::max();
+        co_await list_dead(ctx, args);
+        count = co_await dead_jobs.count(dead_filter_of(args));
+    }
+    co_return end_dry_run(count, "dead letter", outcome);
+}
+
 asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
 {
     require_one_selection(args);
+    if (args.is_dry_run) {
+        const exit_code code = co_await preview_dead(ctx, args, "redriven");
+        co_return code;
+    }
     const skein::database db = ctx.open(intent::change);
     const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
     std::map<std::int64_t, std::int64_t> jobs;
     if (args.ids.empty()) {
+        if (!args.is_confirmed && can_ask()) {
+            const std::size_t matching = co_await dead_jobs.count(dead_filter_of(args));
+            co_await confirm("Redrive " + counted(matching, "dead letter") + " of '" + args.queue +
+                             "'?");
+        }
         jobs = co_await dead_jobs.redrive_many(dead_filter_of(args));
     }
     for (const std::int64_t id : args.ids) {
@@ -129,35 +196,22 @@ asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
     co_return jobs.empty() || jobs.size() < args.ids.size() ? exit_code::nothing : exit_code::done;
 }
 
-/// Lists what `purge` would remove.
-asio::awaitable<exit_code> preview_purge(session ctx, dead_arguments args)
-{
-    if (args.ids.empty()) {
-        args.limit = std::numeric_limits<std::size_t>::max();
-        const exit_code code = co_await list_dead(ctx, args);
-        co_return code;
-    }
-    const skein::database db = ctx.open(intent::read);
-    const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
-    const std::vector<job_info> jobs = co_await find_dead_jobs(dead_jobs, args);
-    print_jobs(ctx.out, jobs);
-    co_return exit_code::done;
-}
-
 asio::awaitable<exit_code> purge(session ctx, dead_arguments args)
 {
     require_one_selection(args);
     if (args.is_dry_run) {
-        const exit_code code = co_await preview_purge(ctx, args);
+        const exit_code code = co_await preview_dead(ctx, args, "removed");
         co_return code;
     }
     const skein::database db = ctx.open(intent::change);
     const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
     std::size_t count = 0;
     if (args.ids.empty()) {
-        co_await ctx.confirm("Remove " + std::string(args.is_all ? "all" : "these") +
-                                 " dead letters of '" + args.queue + "' for good?",
-                             args.is_confirmed);
+        if (!args.is_confirmed) {
+            const std::size_t matching = co_await dead_jobs.count(dead_filter_of(args));
+            co_await confirm("Remove " + counted(matching, "dead letter") + " of '" + args.queue +
+                             "' for good?");
+        }
         count = co_await dead_jobs.purge_many(dead_filter_of(args));
     }
     for (const std::int64_t id : args.ids) {
@@ -172,6 +226,7 @@ void add_dead_conditions(CLI::App& command, dead_arguments& args)
     command.add_option("QUEUE", args.queue, "The queue")->required();
     command.add_option("--kind", args.kind, "Letters of this kind");
     command.add_option("--error", args.error, "Letters whose error contains this text");
+    command.add_option("--group", args.group, "Letters of this group; see `dead errors`");
     command.add_option("--payload", args.payload, "Letters whose payload contains this text");
     add_time(command, "--since", args.since, "Letters that died at this time or later");
     add_time(command, "--before", args.before, "Letters that died before this");
@@ -195,17 +250,22 @@ void add_dead(const command_group& program)
     showing.add_option("QUEUE", args->queue, "The queue")->required();
     showing.add_option("ID", args->ids, "The letter")->required();
 
-    CLI::App& redriving = dead.add("redrive", "Make new jobs of dead letters", args, redrive);
-    add_dead_conditions(redriving, *args);
-    redriving.add_option("ID", args->ids, "Letters, instead of conditions");
-    redriving.add_flag("--all", args->is_all, "All letters of the queue");
+    CLI::App& grouping = dead.add("errors", "Group dead letters by their error", args, list_errors);
+    add_dead_conditions(grouping, *args);
+    add_count(grouping, args->limit);
+    grouping.footer(
+        R"text(Numbers, ids and mail addresses are shown as #. The largest group comes first.
+Pass its --group to `dead ls`, `dead redrive` or `dead purge`.)text");
 
+    CLI::App& redriving = dead.add("redrive", "Make new jobs of dead letters", args, redrive);
     CLI::App& purging = dead.add("purge", "Remove dead letters for good", args, purge);
-    add_dead_conditions(purging, *args);
-    purging.add_option("ID", args->ids, "Letters, instead of conditions");
-    purging.add_flag("--all", args->is_all, "All letters of the queue");
-    purging.add_flag("--dry-run", args->is_dry_run, "List them instead");
-    purging.add_flag("--yes", args->is_confirmed, "Do not ask");
+    for (CLI::App* const command : {&redriving, &purging}) {
+        add_dead_conditions(*command, *args);
+        command->add_option("ID", args->ids, "Letters, instead of conditions");
+        command->add_flag("--all", args->is_all, "All letters of the queue");
+        command->add_flag("--dry-run", args->is_dry_run, "List and count them instead");
+        command->add_flag("--yes", args->is_confirmed, "Do not ask");
+    }
 }
 
 } // namespace skein::command

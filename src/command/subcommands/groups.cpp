@@ -3,6 +3,7 @@
 #include "command/format/values.hpp"
 #include "command/payloads.hpp"
 #include "command/subcommands.hpp"
+#include "command/terminal/plain_text.hpp"
 
 #include <array>
 #include <memory>
@@ -55,6 +56,9 @@ asio::awaitable<exit_code> publish(session ctx, publish_arguments args)
 struct group_arguments {
     std::string transport = "harel";
     std::vector<std::string> names;
+    std::string name;
+    std::int64_t seq = 0;
+    std::optional<std::string> dead_letter_queue;
     std::string beginning;
     std::string state;
     std::size_t limit = 100;
@@ -127,6 +131,58 @@ asio::awaitable<exit_code> list_groups(session ctx, group_arguments args)
     co_return groups.empty() ? exit_code::nothing : exit_code::done;
 }
 
+void print_first_message(const output& out, const transport_group& group, const message_info& first)
+{
+    if (out.is_json()) {
+        out.print(group_object(group)
+                      .add("seq", first.seq)
+                      .add("last_error", first.last_error)
+                      .add("headers", first.headers)
+                      .add("payload", first.payload));
+        return;
+    }
+    print_groups(out, {group});
+    out.print("\nmessage " + std::to_string(first.seq) + ": " + without_controls(first.payload));
+    if (first.last_error) {
+        out.print("last error: " + without_controls(*first.last_error, "\n\t"));
+    }
+}
+
+asio::awaitable<exit_code> show_group(session ctx, group_arguments args)
+{
+    const skein::database db = ctx.open(intent::read);
+    const skein::transport transport = db.transport({.prefix = args.transport});
+    const std::optional<message_info> first = co_await transport.peek(args.name);
+    // A name sorts before all others that begin with it.
+    const list_page<transport_group> groups =
+        co_await transport.groups({.name_prefix = args.name}, {.limit = 1});
+    if (!first || groups.empty() || groups.front().name != args.name) {
+        throw failure(exit_code::nothing, "there is no group '" + args.name + "'");
+    }
+    print_first_message(ctx.out, groups.front(), *first);
+    co_return exit_code::done;
+}
+
+asio::awaitable<exit_code> skip_message(session ctx, group_arguments args)
+{
+    const skein::database db = ctx.open(intent::change);
+    const skein::transport transport = db.transport({.prefix = args.transport});
+    const std::string queue = args.dead_letter_queue.value_or(args.transport);
+    const message_destination destination = to_dead_letters{queue};
+    const bool was_parked = co_await transport.skip(args.name, args.seq, destination);
+    const std::string subject = "message " + std::to_string(args.seq);
+    if (!was_parked) {
+        throw failure(exit_code::nothing,
+                      subject + " is not parked in '" + args.name + "'. See `skein group show`");
+    }
+    if (ctx.out.is_json()) {
+        ctx.out.print(json_object().add("seq", args.seq).add("queue", queue));
+    } else {
+        ctx.out.print(subject + " is now a dead letter of '" + without_controls(queue) + "'");
+    }
+    co_return exit_code::done;
+}
+
 asio::awaitable<exit_code> unpark(session ctx, group_arguments args)
 {
     const skein::database db = ctx.open(intent::change);
@@ -193,6 +249,20 @@ routing_key, last_claimed_at and worker.)text");
                   unpark),
         *args);
     unparking.add_option("GROUP", args->names, "The groups")->required();
+
+    CLI::App& showing = add_group_command(
+        group.add("show", "Print a group with its first message and its error", args, show_group),
+        *args);
+    showing.add_option("GROUP", args->name, "The group")->required();
+
+    CLI::App& skipping = add_group_command(
+        group.add("skip", "Make a dead letter of a parked message, so that its group goes on", args,
+                  skip_message),
+        *args);
+    skipping.add_option("GROUP", args->name, "The group")->required();
+    skipping.add_option("MESSAGE", args->seq, "Its number, from `group show`")->required();
+    skipping.add_option("--dead", args->dead_letter_queue,
+                        "The queue of the dead letter (default: the name of the transport)");
 
     add_group_work(group);
     add_group_command(group.add("repair",

@@ -26,7 +26,10 @@ struct job_selection {
     std::string queue;
     std::vector<std::int64_t> ids;
     bool is_all = false;
+    bool is_dry_run = false;
+    bool is_confirmed = false;
 
+    bool is_retrying = false;
     std::optional<std::string> state;
     std::optional<std::string> kind;
     std::optional<std::string> unique_key;
@@ -63,13 +66,14 @@ job_filter job_selection::filter() const
     filter.due_before = due_before;
     filter.payload_contains = payload;
     filter.kind = kind;
+    filter.is_retrying = is_retrying;
     return filter;
 }
 
 bool job_selection::has_other_conditions() const
 {
     return unique_key || limit_key || min_priority || created_before || due_before || payload ||
-           kind;
+           kind || is_retrying;
 }
 
 void job_selection::require_one_selection() const
@@ -86,6 +90,7 @@ void add_conditions(CLI::App& command, job_selection& selection)
     command.add_option("QUEUE", selection.queue, "The queue")->required();
     command.add_option("--state", selection.state, "Jobs in this state")
         ->check(CLI::IsMember({"pending", "scheduled", "processing", "finished"}));
+    command.add_flag("--retrying", selection.is_retrying, "Jobs with an attempt that has failed");
     command.add_option("--kind", selection.kind, "Jobs of this kind");
     command.add_option("--payload", selection.payload, "Jobs whose payload contains this text");
     command.add_option("--unique", selection.unique_key, "Jobs with this unique key");
@@ -96,23 +101,19 @@ void add_conditions(CLI::App& command, job_selection& selection)
     add_time(command, "--due-before", selection.due_before, "Jobs due before this");
 }
 
-/// Adds the queue, ids, the conditions and `--all`.
+/// Adds the queue, ids, the conditions, `--all`, `--dry-run` and `--yes`.
 void add_selection(CLI::App& command, job_selection& selection)
 {
     add_conditions(command, selection);
     command.add_option("ID", selection.ids, "Jobs, instead of conditions");
     command.add_flag("--all", selection.is_all, "All jobs of the queue");
+    command.add_flag("--dry-run", selection.is_dry_run, "List and count them instead");
+    command.add_flag("--yes", selection.is_confirmed, "Do not ask");
 }
 
 struct find_arguments {
     job_selection jobs;
     std::optional<std::size_t> limit;
-};
-
-struct cancel_arguments {
-    job_selection jobs;
-    bool is_dry_run = false;
-    bool is_confirmed = false;
 };
 
 struct change_arguments {
@@ -136,16 +137,16 @@ asio::awaitable<exit_code> find(session ctx, find_arguments args)
 }
 
 /// Lists the selected jobs, for `--dry-run`.
-asio::awaitable<exit_code> preview(session ctx, job_selection jobs)
+asio::awaitable<exit_code> preview(session ctx, job_selection jobs, std::string outcome)
 {
-    if (jobs.ids.empty()) {
-        static_cast<void>(jobs.filter()); // refuses finished jobs, as the real run would
-        const find_arguments listing{jobs, std::numeric_limits<std::size_t>::max()};
-        const exit_code code = co_await find(ctx, listing);
-        co_return code;
-    }
     const skein::database db = ctx.open(intent::read);
     const skein::queue queue = db.queue(jobs.queue);
+    if (jobs.ids.empty()) {
+        const std::size_t count = co_await queue.count(jobs.filter());
+        const find_arguments listing{jobs, std::numeric_limits<std::size_t>::max()};
+        co_await find(ctx, listing);
+        co_return end_dry_run(count, "job", outcome);
+    }
     std::vector<job_info> live_jobs;
     for (const std::int64_t id : jobs.ids) {
         const std::optional<job_info> job = co_await queue.find(id);
@@ -154,26 +155,27 @@ asio::awaitable<exit_code> preview(session ctx, job_selection jobs)
         }
     }
     print_jobs(ctx.out, live_jobs);
-    co_return live_jobs.empty() ? exit_code::nothing : exit_code::done;
+    co_return end_dry_run(live_jobs.size(), "job", outcome);
 }
 
-asio::awaitable<exit_code> cancel(session ctx, cancel_arguments args)
+asio::awaitable<exit_code> cancel(session ctx, job_selection jobs)
 {
-    args.jobs.require_one_selection();
-    if (args.is_dry_run) {
-        const exit_code code = co_await preview(ctx, args.jobs);
+    jobs.require_one_selection();
+    if (jobs.is_dry_run) {
+        const exit_code code = co_await preview(ctx, jobs, "cancelled");
         co_return code;
     }
     const skein::database db = ctx.open(intent::change);
-    const skein::queue queue = db.queue(args.jobs.queue);
+    const skein::queue queue = db.queue(jobs.queue);
     std::size_t count = 0;
-    if (args.jobs.ids.empty()) {
-        co_await ctx.confirm("Cancel " + std::string(args.jobs.is_all ? "all" : "these") +
-                                 " jobs of '" + args.jobs.queue + "'?",
-                             args.is_confirmed);
-        count = co_await queue.cancel_many(args.jobs.filter());
+    if (jobs.ids.empty()) {
+        if (!jobs.is_confirmed) {
+            const std::size_t matching = co_await queue.count(jobs.filter());
+            co_await confirm("Cancel " + counted(matching, "job") + " of '" + jobs.queue + "'?");
+        }
+        count = co_await queue.cancel_many(jobs.filter());
     }
-    for (const std::int64_t id : args.jobs.ids) {
+    for (const std::int64_t id : jobs.ids) {
         const bool existed = co_await queue.cancel(id);
         count += existed ? 1 : 0;
     }
@@ -193,11 +195,20 @@ job_change change_of(const change_arguments& args)
 asio::awaitable<exit_code> change(session ctx, change_arguments args)
 {
     args.jobs.require_one_selection();
+    if (args.jobs.is_dry_run) {
+        const exit_code code = co_await preview(ctx, args.jobs, "changed, unless running");
+        co_return code;
+    }
     const skein::database db = ctx.open(intent::change);
     const skein::queue queue = db.queue(args.jobs.queue);
     const job_change changes = change_of(args);
     std::size_t count = 0;
     if (args.jobs.ids.empty()) {
+        if (!args.jobs.is_confirmed && can_ask()) {
+            const std::size_t matching = co_await queue.count(args.jobs.filter());
+            co_await confirm("Change " + counted(matching, "job") + " of '" + args.jobs.queue +
+                             "', unless running?");
+        }
         count = co_await queue.change_many(args.jobs.filter(), changes);
     }
     for (const std::int64_t id : args.jobs.ids) {
@@ -279,13 +290,11 @@ void add_jobs(const command_group& program)
 {
     add_find(program);
 
-    const auto cancelled = std::make_shared<cancel_arguments>();
+    const auto cancelled = std::make_shared<job_selection>();
     CLI::App& cancelling =
         program.add("cancel", "Cancel pending, scheduled or processing jobs", cancelled, cancel);
     cancelling.group("Jobs");
-    add_selection(cancelling, cancelled->jobs);
-    cancelling.add_flag("--dry-run", cancelled->is_dry_run, "List them instead");
-    cancelling.add_flag("--yes", cancelled->is_confirmed, "Do not ask");
+    add_selection(cancelling, *cancelled);
 
     add_change(program);
 

@@ -1,11 +1,11 @@
 // schedule and cron: manage schedules, and explain their expressions.
 
 #include "command/failure.hpp"
-#include "command/format/cron_words.hpp"
 #include "command/format/records.hpp"
 #include "command/format/values.hpp"
 #include "command/payloads.hpp"
 #include "command/subcommands.hpp"
+#include "text/cron_words.hpp"
 
 #include <skein/json.hpp>
 
@@ -52,7 +52,7 @@ asio::awaitable<exit_code> add_schedule(session ctx, schedule_arguments args)
     co_await scheduler.add(args.name, args.queue, args.expression, args.payload, args.options);
     const std::optional<skein::schedule> added = co_await scheduler.find(args.name);
     if (added && added->next_at && !ctx.out.is_json()) {
-        ctx.out.print(cron_words(added->expression) + "; next " + distance(added->next_at));
+        ctx.out.print(text::cron_words(added->expression) + "; next " + distance(added->next_at));
     }
     co_return exit_code::done;
 }
@@ -69,7 +69,7 @@ asio::awaitable<exit_code> list_schedules(session ctx)
             const std::string next = schedule.is_paused ? "paused"
                                      : schedule.next_at ? distance(schedule.next_at)
                                                         : "ended";
-            rows.add({schedule.name, schedule.queue, next, cron_words(schedule.expression)});
+            rows.add({schedule.name, schedule.queue, next, text::cron_words(schedule.expression)});
         }
     }
     if (!rows.empty()) {
@@ -225,11 +225,13 @@ asio::awaitable<exit_code> explain(session ctx, cron_arguments args)
             next.push_back(text::utc(time));
         }
         json_object object;
-        object.add("expression", expression).add("words", cron_words(expression)).add("next", next);
+        object.add("expression", expression)
+            .add("words", text::cron_words(expression))
+            .add("next", next);
         ctx.out.print(object);
         co_return exit_code::done;
     }
-    ctx.out.print(cron_words(expression));
+    ctx.out.print(text::cron_words(expression));
     for (const clock::wall_time time : times) {
         ctx.out.print("  " + local_time(time, args.zone) + "  " + distance(time));
     }

@@ -32,6 +32,7 @@ constexpr std::array shared_tables{
     schema::tables::streams,       schema::tables::event_headers,
     schema::tables::locks,         schema::tables::rate_limits,
     schema::tables::schedules,     schema::tables::scheduled_jobs,
+    schema::tables::workers,
 };
 
 std::string sqlite_script(const std::vector<std::string>& transports)

@@ -295,14 +295,16 @@ asio::awaitable<exit_code> forget_consumer(session ctx, topic_arguments args)
 asio::awaitable<exit_code> trim_stream(session ctx, trim_arguments args)
 {
     const skein::database db = ctx.open(args.is_dry_run ? intent::read : intent::change);
-    if (args.is_dry_run) {
-        const std::shared_ptr<const skein::database> copy =
-            co_await copy_of(db, "stream trim --dry-run");
-        const std::size_t count = co_await copy->stream(args.topic).prune(args.limits);
-        co_return ctx.out.print_count(count, "to remove");
+    const skein::stream stream = db.stream(args.topic);
+    if (args.is_dry_run || !args.is_confirmed) {
+        const std::size_t matching = co_await stream.count_prunable(args.limits);
+        if (args.is_dry_run) {
+            co_return ctx.out.print_count(matching, "to remove");
+        }
+        co_await confirm("Remove " + counted(matching, "event") + " of '" + args.topic +
+                         "' for good?");
     }
-    co_await ctx.confirm("Remove events of '" + args.topic + "' for good?", args.is_confirmed);
-    const std::size_t count = co_await db.stream(args.topic).prune(args.limits);
+    const std::size_t count = co_await stream.prune(args.limits);
     co_return ctx.out.print_count(count, "removed");
 }
 
@@ -326,8 +328,7 @@ void add_stream_admin(const command_group& stream)
     add_duration(trimming, "--older-than", trimmed->limits.older_than, "Those older than this");
     trimming.add_flag("--passed", trimmed->limits.passed_by_all,
                       "Those that all consumers have read");
-    trimming.add_flag("--dry-run", trimmed->is_dry_run,
-                      "Print how many it would be; tries it on a copy of the file in TMPDIR");
+    trimming.add_flag("--dry-run", trimmed->is_dry_run, "Count them instead");
     trimming.add_flag("--yes", trimmed->is_confirmed, "Do not ask");
 }
 

@@ -73,17 +73,25 @@ bool is_loopback(const std::string& address)
     return address.starts_with("127.") || address == "::1";
 }
 
-void print_links(const output& out, const web::server& server, bool is_read_only)
+/// A secret that was configured is not printed, since the output of a service goes to a log.
+void print_links(const output& out, const web::server& server,
+                 const web::dashboard_options& options)
 {
-    const std::string reading = server.link(web::access::read);
-    const std::string changing = server.link(web::access::change);
+    const bool is_configured =
+        !options.token.empty() || !options.read_token.empty() || !options.user_header.empty();
+    const auto link = [&](web::access rights) {
+        const std::string address = server.link(rights);
+        return is_configured ? address.substr(0, address.find('?')) : address;
+    };
+    const std::string reading = link(web::access::read);
+    const std::string changing = link(web::access::change);
     if (out.is_json()) {
         json_object object;
         out.print(object.add("url", changing).add("read_only_url", reading));
         return;
     }
     out.print("Open " + changing);
-    if (!is_read_only) {
+    if (reading != changing) {
         out.print("For those who may only read: " + reading);
     }
 }
@@ -102,9 +110,13 @@ asio::awaitable<exit_code> serve_pages(session ctx, web_arguments args)
         std::cerr << "skein: warning: others on the network can read what your browser sends, the "
                      "secret in the link included. Put a proxy with TLS in front\n";
     }
+    if (!is_loopback(endpoint.address) && !args.options.user_header.empty()) {
+        print_error("warning: whoever reaches this address can claim to be any user. Let only the "
+                    "proxy reach it");
+    }
     const skein::database db = ctx.open(args.options.is_read_only ? intent::read : intent::change);
     const web::server server(db, endpoint, args.options);
-    print_links(ctx.out, server, args.options.is_read_only);
+    print_links(ctx.out, server, args.options);
     co_await until_stopped(wait_forever());
     co_return exit_code::done;
 }
@@ -122,6 +134,24 @@ void add_web(const command_group& program)
     command.add_option("--host", args->options.hosts,
                        "A name that browsers use for this host, such as queues.example.org");
     command.add_flag("--read-only", args->options.is_read_only, "Let nobody change anything");
+    command
+        .add_option("--token", args->options.token,
+                    "The secret for changes, of 16 characters or more (default: a random one)")
+        ->envname("SKEIN_WEB_TOKEN");
+    command.add_option("--read-token", args->options.read_token, "The same for reading")
+        ->envname("SKEIN_WEB_READ_TOKEN");
+    command.add_option("--user-header", args->options.user_header,
+                       "Trust this header of an authenticating proxy, such as X-Forwarded-User");
+    command.add_option("--editor", args->options.editors,
+                       "A user of that proxy who may change things (default: all)");
+    command.add_flag("--hide-payloads", args->options.hides_payloads,
+                     "Show payloads, results and headers only to those who may change things");
+    add_thresholds(command, args->options.thresholds);
+    command.footer(
+        R"text(Pass tokens in the environment, since other users can see a command line. A
+browser adds ?token=TOKEN to the address. /metrics takes a token as
+"Authorization: Bearer TOKEN"; /healthz needs none. Every change is logged on
+standard error.)text");
 }
 
 } // namespace skein::command

@@ -67,6 +67,7 @@ struct run_arguments {
     duration initial_backoff = std::chrono::seconds{5};
     duration later = std::chrono::minutes{1};
     bool until_empty = false;
+    bool is_unregistered = false;
 };
 
 /// Works until it is stopped or, with `until_empty`, until nothing is due.
@@ -122,7 +123,9 @@ void add_run_options(CLI::App& command, run_arguments& args)
     add_duration(command, "--lease", args.lease,
                  "How long the work of a killed worker waits for another (default: 5min; of "
                  "messages 30s)");
-    command.add_option("--worker", args.worker, "The name of this worker, for lists");
+    command.add_option("--worker", args.worker, "The name of this worker (default: host:pid)");
+    command.add_flag("--no-register", args.is_unregistered,
+                     "Do not report to `skein workers` and the metrics");
 }
 
 /// Returns them for `skein::run`. With views, valid as long as the arguments.
@@ -133,6 +136,7 @@ Options options_of(const run_arguments& args)
     Options options;
     options.concurrency = args.concurrency;
     options.worker = args.worker;
+    options.registers = !args.is_unregistered;
     options.visibility = args.lease;
     options.time_limit = args.time_limit;
     options.backoff.initial = args.initial_backoff;

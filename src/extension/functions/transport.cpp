@@ -245,7 +245,7 @@ void counts(function_call& call)
 
 json to_json(const store::inspected_group& group)
 {
-    const bool is_parked = group.lock && group.lock->locked_by == store::parked_marker;
+    const bool is_parked = group.lock && group.lock->locked_by == core::parked_marker;
     const bool is_in_flight = group.lock && !is_parked;
     return {{"group", group.group_id},
             {"last_claimed_at", group.last_claimed_at != 0 ? json(group.last_claimed_at) : json()},

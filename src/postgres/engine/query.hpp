@@ -27,6 +27,7 @@ public:
     }
 
     const void* kind() const noexcept override { return nullptr; }
+    const std::string& lane() const noexcept override { return own_lane; }
     bool only_reads() const noexcept override { return is_read; }
     bool is_about_leases() const noexcept override { return checks_leases; }
     std::size_t size() const noexcept override { return 1; }
@@ -47,6 +48,7 @@ public:
     result_type result{};
     bool is_read = false;
     bool checks_leases = false;
+    std::string own_lane;
 
     /// Reports the result to the observer; may be empty.
     std::function<void(runtime::event_sink&, const result_type&)> on_report;

@@ -7,6 +7,7 @@
 #include "postgres/sql/functions/common/low_watermarks.hpp"
 #include "postgres/sql/functions/common/time.hpp"
 #include "postgres/sql/functions/common/wake.hpp"
+#include "postgres/sql/functions/common/workers.hpp"
 #include "postgres/sql/functions/interface/arguments.hpp"
 #include "postgres/sql/functions/interface/messages.hpp"
 #include "postgres/sql/migrations/common.hpp"
@@ -79,7 +80,7 @@ const shared_module& common_schema()
          .functions = {sql::constants::statements, functions::failover::statements,
                        functions::lease_extensions::statements, functions::long_names::statements,
                        functions::low_watermarks::statements, functions::time::statements,
-                       functions::wake::statements,
+                       functions::wake::statements, functions::workers::statements,
                        sql::functions::interface::arguments::statements,
                        sql::functions::interface::messages::statements}});
     return common;

@@ -62,8 +62,8 @@ using shared_module = std::shared_ptr<const schema_module>;
     return std::make_shared<const schema_module>(std::move(definition));
 }
 
-/// What all modules use: constants, times, long names, low watermarks and failover. It is upgraded
-/// before any other.
+/// What all modules use: constants, times, long names, low watermarks, failover and workers. It is
+/// upgraded before any other.
 [[nodiscard]] const shared_module& common_schema();
 
 /// The first statements of a transaction that migrates. They wait for other processes that do.

@@ -15,6 +15,7 @@
 #include "postgres/operations/schema.hpp"
 #include "postgres/operations/stream.hpp"
 #include "postgres/operations/transport/transport.hpp"
+#include "postgres/operations/workers.hpp"
 #include "postgres/sql/commits.hpp"
 #include "postgres/sql/session.hpp"
 #include "postgres/wire/connector.hpp"
@@ -123,6 +124,11 @@ public:
         return std::make_shared<server_scheduler>(server_);
     }
 
+    std::shared_ptr<const backend::worker_registry> make_registry() const override
+    {
+        return make_worker_registry(server_);
+    }
+
     runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override
     {
         return std::make_shared<user_transaction>(std::move(work));
@@ -160,7 +166,12 @@ public:
 
     asio::awaitable<inventory> inspect() const override { return take_inventory(server_); }
 
-    asio::awaitable<std::vector<finding>> check() const override { return check_server(server_); }
+    asio::awaitable<backend::storage_check> check() const override { return check_server(server_); }
+
+    runtime::request<std::optional<std::string>> find_ticket(std::string label) const override
+    {
+        return postgres::find_ticket(label);
+    }
 
     runtime::request<bool> has_tables(backend::feature tables) const override
     {

@@ -1,6 +1,5 @@
 #include "postgres/operations/inventory.hpp"
 
-#include "backend/diagnosis.hpp"
 #include "backend/rate_limit.hpp"
 #include "core/pace.hpp"
 #include "postgres/engine/query.hpp"
@@ -319,9 +318,10 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
     co_return std::move(contents);
 }
 
-asio::awaitable<std::vector<finding>> check_server(std::shared_ptr<server_engine> engine)
+asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engine> engine)
 {
-    std::vector<finding> findings;
+    backend::storage_check check;
+    std::vector<finding>& findings = check.findings;
     const transaction_descriptions writers = co_await find_lasting_writers(engine);
     for (const auto& [id, description] : writers) {
         findings.push_back({log_level::warning,
@@ -329,9 +329,8 @@ asio::awaitable<std::vector<finding>> check_server(std::shared_ptr<server_engine
                             "commit it or roll it back; pg_terminate_backend ends it"});
     }
     try {
-        const inventory contents = co_await take_inventory(engine);
-        const std::vector<finding> diagnosed = backend::diagnose(contents);
-        findings.insert(findings.end(), diagnosed.begin(), diagnosed.end());
+        inventory contents = co_await take_inventory(engine);
+        check.contents = std::move(contents);
     } catch (const error& failure) {
         if (failure.code() != errc::busy ||
             writers.empty()) { // one of them has locked a whole table
@@ -357,7 +356,7 @@ asio::awaitable<std::vector<finding>> check_server(std::shared_ptr<server_engine
                                 " h, so that PostgreSQL keeps all rows deleted since",
                             "end it; pg_stat_activity shows whose it is"});
     }
-    co_return findings;
+    co_return check;
 }
 
 } // namespace skein::postgres

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "backend/driver.hpp"
 #include "postgres/engine/engine.hpp"
 
 #include <skein/asio.hpp>
@@ -15,7 +16,7 @@ namespace skein::postgres {
 
 [[nodiscard]] asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine);
 
-[[nodiscard]] asio::awaitable<std::vector<finding>>
+[[nodiscard]] asio::awaitable<backend::storage_check>
 check_server(std::shared_ptr<server_engine> engine);
 
 } // namespace skein::postgres

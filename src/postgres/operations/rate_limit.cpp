@@ -145,4 +145,17 @@ backend::bulk_operation prune_rate_limits(const std::shared_ptr<server_engine>& 
     }}};
 }
 
+runtime::request<std::optional<std::string>> find_ticket(std::string_view label)
+{
+    const auto read = [](rows row) -> std::optional<std::string> {
+        if (!row.next()) {
+            return std::nullopt;
+        }
+        const std::string_view key = row.text(0); // see `turn_key`
+        return std::string(key.substr(key.find(' ', key.find(' ') + 1) + 1));
+    };
+    return make_read(rate_limit_schema(),
+                     make_call(sql::rate_limit::find_ticket, {value_of(label)}), read);
+}
+
 } // namespace skein::postgres

@@ -40,4 +40,7 @@ private:
 [[nodiscard]] backend::bulk_operation
 prune_rate_limits(const std::shared_ptr<server_engine>& server, std::int64_t older_than);
 
+/// See `backend::driver::find_ticket`.
+[[nodiscard]] runtime::request<std::optional<std::string>> find_ticket(std::string_view label);
+
 } // namespace skein::postgres

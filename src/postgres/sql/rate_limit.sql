@@ -29,5 +29,10 @@ ON CONFLICT (key) DO UPDATE SET arrival = greatest(l.arrival + :spacing::bigint,
 WHERE l.arrival <= :latest
 RETURNING l.arrival - :spacing::bigint;
 
+-- name: find_ticket(label)
+-- The alias makes the connection restore an abbreviated key.
+SELECT key AS name FROM skein_paced_limits
+WHERE split_part(key, ' ', 2) LIKE '0/%/' || :label::text LIMIT 1;
+
 -- name: prune_slice(clock, older_than)
 SELECT skein_prune_rate_limits(:clock, :older_than);

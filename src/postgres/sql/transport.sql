@@ -23,6 +23,15 @@ FROM harel_transport_messages m JOIN harel_transport_groups g ON g.group_id = m.
 WHERE m.seq = :seq AND m.group_id = (skein_harel_stored_groups(ARRAY[:group_id::text]))[1]
     AND (g.locked_by = :token) IS TRUE;
 
+-- name: peek(group_id, group_in_full)
+-- columns: seq, payload, headers, attempts
+-- See `groups` for `to_jsonb`, and for the name in full.
+SELECT m.seq, m.event, to_jsonb(m) ->> 'headers', (to_jsonb(m) ->> 'attempts')::bigint
+FROM harel_transport_messages m
+WHERE m.group_id = (SELECT min(g.group_id) FROM harel_transport_groups g
+    WHERE g.group_id IN (:group_id::text, :group_in_full::text))
+ORDER BY m.seq LIMIT 1;
+
 -- fragment: now
 coalesce(:clock::float8, extract(epoch FROM now())::float8)
 

@@ -16,6 +16,7 @@
 #include "sqlite/operations/scheduler.hpp"
 #include "sqlite/operations/stream.hpp"
 #include "sqlite/operations/transport/transport.hpp"
+#include "sqlite/operations/workers.hpp"
 #include <filesystem>
 #include <skein/database.hpp>
 #include <skein/database_options.hpp>
@@ -144,6 +145,11 @@ public:
         return std::make_shared<operations::file_scheduler>(file_);
     }
 
+    std::shared_ptr<const backend::worker_registry> make_registry() const override
+    {
+        return make_worker_registry(file_);
+    }
+
     runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override
     {
         return std::make_shared<transaction_op>(std::move(work));
@@ -182,9 +188,14 @@ public:
         return runtime::await_request(file_, operations::take_inventory(file_));
     }
 
-    asio::awaitable<std::vector<finding>> check() const override
+    asio::awaitable<backend::storage_check> check() const override
     {
         return runtime::await_request(file_, operations::check_file(file_));
+    }
+
+    runtime::request<std::optional<std::string>> find_ticket(std::string label) const override
+    {
+        return operations::find_ticket(std::move(label));
     }
 
     runtime::request<bool> has_tables(backend::feature tables) const override

@@ -120,6 +120,28 @@ template <class FindLast, class Remove>
         });
 }
 
+/// A read whose result is `read(context)`, for what needs no `table_store`.
+template <class Read>
+class lambda_read_op final : public engine::read_op {
+public:
+    lambda_read_op(engine::read_length length, Read read) : read_op(length), read_(std::move(read))
+    {
+    }
+
+    void run(const engine::read_context& context) override { result = read_(context); }
+
+    std::invoke_result_t<Read&, const engine::read_context&> result;
+
+private:
+    Read read_;
+};
+
+template <class Read>
+[[nodiscard]] auto make_file_read_op(engine::read_length length, Read read)
+{
+    return std::make_shared<lambda_read_op<Read>>(length, std::move(read));
+}
+
 /// Calls `read` with the store's statements for the connection of a read operation. Does nothing if
 /// the tables do not exist.
 template <class Store, class Read>

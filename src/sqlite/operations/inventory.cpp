@@ -1,6 +1,5 @@
 #include "sqlite/operations/inventory.hpp"
 
-#include "backend/diagnosis.hpp"
 #include "platform/paths.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
@@ -210,29 +209,6 @@ private:
     inventory inventory_;
 };
 
-/// A read operation whose result is `read(engine, context)`.
-template <class Read>
-class file_read_op final : public engine::read_op {
-public:
-    file_read_op(std::shared_ptr<engine::file_engine> engine, engine::read_length length, Read read)
-        : read_op(length), engine_(std::move(engine)), read_(read)
-    {
-    }
-
-    void run(const engine::read_context& context) override { result = read_(*engine_, context); }
-
-    std::invoke_result_t<Read&, engine::file_engine&, const engine::read_context&> result;
-
-private:
-    std::shared_ptr<engine::file_engine> engine_;
-    Read read_;
-};
-
-inventory read_inventory(engine::file_engine& engine, const engine::read_context& context)
-{
-    return inventory_reader(engine, context).read();
-}
-
 finding damage_finding(const std::string& text)
 {
     return {log_level::error, "the file is damaged: " + text,
@@ -287,44 +263,40 @@ void check_schema(sqlite::connection connection, std::int64_t now, std::vector<f
     }
 }
 
-std::vector<finding> run_checks(engine::file_engine& engine, const engine::read_context& context)
+backend::storage_check run_checks(engine::file_engine& engine, const engine::read_context& context)
 {
     const sqlite::connection connection(context.database.getHandle());
-    std::vector<finding> findings = engine::opening_warnings(connection);
-    check_disk_space(engine.path(), findings);
+    backend::storage_check check{engine::opening_warnings(connection), std::nullopt};
+    check_disk_space(engine.path(), check.findings);
     try {
-        check_pages(connection, findings);
-        check_schema(connection, runtime::to_seconds(engine.wall_now()), findings);
-        for (finding& diagnosis : backend::diagnose(read_inventory(engine, context))) {
-            findings.push_back(std::move(diagnosis));
-        }
+        check_pages(connection, check.findings);
+        check_schema(connection, runtime::to_seconds(engine.wall_now()), check.findings);
+        check.contents = inventory_reader(engine, context).read();
     } catch (const sqlite::api_error& failure) {
         if (failure.primary_code() != SQLITE_CORRUPT) {
             throw;
         }
-        findings.push_back(damage_finding(failure.what()));
+        check.findings.push_back(damage_finding(failure.what()));
     }
-    return findings;
-}
-
-template <class Read>
-auto make_file_read_op(const std::shared_ptr<engine::file_engine>& engine,
-                       engine::read_length length, Read read)
-{
-    return std::make_shared<file_read_op<Read>>(engine, length, read);
+    return check;
 }
 
 } // namespace
 
 runtime::request<inventory> take_inventory(const std::shared_ptr<engine::file_engine>& engine)
 {
-    return make_file_read_op(engine, engine::read_length::scan, &read_inventory);
+    return make_file_read_op(engine::read_length::scan,
+                             [engine](const engine::read_context& context) {
+                                 return inventory_reader(*engine, context).read();
+                             });
 }
 
-runtime::request<std::vector<finding>>
+runtime::request<backend::storage_check>
 check_file(const std::shared_ptr<engine::file_engine>& engine)
 {
-    return make_file_read_op(engine, engine::read_length::report, &run_checks);
+    return make_file_read_op(
+        engine::read_length::report,
+        [engine](const engine::read_context& context) { return run_checks(*engine, context); });
 }
 
 } // namespace skein::sqlite::operations

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "backend/driver.hpp"
 #include "runtime/operation.hpp"
 #include "sqlite/engine/engine.hpp"
 
@@ -14,7 +15,7 @@ namespace skein::sqlite::operations {
 [[nodiscard]] runtime::request<inventory>
 take_inventory(const std::shared_ptr<engine::file_engine>& engine);
 
-[[nodiscard]] runtime::request<std::vector<finding>>
+[[nodiscard]] runtime::request<backend::storage_check>
 check_file(const std::shared_ptr<engine::file_engine>& engine);
 
 } // namespace skein::sqlite::operations

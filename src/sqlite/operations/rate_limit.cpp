@@ -198,4 +198,12 @@ backend::bulk_operation prune_rate_limits(engine::file_engine& engine, std::int6
     return {make_removal(remove_windows), make_removal(remove_paced)};
 }
 
+runtime::request<std::optional<std::string>> find_ticket(std::string label)
+{
+    const auto find = [label = std::move(label)](const engine::read_context& context) {
+        return store::find_ticket(sqlite::connection(context.database.getHandle()), label);
+    };
+    return make_file_read_op(engine::read_length::scan, find);
+}
+
 } // namespace skein::sqlite::operations

@@ -74,4 +74,7 @@ private:
 [[nodiscard]] backend::bulk_operation prune_rate_limits(engine::file_engine& engine,
                                                         std::int64_t older_than);
 
+/// See `backend::driver::find_ticket`.
+[[nodiscard]] runtime::request<std::optional<std::string>> find_ticket(std::string label);
+
 } // namespace skein::sqlite::operations

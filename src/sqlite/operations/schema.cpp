@@ -8,6 +8,7 @@
 #include "sqlite/store/schedule/schema.hpp"
 #include "sqlite/store/streams.hpp"
 #include "sqlite/store/transport/schema.hpp"
+#include "sqlite/store/workers.hpp"
 
 namespace skein::schema {
 
@@ -81,6 +82,8 @@ std::vector<std::string> create(tables what, std::string_view prefix)
         return store::completing_schedule_statements({});
     case tables::scheduled_jobs:
         return store::migration_statements(store::scheduled_job_tables());
+    case tables::workers:
+        return store::migration_statements(store::worker_tables());
     }
     throw error(errc::invalid_argument, "what: not a value of schema::tables");
 }

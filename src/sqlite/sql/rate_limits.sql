@@ -48,6 +48,10 @@ WHERE name < x''
         <> CAST('0/' AS BLOB)
 ORDER BY name LIMIT :limit;
 
+-- name: find_ticket(label)
+SELECT name FROM _skein_rate_limits
+WHERE substr(CAST(name AS BLOB), -length(:label) - 1) = CAST('/' || :label AS BLOB) LIMIT 1;
+
 -- name: prune_paced(now, limit)
 -- Removes limits whose full burst is available again.
 DELETE FROM _skein_rate_limits WHERE name IN (

@@ -181,4 +181,18 @@ void paced_limits::store_arrival(std::string_view key, std::optional<std::int64_
     }
 }
 
+std::optional<std::string> find_ticket(sqlite::connection connection, std::string_view label)
+{
+    if (!schema_objects(connection).include("_skein_rate_limits")) {
+        return std::nullopt;
+    }
+    sqlite::statement find(connection, sql::rate_limits::find_ticket);
+    sqlite::execution row = find.start(label);
+    if (!row.step()) {
+        return std::nullopt;
+    }
+    const std::string_view key = row.text(0);
+    return std::string(key.substr(0, key.rfind(' ')));
+}
+
 } // namespace skein::sqlite::store

@@ -120,4 +120,9 @@ private:
     sqlite::statement sweep_;
 };
 
+/// Returns the name of a limit that has a row with this `core::ticket_label`. It scans all paced
+/// limits and turns, and works without their table.
+[[nodiscard]] std::optional<std::string> find_ticket(sqlite::connection connection,
+                                                     std::string_view label);
+
 } // namespace skein::sqlite::store

@@ -1,7 +1,7 @@
 "use strict";
 
-// Pages are complete without this. It keeps them up to date, shows times in the viewer's zone, and
-// selects all rows at once.
+// Pages are complete without this. It keeps them up to date, shows times in the viewer's zone and the
+// values of charts, and selects all rows at once.
 
 const units = [[86400, " days"], [3600, " h"], [60, " min"], [1, " s"]];
 
@@ -48,8 +48,8 @@ function addPicker() {
     all.type = "checkbox";
     all.setAttribute("aria-label", "Select all rows on this page");
     all.addEventListener("change", () => {
-        for (const each of document.querySelectorAll("td.pick input")) {
-            each.checked = all.checked;
+        for (const box of document.querySelectorAll("td.pick input")) {
+            box.checked = all.checked;
         }
         countPicked();
     });
@@ -79,10 +79,47 @@ function prepare() {
     countPicked();
 }
 
-async function refresh() {
-    const answer = await fetch(location.href);
-    if (!answer.ok) {
+// Shows the values of a chart at the minute under the pointer.
+function showValues(event) {
+    document.getElementById("values")?.remove();
+    const chart = event.target.closest?.(".chart");
+    if (!chart) {
         return;
+    }
+    const box = chart.getBoundingClientRect();
+    const minute = Math.max(0, Math.min(59, Math.floor(60 * (event.clientX - box.left) / box.width)));
+    const values = chart.dataset.lines.split(";").map(line => line.split(","))
+        .filter(line => line[minute + 1])
+        .map(line => `${Number(line[minute + 1]).toLocaleString("en")} ${line[0]}`);
+    const time = new Date(Date.now() - (59 - minute) * 60_000);
+    const label = document.createElement("div");
+    label.id = "values";
+    label.textContent =
+        `${time.toLocaleTimeString(undefined, { timeStyle: "short" })}: ${values.join(", ") || "no data"}`;
+    document.body.append(label);
+    const rightmost = document.documentElement.clientWidth - label.offsetWidth;
+    label.style.left = Math.max(0, Math.min(rightmost, event.clientX - label.offsetWidth / 2)) + "px";
+    label.style.top = scrollY + box.top - label.offsetHeight - 4 + "px";
+}
+
+// The page is live only while events arrive and the last reading has succeeded.
+function showState(text) {
+    const state = document.getElementById("live");
+    state.hidden = false;
+    if (state.textContent !== text) {
+        state.textContent = text;
+    }
+    document.body.classList.toggle("stale", text !== "live");
+}
+
+async function refresh() {
+    const answer = await fetch(location.href, { signal: AbortSignal.timeout(20_000) });
+    if (!answer.ok) {
+        showState(answer.status === 503 ? "database unavailable" : "not connected");
+        return;
+    }
+    if (events?.readyState === EventSource.OPEN) {
+        showState("live");
     }
     const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
     for (const part of document.querySelectorAll("[data-live]")) {
@@ -97,7 +134,7 @@ async function refresh() {
             part.replaceChildren(...next.childNodes);
             part.source = source;
             if (focused) {
-                [...part.querySelectorAll("a")].find(each => each.href === focused)?.focus();
+                [...part.querySelectorAll("a")].find(link => link.href === focused)?.focus();
             }
         }
     }
@@ -105,6 +142,7 @@ async function refresh() {
 }
 
 let events;
+let watchdog;
 let isRefreshing = false;
 let isOutdated = false;
 
@@ -118,33 +156,43 @@ async function update() {
     while (isOutdated) {
         isOutdated = false;
         const begin = performance.now();
-        await refresh().catch(() => {});
+        await refresh().catch(() => showState("not connected"));
         await new Promise(done => setTimeout(done, Math.max(700, performance.now() - begin)));
     }
     isRefreshing = false;
 }
 
+function reconnectIn(milliseconds) {
+    clearTimeout(watchdog);
+    watchdog = setTimeout(() => {
+        showState("not connected");
+        listen();
+    }, milliseconds);
+}
+
 // A browser has few connections to one host, so pages that nobody sees give theirs back.
 function listen() {
+    const longestSilence = 25_000; // the server sends an event about every 10 s
+    clearTimeout(watchdog);
     events?.close();
     events = undefined;
     if (document.hidden || !document.querySelector("[data-live]")) {
         return;
     }
-    const state = document.getElementById("live");
-    state.hidden = false;
     events = new EventSource("events");
+    reconnectIn(longestSilence);
     events.onmessage = () => {
-        state.className = "";
-        state.textContent = "live";
+        reconnectIn(longestSilence);
         update();
     };
+    // After the error page of a proxy, the browser would not try again by itself.
     events.onerror = () => {
-        state.className = "off";
-        state.textContent = "not connected";
+        showState("not connected");
+        reconnectIn(3000);
     };
 }
 
+document.addEventListener("pointermove", showValues);
 document.addEventListener("change", event => event.target.closest("td.pick") && countPicked());
 document.addEventListener("visibilitychange", listen);
 setInterval(showTimes, 5000);

@@ -1,5 +1,7 @@
 #include "web/html/chart.hpp"
 
+#include "text/format.hpp"
+
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
@@ -33,7 +35,8 @@ std::string path_of(const std::vector<float>& values, float highest, bool is_are
     // Each value lasts for a step, so that even the first one can be seen.
     std::string path;
     for (auto point = first_known; point != values.end(); ++point) {
-        const float y = static_cast<float>(height - 2 * margin) * (1 - *point / highest);
+        const float y = static_cast<float>(height - 2 * margin) *
+                        (1 - (std::isnan(*point) ? 0 : *point) / highest);
         const std::string row = std::to_string(margin + std::lround(y));
         const std::string x = std::to_string(point - values.begin());
         path.append(path.empty() ? "M" : "L").append(x).append(" ").append(row);
@@ -44,6 +47,19 @@ std::string path_of(const std::vector<float>& values, float highest, bool is_are
             'V' + std::to_string(height) + 'H' + std::to_string(first_known - values.begin()) + 'Z';
     }
     return path;
+}
+
+/// Returns what the script shows on hover: "pending,,3,5;processing,,1,1".
+std::string hover_data(const std::vector<chart_line>& lines)
+{
+    std::string data;
+    for (const chart_line& line : lines) {
+        data.append(data.empty() ? "" : ";").append(line.name);
+        for (const float value : line.values) {
+            data.append(",").append(std::isnan(value) ? "" : std::to_string(std::llround(value)));
+        }
+    }
+    return data;
 }
 
 } // namespace
@@ -64,8 +80,16 @@ markup chart(const std::vector<chart_line>& lines, std::string_view description)
                       path_of(line.values, highest, false));
     }
     return html(R"(<svg class="chart" viewBox="0 0 {} {}" preserveAspectRatio="none" role="img")"
-                R"( aria-label="{}">{}</svg>)",
-                width, height, description, paths);
+                R"( aria-label="{}" data-lines="{}">{}</svg>)",
+                width, height, description, hover_data(lines), paths);
+}
+
+markup chart_with_axes(const std::vector<chart_line>& lines, std::string_view description)
+{
+    return html(R"(<div class="plot"><span class="top">{}</span>{}<div class="axis">)"
+                "<span>1 h ago</span><span>30 min</span><span>now</span></div></div>",
+                text::grouped(static_cast<std::size_t>(std::llround(highest_of(lines)))),
+                chart(lines, description));
 }
 
 } // namespace skein::web

@@ -1,5 +1,7 @@
 #include "web/html/markup.hpp"
 
+#include "text/utf8.hpp"
+
 #include <algorithm>
 
 namespace skein::web {
@@ -7,32 +9,6 @@ namespace skein::web {
 namespace {
 
 constexpr std::string_view unreadable = "\xef\xbf\xbd"; // U+FFFD
-
-bool continues(char c)
-{
-    return (static_cast<unsigned char>(c) & 0xc0U) == 0x80U;
-}
-
-/// Returns the length of the character that a text begins with; 0 if it is invalid UTF-8.
-std::size_t length_of_first(std::string_view text)
-{
-    const auto first = static_cast<unsigned char>(text.front());
-    const std::size_t length = first < 0x80   ? 1
-                               : first < 0xc2 ? 0
-                               : first < 0xe0 ? 2
-                               : first < 0xf0 ? 3
-                               : first < 0xf5 ? 4
-                                              : 0;
-    if (length > text.size() ||
-        !std::ranges::all_of(text.substr(1, length == 0 ? 0 : length - 1), continues)) {
-        return 0;
-    }
-    const auto second = static_cast<unsigned char>(length > 1 ? text[1] : 0);
-    const bool is_too_long = (first == 0xe0 && second < 0xa0) || (first == 0xf0 && second < 0x90);
-    const bool is_surrogate = first == 0xed && second > 0x9f;
-    const bool is_too_high = first == 0xf4 && second > 0x8f;
-    return is_too_long || is_surrogate || is_too_high ? 0 : length;
-}
 
 void escape_ascii(std::string& out, char c)
 {
@@ -73,7 +49,7 @@ void escape(std::string& out, std::string_view text)
 {
     out.reserve(out.size() + text.size());
     while (!text.empty()) {
-        const std::size_t length = length_of_first(text);
+        const std::size_t length = text::length_of_first(text);
         if (length == 1) {
             escape_ascii(out, text.front());
         } else {
@@ -107,7 +83,7 @@ std::string_view beginning(std::string_view text, std::size_t limit)
     if (text.size() <= limit) {
         return text;
     }
-    while (limit > 0 && continues(text[limit])) {
+    while (limit > 0 && text::is_continuation(text[limit])) {
         --limit;
     }
     return text.substr(0, limit);

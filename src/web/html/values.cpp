@@ -73,9 +73,12 @@ private:
 
 } // namespace
 
-std::string counted(std::size_t number, std::string_view noun)
+std::string sentence(std::string text)
 {
-    return grouped(number) + ' ' + std::string(noun) + (number == 1 ? "" : "s");
+    if (!text.empty() && text.front() >= 'a' && text.front() <= 'z') {
+        text.front() = static_cast<char>(text.front() - 'a' + 'A');
+    }
+    return text.empty() ? text : text + '.';
 }
 
 markup number_cell(std::size_t number, std::string_view style)

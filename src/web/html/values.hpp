@@ -13,10 +13,11 @@
 
 namespace skein::web {
 
+using text::counted;
 using text::grouped;
 
-/// Returns a number and its noun: "1 job", "1,234 jobs".
-[[nodiscard]] std::string counted(std::size_t number, std::string_view noun);
+/// Adds a capital and a full stop to a text of the library, unless it is empty.
+[[nodiscard]] std::string sentence(std::string text);
 
 /// Returns a number as a cell of a table; a zero is dimmed.
 ///

@@ -2,6 +2,8 @@
 
 #include "text/percent_codes.hpp"
 
+#include <skein/error.hpp>
+
 #include <asio/ip/address.hpp>
 
 #include <algorithm>
@@ -25,6 +27,16 @@ std::string make_secret()
         secret += digits[source() % digits.size()];
     }
     return secret;
+}
+
+std::string checked_secret(const std::string& option, const std::string& secret)
+{
+    constexpr std::size_t min_length = 16;
+    if (!secret.empty() && secret.size() < min_length) {
+        throw error(errc::invalid_argument,
+                    option + ": too short; 16 characters or more are accepted");
+    }
+    return secret.empty() ? make_secret() : secret;
 }
 
 /// Compares in constant time.
@@ -69,9 +81,16 @@ std::string cookie_name(std::string_view host)
 } // namespace
 
 guard::guard(dashboard_options options)
-    : options_(std::move(options)), read_secret_(make_secret()), change_secret_(make_secret()),
-      read_folder_(make_secret()), change_folder_(make_secret())
+    : options_(std::move(options)), read_secret_(checked_secret("read_token", options_.read_token)),
+      change_secret_(checked_secret("token", options_.token)), read_folder_(make_secret()),
+      change_folder_(make_secret())
 {
+    if (read_secret_ == change_secret_) {
+        throw error(errc::invalid_argument, "read_token: equal to token; another one is accepted");
+    }
+    if (!options_.editors.empty() && options_.user_header.empty()) {
+        throw error(errc::invalid_argument, "editors: accepted only together with user_header");
+    }
 }
 
 const std::string& guard::secret(access rights) const noexcept
@@ -100,15 +119,23 @@ access guard::access_by(std::string_view secret) const noexcept
 
 access guard::access_of(const request& incoming) const
 {
+    if (!incoming.user.empty()) {
+        const bool is_editor =
+            options_.editors.empty() || std::ranges::count(options_.editors, incoming.user) != 0;
+        return limited(is_editor ? access::change : access::read);
+    }
+    constexpr std::string_view bearer = "bearer ";
+    access best = in_lower_case(incoming.authorization).starts_with(bearer)
+                      ? access_by(incoming.authorization.substr(bearer.size()))
+                      : access::none;
     const std::string name = cookie_name(incoming.host) + '=';
-    access best = access::none;
     std::string_view rest = incoming.cookies;
     while (!rest.empty()) {
         std::string_view entry = rest.substr(0, rest.find(';'));
         rest.remove_prefix(std::min(rest.size(), entry.size() + 1));
         entry.remove_prefix(std::min(entry.size(), entry.find_first_not_of(' ')));
         if (entry.starts_with(name)) {
-            best = std::max(best, access_by(entry.substr(name.size())));
+            best = std::max(best, access_by(text::percent_decoded(entry.substr(name.size()))));
         }
     }
     return best;
@@ -117,22 +144,27 @@ access guard::access_of(const request& incoming) const
 std::string guard::cookie(const request& incoming) const
 {
     // Without a path it gets the folder of the request, as the browser knows it behind any proxy.
-    return cookie_name(incoming.host) + '=' + secret(access_by(incoming.query["token"])) +
+    return cookie_name(incoming.host) + '=' +
+           text::percent_encoded(secret(access_by(incoming.query["token"]))) +
            "; HttpOnly; SameSite=Strict" + (incoming.came_over_tls ? "; Secure" : "");
 }
 
-std::optional<std::string_view> guard::refusal_reason(const request& incoming) const
+std::optional<std::string> guard::refusal_reason(const request& incoming) const
 {
     if (!is_known(host_and_port(incoming.host).first)) {
         return "This is not a name of this host. If it should be one, start the dashboard with it.";
     }
-    if (incoming.method == "GET") {
+    // Browsers send Sec-Fetch-Site to HTTPS and to localhost. No page can forge it.
+    if (incoming.method == "GET" || incoming.fetch_site == "same-origin") {
         return std::nullopt;
     }
     const std::size_t scheme = incoming.origin.find("://");
     if (scheme == std::string::npos ||
         in_lower_case(incoming.origin.substr(scheme + 3)) != in_lower_case(incoming.host)) {
-        return "Only the dashboard's own pages may change something.";
+        return "Only the dashboard's own pages may change something. This form was sent from '" +
+               incoming.origin + "' to the host '" + incoming.host +
+               "'. A proxy must pass the Host header on with its port; in nginx: proxy_set_header "
+               "Host $http_host;";
     }
     return std::nullopt;
 }

@@ -14,7 +14,10 @@ namespace skein::web {
 /// Authenticates requests, and protects against cross-site requests and DNS rebinding.
 class guard {
 public:
+    /// Throws `errc::invalid_argument`.
     explicit guard(dashboard_options options);
+
+    [[nodiscard]] const dashboard_options& options() const noexcept { return options_; }
 
     /// Returns the secret that gives this access.
     [[nodiscard]] const std::string& secret(access rights) const noexcept;
@@ -22,7 +25,7 @@ public:
     /// Returns what the sender of a secret may do.
     [[nodiscard]] access access_by(std::string_view secret) const noexcept;
 
-    /// Returns what a browser with these cookies may do.
+    /// Returns what a request may do, by its user, its cookies or its bearer token.
     [[nodiscard]] access access_of(const request& incoming) const;
 
     /// Returns the secret folder that holds the pages for this access.
@@ -39,7 +42,7 @@ public:
     [[nodiscard]] std::string cookie(const request& incoming) const;
 
     /// Returns why a request is refused regardless of its sender; nothing if it is acceptable.
-    [[nodiscard]] std::optional<std::string_view> refusal_reason(const request& incoming) const;
+    [[nodiscard]] std::optional<std::string> refusal_reason(const request& incoming) const;
 
     /// Reduces an access to reading if the dashboard is read-only.
     [[nodiscard]] access limited(access rights) const noexcept

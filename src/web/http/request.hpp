@@ -71,6 +71,10 @@ struct request {
     std::string host;
     std::string origin;
     std::string cookies;
+    std::string authorization;
+    std::string fetch_site;     ///< Sec-Fetch-Site
+    std::string user;           ///< see `dashboard_options::user_header`
+    std::string sender;         ///< X-Forwarded-For, followed by the address of the peer
     bool came_over_tls = false; ///< according to the headers of a proxy
 };
 

@@ -1,5 +1,6 @@
 #include "web/http/routes.hpp"
 
+#include "text/metrics.hpp"
 #include "web/assets.hpp"
 
 #include <skein/error.hpp>
@@ -20,12 +21,36 @@ struct route {
     page_maker change = nullptr; ///< null if its page has no form that changes something
 };
 
-constexpr std::array<route, 10> routes{{
+/// The inventory is at most some seconds old, so scrapes cost the database nothing.
+asio::awaitable<reply> show_metrics(context_ptr ctx)
+{
+    co_return reply{200, "text/plain; version=0.0.4; charset=utf-8",
+                    text::metrics_writer::format(ctx->latest())};
+}
+
+/// Anybody may ask, so the answer does not say what is wrong.
+asio::awaitable<reply> show_health(context_ptr ctx)
+{
+    reply health{200, "text/plain; charset=utf-8", "ok\n"};
+    try {
+        co_await ctx->monitor->db.ping(std::chrono::seconds{2});
+    } catch (const error&) {
+        health.status = 503;
+        health.body = "the database does not answer\n";
+    }
+    co_return health;
+}
+
+constexpr std::array<route, 14> routes{{
     {"", show_overview, change_overview},
     {"queue", show_queue, change_queue},
     {"job", show_job, change_job},
     {"payload", show_payload},
     {"groups", show_groups, change_groups},
+    {"group", show_group, change_group},
+    {"errors", show_errors},
+    {"workers", show_workers},
+    {"metrics", show_metrics},
     {"streams", show_streams},
     {"stream", show_stream},
     {"schedules", show_schedules, change_schedules},
@@ -43,8 +68,8 @@ reply sign_in(const page_context& ctx, const route* matched)
     const access rights = guard.access_by(ctx.request.query["token"]);
     if (rights == access::none) {
         return message_page(ctx, 401, "This link is no longer valid",
-                            "The dashboard has a new one each time it starts. The program that "
-                            "started it has printed it.");
+                            "Unless its token is configured, the dashboard has a new one each time "
+                            "it starts. The program that started it has printed it.");
     }
     const std::string_view page = matched != nullptr ? matched->page : "";
     const bool is_in_folder = ctx.request.folder == guard.folder(rights);
@@ -61,13 +86,29 @@ reply sign_in(const page_context& ctx, const route* matched)
     return result;
 }
 
+/// Whether an unknown page may be the dashboard's own path without its last slash. A browser has no
+/// cookie there, since that belongs to a secret folder below it.
+bool may_be_folder(const page_context& ctx)
+{
+    const request& incoming = ctx.request;
+    const web::guard& guard = ctx.monitor->guard;
+    const bool is_plain_name = text::percent_encoded(incoming.page) == incoming.page &&
+                               incoming.page.find_first_of("./") == std::string::npos;
+    const bool has_secret = incoming.user.empty() && guard.access_of(incoming) != access::none;
+    return incoming.method == "GET" && is_plain_name && !guard.is_folder(incoming.folder) &&
+           (!has_secret || guard.is_folder(incoming.page));
+}
+
 /// Returns the response to a request that is refused or signs in; nothing if it may see its page.
 std::optional<reply> intercept(const page_context& ctx, const route* matched)
 {
-    const std::optional<std::string_view> refusal_reason =
+    const std::optional<std::string> refusal_reason =
         ctx.monitor->guard.refusal_reason(ctx.request);
     if (refusal_reason) {
         return message_page(ctx, 403, "Refused", *refusal_reason);
+    }
+    if (matched == nullptr && may_be_folder(ctx)) {
+        return see_other(url("./" + ctx.request.page + '/', ctx.request.query));
     }
     if (ctx.request.method == "GET" && ctx.request.query.find("token")) {
         return sign_in(ctx, matched);
@@ -87,7 +128,7 @@ std::optional<reply> intercept(const page_context& ctx, const route* matched)
         return message_page(ctx, 405, "Not possible", "This page can only be read.");
     }
     if (!ctx.may_change()) {
-        return message_page(ctx, 403, "Refused", "You may read everything, and change nothing.");
+        return message_page(ctx, 403, "Refused", "You may read, and change nothing.");
     }
     return std::nullopt;
 }
@@ -129,6 +170,10 @@ std::optional<reply> find_asset(std::string_view name)
 
 asio::awaitable<reply> answer(context_ptr ctx)
 {
+    if (ctx->request.page == "healthz") {
+        reply health = co_await show_health(ctx);
+        co_return health;
+    }
     const auto entry = std::ranges::find(routes, std::string_view(ctx->request.page), &route::page);
     const route* const matched = entry == routes.end() ? nullptr : &*entry;
     std::optional<reply> refusal = intercept(*ctx, matched);
@@ -147,6 +192,11 @@ asio::awaitable<reply> answer(context_ptr ctx)
         }
     } catch (...) {
         thrown = std::current_exception();
+    }
+    if (thrown && ctx->request.method == "POST") { // a part of it may have been committed
+        describe_change(*ctx, ctx->request.body["do"],
+                        url(ctx->request.page, ctx->request.query.with("payload", "")))
+            .write(ctx->monitor->guard.options().audit_log, 0, "failed");
     }
     co_return thrown ? failure_page(*ctx, thrown) : std::move(result);
 }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "web/monitor/audit.hpp"
+
 #include <skein/job_info.hpp>
 #include <skein/list_page.hpp>
 #include <skein/progress_callback.hpp>
@@ -40,6 +42,7 @@ struct bulk_task {
     std::string title; ///< "Cancel"
     std::string queue; ///< its name
     std::string back;  ///< the address of the page that it was started from
+    audit_entry audit;
 
     phase state = phase::working;
     std::size_t changed = 0;

@@ -11,7 +11,7 @@ namespace skein::web {
 
 namespace {
 
-/// Limits the number of queues with a history, which takes about 6 kB each.
+/// Limits the number of queues with a history, which takes about 7 kB each.
 constexpr std::size_t max_series = 1000;
 
 std::size_t live(const queue_counts& counts)
@@ -30,13 +30,38 @@ sample change(double pending, double processing, double newest, double live_now,
             static_cast<float>(ended)};
 }
 
+/// What workers have reported of one queue or transport between two inventories.
+struct reported_work {
+    using totals = std::map<std::string, work_totals>;
+
+    reported_work(const std::string& name, const totals& current, const totals& before)
+    {
+        const work_totals now = text::find_named(current, name).value_or(work_totals());
+        const work_totals then = text::find_named(before, name).value_or(work_totals());
+        const auto increase = [&](std::int64_t work_totals::* counter) {
+            return static_cast<float>(std::max<std::int64_t>(now.*counter - then.*counter, 0));
+        };
+        ended = increase(&work_totals::finished) + increase(&work_totals::dead);
+        failed = increase(&work_totals::retried) + increase(&work_totals::dead);
+    }
+
+    float ended = 0;
+    float failed = 0;
+};
+
 sample jobs_since(const inventory& current, const inventory& before)
 {
     const queue_counts counts = text::sum_of(current.queues);
-    return change(static_cast<double>(counts.pending), static_cast<double>(counts.processing),
-                  static_cast<double>(current.last_job), static_cast<double>(live(counts)),
-                  static_cast<double>(before.last_job),
-                  static_cast<double>(live(text::sum_of(before.queues))));
+    sample load =
+        change(static_cast<double>(counts.pending), static_cast<double>(counts.processing),
+               static_cast<double>(current.last_job), static_cast<double>(live(counts)),
+               static_cast<double>(before.last_job),
+               static_cast<double>(live(text::sum_of(before.queues))));
+    load.failed = 0;
+    for (const auto& [name, totals] : current.queue_totals) {
+        load.failed += reported_work(name, current.queue_totals, before.queue_totals).failed;
+    }
+    return load;
 }
 
 sample messages_since(const std::string& prefix, const inventory& current, const inventory& before)
@@ -44,11 +69,13 @@ sample messages_since(const std::string& prefix, const inventory& current, const
     const transport_counts& counts = current.transports.at(prefix);
     const auto last = before.transports.find(prefix);
     const bool is_new = last == before.transports.end();
-    return change(static_cast<double>(counts.waiting), static_cast<double>(counts.in_flight),
-                  static_cast<double>(current.last_seqs.at(prefix)),
-                  static_cast<double>(counts.messages),
-                  is_new ? 0 : static_cast<double>(before.last_seqs.at(prefix)),
-                  is_new ? 0 : static_cast<double>(last->second.messages));
+    sample load = change(static_cast<double>(counts.waiting), static_cast<double>(counts.in_flight),
+                         static_cast<double>(current.last_seqs.at(prefix)),
+                         static_cast<double>(counts.messages),
+                         is_new ? 0 : static_cast<double>(before.last_seqs.at(prefix)),
+                         is_new ? 0 : static_cast<double>(last->second.messages));
+    load.failed = reported_work(prefix, current.transport_totals, before.transport_totals).failed;
+    return load;
 }
 
 /// Returns how much a counter has grown. One that did not exist before counts from zero.
@@ -64,10 +91,13 @@ float growth(const std::optional<std::int64_t>& current, const std::optional<std
 sample jobs_since(const std::string& queue, const inventory& current, const inventory& before)
 {
     const queue_counts& counts = current.queues.at(queue);
+    const reported_work work(queue, current.queue_totals, before.queue_totals);
+    const float ended =
+        growth(text::find_named(current.ended, queue), text::find_named(before.ended, queue));
     return {
         static_cast<float>(counts.pending), static_cast<float>(counts.processing),
         growth(text::find_named(current.enqueued, queue), text::find_named(before.enqueued, queue)),
-        growth(text::find_named(current.ended, queue), text::find_named(before.ended, queue))};
+        std::isnan(ended) ? work.ended : ended, work.failed};
 }
 
 float sum_of_known(float a, float b)
@@ -97,25 +127,25 @@ void series::add(clock::wall_time time, const sample& current)
     while (last_ < step) {
         ++last_;
         samples_.at(static_cast<std::size_t>(last_ % steps)) = {old.pending, old.processing, none,
-                                                                none};
+                                                                0, 0};
     }
     sample& slot = samples_.at(static_cast<std::size_t>(last_ % steps));
     slot = {current.pending, current.processing, sum_of_known(slot.added, current.added),
-            sum_of_known(slot.ended, current.ended)};
+            sum_of_known(slot.ended, current.ended), sum_of_known(slot.failed, current.failed)};
 }
 
 bool series::is_quiet() const
 {
     return std::ranges::none_of(samples_, [](const sample& entry) {
-        return entry.pending > 0 || entry.processing > 0 || entry.added > 0 ||
-               entry.ended > 0; // not NaN
+        return entry.pending > 0 || entry.processing > 0 || entry.added > 0 || entry.ended > 0 ||
+               entry.failed > 0; // not NaN
     });
 }
 
 std::vector<float> series::minutes(float sample::* metric) const
 {
     constexpr std::int64_t in_a_minute = 60 / length;
-    const bool is_sum = metric == &sample::added || metric == &sample::ended;
+    const bool is_sum = metric != &sample::pending && metric != &sample::processing;
     std::vector<float> result;
     for (std::int64_t ago = steps; ago > 0; ago -= in_a_minute) {
         float value = sample::unknown;

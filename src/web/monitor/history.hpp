@@ -19,8 +19,9 @@ struct sample {
 
     float pending = unknown;
     float processing = unknown;
-    float added = unknown; ///< arrivals in the step; for a queue, only while counting is on
-    float ended = unknown; ///< how many finished, were cancelled or died
+    float added = unknown;  ///< arrivals in the step; for a queue, only while counting is on
+    float ended = unknown;  ///< how many finished, were cancelled or died
+    float failed = unknown; ///< failed attempts, as workers have reported them
 };
 
 /// The samples of the last hour.
@@ -33,10 +34,10 @@ public:
     [[nodiscard]] bool is_quiet() const;
 
     /// Returns one of the numbers in steps of a minute, the present one last: the highest of each
-    /// minute or, for `added` and `ended`, their sum.
+    /// minute or, for `added`, `ended` and `failed`, their sum.
     [[nodiscard]] std::vector<float> minutes(float sample::* metric) const;
 
-    /// Returns the sum of `added` or `ended` over the last minute.
+    /// Returns the sum of one of those three over the last minute.
     [[nodiscard]] std::size_t last_minute(float sample::* metric) const;
 
 private:

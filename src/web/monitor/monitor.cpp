@@ -106,6 +106,7 @@ monitor::monitor(const asio::any_io_executor& executor, skein::database database
                  dashboard_options options)
     : db(std::move(database)), guard(std::move(options)), strand_(asio::make_strand(executor))
 {
+    work_findings = diagnose(inventory(), guard.options().thresholds); // refuses invalid ones
 }
 
 void monitor::start()
@@ -154,9 +155,11 @@ asio::awaitable<void> monitor::refresh_loop(pointer self)
     while (true) {
         const steady::time_point begin = steady::now();
         co_await self->refresh();
-        co_await sleep_for(std::max<steady::duration>(1s, 9 * (steady::now() - begin)));
+        const steady::duration cost = self->last_error.empty() ? steady::now() - begin : 0s;
+        co_await sleep_for(std::max<steady::duration>(1s, 9 * cost));
         // Refresh even without a commit, because leases lapse over time.
-        seen = co_await self->commits_.wait(seen, 10s);
+        const std::chrono::seconds limit = self->last_error.empty() ? 10s : 1s;
+        seen = co_await self->commits_.wait(seen, limit);
     }
 }
 
@@ -170,7 +173,9 @@ asio::awaitable<void> monitor::refresh()
     is_refreshing_ = true;
     std::string failure;
     try {
+        co_await db.ping(); // an inventory would wait much longer for a server that is down
         inventory snapshot = co_await db.inspect();
+        work_findings = diagnose(snapshot, guard.options().thresholds);
         history.add(std::move(snapshot));
     } catch (const error& thrown) {
         failure = thrown.what();
@@ -185,14 +190,18 @@ asio::awaitable<void> monitor::check_loop(pointer self)
 {
     while (true) {
         const std::uint64_t seen = self->commits_.count();
-        const steady::time_point begin = steady::now();
+        steady::time_point begin = steady::now();
         try {
             std::vector<finding> latest = co_await self->db.check();
-            self->findings = std::move(latest);
+            std::erase_if(latest, [](const finding& problem) {
+                return problem.subject != finding_subject::database;
+            });
+            self->storage_findings = std::move(latest);
             self->is_checked = true;
             self->updates.notify();
         } catch (const error& thrown) {
             self->last_error = thrown.what();
+            begin = steady::now(); // waiting for a server has cost it nothing
         }
         co_await sleep_for(std::max<steady::duration>(3s, 50 * (steady::now() - begin)));
         co_await self->commits_.wait(seen, 60s);
@@ -226,13 +235,18 @@ std::int64_t monitor::begin(std::unique_ptr<bulk_task> task, bulk_task_actions a
 asio::awaitable<void> monitor::run(pointer self, std::shared_ptr<bulk_task> task,
                                    bulk_task_actions actions)
 {
+    const log_function& log = self->guard.options().audit_log;
+    task->audit.write(log, 0, "started");
     try {
         co_await work_on_all(self, task, std::move(actions));
+        task->audit.write(log, task->changed, "finished");
     } catch (const error& thrown) {
         task->state = bulk_task::phase::failed;
         task->last_error = thrown.what();
+        task->audit.write(log, task->changed, "failed");
     } catch (const std::system_error&) {
         task->state = bulk_task::phase::stopped;
+        task->audit.write(log, task->changed, "stopped");
     }
     self->updates.notify();
 }

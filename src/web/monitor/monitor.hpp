@@ -78,10 +78,11 @@ public:
     const skein::database db;
     const web::guard guard;
     web::history history;
-    std::vector<finding> findings;
-    bool is_checked = false; ///< whether the first check has ended
-    std::string last_error;  ///< why the last refresh failed; empty if it did not
-    event_count updates;     ///< notified when there is something new to show
+    std::vector<finding> work_findings;    ///< from the latest inventory
+    std::vector<finding> storage_findings; ///< from the latest check, which may be minutes old
+    bool is_checked = false;               ///< whether the first check has ended
+    std::string last_error;                ///< why the last refresh failed; empty if it did not
+    event_count updates;                   ///< notified when there is something new to show
     bool is_stopped = false;
 
 private:

@@ -46,9 +46,12 @@ markup group_row(const page_context& ctx, const transport_group& group)
         "<tr>{}<th scope=\"row\">{}</th>{}<td><span class=\"badge {}\">{}</span></td><td>{}</td>"
         "<td class=\"wide\">{}</td><td class=\"wide\">{}</td><td class=\"n wide\">{}</td>"
         "<td class=\"wide\">{}</td><td class=\"do\">{}</td></tr>\n",
-        pick, preview(group.name), number_cell(group.messages), state, state,
-        time_element(group.until), group.worker, time_element(group.last_claimed_at),
-        group.priority, group.routing_key.value_or(""), unpark);
+        pick,
+        link(url("group", {{"transport", transport_of(ctx)}, {"name", group.name}}),
+             group.name.empty() ? "(no name)" : group.name),
+        number_cell(group.messages), state, state, time_element(group.until), group.worker,
+        time_element(group.last_claimed_at), group.priority, group.routing_key.value_or(""),
+        unpark);
 }
 
 markup group_table(const page_context& ctx, const list_page<transport_group>& groups)
@@ -109,6 +112,33 @@ markup group_filter_form(const page_context& ctx, const std::string& transport)
         transport, ctx.request.query["prefix"], states);
 }
 
+std::string audit_name(const std::string& prefix, std::string_view group)
+{
+    return "transport " + prefix + ": group " + std::string(group);
+}
+
+markup group_details(const page_context& ctx, const transport_group& group,
+                     const message_info& first)
+{
+    const std::string_view state = state_names.at(static_cast<std::size_t>(group.state));
+    const bool is_parked = group.state == group_state::parked;
+    const markup buttons =
+        is_parked && ctx.may_change()
+            ? html(R"(<form method="post" action="{}">{}{}</form>)", ctx.address(),
+                   row_button("unpark", group.name, "Unpark"),
+                   button("skip", std::to_string(first.seq), "Skip the message", true))
+            : markup();
+    const markup retry =
+        is_parked ? html(" The first one is tried again {}.", time_element(group.until)) : markup();
+    const markup error =
+        first.last_error ? html(R"(<p class="last error">{}</p>)", *first.last_error) : markup();
+    return html(R"(<div class="head"><h1>{} <span class="badge {}">{}</span></h1>{}</div>)"
+                "<p>This group has {}.{}</p>{}{}",
+                beginning(group.name, 200), state, state, buttons,
+                counted(group.messages, "message"), retry, error,
+                payload_section(ctx, "Message " + std::to_string(first.seq), first.payload));
+}
+
 } // namespace
 
 asio::awaitable<reply> show_groups(context_ptr ctx)
@@ -142,10 +172,53 @@ asio::awaitable<reply> change_groups(context_ptr ctx)
     std::size_t changed = 0;
     for (const std::string& name : names) {
         const bool was_parked = co_await transport.unpark(name);
+        log_change(*ctx, "unpark", audit_name(prefix, name), was_parked ? 1 : 0);
         changed += was_parked ? 1 : 0;
     }
     co_return back(*ctx,
                    done_text(changed, names.size(), "group", "unparked", "had changed meanwhile"));
+}
+
+asio::awaitable<reply> show_group(context_ptr ctx)
+{
+    const std::string prefix = transport_of(*ctx);
+    const skein::transport transport = ctx->monitor->db.transport({.prefix = prefix});
+    const std::string_view name = ctx->request.query["name"];
+    const std::optional<message_info> first = co_await transport.peek(name);
+    // A name sorts before all others that begin with it.
+    const list_page<transport_group> groups =
+        co_await transport.groups({.name_prefix = name}, {.limit = 1});
+    const markup content =
+        first && !groups.empty() && groups.front().name == name
+            ? group_details(*ctx, groups.front(), *first)
+            : html("<h1>{}</h1>{}", beginning(name, 200), nothing("This group has no messages."));
+    co_return in_frame(*ctx, beginning(name, 100),
+                       html(R"(<div id="group" data-live>{}</div>)", content));
+}
+
+asio::awaitable<reply> change_group(context_ptr ctx)
+{
+    const std::optional<std::int64_t> seq = ctx->request.body.number("skip");
+    if (!seq) {
+        reply unparked = co_await change_groups(ctx);
+        co_return unparked;
+    }
+    const std::string prefix = transport_of(*ctx);
+    const std::string subject = "message " + std::to_string(*seq);
+    if (!ctx->request.body.find("sure")) {
+        co_return confirmation(*ctx, "Skip " + subject + '?',
+                               html("<p>It becomes a dead letter of the queue {}, and its group "
+                                    "goes on without it.</p>",
+                                    queue_link(prefix)),
+                               "Skip", true);
+    }
+    const skein::transport transport = ctx->monitor->db.transport({.prefix = prefix});
+    const std::string_view name = ctx->request.query["name"];
+    const message_destination destination = to_dead_letters{prefix};
+    const bool was_parked = co_await transport.skip(name, *seq, destination);
+    log_change(*ctx, "skip", audit_name(prefix, name) + ", " + subject, was_parked ? 1 : 0);
+    co_return back(*ctx, was_parked ? "The message is skipped."
+                                    : "Nothing was done: the message is no longer parked.");
 }
 
 } // namespace skein::web

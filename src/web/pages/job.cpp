@@ -12,30 +12,28 @@ namespace skein::web {
 
 namespace {
 
-/// All that is known of a job, once it is read.
-struct known_job {
-    std::optional<job_info> info;
-    std::optional<std::string> result;
-    std::optional<job_end> end; ///< only if there is no info
-};
-
 std::int64_t id_in(const page_context& ctx)
 {
     return ctx.request.query.number("id").value_or(0);
 }
 
-asio::awaitable<known_job> read_job(context_ptr ctx)
+std::string audit_name(const job_info& job)
 {
-    known_job details;
-    const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["queue"]);
-    const skein::results results = ctx->monitor->db.results();
-    details.info = co_await queue.find(id_in(*ctx));
-    if (details.info) {
-        details.result = co_await results.get(id_in(*ctx));
-    } else {
-        details.end = co_await results.wait_within(duration::zero(), id_in(*ctx));
+    return "queue " + job.queue + ": " + std::to_string(job.id);
+}
+
+markup reason_list(const job_explanation& explanation)
+{
+    markup items;
+    for (const job_reason& reason : explanation.reasons) {
+        markup links;
+        for (const std::int64_t id : reason.blocking_jobs) {
+            links += html("{}{}", links.empty() ? " Open job " : ", ", job_link(id));
+        }
+        items += html(R"(<li class="{}"><p>{} <span>{}</span>{}</p></li>)", to_string(reason.kind),
+                      sentence(reason.what), sentence(reason.advice), links);
     }
-    co_return details;
+    return html(R"(<div class="findings why"><ul>{}</ul></div>)", items);
 }
 
 markup fact(std::string_view name, const markup& value)
@@ -98,7 +96,9 @@ markup job_buttons(const page_context& ctx, const job_info& job)
 {
     markup buttons;
     for (const job_command& command : commands_for(text::name_of(job.state))) {
-        buttons += command.name == "priority" ? markup() : button("do", command.name, command.text);
+        buttons += command.name == "priority"
+                       ? markup()
+                       : button("do", command.name, command.text, command.is_destructive);
     }
     if (!ctx.may_change() || buttons.empty()) {
         return {};
@@ -154,54 +154,27 @@ markup change_form(const page_context& ctx, const job_info& job)
         ctx.address(), job.priority, job.priority, payload, button("do", "change", "Change"));
 }
 
-markup description(const page_context& ctx, const known_job& details)
+markup description(const page_context& ctx, const job_info& job, const markup& reasons,
+                   const markup& result)
 {
-    const job_info& job = *details.info;
     const markup error =
         job.last_error ? html(R"(<p class="last error">{}</p>)", *job.last_error) : markup();
-    const markup result =
-        details.result ? html("<h2>Result</h2>{}", payload_block(*details.result)) : markup();
-    return html("<div class=\"head\"><h1>Job {} {}</h1>{}</div>\n<p>in the queue {}</p>\n{}{}{}\n"
-                "<h2>Payload</h2>{}<p class=\"pages\"><a href=\"{}\">As it is stored</a></p>{}{}{}",
-                job.id, state_badge(job), job_buttons(ctx, job), queue_link(job.queue), error,
-                progress_of(job), facts(job), payload_block(job.payload),
-                url("payload", ctx.request.query.with("notice", "")), result, errors_of(job),
-                headers_of(job));
-}
-
-std::string_view outcome_text(job_outcome ended)
-{
-    switch (ended) {
-    case job_outcome::finished:
-        return "It has finished.";
-    case job_outcome::dead:
-        return "It died, and its dead letter was removed or redriven.";
-    case job_outcome::cancelled:
-        return "It was cancelled.";
-    case job_outcome::gone:
-        return "It has ended, and the database no longer knows how.";
-    default:
-        return "There has never been such a job.";
+    markup payload = payload_section(ctx, "Payload", job.payload);
+    if (ctx.sees_payloads()) {
+        payload += html(R"(<p class="pages">{}</p>)",
+                        link(url("payload", {{"id", std::to_string(job.id)}}), "As it is stored"));
     }
+    return html("<div class=\"head\"><h1>Job {} {}</h1>{}</div>\n<p>in the queue {}</p>\n"
+                "{}{}{}{}\n{}{}{}{}",
+                job.id, state_badge(job), job_buttons(ctx, job), queue_link(job.queue), reasons,
+                error, progress_of(job), facts(job), payload, result, errors_of(job),
+                ctx.sees_payloads() ? headers_of(job) : markup());
 }
 
-reply ended_page(const page_context& ctx, const known_job& details)
-{
-    const job_outcome state = details.end ? details.end->state : job_outcome::unknown;
-    const std::string title = "Job " + std::string(ctx.request.query["id"]);
-    const markup result = details.end && details.end->result
-                              ? html("<h2>Result</h2>{}", payload_block(*details.end->result))
-                              : markup();
-    return in_frame(ctx, title,
-                    html("<h1>{}</h1><p>{}</p>{}<p>Back to the queue {}</p>", title,
-                         outcome_text(state), result, queue_link(ctx.request.query["queue"])),
-                    state == job_outcome::unknown ? 404 : 200);
-}
-
-asio::awaitable<reply> change_details(context_ptr ctx)
+asio::awaitable<reply> change_details(context_ptr ctx, job_info job)
 {
     const form& fields = ctx->request.body;
-    const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["queue"]);
+    const skein::queue queue = ctx->monitor->db.queue(job.queue);
     job_change change;
     // Change only the edited fields: somebody else may have changed the rest since the form was
     // shown.
@@ -219,43 +192,55 @@ asio::awaitable<reply> change_details(context_ptr ctx)
     if (!change.priority && !change.due && !change.payload) {
         co_return back(*ctx, "Nothing was changed: no field was edited.");
     }
-    const bool was_unclaimed = co_await queue.change(id_in(*ctx), change);
+    const bool was_unclaimed = co_await queue.change(job.id, change);
+    const std::string action = std::string("change") + (change.priority ? " priority" : "") +
+                               (change.due ? " due" : "") + (change.payload ? " payload" : "");
+    log_change(*ctx, action, audit_name(job), was_unclaimed ? 1 : 0);
     co_return back(*ctx, was_unclaimed
                              ? "The job is changed."
                              : "Nothing was changed: the job is no longer pending or scheduled.");
 }
 
-asio::awaitable<reply> redrive_one(context_ptr ctx)
+asio::awaitable<reply> redrive_one(context_ptr ctx, job_info letter)
 {
-    const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["queue"]);
-    const skein::dead_letters dead_letters = queue.dead_letters();
-    const std::optional<std::int64_t> job = co_await dead_letters.redrive(id_in(*ctx));
+    const skein::dead_letters dead_letters = ctx->monitor->db.queue(letter.queue).dead_letters();
+    const std::optional<std::int64_t> job = co_await dead_letters.redrive(letter.id);
+    log_change(*ctx, "redrive", audit_name(letter), job ? 1 : 0);
     if (!job) {
         co_return back(*ctx, "Nothing was done: somebody else was faster.");
     }
     const std::string notice = std::to_string(ctx->monitor->keep_notice("This is the new job."));
-    co_return see_other(url("job", {{"queue", ctx->request.query["queue"]},
-                                    {"id", std::to_string(*job)},
-                                    {"notice", notice}}));
+    co_return see_other(url("job", {{"id", std::to_string(*job)}, {"notice", notice}}));
 }
 
 } // namespace
 
 asio::awaitable<reply> show_job(context_ptr ctx)
 {
-    const known_job details = co_await read_job(ctx);
-    if (!details.info) {
-        co_return ended_page(*ctx, details);
+    const skein::results results = ctx->monitor->db.results();
+    const job_explanation explanation = co_await ctx->monitor->db.explain_job(id_in(*ctx));
+    const std::optional<std::string> stored = co_await results.get(id_in(*ctx));
+    const markup result = stored ? payload_section(*ctx, "Result", *stored) : markup();
+    const std::string title = "Job " + std::to_string(id_in(*ctx));
+    if (!explanation.job) {
+        co_return in_frame(
+            *ctx, title,
+            html(R"(<div id="job"><h1>{}</h1>{}{}</div>)", title, reason_list(explanation), result),
+            explanation.reasons.front().kind == reason_kind::unknown ? 404 : 200);
     }
-    const markup content = html(R"(<div id="job" data-live>{}</div>{})", description(*ctx, details),
-                                change_form(*ctx, *details.info));
-    co_return in_frame(*ctx, "Job " + std::to_string(details.info->id), content);
+    const job_info& job = *explanation.job;
+    co_return in_frame(*ctx, title,
+                       html(R"(<div id="job" data-live>{}</div>{})",
+                            description(*ctx, job, reason_list(explanation), result),
+                            change_form(*ctx, job)));
 }
 
 asio::awaitable<reply> show_payload(context_ptr ctx)
 {
-    const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["queue"]);
-    std::optional<job_info> job = co_await queue.find(id_in(*ctx));
+    if (!ctx->sees_payloads()) {
+        co_return message_page(*ctx, 403, "Refused", "Payloads are hidden from readers.");
+    }
+    std::optional<job_info> job = co_await ctx->monitor->db.find_job(id_in(*ctx));
     if (!job) {
         co_return message_page(*ctx, 404, "No such job", "It has ended, or there was none.");
     }
@@ -267,27 +252,31 @@ asio::awaitable<reply> show_payload(context_ptr ctx)
 asio::awaitable<reply> change_job(context_ptr ctx)
 {
     const std::string_view action = ctx->request.body["do"];
+    const std::optional<job_info> job = co_await ctx->monitor->db.find_job(id_in(*ctx));
+    if (!job) {
+        co_return back(*ctx, "Nothing was done: the job has changed meanwhile.");
+    }
     if (action == "change") {
-        const reply changed = co_await change_details(ctx);
+        const reply changed = co_await change_details(ctx, *job);
         co_return changed;
     }
     if (action == "redrive") {
-        const reply redriven = co_await redrive_one(ctx);
+        const reply redriven = co_await redrive_one(ctx, *job);
         co_return redriven;
     }
     const job_command* const command = find_command(action);
     if (command == nullptr) {
         co_return message_page(*ctx, 400, "Unknown action", "This page has no such button.");
     }
-    if (command->is_confirmed && !ctx->request.body.find("sure")) {
+    if (command->is_destructive && !ctx->request.body.find("sure")) {
         co_return confirmation(
             *ctx, std::string(command->text) + " job " + std::to_string(id_in(*ctx)) + '?',
-            html("<p>It is in the queue {}.</p>", queue_link(ctx->request.query["queue"])),
-            command->text);
+            html("<p>It is in the queue {}.</p>", queue_link(job->queue)), command->text, true);
     }
-    const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["queue"]);
+    const skein::queue queue = ctx->monitor->db.queue(job->queue);
     const job_action act = action_of(*command, queue, ctx->request.body);
-    const bool has_changed = co_await act(id_in(*ctx));
+    const bool has_changed = co_await act(job->id);
+    log_change(*ctx, action, audit_name(*job), has_changed ? 1 : 0);
     co_return back(*ctx, has_changed ? "The job is " + std::string(command->done) + '.'
                                      : "Nothing was done: the job has changed meanwhile.");
 }

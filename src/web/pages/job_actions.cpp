@@ -77,8 +77,10 @@ job_filter live_jobs(const form& query)
     filter.concurrency_key = query.find("limited");
     filter.min_priority = query.number("priority");
     filter.created_before = time_before(query, "age");
-    filter.all = !filter.state && !filter.kind && !filter.payload_contains && !filter.unique_key &&
-                 !filter.concurrency_key && !filter.min_priority && !filter.created_before;
+    filter.is_retrying = query.find("retrying").has_value();
+    filter.all = !filter.state && !filter.is_retrying && !filter.kind && !filter.payload_contains &&
+                 !filter.unique_key && !filter.concurrency_key && !filter.min_priority &&
+                 !filter.created_before;
     return filter;
 }
 
@@ -88,9 +90,10 @@ dead_letter_filter dead_jobs(const form& query)
     filter.kind = query.find("kind");
     filter.payload_contains = query.find("payload");
     filter.error_contains = query.find("error");
+    filter.error_group = query.find("group");
     filter.died_before = time_before(query, "age");
-    filter.all =
-        !filter.kind && !filter.payload_contains && !filter.error_contains && !filter.died_before;
+    filter.all = !filter.kind && !filter.payload_contains && !filter.error_contains &&
+                 !filter.error_group && !filter.died_before;
     return filter;
 }
 
@@ -197,6 +200,9 @@ asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options opt
 {
     const form& query = ctx->request.query;
     const skein::queue queue = ctx->monitor->db.queue(query["name"]);
+    if (query.find("payload") && !ctx->sees_payloads()) { // a search would reveal them bit by bit
+        throw error(errc::invalid_argument, "payload: payloads are hidden from readers");
+    }
     list_page<job_info> page;
     if (query["state"] == "dead") {
         const skein::dead_letters dead_letters = queue.dead_letters();
@@ -213,21 +219,39 @@ asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options opt
     co_return page;
 }
 
+asio::awaitable<std::size_t> count_jobs(context_ptr ctx)
+{
+    const form& query = ctx->request.query;
+    const skein::queue queue = ctx->monitor->db.queue(query["name"]);
+    std::size_t count = 0;
+    if (query["state"] == "dead") {
+        const skein::dead_letters dead_letters = queue.dead_letters();
+        count = co_await dead_letters.count(dead_jobs(query));
+    } else if (query["state"] != "finished") {
+        count = co_await queue.count(live_jobs(query));
+    }
+    co_return count;
+}
+
 markup filter_form(const page_context& ctx)
 {
     const std::string_view state = ctx.request.query["state"];
     markup fields = text_field(ctx, "kind", "Kind");
-    fields += text_field(ctx, "payload", "Payload contains");
+    fields += ctx.sees_payloads() ? text_field(ctx, "payload", "Payload contains") : markup();
     if (state == "dead") {
         fields += text_field(ctx, "error", "Error contains");
+        fields +=
+            ctx.request.query.find("group") ? text_field(ctx, "group", "Error group") : markup();
         fields += age_field(ctx, "Dead for");
     } else {
         fields += text_field(ctx, "unique", "Unique key");
-        fields += text_field(ctx, "limited", "Limited key");
+        fields += text_field(ctx, "limited", "Concurrency key");
         fields += html(R"(<label>Priority from <input name="priority" value="{}" size="4")"
                        R"( inputmode="numeric"></label>)",
                        ctx.request.query["priority"]);
         fields += age_field(ctx, "Older than");
+        fields += html(R"(<input type="hidden" name="retrying" value="{}">)",
+                       ctx.request.query["retrying"]);
     }
     return html(
         R"(<form class="filter" role="search"><input type="hidden" name="name*" value="{}">)"

@@ -12,10 +12,10 @@ namespace skein::web {
 /// A button that acts on jobs.
 struct job_command {
     std::string_view name;
-    std::string_view text;     ///< of its button
-    std::string_view done;     ///< "3 cancelled"
-    std::string_view states;   ///< the states that it applies to
-    bool is_confirmed = false; ///< whether it asks for confirmation
+    std::string_view text;       ///< of its button
+    std::string_view done;       ///< "3 cancelled"
+    std::string_view states;     ///< the states that it applies to
+    bool is_destructive = false; ///< it is then red, and always asks
 };
 
 /// Returns the commands for jobs in a state; an empty one stands for all live jobs.
@@ -39,6 +39,9 @@ struct job_command {
 /// `order`: for dead letters.
 [[nodiscard]] asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options options,
                                                              dead_letter_order order);
+
+/// Counts the same jobs. Finished ones count as none, since no command applies to them.
+[[nodiscard]] asio::awaitable<std::size_t> count_jobs(context_ptr ctx);
 
 /// Returns the fields of these filters.
 [[nodiscard]] markup filter_form(const page_context& ctx);

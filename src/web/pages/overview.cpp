@@ -7,7 +7,8 @@
 #include <skein/finding.hpp>
 
 #include <algorithm>
-#include <array>
+#include <iterator>
+#include <tuple>
 
 namespace skein::web {
 
@@ -16,95 +17,122 @@ namespace {
 constexpr std::size_t max_queues = 100;
 constexpr std::size_t max_findings = 6;
 
-/// Links the queue that a finding names, if there is one of that name.
-markup with_link(const page_context& ctx, std::string_view text)
+/// Returns the page on which to act on a finding; empty if there is none.
+std::string page_of(const finding& problem)
 {
-    constexpr std::string_view before = "queue \"";
-    const std::size_t begin = text.find(before);
-    const std::size_t end = begin == text.npos ? text.npos : text.find('"', begin + before.size());
-    if (end == text.npos) {
-        return html("{}", text);
+    switch (problem.subject) {
+    case finding_subject::queue:
+        return url("queue", {{"name", problem.name}});
+    case finding_subject::dead_letters:
+        return url("errors", {{"name", problem.name}});
+    case finding_subject::transport:
+        return url("groups", {{"transport", problem.name}});
+    case finding_subject::stream:
+        return url("stream", {{"topic", problem.name}});
+    case finding_subject::schedule:
+        return "schedules";
+    case finding_subject::worker:
+        return "workers";
+    case finding_subject::database:
+        break;
     }
-    const std::size_t start = begin + before.size();
-    const std::string_view name = text.substr(start, end - start);
-    if (!ctx.latest().queues.contains(std::string(name))) {
-        return html("{}", text);
-    }
-    return html("{}{}{}", text.substr(0, start - 1), queue_link(name), text.substr(end + 1));
+    return {};
 }
 
-std::string sentence(std::string text)
+markup finding_item(const finding& problem)
 {
-    if (!text.empty() && text.front() >= 'a' && text.front() <= 'z') {
-        text.front() = static_cast<char>(text.front() - 'a' + 'A');
-    }
-    return text + '.';
+    const std::string_view level = text::name_of(problem.level);
+    const std::string page = page_of(problem);
+    return html(R"(<li class="{}"><b>{}</b><p>{} <span>{}</span></p>{}</li>)", level, level,
+                sentence(problem.what), sentence(problem.advice),
+                page.empty() ? markup() : link(page, "Show"));
 }
 
-markup finding_item(const page_context& ctx, const finding& problem)
-{
-    const std::string_view name = text::name_of(problem.level);
-    return html(R"(<li class="{}"><b>{}</b><p>{} <span>{}</span></p></li>)", name, name,
-                with_link(ctx, sentence(problem.what)), sentence(problem.advice));
-}
-
+/// Notes about the database itself rarely change, so they are folded away.
 markup findings(const page_context& ctx)
 {
-    std::vector<finding> problems = ctx.monitor->findings;
+    std::vector<finding> problems = ctx.monitor->storage_findings;
+    std::ranges::copy(ctx.monitor->work_findings, std::back_inserter(problems));
     std::ranges::sort(problems, [](const finding& a, const finding& b) {
-        return a.level != b.level ? a.level > b.level : a.what < b.what;
+        return std::tie(b.level, a.subject, a.name, a.what) <
+               std::tie(a.level, b.subject, b.name, b.what);
     });
-    if (!ctx.monitor->last_error.empty()) {
-        problems.insert(problems.begin(),
-                        {log_level::error,
-                         "the database cannot be read: " + ctx.monitor->last_error,
-                         "what you see is older"});
+    markup shown;
+    markup folded;
+    std::size_t shown_count = 0;
+    for (const finding& problem : problems) {
+        const bool is_remark =
+            problem.level == log_level::info && problem.subject == finding_subject::database;
+        const bool is_shown = !is_remark && shown_count < max_findings;
+        (is_shown ? shown : folded) += finding_item(problem);
+        shown_count += is_shown ? 1 : 0;
     }
-    markup first;
-    markup others;
-    for (std::size_t i = 0; i < problems.size(); ++i) {
-        (i < max_findings ? first : others) += finding_item(ctx, problems[i]);
+    markup content = shown.empty() ? html(R"(<p class="well">{}</p>)",
+                                          ctx.monitor->is_checked ? "Nothing is wrong."
+                                                                  : "Looking for what is wrong …")
+                                   : html(R"(<div class="findings"><ul>{}</ul></div>)", shown);
+    if (!folded.empty()) {
+        content +=
+            html(R"(<details><summary>{}</summary><div class="findings"><ul>{}</ul></div>)"
+                 "</details>",
+                 counted(problems.size() - shown_count, shown.empty() ? "note" : "more finding"),
+                 folded);
     }
-    if (first.empty()) {
-        return html(R"(<p class="well">{}</p>)",
-                    ctx.monitor->is_checked ? "Nothing is wrong." : "Looking for what is wrong …");
-    }
-    const markup folded = others.empty()
-                              ? others
-                              : html("<details><summary>{} more</summary><ul>{}</ul></details>",
-                                     problems.size() - max_findings, others);
-    return html(R"(<div class="findings"><ul>{}</ul>{}</div>)", first, folded);
+    return content;
 }
 
-markup tile(std::string_view name, std::size_t number, std::string_view unit,
-            std::vector<float> values, const char* style)
+markup tile(std::string_view name, std::size_t number, const markup& unit,
+            const std::vector<chart_line>& lines)
 {
     const std::string description = std::string(name) + " in the last hour, now " + grouped(number);
     return html(R"(<div class="tile"><h3>{}</h3><p><b>{}</b> {}</p>{}</div>)", name,
-                grouped(number), unit, chart({{std::move(values), style}}, description));
+                grouped(number), unit, chart_with_axes(lines, description));
 }
 
 markup tiles(const page_context& ctx)
 {
     const queue_counts totals = text::sum_of(ctx.latest().queues);
     const series& samples = ctx.monitor->history.jobs();
-    markup result =
-        tile("Pending", totals.pending, "jobs", samples.minutes(&sample::pending), "first");
-    result += tile("Processing", totals.processing, "jobs", samples.minutes(&sample::processing),
-                   "second");
-    result += tile("Enqueued", samples.last_minute(&sample::added), "per minute",
-                   samples.minutes(&sample::added), "first");
-    result += tile("Ended", samples.last_minute(&sample::ended), "per minute",
-                   samples.minutes(&sample::ended), "second");
+    const std::vector<chart_line> depth = depth_lines(samples);
+    const std::vector<chart_line> flow = flow_lines(samples);
+    const std::size_t failed = samples.last_minute(&sample::failed);
+    const markup failures =
+        failed == 0 ? markup()
+                    : html(R"(, <span class="failed">{} failed</span>)", grouped(failed));
+    markup result = tile("Pending", totals.pending, html("jobs"), {depth.front()});
+    result += tile("Processing", totals.processing, html("jobs"), {depth.back()});
+    result +=
+        tile("Enqueued", samples.last_minute(&sample::added), html("per minute"), {flow.front()});
+    result += tile("Ended", samples.last_minute(&sample::ended), html("per minute{}", failures),
+                   {flow.begin() + 1, flow.end()});
     return html(R"(<div class="tiles">{}</div>)", result);
 }
 
-markup throughput_cells(const series* samples)
+markup depth_chart(const series* samples)
 {
-    return html(R"(<td class="past wide wider">{}</td>{}{})",
-                history_chart(samples, &sample::added, &sample::ended, "Jobs that came and ended"),
-                number_cell(samples == nullptr ? 0 : samples->last_minute(&sample::added), "wide"),
-                number_cell(samples == nullptr ? 0 : samples->last_minute(&sample::ended), "wide"));
+    return samples == nullptr ? markup() : chart(depth_lines(*samples), "Depth in the last hour");
+}
+
+markup throughput_cells(const series* samples, bool has_arrivals)
+{
+    const auto rate = [&](float sample::* metric, std::string_view style) {
+        return number_cell(samples == nullptr ? 0 : samples->last_minute(metric), style);
+    };
+    return html(R"(<td class="past wide wider">{}</td>{}{}{})",
+                samples == nullptr ? markup()
+                                   : chart(flow_lines(*samples), "Throughput in the last hour"),
+                has_arrivals ? rate(&sample::added, "wide") : markup(),
+                rate(&sample::ended, "wide"), rate(&sample::failed, "wide failed"));
+}
+
+std::vector<column> with_throughput(std::vector<column> columns, bool has_arrivals)
+{
+    columns.push_back({"Throughput", "wide wider"});
+    if (has_arrivals) {
+        columns.push_back({"In / min", "n wide"});
+    }
+    columns.insert(columns.end(), {{"Out / min", "n wide"}, {"Failed / min", "n wide"}});
+    return columns;
 }
 
 markup queue_row(const page_context& ctx, const std::string& name, const queue_counts& counts,
@@ -117,20 +145,18 @@ markup queue_row(const page_context& ctx, const std::string& name, const queue_c
         counts.lapsed == 0
             ? markup()
             : html(R"( <span class="badge warning">{} lapsed</span>)", grouped(counts.lapsed));
-    const markup dead =
-        counts.dead == 0
-            ? number_cell(0)
-            : html(R"(<td class="n dead">{}</td>)",
-                   link(url("queue", {{"name", name}, {"state", "dead"}}), grouped(counts.dead)));
+    const markup dead = counts.dead == 0
+                            ? number_cell(0)
+                            : html(R"(<td class="n dead">{}</td>)",
+                                   link(url("errors", {{"name", name}}), grouped(counts.dead)));
     const series* const samples = ctx.monitor->history.queue(name);
     return html("<tr><th scope=\"row\">{}{}{}</th><td class=\"past wide\">{}</td>{}{}{}{}"
-                "<td class=\"wide\">{}</td>{}</tr>\n",
-                queue_link(name), paused, lapsed,
-                history_chart(samples, &sample::pending, &sample::processing,
-                              "Pending and processing jobs"),
-                number_cell(counts.pending), number_cell(counts.processing),
-                number_cell(counts.scheduled), dead, time_element(counts.oldest_ready),
-                is_counted ? throughput_cells(samples) : markup());
+                "<td class=\"wide\">{}</td>{}{}</tr>\n",
+                queue_link(name), paused, lapsed, depth_chart(samples), number_cell(counts.pending),
+                number_cell(counts.processing), number_cell(counts.scheduled), dead,
+                time_element(counts.oldest_ready),
+                number_cell(text::queue_capacity(ctx.latest().workers, name).workers, "wide"),
+                throughput_cells(samples, is_counted));
 }
 
 markup name_filter(std::string_view search)
@@ -142,15 +168,15 @@ markup name_filter(std::string_view search)
 
 markup queue_table(const markup& rows, bool is_counted)
 {
-    std::vector<column> columns{
-        {"Queue"},          {"Last hour", "wide"}, {"Pending", "n"},          {"Processing", "n"},
-        {"Scheduled", "n"}, {"Dead", "n"},         {"Oldest pending", "wide"}};
-    if (is_counted) {
-        columns.insert(
-            columns.end(),
-            {{"In and out", "wide wider"}, {"In / min", "n wide"}, {"Out / min", "n wide"}});
-    }
-    return table("Queues", columns, rows);
+    std::vector<column> columns{{"Queue"},
+                                {"Last hour", "wide"},
+                                {"Pending", "n"},
+                                {"Processing", "n"},
+                                {"Scheduled", "n"},
+                                {"Dead", "n"},
+                                {"Oldest pending", "wide"},
+                                {"Workers", "n wide"}};
+    return table("Queues", with_throughput(std::move(columns), is_counted), rows);
 }
 
 /// Returns the switch for the throughput counters, which are optional because they slow each job.
@@ -158,12 +184,12 @@ markup counting_choice(const page_context& ctx, bool is_counted)
 {
     const markup choice =
         is_counted ? button("count", "off", "Stop counting") : button("count", "on", "Count them");
-    return html(
-        R"(<form method="post" action="{}" id="counting" class="bar">{} {}</form>)", ctx.address(),
-        is_counted ? "The jobs that come to each queue and end are counted."
-                   : "The jobs that come to each queue and end are not counted, which would "
-                     "add about a tenth to the work for each.",
-        ctx.may_change() ? choice : markup());
+    return html(R"(<form method="post" action="{}" id="counting" class="bar">{} {}</form>)",
+                ctx.address(),
+                is_counted ? "The jobs that come to each queue and end are counted."
+                           : "Arrivals, and the work of programs that do not register, are not "
+                             "counted: that adds about a tenth to each job.",
+                ctx.may_change() ? choice : markup());
 }
 
 markup queues(const page_context& ctx)
@@ -194,11 +220,10 @@ markup transport_row(const page_context& ctx, const std::string& prefix,
 {
     const series* const samples = ctx.monitor->history.transport(prefix);
     return html("<tr><th scope=\"row\">{}</th><td class=\"past wide\">{}</td>{}{}{}{}{}</tr>\n",
-                link(url("groups", {{"transport", prefix}}), prefix),
-                history_chart(samples, &sample::pending, &sample::processing,
-                              "Messages that waited and were in flight"),
+                link(url("groups", {{"transport", prefix}}), prefix), depth_chart(samples),
                 number_cell(counts.waiting), number_cell(counts.in_flight),
-                number_cell(counts.parked), number_cell(counts.groups), throughput_cells(samples));
+                number_cell(counts.parked), number_cell(counts.groups),
+                throughput_cells(samples, true));
 }
 
 markup transports(const page_context& ctx)
@@ -212,15 +237,13 @@ markup transports(const page_context& ctx)
     }
     return html(R"(<section id="transports" data-live><h2>Messages</h2>{}</section>)",
                 table("Transports",
-                      {{"Transport"},
-                       {"Last hour", "wide"},
-                       {"Waiting", "n"},
-                       {"In flight", "n"},
-                       {"Parked", "n"},
-                       {"Groups", "n"},
-                       {"In and out", "wide wider"},
-                       {"In / min", "n wide"},
-                       {"Out / min", "n wide"}},
+                      with_throughput({{"Transport"},
+                                       {"Last hour", "wide"},
+                                       {"Waiting", "n"},
+                                       {"In flight", "n"},
+                                       {"Parked", "n"},
+                                       {"Groups", "n"}},
+                                      true),
                       rows));
 }
 
@@ -246,6 +269,7 @@ asio::awaitable<reply> change_overview(context_ptr ctx)
         co_return message_page(*ctx, 400, "Unknown action", "This page has no such button.");
     }
     co_await ctx->monitor->db.count_throughput(setting == "on");
+    log_change(*ctx, "throughput " + std::string(setting), "database", 1);
     co_return back(*ctx, setting == "on" ? "Jobs are counted from now on."
                                          : "Jobs are no longer counted.");
 }

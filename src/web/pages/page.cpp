@@ -20,9 +20,10 @@ markup navigation(std::string_view current)
         std::string_view text;
         std::string_view part; ///< a page below it
     };
-    constexpr std::array<entry, 5> entries{{
+    constexpr std::array<entry, 6> entries{{
         {"", "Overview", "queue"},
-        {"groups", "Groups", "groups"},
+        {"workers", "Workers", "workers"},
+        {"groups", "Groups", "group"},
         {"streams", "Streams", "stream"},
         {"schedules", "Schedules", "schedules"},
         {"locks", "Locks and limits", "locks"},
@@ -34,6 +35,13 @@ markup navigation(std::string_view current)
                       is_current ? html(R"( aria-current="page")") : markup(), entry.text);
     }
     return links;
+}
+
+markup job_search()
+{
+    return html(R"(<form class="lookup" action="job" role="search"><input name="id" required)"
+                R"( inputmode="numeric" pattern="-?[0-9]+" placeholder="Job id")"
+                R"( aria-label="Find a job by its id"></form>)");
 }
 
 markup storage_text(const page_context& ctx)
@@ -53,7 +61,8 @@ markup storage_text(const page_context& ctx)
 markup notice_text(const page_context& ctx)
 {
     const std::vector<std::int64_t> numbers = ctx.request.query.numbers("notice");
-    const std::string text = numbers.empty() ? "" : ctx.monitor->notice(numbers.front());
+    const std::string text =
+        numbers.empty() || !ctx.may_change() ? "" : ctx.monitor->notice(numbers.front());
     return text.empty() ? markup() : html(R"(<p class="notice" role="status">{}</p>)", text);
 }
 
@@ -66,9 +75,12 @@ reply in_frame(const page_context& ctx, std::string_view title, const markup& co
     const std::string name = is_known && ctx.monitor->history.latest()
                                  ? std::filesystem::path(ctx.latest().place).filename().string()
                                  : "";
+    const bool may_lack_slash =
+        ctx.request.page.empty() && !ctx.monitor->guard.is_folder(ctx.request.folder);
     const markup page = html(
-        frame, title, head, assets::version, assets::version,
-        is_known ? navigation(ctx.request.page) : markup(), name,
+        frame, title, html("{}{}", may_lack_slash ? html(assets::add_slash) : markup(), head),
+        assets::version, assets::version, is_known ? navigation(ctx.request.page) : markup(),
+        is_known ? job_search() : markup(), name,
         ctx.rights == access::read ? html(R"(<span class="badge">read only</span>)") : markup(),
         notice_text(ctx), content, storage_text(ctx));
     return {status, "text/html; charset=utf-8", page.text()};
@@ -87,6 +99,30 @@ reply back(const page_context& ctx, std::string notice)
         url(ctx.request.page, ctx.request.query.with("notice", std::to_string(number))));
 }
 
+audit_entry describe_change(const page_context& ctx, std::string_view action, std::string target)
+{
+    return {ctx.request.user.empty() ? "anonymous" : ctx.request.user, ctx.request.sender,
+            std::string(action), std::move(target)};
+}
+
+void log_change(const page_context& ctx, std::string_view action, std::string target,
+                std::size_t count)
+{
+    describe_change(ctx, action, std::move(target))
+        .write(ctx.monitor->guard.options().audit_log, count);
+}
+
+markup payload_line(const page_context& ctx, std::string_view payload)
+{
+    return ctx.sees_payloads() ? preview(payload) : html(R"(<span class="later">hidden</span>)");
+}
+
+markup payload_section(const page_context& ctx, std::string_view heading, std::string_view payload)
+{
+    return html("<h2>{}</h2>{}", heading,
+                ctx.sees_payloads() ? payload_block(payload) : nothing("Hidden from readers."));
+}
+
 markup link(const std::string& address, std::string_view text)
 {
     constexpr std::size_t longest_address = 16'000;
@@ -102,10 +138,10 @@ markup queue_link(std::string_view name)
     return link(url("queue", {{"name", name}}), name.empty() ? "(no name)" : name);
 }
 
-markup job_link(std::string_view queue, std::int64_t id)
+markup job_link(std::int64_t id)
 {
     const std::string number = std::to_string(id);
-    return link(url("job", {{"queue", queue}, {"id", number}}), number);
+    return link(url("job", {{"id", number}}), number);
 }
 
 markup table(std::string_view label, const std::vector<column>& columns, const markup& rows)
@@ -122,13 +158,17 @@ markup table(std::string_view label, const std::vector<column>& columns, const m
                 label, heads, rows);
 }
 
-markup history_chart(const series* samples, float sample::* first, float sample::* second,
-                     std::string_view subject)
+std::vector<chart_line> depth_lines(const series& samples)
 {
-    return samples == nullptr
-               ? markup()
-               : chart({{samples->minutes(first), "first"}, {samples->minutes(second), "second"}},
-                       std::string(subject) + " in the last hour");
+    return {{samples.minutes(&sample::pending), "first", "pending"},
+            {samples.minutes(&sample::processing), "second", "processing"}};
+}
+
+std::vector<chart_line> flow_lines(const series& samples)
+{
+    return {{samples.minutes(&sample::added), "second", "in"},
+            {samples.minutes(&sample::ended), "first", "out"},
+            {samples.minutes(&sample::failed), "failed", "failed"}};
 }
 
 markup nothing(std::string_view text)
@@ -136,9 +176,11 @@ markup nothing(std::string_view text)
     return html(R"(<p class="nothing">{}</p>)", text);
 }
 
-markup button(std::string_view name, std::string_view value, std::string_view text)
+markup button(std::string_view name, std::string_view value, std::string_view text,
+              bool is_destructive)
 {
-    return html(R"(<button name="{}" value="{}">{}</button>)", name, value, text);
+    return html(R"(<button name="{}" value="{}"{}>{}</button>)", name, value,
+                is_destructive ? html(R"( class="danger")") : markup(), text);
 }
 
 } // namespace skein::web

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "web/html/chart.hpp"
 #include "web/html/markup.hpp"
 #include "web/http/request.hpp"
 #include "web/monitor/monitor.hpp"
@@ -21,6 +22,10 @@ struct page_context {
     access rights = access::none;
 
     [[nodiscard]] bool may_change() const noexcept { return rights == access::change; }
+    [[nodiscard]] bool sees_payloads() const noexcept
+    {
+        return may_change() || !monitor->guard.options().hides_payloads;
+    }
     [[nodiscard]] const inventory& latest() const { return *monitor->history.latest(); }
 
     /// Returns the address of this page, without a notice.
@@ -38,6 +43,9 @@ using context_ptr = std::shared_ptr<const page_context>;
 [[nodiscard]] asio::awaitable<reply>
 show_payload(context_ptr ctx); ///< as it is stored, for download
 [[nodiscard]] asio::awaitable<reply> show_groups(context_ptr ctx);
+[[nodiscard]] asio::awaitable<reply> show_group(context_ptr ctx);
+[[nodiscard]] asio::awaitable<reply> show_errors(context_ptr ctx);
+[[nodiscard]] asio::awaitable<reply> show_workers(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_streams(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_stream(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_schedules(context_ptr ctx);
@@ -49,6 +57,7 @@ show_payload(context_ptr ctx); ///< as it is stored, for download
 [[nodiscard]] asio::awaitable<reply> change_queue(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_job(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_groups(context_ptr ctx);
+[[nodiscard]] asio::awaitable<reply> change_group(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_schedules(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_task(context_ptr ctx);
 
@@ -58,6 +67,9 @@ show_payload(context_ptr ctx); ///< as it is stored, for download
 [[nodiscard]] reply in_frame(const page_context& ctx, std::string_view title, const markup& content,
                              unsigned short status = 200, const markup& head = {});
 
+/// The same below the name, charts and tabs of a queue. A page that is slow to make is not live.
+[[nodiscard]] reply in_queue_frame(const page_context& ctx, const markup& content, bool is_live);
+
 /// Returns a page with a single message. The heading is also its title.
 [[nodiscard]] reply message_page(const page_context& ctx, unsigned short status,
                                  std::string_view heading, std::string_view text);
@@ -65,9 +77,20 @@ show_payload(context_ptr ctx); ///< as it is stored, for download
 /// Redirects to the current page, which then shows the notice.
 [[nodiscard]] reply back(const page_context& ctx, std::string notice);
 
+/// Describe a change that this request makes, and log one that it has made.
+[[nodiscard]] audit_entry describe_change(const page_context& ctx, std::string_view action,
+                                          std::string target);
+void log_change(const page_context& ctx, std::string_view action, std::string target,
+                std::size_t count);
+
+/// Return the beginning or all of a payload or a result, unless it is hidden from this viewer.
+[[nodiscard]] markup payload_line(const page_context& ctx, std::string_view payload);
+[[nodiscard]] markup payload_section(const page_context& ctx, std::string_view heading,
+                                     std::string_view payload);
+
 /// A link to the page of a queue or of a job. A name that is too long for a URL stays a text.
 [[nodiscard]] markup queue_link(std::string_view name);
-[[nodiscard]] markup job_link(std::string_view queue, std::int64_t id);
+[[nodiscard]] markup job_link(std::int64_t id);
 [[nodiscard]] markup link(const std::string& address, std::string_view text);
 
 /// A column of a table. Styles: "n" for numbers, "wide" for what a phone has no room for.
@@ -81,16 +104,15 @@ struct column {
 [[nodiscard]] markup table(std::string_view label, const std::vector<column>& columns,
                            const markup& rows);
 
-/// A chart of two numbers in the last hour, over each other; empty without a history.
-///
-/// `subject`: the text for screen readers.
-[[nodiscard]] markup history_chart(const series* samples, float sample::* first,
-                                   float sample::* second, std::string_view subject);
+/// The lines of a chart: what is pending and processing, and what comes, ends and fails.
+[[nodiscard]] std::vector<chart_line> depth_lines(const series& samples);
+[[nodiscard]] std::vector<chart_line> flow_lines(const series& samples);
 
 /// Returns the note that replaces an empty table.
 [[nodiscard]] markup nothing(std::string_view text);
 
 /// A button of a form, and its value; the form says what it is about.
-[[nodiscard]] markup button(std::string_view name, std::string_view value, std::string_view text);
+[[nodiscard]] markup button(std::string_view name, std::string_view value, std::string_view text,
+                            bool is_destructive = false);
 
 } // namespace skein::web

@@ -17,44 +17,41 @@ constexpr std::size_t rows_on_a_page = 50;
 
 markup state_links(const page_context& ctx, const queue_counts& counts)
 {
-    struct entry {
-        std::string_view state;
-        std::string_view text;
-        std::size_t count;
-    };
-    const std::array<entry, 6> entries{{
-        {"", "All live", counts.pending + counts.scheduled + counts.processing},
-        {"pending", "Pending", counts.pending},
-        {"scheduled", "Scheduled", counts.scheduled},
-        {"processing", "Processing", counts.processing},
-        {"dead", "Dead", counts.dead},
-        {"finished", "Finished", counts.finished},
-    }};
-    const std::string_view name = ctx.request.query["name"];
+    const form queue{{"name", ctx.request.query["name"]}};
+    const bool shows_errors = ctx.request.page == "errors";
+    const bool shows_retries = ctx.request.query.find("retrying").has_value();
     markup links;
-    for (const entry& entry : entries) {
-        const bool is_current = entry.state == ctx.request.query["state"];
-        links += html(R"(<li><a href="{}"{}>{} <b>{}</b></a></li>)",
-                      url("queue", form{{"name", name}}.with("state", entry.state)),
-                      is_current ? html(R"( aria-current="true")") : markup(), entry.text,
-                      grouped(entry.count));
-    }
+    const auto add = [&](const std::string& address, bool is_current, const markup& label) {
+        links += html(R"(<li><a href="{}"{}>{}</a></li>)", address,
+                      is_current ? html(R"( aria-current="true")") : markup(), label);
+    };
+    const auto add_state = [&](std::string_view state, std::string_view label, std::size_t count) {
+        add(url("queue", queue.with("state", state)),
+            !shows_errors && !shows_retries && state == ctx.request.query["state"],
+            html("{} <b>{}</b>", label, grouped(count)));
+    };
+    add_state("", "All live", counts.pending + counts.scheduled + counts.processing);
+    add_state("pending", "Pending", counts.pending);
+    add_state("scheduled", "Scheduled", counts.scheduled);
+    add_state("processing", "Processing", counts.processing);
+    add(url("queue", queue.with("retrying", "1")), shows_retries, html("Retrying"));
+    add_state("dead", "Dead", counts.dead);
+    add(url("errors", queue), shows_errors, html("Dead by error"));
+    add_state("finished", "Finished", counts.finished);
     return html(R"(<ul class="tabs" aria-label="States">{}</ul>)", links);
 }
 
-/// Returns a queue's throughput chart or, while counting is off, a link to the switch.
-markup throughput_of(const series& samples, const inventory& snapshot, const std::string& name)
+/// Arrivals are known only while the database counts them.
+markup throughput_of(const series& samples, bool is_counted)
 {
-    if (!snapshot.enqueued.contains(name)) {
-        return html(
-            R"(<p>How many jobs come and end is <a href="{}#counting">not counted</a>.</p>)",
-            url("", {}));
-    }
-    return html(R"(<figure>{}<figcaption><span class="first">{} in</span>, )"
-                R"(<span class="second">{} out</span> per minute</figcaption></figure>)",
-                history_chart(&samples, &sample::added, &sample::ended, "Jobs that came and ended"),
-                grouped(samples.last_minute(&sample::added)),
-                grouped(samples.last_minute(&sample::ended)));
+    const markup arrivals = is_counted ? html(R"(<span class="second">{} in</span>, )",
+                                              grouped(samples.last_minute(&sample::added)))
+                                       : markup();
+    return html(R"(<figure>{}<figcaption>{}<span class="first">{} out</span>, )"
+                R"(<span class="failed">{} failed</span> per minute</figcaption></figure>)",
+                chart_with_axes(flow_lines(samples), "Throughput in the last hour"), arrivals,
+                grouped(samples.last_minute(&sample::ended)),
+                grouped(samples.last_minute(&sample::failed)));
 }
 
 markup history_of(const page_context& ctx, const std::string& name)
@@ -63,12 +60,11 @@ markup history_of(const page_context& ctx, const std::string& name)
     if (samples == nullptr) {
         return {};
     }
-    return html(R"(<div class="figures wide"><figure>{}<figcaption>Last hour: )"
+    return html(R"(<div class="figures wide"><figure>{}<figcaption>)"
                 R"(<span class="first">pending</span>, <span class="second">processing</span>)"
                 R"(</figcaption></figure>{}</div>)",
-                history_chart(samples, &sample::pending, &sample::processing,
-                              "Pending and processing jobs"),
-                throughput_of(*samples, ctx.latest(), name));
+                chart_with_axes(depth_lines(*samples), "Jobs in the last hour"),
+                throughput_of(*samples, ctx.latest().enqueued.contains(name)));
 }
 
 markup pause_form(const page_context& ctx, bool is_paused)
@@ -76,7 +72,8 @@ markup pause_form(const page_context& ctx, bool is_paused)
     if (!ctx.may_change()) {
         return {};
     }
-    return html(R"(<form method="post" action="{}">{}</form>)", ctx.address(),
+    return html(R"(<form method="post" action="{}">{}</form>)",
+                url("queue", ctx.request.query.with("notice", "")),
                 is_paused ? button("do", "resume", "Resume") : button("do", "pause", "Pause"));
 }
 
@@ -127,9 +124,9 @@ markup job_row(const page_context& ctx, const job_info& job)
     return html("<tr>{}<th scope=\"row\" class=\"n\">{}</th><td class=\"{}\">{}</td><td "
                 "class=\"when\">{}</td>"
                 "<td class=\"n wide\">{}/{}</td><td class=\"rest\">{}{}{}</td></tr>\n",
-                pick_cell(ctx, "id", id, "Job " + id), job_link(job.queue, job.id),
-                state_column(ctx), state_badge(job), time_of(job), job.attempts, job.max_attempts,
-                error, kind_badge(ctx, job), preview(job.payload));
+                pick_cell(ctx, "id", id, "Job " + id), job_link(job.id), state_column(ctx),
+                state_badge(job), time_of(job), job.attempts, job.max_attempts, error,
+                kind_badge(ctx, job), payload_line(ctx, job.payload));
 }
 
 markup command_bar(const page_context& ctx)
@@ -141,7 +138,7 @@ markup command_bar(const page_context& ctx)
                             R"( inputmode="numeric" aria-label="New priority"></span>)",
                             button("do", command.name, command.text));
         } else {
-            buttons += button("do", command.name, command.text);
+            buttons += button("do", command.name, command.text, command.is_destructive);
         }
     }
     return html(R"(<p class="bar"><select name="which" aria-label="Which jobs">)"
@@ -179,7 +176,8 @@ markup job_table(const page_context& ctx, const list_page<job_info>& jobs)
 bool searches_text(const page_context& ctx)
 {
     const form& query = ctx.request.query;
-    return query.find("kind") || query.find("payload") || query.find("error");
+    return query.find("kind") || query.find("payload") || query.find("error") ||
+           query.find("group") || query.find("retrying");
 }
 
 markup page_links(const page_context& ctx, const list_page<job_info>& jobs)
@@ -219,13 +217,15 @@ asio::awaitable<list_page<job_info>> fill_page(context_ptr ctx)
 /// Lists the active filters, for the confirmation of "all that match".
 markup conditions(const page_context& ctx)
 {
-    constexpr std::array<std::array<std::string_view, 2>, 8> fields{
+    constexpr std::array<std::array<std::string_view, 2>, 10> fields{
         {{"state", "state"},
          {"kind", "kind"},
          {"payload", "payload contains"},
          {"error", "error contains"},
+         {"group", "error group"},
+         {"retrying", "retrying"},
          {"unique", "unique key"},
-         {"limited", "limited key"},
+         {"limited", "concurrency key"},
          {"priority", "priority from"},
          {"age", "older than, in seconds"}}};
     markup items;
@@ -238,16 +238,35 @@ markup conditions(const page_context& ctx)
                          : html("<ul>{}</ul>", items);
 }
 
-reply question(const page_context& ctx, const job_command& command)
+/// Names the selected jobs for the audit log, which must not hold parts of payloads.
+std::string selection_of(const page_context& ctx)
+{
+    const form& query = ctx.request.query;
+    std::string target = "queue " + std::string(query["name"]) + ':';
+    if (ctx.request.body["which"] != "all") {
+        for (const std::int64_t id : ctx.request.body.numbers("id")) {
+            target += ' ' + std::to_string(id);
+        }
+        return target;
+    }
+    target += " all";
+    for (const auto& [name, value] : query.fields()) {
+        if (name != "name" && name != "after" && !value.empty()) {
+            target += ' ' + name + '=' + (name == "payload" ? "..." : value);
+        }
+    }
+    return target;
+}
+
+reply question(const page_context& ctx, const job_command& command, std::size_t count)
 {
     const bool is_for_all = ctx.request.body["which"] == "all";
-    const std::string subject =
-        is_for_all ? "all jobs that match" : counted(ctx.request.body.numbers("id").size(), "job");
-    return confirmation(ctx, std::string(command.text) + ' ' + subject + '?',
-                        html("<p>They are in the queue {}.</p>{}",
-                             queue_link(ctx.request.query["name"]),
-                             is_for_all ? conditions(ctx) : markup()),
-                        command.text);
+    const bool is_one_word = command.text.find(' ') == std::string_view::npos;
+    return confirmation(
+        ctx, std::string(command.text) + (is_one_word ? " " : ": ") + counted(count, "job") + '?',
+        html("<p>They are in the queue {}.</p>{}", queue_link(ctx.request.query["name"]),
+             is_for_all ? conditions(ctx) : markup()),
+        command.text, command.is_destructive);
 }
 
 reply begin_task(const context_ptr& ctx, const job_command& command, job_action act)
@@ -256,6 +275,7 @@ reply begin_task(const context_ptr& ctx, const job_command& command, job_action 
     task->title = command.text;
     task->queue = ctx->request.query["name"];
     task->back = ctx->address();
+    task->audit = describe_change(*ctx, command.name, selection_of(*ctx));
     const auto find = [ctx](list_options options) {
         return find_jobs(ctx, options, dead_letter_order::oldest_first);
     };
@@ -272,8 +292,12 @@ asio::awaitable<reply> change_jobs(context_ptr ctx, const job_command* command)
     if (!is_for_all && ids.empty()) {
         co_return back(*ctx, "Nothing was selected.");
     }
-    if ((is_for_all || command->is_confirmed) && !fields.find("sure")) {
-        co_return question(*ctx, *command);
+    if ((is_for_all || command->is_destructive) && !fields.find("sure")) {
+        std::size_t count = ids.size();
+        if (is_for_all) {
+            count = co_await count_jobs(ctx);
+        }
+        co_return question(*ctx, *command, count);
     }
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
     job_action act = action_of(*command, queue, fields);
@@ -281,28 +305,36 @@ asio::awaitable<reply> change_jobs(context_ptr ctx, const job_command* command)
         co_return begin_task(ctx, *command, std::move(act));
     }
     const std::size_t changed = co_await act_on(ids, std::move(act));
+    log_change(*ctx, command->name, selection_of(*ctx), changed);
     co_return back(*ctx,
                    done_text(changed, ids.size(), "job", command->done, "had changed meanwhile"));
 }
 
 } // namespace
 
+reply in_queue_frame(const page_context& ctx, const markup& content, bool is_live)
+{
+    const std::string name(ctx.request.query["name"]);
+    const queue_counts counts =
+        text::find_named(ctx.latest().queues, name).value_or(queue_counts());
+    const bool is_paused = ctx.latest().paused_queues.contains(name);
+    const std::string_view title = name.empty() ? "(no name)" : std::string_view(name);
+    return in_frame(
+        ctx, beginning(title, 100),
+        html("<div id=\"head\"{}><div class=\"head\"><h1>{}{}</h1>{}{}</div>\n{}</div>\n{}",
+             is_live ? html(" data-live") : markup(), title,
+             is_paused ? html(R"( <span class="badge">paused</span>)") : markup(),
+             pause_form(ctx, is_paused), history_of(ctx, name), state_links(ctx, counts), content));
+}
+
 asio::awaitable<reply> show_queue(context_ptr ctx)
 {
     const list_page<job_info> jobs = co_await fill_page(ctx);
-    const std::string name(ctx->request.query["name"]);
-    const queue_counts counts =
-        text::find_named(ctx->latest().queues, name).value_or(queue_counts());
-    const bool is_paused = ctx->latest().paused_queues.contains(name);
-    const std::string_view title = name.empty() ? "(no name)" : std::string_view(name);
-    const markup content =
-        html("<div id=\"head\" data-live><div class=\"head\"><h1>{}{}</h1>{}{}</div>\n{}</div>\n{}"
-             "<div id=\"jobs\"{}>{}</div>{}",
-             title, is_paused ? html(R"( <span class="badge">paused</span>)") : markup(),
-             pause_form(*ctx, is_paused), history_of(*ctx, name), state_links(*ctx, counts),
-             filter_form(*ctx), searches_text(*ctx) ? markup() : html(" data-live"),
-             job_table(*ctx, jobs), page_links(*ctx, jobs));
-    co_return in_frame(*ctx, beginning(title, 100), content);
+    const bool is_live = !searches_text(*ctx);
+    const markup content = html(R"({}<div id="jobs"{}>{}</div>{})", filter_form(*ctx),
+                                is_live ? html(" data-live") : markup(), job_table(*ctx, jobs),
+                                page_links(*ctx, jobs));
+    co_return in_queue_frame(*ctx, content, is_live);
 }
 
 asio::awaitable<reply> change_queue(context_ptr ctx)
@@ -310,11 +342,13 @@ asio::awaitable<reply> change_queue(context_ptr ctx)
     const std::string_view action = ctx->request.body["do"];
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
     if (action == "pause") {
-        co_await queue.pause();
+        const bool has_changed = co_await queue.pause();
+        log_change(*ctx, action, "queue " + std::string(queue.name()), has_changed ? 1 : 0);
         co_return back(*ctx, "The queue is paused. Processing jobs go on.");
     }
     if (action == "resume") {
-        co_await queue.resume();
+        const bool has_changed = co_await queue.resume();
+        log_change(*ctx, action, "queue " + std::string(queue.name()), has_changed ? 1 : 0);
         co_return back(*ctx, "The queue goes on.");
     }
     const job_command* const command = find_command(action);

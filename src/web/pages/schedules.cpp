@@ -1,3 +1,4 @@
+#include "text/cron_words.hpp"
 #include "text/format.hpp"
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
@@ -34,6 +35,18 @@ markup later_occurrences(const schedule& entry)
     return html(R"(<span class="later">then {}</span>)", result);
 }
 
+/// Returns nothing if only another program understands the expression.
+std::string in_words(const schedule& entry)
+{
+    try {
+        static_cast<void>(
+            scheduler::moments(entry.expression, 1, std::chrono::system_clock::now()));
+        return text::cron_words(entry.expression);
+    } catch (const error&) {
+        return {};
+    }
+}
+
 markup outcome_of(const schedule& entry)
 {
     if (!entry.last_job_id) {
@@ -43,9 +56,8 @@ markup outcome_of(const schedule& entry)
         entry.last_job_end
             ? text::name_of(entry.last_job_end->state)
             : text::name_of(entry.is_last_job_running ? job_state::processing : job_state::pending);
-    return html(R"({} <span class="badge {}">{}</span> {})",
-                job_link(entry.queue, *entry.last_job_id), state, state,
-                time_element(entry.last_job_at));
+    return html(R"({} <span class="badge {}">{}</span> {})", job_link(*entry.last_job_id), state,
+                state, time_element(entry.last_job_at));
 }
 
 struct schedule_command {
@@ -95,13 +107,13 @@ markup schedule_buttons(const page_context& ctx, const schedule& entry)
     return buttons;
 }
 
-markup next_occurrence(const schedule& entry)
+markup next_occurrence(const page_context& ctx, const schedule& entry)
 {
-    constexpr std::chrono::seconds longest_delay{60};
     if (entry.is_paused || !entry.next_at) {
         return html(R"(<span class="badge">{}</span>)", entry.is_paused ? "paused" : "ended");
     }
-    const bool is_late = *entry.next_at < std::chrono::system_clock::now() - longest_delay;
+    const bool is_late = -text::from_now(*entry.next_at) >
+                         ctx.monitor->guard.options().thresholds.max_schedule_delay;
     return html("{}{}", time_element(entry.next_at),
                 is_late ? html(R"( <span class="badge warning">nobody runs it</span>)") : markup());
 }
@@ -109,11 +121,13 @@ markup next_occurrence(const schedule& entry)
 markup schedule_row(const page_context& ctx, const schedule& entry)
 {
     return html(
-        "<tr>{}<th scope=\"row\">{}</th><td class=\"wide\">{}</td><td><code>{}</code></td>"
+        "<tr>{}<th scope=\"row\">{}</th><td class=\"wide\">{}</td>"
+        "<td>{}<code class=\"later\">{}</code></td>"
         "<td>{} {}</td><td>{}</td><td class=\"do\">{}</td></tr>\n",
         pick_cell(ctx, picked_names, text::percent_encoded(entry.name), "Schedule " + entry.name),
-        preview(entry.name), queue_link(entry.queue), entry.expression, next_occurrence(entry),
-        later_occurrences(entry), outcome_of(entry), schedule_buttons(ctx, entry));
+        preview(entry.name), queue_link(entry.queue), in_words(entry), entry.expression,
+        next_occurrence(ctx, entry), later_occurrences(entry), outcome_of(entry),
+        schedule_buttons(ctx, entry));
 }
 
 markup schedule_table(const page_context& ctx, const list_page<schedule>& schedules)
@@ -143,13 +157,15 @@ markup schedule_table(const page_context& ctx, const list_page<schedule>& schedu
 }
 
 /// Applies the posted action, and returns the notice that reports it.
-asio::awaitable<std::string> do_with_schedules(scheduler schedules, form fields)
+asio::awaitable<std::string> do_with_schedules(context_ptr ctx)
 {
+    const scheduler schedules = ctx->monitor->db.scheduler();
     for (const schedule_command& command : schedule_commands) {
-        const std::vector<std::string> names = names_for(command.name, fields);
+        const std::vector<std::string> names = names_for(command.name, ctx->request.body);
         std::size_t changed = 0;
         for (const std::string& name : names) {
             const bool has_changed = co_await command.act(schedules, name);
+            log_change(*ctx, command.name, "schedule " + name, has_changed ? 1 : 0);
             changed += has_changed ? 1 : 0;
         }
         if (!names.empty()) {
@@ -180,8 +196,7 @@ asio::awaitable<reply> show_schedules(context_ptr ctx)
 
 asio::awaitable<reply> change_schedules(context_ptr ctx)
 {
-    const scheduler handle = ctx->monitor->db.scheduler();
-    std::string notice = co_await do_with_schedules(handle, ctx->request.body);
+    std::string notice = co_await do_with_schedules(ctx);
     co_return back(*ctx, std::move(notice));
 }
 

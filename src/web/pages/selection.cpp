@@ -31,7 +31,7 @@ std::vector<std::string> names_for(std::string_view command, const form& fields)
 }
 
 reply confirmation(const page_context& ctx, std::string_view question, const markup& details,
-                   std::string_view command)
+                   std::string_view command, bool is_destructive)
 {
     markup fields;
     for (const auto& [name, value] : ctx.request.body.fields()) {
@@ -41,8 +41,9 @@ reply confirmation(const page_context& ctx, std::string_view question, const mar
     return in_frame(ctx, question,
                     html(R"(<h1>{}</h1>{}<form method="post" action="{}" class="ask">{})"
                          R"(<input type="hidden" name="sure" value="1">)"
-                         R"(<button>{}</button> <a href="{}">Back</a></form>)",
-                         question, details, ctx.address(), fields, command, ctx.address()));
+                         R"(<button class="{}">{}</button> <a href="{}">Back</a></form>)",
+                         question, details, ctx.address(), fields, is_destructive ? "danger" : "",
+                         command, ctx.address()));
 }
 
 std::string done_text(std::size_t changed, std::size_t tried, std::string_view noun,

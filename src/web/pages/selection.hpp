@@ -27,7 +27,8 @@ inline constexpr std::string_view picked_names = "picked*";
 
 /// Returns a confirmation page, which posts the same form again with the field `sure`.
 [[nodiscard]] reply confirmation(const page_context& ctx, std::string_view question,
-                                 const markup& details, std::string_view command);
+                                 const markup& details, std::string_view command,
+                                 bool is_destructive);
 
 /// Says what was done: "3 jobs cancelled; 1 had changed meanwhile."
 ///

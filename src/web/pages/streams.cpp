@@ -52,14 +52,14 @@ markup consumers_table(const markup& rows)
                        {{"Consumer"}, {"Offset", "n"}, {"Behind", "n"}, {"Oldest unread"}}, rows);
 }
 
-markup events_table(const std::vector<stream_event>& events)
+markup events_table(const page_context& ctx, const std::vector<stream_event>& events)
 {
     markup rows;
     for (const stream_event& event : events) {
         rows += html(R"(<tr><th scope="row" class="n">{}</th><td>{}</td><td>{}</td>)"
                      R"(<td class="rest">{}</td></tr>)",
                      event.offset, time_element(event.created_at), preview(event.key.value_or("")),
-                     preview(event.payload));
+                     payload_line(ctx, event.payload));
     }
     return rows.empty()
                ? nothing("There are no such events.")
@@ -76,20 +76,42 @@ markup event_filter_form(const page_context& ctx)
         ctx.request.query["key"]);
 }
 
+/// Returns the cells about the consumer that is furthest behind.
+markup lag_cells(const page_context& ctx, const stream_inventory& stream)
+{
+    const auto slowest = std::ranges::max_element(stream.backlogs, {}, [](const auto& entry) {
+        return std::pair(entry.second.events, entry.second.age);
+    });
+    if (slowest == stream.backlogs.end() || slowest->second.events == 0) {
+        return html("{}<td></td><td></td>", number_cell(0));
+    }
+    const auto& [consumer, backlog] = *slowest;
+    const bool is_late = backlog.age > ctx.monitor->guard.options().thresholds.max_consumer_lag;
+    return html("{}<td>{}{}</td><td>{}</td>", number_cell(backlog.events),
+                time_element(text::ago(backlog.age)),
+                is_late ? html(R"( <span class="badge warning">lagging</span>)") : markup(),
+                preview(consumer));
+}
+
 markup topics(const page_context& ctx)
 {
     markup rows;
     for (const auto& [topic, stream] : ctx.latest().streams) {
-        rows +=
-            html(R"(<tr><th scope="row">{}</th><td class="n">{}</td><td class="n">{}</td>{}</tr>)",
-                 topic_link(topic), stream.first_offset, stream.last_offset,
-                 number_cell(stream.consumers));
+        rows += html(
+            R"(<tr><th scope="row">{}</th><td class="n">{}</td><td class="n">{}</td>{}{}</tr>)",
+            topic_link(topic), stream.first_offset, stream.last_offset,
+            number_cell(stream.consumers), lag_cells(ctx, stream));
     }
-    return rows.empty()
-               ? nothing("There are no events. A topic appears here with its first one.")
-               : table("Streams",
-                       {{"Topic"}, {"First offset", "n"}, {"Last offset", "n"}, {"Consumers", "n"}},
-                       rows);
+    return rows.empty() ? nothing("There are no events. A topic appears here with its first one.")
+                        : table("Streams",
+                                {{"Topic"},
+                                 {"First offset", "n"},
+                                 {"Last offset", "n"},
+                                 {"Consumers", "n"},
+                                 {"Lag", "n"},
+                                 {"Oldest unread"},
+                                 {"Slowest consumer"}},
+                                rows);
 }
 
 } // namespace
@@ -119,7 +141,7 @@ asio::awaitable<reply> show_stream(context_ptr ctx)
         html("<h1>{}</h1><section id=\"consumers\" data-live><h2>Consumers</h2>{}</section>"
              "<h2>Events</h2>{}<div id=\"events\" data-live>{}</div>{}",
              preview(ctx->request.query["topic"]), consumers_table(consumers),
-             event_filter_form(*ctx), events_table(events), next);
+             event_filter_form(*ctx), events_table(*ctx, events), next);
     co_return in_frame(*ctx, beginning(ctx->request.query["topic"], 100), content);
 }
 

@@ -53,19 +53,22 @@ asio::awaitable<reply> show_task(context_ptr ctx)
         task->title + ": " + (task->queue.empty() ? "(no name)" : task->queue);
     const markup bar =
         is_open(*task) ? html(R"(<progress aria-label="Jobs"></progress>)") : markup();
-    co_return in_frame(*ctx, beginning(title, 100),
-                       html("<div id=\"task\" data-live><h1>{}</h1><p class=\"progress\">{} <span "
-                            "role=\"status\">{}</span></p>"
-                            "{}</div><p class=\"pages\">{}</p>",
-                            title, bar, progress_text(*task), stop_form(*ctx, *task),
-                            link(task->back, "Back to the queue")),
-                       200, reload);
+    co_return in_frame(
+        *ctx, beginning(title, 100),
+        html("<div id=\"task\" data-live><h1>{}</h1><p class=\"progress\">{} <span "
+             "role=\"status\">{}</span></p>"
+             "{}</div><p class=\"pages\">{}</p>",
+             title, bar, progress_text(*task), stop_form(*ctx, *task),
+             link(ctx->sees_payloads() ? task->back : url("queue", {{"name", task->queue}}),
+                  "Back to the queue")),
+        200, reload);
 }
 
 asio::awaitable<reply> change_task(context_ptr ctx)
 {
     bulk_task* const task = ctx->monitor->find_task(ctx->request.query.number("id").value_or(0));
     if (task != nullptr) {
+        log_change(*ctx, "stop " + task->audit.action, task->audit.target, is_open(*task) ? 1 : 0);
         task->stop.emit(asio::cancellation_type::terminal);
     }
     co_return see_other(ctx->address());

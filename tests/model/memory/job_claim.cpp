@@ -62,13 +62,13 @@ plain_choice::plain_choice(const std::vector<std::shared_ptr<const backend::queu
     }
 }
 
-std::int64_t plain_choice::shortest_visibility() const noexcept
+std::vector<const backend::queue*> plain_choice::queues() const
 {
-    std::int64_t shortest = queues_.front()->shortest_visibility();
+    std::vector<const backend::queue*> members;
     for (const std::shared_ptr<const plain_queue>& queue : queues_) {
-        shortest = std::min(shortest, queue->shortest_visibility());
+        members.push_back(queue.get());
     }
-    return shortest;
+    return members;
 }
 
 runtime::request<std::vector<job>> plain_choice::claim(backend::job_claim_request wish,

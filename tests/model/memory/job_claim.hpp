@@ -36,8 +36,7 @@ class plain_choice final : public backend::local_claim_source {
 public:
     explicit plain_choice(const std::vector<std::shared_ptr<const backend::queue>>& all);
 
-    std::int64_t shortest_visibility() const noexcept override;
-    std::shared_ptr<const backend::scheduler> make_scheduler() const override { return nullptr; }
+    std::vector<const backend::queue*> queues() const override;
     runtime::request<std::vector<job>> claim(backend::job_claim_request wish,
                                              runtime::timeout timeout) const override;
 

@@ -39,7 +39,7 @@ bool selects(const core::dead_letter_filter& filter, const kept_job& letter)
            (!filter.died_before || letter.ended_at < *filter.died_before) &&
            (!filter.died_since || letter.ended_at >= *filter.died_since) &&
            (!filter.last_error || letter.last_error == *filter.last_error) &&
-           (!filter.kind || core::kind_of(letter.payload) == *filter.kind) &&
+           filter.accepts(letter.payload, letter.last_error) &&
            contains(letter.last_error, filter.error_part) &&
            contains(letter.payload, filter.payload_part);
 }

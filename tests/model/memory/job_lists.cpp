@@ -160,6 +160,8 @@ bool kept_jobs::meets(const kept_job& job, const core::job_filter& filter, std::
            (!filter.concurrency_key || (job.limit && job.limit->key == *filter.concurrency_key)) &&
            (!filter.min_priority || job.priority >= *filter.min_priority) &&
            (!filter.created_before || job.created_at < *filter.created_before) &&
+           (!filter.is_retrying ||
+            job.attempts - (job.state == job_state::processing ? 1 : 0) > job.uncounted_attempts) &&
            (!filter.due_before || job.run_at < *filter.due_before) &&
            (!filter.kind || core::kind_of(job.payload) == *filter.kind) &&
            (!filter.payload_part || job.payload.find(*filter.payload_part) != std::string::npos);

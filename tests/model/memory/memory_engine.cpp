@@ -30,8 +30,7 @@ public:
     make_transport(backend::transport_settings settings) const override
     {
         return std::make_shared<memory::plain_transport>(
-            model_, model_->messages(settings.folded_prefix), settings.visibility,
-            settings.has_fair_turns);
+            model_, model_->messages(settings.folded_prefix), settings);
     }
 
     std::shared_ptr<const backend::queue>
@@ -82,7 +81,12 @@ public:
         return memory::make_step([] { return true; }); // a step needs a result
     }
     asio::awaitable<inventory> inspect() const override { refuse(); }
-    asio::awaitable<std::vector<finding>> check() const override { refuse(); }
+    asio::awaitable<backend::storage_check> check() const override { refuse(); }
+    std::shared_ptr<const backend::worker_registry> make_registry() const override { refuse(); }
+    runtime::request<std::optional<std::string>> find_ticket(std::string /*label*/) const override
+    {
+        refuse();
+    }
     runtime::request<bool> has_tables(backend::feature /*tables*/) const override { refuse(); }
     runtime::request<std::vector<std::string>> queues_with_dead_letters() const override
     {

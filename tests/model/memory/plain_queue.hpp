@@ -31,7 +31,14 @@ public:
     }
 
     const std::string& name() const noexcept override { return name_; }
-    std::int64_t shortest_visibility() const noexcept override { return settings().visibility; }
+    std::shared_ptr<const backend::worker_registry> make_registry() const override
+    {
+        return nullptr;
+    }
+    runtime::request<core::job_standing> standing(std::int64_t /*id*/) const override
+    {
+        throw std::logic_error("the model does not explain jobs");
+    }
     std::shared_ptr<const backend::scheduler> make_scheduler() const override { return nullptr; }
     bool is_same_as(const backend::queue& other) const noexcept override;
     std::shared_ptr<const backend::local_claim_source>

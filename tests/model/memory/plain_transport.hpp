@@ -14,10 +14,9 @@ namespace skein::memory {
 
 class plain_transport final : public backend::transport {
 public:
-    /// `visibility`: seconds.
     plain_transport(const std::shared_ptr<plain_engine>& engine, message_groups& groups,
-                    double visibility, bool has_fair_turns)
-        : transport(engine, visibility, has_fair_turns), groups_(groups)
+                    const backend::transport_settings& settings)
+        : transport(engine, settings), groups_(groups)
     {
     }
 
@@ -41,6 +40,15 @@ public:
     runtime::request<std::size_t> repair_at_once() const override;
     runtime::request<bool> adopt_unprefixed_tables() const override;
     std::shared_ptr<const backend::queue> make_queue(std::string_view name) const override;
+    std::shared_ptr<const backend::worker_registry> make_registry() const override
+    {
+        return nullptr;
+    }
+    runtime::request<std::optional<core::claimed_message>>
+    peek(std::string /*group*/) const override
+    {
+        throw std::logic_error("the model does not peek");
+    }
 
 private:
     [[nodiscard]] std::shared_ptr<const plain_transport> self() const

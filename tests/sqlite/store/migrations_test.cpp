@@ -6,6 +6,7 @@
 #include "sqlite/store/schema_module.hpp"
 #include "sqlite/store/streams.hpp"
 #include "sqlite/store/transport/schema.hpp"
+#include "sqlite/store/workers.hpp"
 #include "support/plain_connection.hpp"
 
 #include <gmock/gmock.h>
@@ -48,6 +49,7 @@ std::vector<library_module> library_modules()
             {stream_tables()},
             {event_header_tables()},
             {lock_tables()},
+            {worker_tables()},
             {rate_limit_tables()},
             {schedule_tables(), create_schedules},
             {scheduled_job_tables(), create_scheduled_jobs}};

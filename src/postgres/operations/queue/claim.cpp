@@ -11,6 +11,7 @@
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/scheduler.hpp"
 #include "postgres/operations/schema.hpp"
+#include "postgres/operations/workers.hpp"
 
 #include <algorithm>
 #include <span>
@@ -152,18 +153,12 @@ public:
         }
     }
 
-    std::shared_ptr<const backend::scheduler> make_scheduler() const override
+    std::vector<const backend::queue*> queues() const override
     {
-        return queues_.front()->make_scheduler();
-    }
-
-    std::int64_t shortest_visibility() const noexcept override
-    {
-        std::int64_t shortest = queues_.front()->shortest_visibility();
-        for (const std::shared_ptr<const backend::queue>& queue : queues_) {
-            shortest = std::min(shortest, queue->shortest_visibility());
-        }
-        return shortest;
+        std::vector<const backend::queue*> members(queues_.size());
+        std::ranges::transform(queues_, members.begin(),
+                               [](const auto& queue) { return queue.get(); });
+        return members;
     }
 
     runtime::request<std::vector<job>> claim(backend::job_claim_request request,
@@ -186,6 +181,11 @@ void claim_targets::add(const server_queue& queue)
     // The key includes the visibility, since two handles of one queue may differ in it.
     wait_key += ' ' + std::to_string(queue.settings().visibility) + ' ' +
                 std::to_string(queue.name().size()) + ':' + queue.name();
+}
+
+std::shared_ptr<const backend::worker_registry> server_queue::make_registry() const
+{
+    return make_worker_registry(std::static_pointer_cast<server_engine>(engine()));
 }
 
 std::shared_ptr<const backend::scheduler> server_queue::make_scheduler() const

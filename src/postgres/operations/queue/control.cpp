@@ -5,8 +5,8 @@
 #include "backend/events.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/bulk.hpp"
+#include "postgres/operations/queue/candidates.hpp"
 #include "postgres/operations/queue/inspect.hpp"
-#include "postgres/operations/queue/kinds.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/queue/control.hpp"
@@ -184,8 +184,8 @@ backend::bulk_operation server_queue::cancel_many(core::job_filter filter) const
         cancellation->on_report = report_cancelled;
         return runtime::request<backend::slice_result>(cancellation, cancellation->result.slice);
     };
-    return {
-        {find_last_job, slices_of_kind(filter.kind, live_candidates(self(), filter), run_slice)}};
+    return {{find_last_job,
+             matching_slices(test_of(filter), live_candidates(self(), filter), run_slice)}};
 }
 
 runtime::request<bool> server_queue::change(std::int64_t id, core::job_change change) const
@@ -214,8 +214,8 @@ backend::bulk_operation server_queue::change_many(core::job_filter filter,
         };
         return make_query(queue_schema(), {prepared, std::move(parameters)}, read);
     };
-    return {
-        {find_last_job, slices_of_kind(filter.kind, live_candidates(self(), filter), run_slice)}};
+    return {{find_last_job,
+             matching_slices(test_of(filter), live_candidates(self(), filter), run_slice)}};
 }
 
 runtime::request<bool> server_queue::request_stop(std::int64_t id) const

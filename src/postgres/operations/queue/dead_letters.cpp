@@ -7,8 +7,8 @@
 #include "core/error.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/bulk.hpp"
+#include "postgres/operations/queue/candidates.hpp"
 #include "postgres/operations/queue/inspect.hpp"
-#include "postgres/operations/queue/kinds.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/constants.hpp"
@@ -132,7 +132,7 @@ std::vector<parameter> dead_slice_parameters(const server_queue& queue,
     const backend::slice_range& range = scope.range;
     std::vector<parameter> parameters =
         ended_filter_parameters(queue, sql::constants::dead, filter);
-    parameters.insert(parameters.end(), {scope.payloads, value_of(range.after.time),
+    parameters.insert(parameters.end(), {scope.ids, value_of(range.after.time),
                                          value_of(range.after.id), value_of(range.last.time),
                                          value_of(range.last.id), value_of(backend::slice_size)});
     return parameters;
@@ -240,7 +240,7 @@ backend::bulk_operation server_queue::redrive_many(core::dead_letter_filter filt
         return runtime::request<backend::slice_result>(redrives, redrives->result.slice);
     };
     return {{[queue = self()] { return find_last_dead_letter(*queue, {}); },
-             slices_of_kind(filter.kind, dead_candidates(self(), filter), run_slice)}};
+             matching_slices(test_of(filter), dead_candidates(self(), filter), run_slice)}};
 }
 
 runtime::request<bool> server_queue::remove_dead_letter(std::int64_t id) const
@@ -266,7 +266,7 @@ backend::bulk_operation server_queue::remove_dead_letters(core::dead_letter_filt
                           read);
     };
     return {{[queue = self(), limits] { return find_last_dead_letter(*queue, limits); },
-             slices_of_kind(filter.kind, dead_candidates(self(), filter), run_slice)}};
+             matching_slices(test_of(filter), dead_candidates(self(), filter), run_slice)}};
 }
 
 } // namespace skein::postgres

@@ -9,6 +9,7 @@
 #include "core/error.hpp"
 #include "core/page_size.hpp"
 #include "postgres/engine/query.hpp"
+#include "postgres/operations/queue/candidates.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/constants.hpp"
@@ -146,10 +147,10 @@ std::int64_t turn_of(job_state state)
                                        : sql::constants::turn_processing;
 }
 
-/// Appends the parameters with which every list ends, and reads one page. For a `kind`, the
-/// server returns candidates; see kinds.hpp.
+/// Appends the parameters with which every list ends, and reads one page. With a test, the
+/// server returns candidates; see candidates.hpp.
 runtime::request<list_page<job_info>> list_jobs(const server_queue& queue, call listing,
-                                                const std::optional<std::string>& kind,
+                                                const candidate_test& matches,
                                                 const std::optional<backend::job_cursor>& after,
                                                 std::int64_t limit)
 {
@@ -157,7 +158,7 @@ runtime::request<list_page<job_info>> list_jobs(const server_queue& queue, call 
                               {after ? value_of(after->time) : std::nullopt,
                                after ? value_of(after->id) : std::nullopt, value_of(limit),
                                queue.now_parameter()});
-    return make_read(queue_schema(), std::move(listing), [kind, limit](rows row) {
+    return make_read(queue_schema(), std::move(listing), [matches, limit](rows row) {
         list_page<job_info> page;
         while (row.next()) {
             page.push_back(read_job_info(row));
@@ -165,7 +166,9 @@ runtime::request<list_page<job_info>> list_jobs(const server_queue& queue, call 
         if (std::cmp_equal(page.size(), limit) || core::fills_a_page(page)) {
             page.next = page.back().cursor;
         }
-        std::erase_if(page, [&](const job_info& job) { return kind && job.kind != *kind; });
+        std::erase_if(page, [&](const job_info& job) {
+            return matches && !matches(job.payload, job.last_error.value_or(""));
+        });
         return page;
     });
 }
@@ -208,7 +211,8 @@ std::vector<parameter> live_filter_parameters(const server_queue& queue,
             value_of(filter.created_before),
             value_of(filter.due_before),
             value_of(optional_view(filter.payload_part)),
-            value_of(optional_view(filter.kind))};
+            value_of(optional_view(filter.kind)),
+            value_of(filter.is_retrying)};
 }
 
 std::vector<parameter> ended_filter_parameters(const server_queue& queue, std::int64_t state,
@@ -254,15 +258,14 @@ server_queue::list(core::job_filter filter, const std::optional<backend::job_cur
     std::vector<parameter> parameters = live_filter_parameters(*this, filter);
     parameters.push_back(after ? value_of(turn_of(after->state)) : std::nullopt);
     parameters.push_back(after ? value_of(after->priority) : std::nullopt);
-    return list_jobs(*this, {prepared, std::move(parameters)}, filter.kind, after, limit);
+    return list_jobs(*this, {prepared, std::move(parameters)}, test_of(filter), after, limit);
 }
 
 runtime::request<list_page<job_info>>
 server_queue::list_finished(const std::optional<backend::job_cursor>& after,
                             std::int64_t limit) const
 {
-    return list_jobs(*this, list_ended_call(*this, sql::constants::finished, {}), std::nullopt,
-                     after, limit);
+    return list_jobs(*this, list_ended_call(*this, sql::constants::finished, {}), {}, after, limit);
 }
 
 runtime::request<list_page<job_info>>
@@ -270,7 +273,7 @@ server_queue::list_dead_letters(core::dead_letter_filter filter,
                                 const std::optional<backend::job_cursor>& after,
                                 std::int64_t limit) const
 {
-    return list_jobs(*this, list_ended_call(*this, sql::constants::dead, filter), filter.kind,
+    return list_jobs(*this, list_ended_call(*this, sql::constants::dead, filter), test_of(filter),
                      after, limit);
 }
 
@@ -294,6 +297,21 @@ runtime::request<std::map<std::string, queue_counts>> count_queues(const server_
         }
         return counts;
     });
+}
+
+runtime::request<core::job_standing> server_queue::standing(std::int64_t id) const
+{
+    const auto read = [](rows row) {
+        using column = sql::queue::inspect::standing_columns;
+        if (!row.next()) {
+            return core::job_standing();
+        }
+        return core::job_standing{row.integer(column::jobs_ahead),
+                                  row.optional_text(column::limit_key), row.integer(column::slots)};
+    };
+    return make_read(queue_schema(),
+                     make_call(sql::queue::inspect::standing, {value_of(id), now_parameter()}),
+                     read);
 }
 
 runtime::request<std::int64_t> server_queue::uncounted_attempts(std::int64_t id) const

@@ -55,8 +55,6 @@ public:
         return static_cast<const server_engine&>(*engine()).now_parameter();
     }
 
-    std::int64_t shortest_visibility() const noexcept override { return settings().visibility; }
-
     bool is_same_as(const backend::queue& other) const noexcept override
     {
         return engine() == other.engine() && name_ == other.name();
@@ -67,6 +65,7 @@ public:
 
     // claim.cpp
     std::shared_ptr<const backend::scheduler> make_scheduler() const override;
+    std::shared_ptr<const backend::worker_registry> make_registry() const override;
     runtime::request<std::vector<job>> claim(backend::job_claim_request request,
                                              runtime::timeout timeout) const override;
     std::shared_ptr<const backend::local_claim_source>
@@ -114,6 +113,7 @@ public:
                       const std::optional<backend::job_cursor>& after,
                       std::int64_t limit) const override;
     runtime::request<queue_counts> counts() const override;
+    runtime::request<core::job_standing> standing(std::int64_t id) const override;
     runtime::request<std::int64_t> uncounted_attempts(std::int64_t id) const override;
     runtime::request<bool> is_paused() const override;
     runtime::request<std::optional<clock::wall_time>> next_due() const override;

@@ -140,6 +140,16 @@ runtime::request<std::optional<job_end>> server_results::wait(std::int64_t job_i
     return std::make_shared<job_wait>(server(), job_id, timeout);
 }
 
+runtime::request<std::optional<job_end>> server_results::find_end(std::int64_t job_id) const
+{
+    call request =
+        make_call(sql::queue::results::find_end, {server()->now_parameter(), value_of(job_id)});
+    return make_read(queue_schema(), std::move(request), [](rows row) {
+        row.next();
+        return read_job_end(row, sql::queue::results::find_end_columns::outcome);
+    });
+}
+
 runtime::request<std::optional<job_progress>>
 server_results::next_progress(std::int64_t job_id, std::optional<job_progress> last) const
 {

@@ -23,6 +23,7 @@ public:
     runtime::request<std::optional<std::string>> get(std::int64_t job_id) const override;
     runtime::request<std::optional<job_end>> wait(std::int64_t job_id,
                                                   runtime::timeout timeout) const override;
+    runtime::request<std::optional<job_end>> find_end(std::int64_t job_id) const override;
     runtime::request<std::optional<job_progress>>
     next_progress(std::int64_t job_id, std::optional<job_progress> last) const override;
     backend::bulk_operation prune(std::optional<std::int64_t> older_than,

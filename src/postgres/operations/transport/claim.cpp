@@ -33,7 +33,7 @@ std::string wait_key_of(const std::string& source, const core::claim_filter& fil
 std::string new_token(const std::string& worker, const runtime::engine& engine)
 {
     static std::atomic<std::uint64_t> last = 0;
-    return absl::StrCat(worker, "#", engine.worker_id(), "-", ++last);
+    return absl::StrCat(worker, "#", engine.instance_id(), "-", ++last);
 }
 
 parameter routing_keys_of(const core::claim_filter& filter)

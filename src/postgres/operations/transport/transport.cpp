@@ -3,6 +3,7 @@
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
+#include "postgres/operations/workers.hpp"
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/transport.hpp"
 #include "runtime/time.hpp"
@@ -156,6 +157,25 @@ server_transport::groups(backend::group_query filter) const
     return make_read(statements->schema, std::move(request), read);
 }
 
+runtime::request<std::optional<core::claimed_message>>
+server_transport::peek(std::string group) const
+{
+    const parameter name = value_of(std::string_view(group));
+    call request =
+        make_call(with_prefix(sql::transport::peek, prefix()), {name, name}, with_names({}, {1}));
+    const auto read = [group = std::move(group)](rows row) -> std::optional<core::claimed_message> {
+        using column = sql::transport::peek_columns;
+        if (!row.next()) {
+            return std::nullopt;
+        }
+        return core::claimed_message{
+            .fence = {row.integer(column::seq), group, {}},
+            .payload = std::string(row.text(column::payload)),
+            .metadata = {row.optional_text(column::headers), row.integer(column::attempts)}};
+    };
+    return make_read(statements->schema, std::move(request), read);
+}
+
 runtime::request<bool> server_transport::unpark(std::string group) const
 {
     return make_query(statements->schema,
@@ -182,6 +202,11 @@ runtime::request<bool> server_transport::adopt_unprefixed_tables() const
 {
     throw error(errc::invalid_argument,
                 "adopt_unprefixed_tables: only SQLite files of the first format have such tables");
+}
+
+std::shared_ptr<const backend::worker_registry> server_transport::make_registry() const
+{
+    return make_worker_registry(std::static_pointer_cast<server_engine>(engine()));
 }
 
 std::shared_ptr<const backend::queue> server_transport::make_queue(std::string_view name) const

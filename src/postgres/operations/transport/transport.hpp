@@ -43,7 +43,7 @@ class server_transport final : public backend::transport {
 public:
     server_transport(const std::shared_ptr<server_engine>& engine,
                      const backend::transport_settings& settings)
-        : transport(engine, settings.visibility, settings.has_fair_turns),
+        : transport(engine, settings),
           statements(std::make_shared<transport_statements>(settings.folded_prefix))
     {
     }
@@ -66,11 +66,13 @@ public:
     attach(core::message_fence fence) const override;
     runtime::request<transport_counts> counts() const override;
     runtime::request<list_page<transport_group>> groups(backend::group_query filter) const override;
+    runtime::request<std::optional<core::claimed_message>> peek(std::string group) const override;
     runtime::request<bool> unpark(std::string group) const override;
     backend::bulk_operation repair() const override;
     runtime::request<std::size_t> repair_at_once() const override;
     runtime::request<bool> adopt_unprefixed_tables() const override;
     std::shared_ptr<const backend::queue> make_queue(std::string_view name) const override;
+    std::shared_ptr<const backend::worker_registry> make_registry() const override;
 
 private:
     [[nodiscard]] std::shared_ptr<const server_transport> self() const

@@ -45,7 +45,7 @@ WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= skein_finishe
     AND (:last_error::text IS NULL OR j.last_error = :last_error)
     AND (:error_part::text IS NULL OR strpos(j.last_error, :error_part) > 0)
     AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
-    AND {{may_be_of_kind}} AND (:payloads::text[] IS NULL OR j.payload = ANY (:payloads))
+    AND {{may_be_of_kind}} AND (:ids::bigint[] IS NULL OR j.id = ANY (:ids))
     AND (j.ended_at, j.id) > (:after_time::bigint, :after_id::bigint)
     AND (j.ended_at, j.id) <= (:last_time::bigint, :last_id::bigint)
 ORDER BY j.ended_at, j.id LIMIT :limit
@@ -54,17 +54,17 @@ ORDER BY j.ended_at, j.id LIMIT :limit
 SELECT j.ended_at, j.id, j.limit_key FROM {{letters_in_slice}} FOR UPDATE
 
 -- name: find_candidates(queue, state, ended_before, ended_since, last_error, error_part,
---     payload_part, kind, payloads, after_time, after_id, last_time, last_id, limit)
--- Returns the next dead letters that may be of the kind, no more than a page of a list holds.
-SELECT page.time, page.id, page.payload FROM (
+--     payload_part, kind, ids, after_time, after_id, last_time, last_id, limit)
+-- Returns the next dead letters that may match, no more than a page of a list holds.
+SELECT page.time, page.id, page.payload, page.last_error FROM (
     SELECT job.*, sum(octet_length(job.payload))
         OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
-    FROM (SELECT j.ended_at AS time, j.id, j.payload FROM {{letters_in_slice}}) AS job
+    FROM (SELECT j.ended_at AS time, j.id, j.payload, j.last_error FROM {{letters_in_slice}}) AS job
 ) AS page
 WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
 
 -- name: redrive_slice(queue, state, ended_before, ended_since, last_error, error_part,
---     payload_part, kind, payloads, after_time, after_id, last_time, last_id, limit, clock,
+--     payload_part, kind, ids, after_time, after_id, last_time, last_id, limit, clock,
 --     is_observed)
 -- columns: died_at, dead_id, new_id, new_headers, payload
 -- The redrives would lock their concurrency keys in the order of the dead letters, and could
@@ -80,7 +80,7 @@ FROM slice s, skein_redrive(:clock, :queue, s.id) AS r
 WHERE (SELECT count(*) FROM keys) >= 0;
 
 -- name: remove_slice(queue, state, ended_before, ended_since, last_error, error_part, payload_part,
---     kind, payloads, after_time, after_id, last_time, last_id, limit)
+--     kind, ids, after_time, after_id, last_time, last_id, limit)
 -- Returns how many dead letters it has removed, and the time and the id of the last.
 WITH slice AS MATERIALIZED ({{lock_slice}})
 SELECT skein_remove_dead_letters(array_agg(id)), (max(ARRAY[ended_at, id]))[1],

@@ -29,12 +29,13 @@ sum(octet_length(job.payload)) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PREC
 
 -- fragment: may_be_of_kind
 -- The payload has the kind in quotes, or a member that could be `kind` has a text with an escape.
--- The client decides among these candidates; see `operations/queue/kinds.hpp`.
+-- The client decides among these candidates; see `operations/queue/candidates.hpp`.
 (:kind::text IS NULL OR strpos(j.payload, '"' || :kind || '"') > 0
     OR j.payload ~ E'(d|0064)"\\s*:\\s*"[^"]*\\\\')
 
 -- name: list_live(queue, state, unique_key, limit_key, min_priority, created_before, due_before,
---     payload_part, kind, after_turn, after_priority, after_time, after_id, limit, clock)
+--     payload_part, kind, is_retrying, after_turn, after_priority, after_time, after_id, limit,
+--     clock)
 -- `control.sql` has the same filter.
 SELECT * FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
     {{select_job_info}}
@@ -48,6 +49,7 @@ SELECT * FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
         AND (:due_before::bigint IS NULL OR j.run_at < :due_before)
         AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
         AND {{may_be_of_kind}}
+        AND (NOT :is_retrying::bool OR j.attempts - j.is_claimed::int > j.uncounted)
         AND (:after_turn::bigint IS NULL OR (j.turn, -j.turn_priority::numeric, j.turn_time, j.id)
             > (:after_turn, -:after_priority::bigint::numeric, :after_time::bigint,
                 :after_id::bigint))
@@ -108,6 +110,15 @@ FROM skein_shown_jobs j
 
 -- name: count_all_queues(clock)
 {{select_counts}} GROUP BY j.queue;
+
+-- name: standing(id, clock)
+-- columns: jobs_ahead, limit_key, slots
+SELECT (SELECT count(*) FROM skein_shown_jobs j
+        WHERE j.queue = own.queue AND (j.shown = skein_shown_pending() OR {{is_due}})
+            AND (own.priority, j.run_at, j.id) < (j.priority, own.run_at, own.id)),
+    own.limit_key,
+    (SELECT l.most FROM skein_job_limits l WHERE l.queue = own.queue AND l.key = own.limit_key)
+FROM skein_jobs own WHERE own.id = :id;
 
 -- name: next_due(queue, clock)
 -- Returns the earliest time at which a claim may get a job, or no row. If jobs are held, that

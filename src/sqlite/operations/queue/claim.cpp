@@ -8,6 +8,7 @@
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/operations/scheduler.hpp"
+#include "sqlite/operations/workers.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -259,15 +260,9 @@ public:
             target_.wait_key, sources);
     }
 
-    std::shared_ptr<const backend::scheduler> make_scheduler() const override
+    std::vector<const backend::queue*> queues() const override
     {
-        return queues_.front()->make_scheduler();
-    }
-
-    std::int64_t shortest_visibility() const noexcept override
-    {
-        return std::ranges::min(target_.queues, {}, &file_queue::shortest_visibility)
-            ->shortest_visibility();
+        return {target_.queues.begin(), target_.queues.end()};
     }
 
     runtime::request<std::vector<job>> claim(backend::job_claim_request request,
@@ -310,6 +305,11 @@ std::shared_ptr<backend::job_lease> read_lease(queue_statements& statements,
 }
 
 } // namespace
+
+std::shared_ptr<const backend::worker_registry> file_queue::make_registry() const
+{
+    return make_worker_registry(std::static_pointer_cast<engine::file_engine>(engine()));
+}
 
 std::shared_ptr<const backend::scheduler> file_queue::make_scheduler() const
 {

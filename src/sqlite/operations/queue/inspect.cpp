@@ -165,6 +165,14 @@ runtime::request<queue_counts> file_queue::counts() const
     return make_scan_op(engine(), store, read);
 }
 
+runtime::request<core::job_standing> file_queue::standing(std::int64_t id) const
+{
+    const auto read = [id](queue_statements& statements, std::int64_t now) {
+        return statements.inspection.standing(id, now);
+    };
+    return make_scan_op(engine(), store, read);
+}
+
 runtime::request<std::int64_t> file_queue::uncounted_attempts(std::int64_t id) const
 {
     const auto read = [id](queue_statements& statements, std::int64_t /*now*/) {

@@ -7,6 +7,7 @@
 #include "sqlite/operations/transport/claim.hpp"
 #include "sqlite/operations/transport/events.hpp"
 #include "sqlite/operations/transport/finish.hpp"
+#include "sqlite/operations/workers.hpp"
 #include "sqlite/store/transport/lease_tokens.hpp"
 #include "sqlite/store/transport/schema.hpp"
 #include <algorithm>
@@ -153,6 +154,15 @@ file_transport::attach(core::message_fence fence) const
         });
 }
 
+runtime::request<std::optional<core::claimed_message>> file_transport::peek(std::string group) const
+{
+    const auto read = [group = std::move(group)](transport_statements& statements,
+                                                 std::int64_t /*now*/) {
+        return statements.messages.peek(group);
+    };
+    return make_read_op(engine(), store, read);
+}
+
 runtime::request<bool> file_transport::unpark(std::string group) const
 {
     return make_maintenance_op(
@@ -197,6 +207,11 @@ runtime::request<bool> file_transport::adopt_unprefixed_tables() const
     });
 }
 
+std::shared_ptr<const backend::worker_registry> file_transport::make_registry() const
+{
+    return make_worker_registry(std::static_pointer_cast<engine::file_engine>(engine()));
+}
+
 std::shared_ptr<const backend::queue> file_transport::make_queue(std::string_view name) const
 {
     return std::make_shared<file_queue>(std::static_pointer_cast<engine::file_engine>(engine()),
@@ -227,7 +242,7 @@ transport_group public_group(store::inspected_group stored)
         group.last_claimed_at = runtime::from_epoch(stored.last_claimed_at);
     }
     if (stored.lock) {
-        const bool is_parked = stored.lock->locked_by == store::parked_marker;
+        const bool is_parked = stored.lock->locked_by == core::parked_marker;
         group.state = is_parked ? group_state::parked : group_state::in_flight;
         group.until = runtime::from_epoch(stored.lock->expiry);
         group.worker = is_parked ? std::string() : store::worker_of(stored.lock->locked_by);

@@ -108,8 +108,7 @@ public:
     file_transport(std::shared_ptr<engine::file_engine> engine,
                    std::shared_ptr<transport_store> shared_store,
                    const backend::transport_settings& settings)
-        : transport(std::move(engine), settings.visibility, settings.has_fair_turns),
-          store(std::move(shared_store))
+        : transport(std::move(engine), settings), store(std::move(shared_store))
     {
     }
 
@@ -124,11 +123,13 @@ public:
     attach(core::message_fence fence) const override;
     runtime::request<transport_counts> counts() const override;
     runtime::request<list_page<transport_group>> groups(backend::group_query query) const override;
+    runtime::request<std::optional<core::claimed_message>> peek(std::string group) const override;
     runtime::request<bool> unpark(std::string group) const override;
     backend::bulk_operation repair() const override;
     runtime::request<std::size_t> repair_at_once() const override;
     runtime::request<bool> adopt_unprefixed_tables() const override;
     std::shared_ptr<const backend::queue> make_queue(std::string_view name) const override;
+    std::shared_ptr<const backend::worker_registry> make_registry() const override;
 
     // For operations, on the strand.
 

@@ -29,6 +29,20 @@ SELECT count(*), count(*) FILTER (WHERE claim_expires_at < :now)
 FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue;
 
+-- name: count_ahead(queue, priority, run_at, id, now)
+SELECT (SELECT count(*) FROM _honker_live INDEXED BY _honker_live_ready
+        WHERE state = 'pending' AND {{is_ahead}})
+    + (SELECT count(*) FROM _honker_live INDEXED BY _honker_live_scheduled
+        WHERE state = 'scheduled' AND {{is_ahead}});
+
+-- fragment: is_ahead
+queue = :queue AND run_at <= :now AND priority >= :priority
+    AND (priority > :priority OR (run_at, id) < (:run_at, :id))
+
+-- name: find_concurrency_key(id)
+-- columns: key, slots
+SELECT key, most FROM _skein_limited_jobs JOIN _skein_job_limits USING (queue, key) WHERE id = :id;
+
 -- name: count_dead(queue)
 SELECT count(*) FROM _honker_dead WHERE queue = :queue;
 

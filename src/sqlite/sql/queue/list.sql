@@ -45,9 +45,11 @@ ORDER BY priority DESC LIMIT 1;
 -- ---- Filters -----------------------------------------------------------------------------------
 
 -- name: match_filter(id, queue, state, min_priority, created_before, due_before, payload_part, now)
--- Returns a row if the job matches, with whether it is held. A NULL parameter matches every job.
+-- columns: is_held, ended_attempts
+-- Returns a row if the job matches. A NULL parameter matches every job.
 -- The caller compares the real due time of a held job.
-SELECT state = 'scheduled' AND run_at = :HELD_UNTIL FROM _honker_live
+SELECT state = 'scheduled' AND run_at = :HELD_UNTIL, attempts - (state = 'processing')
+FROM _honker_live
 WHERE id = :id AND queue = :queue AND state IN ('pending', 'scheduled', 'processing')
     AND (:state IS NULL OR :state = iif(state = 'scheduled' AND run_at <= :now, 'pending', state))
     AND (:min_priority IS NULL OR priority >= :min_priority)

@@ -46,6 +46,10 @@ DELETE FROM harel_transport_messages WHERE seq <ids>;
 -- columns: payload, expires_at
 SELECT event, lock_expiry FROM harel_transport_messages WHERE {{fence_matches}};
 
+-- name: peek(group_id)
+-- columns: seq, payload
+SELECT seq, event FROM harel_transport_messages WHERE group_id = :group_id ORDER BY seq LIMIT 1;
+
 -- name: release(seq, group_id, locked_by)
 UPDATE harel_transport_messages SET locked_by = NULL, lock_expiry = NULL WHERE {{fence_matches}};
 

@@ -1,6 +1,5 @@
 #include "sqlite/store/queue/dead_letters.hpp"
 
-#include "core/envelope.hpp"
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
 #include "sqlite/sql/queue/dead_letters.hpp"
@@ -201,9 +200,9 @@ dead_letter_slice dead_letters::next_slice(const dead_letter_walk& walk, std::in
 
 bool dead_letters::matches_texts(std::int64_t id, const core::dead_letter_filter& filter)
 {
-    if (filter.kind) {
+    if (filter.needs_contents()) {
         const std::optional<dead_job> job = find(id);
-        if (!job || core::kind_of(job->payload) != *filter.kind) {
+        if (!job || !filter.accepts(job->payload, job->last_error.value_or(""))) {
             return false;
         }
     }

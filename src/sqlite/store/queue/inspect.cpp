@@ -81,6 +81,8 @@ queue_inspection::queue_inspection(sqlite::connection connection, const live_row
       count_pending_(connection, rows.adapt(inspect_sql::count_pending)),
       count_scheduled_(connection, rows.adapt(inspect_sql::count_scheduled)),
       count_processing_(connection, rows.adapt(inspect_sql::count_processing)),
+      count_ahead_(connection, rows.adapt(inspect_sql::count_ahead)),
+      find_concurrency_key_(connection, inspect_sql::find_concurrency_key),
       count_dead_(connection, inspect_sql::count_dead),
       first_queue_(connection, rows.adapt(inspect_sql::first_queue)),
       next_queue_(connection, rows.adapt(inspect_sql::next_queue))
@@ -123,6 +125,25 @@ queue_counts queue_inspection::counts(std::string_view queue, std::int64_t now)
     counts.finished = finished_.count(queue);
     counts.dead = count_dead_.start(queue).single_integer().value_or(0);
     return counts;
+}
+
+core::job_standing queue_inspection::standing(std::int64_t id, std::int64_t now)
+{
+    using column = inspect_sql::find_concurrency_key_columns;
+    core::job_standing result;
+    if (const std::optional<live_job> job = find_live(id)) {
+        const std::int64_t run_at = job->held_run_at.value_or(job->run_at);
+        result.jobs_ahead = count_ahead_.start(job->queue, job->priority, run_at, id, now)
+                                .single_integer()
+                                .value_or(0);
+    }
+    if (held_.has_tables()) {
+        if (sqlite::execution row = find_concurrency_key_.start(id); row.step()) {
+            result.concurrency_key = row.text(column::key);
+            result.key_slots = row.integer(column::slots);
+        }
+    }
+    return result;
 }
 
 std::optional<std::string> queue_inspection::first_name()

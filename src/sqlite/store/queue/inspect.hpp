@@ -67,6 +67,9 @@ public:
     /// Reads one index entry for each live, finished and dead job of the queue.
     [[nodiscard]] queue_counts counts(std::string_view queue, std::int64_t now);
 
+    /// Reads one index entry for each job that is due. Empty if there is no such live job.
+    [[nodiscard]] core::job_standing standing(std::int64_t id, std::int64_t now);
+
     /// The first queue that has live, finished or dead jobs, in byte order of the names; `nullopt`
     /// if there is none. Ignores jobs in states that another program invented. Reads a few index
     /// entries, however many jobs there are.
@@ -82,6 +85,8 @@ private:
     sqlite::statement count_pending_;
     sqlite::statement count_scheduled_;
     sqlite::statement count_processing_;
+    sqlite::statement count_ahead_;
+    sqlite::statement find_concurrency_key_;
     sqlite::statement count_dead_;
     sqlite::statement first_queue_;
     sqlite::statement next_queue_;

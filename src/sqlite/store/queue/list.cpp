@@ -50,7 +50,7 @@ std::optional<time_cursor> next_irregular(sqlite::execution& row, const time_cur
 } // namespace
 
 job_selection::job_selection(sqlite::connection connection, const live_rows& rows)
-    : connection_(connection), held_(connection),
+    : connection_(connection), held_(connection), uncounted_(connection),
       match_filter_(connection, rows.adapt(list_sql::match_filter)),
       select_payload_(connection, list_sql::select_payload),
       has_unique_key_(connection, list_sql::has_unique_key),
@@ -63,6 +63,7 @@ job_selection::job_selection(sqlite::connection connection, const live_rows& row
 bool job_selection::includes(std::string_view queue, std::int64_t id,
                              const core::job_filter& filter, std::optional<std::int64_t> now)
 {
+    using column = list_sql::match_filter_columns;
     bool is_held = false;
     {
         sqlite::execution row =
@@ -71,7 +72,11 @@ bool job_selection::includes(std::string_view queue, std::int64_t id,
         if (!row.step()) {
             return false;
         }
-        is_held = row.integer(0) != 0;
+        const std::int64_t attempts = row.integer(column::ended_attempts);
+        if (filter.is_retrying && (attempts <= 0 || attempts <= uncounted_.of(id))) {
+            return false;
+        }
+        is_held = row.integer(column::is_held) != 0;
     }
     const bool is_due = !filter.due_before || !is_held ||
                         held_.due_time(id).value_or(held_until) < *filter.due_before;

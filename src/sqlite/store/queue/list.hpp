@@ -3,6 +3,7 @@
 #include "core/job.hpp"
 #include "sqlite/c_api/connection.hpp"
 #include "sqlite/c_api/statement.hpp"
+#include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/schema.hpp"
 #include "sqlite/store/queue/time_order.hpp"
@@ -54,6 +55,7 @@ private:
 
     sqlite::connection connection_;
     held_jobs held_;
+    uncounted_attempts uncounted_;
     sqlite::statement match_filter_;
     sqlite::statement select_payload_;
     sqlite::statement has_unique_key_;

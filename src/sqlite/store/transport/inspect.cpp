@@ -1,5 +1,6 @@
 #include "sqlite/store/transport/inspect.hpp"
 
+#include "core/message.hpp"
 #include "core/saturating.hpp"
 #include "sqlite/sql/transport/inspect.hpp"
 #include "sqlite/store/slices.hpp"
@@ -54,7 +55,7 @@ message_counts transport_inspection::counts(double now)
 {
     message_counts counts;
     counts.messages = count_messages_.start().single_integer().value_or(0);
-    if (sqlite::execution row = count_groups_.start(now, parked_marker); row.step()) {
+    if (sqlite::execution row = count_groups_.start(now, core::parked_marker); row.step()) {
         using column = sql::transport::inspect::count_groups_columns;
         counts.groups = row.integer(column::groups);
         counts.in_flight = row.integer(column::in_flight);
@@ -105,8 +106,9 @@ std::optional<inspected_group> transport_inspection::find_group(std::int64_t row
                                                                 double now)
 {
     using column = sql::transport::inspect::read_group_columns;
-    sqlite::execution row = read_group_.start(rowid, now, parked_marker, state_name(filter.state),
-                                              filter.min_priority, filter.routing_key);
+    sqlite::execution row =
+        read_group_.start(rowid, now, core::parked_marker, state_name(filter.state),
+                          filter.min_priority, filter.routing_key);
     if (!row.step()) {
         return std::nullopt;
     }

@@ -78,6 +78,7 @@ transport::transport(sqlite::connection connection, const transport_names& names
       remove_groups_(connection, names.in(sql::transport::messages::delete_groups)),
       remove_messages_(connection, names.in(sql::transport::messages::delete_messages)),
       read_leased_(connection, names.in(sql::transport::messages::read_leased)),
+      peek_(connection, names.in(sql::transport::messages::peek)),
       uncount_attempt_(connection, names.in(sql::transport::messages::uncount_attempt)),
       release_(connection, names.in(sql::transport::messages::release)),
       relock_(connection, names.in(sql::transport::messages::relock)),
@@ -195,7 +196,8 @@ std::vector<std::int64_t> transport::add_free_heads(std::vector<core::claimed_me
                 message.fence.group_id = row.text(column::group_id);
                 message.fence.seq = row.integer(column::seq);
                 message.payload = std::string(row.text(column::payload));
-                message.had_lapsed = is_locked && row.text(column::locked_by) != parked_marker;
+                message.had_lapsed =
+                    is_locked && row.text(column::locked_by) != core::parked_marker;
             }
         }
     }
@@ -295,6 +297,22 @@ bool transport::ack(const core::message_fence& fence)
     return ack({&pointer, 1}).front();
 }
 
+std::optional<core::claimed_message> transport::peek(std::string_view group_id)
+{
+    using column = sql::transport::messages::peek_columns;
+    sqlite::execution row = peek_.start(group_id);
+    if (!row.step()) {
+        return std::nullopt;
+    }
+    core::claimed_message first;
+    first.fence = {row.integer(column::seq), std::string(group_id), {}};
+    first.payload = row.text(column::payload);
+    if (metadata_.has_table()) {
+        first.metadata = metadata_.read(first.fence.seq);
+    }
+    return first;
+}
+
 std::optional<core::claimed_message> transport::find(const core::message_fence& fence)
 {
     using column = sql::transport::messages::read_leased_columns;
@@ -335,7 +353,7 @@ bool transport::release(const core::message_fence& fence)
 
 bool transport::park(const core::message_fence& fence, double end)
 {
-    return relock_.run(fence.seq, fence.group_id, fence.locked_by, parked_marker, end) == 1;
+    return relock_.run(fence.seq, fence.group_id, fence.locked_by, core::parked_marker, end) == 1;
 }
 
 bool transport::extend(const core::message_fence& fence, double end)
@@ -357,7 +375,7 @@ std::optional<double> transport::next_lapse(double now)
 
 bool transport::unpark(std::string_view group_id, double now)
 {
-    return unpark_.run(group_id, parked_marker, now) == 1;
+    return unpark_.run(group_id, core::parked_marker, now) == 1;
 }
 
 } // namespace skein::sqlite::store

@@ -106,6 +106,9 @@ public:
     /// The message as it was claimed; `nullopt` if the fence is stale.
     [[nodiscard]] std::optional<core::claimed_message> find(const core::message_fence& fence);
 
+    /// The first message of a group, without its lease; `nullopt` if there is none.
+    [[nodiscard]] std::optional<core::claimed_message> peek(std::string_view group_id);
+
     /// Like `ack`, but returns the message, to store it elsewhere. `nullopt` if the fence is stale.
     [[nodiscard]] std::optional<core::claimed_message> take_out(const core::message_fence& fence);
 
@@ -153,6 +156,7 @@ private:
     rows_statement remove_groups_;
     rows_statement remove_messages_;
     sqlite::statement read_leased_;
+    sqlite::statement peek_;
     sqlite::statement uncount_attempt_;
     sqlite::statement release_;
     sqlite::statement relock_;

@@ -10,9 +10,6 @@
 
 namespace skein::sqlite::store {
 
-/// `locked_by` of a parked message; any other value is a worker's.
-inline constexpr std::string_view parked_marker = "__parked__";
-
 /// The names of one transport's tables, indexes and triggers. All begin with its prefix, or with
 /// `_skein_` and its prefix.
 class transport_names {

@@ -76,6 +76,15 @@ BEGIN
         PERFORM pg_current_xact_id(); -- for the low watermarks
         PERFORM skein_harel_follow_clock(moment);
     END IF;
+    -- All parks share one token, so only the message can show that it is still the same park.
+    IF '__parked__' = ANY (tokens) THEN
+        PERFORM FROM harel_transport_groups g WHERE g.group_id = ANY (group_ids)
+        ORDER BY g.group_id COLLATE "C" FOR NO KEY UPDATE;
+        tokens := ARRAY(
+            SELECT CASE WHEN r.token <> '__parked__' OR skein_harel_places(ARRAY[r.seq]) <> '{}'
+                THEN r.token END
+            FROM unnest(tokens, seqs) WITH ORDINALITY AS r (token, seq, number) ORDER BY r.number);
+    END IF;
     IF 'extend' = ANY (verbs) THEN
         extended := ARRAY(
             SELECT r.number FROM unnest(verbs, group_ids, tokens, lengths, are_untried, seqs)

@@ -1,4 +1,4 @@
-#include "command/format/cron_words.hpp"
+#pragma once
 
 #include <algorithm>
 #include <array>
@@ -6,19 +6,21 @@
 #include <iterator>
 #include <span>
 #include <sstream>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-namespace skein::command {
+namespace skein::text {
 
-namespace {
+namespace cron_parts {
 
-constexpr std::array<std::string_view, 13> months{
+inline constexpr std::array<std::string_view, 13> months{
     "",     "January", "February",  "March",   "April",    "May",     "June",
     "July", "August",  "September", "October", "November", "December"};
-constexpr std::array<std::string_view, 8> days{"Sunday",   "Monday", "Tuesday",  "Wednesday",
-                                               "Thursday", "Friday", "Saturday", "Sunday"};
-constexpr std::array<std::pair<std::string_view, std::string_view>, 7> aliases{{
+inline constexpr std::array<std::string_view, 8> days{"Sunday",   "Monday", "Tuesday",  "Wednesday",
+                                                      "Thursday", "Friday", "Saturday", "Sunday"};
+inline constexpr std::array<std::pair<std::string_view, std::string_view>, 7> aliases{{
     {"@yearly", "0 0 1 1 *"},
     {"@annually", "0 0 1 1 *"},
     {"@monthly", "0 0 1 * *"},
@@ -28,7 +30,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 7> aliases{{
     {"@hourly", "0 * * * *"},
 }};
 
-std::vector<std::string> split(std::string_view text, char separator)
+inline std::vector<std::string> split(std::string_view text, char separator)
 {
     std::istringstream source{std::string(text)};
     std::vector<std::string> parts;
@@ -40,14 +42,14 @@ std::vector<std::string> split(std::string_view text, char separator)
     return parts;
 }
 
-bool is_number(std::string_view text)
+inline bool is_number(std::string_view text)
 {
     return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
 /// Expands a number or an abbreviation ("5", "MON") to its entry in `names`. Returns other values
 /// unchanged.
-std::string named(const std::string& value, std::span<const std::string_view> names)
+inline std::string named(const std::string& value, std::span<const std::string_view> names)
 {
     if (is_number(value)) {
         const auto number = static_cast<std::size_t>(std::stoul(value));
@@ -64,7 +66,7 @@ std::string named(const std::string& value, std::span<const std::string_view> na
     return match == names.end() ? value : std::string(*match);
 }
 
-std::string joined(const std::vector<std::string>& parts)
+inline std::string joined(const std::vector<std::string>& parts)
 {
     std::string text;
     for (std::size_t i = 0; i < parts.size(); ++i) {
@@ -75,7 +77,7 @@ std::string joined(const std::vector<std::string>& parts)
 }
 
 /// A field in words: "1, 15 to 20 and every 2nd"; `names` for those that have some.
-std::string listed(const std::string& field, std::span<const std::string_view> names = {})
+inline std::string listed(const std::string& field, std::span<const std::string_view> names = {})
 {
     std::vector<std::string> parts;
     for (const std::string& item : split(field, ',')) {
@@ -95,7 +97,7 @@ std::string listed(const std::string& field, std::span<const std::string_view> n
 }
 
 /// The times of the day, if there are only a few: "at 09:00 and 18:00".
-std::string clock_times(const std::string& minute, const std::string& hour)
+inline std::string clock_times(const std::string& minute, const std::string& hour)
 {
     constexpr std::size_t limit = 6;
     std::vector<std::string> times;
@@ -113,7 +115,7 @@ std::string clock_times(const std::string& minute, const std::string& hour)
     return times.size() <= limit ? "at " + joined(times) : std::string();
 }
 
-std::string time_words(const std::string& minute, const std::string& hour)
+inline std::string time_words(const std::string& minute, const std::string& hour)
 {
     if (std::string times = clock_times(minute, hour); !times.empty()) {
         return times;
@@ -130,7 +132,7 @@ std::string time_words(const std::string& minute, const std::string& hour)
     return text + ", in hour " + listed(hour);
 }
 
-std::string day_words(const std::string& day, const std::string& weekday, bool has_zone)
+inline std::string day_words(const std::string& day, const std::string& weekday, bool has_zone)
 {
     const bool has_day = !day.starts_with('*') || day != "*";
     const bool has_weekday = weekday != "*";
@@ -143,10 +145,12 @@ std::string day_words(const std::string& day, const std::string& weekday, bool h
     return has_day ? ", " + of_month : has_weekday ? ", " + of_week : "";
 }
 
-} // namespace
+} // namespace cron_parts
 
-std::string cron_words(std::string_view expression)
+/// Returns what a valid cron expression means: "at 03:00, on Monday to Friday".
+[[nodiscard]] inline std::string cron_words(std::string_view expression)
 {
+    using namespace cron_parts;
     std::istringstream words{std::string(expression)}; // splits at any white space
     std::vector<std::string> fields(std::istream_iterator<std::string>(words), {});
     std::string zone;
@@ -175,4 +179,4 @@ std::string cron_words(std::string_view expression)
     return text + (zone.empty() ? "" : ", by the clocks of " + zone);
 }
 
-} // namespace skein::command
+} // namespace skein::text

@@ -1,15 +1,16 @@
 #pragma once
 
 #include "backend/bulk.hpp"
+#include "core/job.hpp"
 #include "postgres/wire/call.hpp"
 
 #include <functional>
 #include <optional>
-#include <string>
+#include <string_view>
 
 // The server cannot tell the kind of a job: its JSON functions fail on a payload that is not JSON,
-// and on some that are. So statements only narrow the jobs down to candidates, and `core::kind_of`
-// decides among those, as it does for a handler.
+// and on some that are. Nor does it know the pattern of an error. So statements only narrow the
+// jobs down to candidates, and the rules in `core` decide among those.
 
 namespace skein::postgres {
 
@@ -17,6 +18,7 @@ namespace skein::postgres {
 struct slice_scope {
     backend::slice_range range;
     parameter payloads = {}; ///< an array of the payloads that they may have; NULL: any
+    parameter ids = {};      ///< the same for their ids, which suffice for dead letters
     /// Whether `range` ends before the last row of the operation.
     bool is_partial = false;
 
@@ -34,18 +36,23 @@ struct slice_scope {
 };
 
 /// Makes the call that reads the next candidates, in the order of the slices. Each row has a time,
-/// an id and a payload.
+/// an id, a payload and an error.
 using candidate_finder = std::function<call(const slice_scope&)>;
 
 using slice_runner = std::function<runtime::request<backend::slice_result>(const slice_scope&)>;
 
-/// Returns the `bulk_step::run_slice` for the jobs of a kind, or for all jobs if there is none.
+/// Decides whether a candidate matches. Empty if the server can apply the whole filter.
+using candidate_test = std::function<bool(std::string_view payload, std::string_view error)>;
+
+[[nodiscard]] candidate_test test_of(const core::job_filter& filter);
+[[nodiscard]] candidate_test test_of(const core::dead_letter_filter& filter);
+
+/// Returns the `bulk_step::run_slice` for the jobs that pass a test.
 ///
-/// With a kind, two sorts of slice take turns. One reads candidates. The next runs on the jobs in
+/// With a test, two sorts of slice take turns. One reads candidates. The next runs on the jobs in
 /// their range that have one of the matching payloads, so it leaves alone a job that has got
 /// another kind in between.
 [[nodiscard]] decltype(backend::bulk_step::run_slice)
-slices_of_kind(std::optional<std::string> kind, candidate_finder find_candidates,
-               slice_runner run_slice);
+matching_slices(candidate_test matches, candidate_finder find_candidates, slice_runner run_slice);
 
 } // namespace skein::postgres

@@ -1,4 +1,4 @@
-#include "postgres/operations/queue/kinds.hpp"
+#include "postgres/operations/queue/candidates.hpp"
 
 #include "core/envelope.hpp"
 #include "postgres/engine/query.hpp"
@@ -15,19 +15,21 @@ namespace {
 /// The result of a slice that only reads.
 struct candidates {
     backend::slice_result slice;
-    std::optional<slice_scope> matches; ///< absent if none of them is of the kind
+    std::optional<slice_scope> matches; ///< absent if none of them matches
 };
 
-candidates read_candidates(rows row, std::string_view kind, backend::slice_range range)
+candidates read_candidates(rows row, const candidate_test& matches, backend::slice_range range)
 {
-    enum : int { time_column, id_column, payload_column };
+    enum : int { time_column, id_column, payload_column, error_column };
     backend::slice_result slice;
     array<std::string_view> payloads;
+    array<std::int64_t> ids;
     bool has_match = false;
     while (row.next()) {
         slice.has_more = true;
         slice.end = {.time = row.integer(time_column), .id = row.integer(id_column)};
-        if (core::kind_of(row.text(payload_column)) == kind) {
+        if (matches(row.text(payload_column), row.text(error_column))) {
+            ids.add(slice.end.id);
             payloads.add(row.text(payload_column));
             has_match = true;
         }
@@ -36,28 +38,45 @@ candidates read_candidates(rows row, std::string_view kind, backend::slice_range
         return {slice, std::nullopt};
     }
     range.last = slice.end;
-    return {slice, slice_scope{range, payloads.take(), true}};
+    return {slice, slice_scope{range, payloads.take(), ids.take(), true}};
 }
 
 } // namespace
 
-decltype(backend::bulk_step::run_slice) slices_of_kind(std::optional<std::string> kind,
-                                                       candidate_finder find_candidates,
-                                                       slice_runner run_slice)
+candidate_test test_of(const core::job_filter& filter)
+{
+    if (!filter.kind) {
+        return {};
+    }
+    return [kind = *filter.kind](std::string_view payload, std::string_view /*error*/) {
+        return core::kind_of(payload) == kind;
+    };
+}
+
+candidate_test test_of(const core::dead_letter_filter& filter)
+{
+    if (!filter.needs_contents()) {
+        return {};
+    }
+    return std::bind_front(&core::dead_letter_filter::accepts, filter);
+}
+
+decltype(backend::bulk_step::run_slice)
+matching_slices(candidate_test matches, candidate_finder find_candidates, slice_runner run_slice)
 {
     // The result of the previous slice, if that has read candidates.
     const auto previous = std::make_shared<std::shared_ptr<candidates>>();
-    return [kind = std::move(kind), find_candidates = std::move(find_candidates),
+    return [matches = std::move(matches), find_candidates = std::move(find_candidates),
             run_slice = std::move(run_slice), previous](const backend::slice_range& range) {
-        if (!kind) {
+        if (!matches) {
             return run_slice({range});
         }
         if (const auto read = std::exchange(*previous, nullptr); read && read->matches) {
             return run_slice(*read->matches);
         }
         const auto search =
-            make_query(queue_schema(), find_candidates({range}), [kind = *kind, range](rows row) {
-                return read_candidates(std::move(row), kind, range);
+            make_query(queue_schema(), find_candidates({range}), [matches, range](rows row) {
+                return read_candidates(std::move(row), matches, range);
             });
         *previous = std::shared_ptr<candidates>(search, &search->result);
         return runtime::request<backend::slice_result>(search, search->result.slice);

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <skein/export.hpp>
+#include <skein/job_info.hpp>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace skein::inline v0_3 {
+
+/// Why a job runs, or does not.
+enum class reason_kind {
+    running,      ///< a worker holds it
+    not_due,      ///< it was delayed, or waits for its next attempt
+    rate_limited, ///< it waits for its turn under `throttled`, at a limit of the same database
+    paused,       ///< its queue is paused
+    key_full,     ///< other jobs have all slots of its concurrency key
+    no_worker,    ///< no live worker is registered for its queue
+    queued,       ///< it can be claimed, after the jobs ahead of it
+    lease_lapsed, ///< its worker no longer extends its lease
+    expired,      ///< it is about to become a dead letter
+    dead,         ///< it is a dead letter
+    ended,        ///< it has finished, was cancelled, or is no longer stored
+    unknown,      ///< no job has had this id, or its state is `job_state::other`
+};
+
+/// Returns the name of the enumerator, such as "not_due".
+[[nodiscard]] SKEIN_EXPORT std::string to_string(reason_kind kind);
+
+/// One part of a `job_explanation`. The texts are for people, and their wording may change.
+struct job_reason {
+    reason_kind kind = reason_kind::unknown;
+    std::string what;        ///< a sentence without its full stop
+    std::string advice = {}; ///< what would change it, likewise; empty if there is nothing to do
+    /// For `reason_kind::key_full`: the first ten jobs that hold the key.
+    std::vector<std::int64_t> blocking_jobs = {};
+};
+
+/// The result of `database::explain_job`.
+struct job_explanation {
+    std::optional<job_info> job;     ///< absent if it is not stored
+    std::vector<job_reason> reasons; ///< all that apply; never empty
+};
+
+} // namespace skein::inline v0_3

@@ -1,0 +1,247 @@
+#include "api/inspection/diagnosis.hpp"
+
+#include "api/arguments/common.hpp"
+#include "api/inspection/wording.hpp"
+#include "runtime/time.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+namespace skein::api {
+
+namespace {
+
+/// A value this many times its threshold is an error.
+constexpr double error_factor = 10;
+
+// The clocks of two processes may differ by this much without being reported.
+constexpr std::chrono::seconds max_clock_lag{5};
+
+constexpr std::uint64_t megabyte = std::uint64_t{1024} * 1024;
+constexpr std::uint64_t large_wal_bytes = 128 * megabyte;
+constexpr std::uint64_t large_free_bytes = 64 * megabyte;
+
+/// Returns `log_level::info` for a value within its threshold.
+template <class Value>
+log_level severity_of(Value value, Value threshold)
+{
+    if (value / error_factor > threshold) {
+        return log_level::error;
+    }
+    return value > threshold ? log_level::warning : log_level::info;
+}
+
+class diagnosis {
+public:
+    diagnosis(const inventory& contents, const check_options& options)
+        : inventory_(contents), options_(options)
+    {
+    }
+
+    std::vector<finding> make()
+    {
+        for (const auto& [prefix, counts] : inventory_.transports) {
+            check_groups(prefix, counts);
+        }
+        for (const auto& [name, counts] : inventory_.queues) {
+            check_queue(name, counts);
+            check_dead_letters(name, counts.dead);
+        }
+        for (const auto& [topic, stream] : inventory_.streams) {
+            check_consumers(topic, stream);
+        }
+        check_schedules();
+        check_workers();
+        sort_worst_first(findings_);
+        return std::move(findings_);
+    }
+
+private:
+    [[nodiscard]] duration age_of(clock::wall_time time) const
+    {
+        return runtime::time_between(time, inventory_.at);
+    }
+
+    void check_groups(const std::string& prefix, const transport_counts& counts)
+    {
+        const std::string transport = "the transport " + in_quotes(prefix);
+        if (counts.orphans != 0) {
+            findings_.push_back({log_level::warning,
+                                 "claims cannot find " + counted(counts.orphans, "group") + " of " +
+                                     transport + ", whose row is missing",
+                                 "repair the transport, unless another program is just publishing",
+                                 finding_subject::transport, prefix});
+        }
+        if (counts.ghosts != 0) {
+            findings_.push_back(
+                {log_level::info,
+                 transport + " has " + counted(counts.ghosts, "group") + " without messages",
+                 "nothing: claims remove them; a repair does it at once",
+                 finding_subject::transport, prefix});
+        }
+    }
+
+    /// Workers need not register, so a lease that holds also shows that somebody works.
+    void check_queue(const std::string& name, const queue_counts& counts)
+    {
+        const auto add = [&](log_level level, std::string what, const char* advice) {
+            findings_.push_back({level, std::move(what), advice, finding_subject::queue, name});
+        };
+        const std::string queue = "the queue " + in_quotes(name);
+        if (inventory_.paused_queues.contains(name)) {
+            if (const std::size_t waiting = counts.pending + counts.scheduled; waiting != 0) {
+                add(log_level::info,
+                    queue + " is paused, with " + counted(waiting, "job") + " in it",
+                    "resume it when its jobs may run again");
+            }
+            return;
+        }
+        const text::worker_capacity capacity = text::queue_capacity(inventory_.workers, name);
+        const duration age = age_of(counts.oldest_ready.value_or(inventory_.at));
+        const log_level level = severity_of(age, options_.max_job_age);
+        const std::string wait = ": a job has waited for " + format_duration(age);
+        if (capacity.workers == 0 && counts.lapsed != 0) {
+            add(log_level::warning,
+                "in " + queue + ", the lease of " + counted(counts.lapsed, "job") +
+                    " has lapsed, and no worker takes over",
+                "start a worker for the queue");
+        }
+        if (capacity.workers == 0 && counts.processing == counts.lapsed &&
+            age > options_.max_job_age / error_factor) {
+            add(std::max(level, log_level::warning), "nobody works on " + queue + wait,
+                "start a worker for the queue");
+        } else if (level != log_level::info) {
+            const std::string workers =
+                capacity.workers == 0 ? "" : " (" + format_capacity(capacity) + ')';
+            add(level,
+                queue + " has a backlog of " + counted(counts.pending, "job") + wait + workers,
+                "add workers or slots, or find out why its jobs are slow");
+        }
+    }
+
+    void check_dead_letters(const std::string& queue, std::size_t count)
+    {
+        if (count != 0) {
+            findings_.push_back(
+                {severity_of(static_cast<double>(count),
+                             static_cast<double>(options_.max_dead_letters)),
+                 counted(count, "dead letter") + " in the queue " + in_quotes(queue),
+                 "read their errors, then redrive or remove them", finding_subject::dead_letters,
+                 queue});
+        }
+    }
+
+    void check_consumers(const std::string& topic, const stream_inventory& stream)
+    {
+        for (const auto& [consumer, backlog] : stream.backlogs) {
+            const log_level level = severity_of(duration(backlog.age), options_.max_consumer_lag);
+            if (level != log_level::info) {
+                findings_.push_back({level,
+                                     "the consumer " + in_quotes(consumer) + " is " +
+                                         format_duration(backlog.age) + " behind the stream " +
+                                         in_quotes(topic),
+                                     "start the consumer, or forget it if it is no longer used",
+                                     finding_subject::stream, topic});
+            }
+        }
+    }
+
+    void check_schedules()
+    {
+        for (const auto& [name, due_at] : inventory_.overdue_schedules) {
+            const log_level level = severity_of(age_of(due_at), options_.max_schedule_delay);
+            if (level != log_level::info) {
+                findings_.push_back({level,
+                                     "the schedule " + in_quotes(name) + " is overdue by " +
+                                         format_duration(age_of(due_at)),
+                                     "run a scheduler, or pause the schedule",
+                                     finding_subject::schedule, name});
+            }
+        }
+    }
+
+    /// A dead worker is only a note. If nobody replaces it, its queue gets a warning.
+    void check_workers()
+    {
+        for (const worker_info& worker : inventory_.workers) {
+            if (!worker.is_alive) {
+                findings_.push_back({log_level::info,
+                                     "the worker " + in_quotes(worker.name) +
+                                         " has not reported for " +
+                                         format_duration(age_of(worker.last_heartbeat)),
+                                     "find out whether its process has crashed or hangs",
+                                     finding_subject::worker, worker.name});
+            }
+        }
+    }
+
+    const inventory& inventory_;
+    const check_options& options_;
+    std::vector<finding> findings_;
+};
+
+} // namespace
+
+void require_thresholds(const check_options& options)
+{
+    constexpr auto accepted = arguments::accepted_length::zero_or_more;
+    arguments::checked_length("max_job_age", options.max_job_age, accepted);
+    arguments::checked_length("max_consumer_lag", options.max_consumer_lag, accepted);
+    arguments::checked_length("max_schedule_delay", options.max_schedule_delay, accepted);
+}
+
+void diagnose_storage(const inventory& contents, std::vector<finding>& findings)
+{
+    const duration clock_lag =
+        runtime::time_between(contents.at, contents.newest.value_or(contents.at));
+    if (clock_lag > max_clock_lag) {
+        findings.push_back(
+            {log_level::warning,
+             "the clock is " + format_duration(clock_lag) +
+                 " behind the newest job, event or notification",
+             "set the clock, and keep it right with NTP: leases and delays depend on it"});
+    }
+    if (contents.log_size > large_wal_bytes) {
+        findings.push_back(
+            {log_level::warning,
+             "the write-ahead log has grown to " + std::to_string(contents.log_size / megabyte) +
+                 " MB",
+             "end the transaction that some program keeps open, even if it only reads. A tool "
+             "that replicates the log, such as Litestream, does that on purpose: see that it "
+             "keeps up"});
+    }
+    const std::uint64_t free = contents.free_pages * contents.page_size;
+    if (free > large_free_bytes && free > contents.size / 2) {
+        findings.push_back(
+            {log_level::info,
+             std::to_string(free / megabyte) + " of the " +
+                 std::to_string(contents.size / megabyte) + " MB of the file are free",
+             "nothing, if it will grow again; otherwise run VACUUM while the programs rest"});
+    }
+}
+
+void sort_worst_first(std::vector<finding>& findings)
+{
+    std::vector<finding> sorted;
+    for (const log_level level : {log_level::error, log_level::warning, log_level::info}) {
+        std::ranges::copy_if(findings, std::back_inserter(sorted),
+                             [level](const finding& problem) { return problem.level == level; });
+    }
+    findings = std::move(sorted);
+}
+
+} // namespace skein::api
+
+namespace skein::inline v0_3 {
+
+std::vector<finding> diagnose(const inventory& contents, const check_options& options)
+{
+    api::require_thresholds(options);
+    return api::diagnosis(contents, options).make();
+}
+
+} // namespace skein::inline v0_3

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <skein/finding.hpp>
+#include <skein/inventory.hpp>
+
+#include <vector>
+
+namespace skein::api {
+
+/// Throws `errc::invalid_argument`.
+void require_thresholds(const check_options& options);
+
+/// Adds the findings about the database itself that an inventory reveals on any engine.
+void diagnose_storage(const inventory& contents, std::vector<finding>& findings);
+
+void sort_worst_first(std::vector<finding>& findings);
+
+} // namespace skein::api

@@ -1,0 +1,275 @@
+// `database::explain_job`: reads the facts about a job, and puts them into words.
+
+#include "api/inspection/wording.hpp"
+#include "backend/driver.hpp"
+#include "backend/worker_registry.hpp"
+#include "core/error.hpp"
+#include "core/turns.hpp"
+#include "runtime/await.hpp"
+
+#include <skein/database.hpp>
+#include <skein/detail/defer_errors.hpp>
+#include <skein/job_explanation.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace skein::api {
+
+namespace {
+
+constexpr std::int64_t max_blocking_jobs = 10;
+
+/// What decides whether a job that nobody holds can run.
+struct job_surroundings {
+    clock::wall_time now;
+    text::worker_capacity capacity;
+    bool is_paused = false;
+    core::job_standing standing;
+    std::vector<job_info> key_holders;
+    std::optional<std::string> rate_limit; ///< at which it has a turn
+};
+
+std::string excerpt_of(const std::string& error)
+{
+    constexpr std::size_t max_bytes = 300;
+    return in_quotes(core::storable_error_text(error, max_bytes));
+}
+
+std::string attempt_of(const job_info& job)
+{
+    return "attempt " + std::to_string(job.attempts) + " of " + std::to_string(job.max_attempts);
+}
+
+job_reason reason_for_end(job_outcome outcome)
+{
+    switch (outcome) {
+    case job_outcome::finished:
+        return {reason_kind::ended, "it has finished"};
+    case job_outcome::dead:
+        return {reason_kind::ended, "it died, and its dead letter was removed or redriven"};
+    case job_outcome::cancelled:
+        return {reason_kind::ended, "it was cancelled"};
+    case job_outcome::gone:
+        return {reason_kind::ended, "it has ended, and the database no longer knows how"};
+    case job_outcome::unknown:
+        break;
+    }
+    return {reason_kind::unknown, "there has never been such a job"};
+}
+
+job_reason reason_for_lease(const job_info& job, const std::vector<worker_info>& workers,
+                            clock::wall_time now)
+{
+    const std::string holder = in_quotes(job.worker.value_or(""));
+    // Live workers come first, so a dead one is found only if no live one has its name.
+    const auto worker = std::ranges::find(workers, job.worker.value_or(""), &worker_info::name);
+    if (worker != workers.end() && !worker->is_alive && job.leased_until) {
+        return {reason_kind::running,
+                "it is leased to the worker " + holder + ", which last reported " +
+                    text::distance(worker->last_heartbeat, now),
+                "wait for the lease, which ends " + text::distance(*job.leased_until, now)};
+    }
+    const std::string since =
+        job.claimed_at ? ", claimed " + text::distance(*job.claimed_at, now) : "";
+    return {reason_kind::running,
+            "it is running on the worker " + holder + ": " + attempt_of(job) + since};
+}
+
+/// Returns nothing for a job that waits for a claim.
+std::optional<job_reason>
+reason_for_state(const job_info& job, const std::vector<worker_info>& workers, clock::wall_time now)
+{
+    if (job.state == job_state::finished) {
+        return reason_for_end(job_outcome::finished);
+    }
+    if (job.state == job_state::dead) {
+        return job_reason{reason_kind::dead,
+                          "it is a dead letter after " + attempt_of(job) +
+                              (job.last_error ? ": " + excerpt_of(*job.last_error) : ""),
+                          "fix the cause, then redrive it"};
+    }
+    if (job.state == job_state::other) {
+        return job_reason{reason_kind::unknown,
+                          "it is in a state that skein does not know, so no claim takes it"};
+    }
+    if (job.state == job_state::processing && job.leased_until.value_or(now) >= now) {
+        return reason_for_lease(job, workers, now);
+    }
+    const bool has_expired = job.expires_at && *job.expires_at <= now;
+    if (has_expired || job.attempts >= job.max_attempts) {
+        return job_reason{reason_kind::expired,
+                          has_expired ? "it has expired"
+                                      : "its last attempt has ended without an outcome",
+                          "the next claim on its queue makes it a dead letter; redrive it then"};
+    }
+    return std::nullopt;
+}
+
+job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
+{
+    const std::string wait = format_duration(runtime::time_between(facts.now, job.run_at));
+    if (facts.rate_limit) {
+        return {reason_kind::rate_limited,
+                "it is rate limited by " + in_quotes(*facts.rate_limit) + ", and has its turn in " +
+                    wait,
+                "wait, or raise the limit"};
+    }
+    std::string what = "it is not due for another " + wait;
+    if (!job.errors.empty() && job.errors.back().attempt == job.attempts) {
+        what +=
+            ", because " + attempt_of(job) + " has failed: " + excerpt_of(job.errors.back().text);
+    }
+    return {reason_kind::not_due, what, "wait, or make it due now"};
+}
+
+job_reason reason_for_key(const std::string& key, const job_surroundings& facts)
+{
+    job_reason reason{
+        reason_kind::key_full,
+        "its concurrency key " + in_quotes(key) + " is full, with a limit of " +
+            std::to_string(facts.standing.key_slots),
+        "wait for the jobs that hold the key, stop them, or enqueue one with a higher limit"};
+    for (const job_info& holder : facts.key_holders) {
+        reason.what += reason.blocking_jobs.empty() ? ": it is held by job " : ", job ";
+        reason.what += std::to_string(holder.id);
+        reason.what += holder.worker ? " on " + in_quotes(*holder.worker) : " (pending)";
+        reason.blocking_jobs.push_back(holder.id);
+    }
+    return reason;
+}
+
+job_reason reason_for_position(const job_surroundings& facts)
+{
+    const auto ahead = static_cast<std::size_t>(facts.standing.jobs_ahead);
+    std::string what = ahead == 0
+                           ? "it is next in its queue"
+                           : counted(ahead, "job") + (ahead == 1 ? " is" : " are") + " ahead of it";
+    if (facts.capacity.workers == 0) {
+        return {reason_kind::queued, what, ahead == 0 ? "" : "raise its priority"};
+    }
+    what += " (" + format_capacity(facts.capacity) + ')';
+    return {reason_kind::queued, what,
+            ahead == 0 ? "wait for a free slot, or add workers"
+                       : "wait, raise its priority, or add workers"};
+}
+
+std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surroundings& facts)
+{
+    const std::string queue = "its queue " + in_quotes(job.queue);
+    const bool is_due = job.run_at <= facts.now;
+    std::vector<job_reason> reasons;
+    if (job.state == job_state::processing) {
+        reasons.push_back({reason_kind::lease_lapsed,
+                           "the worker " + in_quotes(job.worker.value_or("")) +
+                               " has let its lease lapse in " + attempt_of(job),
+                           "find out whether that worker has crashed or hangs"});
+    }
+    if (facts.is_paused) {
+        reasons.push_back({reason_kind::paused, queue + " is paused", "resume the queue"});
+    }
+    if (!is_due) {
+        reasons.push_back(reason_for_delay(job, facts));
+    }
+    // A pause holds a job too, so then only the holders show whether the key is full.
+    const bool is_blocked = job.is_held && (!facts.is_paused || std::ssize(facts.key_holders) >=
+                                                                    facts.standing.key_slots);
+    if (is_blocked && facts.standing.concurrency_key) {
+        reasons.push_back(reason_for_key(*facts.standing.concurrency_key, facts));
+    }
+    if (facts.capacity.workers == 0) {
+        reasons.push_back({reason_kind::no_worker, "no live worker is registered for " + queue,
+                           "start a worker, unless a program claims from it without registering"});
+    }
+    if (is_due && !facts.is_paused && !(is_blocked && facts.standing.concurrency_key)) {
+        reasons.push_back(reason_for_position(facts));
+    }
+    return reasons;
+}
+
+/// A slot of a key belongs to a job that is processing, or pending and about to be claimed.
+asio::awaitable<std::vector<job_info>> read_key_holders(std::shared_ptr<const backend::queue> queue,
+                                                        core::job_standing standing)
+{
+    static constexpr std::array states{core::job_state::processing, core::job_state::pending};
+    std::vector<job_info> holders;
+    for (const core::job_state state : states) {
+        const core::job_filter filter{.state = state, .concurrency_key = standing.concurrency_key};
+        std::optional<backend::job_cursor> after;
+        bool has_more = true;
+        while (has_more && std::ssize(holders) < std::min(max_blocking_jobs, standing.key_slots)) {
+            const auto request =
+                queue->list(filter, after, max_blocking_jobs - std::ssize(holders));
+            const auto page = co_await runtime::await_request(queue->engine(), request);
+            holders.insert(holders.end(), page.begin(), page.end());
+            after = backend::job_cursor::from(page.next);
+            has_more = after.has_value();
+        }
+    }
+    co_return holders;
+}
+
+/// Leaves out the time and the workers. `job` must outlive the coroutine.
+asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backend::driver> driver,
+                                                    const job_info* job)
+{
+    const auto queue = driver->make_queue(job->queue, {});
+    const auto is_paused = queue->is_paused();
+    const auto standing = queue->standing(job->id);
+    job_surroundings facts;
+    facts.is_paused = co_await runtime::await_request(driver->engine(), is_paused);
+    facts.standing = co_await runtime::await_request(driver->engine(), standing);
+    if (job->is_held && facts.standing.concurrency_key) {
+        facts.key_holders = co_await read_key_holders(queue, facts.standing);
+    }
+    if (job->state == job_state::scheduled && job->attempts != 0) {
+        const auto ticket = driver->find_ticket(core::ticket_label(job->queue, job->id));
+        facts.rate_limit = co_await runtime::await_request(driver->engine(), ticket);
+    }
+    co_return facts;
+}
+
+asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> driver,
+                                         std::int64_t id)
+{
+    job_explanation explanation;
+    const auto find = driver->find_job(id);
+    explanation.job = co_await runtime::await_request(driver->engine(), find);
+    if (!explanation.job) {
+        const auto results = driver->make_results();
+        const auto find_end = results->find_end(id);
+        const auto end = co_await runtime::await_request(driver->engine(), find_end);
+        explanation.reasons.push_back(reason_for_end(end ? end->state : job_outcome::unknown));
+        co_return explanation;
+    }
+    const job_info& job = *explanation.job;
+    const auto registry = driver->make_registry();
+    const core::registry_rows rows = co_await registry->read();
+    const std::vector<worker_info> workers = backend::decode_workers(rows);
+    const clock::wall_time now = runtime::from_seconds(rows.now);
+    if (std::optional<job_reason> reason = reason_for_state(job, workers, now)) {
+        explanation.reasons.push_back(*std::move(reason));
+        co_return explanation;
+    }
+    job_surroundings facts = co_await read_surroundings(driver, &job);
+    facts.now = now;
+    facts.capacity = text::queue_capacity(workers, job.queue);
+    explanation.reasons = reasons_for_wait(job, facts);
+    co_return explanation;
+}
+
+} // namespace
+
+} // namespace skein::api
+
+namespace skein::inline v0_3 {
+
+asio::awaitable<job_explanation> database::explain_job(std::int64_t id) const
+{
+    return detail::defer_errors([&] {
+        owner_->driver()->engine()->require_outside_callback();
+        return api::explain(owner_->driver(), id);
+    });
+}
+
+} // namespace skein::inline v0_3

@@ -1,0 +1,188 @@
+// `database::inspect`, `check` and `workers`: the facts that are put together above the engines.
+
+#include "api/inspection/diagnosis.hpp"
+#include "api/inspection/listing.hpp"
+#include "backend/driver.hpp"
+#include "backend/worker_registry.hpp"
+#include "runtime/await.hpp"
+
+#include <skein/database.hpp>
+#include <skein/detail/defer_errors.hpp>
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <utility>
+
+namespace skein::api {
+
+namespace {
+
+using shared_driver = std::shared_ptr<const backend::driver>;
+
+void add_workers(inventory& contents, const core::registry_rows& rows)
+{
+    contents.workers = backend::decode_workers(rows);
+    for (const worker_info& worker : contents.workers) {
+        for (const std::string& name : worker.queues) {
+            contents.queues.try_emplace(name);
+        }
+    }
+    for (const core::stored_totals& row : rows.totals) {
+        auto& totals = row.is_transport ? contents.transport_totals : contents.queue_totals;
+        totals[row.name] = backend::decode_totals(row.counters);
+        if (!row.is_transport) {
+            contents.queues.try_emplace(row.name);
+        }
+    }
+}
+
+asio::awaitable<std::map<std::string, stream_backlog>>
+read_backlogs(std::shared_ptr<const backend::topic> topic)
+{
+    const auto offsets_request = topic->consumers();
+    const auto offsets = co_await runtime::await_request(topic->engine(), offsets_request);
+    std::map<std::string, stream_backlog> backlogs;
+    for (const auto& consumer : offsets) {
+        const auto request = topic->backlog(consumer.first);
+        const stream_backlog backlog = co_await runtime::await_request(topic->engine(), request);
+        backlogs.emplace(consumer.first, backlog);
+    }
+    co_return backlogs;
+}
+
+asio::awaitable<std::map<std::string, clock::wall_time>>
+read_overdue_schedules(shared_driver driver, clock::wall_time now)
+{
+    constexpr std::int64_t page_size = 500;
+    const auto scheduler = driver->make_scheduler();
+    std::map<std::string, clock::wall_time> overdue;
+    std::optional<std::string> after;
+    do {
+        const auto request = scheduler->list({}, page_size, after);
+        const auto page = co_await runtime::await_request(driver->engine(), request);
+        for (const schedule& entry : page) {
+            if (!entry.is_paused && entry.next_at && *entry.next_at < now) {
+                overdue.emplace(entry.name, *entry.next_at);
+            }
+        }
+        after = page.next;
+    } while (after);
+    co_return overdue;
+}
+
+/// Adds what an engine leaves out. `contents` must outlive the coroutine.
+asio::awaitable<void> complete(shared_driver driver, inventory* contents)
+{
+    const auto registry = driver->make_registry();
+    const core::registry_rows rows = co_await registry->read();
+    add_workers(*contents, rows);
+    for (auto& stream : contents->streams) {
+        if (stream.second.consumers != 0) {
+            const auto topic = driver->make_topic(stream.first);
+            stream.second.backlogs = co_await read_backlogs(topic);
+        }
+    }
+    if (contents->next_schedule_at.value_or(contents->at) < contents->at) {
+        contents->overdue_schedules = co_await read_overdue_schedules(driver, contents->at);
+    }
+}
+
+asio::awaitable<inventory> take_inventory(shared_driver driver)
+{
+    inventory contents = co_await driver->inspect();
+    co_await complete(driver, &contents);
+    co_return contents;
+}
+
+asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_options options)
+{
+    backend::storage_check check = co_await driver->check();
+    if (check.contents) {
+        try {
+            co_await complete(driver, &*check.contents);
+        } catch (const error& failure) {
+            const bool is_explained =
+                failure.code() == errc::storage_failure &&
+                std::ranges::count(check.findings, log_level::error, &finding::level) != 0;
+            if (!is_explained) {
+                throw;
+            }
+        }
+        diagnose_storage(*check.contents, check.findings);
+        std::ranges::move(diagnose(*check.contents, options), std::back_inserter(check.findings));
+    }
+    sort_worst_first(check.findings);
+    co_return std::move(check.findings);
+}
+
+/// A restarted worker often has the name of the dead one, so the time of the claim counts too.
+bool holds(const worker_info& worker, const job_info& job)
+{
+    if (job.worker != worker.name || !job.claimed_at ||
+        std::ranges::find(worker.queues, job.queue) == worker.queues.end()) {
+        return false;
+    }
+    constexpr std::chrono::seconds margin{5}; // a claim may precede the report that follows it
+    return runtime::time_between(*job.claimed_at, worker.started_at) <= margin &&
+           (worker.is_alive || runtime::time_between(worker.last_heartbeat, *job.claimed_at) <=
+                                   backend::report_interval);
+}
+
+asio::awaitable<std::vector<worker_info>> list_workers(shared_driver driver)
+{
+    const auto registry = driver->make_registry();
+    const core::registry_rows rows = co_await registry->read();
+    std::vector<worker_info> workers = backend::decode_workers(rows);
+    std::set<std::string> queues;
+    for (const worker_info& worker : workers) {
+        queues.insert(worker.queues.begin(), worker.queues.end());
+    }
+    const auto assign = [&](job_info& job) {
+        job.payload.clear();
+        for (worker_info& worker : workers) {
+            if (holds(worker, job)) {
+                worker.jobs.push_back(job);
+            }
+        }
+    };
+    const core::job_filter processing{.state = core::job_state::processing};
+    for (const std::string& name : queues) {
+        auto visits = visit_jobs(driver->make_queue(name, {}), processing, assign);
+        co_await std::move(visits);
+    }
+    co_return workers;
+}
+
+} // namespace
+
+} // namespace skein::api
+
+namespace skein::inline v0_3 {
+
+asio::awaitable<inventory> database::inspect() const
+{
+    return detail::defer_errors([&] {
+        owner_->driver()->engine()->require_outside_callback();
+        return api::take_inventory(owner_->driver());
+    });
+}
+
+asio::awaitable<std::vector<finding>> database::check(check_options options) const
+{
+    return detail::defer_errors([&] {
+        owner_->driver()->engine()->require_outside_callback();
+        api::require_thresholds(options);
+        return api::run_checks(owner_->driver(), options);
+    });
+}
+
+asio::awaitable<std::vector<worker_info>> database::workers() const
+{
+    return detail::defer_errors([&] {
+        owner_->driver()->engine()->require_outside_callback();
+        return api::list_workers(owner_->driver());
+    });
+}
+
+} // namespace skein::inline v0_3

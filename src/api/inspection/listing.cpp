@@ -1,0 +1,171 @@
+// What is computed from whole lists: the counts before a bulk operation, and groups of errors.
+
+#include "api/inspection/listing.hpp"
+
+#include "api/arguments/jobs.hpp"
+#include "api/arguments/streams.hpp"
+#include "backend/stream.hpp"
+#include "core/error_pattern.hpp"
+#include "core/saturating.hpp"
+#include "runtime/await.hpp"
+
+#include <skein/dead_letters.hpp>
+#include <skein/detail/defer_errors.hpp>
+#include <skein/queue.hpp>
+#include <skein/stream.hpp>
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+namespace skein::api {
+
+asio::awaitable<void> visit_jobs(std::shared_ptr<const backend::queue> queue,
+                                 std::variant<core::job_filter, core::dead_letter_filter> filter,
+                                 std::function<void(job_info&)> visit)
+{
+    constexpr std::int64_t page_size = 5000; // a server sorts the queue for each page
+    const auto* const live = std::get_if<core::job_filter>(&filter);
+    const auto* const dead = std::get_if<core::dead_letter_filter>(&filter);
+    std::optional<backend::job_cursor> after;
+    do {
+        const auto request = live != nullptr ? queue->list(*live, after, page_size)
+                                             : queue->list_dead_letters(*dead, after, page_size);
+        list_page<job_info> page = co_await runtime::await_request(queue->engine(), request);
+        std::ranges::for_each(page, visit);
+        after = backend::job_cursor::from(page.next);
+    } while (after);
+}
+
+namespace {
+
+/// Return the count if the filter needs no more than the states.
+std::optional<std::size_t> count_by_state(const core::job_filter& filter,
+                                          const queue_counts& counts)
+{
+    if (filter != core::job_filter{.state = filter.state}) {
+        return std::nullopt;
+    }
+    const auto if_selected = [&](core::job_state state, std::size_t count) {
+        return filter.state.value_or(state) == state ? count : 0;
+    };
+    return if_selected(core::job_state::pending, counts.pending) +
+           if_selected(core::job_state::scheduled, counts.scheduled) +
+           if_selected(core::job_state::processing, counts.processing);
+}
+std::optional<std::size_t> count_by_state(const core::dead_letter_filter& filter,
+                                          const queue_counts& counts)
+{
+    return filter.selects_all() ? std::optional(counts.dead) : std::nullopt;
+}
+
+template <class Filter>
+asio::awaitable<std::size_t> count_jobs(std::shared_ptr<const backend::queue> queue, Filter filter)
+{
+    const auto request = queue->counts();
+    const queue_counts counts = co_await runtime::await_request(queue->engine(), request);
+    if (const std::optional<std::size_t> known = count_by_state(filter, counts)) {
+        co_return *known;
+    }
+    std::size_t count = 0;
+    auto visits = visit_jobs(queue, filter, [&](const job_info& /*job*/) { ++count; });
+    co_await std::move(visits);
+    co_return count;
+}
+
+asio::awaitable<std::vector<error_group>> group_errors(std::shared_ptr<const backend::queue> queue,
+                                                       core::dead_letter_filter filter)
+{
+    std::map<std::string, error_group> by_id;
+    auto visits = visit_jobs(queue, filter, [&](const job_info& letter) {
+        const std::string error = letter.last_error.value_or("");
+        error_group& group = by_id[core::error_group_of(error)];
+        group.last_died_at = letter.died_at.value_or(clock::wall_time());
+        if (++group.count == 1) {
+            group.first_died_at = group.last_died_at;
+        }
+        group.sample_id = letter.id;
+        group.sample_error = error;
+    });
+    co_await std::move(visits);
+    std::vector<error_group> groups;
+    for (auto& [id, group] : by_id) {
+        group.id = id;
+        group.pattern = core::error_pattern(group.sample_error);
+        groups.push_back(std::move(group));
+    }
+    std::ranges::sort(groups, [](const error_group& a, const error_group& b) {
+        return std::tie(b.count, a.pattern) < std::tie(a.count, b.pattern);
+    });
+    co_return groups;
+}
+
+/// Each limit removes events from the front, so the one that reaches furthest decides.
+asio::awaitable<std::size_t> count_events(std::shared_ptr<const backend::topic> topic,
+                                          backend::event_limits limits)
+{
+    constexpr std::int64_t page_size = 1000;
+    const auto offsets_request = topic->consumers();
+    const auto offsets = co_await runtime::await_request(topic->engine(), offsets_request);
+    const auto slowest =
+        std::ranges::min_element(offsets, {}, [](const auto& entry) { return entry.second; });
+    const std::int64_t passed = limits.passed_by_all && !offsets.empty() ? slowest->second : 0;
+    const std::int64_t now = runtime::to_seconds(topic->engine()->wall_now());
+    std::int64_t total = 0;
+    std::int64_t leading = 0; // those before the first event that is both young and unread
+    std::optional<std::int64_t> after = 0;
+    while (after && (limits.keep || leading == total)) {
+        const auto request = topic->read_since(*after, page_size);
+        const auto page = co_await runtime::await_request(topic->engine(), request);
+        for (const stream_event& event : page) {
+            const std::int64_t age =
+                core::saturating_subtract(now, runtime::to_seconds(event.created_at));
+            const bool may_go = event.offset <= passed || age > limits.older_than.value_or(age);
+            leading += leading == total && may_go ? 1 : 0;
+            ++total;
+        }
+        after = page.next;
+    }
+    co_return static_cast<std::size_t>(std::max(leading, total - limits.keep.value_or(total)));
+}
+
+} // namespace
+
+} // namespace skein::api
+
+namespace skein::inline v0_3 {
+
+asio::awaitable<std::size_t> queue::count(job_filter filter) const
+{
+    return detail::defer_errors([&] {
+        state_->engine()->require_outside_callback();
+        return api::count_jobs(state_, arguments::checked_filter(*state_, filter));
+    });
+}
+
+asio::awaitable<std::size_t> dead_letters::count(dead_letter_filter filter) const
+{
+    return detail::defer_errors([&] {
+        state_->engine()->require_outside_callback();
+        return api::count_jobs(state_, arguments::checked_filter(*state_, filter));
+    });
+}
+
+asio::awaitable<std::vector<error_group>> dead_letters::errors(dead_letter_filter filter) const
+{
+    return detail::defer_errors([&] {
+        state_->engine()->require_outside_callback();
+        return api::group_errors(state_, arguments::checked_filter(*state_, filter));
+    });
+}
+
+asio::awaitable<std::size_t> stream::count_prunable(event_retention limits) const
+{
+    return detail::defer_errors([&] {
+        state_->engine()->require_outside_callback();
+        return api::count_events(state_, arguments::checked_event_limits(limits));
+    });
+}
+
+} // namespace skein::inline v0_3

@@ -1,0 +1,21 @@
+#pragma once
+
+#include "backend/queue.hpp"
+#include "core/job.hpp"
+
+#include <skein/asio.hpp>
+#include <skein/job_info.hpp>
+
+#include <functional>
+#include <memory>
+#include <variant>
+
+namespace skein::api {
+
+/// Calls `visit` for each live job or dead letter that matches a filter, in the order of its list.
+[[nodiscard]] asio::awaitable<void>
+visit_jobs(std::shared_ptr<const backend::queue> queue,
+           std::variant<core::job_filter, core::dead_letter_filter> filter,
+           std::function<void(job_info&)> visit);
+
+} // namespace skein::api

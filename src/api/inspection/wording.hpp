@@ -1,0 +1,44 @@
+#pragma once
+
+#include "runtime/errors.hpp"
+#include "text/format.hpp"
+#include "text/inventories.hpp"
+
+#include <skein/clock.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+// The phrases that findings and explanations share.
+
+namespace skein::api {
+
+using text::counted;
+
+[[nodiscard]] inline std::string in_quotes(const std::string& name)
+{
+    return '"' + runtime::in_one_line(name) + '"';
+}
+
+[[nodiscard]] inline std::string format_duration(duration length)
+{
+    const std::int64_t seconds = std::chrono::floor<std::chrono::seconds>(length).count();
+    if (seconds < 120) {
+        return std::to_string(seconds) + " s";
+    }
+    if (seconds < std::int64_t{2} * 3600) {
+        return std::to_string(seconds / 60) + " min";
+    }
+    return seconds < std::int64_t{2} * 86400 ? std::to_string(seconds / 3600) + " h"
+                                             : std::to_string(seconds / 86400) + " days";
+}
+
+/// Returns "2 workers, 7 of 8 slots in use".
+[[nodiscard]] inline std::string format_capacity(const text::worker_capacity& capacity)
+{
+    return counted(capacity.workers, "worker") + ", " + text::grouped(capacity.busy_slots) +
+           " of " + counted(capacity.slots, "slot") + " in use";
+}
+
+} // namespace skein::api

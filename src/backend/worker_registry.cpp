@@ -1,0 +1,142 @@
+#include "backend/worker_registry.hpp"
+
+#include "core/saturating.hpp"
+#include "runtime/time.hpp"
+#include "text/percent_codes.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cmath>
+#include <tuple>
+
+namespace skein::backend {
+
+namespace {
+
+/// Calls `visit(name, member)` for each counter. A bucket is named after its bound, so that its
+/// meaning does not depend on the other buckets.
+template <class Totals, class Visit>
+void visit_counters(Totals& totals, const Visit& visit)
+{
+    const auto visit_histogram = [&](const std::string& name, auto& histogram) {
+        const auto& bounds = duration_histogram::bounds;
+        for (std::size_t index = 0; index != bounds.size(); ++index) {
+            visit(name + std::to_string(std::lround(bounds[index] * 1000)) + "ms",
+                  histogram.counts[index]);
+        }
+        visit(name + "longer", histogram.counts.back());
+        visit(name + "seconds", histogram.sum);
+    };
+    visit("finished", totals.finished);
+    visit("retried", totals.retried);
+    visit("dead", totals.dead);
+    visit_histogram("waiting_", totals.waiting);
+    visit_histogram("running_", totals.running);
+}
+
+/// Returns 0 for anything but a count, since any program may have written the row.
+double stored_number(const nlohmann::json& object, const std::string& name)
+{
+    const auto member = object.find(name);
+    const bool is_number = member != object.end() && member->is_number();
+    return is_number ? std::clamp(member->get<double>(), 0.0, 0x1p53) : 0;
+}
+
+/// Throws `nlohmann::json::exception`.
+worker_info decode_worker(const core::stored_worker& row)
+{
+    const nlohmann::json object = nlohmann::json::parse(row.description);
+    const auto decoded = [](const nlohmann::json& name) {
+        return text::percent_decoded(name.get<std::string>());
+    };
+    worker_info worker;
+    worker.name = decoded(object.at("name"));
+    worker.host = decoded(object.at("host"));
+    worker.pid = static_cast<std::int64_t>(stored_number(object, "pid"));
+    worker.version = object.at("version").get<std::string>();
+    for (const nlohmann::json& queue : object.at("queues")) {
+        worker.queues.push_back(decoded(queue));
+    }
+    if (object.contains("transport")) {
+        worker.transport = object.at("transport").get<std::string>();
+    }
+    worker.slots = static_cast<std::size_t>(stored_number(object, "slots"));
+    worker.busy_slots = static_cast<std::size_t>(stored_number(object, "busy_slots"));
+    worker.finished = static_cast<std::int64_t>(stored_number(object, "finished"));
+    worker.failed = static_cast<std::int64_t>(stored_number(object, "failed"));
+    worker.started_at = runtime::from_seconds(row.started_at);
+    worker.last_heartbeat = runtime::from_seconds(row.reported_at);
+    return worker;
+}
+
+} // namespace
+
+/// Names are percent-encoded, because they may have bytes that JSON cannot hold.
+std::string encode_worker(const worker_info& worker)
+{
+    nlohmann::json object;
+    object["name"] = text::percent_encoded(worker.name);
+    object["host"] = text::percent_encoded(worker.host);
+    object["pid"] = worker.pid;
+    object["version"] = worker.version;
+    object["queues"] = nlohmann::json::array();
+    for (const std::string& queue : worker.queues) {
+        object["queues"].push_back(text::percent_encoded(queue));
+    }
+    if (worker.transport) {
+        object["transport"] = *worker.transport;
+    }
+    object["slots"] = worker.slots;
+    object["busy_slots"] = worker.busy_slots;
+    object["finished"] = worker.finished;
+    object["failed"] = worker.failed;
+    return object.dump();
+}
+
+std::string encode_totals(const work_totals& totals)
+{
+    nlohmann::json object = nlohmann::json::object();
+    visit_counters(totals, [&]<class Counter>(const std::string& name, const Counter& counter) {
+        if constexpr (std::is_same_v<Counter, duration>) {
+            object[name] = counter.count();
+        } else if (counter != 0) {
+            object[name] = counter;
+        }
+    });
+    return object.dump();
+}
+
+std::vector<worker_info> decode_workers(const core::registry_rows& rows)
+{
+    std::vector<worker_info> workers;
+    for (const core::stored_worker& row : rows.workers) {
+        const std::int64_t silence = core::saturating_subtract(rows.now, row.reported_at);
+        if (silence > core::worker_retention) {
+            continue;
+        }
+        try {
+            workers.push_back(decode_worker(row));
+        } catch (const nlohmann::json::exception&) {
+            continue;
+        }
+        workers.back().is_alive = silence <= 3 * report_interval.count();
+    }
+    std::ranges::sort(workers, [](const worker_info& a, const worker_info& b) {
+        return std::tie(b.is_alive, a.name, a.started_at, a.queues) <
+               std::tie(a.is_alive, b.name, b.started_at, b.queues);
+    });
+    return workers;
+}
+
+work_totals decode_totals(std::string_view counters)
+{
+    const nlohmann::json object = nlohmann::json::parse(counters, nullptr, false);
+    work_totals totals;
+    visit_counters(totals, [&]<class Counter>(const std::string& name, Counter& counter) {
+        counter = static_cast<Counter>(stored_number(object, name));
+    });
+    return totals;
+}
+
+} // namespace skein::backend

@@ -1,0 +1,45 @@
+#pragma once
+
+#include "core/worker_report.hpp"
+#include "runtime/operation.hpp"
+
+#include <skein/asio.hpp>
+#include <skein/worker_info.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace skein::backend {
+
+/// The longest time between two reports of a worker. After three of these, it counts as dead.
+inline constexpr std::chrono::seconds report_interval{30};
+
+/// Stores what workers report. Reads create no tables, and find nothing without them.
+class worker_registry {
+public:
+    worker_registry() = default;
+    worker_registry(const worker_registry&) = delete;
+    worker_registry& operator=(const worker_registry&) = delete;
+    virtual ~worker_registry() = default;
+
+    /// Also removes the rows whose retention has passed.
+    [[nodiscard]] virtual runtime::request<void> write(core::worker_report report) const = 0;
+
+    [[nodiscard]] virtual asio::awaitable<core::registry_rows> read() const = 0;
+    [[nodiscard]] virtual asio::awaitable<std::optional<std::string>>
+    find_error(std::string transport, std::int64_t seq) const = 0;
+};
+
+/// Return the JSON of a worker, without its times and jobs, and that of totals.
+[[nodiscard]] std::string encode_worker(const worker_info& worker);
+[[nodiscard]] std::string encode_totals(const work_totals& totals);
+
+/// Returns the workers in the order of `database::workers`. Skips rows that it cannot read.
+[[nodiscard]] std::vector<worker_info> decode_workers(const core::registry_rows& rows);
+[[nodiscard]] work_totals decode_totals(std::string_view counters);
+
+} // namespace skein::backend

@@ -1,0 +1,43 @@
+-- Stores the report of a worker, and removes the rows whose retention has passed. Without a
+-- description, the worker has stopped.
+--
+-- Reports cannot deadlock: `names` and `seqs` are sorted, and the removals come last and skip what
+-- is locked.
+CREATE OR REPLACE FUNCTION skein_report_worker(clock DOUBLE PRECISION, worker_id TEXT,
+    new_description TEXT, uptime BIGINT, are_transports BOOLEAN[], names TEXT[], increments TEXT[],
+    prefix TEXT, seqs BIGINT[], errors TEXT[], error_retentions BIGINT[], worker_retention BIGINT,
+    totals_retention BIGINT)
+RETURNS VOID LANGUAGE plpgsql SET jit = off AS $$
+DECLARE
+    now CONSTANT BIGINT := skein_now(clock);
+BEGIN
+    IF new_description IS NULL THEN
+        DELETE FROM skein_workers WHERE id = worker_id;
+    ELSE
+        INSERT INTO skein_workers (id, description, started_at, reported_at)
+        VALUES (worker_id, new_description::jsonb, now - uptime, now)
+        ON CONFLICT (id) DO UPDATE SET description = excluded.description, reported_at = now;
+    END IF;
+
+    INSERT INTO skein_work_totals AS stored (is_transport, name, counters, reported_at)
+    SELECT *, now FROM unnest(are_transports, names, increments::jsonb[])
+    ON CONFLICT (is_transport, name) DO UPDATE SET reported_at = now,
+        counters = stored.counters || (
+            SELECT jsonb_object_agg(key,
+                value::numeric + coalesce((stored.counters -> key)::numeric, 0))
+            FROM jsonb_each(excluded.counters));
+
+    INSERT INTO skein_message_errors (transport, seq, error, expires_at)
+    SELECT prefix, e.seq, e.error, skein_add(now, e.retention)
+    FROM unnest(seqs, errors, error_retentions) AS e (seq, error, retention)
+    ON CONFLICT (transport, seq) DO UPDATE
+    SET error = excluded.error, expires_at = excluded.expires_at;
+
+    DELETE FROM skein_workers WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_workers
+        WHERE reported_at < now - worker_retention FOR UPDATE SKIP LOCKED));
+    DELETE FROM skein_work_totals WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_work_totals
+        WHERE reported_at < now - totals_retention FOR UPDATE SKIP LOCKED));
+    -- The limit keeps a report short. It is more than one report can add.
+    DELETE FROM skein_message_errors WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_message_errors
+        WHERE expires_at < now ORDER BY expires_at LIMIT 2000 FOR UPDATE SKIP LOCKED));
+END $$;

@@ -1,0 +1,43 @@
+-- The worker registry. Times are epoch seconds.
+
+-- name: write_worker(id, description, started_at, now)
+INSERT INTO _skein_workers (id, description, started_at, reported_at)
+VALUES (:id, :description, :started_at, :now)
+ON CONFLICT (id) DO UPDATE SET description = excluded.description, reported_at = :now;
+
+-- name: remove_worker(id)
+DELETE FROM _skein_workers WHERE id = :id;
+
+-- name: add_totals(is_transport, name, counters, now)
+INSERT INTO _skein_work_totals AS stored (is_transport, name, counters, reported_at)
+VALUES (:is_transport, :name, :counters, :now)
+ON CONFLICT (is_transport, name) DO UPDATE SET reported_at = :now,
+    counters = json_patch(stored.counters, (
+        SELECT json_group_object(key, value + coalesce(json_extract(stored.counters, fullkey), 0))
+        FROM json_each(:counters)));
+
+-- name: write_error(transport, seq, error, expires_at)
+REPLACE INTO _skein_message_errors (transport, seq, error, expires_at)
+VALUES (:transport, :seq, :error, :expires_at);
+
+-- name: prune_workers(before)
+DELETE FROM _skein_workers WHERE reported_at < :before;
+
+-- name: prune_totals(before)
+DELETE FROM _skein_work_totals WHERE reported_at < :before;
+
+-- name: prune_errors(now)
+-- The limit keeps a report short. It is more than one report can add.
+DELETE FROM _skein_message_errors WHERE (transport, seq) IN (
+    SELECT transport, seq FROM _skein_message_errors WHERE expires_at < :now LIMIT 2000);
+
+-- name: list_workers()
+-- columns: description, started_at, reported_at
+SELECT description, started_at, reported_at FROM _skein_workers;
+
+-- name: list_totals()
+-- columns: is_transport, name, counters
+SELECT is_transport, name, counters FROM _skein_work_totals;
+
+-- name: find_error(transport, seq)
+SELECT error FROM _skein_message_errors WHERE transport = :transport AND seq = :seq;

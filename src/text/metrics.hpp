@@ -1,0 +1,202 @@
+#pragma once
+
+#include "text/format.hpp"
+#include "text/inventories.hpp"
+#include "text/percent_codes.hpp"
+#include "text/utf8.hpp"
+
+#include <skein/inventory.hpp>
+
+#include <algorithm>
+#include <locale>
+#include <map>
+#include <sstream>
+#include <string>
+#include <string_view>
+
+namespace skein::text {
+
+/// Writes an inventory in the text format of Prometheus, for `skein metrics` and `/metrics`.
+class metrics_writer {
+public:
+    [[nodiscard]] static std::string format(const inventory& contents)
+    {
+        metrics_writer writer(contents);
+        for (const auto& [name, counts] : contents.queues) {
+            writer.add_queue(name, counts);
+        }
+        for (const auto& [prefix, counts] : contents.transports) {
+            writer.add_transport(prefix, counts);
+        }
+        writer.add_consumers();
+        writer.add_database();
+        std::string page;
+        for (const auto& [name, lines] : writer.families_) {
+            page += lines.str();
+        }
+        return page;
+    }
+
+private:
+    struct metric {
+        std::string_view name; ///< without "skein_"
+        std::string_view help;
+        std::string_view type = "gauge";
+    };
+
+    explicit metrics_writer(const inventory& contents) : contents_(contents) {}
+
+    /// A name may have any bytes, but a label must be UTF-8, and differ for different names.
+    static std::string label(std::string_view name, std::string_view value)
+    {
+        std::string pair = std::string(name) + "=\"";
+        while (!value.empty()) {
+            const std::size_t length = length_of_first(value);
+            const std::string_view first = value.substr(0, std::max<std::size_t>(length, 1));
+            if (length == 0 || first == "%" || first == "\x7f" || first < " ") {
+                pair += percent_encoded(first);
+            } else {
+                pair.append(first == "\"" || first == "\\" ? "\\" : "").append(first);
+            }
+            value.remove_prefix(first.size());
+        }
+        return pair + '"';
+    }
+
+    /// Begins a line. The lines of one metric must stand together.
+    std::ostream& line_of(const metric& family)
+    {
+        const auto [entry, is_new] = families_.try_emplace(family.name);
+        std::ostream& lines = entry->second;
+        if (is_new) {
+            lines.imbue(std::locale::classic());
+            lines.precision(15);
+            lines << "# HELP skein_" << family.name << ' ' << family.help << "\n# TYPE skein_"
+                  << family.name << ' ' << family.type << '\n';
+        }
+        return lines << "skein_" << family.name;
+    }
+
+    template <class Number>
+    void add(const metric& family, const std::string& labels, Number value)
+    {
+        line_of(family) << (labels.empty() ? "" : '{' + labels + '}') << ' ' << value << '\n';
+    }
+
+    void add(const metric& family, const std::string& labels, const duration_histogram& histogram)
+    {
+        const auto& bounds = duration_histogram::bounds;
+        std::int64_t count = 0;
+        for (std::size_t index = 0; index != bounds.size(); ++index) {
+            count += histogram.counts.at(index);
+            line_of(family) << "_bucket{" << labels << ",le=\"" << bounds.at(index) << "\"} "
+                            << count << '\n';
+        }
+        count += histogram.counts.back();
+        line_of(family) << "_bucket{" << labels << ",le=\"+Inf\"} " << count << '\n';
+        line_of(family) << "_sum{" << labels << "} " << histogram.sum.count() << '\n';
+        line_of(family) << "_count{" << labels << "} " << count << '\n';
+    }
+
+    void add(const metric& family, const std::string& labels, const work_totals& totals)
+    {
+        add(family, labels + R"(,outcome="finished")", totals.finished);
+        add(family, labels + R"(,outcome="retried")", totals.retried);
+        add(family, labels + R"(,outcome="dead")", totals.dead);
+    }
+
+    [[nodiscard]] std::int64_t seconds_since(const std::optional<clock::wall_time>& time) const
+    {
+        const duration age = -from_now(time.value_or(contents_.at), contents_.at);
+        return static_cast<std::int64_t>(std::max(age.count(), 0.0));
+    }
+
+    void add_queue(const std::string& name, const queue_counts& counts)
+    {
+        const std::string queue = label("queue", name);
+        constexpr metric jobs{"jobs", "Jobs by state. Each job is in exactly one."};
+        add(jobs, queue + R"(,state="pending")", counts.pending);
+        add(jobs, queue + R"(,state="scheduled")", counts.scheduled - counts.held);
+        add(jobs, queue + R"(,state="held")", counts.held);
+        add(jobs, queue + R"(,state="processing")", counts.processing - counts.lapsed);
+        add(jobs, queue + R"(,state="lapsed")", counts.lapsed);
+        add(jobs, queue + R"(,state="finished")", counts.finished);
+        add(jobs, queue + R"(,state="dead")", counts.dead);
+        add({"oldest_due_job_age_seconds", "How long the oldest pending job has been due."}, queue,
+            seconds_since(counts.oldest_ready));
+        add({"queue_paused", "1 if the queue is paused."}, queue,
+            contents_.paused_queues.count(name));
+
+        const worker_capacity capacity = queue_capacity(contents_.workers, name);
+        add({"queue_workers", "Live workers that are registered."}, queue, capacity.workers);
+        add({"queue_slots", "Handlers that its workers can run at once."}, queue, capacity.slots);
+        add({"queue_busy_slots", "Handlers that its workers run."}, queue, capacity.busy_slots);
+
+        const work_totals totals = find_named(contents_.queue_totals, name).value_or(work_totals());
+        add({"job_attempts_total", "Attempts that workers have reported.", "counter"}, queue,
+            totals);
+        add({"job_waiting_seconds", "From the due time to the claim.", "histogram"}, queue,
+            totals.waiting);
+        add({"job_running_seconds", "The time in the handler.", "histogram"}, queue,
+            totals.running);
+        if (const auto enqueued = find_named(contents_.enqueued, name)) {
+            add({"jobs_enqueued_total", "Jobs that any program has added.", "counter"}, queue,
+                *enqueued);
+            add({"jobs_ended_total", "Jobs that have ended in any way.", "counter"}, queue,
+                contents_.ended.at(name));
+        }
+    }
+
+    void add_transport(const std::string& prefix, const transport_counts& counts)
+    {
+        const std::string transport = label("transport", prefix);
+        constexpr metric messages{"messages", "Messages by state."};
+        add(messages, transport + R"(,state="waiting")", counts.waiting);
+        add(messages, transport + R"(,state="in_flight")", counts.in_flight);
+        add(messages, transport + R"(,state="parked")", counts.parked);
+        add({"transport_workers", "Live workers that are registered."}, transport,
+            transport_capacity(contents_.workers, prefix).workers);
+
+        const work_totals totals =
+            find_named(contents_.transport_totals, prefix).value_or(work_totals());
+        add({"message_attempts_total", "Attempts that workers have reported.", "counter"},
+            transport, totals);
+        add({"message_running_seconds", "The time in the handler.", "histogram"}, transport,
+            totals.running);
+    }
+
+    void add_consumers()
+    {
+        for (const auto& [topic, stream] : contents_.streams) {
+            for (const auto& [consumer, backlog] : stream.backlogs) {
+                const std::string labels =
+                    label("topic", topic) + ',' + label("consumer", consumer);
+                add({"consumer_lag_events", "Unread events, up to 100,000."}, labels,
+                    backlog.events);
+                add({"consumer_lag_seconds", "The age of the first unread event."}, labels,
+                    backlog.age.count());
+            }
+        }
+    }
+
+    void add_database()
+    {
+        constexpr metric workers{"workers", "Registered workers. Dead ones count for an hour."};
+        const auto alive = std::ranges::count(contents_.workers, true, &worker_info::is_alive);
+        add(workers, R"(state="alive")", alive);
+        add(workers, R"(state="dead")", std::ssize(contents_.workers) - alive);
+        add({"overdue_schedules", "Active schedules whose time has passed."}, "",
+            contents_.overdue_schedules.size());
+        for (const auto& [name, due_at] : contents_.overdue_schedules) {
+            add({"schedule_overdue_seconds", "How long an overdue schedule has been due."},
+                label("schedule", name), seconds_since(due_at));
+        }
+        add({"database_size_bytes", "The size of the database, with the log of a file."}, "",
+            contents_.size + contents_.log_size);
+    }
+
+    const inventory& contents_;
+    std::map<std::string_view, std::ostringstream> families_;
+};
+
+} // namespace skein::text

@@ -1,0 +1,83 @@
+#include "text/workers.hpp"
+#include "web/html/values.hpp"
+#include "web/pages/page.hpp"
+
+#include <algorithm>
+
+namespace skein::web {
+
+namespace {
+
+markup sources_of(const worker_info& worker)
+{
+    markup links;
+    for (const std::string& queue : worker.queues) {
+        links += html("{}{}", links.empty() ? "" : ", ", queue_link(queue));
+    }
+    if (worker.transport) {
+        links += html("transport {}",
+                      link(url("groups", {{"transport", *worker.transport}}), *worker.transport));
+    }
+    return links;
+}
+
+markup jobs_of(const worker_info& worker)
+{
+    constexpr std::size_t max_links = 10;
+    markup links;
+    for (std::size_t index = 0; index != std::min(worker.jobs.size(), max_links); ++index) {
+        links += html("{}{}", links.empty() ? "" : ", ", job_link(worker.jobs[index].id));
+    }
+    if (worker.jobs.size() > max_links) {
+        links += html(" and {} more", worker.jobs.size() - max_links);
+    }
+    return links;
+}
+
+markup worker_row(const worker_info& worker)
+{
+    return html(R"(<tr><th scope="row">{}<span class="later">{}, pid {}, skein {}</span></th>)"
+                R"(<td><span class="badge {}">{}</span></td><td>{}</td><td class="n">{} of {}</td>)"
+                R"(<td>{}</td>{}{}<td class="wide">{}</td><td>{}</td></tr>)",
+                preview(worker.name), worker.host, worker.pid, worker.version,
+                text::state_of(worker), text::state_of(worker), sources_of(worker),
+                worker.busy_slots, worker.slots, jobs_of(worker),
+                number_cell(static_cast<std::size_t>(worker.finished), "wide"),
+                number_cell(static_cast<std::size_t>(worker.failed), "wide failed"),
+                time_element(worker.started_at), time_element(worker.last_heartbeat));
+}
+
+markup worker_table(const std::vector<worker_info>& workers)
+{
+    markup rows;
+    for (const worker_info& worker : workers) {
+        rows += worker_row(worker);
+    }
+    if (rows.empty()) {
+        return nothing("No worker is registered. Programs that claim jobs without skein::run or "
+                       "`skein work` are not listed.");
+    }
+    return table("Workers",
+                 {{"Worker"},
+                  {"State"},
+                  {"Queues"},
+                  {"Slots in use", "n"},
+                  {"Jobs"},
+                  {"Finished", "n wide"},
+                  {"Failed", "n wide"},
+                  {"Started", "wide"},
+                  {"Heartbeat"}},
+                 rows);
+}
+
+} // namespace
+
+asio::awaitable<reply> show_workers(context_ptr ctx)
+{
+    const std::vector<worker_info> workers = co_await ctx->monitor->db.workers();
+    co_return in_frame(
+        *ctx, "Workers",
+        html(R"(<h1>Workers</h1><div id="workers" data-live>{}</div>)", worker_table(workers)));
+}
+
+} // namespace skein::web

@@ -1,0 +1,252 @@
+#include "worker/reporter.hpp"
+
+#include "core/error.hpp"
+#include "platform/process.hpp"
+#include "runtime/errors.hpp"
+#include "runtime/time.hpp"
+
+#include <skein/error.hpp>
+#include <skein/version.hpp>
+
+#include <algorithm>
+#include <atomic>
+#include <functional>
+#include <utility>
+
+namespace skein::worker {
+
+namespace {
+
+constexpr std::chrono::seconds report_delay{2}; ///< after a change
+constexpr std::chrono::seconds last_report_timeout{1};
+constexpr std::chrono::hours error_margin{1};
+constexpr std::size_t max_reported_errors = 1000;
+
+std::string make_run_id(const runtime::engine& database)
+{
+    static std::atomic<std::uint64_t> last = 0;
+    return database.instance_id() + '-' + std::to_string(++last);
+}
+
+void observe(duration_histogram& histogram, duration length)
+{
+    const auto& bounds = duration_histogram::bounds;
+    std::size_t bucket = 0;
+    while (bucket != bounds.size() && length.count() > bounds[bucket]) {
+        ++bucket;
+    }
+    ++histogram.counts[bucket];
+    histogram.sum += length;
+}
+
+void merge(duration_histogram& sum, const duration_histogram& part)
+{
+    std::ranges::transform(sum.counts, part.counts, sum.counts.begin(), std::plus());
+    sum.sum += part.sum;
+}
+
+void merge(work_totals& sum, const work_totals& part)
+{
+    sum.finished += part.finished;
+    sum.retried += part.retried;
+    sum.dead += part.dead;
+    merge(sum.waiting, part.waiting);
+    merge(sum.running, part.running);
+}
+
+void keep_error(std::map<std::int64_t, core::message_error>& errors, core::message_error latest)
+{
+    if (errors.size() < max_reported_errors || errors.contains(latest.seq)) {
+        core::message_error& entry = errors[latest.seq];
+        entry = std::move(latest);
+    }
+}
+
+bool has_code(const std::exception_ptr& failure, errc code)
+{
+    try {
+        std::rethrow_exception(failure);
+    } catch (const error& thrown) {
+        return thrown.code() == code;
+    } catch (...) {
+        return false;
+    }
+}
+
+} // namespace
+
+reporter::reporter(std::shared_ptr<runtime::engine> engine,
+                   std::shared_ptr<const backend::worker_registry> registry, worker_info worker)
+    : engine_(std::move(engine)), registry_(std::move(registry)), id_(make_run_id(*engine_)),
+      started_at_(engine_->steady_now()), worker_(std::move(worker))
+{
+    worker_.host = platform::host_name();
+    worker_.pid = platform::process_id();
+    worker_.version = SKEIN_VERSION_STRING;
+}
+
+void reporter::start()
+{
+    engine_->post([self = shared_from_this()] { self->write(); });
+}
+
+void reporter::set_busy_slots(std::size_t count)
+{
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(worker_.busy_slots, count) != count) {
+        mark_changed();
+    }
+}
+
+void reporter::record(const task& ended, const verdict& decision, task_end end)
+{
+    const bool has_failed = end == task_end::retried || end == task_end::dead;
+    if (!has_failed && end != task_end::finished) {
+        return;
+    }
+    const std::lock_guard lock(mutex_);
+    ++(has_failed ? worker_.failed : worker_.finished);
+    work_totals& totals = recent_.totals[ended.source_name()];
+    ++(!has_failed ? totals.finished : end == task_end::dead ? totals.dead : totals.retried);
+    if (const std::optional<duration> waited = ended.time_in_queue()) {
+        observe(totals.waiting, *waited);
+    }
+    if (ended.running_time) {
+        observe(totals.running, *ended.running_time);
+    }
+    if (has_failed && worker_.transport && !decision.reason.empty()) {
+        const duration longest_pause = std::max(decision.delay, decision.retry_policy.max);
+        keep_error(recent_.errors,
+                   {ended.identity().id,
+                    core::storable_error_text(decision.reason, core::max_attempt_error_bytes),
+                    runtime::whole_seconds(longest_pause + error_margin)});
+    }
+    mark_changed();
+}
+
+/// Needs the lock.
+void reporter::mark_changed()
+{
+    if (!changed_at_) {
+        changed_at_ = engine_->steady_now();
+        engine_->recheck(timer_);
+    }
+}
+
+/// Only one report is in flight, so that none can overtake the last one.
+void reporter::write()
+{
+    if (has_ended_ || is_writing_) {
+        return;
+    }
+    const runtime::request<void> request = registry_->write(make_report());
+    engine_->when_done(*request.op,
+                       std::bind_front(&reporter::on_written, shared_from_this(), is_stopping_));
+    write_ = request.op;
+    engine_->submit(request.op);
+    is_writing_ = true;
+}
+
+core::worker_report reporter::make_report()
+{
+    const std::lock_guard lock(mutex_);
+    for (const auto& [name, totals] : std::exchange(recent_.totals, {})) {
+        merge(unconfirmed_.totals[name], totals);
+    }
+    for (auto& [seq, failure] : std::exchange(recent_.errors, {})) {
+        keep_error(unconfirmed_.errors, std::move(failure));
+    }
+    changed_at_.reset();
+
+    core::worker_report report;
+    report.id = id_;
+    if (!is_stopping_) {
+        report.description = backend::encode_worker(worker_);
+    }
+    report.uptime =
+        std::chrono::floor<std::chrono::seconds>(engine_->steady_now() - started_at_).count();
+    for (const auto& [name, totals] : unconfirmed_.totals) {
+        report.increments.push_back(
+            {worker_.transport.has_value(), name, backend::encode_totals(totals)});
+    }
+    report.transport = worker_.transport.value_or("");
+    for (const auto& [seq, failure] : unconfirmed_.errors) {
+        report.errors.push_back(failure);
+    }
+    return report;
+}
+
+void reporter::on_written(bool was_last, const std::exception_ptr& failure)
+{
+    is_writing_ = false;
+    // Sending it again after a lost answer could count the same work twice.
+    if (!failure || has_code(failure, errc::outcome_unknown)) {
+        unconfirmed_ = {};
+    }
+    // Claims meet the other failures too, and log them.
+    if (failure && has_code(failure, errc::storage_failure) && !std::exchange(has_warned_, true)) {
+        engine_->log(log_level::warning, "a worker cannot register itself, and goes on without: " +
+                                             runtime::one_line_of(failure));
+    }
+    if (was_last || (failure && runtime::is_final(failure))) {
+        has_ended_ = true;
+        const std::lock_guard lock(mutex_);
+        engine_->recheck(stop_);
+    } else if (is_stopping_) {
+        write();
+    } else {
+        wait_for_next_report(failure != nullptr);
+    }
+}
+
+void reporter::wait_for_next_report(bool has_failed)
+{
+    const auto time_left = [this, has_failed, start = engine_->read_clocks()] {
+        const auto until_heartbeat = backend::report_interval - engine_->time_since(start);
+        const std::lock_guard lock(mutex_);
+        if (!changed_at_ || has_failed) {
+            return until_heartbeat;
+        }
+        return std::min<std::chrono::nanoseconds>(
+            until_heartbeat, report_delay - (engine_->steady_now() - *changed_at_));
+    };
+    const auto timer = runtime::engine::make_timer(time_left);
+    {
+        const std::lock_guard lock(mutex_);
+        timer_ = timer;
+    }
+    engine_->when_done(*timer, [self = shared_from_this()](const std::exception_ptr& failure) {
+        if (!failure) {
+            self->write();
+        }
+    });
+    engine_->submit(timer);
+}
+
+std::shared_ptr<runtime::operation> reporter::make_stop()
+{
+    auto stop = runtime::engine::make_timer(std::bind_front(
+        &reporter::continue_stop, shared_from_this(), engine_->steady_now() + last_report_timeout));
+    const std::lock_guard lock(mutex_);
+    stop_ = stop;
+    return stop;
+}
+
+/// Returns how much longer the stop may take.
+std::chrono::nanoseconds reporter::continue_stop(runtime::steady_time deadline)
+{
+    if (!std::exchange(is_stopping_, true)) {
+        if (const auto timer = timer_.lock()) {
+            engine_->cancel(timer); // its alarm would keep the database's context running
+        }
+        write();
+    } else if (engine_->steady_now() >= deadline) {
+        has_ended_ = true;
+        if (const auto pending = write_.lock()) {
+            engine_->cancel(pending);
+        }
+    }
+    return has_ended_ ? std::chrono::nanoseconds::zero() : deadline - engine_->steady_now();
+}
+
+} // namespace skein::worker
