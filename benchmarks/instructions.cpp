@@ -13,6 +13,7 @@
 #include <functional>
 #include <iostream>
 #include <map>
+#include <stop_token>
 #include <string_view>
 
 namespace {
@@ -23,6 +24,24 @@ using namespace benchmarks::operations;
 constexpr std::size_t at_once = 512;
 constexpr std::size_t rounds = 8;
 
+/// The first coroutine does the jobs of all, with one worker.
+asio::awaitable<void> run_worker(const handles& with, share portion)
+{
+    if (portion.which != 0) {
+        co_return;
+    }
+    std::stop_source stop;
+    std::size_t jobs_left = at_once * rounds;
+    const auto handler = [&](std::string_view /*payload*/) -> asio::awaitable<void> {
+        if (--jobs_left == 0) {
+            stop.request_stop();
+        }
+        co_return;
+    };
+    const skein::worker_options options{.concurrency = at_once};
+    co_await skein::run(with.jobs, handler, options, stop.get_token());
+}
+
 struct task {
     operation work;
     operation before = nullptr; ///< what `work` needs, not counted
@@ -31,6 +50,7 @@ struct task {
 const std::map<std::string_view, task> tasks{
     {"enqueue", {enqueue}},
     {"job", {do_job, enqueue}},
+    {"worker", {run_worker, enqueue}},
     {"publish", {publish}},
     {"message", {do_message, publish}},
     {"event", {publish_event}},
@@ -52,7 +72,7 @@ int main(int argc, char** argv)
     const auto selected = tasks.find(argc == 2 ? argv[1] : "");
     if (selected == tasks.end()) {
         std::cerr << "usage: instructions "
-                     "enqueue|job|publish|message|event|notify|keyed_enqueue|keyed_job\n";
+                     "enqueue|job|worker|publish|message|event|notify|keyed_enqueue|keyed_job\n";
         return 2;
     }
     asio::io_context io;

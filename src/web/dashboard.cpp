@@ -6,7 +6,9 @@
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 
+#include <algorithm>
 #include <atomic>
+#include <cctype>
 #include <chrono>
 #include <string_view>
 #include <utility>
@@ -53,7 +55,13 @@ request read_request(const request_handle& incoming, const std::string& user_hea
     result.cookies = field(restinio::http_field::cookie);
     result.authorization = field(restinio::http_field::authorization);
     result.fetch_site = field("Sec-Fetch-Site");
-    result.user = user_header.empty() ? "" : field(user_header);
+    // Of two such fields, one is the client's own.
+    const auto user_fields = std::count_if(header.begin(), header.end(), [&](const auto& entry) {
+        return std::ranges::equal(entry.name(), user_header, [](unsigned char a, unsigned char b) {
+            return std::tolower(a) == std::tolower(b);
+        });
+    });
+    result.user = user_fields == 1 ? field(user_header) : "";
     result.sender = field("X-Forwarded-For");
     result.sender +=
         (result.sender.empty() ? "" : ", ") + incoming->remote_endpoint().address().to_string();

@@ -17,43 +17,51 @@ namespace skein::web {
 
 namespace {
 
-/// The sockets of a context that wait for a request or the rest of one, the longest-waiting first.
+/// The sockets of a context that wait for their client, the longest-waiting first.
 class idle_sockets final : public asio::execution_context::service {
 public:
     using key_type = idle_sockets;
 
     explicit idle_sockets(asio::execution_context& context) : service(context) {}
 
-    void add(asio::ip::tcp::socket& socket)
+    /// `direction`: what an eviction shuts down. A socket that is listed keeps its place.
+    void add(asio::ip::tcp::socket& socket, asio::socket_base::shutdown_type direction)
     {
-        if (std::ranges::find(sockets_, &socket) == sockets_.end()) {
-            sockets_.push_back(&socket);
+        if (std::ranges::find(entries_, &socket, &entry::socket) == entries_.end()) {
+            entries_.push_back({&socket, direction});
         }
     }
 
-    void remove(asio::ip::tcp::socket& socket) noexcept { std::erase(sockets_, &socket); }
+    void remove(asio::ip::tcp::socket& socket) noexcept
+    {
+        std::erase_if(entries_, [&](const entry& idle) { return idle.socket == &socket; });
+    }
 
-    /// Ends the input of the first one, so that RESTinio closes it. A request that has arrived is
-    /// still answered. Returns false if there is none.
+    /// Shuts the first one down, so that RESTinio closes it. Returns false if there is none.
     bool evict() noexcept
     {
-        if (sockets_.empty()) {
+        if (entries_.empty()) {
             return false;
         }
         asio::error_code ignored;
-        sockets_.front()->shutdown(asio::socket_base::shutdown_receive, ignored);
-        sockets_.pop_front();
+        entries_.front().socket->shutdown(entries_.front().direction, ignored);
+        entries_.pop_front();
         return true;
     }
 
 private:
+    struct entry {
+        asio::ip::tcp::socket* socket;
+        asio::socket_base::shutdown_type direction;
+    };
+
     void shutdown() override {}
 
-    std::deque<asio::ip::tcp::socket*> sockets_;
+    std::deque<entry> entries_;
 };
 
-/// A socket that counts as idle from a read until the next write. RESTinio moves it only before
-/// its first read.
+/// A socket that counts as idle from a read until the next write, and while a write waits for the
+/// client. RESTinio moves it only before its first read.
 class evictable_socket : public asio::ip::tcp::socket {
 public:
     explicit evictable_socket(asio::io_context& context)
@@ -67,7 +75,7 @@ public:
     template <class Buffers, class Handler>
     void async_read_some(const Buffers& buffers, Handler&& handler)
     {
-        idle_->add(*this);
+        idle_->add(*this, shutdown_receive); // a request that has arrived is still answered
         basic_stream_socket::async_read_some(buffers, std::forward<Handler>(handler));
     }
 
@@ -75,7 +83,13 @@ public:
     void async_write_some(const Buffers& buffers, Handler&& handler)
     {
         idle_->remove(*this);
-        basic_stream_socket::async_write_some(buffers, std::forward<Handler>(handler));
+        idle_->add(*this, shutdown_both);
+        auto on_written = [this, handler = std::forward<Handler>(handler)](
+                              const asio::error_code& failure, std::size_t size) mutable {
+            idle_->remove(*this);
+            handler(failure, size);
+        };
+        basic_stream_socket::async_write_some(buffers, std::move(on_written));
     }
 
 private:

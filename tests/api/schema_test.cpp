@@ -98,7 +98,7 @@ TEST_F(Schema, RefusesPrefixesByName)
 
 TEST_F(Schema, RefusesTablesThatThereAreNot)
 {
-    for (const int value : {-1, 16, 77}) {
+    for (const int value : {-1, 17, 77}) {
         expect_refused("what", [&] { return schema::create(static_cast<tables>(value)); });
         expect_refused("from", [&] { return schema::upgrade(static_cast<older_tables>(value)); });
     }

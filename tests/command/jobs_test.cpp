@@ -93,8 +93,10 @@ skein find q --json | wc -l)"),
               "1\n"
               "1 changed\n"
               "1\n"
+              "1 job would be cancelled\n"
               "1\n"
               "1 cancelled\n"
+              "1 job would be cancelled\n"
               "1\n"
               "1 cancelled\n"
               "1\n");
@@ -115,7 +117,7 @@ TEST_F(CommandJobs, RefuseOptionsThatContradictEachOther)
 TEST_F(CommandJobs, AreNotCancelledWithoutAYes)
 {
     EXPECT_EQ(run("skein enqueue q 1; skein cancel q --all"),
-              (script_end{2, "1\nskein: Cancel all jobs of 'q'? If so, give --yes\n"}));
+              (script_end{2, "1\nskein: Cancel 1 job of 'q'? If so, give --yes\n"}));
     EXPECT_EQ(run("skein cancel q").code, 2);
     EXPECT_EQ(output_of("skein find q --json | wc -l"), "1\n");
 }
@@ -148,12 +150,13 @@ TEST_F(CommandJobs, ThatAreDeadCanBeListedRedrivenAndRemoved)
     EXPECT_THAT(output_of("skein dead show q 2"), HasSubstr("last_error\nexit code 3: broken\n"));
     EXPECT_EQ(output_of("skein dead redrive q 2"), "2 is now job 4\n");
     EXPECT_EQ(run("skein dead redrive q 2").code, 1);
-    EXPECT_EQ(output_of("skein dead purge q 3 --dry-run --json | wc -l; skein dead purge q 3"),
-              "1\n1 removed\n");
+    EXPECT_EQ(
+        output_of("skein dead purge q 3 99 --dry-run --json | wc -l; skein dead purge q 3 99"),
+        "1 dead letter would be removed\n1\n1 removed\n");
     EXPECT_EQ(run("skein dead purge q 3"), (script_end{1, "0 removed\n"}));
     EXPECT_EQ(output_of("skein dead purge q --error broken --dry-run --json | wc -l; skein dead "
                         "purge q --error broken --yes"),
-              "1\n1 removed\n");
+              "1 dead letter would be removed\n1\n1 removed\n");
     EXPECT_EQ(run("skein dead ls q"), (script_end{1, ""}));
 }
 

@@ -99,7 +99,7 @@ skein --db app.db find copied --priority 3 --json | wc -l
 skein export 2>&1 > /dev/null | grep warning)sh"),
               "1\nskein: warning: the messages of 'harel' are left out: they can only be exported "
               "from a file\n");
-    EXPECT_EQ(run("skein prune --dry-run").code, 2);
+    EXPECT_EQ(output_of("skein prune --dry-run 2> /dev/null"), "nothing to remove\n");
 }
 
 TEST_F(CommandOnPostgres, MoveEverythingFromAFileAndBack)

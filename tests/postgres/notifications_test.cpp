@@ -60,6 +60,21 @@ TEST_F(PostgresNotifications, WakeClaimsOnlyIfThereIsAJobForThem)
     EXPECT_THAT(notified_by(ack), Not(Contains("queue q")));
 }
 
+/// A notification that follows another one is delayed a little, so closing has to wait for it.
+TEST_F(PostgresNotifications, AreSentAfterTheLastHandleIsDropped)
+{
+    const auto enqueue_and_leave = [&](const queue& /*jobs*/) {
+        const database dropped = open({.durability = durability::off});
+        for (int count = 0; count != 10; ++count) {
+            sync_wait(dropped.queue("q").enqueue("1"));
+        }
+        sync_wait(dropped.queue("last").enqueue("1"));
+    };
+    for (int round = 0; round != 5; ++round) {
+        EXPECT_THAT(notified_by(enqueue_and_leave), Contains("queue last"));
+    }
+}
+
 /// The clock stands still, so the waiter never polls.
 TEST_F(PostgresNotifications, OfAnEnqueueInSqlWakeAClaim)
 {

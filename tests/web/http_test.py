@@ -30,7 +30,7 @@ class Pages(Dashboard):
                 "job?queue=emails&id=1": "no such customer", "groups": "customer-7",
                 "streams": "orders", "stream?topic=orders": '{"order":2}', "schedules": "at 03:00",
                 "locks": "cache"}
-        self.wait_for("", "1 dead letter in the queue")
+        self.wait_for("locks", "cache")  # the last change
         for page, text in told.items():
             with self.subTest(page):
                 self.assertIn(text, self.get(page).page.text)
@@ -318,11 +318,27 @@ class Strangers(Dashboard):
         self.assertEqual(self.raw(start, *[b"X-%d: 1\r\n" % n for n in range(200)], b"\r\n"), b"")
         long = b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\n\r\n"
         self.assertEqual(self.raw(long, b"a" * 2_000_000), b"")
-        crowd = [socket.create_connection(("127.0.0.1", self.port)) for _ in range(100)]
-        self.assertEqual(self.raw(start + b"\r\n"), b"")
-        for connection in crowd:
-            connection.close()
         self.wait_until_served()
+
+    def test_cannot_lock_others_out_with_idle_connections(self):
+        for greeting in (b"", b"GET / HT"):
+            crowd = []
+            for _ in range(100):
+                crowd.append(self.enterContext(socket.create_connection(("127.0.0.1", self.port))))
+                crowd[-1].sendall(greeting)
+                self.assertEqual(self.get("healthz").status, 200)
+            self.assertEqual(self.get("").status, 200)
+            self.assertEqual(crowd[0].recv(1, socket.MSG_DONTWAIT), b"")  # the limit still holds
+
+    def test_cannot_lock_others_out_by_not_reading(self):
+        for _ in range(150):
+            connection = self.enterContext(socket.socket())
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 200)
+            connection.connect(("127.0.0.1", self.port))
+            connection.sendall(b"GET /x?a=" + b"!" * 60_000 + b" HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            self.assertEqual(connection.recv(1), b"H")
+        self.assertEqual(self.get("").status, 200)
 
     def wait_until_served(self):
         """It may not have noticed yet that the others left."""

@@ -154,6 +154,7 @@ class OnCall(InABrowser):
         self.skein("publish", "ben", "poison", "sound")
         self.skein("group", "work", "--until-empty", "--pause=10000d", "--", "sh", "-c", "echo bad order >&2; exit 1")
         self.assertRegex(self.skein("group", "show", "ann"), r"(?s)parked.*message 1: poison.*bad order")
+        self.assertIn("2 parked groups", self.skein("check"))
         self.skein("group", "skip", "ann", "2", code=1)
         self.skein("group", "skip", "ann", "1")
         self.open("groups")

@@ -6,6 +6,7 @@ import pathlib
 import socket
 import subprocess
 import sys
+import time
 import unittest
 
 from browser import Browser
@@ -23,7 +24,7 @@ http {
     client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi;
     uwsgi_temp_path uwsgi; scgi_temp_path scgi;
     server {
-        listen 127.0.0.1:%d;
+        listen 127.0.0.1:%d reuseport;
         %s
         location /kept { proxy_pass http://127.0.0.1:8080; proxy_set_header Host $host; }
         location /stripped { proxy_pass http://127.0.0.1:8080/; proxy_set_header Host $host; }
@@ -38,17 +39,18 @@ class BehindNginx(Dashboard):
     def setUp(self):
         super().setUp()
         folder = pathlib.Path(self.folder.name)
-        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        listener.setblocking(False)
-        port = listener.getsockname()[1]
+        reservation = self.enterContext(socket.socket())  # keeps a free port for nginx
+        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
+        reservation.bind(("127.0.0.1", 0))
+        port = reservation.getsockname()[1]
         text = (CONFIGURATION % (port, SHIPPED.read_text())).replace("/etc/nginx", str(folder))
         (folder / "nginx.conf").write_text(text.replace(":8080", f":{self.port}"))
         (folder / "skein.htpasswd").write_text("ann:{PLAIN}secret\nben:{PLAIN}secret\n")
-        # nginx takes over the sockets that this variable names.
-        nginx = self.enterContext(subprocess.Popen(
-            [NGINX, "-p", folder, "-c", "nginx.conf", "-e", "error.log"],
-            pass_fds=[listener.fileno()], env={"NGINX": f"{listener.fileno()};"}))
+        nginx = self.enterContext(subprocess.Popen([NGINX, "-p", folder, "-c", "nginx.conf", "-e", "error.log"]))
         self.addCleanup(nginx.kill)
+        while not (folder / "nginx.pid").exists():  # written once it listens
+            self.assertIsNone(nginx.poll())
+            time.sleep(0.01)
         self.site = f"http://127.0.0.1:{port}"
         self.browser = self.enterContext(Browser())
 
@@ -81,6 +83,10 @@ class BehindNginx(Dashboard):
         self.visit("/queues", "ann")
         self.pause_new_queue("mail")
         self.assertRegex(self.stop()[0], '^user="ann" .* action="pause" target="queue mail" count=1$')
+
+    def test_a_user_header_counts_only_if_it_comes_once(self):
+        self.assertEqual(self.get("", **{"X-Forwarded-User": "ann"}).status, 200)
+        self.assertEqual(self.get("", **{"X-Forwarded-User": "ann", "x-forwarded-user": "ben"}).status, 401)
 
     def test_a_refused_form_says_what_the_proxy_must_do(self):
         answer = self.post("queue?name=mail", {"do": "pause"}, Host="127.0.0.1", Origin=self.site)

@@ -76,6 +76,12 @@ private:
                                  "repair the transport, unless another program is just publishing",
                                  finding_subject::transport, prefix});
         }
+        if (counts.parked != 0) { // only a note, since every retry parks its group for a while
+            findings_.push_back(
+                {log_level::info, transport + " has " + counted(counts.parked, "parked group"),
+                 "if one stays parked, read its error, then fix the cause or skip the message",
+                 finding_subject::transport, prefix});
+        }
         if (counts.ghosts != 0) {
             findings_.push_back(
                 {log_level::info,

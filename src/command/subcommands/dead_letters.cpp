@@ -69,18 +69,20 @@ asio::awaitable<exit_code> list_dead(session ctx, dead_arguments args)
     co_return code;
 }
 
-/// Returns the dead letters with these ids. Throws a `failure` if one is missing.
+/// Returns the dead letters with these ids. Those that are missing are left out in a dry run, as
+/// the real one skips them; otherwise it throws a `failure`.
 asio::awaitable<std::vector<job_info>> find_dead_jobs(skein::dead_letters dead_jobs,
                                                       dead_arguments args)
 {
     std::vector<job_info> jobs;
     for (const std::int64_t id : args.ids) {
         const std::optional<job_info> dead_job = co_await dead_jobs.find(id);
-        if (!dead_job) {
+        if (dead_job) {
+            jobs.push_back(*dead_job);
+        } else if (!args.is_dry_run) {
             throw failure(exit_code::nothing,
                           "'" + args.queue + "' has no dead letter " + std::to_string(id));
         }
-        jobs.push_back(*dead_job);
     }
     co_return jobs;
 }

@@ -314,8 +314,8 @@ finished, failed and jobs.)text");
 void add_why(const command_group& program)
 {
     const auto args = std::make_shared<why_arguments>();
-    CLI::App& command = program.add(
-        "why", "Say why a job is not running, and what would change that", args, explain);
+    CLI::App& command =
+        program.add("why", "Say why a job does not run, and what would change that", args, explain);
     command.group("Jobs");
     command.add_option("ID", args->id, "The job, in any queue")->required();
     command.footer(

@@ -94,6 +94,9 @@ void print_links(const output& out, const web::server& server,
     if (reading != changing) {
         out.print("For those who may only read: " + reading);
     }
+    if (!options.read_token.empty() && options.token.empty() && options.user_header.empty()) {
+        out.print("Only reading is possible. To allow changes, also set SKEIN_WEB_TOKEN.");
+    }
 }
 
 asio::awaitable<void> wait_forever()
@@ -148,8 +151,10 @@ void add_web(const command_group& program)
                      "Show payloads, results and headers only to those who may change things");
     add_thresholds(command, args->options.thresholds);
     command.footer(
-        R"text(Pass tokens in the environment, since other users can see a command line. A
-browser adds ?token=TOKEN to the address. /metrics takes a token as
+        R"text(Pass tokens in SKEIN_WEB_TOKEN and SKEIN_WEB_READ_TOKEN, since other users can
+see a command line. Once one is set, no token is printed.
+
+A browser adds ?token=TOKEN to the address. /metrics takes a token as
 "Authorization: Bearer TOKEN"; /healthz needs none. Every change is logged on
 standard error.)text");
 }

@@ -160,6 +160,7 @@ void server_engine::work()
 void server_engine::shut_down()
 {
     if (!std::exchange(is_closing_, true)) {
+        self_ = shared_from_this();
         waits_.close();
         retries_.end_pauses();
         const auto end_wait = [this](op& operation) {
@@ -198,6 +199,7 @@ void server_engine::end_abandoned_batches()
 void server_engine::release() noexcept
 {
     is_closing_ = true;
+    self_.reset();
     alarm_.reset();
     real_alarm_.reset();
     waits_.close();

@@ -170,6 +170,8 @@ private:
     runtime::steady_time next_log_line_at_ = runtime::steady_time::min();
     bool was_last_blocked_ = false; ///< whether the last batch to start was a blocked one
     bool is_closing_ = false;
+    /// Set while closing: the last handle may be gone, and an alarm does not own the engine.
+    std::shared_ptr<runtime::engine> self_;
 };
 
 } // namespace skein::postgres

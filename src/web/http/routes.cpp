@@ -95,8 +95,8 @@ bool may_be_folder(const page_context& ctx)
     const bool is_plain_name = text::percent_encoded(incoming.page) == incoming.page &&
                                incoming.page.find_first_of("./") == std::string::npos;
     const bool has_secret = incoming.user.empty() && guard.access_of(incoming) != access::none;
-    return incoming.method == "GET" && is_plain_name && !guard.is_folder(incoming.folder) &&
-           (!has_secret || guard.is_folder(incoming.page));
+    return incoming.method == "GET" && is_plain_name && incoming.page != "events" &&
+           !guard.is_folder(incoming.folder) && (!has_secret || guard.is_folder(incoming.page));
 }
 
 /// Returns the response to a request that is refused or signs in; nothing if it may see its page.
@@ -194,8 +194,9 @@ asio::awaitable<reply> answer(context_ptr ctx)
         thrown = std::current_exception();
     }
     if (thrown && ctx->request.method == "POST") { // a part of it may have been committed
-        describe_change(*ctx, ctx->request.body["do"],
-                        url(ctx->request.page, ctx->request.query.with("payload", "")))
+        describe_change(
+            *ctx, ctx->request.body.find("do").value_or("change"),
+            url(ctx->request.page, ctx->request.query.with("payload", "").with("token", "")))
             .write(ctx->monitor->guard.options().audit_log, 0, "failed");
     }
     co_return thrown ? failure_page(*ctx, thrown) : std::move(result);

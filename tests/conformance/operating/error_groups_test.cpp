@@ -75,6 +75,7 @@ TEST_F(BulkCounts, FindTheJobsThatAreBeingRetried)
     const std::vector<job> running = db_.run(queue_.claim_many(2));
     EXPECT_THAT(conformance::ids_of(db_.run(queue_.list({.is_retrying = true}))),
                 ElementsAre(1, 3));
+    EXPECT_FALSE(db_.run(queue_.list({.is_retrying = true})).at(0).finished_at);
     EXPECT_EQ(db_.run(queue_.count({.all = true})), 5U);
     EXPECT_EQ(db_.run(queue_.count({.state = live_state::pending})), 1U);
     EXPECT_EQ(db_.run(queue_.count({.is_retrying = true})), 2U);

@@ -1,4 +1,5 @@
 #include "conformance/queue_fixture.hpp"
+#include "support/platform/process.hpp"
 #include "support/refusal.hpp"
 
 #include <skein/error.hpp>
@@ -143,11 +144,12 @@ TEST_F(JobClaim, EndsWhenTheEngineIsClosed)
     EXPECT_EQ(db_.launch(queue_.enqueue("1")).error(), errc::closed);
 }
 
-TEST_F(JobClaim, NamesTheDatabaseWhereNoWorkerIsNamed)
+TEST_F(JobClaim, NamesTheProcessWhereNoWorkerIsNamed)
 {
     const std::int64_t id = enqueue();
     const job claimed = claim();
-    EXPECT_THAT(info_of(id).worker.value(), ::testing::StartsWith("skein-"));
+    EXPECT_THAT(info_of(id).worker.value(),
+                ::testing::EndsWith(':' + std::to_string(support::this_process_id())));
 }
 
 TEST_F(JobClaim, TakesTheHighestPriorityThenWhoWasDueFirstThenWhoCameFirst)

@@ -94,7 +94,7 @@ job_info read_job_info(const rows& row)
         info.died_at = read_time(row, column::ended_at);
         info.last_error = row.optional_text(column::last_error);
         add_last_error(info);
-    } else {
+    } else if (info.state == job_state::finished) {
         info.finished_at = read_time(row, column::ended_at);
     }
 

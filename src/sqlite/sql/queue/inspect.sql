@@ -30,14 +30,17 @@ FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue;
 
 -- name: count_ahead(queue, priority, run_at, id, now)
-SELECT (SELECT count(*) FROM _honker_live INDEXED BY _honker_live_ready
-        WHERE state = 'pending' AND {{is_ahead}})
+-- For a job that is due. Three ranges of the index keep it from reading the jobs behind.
+SELECT ({{count_ready}} AND priority > :priority AND run_at <= :now)
+    + ({{count_ready}} AND priority = :priority AND run_at < :run_at)
+    + ({{count_ready}} AND priority = :priority AND run_at = :run_at AND id < :id)
     + (SELECT count(*) FROM _honker_live INDEXED BY _honker_live_scheduled
-        WHERE state = 'scheduled' AND {{is_ahead}});
+        WHERE state = 'scheduled' AND queue = :queue AND run_at <= :now
+            AND (:priority, run_at, id) < (priority, :run_at, :id));
 
--- fragment: is_ahead
-queue = :queue AND run_at <= :now AND priority >= :priority
-    AND (priority > :priority OR (run_at, id) < (:run_at, :id))
+-- fragment: count_ready
+SELECT count(*) FROM _honker_live INDEXED BY _honker_live_ready
+WHERE state = 'pending' AND queue = :queue
 
 -- name: find_concurrency_key(id)
 -- columns: key, slots
