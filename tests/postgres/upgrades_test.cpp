@@ -129,7 +129,9 @@ TEST_F(PostgresUpgrade, GivesNewTablesThePrivilegesOfTheOldOnes)
 {
     pass_job(db_);
     other_.sql("DROP TABLE skein_slot_requests, skein_watermarks, skein_watermark_requests CASCADE;"
-               "UPDATE skein_parts SET version = version - 1; CREATE ROLE " +
+               "DROP TABLE skein_workers, skein_work_totals, skein_message_errors;"
+               "UPDATE skein_parts SET version = version - 1;"
+               "UPDATE skein_parts SET version = 2 WHERE name = 'common'; CREATE ROLE " +
                name_ +
                " LOGIN;"
                "GRANT USAGE ON SCHEMA " +
@@ -137,7 +139,9 @@ TEST_F(PostgresUpgrade, GivesNewTablesThePrivilegesOfTheOldOnes)
                "; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA " + name_ + " TO " +
                name_ + "; GRANT USAGE ON ALL SEQUENCES IN SCHEMA " + name_ + " TO " + name_);
     pass_job(open());
-    pass_job(postgres::open(foreign_role()));
+    const database restricted = postgres::open(foreign_role());
+    pass_job(restricted);
+    EXPECT_TRUE(sync_wait(restricted.workers()).empty());
 }
 
 TEST_F(PostgresUpgrade, OfSharedTablesIsInvisibleToTheirOtherPrograms)

@@ -119,7 +119,10 @@ TEST_F(WorkerFailure, OfAnAckByALockedFileIsTriedAgainAndNothingRunsTwice)
     pass(10);
     EXPECT_EQ(state_of(id), "gone");
     EXPECT_EQ(calls_, 1);
-    stop(run);
+    run.cancel();
+    db_.settle();
+    db_.advance(100ms); // after contention, the last report leaves other writers a gap
+    EXPECT_TRUE(run.is_done());
 }
 
 TEST_F(WorkerFailure, OfAResultByAFullDiskEndsTheJobWithoutIt)

@@ -42,7 +42,7 @@ TEST_F(WorkerLease, IsExtendedWithTheOthersByOneStatement)
 
 TEST_F(WorkerLease, CostsNothingWhenNothingIsHeld)
 {
-    auto run = start_waiting(1, {.visibility = 30s});
+    auto run = start_waiting(1, {.visibility = 30s, .registers = false});
     gate_.open();
     db_.advance(10s);
     const std::size_t alarms = db_.clock().alarms();
@@ -52,6 +52,17 @@ TEST_F(WorkerLease, CostsNothingWhenNothingIsHeld)
     }
     EXPECT_EQ(statements.count("COMMIT"), 0U);
     EXPECT_LE(db_.clock().alarms(), alarms);
+    stop(run);
+}
+
+TEST_F(WorkerLease, CostsOnlyAReportInHalfAMinuteWhenNothingIsHeld)
+{
+    auto run = start_waiting(0, {.visibility = 30s});
+    const support::statement_counter statements(db_.handle());
+    for (int second = 0; second < 300; ++second) {
+        db_.advance(1s);
+    }
+    EXPECT_EQ(statements.count("COMMIT"), 10U);
     stop(run);
 }
 
@@ -351,9 +362,21 @@ TEST_F(WorkerOnALockedFile, ReturnsByItsHardDeadlineWithMessagesToo)
 TEST_F(WorkerOnALockedFile, ReturnsAtOnceWhenItHasNothing)
 {
     const auto handler = [](std::string_view) -> asio::awaitable<void> { co_return; };
-    auto run = start(handler, deadlines);
+    auto run = start(handler, {.registers = false});
     holder_.lock();
     stop(run);
+}
+
+TEST_F(WorkerOnALockedFile, GivesUpItsLastReportAfterASecond)
+{
+    const auto handler = [](std::string_view) -> asio::awaitable<void> { co_return; };
+    auto run = start(handler, deadlines);
+    holder_.lock();
+    run.cancel();
+    db_.settle();
+    db_.advance(1s);
+    ASSERT_TRUE(run.is_done());
+    EXPECT_NO_THROW(run.result());
 }
 
 } // namespace
