@@ -24,7 +24,8 @@ using namespace benchmarks::operations;
 constexpr std::size_t at_once = 512;
 constexpr std::size_t rounds = 8;
 
-/// The first coroutine does the jobs of all, with one worker.
+/// The first coroutine does the jobs of all, with one worker. Heartbeats make its count depend on
+/// the speed of the machine, so the script leaves it out: compare two builds side by side.
 asio::awaitable<void> run_worker(const handles& with, share portion)
 {
     if (portion.which != 0) {

@@ -117,7 +117,7 @@ TEST_F(CommandLine, AsksOnATerminalBeforeItDestroysSomething)
     no.type("n\n");
     EXPECT_EQ(no.wait(), 1);
     skein::support::terminal yes(arguments_for("skein cancel q --all"));
-    yes.read_until("Cancel all jobs of 'q'? [y/N] ");
+    yes.read_until("Cancel 2 jobs of 'q'? [y/N] ");
     yes.type("y\n");
     yes.read_until("2 cancelled");
     EXPECT_EQ(yes.wait(), 0);
