@@ -31,7 +31,7 @@ class OnPostgres(Dashboard):
         self.wait_for("task?id=3", "Finished: 1 job.")
         self.assertIn("are counted.", self.do("", count="on"))
         self.enqueue("emails", "4", "5")
-        self.wait_for("queue?name=emails", "2 in, 0 out")
+        self.wait_for("queue?name=emails", "2 in, 2 out, 2 failed")  # the worker has reported two
         for page in ("streams", "schedules", "locks", "queue?name=emails"):
             self.assertEqual(self.get(page).status, 200, page)
 
