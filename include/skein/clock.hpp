@@ -36,7 +36,7 @@ protected:
 /// The source of all times that a database uses. Replace it in tests, see
 /// `skein::testing::manual_clock`.
 ///
-/// Thread-safety: every function may be called from any thread.
+/// Threads: every function may be called from any thread.
 class clock {
 public:
     /// A point in time of the wall clock.

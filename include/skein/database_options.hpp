@@ -124,9 +124,9 @@ struct database_options {
     /// In a file, tables without skein's additions work, but listeners and consumers do not get
     /// `lagged`, and paced rate limits fail. Large tables are upgraded in slices of some
     /// milliseconds, each its own commit: the first use waits for all of them, while other programs
-    /// and operations go on. Only an index, and the list of groups of a transport of the format's
-    /// first version, is created in one step, during which nobody can write: about a second for a
-    /// million jobs or groups. Inside your own transaction, the whole upgrade is one step.
+    /// and operations go on. Only an index, or a missing table of groups, is created in one step,
+    /// during which nobody can write: about a second for a million jobs or groups.
+    /// Inside your own transaction, the whole upgrade is one step.
     bool create_schema = true;
 
     /// Whether only to look: nothing is created or upgraded, and operations that would write fail

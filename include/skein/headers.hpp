@@ -12,8 +12,7 @@ namespace skein::inline v0_3 {
 ///     const skein::headers about{{"traceparent", trace}, {"tenant", "7"}};
 ///     co_await emails.enqueue(mail, {.headers = &about});
 ///
-/// They are stored in a separate table, as a JSON object: programs that do not know them read the
-/// payload as before.
+/// They are stored apart from the payload, as a JSON object.
 ///
 /// Names are not empty; names and values are UTF-8. Their JSON is at most 8 KiB long.
 using headers = std::map<std::string, std::string, std::less<>>;

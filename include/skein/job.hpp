@@ -39,7 +39,7 @@ enum class retry_outcome {
 /// Functions that finish the job act only while it is still ours, and return whether they did.
 /// After its lease has lapsed, a job is still ours until another worker claims it.
 ///
-/// Thread-safety: use one handle from one thread at a time; different handles are independent.
+/// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT job {
 public:
     /// Makes an empty handle; claims return handles that hold a job.

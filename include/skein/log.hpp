@@ -33,6 +33,7 @@ enum class log_level {
 /// call at a time. It should return quickly and must not throw.
 class log_function : public std::function<void(log_level, std::string_view)> {
 public:
+    /// Makes an empty function, which logs nothing, or one that calls `callback`.
     log_function() = default;
     template <class Function>
         requires(!std::same_as<std::remove_cvref_t<Function>, log_function> &&

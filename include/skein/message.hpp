@@ -33,7 +33,7 @@ namespace skein::inline v0_3 {
 /// `message_claim_options::counts_attempt`). Dropping a message whose payload was never read does
 /// not count.
 ///
-/// Thread-safety: use one handle from one thread at a time; different handles are independent.
+/// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT message {
 public:
     /// Makes an empty handle; claims return handles that hold a message.

@@ -20,7 +20,7 @@ namespace skein::inline v0_3 {
 /// threw, or by your own savepoint inside a callback.
 ///
 /// **Not reported**: the work of other processes and of other database objects in this process, and
-/// direct SQL, including the `honker_*` functions, also inside `database::transaction`. An observer
+/// direct SQL, including skein's SQL functions, also inside `database::transaction`. An observer
 /// counts one object's share; `queue::counts` counts the file. Also left out are jobs that die in
 /// an upgrade or because a schedule's stored payload is not JSON, and the removal of dead letters.
 ///

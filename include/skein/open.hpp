@@ -64,9 +64,9 @@ namespace skein::inline v0_3::inline SKEIN_OPEN_NAMESPACE {
 ///     const skein::database db = skein::open(config.database);
 ///
 /// `name`: the path of a SQLite file in UTF-8, as for `database`, or a connection to a PostgreSQL
-/// server, as for `postgres::open`; see `engine_of`. Throws: what those throw, and
-/// `errc::invalid_argument` for a connection if the calling code is not linked with
-/// `skein::postgres`.
+/// server, as for `postgres::open`; see `engine_of`.
+/// Throws: what those throw, and `errc::invalid_argument` for a connection if the calling code is
+/// not linked with `skein::postgres`.
 [[nodiscard]] inline database open(std::string_view name, database_options options = {})
 {
     return detail::SKEIN_OPEN_NAMESPACE::open(name, std::move(options));

@@ -29,8 +29,8 @@ concept lacks_codec = !std::derived_from<Type, Payload> &&
 namespace skein::inline v0_3 {
 
 /// The payload of a new job, message or event: text as it is, or a value, which its `payload_codec`
-/// encodes. Functions that take one accept either: `jobs.enqueue(tx, "[7]")`, `jobs.enqueue(tx,
-/// order)`.
+/// encodes. Functions that take one accept either: `jobs.enqueue(tx, "[7]")`,
+/// `jobs.enqueue(tx, order)`.
 ///
 /// It only refers to the text or the value, which must live until the function that takes the
 /// payload returns. That call encodes a value, once. If the codec throws, the call rethrows, and

@@ -16,8 +16,9 @@ enum class payload_format {
 
     /// Any bytes. They are stored as a JSON string in base64 (RFC 4648, with padding), so that the
     /// row is JSON like every other, and a third longer. Other programs read them with
-    /// `base64.b64decode(json.loads(payload))` in Python, or `decode(payload::json #>> '{}',
-    /// 'base64')` in PostgreSQL. What they write may contain line breaks and JSON escapes.
+    /// `base64.b64decode(json.loads(payload))` in Python, or
+    /// `decode(payload::json #>> '{}', 'base64')` in PostgreSQL. What they write may contain line
+    /// breaks and JSON escapes.
     bytes,
 };
 

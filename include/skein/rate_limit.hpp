@@ -19,8 +19,7 @@ class rate_limit;
 namespace skein::inline v0_3 {
 
 /// Allows `permits` in each of adjacent windows of length `per`, which are counted from the epoch.
-/// Around the end of a window, twice as many may be taken. Compatible with `honker_rate_limit_try`
-/// in SQL: limits of one name share their count.
+/// Around the end of a window, twice as many may be taken.
 struct fixed_window {
     /// Sets `permits` and `per`.
     constexpr fixed_window(std::int64_t permit_count, duration length) noexcept

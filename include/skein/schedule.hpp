@@ -19,8 +19,7 @@ namespace skein::inline v0_3 {
 
 /// How a schedule treats moments that it missed, because no scheduler ran or it was paused.
 enum class missed_moments {
-    /// Each gets its job, but at most the first 64 in a row; the rest is left out. Programs that
-    /// know only the format always do this.
+    /// Each gets its job, but at most the first 64 in a row; the rest is left out.
     all,
     once, ///< together they get one job
     skip, ///< those more than 60 s ago get none; for another time, see `skip_after`
@@ -40,10 +39,6 @@ enum class overlap_policy {
 };
 
 /// Options of a schedule.
-///
-/// Other programs understand only the first four options, and no time zone. A schedule that uses
-/// more is stored in a table of skein's own, and only skein serves it. All others are served by
-/// every program that knows the format.
 struct schedule_options {
     /// Priority of each job; see `enqueue_options::priority`.
     std::optional<std::int64_t> priority = {};
@@ -70,8 +65,6 @@ struct schedule_options {
     /// Whether a moment gets a job while an earlier one is still there: `overlap_policy::skip`, or
     /// `unique_options{.key = "report"}` for a unique key that all jobs of the queue share, whoever
     /// enqueues them. A moment whose key is taken gets no job and does not count as a run.
-    ///
-    /// skein 0.1 serves a schedule with keys or headers, too, but then its jobs have none.
     std::variant<overlap_policy, unique_options> overlap = overlap_policy::allow;
 
     /// The concurrency key of its jobs, as in `enqueue_options`.
@@ -119,7 +112,7 @@ struct schedule_change {
     std::optional<std::variant<overlap_policy, unique_options>> overlap = {};
 
     /// The concurrency key and limit of the jobs that it enqueues from now on.
-    /// `no_concurrency_key`: none.
+    /// With `no_concurrency_key`, they have none.
     std::optional<concurrency_options> concurrency = {};
 
     /// Null: unchanged. Empty headers: the jobs have none.

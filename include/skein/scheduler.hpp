@@ -56,8 +56,8 @@ namespace skein::inline v0_3 {
 ///
 /// **Days.** If both the day of the month and the day of the week are restricted, an expression
 /// with a zone fires when either matches, as in crontab(5); a field that begins with `*` restricts
-/// nothing. Without a zone both must match, as the format defines it. Since that is rarely
-/// intended, `schedule_options::match_both_days` must confirm it.
+/// nothing. Without a zone both must match. Since that is rarely intended,
+/// `schedule_options::match_both_days` must confirm it.
 ///
 /// A handle: cheap to copy, safe from any thread and executor, reference-counted. Made by
 /// `database::scheduler`; a moved-from one may only be assigned to or destroyed.

@@ -17,8 +17,8 @@ namespace skein::schema {
 /// The sets of tables, one for each feature.
 ///
 /// `transport`, `queue` and `schedules` are for a file that has none of their tables; for others
-/// see `upgrade`. All other sets create only what is missing and leave existing tables alone,
-/// including those of a program that knows only the format: they can be run again.
+/// see `upgrade`. All other sets create only what is missing and leave existing tables alone, so
+/// they can be run again.
 enum class tables {
     transport,     ///< messages and groups of one prefix: `skein::transport`
     message_notes, ///< headers and counted attempts of messages; needs `transport`, same prefix

@@ -195,7 +195,9 @@ public:
     /// counted even if the payload is not read again. `message::attempt` has a value if any claim
     /// of the message was counted.
     /// `fence`: from `message::detach`, from `message_fence::parse`, or of a claim that was made in
-    /// SQL. Returns: the message as it was claimed. Nothing when the claim is over: another worker
+    /// SQL.
+    ///
+    /// Returns: the message as it was claimed. Nothing when the claim is over: another worker
     /// claimed the message, or it was finished. A lapsed lease can still be attached until another
     /// worker claims the message.
     /// Cancellation, errors: nothing has changed then; the claim can still be attached.
@@ -228,9 +230,9 @@ public:
     /// Returns: zeros when there are no tables yet. It neither creates nor upgrades tables.
     /// Throws: `errc::storage_failure` when there are no tables and
     /// `database_options::create_schema` is false.
-    /// Cost: where the tables have the format's indexes, reads the oldest message of every group,
-    /// about a quarter of a second for 100,000 groups, and scans one index of the messages. Other
-    /// operations go on meanwhile, see `database`.
+    /// Cost: reads the oldest message of every group, about a quarter of a second for 100,000
+    /// groups, and scans one index of the messages. Other operations go on meanwhile, see
+    /// `database`.
     [[nodiscard]] asio::awaitable<transport_counts> counts() const;
 
     /// Lists a page of the groups, ordered by the bytes of their names. Orphans, which have no row,

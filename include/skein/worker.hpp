@@ -38,11 +38,11 @@ namespace skein::inline v0_3 {
 ///     co_await skein::run(emails, send, {.concurrency = 20, .time_limit = 30s},
 ///                         stopper.get_token()); // of a std::stop_source
 ///
-/// **The handler** is a coroutine that takes the payload, the job, or both in this order: `(T
-/// payload)`, `(skein::job& job)`, `(skein::job& job, T payload)`. `T` is `std::string_view` (valid
-/// until the coroutine ends) or `std::string` for the raw payload, or a type with a `payload_codec`
-/// (see <skein/json.hpp>). If `T` declares a `job_kind`, its time limit and backoff replace those
-/// of the options, and a job of another kind fails like an unknown one in `handlers`.
+/// **The handler** is a coroutine that takes the payload, the job, or both in this order:
+/// `(T payload)`, `(skein::job& job)`, `(skein::job& job, T payload)`. `T` is `std::string_view`
+/// (valid until the coroutine ends) or `std::string` for the raw payload, or a type with a
+/// `payload_codec` (see <skein/json.hpp>). If `T` declares a `job_kind`, its time limit and backoff
+/// replace those of the options, and a job of another kind fails like an unknown one in `handlers`.
 ///
 /// `run` copies the handler and keeps the copy until its last call has
 /// ended; pass one that cannot be copied with `moved`. Use `handlers` for a handler per kind of

@@ -18,7 +18,7 @@ namespace skein::testing {
 /// It drives everything that a database waits for: delays, leases, limits, the watcher, and the
 /// pauses between attempts to take the write lock. Only opening a file waits in real time.
 ///
-/// Thread-safety: safe from any thread. Alarms ring on their executors, so the effects of `advance`
+/// Threads: safe from any thread. Alarms ring on their executors, so the effects of `advance`
 /// are complete once those have run.
 class SKEIN_EXPORT manual_clock final : public clock {
 public:

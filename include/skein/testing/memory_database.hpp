@@ -24,7 +24,7 @@ namespace skein::testing {
 /// own statements before a database is to write. (`skein::database{executor, ":memory:"}` is also
 /// in memory, but private.)
 ///
-/// Thread-safety: safe from any thread.
+/// Threads: safe from any thread.
 class SKEIN_EXPORT memory_database {
 public:
     memory_database();

@@ -19,8 +19,8 @@ class dashboard_owner;
 ///
 ///     const skein::web::dashboard queues(io.get_executor(), db);
 ///     const auto handle = [queues](const restinio::request_handle_t& request) {
-///         return request->header().path().starts_with("/queues/") ? queues(request) :
-///         serve(request);
+///         const bool is_dashboard = request->header().path().starts_with("/queues/");
+///         return is_dashboard ? queues(request) : serve(request);
 ///     };
 ///
 /// It answers under any path that ends with a slash, here http://…/queues/. A program without
