@@ -59,6 +59,7 @@ struct error_group {
     /// The error with `#` for what differs: "order # timed out after #ms". Empty for letters
     /// without an error.
     std::string pattern;
+
     std::size_t count = 0;
     clock::wall_time first_died_at;
     clock::wall_time last_died_at;

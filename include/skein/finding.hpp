@@ -14,7 +14,15 @@ namespace skein::inline v0_3 {
 struct inventory;
 
 /// What a `finding` is about.
-enum class finding_subject { database, queue, dead_letters, transport, stream, schedule, worker };
+enum class finding_subject {
+    database, ///< the file or the server as a whole
+    queue,
+    dead_letters, ///< those of one queue
+    transport,
+    stream,
+    schedule,
+    worker,
+};
 
 /// Something that `database::check` has found.
 struct finding {

@@ -62,6 +62,7 @@ struct job_info {
     std::string payload; ///< byte for byte, whichever program wrote it
     /// The kind in its payload's envelope, see `of_kind`. Empty if the payload is not an envelope.
     std::string kind;
+
     job_state state = job_state::other;
     std::int64_t priority = 0;
     clock::wall_time run_at; ///< when it is or was due

@@ -83,6 +83,7 @@ struct enqueued_job {
     /// The job's id. If the job holds its key for a `period`, it may already be gone.
     std::int64_t id = 0;
 
+    /// Whether the job is new, or another job holds its unique key.
     enqueue_outcome outcome = enqueue_outcome::created;
 
     /// Returns whether there is a new job. Otherwise another job holds the key.

@@ -53,6 +53,7 @@ struct job_event {
         /// How long it was due. After a lapsed lease this includes the lost attempt; after a retry
         /// it starts at the end of the delay.
         std::chrono::seconds waited{};
+
         const skein::headers* headers = nullptr;
     };
 

@@ -125,6 +125,7 @@ struct schedule {
     std::string queue;
     /// In normalised form: "MON" is 1 and "@daily" is "0 0 * * *"; after "CRON_TZ=<zone> ", if any.
     std::string expression;
+
     std::string payload;
     std::int64_t priority = 0;
     std::optional<std::chrono::seconds> expires_in;
@@ -132,6 +133,7 @@ struct schedule {
     bool is_paused = false;
     /// When it fires next, even if paused; absent when it has ended.
     std::optional<clock::wall_time> next_at;
+
     std::optional<clock::wall_time> ends_at;
     std::optional<std::int64_t> runs_left; ///< absent: no limit
     missed_moments missed = missed_moments::all;

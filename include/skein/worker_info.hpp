@@ -51,6 +51,7 @@ struct duration_histogram {
     /// `counts[i]` durations were at most `bounds[i]`, and above the previous bound. The last
     /// element counts those above all bounds.
     std::array<std::int64_t, bounds.size() + 1> counts{};
+
     duration sum{0};
 };
 
