@@ -118,7 +118,7 @@ for each job, on SQLite files and PostgreSQL."
 skein_package(
     skein_documentation skein-doc doc
     "durable queues, awaited by coroutines: documentation"
-    "The reference of all public headers, and the example programs."
+    "The guide, the reference of all public headers, and the example programs."
 )
 skein_shared_library(skein_runtime libskein libskein${soname})
 skein_shared_library(skein_postgres libskein_postgres libskein-postgres${soname})

@@ -1,4 +1,4 @@
-# The suite `checks`: tests of the sources, the documents and the built library as a whole.
+# The suite `checks`: tests of the sources and the built library as a whole.
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 
@@ -12,10 +12,7 @@ skein_test(
     checks.test_names NEEDS python
     COMMAND ${here}/test_names.py ${CMAKE_CTEST_COMMAND} ${PROJECT_BINARY_DIR}
 )
-skein_test(checks.readme NEEDS python COMMAND ${here}/readme.py ${PROJECT_SOURCE_DIR})
-skein_test(checks.plain_english NEEDS python COMMAND ${here}/plain_english.py ${PROJECT_SOURCE_DIR})
 skein_test(checks.dev NEEDS python COMMAND ${here}/dev_test.py ${PROJECT_SOURCE_DIR}/cmake/dev)
-skein_test(checks.docs EXTENDED NEEDS python doxygen COMMAND ${PROJECT_SOURCE_DIR}/cmake/dev docs)
 
 # What some operations cost, in instructions: a change of more than 5 % must be meant.
 cmake_path(GET PROJECT_BINARY_DIR FILENAME preset)

@@ -92,5 +92,5 @@ refusal(kind_renamed -DRENAMED_KIND "without skein::of_kind.*without skein::on.*
 refusal(middleware -DPLAIN_MIDDLEWARE "a middleware is a coroutine")
 refusal(task -DTASK_WITHOUT_TOKEN "a task takes a std::stop_token")
 refusal(relay -DTEMPORARY_SINK "Name the sink first")
-# This text is the compiler's: the README quotes it, so that a search finds it.
+# This text is the compiler's: the guide quotes it, so that a search finds it.
 refusal(braced_list -DBRACED_LIST "array used as initializer")

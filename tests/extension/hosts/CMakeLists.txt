@@ -79,8 +79,8 @@ skein_test(
 )
 
 skein_host_test(
-    python.orm_enqueue python
-    ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/examples/orm_enqueue.py ${library}
+    python.with_sqlite3 python
+    ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/examples/python/with_sqlite3.py ${library}
 )
 skein_host_test(python.closing python ${SKEIN_PYTHON} ${here}/closing.py ${library})
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A job that is enqueued in the transaction of the application: both are kept, or neither is.
 
-    orm_enqueue.py [EXTENSION]
+    with_sqlite3.py [EXTENSION]
 
 Any library that lets its users run SQL in its transactions can do the same; here it is Python's
 own. EXTENSION is skein.so, also known as libhonker_ext.so.

@@ -1,0 +1,36 @@
+#include "mailer.hpp"
+
+#include <asio/co_spawn.hpp>
+#include <asio/io_context.hpp>
+#include <asio/signal_set.hpp>
+
+#include <iostream>
+
+using namespace std::chrono_literals;
+
+void print_log(skein::log_level level, std::string_view message)
+{
+    std::clog << to_string(level) << ": " << message << '\n';
+}
+
+int main()
+{
+    asio::io_context io;
+    const skein::database db{"shop.db", {.log = print_log}};
+    const mailer send{.folder = "mail"};
+    const skein::worker_options options{.concurrency = 4, .backoff = {.initial = 1s}};
+
+    skein::task_group tasks;
+    tasks.start([&](auto stop) { return skein::run(db.queue("receipts"), send, options, stop); });
+    tasks.start([&](auto stop) { return db.maintain({}, stop); });
+
+    asio::signal_set signals(io, SIGINT, SIGTERM);
+    signals.async_wait([&](asio::error_code, int) { tasks.request_stop(); });
+
+    asio::co_spawn(io, tasks.join(), [](std::exception_ptr failure) {
+        if (failure) {
+            std::rethrow_exception(failure);
+        }
+    });
+    io.run();
+}

@@ -1,0 +1,133 @@
+// The code of the guide that no example program has.
+
+#include "support/asio.hpp"
+
+#include <skein/json.hpp>
+#include <skein/skein.hpp>
+#include <skein/testing/drain.hpp>
+#include <skein/testing/manual_clock.hpp>
+#include <skein/testing/memory_database.hpp>
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+namespace guide {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct email {
+    std::string to;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(email, to)
+
+/// Stands for a mail service, and returns its HTTP status.
+asio::awaitable<int> post_to_mail_service(email mail)
+{
+    co_return mail.to.ends_with("@example.org") ? 200 : std::stoi(mail.to);
+}
+
+asio::awaitable<void> deliver(email mail)
+{
+    const int status = co_await post_to_mail_service(mail);
+    if (status == 400) {
+        throw skein::permanent_failure("invalid address"); // another attempt cannot help
+    }
+    if (status == 429) {
+        throw skein::snooze(10min); // not the fault of this job
+    }
+    if (status != 200) {
+        throw std::runtime_error("HTTP " + std::to_string(status)); // try again later
+    }
+}
+
+asio::awaitable<void> enqueue_emails(skein::database db)
+{
+    const skein::queue emails = db.queue("emails");
+    const email mail{"ann@example.org"};
+    co_await emails.enqueue(mail);
+    co_await emails.enqueue(mail, {.due = 24h});
+    co_await emails.enqueue(mail, {.priority = 5, .expires_in = 10min});
+}
+
+asio::awaitable<void> deliver_one(skein::queue emails)
+{
+    skein::job job = co_await emails.claim(); // waits until a job is due
+    const auto mail = job.payload<email>();
+    co_await deliver(mail);
+    co_await job.ack();
+}
+
+TEST(Guide, EnqueuesWithOptionsAndClaimsByHand)
+{
+    const skein::database db{":memory:"};
+    skein::sync_wait(enqueue_emails(db));
+    skein::sync_wait(deliver_one(db.queue("emails")));
+
+    EXPECT_EQ(skein::sync_wait(db.find_job(1)).value().state, skein::job_state::pending);
+    EXPECT_EQ(skein::sync_wait(db.find_job(2)).value().state, skein::job_state::scheduled);
+    EXPECT_FALSE(skein::sync_wait(db.find_job(3)));
+}
+
+TEST(Guide, ChoosesTheOutcomeByWhatItThrows)
+{
+    const skein::database db{":memory:",
+                             {.clock = std::make_shared<skein::testing::manual_clock>()}};
+    const std::vector<email> mails{{"ann@example.org"}, {"400"}, {"429"}, {"503"}};
+    skein::sync_wait(db.queue("emails").enqueue_many(mails));
+
+    const skein::testing::drain_counts counts =
+        skein::sync_wait(skein::testing::drain(db.queue("emails"), deliver));
+    EXPECT_EQ(counts,
+              (skein::testing::drain_counts{.finished = 1, .retried = 1, .dead = 1, .snoozed = 1}));
+}
+
+TEST(Reminder, IsSentAfterADay)
+{
+    const auto clock = std::make_shared<skein::testing::manual_clock>();
+    const skein::testing::memory_database memory;
+    const skein::database db{memory.path(), {.clock = clock}};
+    const skein::queue emails = db.queue("emails");
+
+    skein::sync_wait(emails.enqueue(email{"ann@example.org"}, {.due = 24h}));
+    EXPECT_EQ(skein::sync_wait(skein::testing::drain(emails, deliver)).finished, 0U);
+
+    clock->advance(24h);
+    EXPECT_EQ(skein::sync_wait(skein::testing::drain(emails, deliver)).finished, 1U);
+}
+
+asio::awaitable<void> enqueue_with_keys(skein::queue jobs, std::string payload)
+{
+    // No second job while one waits.
+    co_await jobs.enqueue(payload, {.unique = {.key = "sync-7"}});
+
+    // Throttle: at most one job an hour.
+    co_await jobs.enqueue(payload, {.unique = {.key = "remind-7", .period = 1h}});
+
+    // Debounce: one job, 30 s after the last request, with the last payload.
+    const skein::unique_options latest{
+        .key = "index-7", .replaces_payload = true, .moves_due_time = true};
+    co_await jobs.enqueue(payload, {.due = 30s, .unique = latest});
+}
+
+TEST(Guide, MakesOneJobForEachKey)
+{
+    const skein::database db{":memory:"};
+    const skein::queue jobs = db.queue("jobs");
+    skein::sync_wait(enqueue_with_keys(jobs, "1"));
+    skein::sync_wait(enqueue_with_keys(jobs, "2"));
+
+    std::vector<std::string> payloads;
+    for (const skein::job_info& job : skein::sync_wait(jobs.list())) {
+        payloads.push_back(job.payload);
+    }
+    EXPECT_EQ(payloads, (std::vector<std::string>{"2", "1", "1"})); // the scheduled one first
+}
+
+} // namespace
+} // namespace guide

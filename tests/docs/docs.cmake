@@ -1,0 +1,52 @@
+# The suite `docs`: the documents, the guide as its reader follows it, and the site.
+
+set(here ${CMAKE_CURRENT_LIST_DIR})
+set(examples ${PROJECT_SOURCE_DIR}/examples)
+
+skein_test(docs.documents NEEDS python COMMAND ${here}/documents_test.py)
+skein_test(docs.plain_english NEEDS python COMMAND ${here}/plain_english.py ${PROJECT_SOURCE_DIR})
+
+# skein_test_as_installed(<name> <arguments of skein_test>...): CMake and the shell find the skein
+# that the test consumer.install has installed.
+function(skein_test_as_installed name)
+    set(prefix ${CMAKE_CURRENT_BINARY_DIR}/consumer/prefix)
+    skein_test(
+        ${name} EXTENDED BUILDS consumer_tests ${ARGN}
+        PROPERTIES TIMEOUT 600 FIXTURES_REQUIRED installed_skein
+    )
+    set_property(
+        TEST ${name}
+        PROPERTY ENVIRONMENT_MODIFICATION
+            PATH=path_list_prepend:${prefix}/${CMAKE_INSTALL_BINDIR}
+            CMAKE_PREFIX_PATH=path_list_prepend:${prefix}
+            CMAKE_GENERATOR=set:${CMAKE_GENERATOR}
+            CXX=set:${CMAKE_CXX_COMPILER}
+            CXXFLAGS=set:${CMAKE_CXX_FLAGS}
+    )
+endfunction()
+
+skein_test_as_installed(docs.site NEEDS python doxygen doxygen_theme COMMAND ${here}/site_test.py)
+if(NOT TARGET skein_command)
+    return()
+endif()
+skein_test_as_installed(docs.guide NEEDS python COMMAND ${here}/guide_test.py)
+
+set(recipe_test ${here}/recipe_test.py $<TARGET_FILE:skein_command> $<TARGET_FILE:skein_extension>)
+foreach(orm django sqlalchemy)
+    skein_test(
+        docs.${orm} EXTENDED NEEDS orms
+        COMMAND ${recipe_test} ${SKEIN_PYTHON_WITH_ORMS} ${examples}/python/with_${orm}.py
+    )
+endforeach()
+
+set(node_folder ${CMAKE_CURRENT_BINARY_DIR}/node)
+skein_test(
+    docs.better_sqlite3.install EXTENDED NEEDS npm
+    COMMAND ${here}/install_better_sqlite3 ${node_folder}
+    PROPERTIES TIMEOUT 900 FIXTURES_SETUP better_sqlite3
+)
+skein_test(
+    docs.better_sqlite3 EXTENDED NEEDS npm python
+    COMMAND ${recipe_test} node ${examples}/node/with_better_sqlite3.cjs
+    PROPERTIES FIXTURES_REQUIRED better_sqlite3 ENVIRONMENT NODE_PATH=${node_folder}/node_modules
+)

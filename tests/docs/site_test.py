@@ -1,0 +1,123 @@
+#!/usr/bin/env python3
+"""Builds the site with `./cmake/dev docs`, and tests its HTML. It needs an installed skein."""
+
+import html
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from documents import ROOT, blocks_of, documents, prose_of
+
+SITE = ROOT / "build/docs/html"
+HEADERS = [path for path in ROOT.glob("include/**/*.hpp") if path.parent.name != "detail"]
+
+PUBLIC_NAMESPACE = re.compile(
+    r"(?ms)^namespace skein(?:::inline[^{]*|(::(?:postgres|schema|testing|web)) )\{$(.*?)^\} // namespace")
+DECLARATION = re.compile(
+    r"(?m)^(?:(?:class|struct|enum class) (?:SKEIN_EXPORT )?(\w+) "  # a type
+    r"|(?:using|concept|inline constexpr \S+) (\w+)"  # an alias, a concept or a constant
+    r"|(?![\s/#]|template|static_assert)(?:[^(\n]* )?(\w+)\()")  # a function
+
+
+def text_of(markup):
+    markup = re.sub(r'(?m)<div class="ttc".*$', "", markup)  # tooltips
+    return html.unescape(re.sub(r"<[^>]*>", "", markup))
+
+
+def squeezed(text):
+    return "".join(text.split())
+
+
+def code_of(page):
+    return [text_of(code) for code in re.findall(r'(?s)class="fragment">(.*?)<!-- fragment', page)]
+
+
+def public_names():
+    """Read without Doxygen, which is silent about what it overlooks."""
+    for header in HEADERS:
+        source = header.read_text("utf-8")
+        for namespace, body in PUBLIC_NAMESPACE.findall(source):
+            yield from (f"skein{namespace}::{''.join(names)}" for names in DECLARATION.findall(body))
+
+
+class Site(unittest.TestCase):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        subprocess.run([ROOT / "cmake/dev", "docs"], check=True, stdin=subprocess.DEVNULL)
+        cls.pages = {page.name: page.read_text("utf-8") for page in SITE.glob("*.html")}
+        cls.search = "".join(index.read_text("utf-8") for index in SITE.glob("search/all_*.js"))
+
+    def test_every_public_name_has_its_page_and_can_be_searched(self):
+        found = set()
+        for name, entries in re.findall(r"(?m)^  \['\w+',\['(\w+)',(.*)", self.search):
+            for scope in re.findall(r"\['\.\./[^']+',1,'([\w:]*)", entries):
+                found |= {scope, f"{scope}::{name}"}
+        names = set(public_names())
+        self.assertLessEqual({"skein::run", "skein::errc", "skein::testing::drain"}, names)
+        self.assertEqual(names - found, set())
+
+    def test_no_link_is_dead(self):
+        anchors = {name: set(re.findall(r'\b(?:id|name)="([^"]+)"', page))
+                   for name, page in self.pages.items()}
+        links = {("search", link) for link in re.findall(r"'\.\./([^']+)'", self.search)}
+        for name, page in self.pages.items():
+            links |= {(name, link) for link in re.findall(r'<\w[^>]* (?:href|src|data)="([^":]+)"', page)}
+        for script in SITE.glob("*.js"):  # the sidebar
+            links |= {(script.name, link)
+                      for link in re.findall(r'", "([\w-]+\.html[^"]*)", ', script.read_text("utf-8"))}
+        dead = []
+        for name, link in sorted(links):
+            target, _, anchor = link.partition("#")
+            if not (SITE / target).exists() or (anchor and anchor not in anchors[target or name]):
+                dead.append(f"{name}: {link}")
+        self.assertFalse(dead[:20])
+
+    def test_the_code_of_each_document_is_shown_as_it_is_written(self):
+        titles = {text_of(title): page for page in self.pages.values() if 'class="textblock"' in page
+                  for title in re.findall(r'<div class="title">(.*?) *</div>', page)}
+        for document in documents():
+            with self.subTest(document):
+                prose = prose_of(document)
+                shown = squeezed(text_of(titles[prose.partition("\n")[0][2:].replace("`", "")]))
+                code = re.findall(r"`([^`]+)`", prose.replace("\\|", "|"))
+                code += [block["code"] for block in blocks_of(document)]
+                self.assertFalse([piece for piece in code if squeezed(piece) not in shown])
+
+    def test_the_comments_of_the_headers_are_shown_whole(self):
+        shown = squeezed("".join(text_of(page) for name, page in self.pages.items()
+                                 if name.startswith(("class", "struct", "concept", "group"))))
+        missing = []
+        for header in HEADERS:
+            for _, body in PUBLIC_NAMESPACE.findall(header.read_text("utf-8")):
+                body = re.sub(r"(?ms)^private:.*?^(?:\};|public:)", "", body)
+                for line in re.findall(r"///<? (?:- |\d\. )?(?:[\w`, ]+: )?(.*)", body):
+                    if squeezed(re.sub(r"`|\*\*", "", line)) not in shown:
+                        missing.append(f"{header.name}: {line}")
+        self.assertFalse(missing)
+
+    def test_parameters_returns_and_errors_are_marked_up(self):
+        page = self.pages["group__topic__workers.html"]
+        self.assertRegex(page, r'class="paramname">stop</td><td>without one')
+        self.assertRegex(page, r'class="section return"><dt>Returns</dt><dd>nothing, after a stop')
+        self.assertRegex(page, r'class="exception">\s*<dt>Throws</dt>\s*<dd>.*<a .*errc::closed</a>')
+        plain = [name for name, page in self.pages.items()
+                 if not name.endswith(("_source.html", "-example.html"))
+                 and re.search(r"\b(Returns|Throws): |\\(param|return|ref|code)\b", page)]
+        self.assertFalse(plain)
+
+    def test_the_first_program_compiles_and_runs(self):
+        program, cmake = code_of(self.pages["index.html"])[:2]
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "main.cpp").write_text(program)
+            Path(folder, "CMakeLists.txt").write_text(cmake)
+            subprocess.run("cmake -B build && cmake --build build", shell=True, cwd=folder, check=True)
+            output = subprocess.check_output(
+                [ROOT / "examples/stop_after_output.py", "2", "build/program"], cwd=folder, text=True)
+        self.assertIn("and wool for it", output)
+
+
+unittest.main()
