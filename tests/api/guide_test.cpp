@@ -94,7 +94,8 @@ TEST(Reminder, IsSentAfterADay)
     const skein::database db{memory.path(), {.clock = clock}};
     const skein::queue emails = db.queue("emails");
 
-    skein::sync_wait(emails.enqueue(email{"ann@example.org"}, {.due = 24h}));
+    const email reminder{"ann@example.org"};
+    skein::sync_wait(emails.enqueue(reminder, {.due = 24h}));
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(emails, deliver)).finished, 0U);
 
     clock->advance(24h);

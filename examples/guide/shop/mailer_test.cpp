@@ -14,7 +14,9 @@ int main()
     const skein::queue receipts = db.queue("receipts");
     const mailer broken{.folder = "no such folder"};
 
-    skein::sync_wait(receipts.enqueue(receipt{.order = 1, .to = "ann@example.org"}));
+    const receipt mail{.order = 1, .to = "ann@example.org"};
+    skein::sync_wait(receipts.enqueue(mail));
+
     skein::testing::drain_report report;
     for (int attempt = 1; attempt <= 3; ++attempt) {
         report = skein::sync_wait(skein::testing::drain(receipts, broken));
