@@ -87,7 +87,8 @@ inline std::string listed(const std::string& field, std::span<const std::string_
         if (range.size() > 1) {
             part += " to " + named(range.back(), names);
         }
-        if (step.size() > 1) {
+        // A step after a single number has no effect.
+        if (step.size() > 1 && (part == "*" || range.size() > 1)) {
             const std::string from = part == "*" ? "" : " from " + part;
             part.assign("every ").append(step.back()).append(from);
         }

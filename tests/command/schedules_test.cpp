@@ -19,6 +19,7 @@ TEST_F(CommandSchedules, AreExplained)
     const auto words_of = [&](const std::string& expression) {
         return output_of("skein cron '" + expression + "' | head -n 1");
     };
+    EXPECT_EQ(words_of("5/10 * * * *"), words_of("5 * * * *"));
     EXPECT_EQ(words_of("0 3 * * MON-FRI"), "at 03:00, on Monday to Friday\n");
     EXPECT_EQ(words_of("*/5 9-17 * * *"), "every 5 minutes, in hour 9 to 17\n");
     EXPECT_EQ(words_of("0 9,18 1,15 JAN *"),
