@@ -28,9 +28,10 @@ struct required : Value {
     required(std::nullopt_t) = delete; // Give it a value, or leave out the options that it is in.
 
     /// Copies `value`.
-    constexpr required(const Value& value) : Value(value) {}
+    constexpr required(const Value& value) : Value(value) {} // NOLINT(google-explicit-constructor)
 
     /// Not for users: skein makes empty options with it.
+    // NOLINTNEXTLINE(google-explicit-constructor)
     constexpr required(detail::left_out_t /*unused*/) : Value() {}
 };
 

@@ -50,7 +50,7 @@ namespace {
 asio::awaitable<void> expect_answer(std::shared_ptr<runtime::engine> engine,
                                     runtime::request<void> ping, duration limit)
 {
-    std::vector<std::shared_ptr<runtime::operation>> reads(1, std::move(ping.op));
+    std::vector<std::shared_ptr<runtime::operation>> reads(1, ping.op);
     const runtime::timeout timeout = arguments::checked_timeout(limit);
     const bool has_answered = co_await api::await_reads(engine, std::move(reads), timeout);
     if (!has_answered) {

@@ -164,6 +164,7 @@ struct close_hook : sqlite3_vtab {
 int connect(sqlite3* handle, void* data, int /*count*/, const char* const* /*arguments*/,
             sqlite3_vtab** result, char** /*error*/)
 {
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it views a whole string literal
     const int code = sqlite3_declare_vtab(handle, host_sql::declare_close_hook.data());
     if (code != SQLITE_OK) {
         return code;

@@ -44,7 +44,7 @@ public:
             return false;
         }
         asio::error_code ignored;
-        entries_.front().socket->shutdown(entries_.front().direction, ignored);
+        static_cast<void>(entries_.front().socket->shutdown(entries_.front().direction, ignored));
         entries_.pop_front();
         return true;
     }

@@ -57,7 +57,7 @@ enqueue_batch(skein::queue queue, std::shared_ptr<const enqueue_arguments> args,
         if (args->has_unique_payload) {
             options.unique.key = payload;
         }
-        jobs.push_back({payload, options});
+        jobs.emplace_back(payload, options);
     }
     const std::vector<enqueued_job> enqueued = co_await queue.enqueue_many(jobs);
     std::vector<sent_payload> sent;

@@ -33,7 +33,7 @@ publish_batch(skein::transport transport, std::shared_ptr<const publish_argument
     std::vector<publication> messages;
     messages.reserve(payloads.size());
     for (const std::string& payload : payloads) {
-        messages.push_back({args->group, payload, options});
+        messages.emplace_back(args->group, payload, options);
     }
     co_await transport.publish_many(messages);
     json_object object;

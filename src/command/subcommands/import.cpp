@@ -145,7 +145,7 @@ asio::awaitable<void> import_jobs(skein::database db, skein::queue queue,
         if (record.is_dead()) {
             options.expires_in = duration::zero();
         }
-        jobs.push_back({record.payload(), options});
+        jobs.emplace_back(record.payload(), options);
     }
     const std::vector<enqueued_job> added = co_await queue.enqueue_many(jobs);
     std::vector<job_info> dead_jobs;

@@ -24,8 +24,8 @@ struct column {
 /// A text or a number in a table. Control characters, which a terminal would obey, become spaces.
 class cell {
 public:
-    cell(std::string_view content,
-         colour style = colour::plain); // NOLINT(google-explicit-constructor)
+    // NOLINTNEXTLINE(google-explicit-constructor)
+    cell(std::string_view content, colour style = colour::plain);
     template <class Text>
         requires std::convertible_to<const Text&, std::string_view>
     cell(const Text& content, colour style = colour::plain) // NOLINT(google-explicit-constructor)

@@ -298,7 +298,7 @@ bool server_engine::settle_or_repeat(running_batch& current, const std::vector<o
 
 /// Returns false if a group that has failed must not be repeated, or would fail again.
 bool server_engine::plan_repetition(running_batch& current, const call_group& group,
-                                    const std::exception_ptr& failure, int attempt)
+                                    const std::exception_ptr& failure, int attempt) const
 {
     if (holds<unconfirmed_commit>(failure) || holds<unreadable_names>(failure)) {
         return false; // it has taken effect

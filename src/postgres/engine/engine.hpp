@@ -120,7 +120,7 @@ private:
     bool settle_or_repeat(running_batch& current, const std::vector<outcome>& outcomes, int attempt,
                           runtime::steady_time started_at) noexcept;
     [[nodiscard]] bool plan_repetition(running_batch& current, const call_group& group,
-                                       const std::exception_ptr& failure, int attempt);
+                                       const std::exception_ptr& failure, int attempt) const;
     [[nodiscard]] bool pipeline_next_poll(const call_group& group, const shared_result& result,
                                           batch& next);
     void settle(const call_group& group, const shared_result& result);

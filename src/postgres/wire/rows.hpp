@@ -24,14 +24,15 @@ namespace skein::postgres {
 template <class Number>
 bool parse_number(std::string_view text, Number& number) noexcept
 {
-    const char* const end = text.data() + text.size();
+    const char* const begin = text.data();
+    const char* const end = begin + text.size();
     const auto is_complete = [end](auto result) {
         return result.ec == std::errc() && result.ptr == end;
     };
     if constexpr (std::is_floating_point_v<Number>) {
-        return is_complete(absl::from_chars(text.data(), end, number)); // libc++ 19 lacks it
+        return is_complete(absl::from_chars(begin, end, number)); // libc++ 19 lacks it
     } else {
-        return is_complete(std::from_chars(text.data(), end, number));
+        return is_complete(std::from_chars(begin, end, number));
     }
 }
 

@@ -176,6 +176,7 @@ std::vector<std::int64_t> transport::add_free_heads(std::vector<core::claimed_me
     }
     heads.reserve(heads.size() + groups.size());
     std::vector<std::int64_t> ids;
+    ids.reserve(groups.size());
     for (const group_candidate& candidate : groups) {
         ids.push_back(candidate.rowid);
     }
