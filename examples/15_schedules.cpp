@@ -18,10 +18,10 @@
 asio::awaitable<void> plan(skein::scheduler scheduler)
 {
     // Runs at each start and replaces the existing schedule.
-    co_await scheduler.add("heartbeat", "reports", "@every 1s", R"({"kind":"heartbeat"})",
+    co_await scheduler.add("heartbeat", "reports", "@every 1s", R"({"type":"heartbeat"})",
                            {.expires_in = std::chrono::seconds{10}});
     co_await scheduler.add(
-        "report", "reports", "CRON_TZ=Europe/Berlin 0 3 * * MON-FRI", R"({"kind":"daily"})",
+        "report", "reports", "CRON_TZ=Europe/Berlin 0 3 * * MON-FRI", R"({"type":"daily"})",
         {.missed = skein::missed_moments::once, .overlap = skein::overlap_policy::skip});
 
     // An extra run, by hand.

@@ -39,10 +39,12 @@ asio::awaitable<void> book_all(skein::database db, skein::consumer booking)
             break;
         }
         const auto book = [&](skein::transaction& tx) {
+            if (!booking.save(tx, event->offset)) {
+                return; // another process has booked it
+            }
             SQLite::Statement add(tx.sqlite(), "UPDATE account SET cents = cents + ?");
             add.bind(1, event->value<payment>().cents);
             add.exec();
-            booking.save(tx, event->offset);
         };
         co_await db.transaction(book);
         std::cout << event->key.value_or("?") << " paid: " << event->payload << '\n';
@@ -58,8 +60,8 @@ asio::awaitable<void> run(skein::database db, bool& is_right)
     co_await db.transaction(make_account);
     const skein::stream payments = db.stream("payments");
     co_await publish(payments);
-    skein::consumer first = co_await payments.consumer("booking");
-    co_await book_all(db, std::move(first));
+    skein::consumer booking = co_await payments.consumer("booking");
+    co_await book_all(db, std::move(booking));
 
     co_await publish(payments);
     skein::consumer again = co_await payments.consumer("booking"); // for example after a restart

@@ -21,7 +21,6 @@
       <publicstaticmethods title="Static functions"/>
       <publicattributes title="Data members"/>
       <publicstaticattributes title="Constants"/>
-      <protectedmethods title="Protected functions"/>
       <friends/>
     </memberdecl>
     <memberdef>

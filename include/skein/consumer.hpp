@@ -54,10 +54,12 @@ struct consumer_options {
 ///     while (true) {
 ///         const skein::stream_event event = co_await billing.next();
 ///         auto book = [&](skein::transaction& tx) {
+///             if (!billing.save(tx, event.offset)) {
+///                 return; // another process has booked it
+///             }
 ///             SQLite::Statement insert(tx.sqlite(), "INSERT INTO bills VALUES (?)");
 ///             insert.bind(1, event.payload);
 ///             insert.exec();
-///             billing.save(tx, event.offset);
 ///         };
 ///         co_await db.transaction(book);
 ///     }

@@ -94,13 +94,14 @@ public:
         return saved ? std::optional<Value>(decode_payload<Value>(*saved)) : std::nullopt;
     }
 
-    /// Return the number of this attempt, counted from 1, and how many are allowed.
+    /// Returns the number of this attempt, counted from 1.
     [[nodiscard]] std::int64_t attempt() const noexcept;
+    /// Returns how many attempts are allowed.
     [[nodiscard]] std::int64_t max_attempts() const noexcept;
 
-    /// Return the second of the claim, and the last second in which the lease holds, by the
-    /// machine's wall clock.
+    /// Returns the second of the claim, by the machine's wall clock.
     [[nodiscard]] clock::wall_time claimed_at() const noexcept;
+    /// Returns the last second in which the lease holds, by the machine's wall clock.
     [[nodiscard]] clock::wall_time leased_until() const noexcept;
 
     /// Removes the job for good: its work is done.
@@ -182,8 +183,8 @@ public:
     /// Returns: as `release`.
     [[nodiscard]] asio::awaitable<bool> snooze(duration delay);
 
-    /// Do the same inside a transaction of the job's database, if and when it commits. Call them
-    /// only from the transaction's callback.
+    /// Like the overload without `tx`, but takes effect if and when the transaction commits. Call
+    /// it only from the transaction's callback.
     ///
     /// Returns: as above.
     /// Throws: `errc::invalid_argument` for a transaction of another database.

@@ -125,8 +125,8 @@ public:
     /// lease is unchanged then.
     [[nodiscard]] asio::awaitable<bool> extend(duration visibility);
 
-    /// Do the same inside a transaction of the message's database, if and when it commits. Call
-    /// them only from the transaction's callback.
+    /// Like the overload without `tx`, but takes effect if and when the transaction commits. Call
+    /// it only from the transaction's callback.
     ///
     /// Returns: as above.
     /// Throws: `errc::invalid_argument` for a transaction of another database.

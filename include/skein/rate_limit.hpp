@@ -42,8 +42,7 @@ struct fixed_window {
 };
 
 /// A token bucket: one permit comes every `per / permits`, and up to `burst` can be saved up while
-/// nobody takes any. No period sees more permits taken than arrive in it plus one burst. No other
-/// program shares this count.
+/// nobody takes any. No period sees more permits taken than arrive in it plus one burst.
 struct paced {
     /// Sets `permits`, `per` and `burst`.
     constexpr paced(std::int64_t permit_count, duration period, std::int64_t max_saved = 1) noexcept

@@ -140,7 +140,7 @@ public:
     [[nodiscard]] asio::awaitable<skein::consumer> consumer(std::string_view name,
                                                             consumer_options options = {}) const;
 
-    /// Runs a relay, which hands the events to a sink outside the file: see <skein/relay.hpp>. It
+    /// Runs a relay, which hands the events to a sink outside the file: see `relay_options`. It
     /// waits for events, awaits `sink(id, event)` for each, and saves the offset, until it is
     /// stopped.
     ///

@@ -102,6 +102,21 @@ TEST(Reminder, IsSentAfterADay)
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(emails, deliver)).finished, 1U);
 }
 
+TEST(SlowWorker, LosesItsJob)
+{
+    const auto clock = std::make_shared<skein::testing::manual_clock>();
+    const skein::database db{":memory:", {.clock = clock}};
+    const skein::queue emails = db.queue("emails", {.visibility = 1min});
+    skein::sync_wait(emails.enqueue("{}"));
+
+    skein::job slow = skein::sync_wait(emails.claim());
+    clock->advance(2min);
+    skein::job second = skein::sync_wait(emails.claim());
+
+    EXPECT_FALSE(skein::sync_wait(slow.ack()));
+    EXPECT_TRUE(skein::sync_wait(second.ack()));
+}
+
 asio::awaitable<void> enqueue_with_keys(skein::queue jobs, std::string payload)
 {
     // No second job while one waits.

@@ -93,7 +93,7 @@ class Site(unittest.TestCase):
         missing = []
         for header in HEADERS:
             for _, body in PUBLIC_NAMESPACE.findall(header.read_text("utf-8")):
-                body = re.sub(r"(?ms)^private:.*?^(?:\};|public:)", "", body)
+                body = re.sub(r"(?ms)^(?:private|protected):.*?^(?:\};|public:)", "", body)
                 for line in re.findall(r"///<? (?:- |\d\. )?(?:[\w`, ]+: )?(.*)", body):
                     if squeezed(re.sub(r"`|\*\*", "", line)) not in shown:
                         missing.append(f"{header.name}: {line}")

@@ -104,7 +104,7 @@ public:
     /// Return the value in a column of the current row. `text` returns values of any type, as
     /// PostgreSQL writes them.
     ///
-    /// Throw: `errc::invalid_argument` for NULL, and for a value of another kind.
+    /// Throws: `errc::invalid_argument` for NULL, and for a value of another kind.
     [[nodiscard]] std::string text(int column) const;
     [[nodiscard]] std::int64_t integer(int column) const;
     [[nodiscard]] double real(int column) const;

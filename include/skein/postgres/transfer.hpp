@@ -93,10 +93,10 @@ public:
     /// refused as by `skein::database::backup`.
     [[nodiscard]] asio::awaitable<transfer_counts> to_file() const;
 
-    /// Return a place to its programs whose content was moved, or was to be. What is in the other
-    /// place stays there; remove it before the next transfer.
+    /// Makes the source of a transfer writable again. What is in the other place stays there;
+    /// remove it before the next transfer.
     ///
-    /// Throw: `errc::invalid_argument` if the place contains only a part, since a transfer to it
+    /// Throws: `errc::invalid_argument` if the place contains only a part, since a transfer to it
     /// has not ended.
     [[nodiscard]] asio::awaitable<void> reopen_file() const;
     [[nodiscard]] asio::awaitable<void> reopen_server() const;
