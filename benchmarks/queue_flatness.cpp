@@ -26,8 +26,11 @@ constexpr job_crowd ready{.is_claimed = true};
 constexpr job_crowd ready_elsewhere{.queue = "'another'"};
 constexpr job_crowd delayed{.state = "'scheduled'", .run_at = later};
 constexpr job_crowd in_flight{.state = "'processing'", .claim_expires_at = later, .attempts = "1"};
-constexpr job_crowd in_flight_and_expired{
-    .state = "'processing'", .claim_expires_at = later, .attempts = "1", .expires_at = "1000 + i"};
+// A claim pays for each distinct second in which these have expired: here, those of one lease.
+constexpr job_crowd in_flight_and_expired{.state = "'processing'",
+                                          .claim_expires_at = later,
+                                          .attempts = "1",
+                                          .expires_at = "1000 + i % 300"};
 constexpr job_crowd in_the_last_attempt{
     .state = "'processing'", .claim_expires_at = later, .attempts = "3"};
 constexpr job_crowd expired{.expires_at = "1000 + i"};
