@@ -386,6 +386,7 @@ TEST(QueueCost, OfASomeClaimDoesNotGrowWithTheExpiredJobsInFront)
             const auto claim = client.claim_some(1, now);
             EXPECT_TRUE(claim.jobs.empty());
             EXPECT_FALSE(claim.is_finished);
+            EXPECT_EQ(client.next_change_at(now), now); // as a waiting claim asks after each slice
         });
         return steps;
     };

@@ -221,7 +221,9 @@ optional_time next_due_finder::next_claim_at(std::string_view queue, std::int64_
 
 optional_time next_due_finder::next_change_at(std::string_view queue, std::int64_t now)
 {
-    if (has_pending_job_.start(queue, now).step()) {
+    // This comes first, because the search for a pending job walks past every expired one.
+    const optional_time next_sweep = not_before(now, next_sweep_at(queue, now));
+    if (next_sweep == now || has_pending_job_.start(queue, now).step()) {
         return now;
     }
     optional_time next = first_scheduled_.start(queue).single_integer();
@@ -229,8 +231,7 @@ optional_time next_due_finder::next_change_at(std::string_view queue, std::int64
         next = first_scheduled_after_held_.start(queue).single_integer();
     }
     next = earlier(next, first_pending_.start(queue, now).single_integer());
-    next = earlier(next, next_sweep_at(queue, now));
-    return not_before(now, next);
+    return not_before(now, earlier(next, next_sweep));
 }
 
 /// When a sweep may next find a dead job. Every lapse counts, even of a job with attempts left, and
