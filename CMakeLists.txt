@@ -26,6 +26,8 @@ option(SKEIN_BUILD_WEB "Build skein::web, which needs RESTinio" ${restinio_FOUND
 if(WIN32 AND (SKEIN_BUILD_POSTGRES OR PROJECT_IS_TOP_LEVEL))
     message(STATUS "skein::postgres is left out. It needs Linux or macOS.")
     set(SKEIN_BUILD_POSTGRES OFF)
+elseif(PROJECT_IS_TOP_LEVEL AND NOT SKEIN_BUILD_POSTGRES AND NOT has_libpq)
+    message(STATUS "skein::postgres is left out. It needs libpq (libpq-dev).")
 endif()
 if(SKEIN_USE_BOOST_ASIO AND (SKEIN_BUILD_COMMAND OR SKEIN_BUILD_WEB))
     message(STATUS "The program skein and skein::web are left out. They need standalone Asio.")
@@ -99,10 +101,13 @@ endif()
 target_compile_features(skein PUBLIC cxx_std_20)
 # Before version 20, libc++ has std::stop_token only with a flag, which users of skein need too.
 include(CheckCXXSourceCompiles)
-check_cxx_source_compiles(
-    "#include <version>\n int main() { static_assert(_LIBCPP_VERSION < 200000); }"
-    SKEIN_HAS_OLD_LIBCXX
-)
+block()
+    set(CMAKE_REQUIRED_QUIET ON) # "Failed" is the usual answer, and would look like an error
+    check_cxx_source_compiles(
+        "#include <version>\n int main() { static_assert(_LIBCPP_VERSION < 200000); }"
+        SKEIN_HAS_OLD_LIBCXX
+    )
+endblock()
 if(SKEIN_HAS_OLD_LIBCXX)
     target_compile_options(skein PUBLIC -fexperimental-library)
 endif()

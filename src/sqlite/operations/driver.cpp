@@ -309,8 +309,8 @@ database::database(const std::filesystem::path& path, database_options options)
                                               sqlite::operations::file_factory(path, options)))
 {
     backend::driver::of(*this).engine()->log(
-        log_level::info, "its thread polls for 0.1 ms after work, as long as more "
-                         "comes; a database on your executor does not");
+        log_level::info,
+        "under load, its thread polls for 0.1 ms before it sleeps, which uses CPU");
 }
 
 database::database(asio::any_io_executor executor, const std::filesystem::path& path,

@@ -116,7 +116,7 @@ std::optional<reply> intercept(const page_context& ctx, const route* matched)
     if (ctx.rights == access::none) {
         return message_page(ctx, 401, "Who are you?",
                             "Open the dashboard with the link that its program has printed. If you "
-                            "have done so before, read this page again.");
+                            "already have, and another site has sent you here, reload this page.");
     }
     if (matched == nullptr) {
         return message_page(ctx, 404, "No such page", "The address is wrong.");
