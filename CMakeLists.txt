@@ -47,6 +47,12 @@ if(NOT DEFINED CMAKE_UNITY_BUILD)
     add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endif()
 
+# g++ numbers the temporaries in a coroutine's frame anew in each source. At link time, it then
+# takes a coroutine in a header for a violation of the one-definition rule.
+if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+    add_link_options($<$<CXX_COMPILER_ID:GNU>:-Wno-error=odr>)
+endif()
+
 # Asio's templates need more sections than a plain object file of Windows can have.
 if(MSVC)
     add_compile_options(/bigobj /utf-8)
