@@ -18,8 +18,8 @@ protected:
     CommandOnPostgres()
     {
         const std::string server = skein::support::postgres_connection();
-        const std::string schema = "command_" + std::to_string(::getpid());
-        output_of("psql -q '" + server + "' -c 'CREATE SCHEMA IF NOT EXISTS " + schema + "'");
+        const std::string schema = skein::support::new_schema_name('_');
+        output_of("psql -q '" + server + "' -c 'CREATE SCHEMA " + schema + "'");
         database_ = server + " options=-csearch_path=" + schema;
     }
 };
@@ -45,9 +45,7 @@ skein ls | grep -c harel)sh"),
 TEST_F(CommandOnPostgres, PrintASchemaThatPsqlCanRunTwiceAndThatIsComplete)
 {
     output_of(R"sh(set -e
-export SKEIN_DB="${SKEIN_DB}_own"
 sql() { psql -qAt -v ON_ERROR_STOP=1 "$SKEIN_DB" "$@"; }
-sql -c "CREATE SCHEMA ${SKEIN_DB##*=}"
 skein schema | sql --single-transaction --file=-
 skein --db app.db schema postgres | sql --single-transaction --file=-
 sql -c 'SELECT xmin, * FROM skein_parts ORDER BY 2' > before
