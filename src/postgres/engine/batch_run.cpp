@@ -105,12 +105,13 @@ asio::awaitable<void> server_engine::prepare(shared_batch current)
         }
     }
     if (current->lock_failure) { // only the operations that need the upgrade wait for it
-        const auto waiting =
-            std::ranges::stable_partition(current->groups, [this](const call_group& group) {
-                return unchecked_modules(migrator_, {group}).empty();
-            });
-        current->blocked.assign(waiting.begin(), waiting.end());
-        current->groups.erase(waiting.begin(), waiting.end());
+        batch ready;
+        batch blocked;
+        for (const call_group& group : current->groups) {
+            (unchecked_modules(migrator_, {group}).empty() ? ready : blocked).push_back(group);
+        }
+        current->groups = std::move(ready);
+        current->blocked = std::move(blocked);
     }
     if (std::ranges::any_of(current->groups, &call_group::only_reads)) {
         co_await complete_reads_without_tables(current);
