@@ -53,6 +53,18 @@ TEST_F(StopRequests, ItIsForThisClaimAlone)
     EXPECT_TRUE(second.stop_requested());
 }
 
+TEST_F(StopRequests, DoNotReachAHolderThatHasLostTheJob)
+{
+    const std::int64_t id = enqueue("1");
+    job first = claim();
+    EXPECT_TRUE(db_.run(queue_.request_stop(id)));
+    db_.advance(1h);
+    const job second = claim();
+
+    EXPECT_FALSE(db_.run(first.extend(30s)));
+    EXPECT_FALSE(first.stop_requested());
+}
+
 TEST_F(StopRequests, OnlyWhatIsClaimedCanBeAsked)
 {
     const std::int64_t id = enqueue("1");

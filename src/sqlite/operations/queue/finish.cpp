@@ -315,7 +315,7 @@ private:
     void find_stop_requests(engine::batch& batch);
     void write_last_progress(engine::batch& batch) const;
 
-    std::vector<job_lease*> asked_to_stop_;
+    std::vector<std::size_t> asked_to_stop_; ///< indexes into `updates_`
     bool waits_for_lock_;
     /// Until when each job is leased at the end of a user's transaction, in which a savepoint may
     /// have undone its action. Empty outside such a transaction.
@@ -349,13 +349,14 @@ void finish_jobs_op::run_together(std::span<engine::write_op* const> group, engi
 void finish_jobs_op::find_stop_requests(engine::batch& batch)
 {
     asked_to_stop_.clear();
-    for (const auto& [lease, action] : updates_) {
+    for (std::size_t index = 0; index != updates_.size(); ++index) {
+        const auto& [lease, action] = updates_[index];
         if (action.what != action_kind::extend) {
             continue;
         }
         store::stop_requests* const stops = queue_of(*lease).features->stop_requests(batch);
         if (stops != nullptr && stops->is_requested(lease->fence.id, *lease->fence.attempts)) {
-            asked_to_stop_.push_back(lease.get());
+            asked_to_stop_.push_back(index);
         }
     }
 }
@@ -393,8 +394,10 @@ void finish_jobs_op::committed() noexcept
         }
         apply_commit(updates_[index], leased_until);
     }
-    for (job_lease* const lease : asked_to_stop_) {
-        lease->is_stop_requested = true;
+    for (const std::size_t index : asked_to_stop_) {
+        if (result[index] != retry_outcome::stale) { // a request stays stored after its claim ends
+            updates_[index].lease->is_stop_requested = true;
+        }
     }
 }
 
