@@ -68,7 +68,8 @@ protected:
         run_short_of_memory(&short_of_memory::open, run);
     }
 
-    /// If the server's answer to a claim is lost, others wait for the end of its lease.
+    /// If the server's answer to a claim is lost, others wait for the end of its lease. The server
+    /// may even run that claim late, and lease what was added after the connection was closed.
     [[nodiscard]] static std::chrono::seconds lease() { return GetParam() ? 1s : 1h; }
 
     /// A loop that runs by itself pauses longer after each failure of the database.
@@ -212,7 +213,7 @@ TEST_P(MemoryShortage, InATransport)
         ASSERT_TRUE(program.run([&] { return program.db().transport({}).try_claim(); }));
     };
     run_short_of_memory(prepare, [](short_of_memory& program) {
-        const skein::transport transport = program.db().transport({.visibility = 1h});
+        const skein::transport transport = program.db().transport({.visibility = lease()});
         const bool is_there = program.run([&] { return transport.publish("name", "1"); });
         auto found = program.run([&] { return transport.try_claim(); });
         if (found && *found) {
