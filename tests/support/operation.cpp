@@ -8,23 +8,75 @@ namespace skein::support {
 
 namespace {
 
-asio::awaitable<void> run_cancellable(asio::awaitable<void> work)
+// Tests cancel at an exact step, which takes some care with the `co_spawn` of Boost 1.81. It defers
+// a cancellation that comes through `bind_cancellation_slot`. It also throws out of the context if
+// a coroutine is cancelled and ends without having been suspended.
+
+/// Passes cancellations on to a coroutine, and holds them back until it has begun.
+class cancellation_gate {
+public:
+    [[nodiscard]] asio::cancellation_slot slot() noexcept { return signal_.slot(); }
+
+    void operator()(asio::cancellation_type type)
+    {
+        if (is_open_) {
+            signal_.emit(type);
+        } else {
+            held_back_ |= type;
+        }
+    }
+
+    void open()
+    {
+        is_open_ = true;
+        signal_.emit(held_back_);
+    }
+
+private:
+    asio::cancellation_signal signal_;
+    asio::cancellation_type held_back_ = asio::cancellation_type::none;
+    bool is_open_ = false;
+};
+
+struct completion_handler {
+    using cancellation_slot_type = asio::cancellation_slot;
+
+    [[nodiscard]] cancellation_slot_type get_cancellation_slot() const noexcept { return slot; }
+
+    void operator()(std::exception_ptr failure) const
+    {
+        outcome->failure = std::move(failure);
+        outcome->is_done = true;
+    }
+
+    cancellation_slot_type slot;
+    std::shared_ptr<completion> outcome;
+};
+
+/// The gate lives in the `completion`, which the coroutine's handler owns.
+asio::awaitable<void> run_cancellable(asio::awaitable<void> work, cancellation_gate& gate)
 {
     co_await asio::this_coro::reset_cancellation_state(asio::enable_total_cancellation());
-    co_await std::move(work);
+    gate.open();
+    std::exception_ptr failure;
+    try {
+        co_await std::move(work);
+    } catch (...) {
+        failure = std::current_exception();
+    }
+    co_await asio::this_coro::throw_if_cancelled(false);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
 }
 
 } // namespace
 
 void spawn(asio::io_context& context, asio::awaitable<void> work, std::shared_ptr<completion> told)
 {
-    const asio::cancellation_slot slot = told->cancellation.slot();
-    auto note = [told = std::move(told)](std::exception_ptr failure) {
-        told->failure = std::move(failure);
-        told->is_done = true;
-    };
-    asio::co_spawn(context, run_cancellable(std::move(work)),
-                   asio::bind_cancellation_slot(slot, std::move(note)));
+    auto& gate = told->cancellation.slot().emplace<cancellation_gate>();
+    asio::co_spawn(context, run_cancellable(std::move(work), gate),
+                   completion_handler{gate.slot(), std::move(told)});
 }
 
 void begin_alone(asio::awaitable<void> work)

@@ -101,7 +101,7 @@ TEST_F(ListenerCancellation, DoesNotEndWhatTheCoroutineDoesAfterIt)
     EXPECT_FALSE(work.is_done());
     notify("1");
     ASSERT_TRUE(work.is_done());
-    EXPECT_THAT(work.result(), ::testing::HasSubstr("aborted., then 1"));
+    EXPECT_EQ(work.result(), support::operation_aborted.message() + ", then 1");
 }
 
 TEST_F(ListenerCancellation, OfListeningItselfLeavesNothingBehind)
