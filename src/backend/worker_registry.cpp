@@ -75,7 +75,8 @@ worker_info decode_worker(const core::stored_worker& row)
 /// Names are percent-encoded, because they may have bytes that JSON cannot hold.
 std::string encode_worker(const worker_info& worker)
 {
-    nlohmann::json object;
+    // Not null: a null value is left corrupt if memory runs out while `[]` makes it an object.
+    nlohmann::json object = nlohmann::json::object();
     object["name"] = text::percent_encoded(worker.name);
     object["host"] = text::percent_encoded(worker.host);
     object["pid"] = worker.pid;
