@@ -232,6 +232,8 @@ if(TARGET command_tests)
         command.alerts EXTENDED NEEDS promtool
         COMMAND promtool test rules ${CMAKE_CURRENT_SOURCE_DIR}/command/alerts_test.yml
     )
+endif()
+if(TARGET command_tests AND TARGET skein_web)
     skein_test(
         command.services EXTENDED NEEDS python restinio systemd
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/command/services_test.py $<TARGET_FILE:skein_command>
