@@ -115,6 +115,16 @@ private:
     /// Ends the child as an uncaught `std::bad_alloc` would; any other reason is a failure.
     [[noreturn]] static void end_without_memory()
     {
+        if (!std::current_exception()) {
+#ifdef NDEBUG
+            // Where g++ before 14 has inlined code into a `noexcept` function, it terminates
+            // without catching the exception. So only debug builds can check its type.
+            EXPECT_GT(std::uncaught_exceptions(), 0);
+#else
+            ADD_FAILURE() << "terminated without an exception";
+#endif
+            exit_child(has_ended);
+        }
         try {
             throw;
         } catch (const std::bad_alloc&) {
