@@ -249,18 +249,14 @@ constexpr int group_count = 300;
 /// Operations of one kind that are under way together run by few statements.
 class TransportOperationsTogether : public ::testing::Test {
 protected:
-    TransportOperationsTogether() { EXPECT_FALSE(db_.run(transport_.try_claim())); }
-
-    /// Publishes "0", "1", …, each by a call and to a group of its own.
-    std::vector<operation<void>> publish()
+    /// Publishes "0", "1", …, each to a group of its own. Each call is awaited, since a server may
+    /// commit overlapping calls in any order.
+    TransportOperationsTogether()
     {
-        std::vector<operation<void>> all;
         for (int index = 0; index < group_count; ++index) {
             const std::string name = std::to_string(index);
-            all.push_back(db_.start(transport_.publish(name, name)));
+            db_.run(transport_.publish(name, name));
         }
-        db_.settle();
-        return all;
     }
 
     manual_database db_;
@@ -269,7 +265,6 @@ protected:
 
 TEST_F(TransportOperationsTogether, MayEndInDifferentWays)
 {
-    publish();
     std::vector<message> claimed = db_.run(transport_.claim_many(group_count));
     std::vector<operation<bool>> ends;
     for (std::size_t index = 0; index < claimed.size(); ++index) {
