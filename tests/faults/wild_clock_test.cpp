@@ -30,7 +30,7 @@ protected:
         const skein::queue jobs = db.queue("q", {.max_attempts = 1000});
         const skein::transport messages = db.transport();
         std::vector<std::string> all;
-        lock_fence fence;
+        skein::lock_fence fence;
         for (int index = 0; index != rounds; ++index) {
             all.push_back(std::to_string(index));
             sync_wait(jobs.enqueue(all.back(), {.due = skein::duration(index % 2)}));

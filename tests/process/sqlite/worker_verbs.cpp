@@ -4,6 +4,7 @@
 
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
+#include <skein/testing/manual_clock.hpp>
 
 #include <SQLiteCpp/Database.h>
 #include <SQLiteCpp/Statement.h>

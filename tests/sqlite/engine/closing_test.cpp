@@ -62,7 +62,7 @@ TEST_F(Closing, RefusesAReadingThatComesLater)
 {
     db_.run(db_.database().close());
     const auto look = [](const SQLite::Database&) { return 7; };
-    EXPECT_EQ(db_.launch(db_.database().read(look)).error(), errc::closed);
+    EXPECT_EQ(db_.launch(db_.database().read(look)).error(), skein::errc::closed);
 }
 
 } // namespace
