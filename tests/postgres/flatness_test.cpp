@@ -2,7 +2,11 @@
 #include "postgres/page_counter.hpp"
 #include "postgres/postgres_fixture.hpp"
 
+#include <skein/testing/manual_clock.hpp>
+
 #include <algorithm>
+#include <memory>
+#include <string>
 #include <vector>
 
 namespace {
@@ -15,11 +19,34 @@ constexpr int many = 20'000;
 // Claims begin with newer rows from time to time, not each time.
 constexpr int slack = 100;
 
-constexpr const char* job_claim = "skein_claim_batch(NULL, '{q}', '{300}', '{w}', '{NULL}')";
-constexpr const char* message_claim =
-    "skein_harel_claim(0, NULL, false, NULL, '{w}', '{300}', '{true}')";
+// A whole minute, so that no test reaches the next one, whose first claim reads the rows before the
+// watermarks. It is later than the server's own time, by which no lease may have lapsed.
+constexpr clock::wall_time start_time{100'000'000min};
 
-/// On a server of its own, since the transactions of other tests would change the counts.
+std::string job_claim(const std::string& time)
+{
+    return "skein_claim_batch(" + time + ", '{q}', '{300}', '{w}', '{NULL}')";
+}
+
+std::string message_claim(const std::string& time)
+{
+    return "skein_harel_claim(0, NULL, false, " + time + ", '{w}', '{300}', '{true}')";
+}
+
+/// The pages that a claim reads. The first one of each second also sweeps its queue.
+struct claim_cost {
+    int in_same_second;
+    int in_next_second;
+};
+
+int growth(claim_cost before, claim_cost after)
+{
+    return std::max(after.in_same_second - before.in_same_second,
+                    after.in_next_second - before.in_next_second);
+}
+
+/// On a server and a clock of its own, since the transactions of other tests and the time of day
+/// would change the counts.
 class PostgresFlatness : protected support::own_server, public support::postgres_fixture {
 protected:
     PostgresFlatness() : postgres_fixture(connection()) {}
@@ -55,28 +82,44 @@ protected:
 
     /// Claims and acknowledges that many jobs or messages.
     template <class Handle>
-    static void pass(const Handle& from, std::size_t count)
+    void pass(const Handle& from, std::size_t count) const
     {
         for (std::size_t done = 0; done != count;) {
+            clock_->advance(10ms);
             const auto claimed = sync_wait(from.claim_many(100));
             sync_wait(from.ack_many(claimed));
             done += claimed.size();
         }
     }
 
-    /// Lets `many` pass. Returns how many more pages a claim reads than before.
-    template <class Handle>
-    [[nodiscard]] int growth(const Handle& from, const char* claim) const
+    /// The clock's time in whole seconds, as an argument in SQL.
+    [[nodiscard]] std::string now(std::chrono::seconds offset = 0s) const
     {
-        pass(from, few);
-        const int pages = pages_.of(claim);
-        pass(from, many);
-        return pages_.of(claim) - pages;
+        return std::to_string((clock_->wall_now().time_since_epoch() + offset) / 1s);
     }
 
-    const queue jobs_ = db_.queue("q");
-    const transport orders_ = db_.transport();
-    const support::page_counter pages_{server_, schema_};
+    template <class Claim>
+    [[nodiscard]] claim_cost cost_of(Claim claim) const
+    {
+        return {pages_.of(claim(now())), pages_.of(claim(now(1s)))};
+    }
+
+    /// Lets `many` pass. Returns how many more pages a claim reads than before.
+    template <class Handle, class Claim>
+    [[nodiscard]] int growth_in_use(const Handle& from, Claim claim) const
+    {
+        pass(from, few);
+        const claim_cost before = cost_of(claim);
+        pass(from, many);
+        return growth(before, cost_of(claim));
+    }
+
+    const std::shared_ptr<skein::testing::manual_clock> clock_ =
+        std::make_shared<skein::testing::manual_clock>(start_time);
+    const database timed_ = open({.clock = clock_});
+    const queue jobs_ = timed_.queue("q");
+    const transport orders_ = timed_.transport();
+    support::page_counter pages_{server_, schema_};
     int last_group_ = 100'000; ///< so that names, which order the table, sort as turns do
 };
 
@@ -84,28 +127,28 @@ TEST_F(PostgresFlatness, OfJobsHoldsBesideAnOldSnapshot)
 {
     enqueue(few + many + 100);
     hold_snapshot();
-    EXPECT_LT(growth(jobs_, job_claim), slack);
+    EXPECT_LT(growth_in_use(jobs_, job_claim), slack);
 }
 
 TEST_F(PostgresFlatness, OfMessagesHoldsBesideAnOldSnapshot)
 {
     publish(few + many + 100);
     hold_snapshot();
-    EXPECT_LT(growth(orders_, message_claim), slack);
+    EXPECT_LT(growth_in_use(orders_, message_claim), slack);
 }
 
 TEST_F(PostgresFlatness, OfJobsHoldsBesideALongWriterOfOtherTables)
 {
     enqueue(few + many + 100);
     hold_writing_transaction();
-    EXPECT_LT(growth(jobs_, job_claim), slack);
+    EXPECT_LT(growth_in_use(jobs_, job_claim), slack);
 }
 
 TEST_F(PostgresFlatness, OfMessagesHoldsBesideALongWriterOfOtherTables)
 {
     publish(few + many + 100);
     hold_writing_transaction();
-    EXPECT_LT(growth(orders_, message_claim), slack);
+    EXPECT_LT(growth_in_use(orders_, message_claim), slack);
 }
 
 /// As with times for priorities: each is used once, and they rise or fall.
@@ -126,9 +169,9 @@ TEST_F(PostgresFlatness, OfJobsHoldsWithManyPrioritiesBesideAnOldSnapshot)
             }
         };
         pass_priorities(few);
-        const int pages = pages_.of(job_claim);
+        const claim_cost before = cost_of(job_claim);
         pass_priorities(many);
-        EXPECT_LT(pages_.of(job_claim), pages + slack) << step;
+        EXPECT_LT(growth(before, cost_of(job_claim)), slack) << step;
     }
     EXPECT_LT(std::stoi(other_.sql("COMMIT; SELECT count(*) FROM \"" + schema_ +
                                    "\".skein_watermarks m, unnest(m.ranges)")),
@@ -148,28 +191,30 @@ TEST_F(PostgresFlatness, OfJobsHoldsWithAFewPrioritiesBesideAnOldSnapshot)
         }
     };
     pass_priorities(few);
-    const int pages = pages_.of(job_claim);
+    const claim_cost before = cost_of(job_claim);
     pass_priorities(many);
-    EXPECT_LT(pages_.of(job_claim), pages + slack);
+    EXPECT_LT(growth(before, cost_of(job_claim)), slack);
 }
 
 TEST_F(PostgresFlatness, OfAHotConcurrencyKeyHoldsBesideAnOldSnapshot)
 {
     const enqueue_options keyed{.concurrency = {.key = "k", .limit = 2}};
-    const std::string enqueue_one =
-        "skein_enqueue_batch(NULL, '{q}', '{1}', '{0}', '{}', '{}', '{3}',"
-        " '{}', '{}', '{}', '{}', '{}', '{}', '{k}', '{2}')";
+    const auto enqueue_one = [&] {
+        return "skein_enqueue_batch(" + now() +
+               ", '{q}', '{1}', '{0}', '{}', '{}', '{3}',"
+               " '{}', '{}', '{}', '{}', '{}', '{}', '{k}', '{2}')";
+    };
     enqueue(100, keyed);
     hold_snapshot();
     pass(jobs_, 50);
-    const int pages = pages_.of(enqueue_one);
+    const int pages = pages_.of(enqueue_one());
     for (int iteration = 0; iteration != 1'000; ++iteration) {
         enqueue(1, keyed);
     }
     enqueue(3'000, keyed);
-    EXPECT_LT(pages_.of(enqueue_one), pages + 20) << "with a backlog";
+    EXPECT_LT(pages_.of(enqueue_one()), pages + 20) << "with a backlog";
     pass(jobs_, 3'000);
-    EXPECT_LT(pages_.of(enqueue_one), pages + slack) << "after jobs have run";
+    EXPECT_LT(pages_.of(enqueue_one()), pages + slack) << "after jobs have run";
 }
 
 TEST_F(PostgresFlatness, OfABulkEnqueueIsLinearInTheJobsOfOneKey)
@@ -179,7 +224,7 @@ TEST_F(PostgresFlatness, OfABulkEnqueueIsLinearInTheJobsOfOneKey)
         const auto repeated = [count](const std::string& value) {
             return "array_fill(" + value + ", '{" + std::to_string(count) + "}'), ";
         };
-        return pages_.of("skein_enqueue_batch(NULL, " + repeated("'q'::text") +
+        return pages_.of("skein_enqueue_batch(" + now() + ", " + repeated("'q'::text") +
                          repeated("'1'::text") + repeated("0::bigint") + "'{}', '{}', " +
                          repeated("3::bigint") + "'{}', '{}', '{}', '{}', '{}', '{}', " +
                          repeated("'k'::text") + repeated("1::bigint") + "'{}')");
@@ -195,11 +240,8 @@ TEST_F(PostgresFlatness, OfJobsHoldsAfterTransactionIdsHaveWrapped)
     wrap_transaction_ids();
     const support::plain_server_connection backup(server_);
     backup.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
-    const support::page_counter counter(server_, schema_);
-    pass(jobs_, few);
-    const int pages = counter.of(job_claim);
-    pass(jobs_, many);
-    EXPECT_LT(counter.of(job_claim), pages + slack);
+    pages_ = support::page_counter(server_, schema_); // the restart has ended its session
+    EXPECT_LT(growth_in_use(jobs_, job_claim), slack);
 }
 
 TEST_F(PostgresFlatness, OfAClaimIsLinearInTheEmptyGroupsOfAnOpenPublisher)
@@ -208,7 +250,7 @@ TEST_F(PostgresFlatness, OfAClaimIsLinearInTheEmptyGroupsOfAnOpenPublisher)
         publish(count);
         other_.sql("BEGIN; SELECT FROM \"" + schema_ + "\".harel_transport_groups FOR KEY SHARE");
         pass(orders_, static_cast<std::size_t>(count));
-        const int pages = pages_.of(message_claim);
+        const int pages = pages_.of(message_claim(now()));
         other_.sql("ROLLBACK");
         sync_wait(orders_.repair());
         return pages;
@@ -219,9 +261,9 @@ TEST_F(PostgresFlatness, OfAClaimIsLinearInTheEmptyGroupsOfAnOpenPublisher)
 
 TEST_F(PostgresFlatness, OfEventsHoldsBesideAnOldSnapshot)
 {
-    const stream events = db_.stream("orders");
+    const stream events = timed_.stream("orders");
     const std::string publish_one =
-        "skein_publish_events(NULL, 'orders', '{NULL}', '{1}', '{NULL}')";
+        "skein_publish_events(" + now() + ", 'orders', '{NULL}', '{1}', '{NULL}')";
     sync_wait(events.publish("1"));
     hold_snapshot();
     const int pages = pages_.of(publish_one);
@@ -245,24 +287,24 @@ TEST_F(PostgresFlatness, OfJobsHoldsBesideThoseThatCannotBeClaimed)
     };
     add(few / 10);
     enqueue(10);
-    const int pages = pages_.of(job_claim);
+    const claim_cost before = cost_of(job_claim);
     for (int iteration = 0; iteration != 10; ++iteration) {
         add(few);
     }
     enqueue(10);
-    EXPECT_LT(pages_.of(job_claim), pages + slack);
+    EXPECT_LT(growth(before, cost_of(job_claim)), slack);
 }
 
 TEST_F(PostgresFlatness, OfHeartbeatsHoldsBesideFinishedJobsThatAreKept)
 {
     enqueue(1);
     const job held = sync_wait(jobs_.claim("w"));
-    const std::string extend = "skein_finish(NULL, '{" + std::to_string(held.id()) +
+    const std::string extend = "skein_finish(" + now() + ", '{" + std::to_string(held.id()) +
                                "}', '{w}', '{1}', '{extend}', '{60}', '{NULL}', '{NULL}', '{NULL}',"
                                " '{NULL}', '{NULL}', '{NULL}', '{NULL}', '{NULL}', '{NULL}')";
     const int pages = pages_.of(extend);
     enqueue(10 * few);
-    pass(db_.queue("q", {.keep_finished = 1h}), 10 * few);
+    pass(timed_.queue("q", {.keep_finished = 1h}), 10 * few);
     EXPECT_LT(pages_.of(extend), pages + slack);
 }
 
@@ -273,7 +315,7 @@ TEST_F(PostgresFlatness, OfAcksHoldsBesideFinishedJobsThatThePlannerDoesNotKnow)
     const job held = sync_wait(jobs_.claim("w"));
     const std::string ack = "skein_ack(" + std::to_string(held.id()) + ", 'w', 1, result => '1')";
     const int pages = pages_.of(ack);
-    pass(db_.queue("q", {.keep_finished = 1h}), many);
+    pass(timed_.queue("q", {.keep_finished = 1h}), many);
     EXPECT_LT(pages_.of(ack), pages + slack);
 }
 
@@ -290,12 +332,12 @@ TEST_F(PostgresFlatness, OfMessagesHoldsBesideThoseThatCannotBeClaimed)
     };
     add(few / 10);
     publish(10);
-    const int pages = pages_.of(message_claim);
+    const claim_cost before = cost_of(message_claim);
     for (int iteration = 0; iteration != 10; ++iteration) {
         add(few);
     }
     publish(10);
-    EXPECT_LT(pages_.of(message_claim), pages + slack);
+    EXPECT_LT(growth(before, cost_of(message_claim)), slack);
 }
 
 } // namespace

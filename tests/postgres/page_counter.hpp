@@ -48,7 +48,7 @@ private:
                          "current_schema())"));
     }
 
-    const plain_server_connection session_;
+    plain_server_connection session_;
 };
 
 } // namespace skein::support
