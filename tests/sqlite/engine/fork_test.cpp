@@ -3,6 +3,7 @@
 #include "support/running_queue.hpp"
 
 #include <skein/testing/drain.hpp>
+#include <skein/testing/manual_clock.hpp>
 #include <skein/worker.hpp>
 
 #include <algorithm>
@@ -128,8 +129,11 @@ protected:
     skein::support::temporary_directory directory_;
     const std::filesystem::path path_ = directory_ / "test.db";
     asio::thread_pool callers_{1};
+    // The clock stands still, so no timer wakes the database's thread during a fork.
     std::optional<skein::database> database_{
-        std::in_place, path_, skein::database_options{.durability = skein::durability::off}};
+        std::in_place, path_,
+        skein::database_options{.durability = skein::durability::off,
+                                .clock = std::make_shared<skein::testing::manual_clock>()}};
     std::optional<skein::transport> queue_ = database_->transport();
 };
 
@@ -190,21 +194,21 @@ TEST_F(Fork, KeepsTheConnectionOpenInTheChild)
     expect_intact("1");
 }
 
-TEST_F(Fork, LetsTheChildOpenAFileOfItsOwn)
+class ForkOnOneThread : public skein::support::running_queue {};
+
+/// No other thread may be inside SQLite at such a fork.
+TEST_F(ForkOnOneThread, LetsTheChildOpenAFileOfItsOwn)
 {
+    const std::filesystem::path path = db_.path().parent_path() / "child.db";
     EXPECT_EQ(in_child([&] {
                   asio::io_context context;
-                  const skein::database own(context.get_executor(), directory_ / "child.db");
+                  const skein::database own(context.get_executor(), path);
                   skein::support::run_coroutine(context, own.transport().publish("g", "m"));
                   return 0;
               }),
               0);
-    EXPECT_EQ(plain_connection(directory_ / "child.db")
-                  .value("SELECT count(*) FROM harel_transport_messages"),
-              "1");
+    EXPECT_EQ(plain_connection(path).value("SELECT count(*) FROM harel_transport_messages"), "1");
 }
-
-class ForkOnOneThread : public skein::support::running_queue {};
 
 TEST_F(ForkOnOneThread, LeavesTheContextsWorkToTheParent)
 {

@@ -9,8 +9,10 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
+#include <fstream>
 #include <mutex>
 #include <system_error>
+#include <thread>
 
 extern char** environ;
 
@@ -56,8 +58,53 @@ int wait_for_exit(pid_t child)
     return WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status);
 }
 
+#if defined(__linux__) && (defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__))
+
+/// Lists how often each other thread has been switched out. Returns nothing if one is not asleep.
+std::optional<std::string> context_switches_of_sleeping_threads()
+{
+    std::string switches;
+    for (const auto& thread : std::filesystem::directory_iterator("/proc/self/task")) {
+        if (thread.path().filename() == std::to_string(gettid())) {
+            continue;
+        }
+        std::ifstream status(thread.path() / "status");
+        for (std::string line; std::getline(status, line);) {
+            if (line.starts_with("State:") && !line.ends_with("(sleeping)")) {
+                return std::nullopt;
+            }
+            if (line.find("ctxt_switches:") != std::string::npos) {
+                switches += line;
+            }
+        }
+    }
+    return switches;
+}
+
+/// Waits until all other threads sleep. The sanitizers of g++ 12 do not lock their allocators
+/// around a fork, so a child can hang if another thread was allocating or freeing memory. Two
+/// readings must agree, because a thread may wake one that has already been read.
+void prepare_allocator_for_fork()
+{
+    for (;;) {
+        const auto switches = context_switches_of_sleeping_threads();
+        if (switches && switches == context_switches_of_sleeping_threads()) {
+            return;
+        }
+        std::this_thread::yield();
+    }
+}
+
+#else
+
+/// The allocator of the C library survives a fork, so other threads may keep running.
+void prepare_allocator_for_fork() {}
+
+#endif
+
 int run_in_fork(const std::function<int()>& work)
 {
+    prepare_allocator_for_fork();
     const pid_t child = fork();
     require(child < 0 ? errno : 0, "fork");
     if (child == 0) {
