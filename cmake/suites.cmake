@@ -1,16 +1,18 @@
 # How tests and examples are registered. Every test belongs to a suite. The target <suite>_tests
-# builds what the suite needs. The label of a test is <suite>, or <suite>.extended if only
-# `./cmake/dev test all` runs it.
-
-# skein_test_properties(<result> <suite> <is extended> <tools>...)
+# builds what the suite needs. A test's label says which commands run it:
 #
-# The properties that follow from a test's suite and from the tools that it needs; see
+#   <suite>            `./cmake/dev test`, which builds the target quick_tests
+#   <suite>.extended   `./cmake/dev test all` and CI
+#   <suite>.nightly    `./cmake/dev test all`, but not CI
+
+add_custom_target(quick_tests)
+
+# skein_test_properties(<result> <label> <tools>...)
+#
+# The properties that follow from a test's label and from the tools that it needs; see
 # tests/tools.cmake. The tool `postgres` is the server that ctest starts.
-function(skein_test_properties result suite is_extended)
-    set(properties LABELS ${suite})
-    if(is_extended)
-        set(properties LABELS ${suite}.extended)
-    endif()
+function(skein_test_properties result label)
+    set(properties LABELS ${label})
     if(postgres IN_LIST ARGN)
         list(APPEND properties FIXTURES_REQUIRED postgres_server)
     endif()
@@ -23,10 +25,10 @@ function(skein_test_properties result suite is_extended)
     set(${result} ${properties} PARENT_SCOPE)
 endfunction()
 
-# skein_test(<suite>.<name> [EXTENDED] [NEEDS <tools>...] [BUILDS <targets>...]
+# skein_test(<suite>.<name> [EXTENDED | NIGHTLY] [NEEDS <tools>...] [BUILDS <targets>...]
 #            COMMAND <word>... [PROPERTIES <name> <value>...])
 function(skein_test name)
-    cmake_parse_arguments(PARSE_ARGV 1 test EXTENDED "" "NEEDS;BUILDS;COMMAND;PROPERTIES")
+    cmake_parse_arguments(PARSE_ARGV 1 test "EXTENDED;NIGHTLY" "" "NEEDS;BUILDS;COMMAND;PROPERTIES")
     string(REGEX MATCH "^[a-z_]+" suite ${name})
     if(NOT TARGET ${suite}_tests)
         add_custom_target(${suite}_tests)
@@ -34,13 +36,19 @@ function(skein_test name)
     if(test_BUILDS)
         add_dependencies(${suite}_tests ${test_BUILDS})
     endif()
+    set(label ${suite})
+    if(test_EXTENDED)
+        set(label ${suite}.extended)
+    elseif(test_NIGHTLY)
+        set(label ${suite}.nightly)
+    elseif(test_BUILDS)
+        add_dependencies(quick_tests ${test_BUILDS})
+    endif()
     add_test(NAME ${name} COMMAND ${test_COMMAND})
-    skein_test_properties(properties ${suite} ${test_EXTENDED} ${test_NEEDS})
+    skein_test_properties(properties ${label} ${test_NEEDS})
     set_tests_properties(${name} PROPERTIES TIMEOUT 300 ${properties} ${test_PROPERTIES})
 endfunction()
 
-# For the rest of the calling folder. Nearly all the time of a test is spent in the library and in
-# SQLite, and its own code compiles much faster without optimization.
-function(skein_compile_quickly)
-    add_compile_options($<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-O0>)
-endfunction()
+# Nearly all the time of a test or an example is spent in the library and in SQLite. Its own code
+# compiles much faster without optimization.
+set(skein_quick_option $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-O0>)

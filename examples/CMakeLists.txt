@@ -1,4 +1,4 @@
-skein_compile_quickly()
+add_compile_options(${skein_quick_option})
 
 # What all of them include, compiled once. clang does without, and notices a missing include.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT SKEIN_USE_BOOST_ASIO)
@@ -6,7 +6,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT SKEIN_USE_BOOST_ASIO)
     add_library(example_headers OBJECT ${CMAKE_CURRENT_BINARY_DIR}/common.cpp)
     target_link_libraries(example_headers PRIVATE skein_interface)
     target_precompile_headers(
-        example_headers PRIVATE <skein/skein.hpp> <asio/co_spawn.hpp> <asio/io_context.hpp>
+        example_headers
+        PRIVATE
+            <skein/skein.hpp> <asio/co_spawn.hpp> <asio/io_context.hpp> <asio/steady_timer.hpp>
+            <iostream> <nlohmann/json.hpp>
     )
     set_target_properties(example_headers PROPERTIES CXX_EXTENSIONS OFF)
 endif()
@@ -19,7 +22,7 @@ function(skein_example name)
     endif()
     add_executable(${name} ${sources})
     target_link_libraries(${name} PRIVATE skein::skein)
-    if(TARGET example_headers AND name MATCHES "^[0-9]" AND NOT name MATCHES postgres)
+    if(TARGET example_headers AND name MATCHES "^[0-9]" AND NOT name MATCHES "first_program|postgres")
         target_precompile_headers(${name} REUSE_FROM example_headers)
     endif()
     set_target_properties(
@@ -46,7 +49,7 @@ list(FILTER programs EXCLUDE REGEX "first_program|metrics|traces|postgres|protob
 foreach(program IN LISTS programs)
     cmake_path(GET program STEM name)
     skein_example(${name})
-    skein_test(example.${name} BUILDS ${name} COMMAND ${name})
+    skein_test(example.${name} EXTENDED BUILDS ${name} COMMAND ${name})
 endforeach()
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
@@ -70,7 +73,7 @@ if(SKEIN_PROMETHEUS_CPP)
     target_link_libraries(24_metrics PRIVATE ${SKEIN_PROMETHEUS_CPP})
     # prometheus-cpp prints the lines of a metric in any order.
     skein_test(
-        example.24_metrics BUILDS 24_metrics
+        example.24_metrics EXTENDED BUILDS 24_metrics
         COMMAND sh -c "\"$0\" | LC_ALL=C sort" $<TARGET_FILE:24_metrics>
         PROPERTIES
             PASS_REGULAR_EXPRESSION
@@ -82,7 +85,7 @@ endif()
 
 # Both spans belong to one trace, and the second is a child of the first.
 skein_example(25_traces)
-skein_test(example.25_traces BUILDS 25_traces COMMAND 25_traces)
+skein_test(example.25_traces EXTENDED BUILDS 25_traces COMMAND 25_traces)
 set_tests_properties(
     example.25_traces
     PROPERTIES
@@ -127,7 +130,7 @@ if(TARGET skein::web)
     skein_example(27_dashboard)
     target_link_libraries(27_dashboard PRIVATE skein::web)
     skein_test(
-        example.27_dashboard NEEDS python BUILDS 27_dashboard
+        example.27_dashboard EXTENDED NEEDS python BUILDS 27_dashboard
         COMMAND ${PROJECT_SOURCE_DIR}/tests/web/mounted_test.py $<TARGET_FILE:27_dashboard>
     )
 endif()
@@ -139,7 +142,7 @@ if(TARGET skein::web AND SKEIN_PROMETHEUS_CPP)
     skein_example(server prometheus_observer.cpp ${sources})
     target_link_libraries(server PRIVATE fmt::fmt ${SKEIN_HTTP_PARSER} ${SKEIN_PROMETHEUS_CPP})
     skein_test(
-        example.server NEEDS python BUILDS server
+        example.server EXTENDED NEEDS python BUILDS server
         COMMAND ${here}/server/test.py $<TARGET_FILE:server>
         PROPERTIES WORKING_DIRECTORY ${here}
     )

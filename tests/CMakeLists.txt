@@ -1,5 +1,3 @@
-include(GoogleTest)
-
 # Each source pays some seconds for the templates of Asio and GoogleTest.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
 
@@ -26,7 +24,7 @@ endfunction()
 skein_test_program(instructions ${PROJECT_SOURCE_DIR}/benchmarks/instructions.cpp skein::skein)
 target_include_directories(instructions PRIVATE ${PROJECT_SOURCE_DIR}/benchmarks)
 
-skein_compile_quickly()
+add_compile_options(${skein_quick_option})
 include(platform.cmake)
 
 # What the suites share, and the headers that nearly all of them include, compiled once. Each suite
@@ -40,16 +38,16 @@ target_include_directories(
 target_link_libraries(skein_test_support PUBLIC skein_interface skein_test_platform GTest::gmock)
 target_precompile_headers(skein_test_support PRIVATE <support/precompiled.hpp>)
 set_target_properties(skein_test_support PROPERTIES CXX_EXTENSIONS OFF)
-# One suite links the other sources without the library that these need.
+# One suite links the first group without the library that the second group needs.
+set_target_properties(skein_test_support PROPERTIES UNITY_BUILD_MODE GROUP)
+set_source_files_properties(${support_sources} PROPERTIES UNITY_GROUP without_library)
 set_source_files_properties(
     support/manual_database.cpp support/recording_observer.cpp support/run_coroutine.cpp
     support/test_storage.cpp support/transport_harness.cpp
-    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+    PROPERTIES UNITY_GROUP with_library
 )
-# It asks the engine whether a server still owes an answer.
-set_source_files_properties(
-    support/manual_database.cpp PROPERTIES INCLUDE_DIRECTORIES ${PROJECT_SOURCE_DIR}/src
-)
+# manual_database asks the engine whether a server still owes an answer.
+target_include_directories(skein_test_support PRIVATE ${PROJECT_SOURCE_DIR}/src)
 file(
     GENERATE
     OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/support/paths.hpp
@@ -65,21 +63,43 @@ if(TARGET skein::postgres)
     target_link_libraries(schema_cleanup PRIVATE skein_test_support PostgreSQL::PostgreSQL)
 endif()
 
+# Only these sources differ between the builds of the quick suites with and without PostgreSQL. So
+# `./cmake/dev test all` does not compile again what `./cmake/dev test` has compiled.
+set(engine_sources support/engines/choose_engine.cpp support/engines/server_sql.cpp)
+block()
+    set(sources ${engine_sources} conformance/upgrade/stored_database.cpp)
+    set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+    if(TARGET skein::postgres)
+        set_source_files_properties(
+            ${sources}
+            PROPERTIES
+                COMPILE_DEFINITIONS SKEIN_TESTS_HAVE_POSTGRES
+                INCLUDE_DIRECTORIES "${PostgreSQL_INCLUDE_DIRS}"
+        )
+    endif()
+endblock()
+
+# The time of these programs goes into the library, too.
+foreach(target skein_command skein_web)
+    if(TARGET ${target})
+        target_compile_options(${target} PRIVATE ${skein_quick_option})
+    endif()
+endforeach()
+
 set(sanitized FALSE)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
     set(sanitized TRUE)
 endif()
 
-# Under a sanitizer or an emulator, and on Windows, the start of a process takes longer than most
-# tests. So each process runs a quarter of a whole suite there.
-set(runs_in_parts FALSE)
-if(sanitized OR CMAKE_CROSSCOMPILING OR WIN32)
-    set(runs_in_parts TRUE)
-endif()
-
 # These may also include files of src/; this one links only the module that SQLite loads.
 set(suites_with_internals core model runtime sqlite_c_api sqlite_engine sqlite_store text)
 set(suites_without_library extension)
+
+# These take the option --engine, and run once for each engine.
+set(suites_of_each_engine conformance threads)
+
+# `./cmake/dev test` builds and runs these. They test what a user of a SQLite file gets.
+set(quick_suites api command conformance extension platform sqlite_operations threads)
 
 # skein_suite(<suite>)
 #
@@ -88,12 +108,20 @@ function(skein_suite suite)
     set(target ${suite}_tests)
     string(REGEX REPLACE "^sqlite_" "sqlite/" folder ${suite})
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cpp)
-    list(FILTER sources EXCLUDE REGEX "_main\\.cpp$|/support/(platform|postgres)/")
+    list(FILTER sources EXCLUDE REGEX "_main\\.cpp$|/support/(engines|platform|postgres)/")
     list(REMOVE_ITEM sources ${support_sources} ${unavailable_sources})
 
     add_executable(${target} ${sources})
-    target_link_libraries(${target} PRIVATE skein_test_support GTest::gmock_main)
-    add_dependencies(${target} other_process skein_process)
+    target_link_libraries(${target} PRIVATE skein_test_support)
+    if(suite IN_LIST suites_of_each_engine)
+        target_sources(${target} PRIVATE ${engine_sources})
+    else()
+        target_link_libraries(${target} PRIVATE GTest::gmock_main)
+        add_dependencies(${target} other_process skein_process)
+    endif()
+    if(suite IN_LIST quick_suites)
+        add_dependencies(quick_tests ${target})
+    endif()
     if(suite IN_LIST suites_with_internals)
         target_link_libraries(${target} PRIVATE skein_internals absl::inlined_vector)
     elseif(NOT suite IN_LIST suites_without_library)
@@ -102,94 +130,67 @@ function(skein_suite suite)
         target_sources(${target} PRIVATE ${PROJECT_SOURCE_DIR}/src/runtime/asio.cpp)
     endif()
     if(TARGET skein::postgres AND suite IN_LIST suites_with_postgres)
-        target_link_libraries(${target} PRIVATE skein::postgres PostgreSQL::PostgreSQL schema_cleanup)
-        target_compile_definitions(${target} PRIVATE SKEIN_TESTS_HAVE_POSTGRES)
+        target_sources(${target} PRIVATE $<TARGET_OBJECTS:schema_cleanup>)
+        if(suite IN_LIST quick_suites)
+            target_link_libraries(${target} PRIVATE $<LINK_ONLY:skein::postgres>)
+            target_link_libraries(${target} PRIVATE $<LINK_ONLY:PostgreSQL::PostgreSQL>)
+        else()
+            target_link_libraries(${target} PRIVATE skein::postgres PostgreSQL::PostgreSQL)
+            target_compile_definitions(${target} PRIVATE SKEIN_TESTS_HAVE_POSTGRES)
+        endif()
     endif()
     target_precompile_headers(${target} REUSE_FROM skein_test_support)
     set_target_properties(${target} PROPERTIES CXX_EXTENSIONS OFF)
-    if(NOT runs_in_parts)
-        set_target_properties(
-            ${target}
-            PROPERTIES CROSSCOMPILING_EMULATOR ${CMAKE_CURRENT_SOURCE_DIR}/support/run_tests
-        )
-    endif()
 endfunction()
 
-# skein_register(<suite> [EXTENDED] [NEEDS <tools>...] [ONLY <patterns>...])
+# ctest runs this script when it starts, so the programs list their tests only after their build.
+set(registrations "include([[${CMAKE_CURRENT_SOURCE_DIR}/discovery.cmake]])\n")
+
+# skein_register(<suite> [EXTENDED | NIGHTLY] [ENGINE <engine>] [NEEDS <tools>...]
+#                [ONLY <patterns>...] [PROPERTIES <name> <value>...])
 #
-# Makes the tests of a suite known to ctest, as <suite>.<fixture>.<test>: those that match one of
-# GoogleTest's patterns or, without ONLY, all that no earlier call for the suite has taken.
+# Makes tests of a suite known to ctest: those that match one of GoogleTest's patterns or, without
+# ONLY, all that no earlier call for the suite has taken. discovery.cmake explains their names.
 function(skein_register suite)
-    cmake_parse_arguments(PARSE_ARGV 1 tests EXTENDED "" "NEEDS;ONLY")
+    cmake_parse_arguments(PARSE_ARGV 1 tests "EXTENDED;NIGHTLY" ENGINE "NEEDS;ONLY;PROPERTIES")
     list(JOIN tests_ONLY ":" filter)
     if(filter)
         set(taken_from_${suite} "${taken_from_${suite}}:${filter}" PARENT_SCOPE)
     else()
         set(filter "*-${taken_from_${suite}}")
     endif()
-    skein_test_properties(properties ${suite} ${tests_EXTENDED} ${tests_NEEDS})
-    if(NOT runs_in_parts)
-        gtest_discover_tests(
-            ${suite}_tests
-            TEST_PREFIX ${suite}.
-            TEST_FILTER ${filter}
-            DISCOVERY_MODE PRE_TEST
-            DISCOVERY_TIMEOUT 60
-            PROPERTIES TIMEOUT 300 ${properties}
-        )
-    elseif(NOT tests_ONLY)
-        if(suite IN_LIST suites_with_postgres)
-            list(APPEND properties FIXTURES_REQUIRED postgres_server)
-        endif()
-        skein_register_in_parts(${suite} ${suite}_tests ${properties})
-    endif()
-endfunction()
 
-function(skein_register_in_parts prefix command)
-    foreach(part RANGE 3)
-        add_test(NAME ${prefix}.part_${part} COMMAND ${command})
-        set_tests_properties(
-            ${prefix}.part_${part}
-            PROPERTIES
-                TIMEOUT 1200
-                ENVIRONMENT "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${part}"
-                ${ARGN}
-        )
-    endforeach()
-endfunction()
-
-# skein_register_conformance(<engine> <GoogleTest's filter> <is extended> [<tools>...])
-#
-# Makes the tests of `conformance` known to ctest as conformance.<engine>.<fixture>.<test>.
-function(skein_register_conformance engine filter)
-    skein_test_properties(properties conformance ${ARGN})
-    if(runs_in_parts)
-        skein_register_in_parts(
-            conformance.${engine} "conformance_tests;--engine=${engine}" ${properties}
-        )
-    else()
-        gtest_discover_tests(
-            conformance_tests
-            EXTRA_ARGS --engine=${engine}
-            TEST_PREFIX conformance.${engine}.
-            TEST_FILTER ${filter}
-            DISCOVERY_MODE PRE_TEST
-            DISCOVERY_TIMEOUT 60
-            PROPERTIES TIMEOUT 300 ${properties}
-        )
+    set(label ${suite})
+    if(tests_NIGHTLY)
+        set(label ${suite}.nightly)
+    elseif(tests_EXTENDED OR NOT suite IN_LIST quick_suites)
+        set(label ${suite}.extended)
     endif()
+    skein_test_properties(properties ${label} ${tests_NEEDS})
+
+    set(prefix ${suite})
+    if(tests_ENGINE)
+        set(prefix ${suite}.${tests_ENGINE})
+        set(option --engine=${tests_ENGINE})
+    endif()
+    string(
+        APPEND registrations
+        "discover(PREFIX ${prefix} FILTER [[${filter}]] EMULATOR [[${CMAKE_CROSSCOMPILING_EMULATOR}]]"
+        " PROGRAM [[$<TARGET_FILE:${suite}_tests>]] OPTIONS ${option}"
+        " PROPERTIES ${properties} ${tests_PROPERTIES})\n"
+    )
+    set(registrations "${registrations}" PARENT_SCOPE)
 endfunction()
 
 # Each folder with tests in it is a suite, and so is each folder of sqlite/, as sqlite_<folder>.
-# The extended ones take long, and need skein::postgres.
 file(GLOB suites RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS */*_test.cpp sqlite/*/*_test.cpp)
 list(TRANSFORM suites REPLACE "^sqlite/" "sqlite_")
 list(TRANSFORM suites REPLACE "/.*" "")
 list(REMOVE_DUPLICATES suites)
-set(extended_suites crash faults memory postgres transfer)
-set(suites_with_postgres ${extended_suites} command conformance model stress)
+set(suites_with_server crash faults memory postgres transfer)
+set(suites_with_postgres ${suites_with_server} ${suites_of_each_engine} command model)
 if(NOT TARGET skein::postgres)
-    list(REMOVE_ITEM suites ${extended_suites})
+    list(REMOVE_ITEM suites ${suites_with_server})
 endif()
 if(NOT TARGET skein_command)
     list(REMOVE_ITEM suites command crash)
@@ -198,9 +199,6 @@ list(REMOVE_ITEM suites ${unavailable_suites})
 foreach(suite IN LISTS suites)
     skein_suite(${suite})
 endforeach()
-
-# Their sources are long, and smaller units keep all cores busy.
-set_target_properties(conformance_tests sqlite_operations_tests PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
 
 add_dependencies(platform_tests skein_extension)
 add_dependencies(extension_tests skein_extension)
@@ -217,9 +215,6 @@ if(on_linux AND skein_has_static_sqlite) # a program whose only SQLite is the on
     add_dependencies(extension_tests private_sqlite_process)
 endif()
 skein_register(extension NEEDS static_sqlite ONLY *WithASQLiteOfItsOwn)
-
-skein_register(sqlite_store EXTENDED ONLY FromManySeeds/*)
-skein_register(model EXTENDED ONLY *InManyRuns)
 
 if(TARGET command_tests)
     target_link_libraries(command_tests PRIVATE util) # for pseudo-terminals
@@ -251,13 +246,15 @@ if(TARGET skein::postgres)
         skein_test_platform skein::postgres PostgreSQL::PostgreSQL
     )
 
-    # ctest lists the tests as for SQLite, where transports also run on the tables of other owners.
-    skein_register_conformance(postgres *-Used/*/On*Schema TRUE postgres)
+    foreach(suite IN LISTS suites_of_each_engine)
+        skein_register(${suite} EXTENDED ENGINE postgres NEEDS postgres)
+    endforeach()
     if(skein_has_postgres AND skein_has_pgbouncer AND NOT sanitized AND NOT SKEIN_USE_BOOST_ASIO)
-        skein_register_in_parts(
-            conformance.pgbouncer "conformance_tests;--engine=pgbouncer"
-            LABELS conformance.extended FIXTURES_REQUIRED postgres_pooler
-        )
+        foreach(suite IN LISTS suites_of_each_engine)
+            skein_register(
+                ${suite} NIGHTLY ENGINE pgbouncer PROPERTIES FIXTURES_REQUIRED postgres_pooler
+            )
+        endforeach()
         set(server_file ${CMAKE_CURRENT_BINARY_DIR}/postgres_server)
         add_test(
             NAME postgres_server.start_pooler
@@ -269,22 +266,21 @@ if(TARGET skein::postgres)
         )
         set_tests_properties(
             postgres_server.start_pooler
-            PROPERTIES LABELS server.extended FIXTURES_SETUP postgres_pooler FIXTURES_REQUIRED postgres_server
+            PROPERTIES LABELS server.nightly FIXTURES_SETUP postgres_pooler FIXTURES_REQUIRED postgres_server
         )
         set_tests_properties(
             postgres_server.stop_pooler
-            PROPERTIES LABELS server.extended FIXTURES_CLEANUP postgres_pooler FIXTURES_REQUIRED postgres_server
+            PROPERTIES LABELS server.nightly FIXTURES_CLEANUP postgres_pooler FIXTURES_REQUIRED postgres_server
         )
     endif()
-    skein_register(model EXTENDED NEEDS postgres ONLY *ByAServer)
-    skein_register(stress EXTENDED NEEDS postgres ONLY *OnAServer*)
+    skein_register(model NEEDS postgres ONLY *ByAServer)
 endif()
 if(TARGET postgres_tests)
     add_dependencies(postgres_tests skein_postgres_process)
     include(postgres/next_release/next_release.cmake)
-    skein_register(postgres EXTENDED NEEDS postgres pgbouncer ONLY PostgresPooler.*)
-    skein_register(postgres EXTENDED NEEDS postgres python ONLY PostgresTls.*)
-    skein_register(faults EXTENDED NEEDS postgres faketime ONLY WildClock.*)
+    skein_register(postgres NEEDS postgres pgbouncer ONLY PostgresPooler.*)
+    skein_register(postgres NEEDS postgres python ONLY PostgresTls.*)
+    skein_register(faults NEEDS postgres faketime ONLY WildClock.*)
 endif()
 if(TARGET postgres_tests AND TARGET skein_command AND NOT sanitized)
     skein_test(
@@ -295,15 +291,24 @@ if(TARGET postgres_tests AND TARGET skein_command AND NOT sanitized)
     )
 endif()
 
-skein_register_conformance(sqlite * FALSE)
-list(REMOVE_ITEM suites conformance)
 foreach(suite IN LISTS suites)
-    if(suite IN_LIST extended_suites)
-        skein_register(${suite} EXTENDED NEEDS postgres)
+    if(suite IN_LIST suites_of_each_engine)
+        skein_register(${suite} ENGINE sqlite)
+    elseif(suite IN_LIST suites_with_server)
+        skein_register(${suite} NEEDS postgres)
     else()
         skein_register(${suite} NEEDS ${needs_of_${suite}})
     endif()
 endforeach()
+file(GENERATE OUTPUT registrations-$<CONFIG>.cmake CONTENT "${registrations}")
+if(CMAKE_CONFIGURATION_TYPES)
+    set(configuration [[${CTEST_CONFIGURATION_TYPE}]])
+else()
+    set(configuration ${CMAKE_BUILD_TYPE})
+endif()
+set_directory_properties(
+    PROPERTIES TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/registrations-${configuration}.cmake
+)
 
 # A server for all tests that need one.
 if(skein_has_postgres)

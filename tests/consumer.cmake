@@ -27,6 +27,7 @@ skein_consumer_test(install PROPERTIES FIXTURES_SETUP installed_skein)
 foreach(target skein skein_extension skein_postgres skein_web skein_command)
     if(TARGET ${target})
         add_dependencies(consumer_tests ${target})
+        add_dependencies(quick_tests ${target})
     endif()
 endforeach()
 

@@ -15,7 +15,7 @@ import unittest
 
 DEV = pathlib.Path(sys.argv.pop(1))
 RECORDED = "apt-get service update-rc.d cmake ninja g++ ctest".split()
-REAL = "cat chmod cut dirname env find grep ls mktemp nproc rm sed sh sort tail tr".split()
+REAL = "awk cat chmod cut date dirname env find grep ls mktemp nproc rm sed seq sh sort tail tr wc".split()
 
 
 class Dev(unittest.TestCase):
@@ -24,7 +24,7 @@ class Dev(unittest.TestCase):
         scratch = tempfile.TemporaryDirectory()
         self.addCleanup(scratch.cleanup)
         self.root = pathlib.Path(scratch.name)
-        for folder in "bin", "cmake", "build/demo/examples", "build/dev/tests":
+        for folder in "bin", "cmake", "build/dev/examples", "build/dev/tests":
             (self.root / folder).mkdir(parents=True)
         shutil.copy(DEV, self.root / "cmake")
         (self.root / "tests").symlink_to(DEV.parent.parent / "tests")
@@ -34,7 +34,7 @@ class Dev(unittest.TestCase):
             self.program(f"bin/{name}", f'echo "{name} $*" >> {self.root}/calls')
         self.program("bin/dpkg-query", "exit 1")
         self.program("bin/id", "echo 0")
-        self.program("build/demo/examples/package_log", "true")
+        self.program("build/dev/examples/package_log", "true")
         (self.root / "calls").touch()
 
     def program(self, path, script):
@@ -108,6 +108,25 @@ class Dev(unittest.TestCase):
             built = {word for word in self.words_of("cmake --build") if word.endswith("_tests")}
             self.assertEqual(built, {target})
         self.assertIn("no test", self.dev("test", "NoSuchTest", status=2))
+
+    def test_says_how_long_each_part_took(self):
+        (self.root / "build/dev/.ninja_log").write_text(
+            "0\t9000\t1\ttests/CMakeFiles/core_tests.dir/earlier.o\t0\n"
+            "0\t7000\t9000000000000000000\ttests/CMakeFiles/api_tests.dir/a.o\t0\n"
+            "7000\t9000\t9000000000000000000\ttests/CMakeFiles/api_tests.dir/b.o\t0\n")
+        output = self.dev("test")
+        self.assertRegex(output, r"(?s) 9 s  api_tests\n.* s  building\n.* s  running the tests\n")
+        self.assertNotIn("core_tests", output)
+
+    def test_goes_on_with_the_checks_before_a_release_when_one_has_failed(self):
+        commands = self.dev("prerelease", "--list").splitlines()
+        self.assertLessEqual({"cross boost", "cross windows", "test asan"}, set(commands))
+        script = self.root / "cmake/dev"
+        script.write_text(script.read_text().replace(" cmake/dev $words", " check_one $words"))
+        self.program("bin/check_one", f'echo "$*" >> {self.root}/calls; [ "$*" != "cross boost" ]')
+        output = self.dev("prerelease", status=1)
+        self.assertEqual((self.root / "calls").read_text().splitlines(), commands)
+        self.assertTrue(output.endswith("Failed:\n  ./cmake/dev cross boost\n"), output)
 
     def test_builds_the_demo_without_postgres_unless_it_gets_a_server(self):
         self.dev("demo")

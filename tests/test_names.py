@@ -2,6 +2,7 @@
 """Checks that people can read and type the name of each test: test_names.py <ctest> <build tree>"""
 
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -9,6 +10,7 @@ import sys
 import tempfile
 
 ctest, tree = sys.argv[1:]
+os.environ["SKEIN_EACH_TEST"] = "yes"
 # In the build tree itself, ctest would empty the log of the run that includes this test.
 with tempfile.TemporaryDirectory() as scratch:
     pathlib.Path(scratch, "CTestTestfile.cmake").write_text(f'subdirs("{tree}")\n')

@@ -4,29 +4,52 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
   debian:
-    name: Debian ${{ matrix.release }}, ${{ matrix.command }}
+    name: Debian 12
     runs-on: ubuntu-24.04
     container:
-      image: debian:${{ matrix.release }}
+      image: debian:12
       options: --init # the tests kill processes, and something must reap their orphans
-    timeout-minutes: 120
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/run
+
+  list-prerelease:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    outputs:
+      commands: ${{ steps.list.outputs.commands }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "commands=$(./cmake/dev prerelease --list | jq -Rnc '[inputs]')" >> "$GITHUB_OUTPUT"
+
+  # What `./cmake/dev prerelease` runs one after the other.
+  prerelease:
+    name: ${{ matrix.command }}
+    needs: list-prerelease
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --init --privileged # two of the commands mount file systems for a chroot
+    timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { release: 12, command: test all }
-          - { release: 12, command: cross boost }
-          - { release: 13, command: test }
+        command: ${{ fromJSON(needs.list-prerelease.outputs.commands) }}
     steps:
       - uses: actions/checkout@v4
       - run: ./cmake/dev ${{ matrix.command }}
@@ -34,6 +57,7 @@ jobs:
   # Each of these has only its compiler and CMake, and fetches the libraries.
   fetched:
     name: ${{ matrix.name }}
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
     strategy:
@@ -48,7 +72,7 @@ jobs:
       run:
         shell: bash
     env:
-      SUITES: conformance extension platform runtime sqlite_operations
+      SUITES: conformance extension platform runtime sqlite_operations threads
     steps:
       - uses: actions/checkout@v4
       - name: Provide time zones
@@ -70,4 +94,4 @@ jobs:
       - name: Test
         run: >-
           ctest --test-dir build --build-config Debug --parallel 3 --output-on-failure
-          --no-tests=error --label-regex "^(${SUITES// /|})$"
+          --no-tests=error --label-regex "^(${SUITES// /|})$|^runtime"

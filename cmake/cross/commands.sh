@@ -3,6 +3,7 @@
 
 downloads=$root/build/cross
 build_tools="cmake ninja-build ccache"
+portable_suites="conformance extension platform runtime sqlite_operations threads"
 
 # source_apt <arguments of apt-get>: knows Debian's source packages, and leaves the system alone.
 source_apt() {
@@ -81,7 +82,8 @@ check_suites() {
         build "$preset" --target skein skein_extension
     else
         build "$preset" --target $(printf '%s_tests ' "$@")
-        run_ctest "$preset" --label-regex "^($(echo "$@" | tr ' ' '|'))\$" ${ctest_options:-}
+        run_ctest "$preset" --label-regex "$(labels_of "$@")" ${ctest_options:-} \
+            --exclude-regex '^extension\.(kills|python|ruby)'
     fi
 }
 
@@ -94,7 +96,7 @@ cross_windows() {
     [ -n "$builds_only" ] || [ -d "$WINEPREFIX" ] || wineboot --init
     # All programs share the descriptors of Wine's server, and one long test can use them up.
     ctest_options='--parallel 1'
-    check_suites windows conformance extension platform runtime sqlite_operations
+    check_suites windows $portable_suites
 }
 
 cross_macos() {
@@ -109,13 +111,13 @@ cross_libcxx() {
     need $build_tools clang-19 libpq-dev tzdata
     unpack_libcxx
     copy_sources
-    check_suites libc++ conformance extension platform runtime sqlite_operations
+    check_suites libc++ $portable_suites
 }
 
 cross_arm64() {
     need $build_tools g++-aarch64-linux-gnu qemu-user tzdata
     copy_sources
-    check_suites arm64 conformance
+    check_suites arm64 conformance threads
 }
 
 cross_boost() {
@@ -123,7 +125,7 @@ cross_boost() {
         need $library $testing $(packages_of_preset boost)
         check_suites boost
     else
-        run_tests boost conformance consumer example runtime
+        run_tests boost conformance consumer example runtime threads
     fi
 }
 

@@ -4,7 +4,6 @@
 #include <skein/testing/drain.hpp>
 
 #include <exception>
-#include <functional>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -46,35 +45,25 @@ struct uncopyable_capture {
 /// The calls in these tests are made outside any `try`, so one that throws fails its test.
 class AwaitedFailure : public conformance::queue_fixture {
 protected:
-    /// An operation, spawned with a callback as a program without coroutines would do it.
-    class spawned_verb {
-    public:
+    /// An operation without its result, since `co_spawn` takes long to compile for each type.
+    struct spawned_verb {
         template <class Result>
-        spawned_verb(const char* verb, asio::awaitable<Result> work)
-            : name(verb), spawn(make_spawn(std::make_shared<decltype(work)>(std::move(work))))
+        spawned_verb(const char* verb, asio::awaitable<Result> operation)
+            : name(verb), work(std::make_shared<asio::awaitable<void>>(
+                              support::detail::drop_result(std::move(operation))))
         {
         }
 
         const char* name;
-        std::function<void(asio::io_context&, std::exception_ptr&)> spawn;
-
-    private:
-        template <class Result>
-        static decltype(spawn) make_spawn(std::shared_ptr<asio::awaitable<Result>> work)
-        {
-            return [work](asio::io_context& context, std::exception_ptr& received) {
-                asio::co_spawn(context, std::move(*work),
-                               [&received](std::exception_ptr failure, auto&&... /*result*/) {
-                                   received = std::move(failure);
-                               });
-            };
-        }
+        std::shared_ptr<asio::awaitable<void>> work;
     };
 
+    /// Spawns it with a callback, as a program without coroutines would.
     std::exception_ptr failure_of(const spawned_verb& verb)
     {
         std::exception_ptr received;
-        verb.spawn(db_.context(), received);
+        asio::co_spawn(db_.context(), std::move(*verb.work),
+                       [&received](std::exception_ptr failure) { received = std::move(failure); });
         db_.settle();
         return received;
     }

@@ -1,10 +1,7 @@
 #include "conformance/worker/worker_fixture.hpp"
+#include "support/engines/server_sql.hpp"
 #include "support/refusal.hpp"
 #include "support/typed_payloads.hpp"
-
-#ifdef SKEIN_TESTS_HAVE_POSTGRES
-#include <skein/postgres/execute.hpp>
-#endif
 
 #include <SQLiteCpp/Database.h>
 
@@ -109,14 +106,12 @@ TEST_F(Bytes, CanBeTakenFromTheRowInSql)
     const scanned_page page{{std::string("\0\xff\xfe\xfb", 4)}};
     db_.run(queue_.enqueue(page));
     const auto read = [&](transaction& tx) {
-#ifdef SKEIN_TESTS_HAVE_POSTGRES
         if (db_.database().engine() == engine_kind::postgres) {
-            const postgres::sql_result rows = postgres::execute(
+            const std::size_t rows = support::execute_on_server(
                 tx, "SELECT 1 FROM skein_jobs"
                     " WHERE decode(payload::json ->> 'payload', 'base64') = '\\x00fffefb'");
-            return rows.count() == 1;
+            return rows == 1;
         }
-#endif
         // SQLite has no function for base64.
         return tx.sqlite()
                    .execAndGet("SELECT payload ->> 'payload' FROM _honker_live")

@@ -1,14 +1,11 @@
 // What differs between the engines. Each test is one line of the table in src/postgres/README.md.
 
+#include "support/engines/server_sql.hpp"
 #include "support/manual_fixture.hpp"
 #include "support/odd_names.hpp"
 #include "support/recording_observer.hpp"
 #include "support/refusal.hpp"
 #include "support/temporary_directory.hpp"
-
-#ifdef SKEIN_TESTS_HAVE_POSTGRES
-#include <skein/postgres/execute.hpp>
-#endif
 
 #include <SQLiteCpp/Database.h>
 
@@ -47,11 +44,11 @@ TEST_F(Differences, OwnSqlIsForOneEngine)
     expect_only_on_file([&] { db_.run(database_.read(read)); });
     expect_only_on_file([&] { db_.run(database_.read_long(read)); });
     expect_only_on_file([&] { db_.run(database_.transaction(for_file)); });
-#ifdef SKEIN_TESTS_HAVE_POSTGRES
-    const auto for_server = [](transaction& tx) { postgres::execute(tx, "SELECT 1"); };
-    EXPECT_EQ(code_of([&] { db_.run(database_.transaction(for_server)); }),
-              is_file_ ? errc::invalid_argument : std::error_code());
-#endif
+    if (support::has_postgres_engine()) {
+        const auto for_server = [](transaction& tx) { support::execute_on_server(tx, "SELECT 1"); };
+        EXPECT_EQ(code_of([&] { db_.run(database_.transaction(for_server)); }),
+                  is_file_ ? errc::invalid_argument : std::error_code());
+    }
 }
 
 TEST_F(Differences, OnlyAFileHasAPathABackupAndUnprefixedTables)

@@ -47,11 +47,10 @@ protected:
     }
 
     /// Why the call is refused.
-    template <class Call>
-    static std::string refusal(Call&& call)
+    static std::string refusal(const std::function<void()>& call)
     {
         try {
-            static_cast<void>(call());
+            call();
         } catch (const error& refused) {
             EXPECT_EQ(refused.code(), errc::invalid_argument) << refused.what();
             return refused.what();
@@ -60,15 +59,13 @@ protected:
     }
 
     /// The call is refused, with the name of what to call instead; so it is where nothing can be.
-    template <class Call>
-    void expect_instead(const std::string& instead, Call call)
+    void expect_instead(const std::string& instead, const std::function<void()>& call)
     {
         run([&] { EXPECT_THAT(refusal(call), HasSubstr("; call " + instead)); });
         look([&] { EXPECT_THAT(refusal(call), HasSubstr("; await it after the callback")); });
     }
 
-    template <class Call>
-    void expect_later(const char* verb, Call call)
+    void expect_later(const char* verb, const std::function<void()>& call)
     {
         const auto check = [&] {
             EXPECT_THAT(refusal(call), HasSubstr("; await it after the callback")) << verb;

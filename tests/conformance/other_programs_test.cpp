@@ -1,10 +1,7 @@
 // Tables of a transport that another program has made, and that skein has never written to.
 
+#include "support/engines/server_sql.hpp"
 #include "support/manual_fixture.hpp"
-
-#ifdef SKEIN_TESTS_HAVE_POSTGRES
-#include <skein/postgres/execute.hpp>
-#endif
 
 #include <SQLiteCpp/Database.h>
 
@@ -45,13 +42,11 @@ protected:
     void execute(const std::string& sql)
     {
         const auto write = [&](transaction& tx) {
-#ifdef SKEIN_TESTS_HAVE_POSTGRES
             if (db_.database().engine() == engine_kind::postgres) {
-                postgres::execute(tx, sql);
-                return;
+                support::execute_on_server(tx, sql);
+            } else {
+                tx.sqlite().exec(sql);
             }
-#endif
-            tx.sqlite().exec(sql);
         };
         db_.run(db_.database().transaction(write));
     }

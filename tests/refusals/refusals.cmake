@@ -11,12 +11,24 @@ file(
         -D$<JOIN:$<TARGET_PROPERTY:skein_interface,INTERFACE_COMPILE_DEFINITIONS>, -D>"
 )
 
+set(compiler ${CMAKE_CXX_COMPILER} -std=c++20 @refusals.flags)
+
+# Most of the time would go into the headers, which are the same in every case.
+file(STRINGS refusals/refusals.cpp includes REGEX "^#include")
+list(JOIN includes "\n" includes)
+file(CONFIGURE OUTPUT refusals.hpp CONTENT "${includes}\n")
+skein_test(
+    refusals.precompile_headers EXTENDED COMMAND ${compiler} refusals.hpp
+    PROPERTIES FIXTURES_SETUP refusal_headers
+)
+
 function(refusal name definition message)
     skein_test(
         refusals.${name} EXTENDED
         COMMAND
-            ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only ${definition} @refusals.flags
+            ${compiler} -fsyntax-only -include refusals.hpp ${definition}
             ${CMAKE_CURRENT_SOURCE_DIR}/refusals/refusals.cpp
+        PROPERTIES FIXTURES_REQUIRED refusal_headers
     )
     if(message)
         set_tests_properties(refusals.${name} PROPERTIES PASS_REGULAR_EXPRESSION "${message}")

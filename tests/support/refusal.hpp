@@ -23,25 +23,39 @@ void throw_if_refused(asio::awaitable<Result> work)
     begin_alone(detail::drop_result(std::move(work)));
 }
 
-/// Makes the call. If it returns an operation, passes that to `throw_if_refused`.
-template <std::invocable Call>
-void attempt_call(Call& call)
-{
-    if constexpr (requires { throw_if_refused(call()); }) {
-        throw_if_refused(call());
-    } else {
-        static_cast<void>(call());
+/// Refers to a call that a test expects to fail. If the call returns an operation, the operation
+/// is passed to `throw_if_refused` and so counts as a part of the call.
+class attempted_call {
+public:
+    template <std::invocable Call>
+    attempted_call(const Call& call) // NOLINT(google-explicit-constructor)
+        : call_(&call), attempt_(&attempt<Call>)
+    {
     }
-}
 
-// In the following, an operation that the call returns counts as a part of the call.
+    void operator()() const { attempt_(call_); }
+
+private:
+    template <class Call>
+    static void attempt(const void* erased)
+    {
+        const Call& call = *static_cast<const Call*>(erased);
+        if constexpr (requires { throw_if_refused(call()); }) {
+            throw_if_refused(call());
+        } else {
+            static_cast<void>(call());
+        }
+    }
+
+    const void* call_;
+    void (*attempt_)(const void*);
+};
 
 /// Expects that the call throws `error` with this code, and with `said` in its text.
-template <std::invocable Call>
-void expect_refused(errc code, std::string_view said, Call&& call)
+inline void expect_refused(errc code, std::string_view said, attempted_call call)
 {
     try {
-        attempt_call(call);
+        call();
         ADD_FAILURE() << "accepted, not refused with: " << said;
     } catch (const error& refused) {
         EXPECT_EQ(refused.code(), code) << refused.what();
@@ -50,18 +64,16 @@ void expect_refused(errc code, std::string_view said, Call&& call)
 }
 
 /// The same for misuse.
-template <std::invocable Call>
-void expect_refused(std::string_view said, Call&& call)
+inline void expect_refused(std::string_view said, attempted_call call)
 {
     expect_refused(errc::invalid_argument, said, call);
 }
 
 /// The text of the misuse that the call throws.
-template <std::invocable Call>
-std::string refusal_of(Call&& call)
+inline std::string refusal_of(attempted_call call)
 {
     try {
-        attempt_call(call);
+        call();
     } catch (const error& refused) {
         EXPECT_EQ(refused.code(), errc::invalid_argument);
         return refused.what();
@@ -71,11 +83,10 @@ std::string refusal_of(Call&& call)
 }
 
 /// The code of the `error` that the call throws; none if it throws none.
-template <std::invocable Call>
-std::error_code code_of(Call&& call)
+inline std::error_code code_of(attempted_call call)
 {
     try {
-        attempt_call(call);
+        call();
     } catch (const error& refused) {
         return refused.code();
     }

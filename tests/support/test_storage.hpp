@@ -18,8 +18,8 @@ public:
     /// Without an executor, the database has a thread of its own.
     using opener = std::function<database(const asio::any_io_executor*, database_options)>;
 
-    /// Makes the storages of the default constructor, if they are on a server. Only the program of
-    /// `conformance` sets it.
+    /// Makes the storages of the default constructor, if they are on a server. The option
+    /// `--engine` of a test program sets it.
     static inline test_storage (*make_on_server)() = nullptr;
 
     /// A new and empty one, of the tested engine.

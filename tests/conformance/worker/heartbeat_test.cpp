@@ -1,10 +1,10 @@
 // What a worker learns about its leases while handlers run, and how it keeps them when clocks jump.
 
 #include "conformance/queue_fixture.hpp"
+#include "support/engines/server_sql.hpp"
 #include "support/gate.hpp"
 
 #include <skein/observer.hpp>
-#include <skein/postgres/execute.hpp>
 #include <skein/worker.hpp>
 
 #include <SQLiteCpp/Database.h>
@@ -269,16 +269,14 @@ protected:
     }
 
 private:
-    void execute(const std::string& for_sqlite, [[maybe_unused]] const std::string& for_postgres)
+    void execute(const std::string& for_sqlite, const std::string& for_postgres)
     {
         const auto work = [&](transaction& tx) {
-#ifdef SKEIN_WITH_POSTGRES
             if (db_.database().engine() == engine_kind::postgres) {
-                postgres::execute(tx, for_postgres);
-                return;
+                support::execute_on_server(tx, for_postgres);
+            } else {
+                tx.sqlite().exec(for_sqlite);
             }
-#endif
-            tx.sqlite().exec(for_sqlite);
         };
         db_.run(db_.database().transaction(work));
     }

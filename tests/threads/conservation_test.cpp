@@ -1,7 +1,7 @@
-#include "stress/contexts.hpp"
-#include "stress/rival_times.hpp"
 #include "support/asio.hpp"
-#include "support/temporary_directory.hpp"
+#include "support/test_storage.hpp"
+#include "threads/contexts.hpp"
+#include "threads/rival_times.hpp"
 
 #include <skein/database.hpp>
 #include <skein/error.hpp>
@@ -19,9 +19,9 @@ namespace {
 using namespace asio::experimental::awaitable_operators;
 using namespace std::chrono_literals;
 using skein::message;
-using skein::stress::contexts;
-using skein::stress::quick;
-using skein::stress::rethrow;
+using skein::threads::contexts;
+using skein::threads::quick;
+using skein::threads::rethrow;
 
 struct message_tally {
     std::atomic<int> published = 0;
@@ -55,7 +55,7 @@ asio::awaitable<void> race(skein::transport queue, unsigned seed, message_tally&
 {
     std::minstd_rand random(seed);
     asio::steady_timer timer(co_await asio::this_coro::executor);
-    skein::stress::rival_times times;
+    skein::threads::rival_times times;
     while (counts.acknowledged < counts.wanted) {
         timer.expires_after(times.next(random));
         auto first = co_await (queue.claim() || timer.async_wait(asio::use_awaitable));
@@ -123,12 +123,12 @@ protected:
         EXPECT_GT(counts.claimed, counts.acknowledged) << "nothing was ever given back";
     }
 
-    skein::support::temporary_directory directory_;
+    skein::support::test_storage storage_;
 };
 
 TEST_F(Conservation, HoldsWhenClaimsRaceWithTimersOnManyThreads)
 {
-    const skein::database database(directory_ / "test.db", quick());
+    const skein::database database = storage_.open(quick());
     const skein::transport queue = database.transport(long_leases());
     message_tally counts;
     counts.wanted = 1500;
@@ -147,7 +147,7 @@ TEST_F(Conservation, HoldsWhenClaimsRaceWithTimersOnManyThreads)
 TEST_F(Conservation, HoldsWhenClaimsRaceWithTimersOnStrandsOfAPool)
 {
     asio::thread_pool pool(3);
-    const skein::database database(pool.get_executor(), directory_ / "test.db", quick());
+    const skein::database database = storage_.open(pool.get_executor(), quick());
     const skein::transport queue = database.transport(long_leases());
     message_tally counts;
     counts.wanted = 500;
@@ -166,10 +166,10 @@ TEST_F(Conservation, HoldsWhenClaimsRaceWithTimersOnStrandsOfAPool)
     expect_conserved(queue, counts);
 }
 
-TEST_F(Conservation, HoldsWhenTwoDatabasesShareAFile)
+TEST_F(Conservation, HoldsWhenTwoDatabasesShareTheirStorage)
 {
-    const skein::database first(directory_ / "test.db", quick());
-    const skein::database second(directory_ / "test.db", quick());
+    const skein::database first = storage_.open(quick());
+    const skein::database second = storage_.open(quick());
     message_tally counts;
     counts.wanted = 400;
     contexts threads(2);

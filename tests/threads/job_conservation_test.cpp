@@ -1,10 +1,8 @@
-#include "stress/contexts.hpp"
-#include "stress/rival_times.hpp"
 #include "support/asio.hpp"
-#include "support/postgres_server.hpp"
-#include "support/temporary_directory.hpp"
+#include "support/test_storage.hpp"
+#include "threads/contexts.hpp"
+#include "threads/rival_times.hpp"
 
-#include <skein/postgres/open.hpp>
 #include <skein/skein.hpp>
 
 #include <gtest/gtest.h>
@@ -20,9 +18,9 @@ namespace {
 using namespace asio::experimental::awaitable_operators;
 using namespace std::chrono_literals;
 using skein::job;
-using skein::stress::contexts;
-using skein::stress::quick;
-using skein::stress::rethrow;
+using skein::threads::contexts;
+using skein::threads::quick;
+using skein::threads::rethrow;
 
 struct job_tally {
     std::atomic<int> enqueued = 0;
@@ -68,7 +66,7 @@ asio::awaitable<void> race(skein::queue_choice queues, unsigned seed, job_tally&
 {
     std::minstd_rand random(seed);
     asio::steady_timer timer(co_await asio::this_coro::executor);
-    skein::stress::rival_times times;
+    skein::threads::rival_times times;
     while (counts.acknowledged < counts.wanted) {
         timer.expires_after(times.next(random));
         auto first = co_await (queues.claim() || timer.async_wait(asio::use_awaitable));
@@ -155,28 +153,19 @@ protected:
         expect_conserved(both, counts);
     }
 
-    skein::support::temporary_directory directory_;
+    skein::support::test_storage storage_;
 };
 
 TEST_F(JobConservation, HoldsWhenClaimsRaceWithTimersOnManyThreads)
 {
-    race_on_many_threads(skein::database(directory_ / "test.db", quick()));
+    race_on_many_threads(storage_.open(quick()));
 }
 
-#ifdef SKEIN_TESTS_HAVE_POSTGRES
-TEST_F(JobConservation, HoldsOnAServerWhenClaimsRaceWithTimersOnManyThreads)
+TEST_F(JobConservation, HoldsWhenAClaimAsksTwoDatabases)
 {
-    race_on_many_threads(
-        skein::postgres::open(skein::support::postgres_connection(),
-                              {.durability = skein::durability::off,
-                               .postgres = {.schema = skein::support::new_schema_name()}}));
-}
-#endif
-
-TEST_F(JobConservation, HoldsWhenAClaimAsksTwoFiles)
-{
-    const skein::database one(directory_ / "one.db", quick());
-    const skein::database other(directory_ / "other.db", quick());
+    const skein::database one = storage_.open(quick());
+    const skein::support::test_storage other_storage;
+    const skein::database other = other_storage.open(quick());
     const skein::queue first = open(one, "q");
     const skein::queue second = open(other, "q");
     const skein::queue_choice both{first, second};
@@ -195,10 +184,10 @@ TEST_F(JobConservation, HoldsWhenAClaimAsksTwoFiles)
     expect_conserved(both, counts);
 }
 
-TEST_F(JobConservation, HoldsWhenTwoDatabasesShareAFile)
+TEST_F(JobConservation, HoldsWhenTwoDatabasesShareTheirStorage)
 {
-    const skein::database one(directory_ / "test.db", quick());
-    const skein::database other(directory_ / "test.db", quick());
+    const skein::database one = storage_.open(quick());
+    const skein::database other = storage_.open(quick());
     job_tally counts;
     counts.wanted = 400;
     contexts threads(2);

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <random>
 
-namespace skein::stress {
+namespace skein::threads {
 
 /// Random times for a timer that races with claims. They grow while it wins, so that claims also
 /// win on a slow machine.
@@ -25,4 +25,4 @@ private:
     unsigned longest_ = 3'000;
 };
 
-} // namespace skein::stress
+} // namespace skein::threads

@@ -9,7 +9,7 @@
 #include <list>
 #include <thread>
 
-namespace skein::stress {
+namespace skein::threads {
 
 /// No test cuts the power.
 inline database_options quick()
@@ -51,4 +51,4 @@ inline void rethrow(const std::exception_ptr& failure)
     }
 }
 
-} // namespace skein::stress
+} // namespace skein::threads

@@ -1,6 +1,6 @@
 #include "support/asio.hpp"
 #include "support/run_coroutine.hpp"
-#include "support/temporary_directory.hpp"
+#include "support/test_storage.hpp"
 
 #include <skein/skein.hpp>
 
@@ -41,9 +41,9 @@ asio::awaitable<void> notify_all(database db)
 // another thread.
 TEST(ListenersOfOneChannel, EachHearAllOfIt)
 {
-    const support::temporary_directory directory;
+    const support::test_storage storage;
     asio::io_context context;
-    const database db(directory.path() / "test.db", {.durability = durability::off});
+    const database db = storage.open({.durability = durability::off});
     std::vector<operation<int>> all;
     for (int iteration = 0; iteration < listeners; ++iteration) {
         listener inbox = support::run_coroutine(context, db.channel("c").listen());

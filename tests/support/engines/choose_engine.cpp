@@ -1,4 +1,5 @@
-// The program runs its tests on one engine: `--engine=sqlite`, the default, `--engine=postgres`, or
+// The `main` of the suites `conformance` and `threads`. It runs the tests on one engine:
+// `--engine=sqlite`, the default, `--engine=postgres`, or
 // `--engine=pgbouncer`, which is the same server behind a pooler in transaction mode.
 
 #ifdef SKEIN_TESTS_HAVE_POSTGRES

@@ -1,6 +1,6 @@
-#include "stress/contexts.hpp"
 #include "support/operation.hpp"
-#include "support/temporary_directory.hpp"
+#include "support/test_storage.hpp"
+#include "threads/contexts.hpp"
 
 #include <skein/database.hpp>
 #include <skein/error.hpp>
@@ -41,7 +41,7 @@ auto expect_closed(std::atomic<int>& ended)
 
 class Shutdown : public ::testing::Test {
 protected:
-    skein::support::temporary_directory directory_;
+    skein::support::test_storage storage_;
     std::atomic<int> finished_ = 0;
     std::atomic<int> ended_ = 0;
 };
@@ -54,7 +54,7 @@ TEST_F(Shutdown, OfADatabaseUnderLoadEndsEveryCoroutine)
     for (int round = 0; round < rounds; ++round) {
         asio::thread_pool pool(2);
         {
-            const skein::database database(directory_ / "test.db", skein::stress::quick());
+            const skein::database database = storage_.open(skein::threads::quick());
             for (int iteration = 0; iteration < coroutines; ++iteration) {
                 asio::co_spawn(asio::make_strand(pool),
                                move_messages(database.transport(), finished_),
@@ -75,8 +75,8 @@ TEST_F(Shutdown, OfADatabaseOnThePoolUnderLoadEndsEveryCoroutine)
     for (int round = 0; round < rounds; ++round) {
         asio::thread_pool pool(2);
         {
-            const skein::database database(pool.get_executor(), directory_ / "test.db",
-                                           skein::stress::quick());
+            const skein::database database =
+                storage_.open(pool.get_executor(), skein::threads::quick());
             for (int iteration = 0; iteration < coroutines; ++iteration) {
                 asio::co_spawn(asio::make_strand(pool),
                                move_messages(database.transport(), finished_),
@@ -94,7 +94,7 @@ TEST_F(Shutdown, OfADatabaseOnThePoolUnderLoadEndsEveryCoroutine)
 
 TEST_F(Shutdown, OfAContextUnderLoadLeavesTheDatabaseToTheOthers)
 {
-    const skein::database database(directory_ / "test.db", skein::stress::quick());
+    const skein::database database = storage_.open(skein::threads::quick());
     for (int round = 0; round < rounds; ++round) {
         asio::thread_pool pool(2);
         for (int iteration = 0; iteration < coroutines; ++iteration) {
@@ -127,7 +127,7 @@ TEST_F(Shutdown, RacesWithCancellation)
         std::vector<std::shared_ptr<skein::support::completion>> waiting;
         std::thread thread;
         {
-            const skein::database database(directory_ / "test.db", skein::stress::quick());
+            const skein::database database = storage_.open(skein::threads::quick());
             for (int iteration = 0; iteration < 20; ++iteration) {
                 waiting.push_back(std::make_shared<skein::support::completion>());
                 skein::support::spawn(context, claim_one(database.transport()), waiting.back());
