@@ -1,8 +1,10 @@
 // A database that an earlier release has filled is upgraded, and every feature goes on from what is
-// stored. 0.2.0/fill_main.cpp shows what that is.
+// stored. The file fill_main.cpp of each release shows what that is.
 
 #include "conformance/upgrade/stored_database.hpp"
 #include "support/manual_database.hpp"
+#include "support/test_name.hpp"
+#include "support/typed_payloads.hpp"
 
 #include <skein/skein.hpp>
 
@@ -26,7 +28,8 @@ using ::testing::IsEmpty;
 using ::testing::Pair;
 using ::testing::UnorderedElementsAre;
 
-class DatabaseOfRelease02 : public ::testing::Test {
+/// The parameter is the release.
+class StoredDatabase : public ::testing::TestWithParam<const char*> {
 protected:
     static constexpr clock::wall_time stored_at{1'800'000'000s};
 
@@ -39,7 +42,7 @@ protected:
     static std::unique_ptr<stored_database> restored()
     {
         std::unique_ptr<stored_database> stored = make_empty_database();
-        stored->restore("0.2.0");
+        stored->restore(GetParam());
         return stored;
     }
 
@@ -86,13 +89,16 @@ protected:
         return std::stoll(events.at(0).payload);
     }
 
+    /// Whether the release had registered workers, throttling and typed jobs.
+    static bool is_since_0_3() { return std::string_view(GetParam()) != "0.2.0"; }
+
     const skein::headers tenant_{{"tenant", "7"}};
     const std::unique_ptr<stored_database> stored_ = restored();
     support::manual_database db_ = open(*stored_);
     const database database_ = db_.database();
 };
 
-TEST_F(DatabaseOfRelease02, IsReadWithoutAChange)
+TEST_P(StoredDatabase, IsReadWithoutAChange)
 {
     const std::vector<std::string> schema = stored_->schema();
     const std::vector<std::string> rows = stored_->rows();
@@ -112,7 +118,7 @@ TEST_F(DatabaseOfRelease02, IsReadWithoutAChange)
     EXPECT_EQ(contents.channels.at("news"), 1U);
     EXPECT_EQ(contents.active_schedules, 2U);
     EXPECT_TRUE(contents.locks.contains("leader"));
-    EXPECT_EQ(contents.rate_limits.size(), 2U);
+    EXPECT_EQ(contents.rate_limits.size(), is_since_0_3() ? 3U : 2U);
     EXPECT_EQ(db_.run(database_.queue("limited").list()).size(), 5U);
     EXPECT_EQ(db_.run(database_.find_job(id_of("dead"))).value().headers, tenant_);
     EXPECT_EQ(db_.run(database_.results().get(id_of("kept"))), "42");
@@ -122,6 +128,11 @@ TEST_F(DatabaseOfRelease02, IsReadWithoutAChange)
 
     EXPECT_EQ(stored_->schema(), schema);
     EXPECT_EQ(stored_->rows(), rows);
+}
+
+asio::awaitable<void> do_nothing(job& /*held*/)
+{
+    co_return;
 }
 
 /// Writes to each table that a feature has.
@@ -144,10 +155,13 @@ void use_every_feature(support::manual_database& db)
     db.run(handles.scheduler().add("new", "new", "* * * * *", "1", {.headers = &headers}));
     EXPECT_TRUE(db.run(handles.lock("new").try_acquire()));
     EXPECT_TRUE(db.run(handles.rate_limit("new", fixed_window(1, 1h)).try_take()));
+    auto worker = db.launch(skein::run(jobs, do_nothing));
+    db.advance(2s); // its first report
+    worker.cancel();
     db.settle();
 }
 
-TEST_F(DatabaseOfRelease02, GetsTheSchemaOfANewOne)
+TEST_P(StoredDatabase, GetsTheSchemaOfANewOne)
 {
     const std::unique_ptr<stored_database> fresh = make_empty_database();
     support::manual_database fresh_db = open(*fresh);
@@ -164,7 +178,7 @@ TEST_F(DatabaseOfRelease02, GetsTheSchemaOfANewOne)
     EXPECT_THAT(only_in(*fresh, *stored_), IsEmpty());
 }
 
-TEST_F(DatabaseOfRelease02, ServesJobsByPriorityAndDueTime)
+TEST_P(StoredDatabase, ServesJobsByPriorityAndDueTime)
 {
     job urgent = claim("waiting");
     EXPECT_EQ(urgent.headers(), tenant_);
@@ -177,7 +191,7 @@ TEST_F(DatabaseOfRelease02, ServesJobsByPriorityAndDueTime)
                 ElementsAre(::testing::Field(&job_info::payload, R"("expiring")")));
 }
 
-TEST_F(DatabaseOfRelease02, GoesOnCountingJobs)
+TEST_P(StoredDatabase, GoesOnCountingJobs)
 {
     const inventory before = db_.run(database_.inspect());
     EXPECT_EQ(before.enqueued.at("waiting"), 4);
@@ -185,7 +199,7 @@ TEST_F(DatabaseOfRelease02, GoesOnCountingJobs)
     EXPECT_EQ(db_.run(database_.inspect()).enqueued.at("waiting"), 5);
 }
 
-TEST_F(DatabaseOfRelease02, ResumesAJobWhenItsLeaseLapses)
+TEST_P(StoredDatabase, ResumesAJobWhenItsLeaseLapses)
 {
     EXPECT_THAT(serve("leased"), IsEmpty());
     db_.advance(5min + 1s);
@@ -196,7 +210,7 @@ TEST_F(DatabaseOfRelease02, ResumesAJobWhenItsLeaseLapses)
               job_progress(0.5, "half"));
 }
 
-TEST_F(DatabaseOfRelease02, PassesARequestToStopToTheHolder)
+TEST_P(StoredDatabase, PassesARequestToStopToTheHolder)
 {
     job stopping = attach("stopping");
     EXPECT_TRUE(db_.run(stopping.extend(1min)));
@@ -204,7 +218,7 @@ TEST_F(DatabaseOfRelease02, PassesARequestToStopToTheHolder)
     EXPECT_TRUE(db_.run(stopping.ack()));
 }
 
-TEST_F(DatabaseOfRelease02, RetriesAJobAfterItsDelay)
+TEST_P(StoredDatabase, RetriesAJobAfterItsDelay)
 {
     EXPECT_THAT(serve("retried"), IsEmpty());
     db_.advance(10min);
@@ -214,7 +228,7 @@ TEST_F(DatabaseOfRelease02, RetriesAJobAfterItsDelay)
                 ElementsAre(::testing::Field(&attempt_error::text, "timeout")));
 }
 
-TEST_F(DatabaseOfRelease02, RemembersHowJobsEnded)
+TEST_P(StoredDatabase, RemembersHowJobsEnded)
 {
     db_.run(database_.queue("ended").enqueue("1"));
     const auto end_of = [&](std::string_view name) {
@@ -233,7 +247,7 @@ TEST_F(DatabaseOfRelease02, RemembersHowJobsEnded)
     EXPECT_EQ(db_.run(database_.results().get(id_of("kept"))), std::nullopt);
 }
 
-TEST_F(DatabaseOfRelease02, RedrivesADeadLetterWithItsKeys)
+TEST_P(StoredDatabase, RedrivesADeadLetterWithItsKeys)
 {
     const queue ended = database_.queue("ended");
     EXPECT_TRUE(db_.run(ended.dead_letters().redrive(id_of("dead"))));
@@ -244,7 +258,7 @@ TEST_F(DatabaseOfRelease02, RedrivesADeadLetterWithItsKeys)
     EXPECT_THAT(serve("ended"), IsEmpty());
 }
 
-TEST_F(DatabaseOfRelease02, KeepsUniqueKeysTaken)
+TEST_P(StoredDatabase, KeepsUniqueKeysTaken)
 {
     const auto is_created = [&](std::string_view queue, std::string_view key) {
         return db_.run(database_.queue(queue).enqueue("1", {.unique = {.key = key}})).is_created();
@@ -265,7 +279,7 @@ TEST_F(DatabaseOfRelease02, KeepsUniqueKeysTaken)
     EXPECT_THAT(serve(long_name), ElementsAre(R"("long")"));
 }
 
-TEST_F(DatabaseOfRelease02, HoldsJobsUntilTheirKeyHasRoom)
+TEST_P(StoredDatabase, HoldsJobsUntilTheirKeyHasRoom)
 {
     job second = claim("limited");
     EXPECT_EQ(second.payload(), "2");
@@ -277,7 +291,7 @@ TEST_F(DatabaseOfRelease02, HoldsJobsUntilTheirKeyHasRoom)
     EXPECT_THAT(serve("limited"), ElementsAre("5"));
 }
 
-TEST_F(DatabaseOfRelease02, HoldsAPausedQueueUntilItIsResumed)
+TEST_P(StoredDatabase, HoldsAPausedQueueUntilItIsResumed)
 {
     db_.run(database_.queue("paused").enqueue("5", {.priority = -1}));
     EXPECT_THAT(serve("paused"), IsEmpty());
@@ -287,7 +301,7 @@ TEST_F(DatabaseOfRelease02, HoldsAPausedQueueUntilItIsResumed)
     EXPECT_THAT(serve("paused"), ElementsAre("4"));
 }
 
-TEST_F(DatabaseOfRelease02, DeliversMessagesInOrder)
+TEST_P(StoredDatabase, DeliversMessagesInOrder)
 {
     const transport messages = database_.transport();
     db_.run(messages.publish("free", "f3"));
@@ -300,7 +314,7 @@ TEST_F(DatabaseOfRelease02, DeliversMessagesInOrder)
     EXPECT_THAT(deliver(database_.transport({.prefix = "second"})), ElementsAre("s1"));
 }
 
-TEST_F(DatabaseOfRelease02, KeepsTheLeasesAndDelaysOfGroups)
+TEST_P(StoredDatabase, KeepsTheLeasesAndDelaysOfGroups)
 {
     const transport messages = database_.transport();
     EXPECT_THAT(deliver(messages), UnorderedElementsAre("f1", "f2", "r1", "o1"));
@@ -315,7 +329,7 @@ TEST_F(DatabaseOfRelease02, KeepsTheLeasesAndDelaysOfGroups)
     EXPECT_THAT(deliver(messages), ElementsAre("p2"));
 }
 
-TEST_F(DatabaseOfRelease02, ResumesConsumersAfterTheirOffsets)
+TEST_P(StoredDatabase, ResumesConsumersAfterTheirOffsets)
 {
     const stream orders = database_.stream("orders");
     db_.run(orders.publish("5"));
@@ -331,7 +345,7 @@ TEST_F(DatabaseOfRelease02, ResumesConsumersAfterTheirOffsets)
     EXPECT_EQ(db_.run(database_.stream("outbox").read_since(0)).size(), 1U);
 }
 
-TEST_F(DatabaseOfRelease02, NotifiesListenersOfWhatIsNew)
+TEST_P(StoredDatabase, NotifiesListenersOfWhatIsNew)
 {
     listener news = db_.run(database_.channel("news").listen());
     EXPECT_GT(db_.run(database_.channel("news").notify("3")), 3);
@@ -340,7 +354,7 @@ TEST_F(DatabaseOfRelease02, NotifiesListenersOfWhatIsNew)
                 ElementsAre(Pair("news", 2U), Pair("outbox", 1U)));
 }
 
-TEST_F(DatabaseOfRelease02, FiresItsSchedules)
+TEST_P(StoredDatabase, FiresItsSchedules)
 {
     const scheduler schedules = database_.scheduler();
     EXPECT_THAT(serve("keyed ticks"), ElementsAre(R"("keyed")"));
@@ -359,7 +373,7 @@ TEST_F(DatabaseOfRelease02, FiresItsSchedules)
     EXPECT_EQ(keyed.runs_left, 0);
 }
 
-TEST_F(DatabaseOfRelease02, KeepsALockUntilItLapses)
+TEST_P(StoredDatabase, KeepsALockUntilItLapses)
 {
     const named_lock leader = database_.lock("leader");
     const lock_holder holder = db_.run(leader.holder()).value();
@@ -369,7 +383,7 @@ TEST_F(DatabaseOfRelease02, KeepsALockUntilItLapses)
     EXPECT_GT(db_.run(leader.try_acquire()).value().fence(), holder.fence.value());
 }
 
-TEST_F(DatabaseOfRelease02, RemembersThePermitsThatWereTaken)
+TEST_P(StoredDatabase, RemembersThePermitsThatWereTaken)
 {
     for (const rate_limit& limit : {database_.rate_limit("window", fixed_window(3, 1h)),
                                     database_.rate_limit("paced", skein::paced(1, 1h, 3))}) {
@@ -377,6 +391,62 @@ TEST_F(DatabaseOfRelease02, RemembersThePermitsThatWereTaken)
         EXPECT_FALSE(db_.run(limit.try_take())) << limit.name();
     }
 }
+
+INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::Values("0.2.0", "0.3.0"),
+                         support::named_by_text);
+
+/// The features that release 0.3 has added.
+class StoredWorkers : public StoredDatabase {};
+
+TEST_P(StoredWorkers, AreListedWithTheirTotals)
+{
+    const std::vector<worker_info> workers = db_.run(database_.workers());
+    ASSERT_EQ(workers.size(), 1U);
+    EXPECT_EQ(workers[0].name, "survivor");
+    EXPECT_THAT(workers[0].queues, ElementsAre("worked"));
+
+    db_.run(database_.queue("worked").enqueue("3"));
+    auto worker = db_.launch(skein::run(database_.queue("worked"), do_nothing));
+    worker.cancel();
+    db_.settle();
+    const inventory contents = db_.run(database_.inspect());
+    EXPECT_EQ(contents.queue_totals.at("worked").finished, 3);
+    EXPECT_EQ(contents.queue_totals.at("worked").dead, 1);
+    EXPECT_EQ(contents.transport_totals.at("second").retried, 1);
+}
+
+TEST_P(StoredWorkers, HaveLeftTheErrorOfAParkedMessage)
+{
+    const transport second = database_.transport({.prefix = "second"});
+    EXPECT_EQ(db_.run(second.peek("failing")).value().last_error, "HTTP 503");
+}
+
+TEST_P(StoredWorkers, HaveLeftThrottledJobsThatRunInTheirTurns)
+{
+    const queue jobs = database_.queue("throttled");
+    const auto handler = throttled(database_.rate_limit("hosts", paced(1, 1h)), do_nothing);
+    auto worker = db_.launch(skein::run(jobs, handler));
+    for (const std::size_t waiting : {2U, 1U, 0U}) {
+        const queue_counts counts = db_.run(jobs.counts());
+        EXPECT_EQ(counts.pending + counts.scheduled + counts.held, waiting);
+        db_.pass(1h, 5min);
+    }
+    worker.cancel();
+    db_.settle();
+    EXPECT_EQ(db_.run(database_.inspect()).queue_totals.at("throttled").finished, 3);
+}
+
+TEST_P(StoredWorkers, FindTypedJobsAndNamesOfAnyBytes)
+{
+    const job typed = claim("typed");
+    EXPECT_EQ(typed.payload<support::resize>().width, 64);
+    EXPECT_EQ(typed.max_attempts(), 7);
+    EXPECT_EQ(claim("typed").payload<support::scanned_page>(), support::every_byte());
+    EXPECT_THAT(serve("not UTF-8: \xff"), ElementsAre(R"("odd")"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::Values("0.3.0"),
+                         support::named_by_text);
 
 } // namespace
 
