@@ -24,7 +24,7 @@ std::string in_ms(std::chrono::nanoseconds time)
     return line(std::chrono::duration<double, std::milli>(time).count(), " ms");
 }
 
-std::string held(const std::optional<std::chrono::nanoseconds>& time)
+std::string time_held(const std::optional<std::chrono::nanoseconds>& time)
 {
     return time ? " held " + in_ms(*time) : "";
 }
@@ -53,7 +53,7 @@ struct job_line {
     template <class Details>
     [[nodiscard]] std::string end_of(const Details& event) const
     {
-        return line(job, " attempt ", event.attempt, held(event.held));
+        return line(job, " attempt ", event.attempt, time_held(event.held));
     }
 
     std::string operator()(const job_event::enqueued& event) const
@@ -110,7 +110,7 @@ struct message_line {
     template <class Details>
     [[nodiscard]] std::string end_of(const Details& event) const
     {
-        return line(group, '#', event.seq, held(event.held));
+        return line(group, '#', event.seq, time_held(event.held));
     }
 
     std::string operator()(const message_event::published& event) const
