@@ -98,6 +98,9 @@ set(suites_without_library extension)
 # These take the option --engine, and run once for each engine.
 set(suites_of_each_engine conformance threads)
 
+# Each of their tests has a process of its own, so that the long ones run side by side.
+set(suites_of_long_tests crash faults memory model postgres)
+
 # `./cmake/dev test` builds and runs these. They test what a user of a SQLite file gets.
 set(quick_suites api command conformance extension platform sqlite_operations threads)
 
@@ -153,11 +156,17 @@ set(registrations "include([[${CMAKE_CURRENT_SOURCE_DIR}/discovery.cmake]])\n")
 # ONLY, all that no earlier call for the suite has taken. discovery.cmake explains their names.
 function(skein_register suite)
     cmake_parse_arguments(PARSE_ARGV 1 tests "EXTENDED;NIGHTLY" ENGINE "NEEDS;ONLY;PROPERTIES")
+    set(prefix ${suite})
+    if(tests_ENGINE)
+        set(prefix ${suite}.${tests_ENGINE})
+        set(option --engine=${tests_ENGINE})
+    endif()
+
     list(JOIN tests_ONLY ":" filter)
     if(filter)
-        set(taken_from_${suite} "${taken_from_${suite}}:${filter}" PARENT_SCOPE)
+        set(taken_from_${prefix} "${taken_from_${prefix}}:${filter}" PARENT_SCOPE)
     else()
-        set(filter "*-${taken_from_${suite}}")
+        set(filter "*-${taken_from_${prefix}}")
     endif()
 
     set(label ${suite})
@@ -168,14 +177,12 @@ function(skein_register suite)
     endif()
     skein_test_properties(properties ${label} ${tests_NEEDS})
 
-    set(prefix ${suite})
-    if(tests_ENGINE)
-        set(prefix ${suite}.${tests_ENGINE})
-        set(option --engine=${tests_ENGINE})
+    if(suite IN_LIST suites_of_long_tests)
+        set(grouping EACH_TEST)
     endif()
     string(
         APPEND registrations
-        "discover(PREFIX ${prefix} FILTER [[${filter}]] EMULATOR [[${CMAKE_CROSSCOMPILING_EMULATOR}]]"
+        "discover(${grouping} PREFIX ${prefix} FILTER [[${filter}]] EMULATOR [[${CMAKE_CROSSCOMPILING_EMULATOR}]]"
         " PROGRAM [[$<TARGET_FILE:${suite}_tests>]] OPTIONS ${option}"
         " PROPERTIES ${properties} ${tests_PROPERTIES})\n"
     )
@@ -216,6 +223,8 @@ if(on_linux AND skein_has_static_sqlite) # a program whose only SQLite is the on
 endif()
 skein_register(extension NEEDS static_sqlite ONLY *WithASQLiteOfItsOwn)
 
+skein_register(model NIGHTLY ONLY *InManyRuns) # more seeds for what another test does
+
 if(TARGET command_tests)
     target_link_libraries(command_tests PRIVATE util) # for pseudo-terminals
     add_dependencies(command_tests skein_command)
@@ -246,6 +255,10 @@ if(TARGET skein::postgres)
         skein_test_platform skein::postgres PostgreSQL::PostgreSQL
     )
 
+    skein_register( # thousands of round trips each
+        threads NIGHTLY ENGINE postgres NEEDS postgres
+        ONLY Conservation.* Shutdown.* JobConservation.*Two*
+    )
     foreach(suite IN LISTS suites_of_each_engine)
         skein_register(${suite} EXTENDED ENGINE postgres NEEDS postgres)
     endforeach()

@@ -26,7 +26,7 @@ endif()
 
 # Each public header compiles alone. This test and the next build in the tree in which they run.
 skein_test(
-    checks.headers EXTENDED
+    checks.headers NIGHTLY
     COMMAND
         ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --parallel 2
         --target all_verify_interface_header_sets

@@ -64,13 +64,13 @@ endforeach()
 
 # Compiles the whole library again: shared if it is static here, and the other way round.
 skein_consumer_test(
-    subdirectory EXTENDED PROPERTIES TIMEOUT 1800 PROCESSORS 2 FIXTURES_SETUP other_skein
+    subdirectory NIGHTLY PROPERTIES TIMEOUT 1800 PROCESSORS 2 FIXTURES_SETUP other_skein
 )
 set(other PROPERTIES TIMEOUT 600 FIXTURES_REQUIRED other_skein)
-skein_consumer_test(other_find_package EXTENDED ${other})
-skein_consumer_test(other_pkg_config EXTENDED NEEDS pkg-config ${other})
+skein_consumer_test(other_find_package NIGHTLY ${other})
+skein_consumer_test(other_pkg_config NIGHTLY NEEDS pkg-config ${other})
 if(TARGET skein_postgres)
-    skein_consumer_test(other_postgres EXTENDED NEEDS postgres PROPERTIES TIMEOUT 600)
+    skein_consumer_test(other_postgres NIGHTLY NEEDS postgres PROPERTIES TIMEOUT 600)
     set_property(TEST consumer.other_postgres APPEND PROPERTY FIXTURES_REQUIRED other_skein)
 endif()
 
@@ -82,7 +82,7 @@ if(skein_type STREQUAL STATIC_LIBRARY)
     set(shared_fixture other_skein)
 endif()
 skein_test(
-    consumer.symbols EXTENDED NEEDS python
+    consumer.symbols NIGHTLY NEEDS python
     COMMAND
         ${CMAKE_CURRENT_SOURCE_DIR}/symbols.py ${shared_prefix}/${CMAKE_INSTALL_LIBDIR}/libskein.so
     PROPERTIES FIXTURES_REQUIRED ${shared_fixture} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}

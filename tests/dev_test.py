@@ -15,7 +15,8 @@ import unittest
 
 DEV = pathlib.Path(sys.argv.pop(1))
 RECORDED = "apt-get service update-rc.d cmake ninja g++ ctest".split()
-REAL = "awk cat chmod cut date dirname env find grep ls mktemp nproc rm sed seq sh sort tail tr wc".split()
+REAL = ("awk cat chmod cut date df dirname env find grep ls mktemp nproc rm sed seq sh sort tail "
+        "tr wc").split()
 
 
 class Dev(unittest.TestCase):

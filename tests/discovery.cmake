@@ -1,8 +1,8 @@
 # Tells ctest about the tests of a GoogleTest program. ctest reads this file when it starts.
 #
 # Starting a process takes longer than most tests do. So one process runs all tests of a fixture,
-# and ctest calls it <suite>.<fixture>. If the environment has SKEIN_EACH_TEST, every test has a
-# process of its own instead, and the name <suite>.<fixture>.<test>.
+# and ctest calls it <suite>.<fixture>. With EACH_TEST, or if the environment has SKEIN_EACH_TEST,
+# every test has a process of its own instead, and the name <suite>.<fixture>.<test>.
 
 cmake_policy(VERSION 3.25)
 
@@ -22,7 +22,7 @@ endfunction()
 
 # add_fixture(<fixture> <full names of its tests>...)
 function(add_fixture fixture)
-    if(DEFINED ENV{SKEIN_EACH_TEST})
+    if(tests_EACH_TEST OR DEFINED ENV{SKEIN_EACH_TEST})
         foreach(test IN LISTS ARGN)
             add_process(${tests_PREFIX}.${test} ${test})
         endforeach()
@@ -37,10 +37,12 @@ function(add_fixture fixture)
     endif()
 endfunction()
 
-# discover(PREFIX <text> FILTER <GoogleTest's filter> EMULATOR <words>... PROGRAM <path>
-#          OPTIONS <words>... PROPERTIES <name> <value>...)
+# discover([EACH_TEST] PREFIX <text> FILTER <GoogleTest's filter> EMULATOR <words>...
+#          PROGRAM <path> OPTIONS <words>... PROPERTIES <name> <value>...)
 function(discover)
-    cmake_parse_arguments(tests "" "PREFIX;FILTER;PROGRAM" "EMULATOR;OPTIONS;PROPERTIES" ${ARGN})
+    cmake_parse_arguments(
+        tests EACH_TEST "PREFIX;FILTER;PROGRAM" "EMULATOR;OPTIONS;PROPERTIES" ${ARGN}
+    )
     set(command ${tests_EMULATOR} ${tests_PROGRAM} ${tests_OPTIONS})
     execute_process(
         COMMAND ${command} --gtest_list_tests --gtest_filter=${tests_FILTER}
