@@ -20,7 +20,7 @@ unpack_source() {
 }
 
 # Makes local copies of what cmake/fetched would download. They are the pinned releases, except for
-# SQLiteCpp, which is the oldest that skein supports.
+# SQLite, which is Debian 13's, and SQLiteCpp, which is the oldest that skein supports.
 copy_sources() (
     [ ! -d "$downloads/sources" ] || return 0
     need gcc libc6-dev make tcl bzip2 xz-utils

@@ -20,8 +20,8 @@ endmacro()
 
 if(SQLite3 IN_LIST skein_fetched)
     skein_download(
-        sqlite3 https://www.sqlite.org/2024/sqlite-amalgamation-3460100.zip
-        77823cb110929c2bcb0f5d48e4833b5c59a8a6e40cdea3936b99e199dbbe5784
+        sqlite3 https://www.sqlite.org/2026/sqlite-amalgamation-3510300.zip
+        acb1e6f5d832484bf6d32b681e858c38add8b2acdfd42ac5df24b8afb46552b4
     )
 endif()
 if(SQLite3 IN_LIST skein_fetched AND NOT TARGET SQLite::SQLite3)

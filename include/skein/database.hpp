@@ -103,7 +103,9 @@ enum class engine_kind {
 ///   failed commit fails every operation of its batch. If a file could not be synced, a crash
 ///   before the next commit may bring all of them back: retrying at once is safe, but after a crash
 ///   check first whether they are there. Each `run`, `relay` and `maintain` tries again after a
-///   pause, unless the file is corrupt: then it ends with that error;
+///   pause, unless the file is corrupt: then it ends with that error. On a nearly full disk, a file
+///   refuses new jobs, messages and events early, so that the others can still be finished or
+///   removed; see `sqlite_options::log_size`;
 /// - `errc::unavailable`: the server could not be reached; nothing was done;
 /// - `errc::outcome_unknown`: the connection was lost before the server answered, or there was no
 ///   memory for the answer, so that the operation may have happened or not;
@@ -442,8 +444,10 @@ public:
     ///     const auto report = co_await db.read_long(make_report);
     ///
     /// Other operations go on, including those that count or list. Such reads run one at a time. If
-    /// the file has no write-ahead log (`:memory:`, or another `journal_mode`), or with a clock
-    /// other than the machine's, they run on the strand.
+    /// the file has no write-ahead log (`:memory:`, or another `journal_mode`), in SQLite's
+    /// exclusive locking mode, or with a clock other than the machine's, they run on the strand.
+    /// Throws: also what keeps their connection from opening, such as a failure of
+    /// `sqlite_options::on_open`.
     /// Cancellation: on its own thread at any time: the running statement is interrupted, as it is
     /// when the database is closed (`errc::closed`).
     /// Cost: the write-ahead log cannot restart until `function` ends, and grows with each write

@@ -5,8 +5,10 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace SQLite {
@@ -53,20 +55,31 @@ enum class watch {
     hybrid,
 };
 
+/// What a connection to a SQLite file is for; see `sqlite_options::on_open`.
+enum class connection_role {
+    main,       ///< runs all writes and the short reads; opened by the constructor
+    reader,     ///< read-only; runs `read_long`, `check`, `backup`, counts and lists
+    checkpoint, ///< only holds a lock during checkpoints; opened on the strand for the first one
+    backup,     ///< the new file that `backup` writes
+};
+
 /// The options that only a SQLite file has.
 struct sqlite_options {
     /// A property of the file, not of the process: the last process to open it decides.
     skein::journal_mode journal = journal_mode::wal;
 
-    /// Called for each connection that skein opens, before anything is read: the main one, those
-    /// for long reads, and the copy that `backup` writes. Register collations and functions here,
-    /// give SQLCipher its key, or run `PRAGMA foreign_keys = ON`. It may be called on any thread.
-    /// Its exception comes out of the constructor, or of the operation that needed the connection.
+    /// Called for each connection that skein opens, before anything is read. Register collations
+    /// and functions here, give SQLCipher its key, or run `PRAGMA foreign_keys = ON`. Statements
+    /// that change the file, such as `PRAGMA auto_vacuum`, are only for `connection_role::main`.
+    ///
+    /// It may be called on any thread. Its exception comes out of the constructor, or of the
+    /// operation that needed the connection. If it fails for `connection_role::checkpoint`, a
+    /// warning is logged, and the write-ahead log grows until a later call succeeds.
     ///
     /// Otherwise connections have SQLite's defaults, so foreign keys are not enforced. Afterwards
     /// skein sets `journal_mode`, `synchronous`, `journal_size_limit`, `temp_store`, `cache_size`
     /// and `wal_autocheckpoint`. Leave no transaction open, and set no hook and no busy handler.
-    std::function<void(SQLite::Database&)> on_open = {};
+    std::function<void(SQLite::Database&, connection_role)> on_open = {};
 
     /// How long an operation waits for a lock held by another process before it fails with
     /// `errc::busy`. Only opening a database blocks the thread meanwhile.
@@ -79,11 +92,16 @@ struct sqlite_options {
     /// commits more often than this; then 100 ms at most.
     duration watch_interval = std::chrono::milliseconds{1};
 
-    /// Whether to log a warning if the version number of the loaded SQLite has the "WAL-reset" bug
-    /// (fixed in 3.51.3, 3.50.7 and 3.44.6), which can lose commits of a file in WAL mode with
-    /// several connections. Set to false for a build with a backported fix, as distributions make
-    /// them.
-    bool warn_of_wal_reset_bug = true;
+    /// The size in bytes at which the write-ahead log is copied into the file and starts again;
+    /// 64 KiB to 64 GiB. Absent: 16 MB, or a sixteenth of the disk if that is less. A smaller log
+    /// needs more checkpoints. The log exceeds this size by its last batch, and for as long as
+    /// another connection keeps a read open. It stays smaller while the disk is nearly full.
+    ///
+    /// Twice this size, and at least twice the default, is reserved for finishing jobs: when less
+    /// is left, new jobs, messages and events are refused with `errc::disk_full`. Raise it if one
+    /// job, or the jobs that a worker claims at once, can be larger. Lower it if a quota limits the
+    /// files, since skein sees only the free space of the whole disk.
+    std::optional<std::uint64_t> log_size = {};
 };
 
 /// The options that only a PostgreSQL server has.

@@ -71,6 +71,8 @@ struct outbox_options {
 ///   SQLite refuses it at once if another connection has committed since your first read.
 /// - The connection's busy timeout says how long a call blocks while it waits for the lock.
 /// - The connection's `last_insert_rowid()` is preserved.
+/// - The connection runs its own checkpoints, which can lose commits on SQLite before 3.51.3.
+///   `PRAGMA wal_autocheckpoint = 0` leaves them to a `database`, whose checkpoints are safe.
 ///
 /// It keeps prepared statements: declare it after its connection, and destroy it before that is
 /// closed. Use it from one thread at a time, like the connection. Move-only; a moved-from one may
@@ -80,8 +82,9 @@ struct outbox_options {
 /// - `errc::invalid_argument`, `errc::invalid_payload`, `errc::payload_too_large`: see each
 ///   function;
 /// - `errc::busy`: another connection held the lock for longer than the busy timeout;
-/// - `errc::disk_full`, `errc::storage_failure`: SQLite refused. As with any statement, it may have
-///   ended your transaction: a full disk does that;
+/// - `errc::disk_full`, `errc::storage_failure`: the disk is nearly full, or SQLite refused. As
+/// with
+///   any statement, SQLite may have ended your transaction: a disk without any room does that;
 /// - `errc::schema_too_new`: a newer skein has extended the file.
 class SKEIN_EXPORT outbox {
 public:

@@ -2,6 +2,8 @@
 
 #include "runtime/await.hpp"
 
+#include <skein/error.hpp>
+
 #include <utility>
 
 namespace skein::api {
@@ -27,13 +29,24 @@ asio::awaitable<std::size_t> run_slices(std::shared_ptr<runtime::engine> engine,
         }
         while (has_more) {
             const runtime::request<backend::slice_result> next = step.run_slice(range);
-            const backend::slice_result slice = co_await runtime::await_request(engine, next);
+            backend::slice_result slice;
+            try {
+                slice = co_await runtime::await_request(engine, next);
+            } catch (const error& failure) {
+                // Removing rows is the way out of a full disk, and fewer of them need less room.
+                if (failure.code() != errc::disk_full || range.max_rows == 1) {
+                    throw;
+                }
+                range.max_rows = (range.max_rows + 3) / 4;
+                continue;
+            }
             count += slice.count;
             if (new_ids != nullptr) {
                 new_ids->insert(slice.new_ids.begin(), slice.new_ids.end());
             }
             on_progress(count);
-            range = {.after = slice.end, .last = range.last, .is_first = false};
+            range.after = slice.end;
+            range.is_first = false;
             has_more = slice.has_more;
         }
     }

@@ -25,11 +25,12 @@ struct row_position {
     friend bool operator==(const row_position&, const row_position&) = default;
 };
 
-/// The rows that one slice may touch: at most `slice_size` rows in (`after`, `last`].
+/// The rows that one slice may touch: at most `max_rows` rows in (`after`, `last`].
 struct slice_range {
     row_position after;
     row_position last; ///< the result of `bulk_step::find_last`
     bool is_first = true;
+    std::int64_t max_rows = slice_size; ///< lower while the disk is too full for a whole slice
 };
 
 /// What one slice has done.

@@ -82,7 +82,6 @@ skein::database session::open(intent access) const
     database_options options{.read_only = access == intent::read, .log = print_warning};
     options.sqlite.journal = access == intent::add ? journal_mode::wal : journal_mode::unchanged;
     options.sqlite.busy_timeout = timeout_;
-    options.sqlite.warn_of_wal_reset_bug = false; // `check` reports it
     options.postgres.timeout = timeout_;
     return skein::open(database(), std::move(options));
 }
@@ -124,7 +123,6 @@ copy_of(skein::database original, std::string purpose, std::shared_ptr<clock> ti
     co_await original.backup(path);
     database_options options;
     options.durability = durability::off;
-    options.sqlite.warn_of_wal_reset_bug = false;
     options.clock = time;
     folder->database.emplace(path, options);
     co_return std::shared_ptr<const skein::database>(folder, &*folder->database);

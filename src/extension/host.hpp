@@ -2,6 +2,7 @@
 
 #include "extension/call.hpp"
 #include "extension/statements.hpp"
+#include "sqlite/store/disk_space.hpp"
 
 #include <memory>
 #include <string>
@@ -12,7 +13,7 @@ namespace skein::extension {
 /// A connection of the program that has loaded the extension, and its prepared statements.
 class host_connection {
 public:
-    explicit host_connection(sqlite3* handle) : connection_(handle) {}
+    explicit host_connection(sqlite3* handle) : connection_(handle), space_(connection_) {}
 
     [[nodiscard]] sqlite::connection connection() const noexcept { return connection_; }
 
@@ -84,6 +85,20 @@ public:
         return has_write_lock() ? work() : atomically_anywhere(work);
     }
 
+    /// Runs `work`, which adds jobs, messages or events of about this many bytes, under the write
+    /// lock. Throws `sqlite::api_error` instead if the disk is nearly full.
+    template <class Work>
+    auto add(std::size_t bytes, Work work)
+    {
+        return with_write_lock([&] {
+            require_room(bytes);
+            return work();
+        });
+    }
+
+    /// The check of `add`, for a function that has taken the write lock in another way.
+    void require_room(std::size_t bytes) { space_.require_room_to_add(bytes); }
+
 private:
     struct reader_flag {
         bool& is_set;
@@ -132,6 +147,7 @@ private:
     void undo_once(bool is_outermost);
 
     sqlite::connection connection_;
+    sqlite::store::disk_space space_;
     std::vector<std::unique_ptr<prepared_statements>> statements_; ///< one for each depth
     std::size_t depth_ = 0;                                        ///< calls that are running
     bool is_closing_ = false;

@@ -37,6 +37,9 @@ struct file_lookup {
 /// this, since version 5.8.
 [[nodiscard]] bool is_mounted_alone(const std::string& name) noexcept;
 
+/// Whether this process may use the blocks that a file system keeps back for its administrator.
+[[nodiscard]] bool may_use_reserved_blocks() noexcept;
+
 /// Makes a rename survive a power failure, if the file system supports that.
 void sync_folder_of(const std::filesystem::path& file);
 

@@ -60,6 +60,11 @@ file_lookup posix::stat_file(const std::string& name) noexcept
     return {file_id{static_cast<std::uint64_t>(status.st_dev), status.st_ino}, false};
 }
 
+bool may_use_reserved_blocks() noexcept
+{
+    return ::geteuid() == 0;
+}
+
 void sync_folder_of(const std::filesystem::path& file)
 {
     const std::filesystem::path folder = std::filesystem::absolute(file).parent_path();

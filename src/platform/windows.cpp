@@ -101,6 +101,11 @@ bool is_mounted_alone(const std::string& /*name*/) noexcept
     return false;
 }
 
+bool may_use_reserved_blocks() noexcept
+{
+    return false;
+}
+
 void sync_folder_of(const std::filesystem::path& file)
 {
     const std::filesystem::path path = std::filesystem::absolute(file).parent_path();

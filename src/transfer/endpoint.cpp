@@ -88,6 +88,7 @@ void endpoint_transaction::commit()
 {
     database_.execute("COMMIT");
     is_committed_ = true;
+    database_.after_commit();
 }
 
 std::string fill(std::string_view text,

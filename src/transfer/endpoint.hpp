@@ -97,6 +97,9 @@ public:
     /// Writes the rows of a step. Needs a transaction.
     virtual void write(const copy_step& step, row_reader& rows) = 0;
 
+    /// Called after each commit.
+    virtual void after_commit() {}
+
     void begin() { execute(sql_.begin); }
 
     /// Runs one statement, and ignores its rows.

@@ -6,6 +6,8 @@
 #include "postgres/wire/escaped_text.hpp"
 #include "sqlite/c_api/connection.hpp"
 #include "sqlite/c_api/statement.hpp"
+#include "sqlite/engine/checkpoint_guard.hpp"
+#include "sqlite/engine/open.hpp"
 #include "sqlite/store/file_facts.hpp"
 #include "sqlite/store/notifications.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
@@ -155,14 +157,23 @@ public:
     {
         sqlite3_extended_result_codes(file_.handle(), 1);
         if (options.on_open) {
-            options.on_open(*database_);
+            options.on_open(*database_, connection_role::main);
         }
         file_.use_full_sync();
         execute(file_sql::configure);
+        // Other programs may write their own tables meanwhile, so SQLite's checkpoints are unsafe.
+        if (sqlite::engine::journal_of(file_) == "wal") {
+            execute(file_sql::stop_automatic_checkpoints);
+            checkpoints_.emplace(file_, [this, on_open = options.on_open] {
+                return sqlite::engine::open_secondary(path_, {.sqlite = {.on_open = on_open}},
+                                                      connection_role::checkpoint);
+            });
+        }
     }
 
     ~sqlite_endpoint() override
     {
+        checkpoints_.reset();
         database_.reset();
         std::error_code ignored;
         if (is_new_ && std::filesystem::file_size(path_, ignored) == 0) {
@@ -183,6 +194,14 @@ public:
         return store::transport_prefixes(file_);
     }
 
+    /// If the checkpoint fails, the next one copies more.
+    void after_commit() override
+    {
+        if (checkpoints_) {
+            checkpoints_->checkpoint(sqlite::engine::checkpoint_guard::mode::beside_writers);
+        }
+    }
+
     void create_tables(const std::vector<std::string>& prefixes) override;
     void refuse_claims(const std::string& reason) override;
     void close(const std::string& reason) override;
@@ -197,6 +216,7 @@ private:
     const bool is_new_;
     std::unique_ptr<SQLite::Database> database_;
     sqlite::connection file_;
+    std::optional<sqlite::engine::checkpoint_guard> checkpoints_; ///< only with a write-ahead log
 };
 
 void sqlite_endpoint::create_tables(const std::vector<std::string>& prefixes)

@@ -347,7 +347,7 @@ TEST_F(Opening, TellsTheLog)
 {
     std::vector<std::string> lines;
     const auto log = [&](skein::log_level, std::string_view text) { lines.emplace_back(text); };
-    EXPECT_FALSE(open(path_, {.log = log, .sqlite = {.warn_of_wal_reset_bug = false}}));
+    EXPECT_FALSE(open(path_, {.log = log}));
     context_.run(); // the closing is reported too
     ASSERT_EQ(lines.size(), 2U);
     EXPECT_THAT(lines.front(), HasSubstr(path_.string() + ": opened"));
@@ -362,16 +362,29 @@ TEST_F(Opening, OnAThreadOfItsOwnLogsThatTheThreadPolls)
     EXPECT_THAT(lines, ::testing::Contains(HasSubstr("its thread polls for 0.1 ms")));
 }
 
-TEST_F(Opening, WarnsOfAnSqliteThatMayLoseCommits)
+TEST_F(Opening, LeavesTheNoteAboutTheWalResetBugToCheck)
 {
     const int version = sqlite3_libversion_number();
     const bool is_repaired = version >= 3051003 || (version >= 3050007 && version < 3051000) ||
                              (version >= 3044006 && version < 3045000);
-    EXPECT_EQ(warnings(path_, sqlite3_libversion(), {}), is_repaired ? 0 : 1);
-    EXPECT_EQ(warnings(path_, "WAL-reset", {.sqlite = {.warn_of_wal_reset_bug = false}}), 0);
-    EXPECT_EQ(warnings(path_, "WAL-reset", {.sqlite = {.journal = skein::journal_mode::truncate}}),
-              0);
-    EXPECT_EQ(warnings(":memory:", "WAL-reset", {}), 0);
+    const auto notes = [](const std::filesystem::path& path, skein::database_options options) {
+        manual_database db(path, std::move(options));
+        return std::ranges::count_if(db.run(db.database().check()),
+                                     [](const skein::finding& found) {
+                                         return found.what.find("WAL-reset") != std::string::npos;
+                                     });
+    };
+    EXPECT_EQ(warnings(path_, "WAL-reset", {}), 0);
+    EXPECT_EQ(notes(path_, {}), is_repaired ? 0 : 1);
+    EXPECT_EQ(notes(path_, {.sqlite = {.journal = skein::journal_mode::truncate}}), 0);
+    EXPECT_EQ(notes(":memory:", {}), 0);
+}
+
+TEST_F(Opening, RefusesALogSizeOutOfRange)
+{
+    const std::optional<skein::error> failure = open(path_, {.sqlite = {.log_size = 16}});
+    ASSERT_TRUE(failure);
+    EXPECT_THAT(failure->what(), HasSubstr("log_size: 16 bytes"));
 }
 
 class InMemory : public ::testing::Test {

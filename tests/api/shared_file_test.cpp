@@ -43,8 +43,7 @@ protected:
 
     void enqueue_one(skein::journal_mode journal = skein::journal_mode::wal) const
     {
-        const skein::database db(path_,
-                                 {.sqlite = {.journal = journal, .warn_of_wal_reset_bug = false}});
+        const skein::database db(path_, {.sqlite = {.journal = journal}});
         sync_wait(db.queue("q").enqueue("1"));
         sync_wait(db.close());
     }
@@ -59,7 +58,7 @@ TEST_F(SharedFile, GetsTheSettingsOfTheApplicationOnEachConnection)
     plain_connection(path_).sql("CREATE TABLE customers (id INTEGER PRIMARY KEY);"
                                 "CREATE TABLE orders (customer REFERENCES customers)");
     std::atomic<int> connections = 0;
-    options_.sqlite.on_open = [&](SQLite::Database& opened) {
+    options_.sqlite.on_open = [&](SQLite::Database& opened, skein::connection_role) {
         ++connections;
         opened.exec("PRAGMA foreign_keys = ON");
     };
@@ -83,8 +82,74 @@ TEST_F(SharedFile, GetsTheSettingsOfTheApplicationOnEachConnection)
 
 TEST_F(SharedFile, IsNotOpenedWhenTheSettingsOfTheApplicationFail)
 {
-    options_.sqlite.on_open = [](SQLite::Database&) { throw std::domain_error("no key"); };
+    options_.sqlite.on_open = [](SQLite::Database&, skein::connection_role) {
+        throw std::domain_error("no key");
+    };
     EXPECT_THROW(skein::database(path_, options_), std::domain_error);
+}
+
+TEST_F(SharedFile, FailsALongReadWhoseConnectionCannotBeSetUp)
+{
+    options_.sqlite.on_open = [](SQLite::Database& opened, skein::connection_role) {
+        opened.exec("PRAGMA auto_vacuum = INCREMENTAL");
+    };
+    const skein::database db(path_, options_);
+    bool has_run = false;
+    const auto look = [&](const SQLite::Database&) { has_run = true; };
+    skein::support::expect_refused(errc::storage_failure, "read-only, or calling on_open",
+                                   [&] { sync_wait(db.read_long(look)); });
+    EXPECT_FALSE(has_run) << "on the strand, it would have held up heartbeats";
+    sync_wait(db.queue("q").enqueue("1"));
+    EXPECT_EQ(skein::support::code_of([&] { sync_wait(db.queue("q").counts()); }),
+              errc::storage_failure);
+}
+
+TEST_F(SharedFile, TellsTheApplicationTheRoleOfEachConnection)
+{
+    using role = skein::connection_role;
+    std::vector<role> roles; // each connection is opened while the test waits
+    options_.sqlite.on_open = [&](SQLite::Database&, role opened) { roles.push_back(opened); };
+    options_.sqlite.log_size = 100'000;
+    const skein::database db(path_, options_);
+    const std::string large = '"' + std::string(200'000, 'x') + '"';
+    sync_wait(db.queue("q").enqueue(large));
+    sync_wait(db.ping());
+    sync_wait(db.backup(folder_ / "copy.db"));
+    EXPECT_THAT(roles,
+                ::testing::ElementsAre(role::main, role::checkpoint, role::reader, role::backup));
+}
+
+TEST_F(SharedFile, WarnsOnceWhileTheConnectionForCheckpointsCannotBeSetUp)
+{
+    bool has_key = false;
+    options_.sqlite.on_open = [&](SQLite::Database&, skein::connection_role role) {
+        if (role == skein::connection_role::checkpoint && !has_key) {
+            throw std::domain_error("no key");
+        }
+    };
+    options_.sqlite.log_size = 100'000;
+    manual_database db(path_, options_);
+    const std::string large(200'000, 'x');
+    db.run(db.database().transport().publish("g", large));
+    db.run(db.database().transport().publish("g", large));
+    EXPECT_THAT(db.warnings(), ::testing::ElementsAre(HasSubstr("no key")));
+    EXPECT_LT(std::filesystem::file_size(path_), large.size());
+    has_key = true;
+    db.run(db.database().transport().publish("g", large));
+    EXPECT_GT(std::filesystem::file_size(path_), 3 * large.size());
+}
+
+TEST_F(SharedFile, IsCheckpointedAndReadInExclusiveLockingMode)
+{
+    options_.sqlite.on_open = [](SQLite::Database& opened, skein::connection_role) {
+        opened.exec("PRAGMA locking_mode = EXCLUSIVE");
+    };
+    options_.sqlite.log_size = 100'000;
+    const skein::database db(path_, options_);
+    const std::string large(200'000, 'x');
+    sync_wait(db.transport().publish("g", large));
+    EXPECT_EQ(sync_wait(db.transport().counts()).messages, 1U);
+    EXPECT_GT(std::filesystem::file_size(path_), large.size());
 }
 
 TEST_F(SharedFile, IsNotChangedByALook)

@@ -90,8 +90,7 @@ protected:
         succeeds([&] {
             const bool syncs = GetParam().what == disk_call::sync;
             const skein::database db(
-                path, {.durability = syncs ? skein::durability::full : skein::durability::normal,
-                       .sqlite = {.warn_of_wal_reset_bug = false}});
+                path, {.durability = syncs ? skein::durability::full : skein::durability::normal});
             const skein::queue queue = db.queue("q");
             const skein::transport orders = db.transport();
             for (int iteration = 0; iteration < 3; ++iteration) {
@@ -112,7 +111,7 @@ protected:
     /// What is left must be sound, complete and usable.
     void expect_sound(const std::filesystem::path& path)
     {
-        const skein::database db(path, {.sqlite = {.warn_of_wal_reset_bug = false}});
+        const skein::database db(path);
         const skein::queue queue = db.queue("q");
         const skein::support::plain_connection file(path);
         EXPECT_EQ(file.value("PRAGMA integrity_check"), "ok");

@@ -115,8 +115,7 @@ void work_off(const skein::database& db)
 
 skein::database open_quickly(const std::filesystem::path& path)
 {
-    return skein::database(
-        path, {.durability = skein::durability::off, .sqlite = {.warn_of_wal_reset_bug = false}});
+    return skein::database(path, {.durability = skein::durability::off});
 }
 
 void fill(const skein::database& db)

@@ -42,9 +42,7 @@ protected:
     {
         std::vector<power_cut> all;
         forgetful_disk disk;
-        const skein::database db(
-            directory_ / "test.db",
-            {.durability = durability, .sqlite = {.warn_of_wal_reset_bug = false}});
+        const skein::database db(directory_ / "test.db", {.durability = durability});
         asio::io_context context;
         std::atomic<bool> is_over = false;
         for (int iteration = 0; iteration < workers; ++iteration) {
@@ -84,8 +82,7 @@ protected:
     /// Whether skein goes on with the file of a cut.
     static void expect_usable(const power_cut& cut)
     {
-        const skein::database db(cut.folder / "test.db",
-                                 {.sqlite = {.warn_of_wal_reset_bug = false}});
+        const skein::database db(cut.folder / "test.db");
         const skein::queue queue = db.queue("q");
         skein::sync_wait(queue.enqueue("\"new\"", {.priority = 1}));
         EXPECT_EQ(skein::sync_wait(queue.claim()).payload(), "\"new\"");
@@ -181,7 +178,7 @@ asio::awaitable<void> use_everything(skein::database db, job_ledger& jobs,
 /// How many rounds of `use_everything` each of its commits has survived, in their order.
 std::vector<std::int64_t> rounds_left(const power_cut& cut)
 {
-    const skein::database db(cut.folder / "test.db", {.sqlite = {.warn_of_wal_reset_bug = false}});
+    const skein::database db(cut.folder / "test.db");
     skein::inventory all = skein::sync_wait(db.inspect());
     const skein::transport_counts messages = all.transports["harel"];
     EXPECT_EQ(messages.orphans + messages.ghosts, 0U);

@@ -53,8 +53,7 @@ asio::awaitable<void> answer_into(context_ptr ctx, reply& result)
 
 class small_dashboard {
 public:
-    small_dashboard()
-        : db_(io_.get_executor(), ":memory:", {.sqlite = {.warn_of_wal_reset_bug = false}})
+    small_dashboard() : db_(io_.get_executor(), ":memory:")
     {
         monitor_ = std::make_shared<monitor>(
             io_.get_executor(), db_,

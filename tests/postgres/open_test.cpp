@@ -18,8 +18,7 @@ using PostgresOpen = support::postgres_fixture;
 
 TEST_F(PostgresOpen, OpensWhateverANameSaysWithOneValueOfOptions)
 {
-    const database_options options{.sqlite = {.warn_of_wal_reset_bug = false},
-                                   .postgres = {.schema = schema_}};
+    const database_options options{.postgres = {.schema = schema_}};
     for (const std::string& name : {server_, std::string(":memory:")}) {
         const database db = skein::open(name, options);
         EXPECT_EQ(db.engine(), name == server_ ? engine_kind::postgres : engine_kind::sqlite);

@@ -49,7 +49,7 @@ public:
         if (tested_engine() == engine_kind::postgres) {
             return {};
         }
-        return {.durability = durability::off, .sqlite = {.warn_of_wal_reset_bug = false}};
+        return {.durability = durability::off};
     }
 
     /// The same for a database that leaves the schema to another program.

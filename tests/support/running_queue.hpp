@@ -87,7 +87,6 @@ protected:
     static database_options without_syncs(database_options options)
     {
         options.durability = durability::off; // no test cuts the power
-        options.sqlite.warn_of_wal_reset_bug = false;
         return options;
     }
 

@@ -342,7 +342,9 @@ TEST_F(PostgresTransfer, HarmsNoFileOfAnotherDatabase)
     expect_refusal(with("deleted.db").to_file(), errc::storage_failure, "deleted.db-wal exists");
 
     transfer_options overtaken;
-    overtaken.on_open = [&](SQLite::Database&) { std::ofstream(folder_ / "new.db") << "jobs"; };
+    overtaken.on_open = [&](SQLite::Database&, skein::connection_role) {
+        std::ofstream(folder_ / "new.db") << "jobs";
+    };
     expect_refusal(with("new.db", overtaken).to_file(), errc::invalid_argument, "such a file");
     EXPECT_EQ(std::filesystem::file_size(folder_ / "new.db"), 4U);
 }

@@ -30,8 +30,8 @@ struct transfer_options {
     /// another thread, but not after the end of the transfer.
     std::function<void(std::size_t moved, std::size_t total)> on_progress = {};
 
-    /// Called for the connection to the file, as `sqlite_options::on_open` is.
-    std::function<void(SQLite::Database&)> on_open = {};
+    /// Called for each connection to the file, as `sqlite_options::on_open` is.
+    std::function<void(SQLite::Database&, connection_role)> on_open = {};
 };
 
 /// How many of each kind were moved: "jobs", "events", "harel_messages".

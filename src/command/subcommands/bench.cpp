@@ -147,7 +147,7 @@ std::string in_milliseconds(duration time)
 asio::awaitable<exit_code> bench(session ctx, bench_arguments args)
 {
     const bench_file file(args.folder);
-    const skein::database db(file.path(), {.sqlite = {.warn_of_wal_reset_bug = false}});
+    const skein::database db(file.path());
     table rows({{"EACH COMMIT ON DISK"}, {"A SECOND", true}, {"MEDIAN", true}, {"SLOWEST", true}});
     for (const measurement& workload : measurements_of(db)) {
         if (leads_to_terminal(standard_error)) {

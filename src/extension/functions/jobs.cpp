@@ -24,8 +24,8 @@ void enqueue(function_call& call)
     job.expires_in = call.integer_or_null(6);
     core::require_job(job);
     host_connection& host = call.host();
-    call.result(
-        host.with_write_lock([&] { return host.prepared().enqueuer.enqueue(job, call.now()); }));
+    call.result(host.add(job.payload.size(),
+                         [&] { return host.prepared().enqueuer.enqueue(job, call.now()); }));
 }
 
 constexpr std::array enqueue_options{"run_at",          "delay_s",           "priority",
@@ -60,6 +60,7 @@ void enqueue_with_options(function_call& call)
     core::require_keys(keys);
     host_connection& host = call.host();
     const store::enqueued_job enqueued = host.atomically(call, [&] {
+        host.require_room(job.payload.size());
         host.prepared().keyed.create_tables(keys);
         return host.prepared().keyed.enqueue(job, keys, call.now());
     });

@@ -16,8 +16,9 @@ void notify(function_call& call)
     const std::string_view payload = call.text(1);
     core::require_json(payload);
     host_connection& host = call.host();
-    call.result(host.with_write_lock(
-        [&] { return host.prepared().notifications.notify(channel, payload, call.now()); }));
+    call.result(host.add(payload.size(), [&] {
+        return host.prepared().notifications.notify(channel, payload, call.now());
+    }));
 }
 
 void prune_notifications(function_call& call)

@@ -133,6 +133,7 @@ void tick(function_call& call)
     const std::int64_t due = call.integer(0);
     call.result(call.host().atomically(call, [&] {
         if (schedules_of(call).count_due(due) > 0) {
+            call.host().require_room(0);
             store::create_scheduled_jobs(call.host().connection());
         }
         const store::tick_outcome outcome = call.host().prepared().tick.get().tick(due, call.now());
@@ -352,6 +353,7 @@ void run_now(function_call& call)
     const std::string_view name = call.text(0);
     host_connection& host = call.host();
     const auto started = host.atomically(call, [&] {
+        host.require_room(0);
         store::create_scheduled_jobs(host.connection());
         return host.prepared().tick.get().run_now(name, call.now());
     });

@@ -22,8 +22,8 @@ void publish_event(function_call& call)
     const std::optional<std::string_view> key = call.text_or_null(1);
     const std::string_view payload = call.text(2);
     core::require_json(payload);
-    call.result(call.host().with_write_lock(
-        [&] { return streams_of(call).publish(topic, key, payload, call.now()); }));
+    call.result(call.host().add(
+        payload.size(), [&] { return streams_of(call).publish(topic, key, payload, call.now()); }));
 }
 
 json to_json(const store::stream_event& event, std::string_view topic)

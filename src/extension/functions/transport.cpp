@@ -86,6 +86,7 @@ void publish(function_call& call)
     const std::string headers = options.has_value("headers") ? options.headers("headers") : "{}";
     host_connection& host = call.host();
     const auto publish_now = [&] {
+        host.require_room(message.payload.size());
         store::transport& messages = transport_of(host, options).messages;
         if (headers != "{}") {
             messages.create_metadata_table();

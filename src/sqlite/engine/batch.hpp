@@ -152,6 +152,10 @@ public:
     /// write. A failure of `work` is not reported. Requires `can_postpone`.
     [[noreturn]] void postpone(std::function<void()> work);
 
+    /// Notes that the current operation adds jobs, messages or events. It fails at its end if
+    /// the disk has only the room that is reserved for finishing others.
+    void note_addition() noexcept { has_added_ = true; }
+
     /// Whether there is an observer. Call `record_event` only if there is.
     [[nodiscard]] bool is_observed() const noexcept { return events_.is_enabled(); }
 
@@ -164,7 +168,12 @@ public:
     void discard_actions_from(std::size_t first) { actions_.resize(first); }
     void run_actions() noexcept;
     void run_checks();
-    void discard_checks() noexcept { checks_.clear(); }
+    [[nodiscard]] bool has_added() const noexcept { return has_added_; }
+    void discard_checks() noexcept
+    {
+        checks_.clear();
+        has_added_ = false;
+    }
     [[nodiscard]] std::function<void()> take_prerequisite() noexcept
     {
         return std::exchange(prerequisite_, nullptr);
@@ -181,6 +190,7 @@ private:
     event_log& events_;
     sqlite::savepoint& op_savepoint_;           ///< for `run_atomically`
     std::vector<std::function<void()>> checks_; ///< of the current operation
+    bool has_added_ = false;                    ///< of the current operation
     std::vector<std::function<void()>> actions_;
     std::function<void()> prerequisite_; ///< set by `postpone`
 };

@@ -1,21 +1,18 @@
 #include "sqlite/engine/checkpoint.hpp"
 
 #include "sqlite/c_api/statement.hpp"
+#include "sqlite/engine/engine.hpp"
+#include "sqlite/engine/open.hpp"
+
+#include <SQLiteCpp/Database.h>
 
 #include <algorithm>
+#include <exception>
 #include <utility>
 
 namespace skein::sqlite::engine {
 
 namespace {
-
-// About 16 MB, four times SQLite's default. A batch can change a thousand pages, mostly the same
-// ones as the previous batch, and a checkpoint copies each page only once.
-constexpr int pages_between_checkpoints = 4000;
-
-// The delay after a checkpoint that failed or was blocked by readers. An immediate retry would do
-// no better.
-constexpr int pages_between_tries = 500;
 
 // Writers that outran one checkpoint will outrun the next, so the write lock is used for this many
 // logs. Trying without it first would let every log grow.
@@ -29,14 +26,30 @@ constexpr std::int64_t megabyte = std::int64_t{1024} * 1024;
 // More than a burst of writes leaves behind, and still little for a disk.
 constexpr std::int64_t first_warning = 64 * megabyte;
 
+std::string text_of_current_exception()
+{
+    try {
+        throw;
+    } catch (const std::exception& failure) {
+        return failure.what();
+    } catch (...) {
+        return "an exception of an unknown type";
+    }
+}
+
 } // namespace
 
-checkpointer::checkpointer(sqlite::connection connection, const clock& time,
-                           runtime::event_sink& sink, std::function<void(const std::string&)> warn)
-    : connection_(connection), time_(time), sink_(sink), warn_(std::move(warn)),
-      page_size_(sqlite::query_integer(connection, "PRAGMA page_size").value_or(0)),
-      due_at_(pages_between_checkpoints), next_warning_(first_warning)
+checkpointer::checkpointer(file_engine& owner, sqlite::connection connection,
+                           store::disk_space& space)
+    : owner_(owner), connection_(connection), space_(space),
+      guard_(connection,
+             [&owner] {
+                 return open_secondary(owner.path(), owner.options(), connection_role::checkpoint);
+             }),
+      page_size_(sqlite::query_integer(connection, "PRAGMA page_size").value_or(1)),
+      next_warning_(first_warning)
 {
+    limit_log_file();
     sqlite3_wal_hook(connection_.handle(), &checkpointer::on_commit, this);
 }
 
@@ -47,35 +60,30 @@ checkpointer::~checkpointer()
 
 void checkpointer::run_if_due()
 {
-    if (pages_ < due_at_) {
+    // After a batch that has written nothing, the last checkpoint would only be repeated.
+    if (!std::exchange(has_committed_, false) || pages_ < retry_at_ ||
+        pages_ < pages_between_checkpoints()) {
         return;
     }
-    const bool with_lock = needs_write_lock();
-    if (with_lock && logs_with_lock_ == 0) {
+    using mode = checkpoint_guard::mode;
+    const bool wants_lock = needs_write_lock();
+    if (wants_lock && logs_with_lock_ == 0) {
         logs_with_lock_ = logs_with_lock;
     }
-    const runtime::steady_time begin =
-        sink_.has_observer() ? time_.steady_now() : runtime::steady_time();
-    int in_log = 0;
-    int copied = 0;
-    // A callback may have set a busy handler. The checkpoint must not wait for the lock or for
-    // readers: the next commit tries again.
-    sqlite3_busy_handler(connection_.handle(), nullptr, nullptr);
-    const int code = sqlite3_wal_checkpoint_v2(
-        connection_.handle(), nullptr,
-        with_lock ? SQLITE_CHECKPOINT_RESTART : SQLITE_CHECKPOINT_PASSIVE, &in_log, &copied);
-    if (code == SQLITE_BUSY && in_log < 0) {
+    const checkpoint_guard::outcome result =
+        run(wants_lock ? mode::with_write_lock : mode::beside_writers);
+    if (result.code == SQLITE_BUSY) {
         return; // another process is running a checkpoint
     }
-    if (code != SQLITE_OK && code != SQLITE_BUSY) {
+    if (result.code != SQLITE_OK) {
         blocked_count_ = 0;
-        back_off(std::string("it cannot be moved into the file: ") + sqlite3_errstr(code));
+        back_off(std::string("it cannot be moved into the file: ") + sqlite3_errstr(result.code));
         return;
     }
-    emit_finished(in_log, copied, begin);
     has_tried_ = true;
-    held_back_ = in_log - copied;
-    if (code == SQLITE_BUSY || held_back_ > pages_between_checkpoints) {
+    held_back_ = result.in_log - result.copied;
+    const bool can_restart = result.had_write_lock && held_back_ == 0;
+    if ((wants_lock && !can_restart) || held_back_ > pages_between_checkpoints()) {
         ++blocked_count_;
         back_off("somebody reads from it all the time: look for a connection with a SELECT or a "
                  "transaction that was begun long ago, of any process");
@@ -84,12 +92,62 @@ void checkpointer::run_if_due()
     }
 }
 
+void checkpointer::make_room()
+{
+    if (owner_.options().read_only || journal_of(connection_) != "wal") {
+        return;
+    }
+    space_.measure();
+    const bool is_copied = run(checkpoint_guard::mode::with_write_lock).code == SQLITE_OK;
+    // Otherwise the log keeps its file, since the program that fills the disk would take the space.
+    if (space_.take_need_for_log_space() && is_copied) {
+        static_cast<void>(run(checkpoint_guard::mode::truncating));
+    }
+}
+
+checkpoint_guard::outcome checkpointer::run(checkpoint_guard::mode how)
+{
+    const runtime::steady_time begin = owner_.observed_now().value_or(runtime::steady_time());
+    checkpoint_guard::outcome result;
+    try {
+        limit_log_file();
+        result = guard_.checkpoint(how);
+    } catch (...) { // no caller waits for a checkpoint
+        if (!std::exchange(has_guard_failed_, true)) {
+            owner_.log(log_level::warning,
+                       "the write-ahead log grows until a checkpoint can be run: " +
+                           text_of_current_exception());
+        }
+        return {.code = SQLITE_CANTOPEN};
+    }
+    has_guard_failed_ = false;
+    if (result.code == SQLITE_OK && how != checkpoint_guard::mode::truncating) {
+        emit_finished(result.in_log, result.copied, begin);
+    }
+    return result;
+}
+
+/// SQLite shortens the log's file to this limit when the log restarts.
+void checkpointer::limit_log_file()
+{
+    const std::uint64_t limit = 2 * space_.log_size();
+    if (limit != log_file_limit_) {
+        connection_.execute("PRAGMA journal_size_limit = " + std::to_string(limit));
+        log_file_limit_ = limit;
+    }
+}
+
+int checkpointer::pages_between_checkpoints() const noexcept
+{
+    return static_cast<int>(space_.log_size() / static_cast<std::uint64_t>(page_size_));
+}
+
 void checkpointer::emit_finished(int in_log, int copied, runtime::steady_time begin)
 {
-    if (sink_.has_observer()) {
+    if (owner_.events().has_observer()) {
         const auto pages = static_cast<std::size_t>(std::max(copied - copied_, 0));
-        sink_.emit_storage(
-            storage_event::checkpoint_finished{.duration = time_.steady_now() - begin,
+        owner_.events().emit_storage(
+            storage_event::checkpoint_finished{.duration = owner_.steady_now() - begin,
                                                .pages = pages,
                                                .is_complete = copied == in_log});
     }
@@ -100,20 +158,21 @@ void checkpointer::emit_finished(int in_log, int copied, runtime::steady_time be
 /// needs the lock. But the backlog of a long reader is too much to copy while other writers wait.
 bool checkpointer::needs_write_lock() const noexcept
 {
-    const bool is_too_long = pages_ >= 2 * pages_between_checkpoints;
-    return held_back_ <= pages_between_checkpoints &&
+    const bool is_too_long = pages_ / 2 >= pages_between_checkpoints();
+    return held_back_ <= pages_between_checkpoints() &&
            (has_tried_ || is_too_long || logs_with_lock_ > 0);
 }
 
 void checkpointer::back_off(const std::string& reason)
 {
-    due_at_ = pages_ + pages_between_tries;
+    retry_at_ = pages_ + pages_between_checkpoints() / 8; // an immediate retry would do no better
     const std::int64_t bytes = pages_ * page_size_;
     if (bytes >= next_warning_ &&
         (blocked_count_ == 0 || blocked_count_ >= blocked_before_warning)) {
         next_warning_ = 2 * bytes;
-        warn_("the write-ahead log has grown to " + std::to_string(bytes / megabyte) +
-              " MB, because " + reason);
+        owner_.log(log_level::warning, "the write-ahead log has grown to " +
+                                           std::to_string(bytes / megabyte) + " MB, because " +
+                                           reason);
     }
 }
 
@@ -124,12 +183,13 @@ int checkpointer::on_commit(void* self, sqlite3* /*handle*/, const char* /*schem
         owner.on_log_restart();
     }
     owner.pages_ = pages;
+    owner.has_committed_ = true;
     return SQLITE_OK;
 }
 
 void checkpointer::on_log_restart() noexcept
 {
-    due_at_ = pages_between_checkpoints;
+    retry_at_ = 0;
     copied_ = 0;
     held_back_ = 0;
     blocked_count_ = 0;

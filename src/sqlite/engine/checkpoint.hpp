@@ -1,53 +1,62 @@
 #pragma once
 
-#include "runtime/event_sink.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/c_api/connection.hpp"
-
-#include <skein/clock.hpp>
+#include "sqlite/engine/checkpoint_guard.hpp"
+#include "sqlite/store/disk_space.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <string>
 
 namespace skein::sqlite::engine {
+
+class file_engine;
 
 /// Checkpoints the write-ahead log between batches. SQLite's automatic checkpoints would delay a
 /// commit instead.
 ///
 /// The log restarts once all of it has been copied to the database and no reader uses it. Busy
 /// writers can prevent that by appending during a checkpoint. The next checkpoint then holds the
-/// write lock while it copies some 16 MB. It never waits for the lock or for readers.
+/// write lock while it copies one log. It never waits for the lock or for readers.
 class checkpointer {
 public:
-    /// If the log grows anyway, `warn` receives the reason: once when it is large, then each time
-    /// it doubles.
-    checkpointer(sqlite::connection connection, const clock& time, runtime::event_sink& sink,
-                 std::function<void(const std::string&)> warn);
+    /// If the log grows anyway, the engine logs the reason: once when it is large, then each time
+    /// it doubles. `space` decides at which size a checkpoint is due.
+    checkpointer(file_engine& owner, sqlite::connection connection, store::disk_space& space);
     checkpointer(const checkpointer&) = delete;
     checkpointer& operator=(const checkpointer&) = delete;
     ~checkpointer();
 
-    /// Runs a checkpoint if the log has grown enough. Call after each commit.
+    /// Runs a checkpoint if the log has grown enough. Call it after each batch.
     void run_if_due();
+
+    /// Runs a checkpoint at once, so that the next write can use the log from its beginning. Call
+    /// it after a write has failed for lack of space.
+    void make_room();
 
 private:
     static int on_commit(void* self, sqlite3* handle, const char* schema, int pages);
     void on_log_restart() noexcept;
+    [[nodiscard]] checkpoint_guard::outcome run(checkpoint_guard::mode how);
+    void limit_log_file();
     void emit_finished(int in_log, int copied, runtime::steady_time begin);
+    [[nodiscard]] int pages_between_checkpoints() const noexcept;
     [[nodiscard]] bool needs_write_lock() const noexcept;
     void back_off(const std::string& reason);
 
+    file_engine& owner_;
     sqlite::connection connection_;
-    const clock& time_;
-    runtime::event_sink& sink_;
-    std::function<void(const std::string&)> warn_;
-    std::int64_t page_size_; ///< in bytes
-    int logs_with_lock_ = 0; ///< how many more logs are checkpointed under the write lock
+    store::disk_space& space_;
+    checkpoint_guard guard_;
+    const std::int64_t page_size_;     ///< in bytes
+    std::uint64_t log_file_limit_ = 0; ///< what SQLite was last told, in bytes
+    bool has_committed_ = false;       ///< since the last call of `run_if_due`
+    bool has_guard_failed_ = false;    ///< in the last checkpoint
+    int logs_with_lock_ = 0;           ///< how many more logs are checkpointed under the write lock
 
     // The log since it last restarted, in pages.
     int pages_ = 0;             ///< after our last commit
-    int due_at_ = 0;            ///< length at which a checkpoint is due
+    int retry_at_ = 0;          ///< length before which no checkpoint is tried again
     int copied_ = 0;            ///< by the checkpoints so far
     int held_back_ = 0;         ///< left by the last checkpoint, because of readers
     int blocked_count_ = 0;     ///< checkpoints in a row that readers cut short

@@ -46,13 +46,13 @@ std::string begin_statement(sqlite::connection connection)
 
 } // namespace
 
-committer::committer(file_engine& owner, SQLite::Database& database, const clock& time,
-                     std::string file, runtime::event_sink& sink)
-    : owner_(owner), database_(database), connection_(database.getHandle()), time_(time),
-      file_(std::move(file)), sink_(sink), guard_(owner_, connection_, savepoint_name),
-      events_(sink, connection_), begin_(connection_, begin_statement(connection_)),
-      commit_(connection_, "COMMIT"), rollback_(connection_),
-      savepoint_(connection_, savepoint_name), op_savepoint_(connection_, "skein_verb")
+committer::committer(file_engine& owner, SQLite::Database& database, store::disk_space& space)
+    : owner_(owner), database_(database), connection_(database.getHandle()), time_(owner.time()),
+      file_(owner.name()), sink_(owner.events()), space_(space),
+      guard_(owner_, connection_, savepoint_name), events_(sink_, connection_),
+      begin_(connection_, begin_statement(connection_)), commit_(connection_, "COMMIT"),
+      rollback_(connection_), savepoint_(connection_, savepoint_name),
+      op_savepoint_(connection_, "skein_verb")
 {
 }
 
@@ -72,6 +72,7 @@ bool committer::run(std::deque<std::shared_ptr<write_op>>& writes, wait_list& wa
 bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters)
 {
     started_ = time_.steady_now();
+    space_.begin_write();
     batch current(owner_, database_, time_, waiters, events_, op_savepoint_);
     if (!owner_.queue_overdue_heartbeats() && waiters_go_first_) {
         serve_queues(waiters, current);
@@ -343,11 +344,7 @@ std::exception_ptr committer::run_undoable(batch& batch, bool is_callback, Work 
         has_worked_ = true;
         work();
         if (connection_.in_transaction()) {
-            batch.run_checks();
-        }
-        if (connection_.has_violated_foreign_keys()) {
-            // A deferred violation would fail the commit, and with it all other operations.
-            throw sqlite::api_error(SQLITE_CONSTRAINT_FOREIGNKEY, "FOREIGN KEY constraint failed");
+            check_step(batch);
         }
         if (has_savepoint && connection_.in_transaction()) {
             savepoint_.release();
@@ -356,6 +353,7 @@ std::exception_ptr committer::run_undoable(batch& batch, bool is_callback, Work 
         failure = translate(std::current_exception(), file_);
         batch.discard_actions_from(actions);
         events_.discard_from(events);
+        lacks_space_ = lacks_space_ || may_lack_space(failure);
     }
     batch.discard_checks();
     // Whatever the error code is, the batch is lost once SQLite has ended the transaction.
@@ -365,6 +363,19 @@ std::exception_ptr committer::run_undoable(batch& batch, bool is_callback, Work 
         undo(has_savepoint, failure);
     }
     return failure;
+}
+
+/// Fails a step that would otherwise harm the other operations.
+void committer::check_step(batch& batch)
+{
+    batch.run_checks();
+    if (connection_.has_violated_foreign_keys()) { // a deferred violation would fail the commit
+        throw sqlite::api_error(SQLITE_CONSTRAINT_FOREIGNKEY, "FOREIGN KEY constraint failed");
+    }
+    if (batch.has_added()) {
+        space_.require_room_to_add();
+    }
+    space_.require_room_for_growth();
 }
 
 void committer::undo(bool has_savepoint, const std::exception_ptr& failure)
@@ -406,6 +417,7 @@ void committer::end(batch& batch, wait_list& waiters)
     if (batch_error_) {
         rollback_.run();
         waiters.set_all_dirty(); // what the wait queues found was rolled back
+        lacks_space_ = lacks_space_ || may_lack_space(*batch_error_);
     }
     complete_members(batch);
     last_ = {batch_error_, !members_.empty() || !unserved_.empty(), ran_prerequisite_};

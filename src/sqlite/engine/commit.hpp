@@ -6,6 +6,7 @@
 #include "sqlite/engine/callback_guard.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/engine/wait_queue.hpp"
+#include "sqlite/store/disk_space.hpp"
 
 #include <skein/clock.hpp>
 #include <skein/error.hpp>
@@ -16,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace skein::sqlite::engine {
@@ -44,8 +46,7 @@ namespace skein::sqlite::engine {
 /// is undone by restarting the transaction, at which point another process may take the lock.
 class committer {
 public:
-    committer(file_engine& owner, SQLite::Database& database, const clock& time, std::string file,
-              runtime::event_sink& sink);
+    committer(file_engine& owner, SQLite::Database& database, store::disk_space& space);
 
     /// Runs one batch. Returns false, with nothing written, if another process holds the lock.
     /// Throws if the transaction cannot begin or memory runs out; every operation that the batch
@@ -60,6 +61,9 @@ public:
         bool ran_prerequisite = false;
     };
     [[nodiscard]] const outcome& last() const noexcept { return last_; }
+
+    /// Whether a write has failed for lack of space since the last call.
+    [[nodiscard]] bool take_lack_of_space() noexcept { return std::exchange(lacks_space_, false); }
 
     [[nodiscard]] callback_guard& guard() noexcept { return guard_; }
 
@@ -89,6 +93,7 @@ private:
     std::vector<waiter*> front_waiters(wait_queue& queue, std::size_t limit, wait_list& waiters);
     template <class Work>
     std::exception_ptr run_undoable(batch& batch, bool is_callback, Work work);
+    void check_step(batch& batch);
     void undo(bool has_savepoint, const std::exception_ptr& failure);
     void requeue(std::deque<std::shared_ptr<write_op>>& writes);
     void end(batch& batch, wait_list& waiters);
@@ -105,6 +110,7 @@ private:
     const clock& time_;
     std::string file_;
     runtime::event_sink& sink_;
+    store::disk_space& space_;
     callback_guard guard_;
     event_log events_;
     sqlite::statement begin_;
@@ -113,6 +119,7 @@ private:
     sqlite::savepoint savepoint_;    ///< around a step
     sqlite::savepoint op_savepoint_; ///< around an operation inside a user's callback
     bool waiters_go_first_ = false;  ///< the last batch was full before it served them
+    bool lacks_space_ = false;
     outcome last_;
 
     // The state of the running batch.

@@ -29,11 +29,10 @@ constexpr std::chrono::seconds statistics_check_interval{1};
 file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Database> opened)
     : database(std::move(opened)), connection(database->getHandle()),
       files(connection, owner.time().make_alarm(owner.strand()), [&owner] { owner.work(); }),
-      commits(owner, *database, owner.time(), owner.name(), owner.events()),
+      space(connection, owner.options_.sqlite.log_size), commits(owner, *database, space),
       reads(owner, {*database, commits.guard(), files}, owner.events(), owner.strand(),
             owner.can_use_read_threads(connection), [&owner] { owner.schedule_work(); }),
-      checkpoints(connection, owner.time(), owner.events(),
-                  [&owner](const std::string& text) { owner.log(log_level::warning, text); }),
+      checkpoints(owner, connection, space),
       other_commits(
           connection, owner.forks(), owner.time(), owner.strand(),
           std::chrono::ceil<std::chrono::microseconds>(owner.options_.sqlite.watch_interval),
@@ -71,9 +70,7 @@ file_engine::file_engine(asio::any_io_executor strand, std::filesystem::path pat
 {
     set_length_limit(file_->connection.length_limit());
     for (const skein::finding& warning : opening_warnings(file_->connection)) {
-        if (warning.level == log_level::warning || options_.sqlite.warn_of_wal_reset_bug) {
-            log(log_level::warning, warning.what + "; " + warning.advice);
-        }
+        log(log_level::warning, warning.what + "; " + warning.advice);
     }
 }
 
@@ -245,7 +242,11 @@ bool file_engine::write_batch()
         file_->lock.pause();
         return true;
     }
-    if (!file_->commits.run(file_->pending_writes, file_->waiters)) {
+    const bool has_run = file_->commits.run(file_->pending_writes, file_->waiters);
+    if (file_->commits.take_lack_of_space()) {
+        file_->checkpoints.make_room();
+    }
+    if (!has_run) {
         return false;
     }
     file_->lock.on_success();
@@ -403,7 +404,7 @@ void file_engine::release() noexcept
 bool file_engine::can_use_read_threads(sqlite::connection connection) const
 {
     return has_system_clock() && journal_of(connection) == "wal" &&
-           !sqlite::is_immutable(connection);
+           !sqlite::is_immutable(connection) && !is_locked_exclusively(connection);
 }
 
 configured_hint file_engine::make_hint(sqlite::connection connection) const

@@ -12,6 +12,7 @@
 #include "sqlite/engine/registry.hpp"
 #include "sqlite/engine/wait_queue.hpp"
 #include "sqlite/engine/watch.hpp"
+#include "sqlite/store/disk_space.hpp"
 
 #include <skein/asio.hpp>
 #include <skein/database_options.hpp>
@@ -65,7 +66,10 @@ public:
     /// Whether skein creates and upgrades the tables; see `database_options::create_schema`.
     [[nodiscard]] bool creates_schema() const noexcept { return options_.create_schema; }
 
-    // For the committer, on the strand.
+    // For the committer and the checkpointer, on the strand.
+
+    using runtime::engine::events;
+    using runtime::engine::time;
 
     /// Queues the operations submitted since the batch began. Returns whether the batch has more to
     /// do.
@@ -83,6 +87,7 @@ private:
         std::unique_ptr<SQLite::Database> database;
         sqlite::connection connection;
         file_guard files;
+        store::disk_space space;
         committer commits;
         read_queue reads;
         checkpointer checkpoints;

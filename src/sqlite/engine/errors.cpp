@@ -8,7 +8,7 @@ namespace skein::sqlite::engine {
 error to_error(const sqlite::api_error& failure, const std::string& file)
 {
     errc code = errc::storage_failure;
-    if (failure.primary_code() == SQLITE_FULL) {
+    if (failure.primary_code() == SQLITE_FULL || failure.extended_code() == SQLITE_IOERR_SHMSIZE) {
         code = errc::disk_full;
     } else if (failure.primary_code() == SQLITE_TOOBIG) {
         code = errc::payload_too_large;
@@ -57,6 +57,22 @@ error lost_batch_error(const std::exception_ptr& failure, sqlite::connection con
                         file);
     } catch (...) {
         return {errc::storage_failure, file + ": " + explanation};
+    }
+}
+
+bool may_lack_space(const error& failure) noexcept
+{
+    return failure.code() == errc::disk_full || failure.sqlite_code() == SQLITE_IOERR_WRITE;
+}
+
+bool may_lack_space(const std::exception_ptr& failure) noexcept
+{
+    try {
+        std::rethrow_exception(failure);
+    } catch (const error& reason) {
+        return may_lack_space(reason);
+    } catch (...) {
+        return false;
     }
 }
 

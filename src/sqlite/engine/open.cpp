@@ -5,7 +5,6 @@
 #include "runtime/errors.hpp"
 #include "sqlite/c_api/file_identity.hpp"
 #include "sqlite/c_api/statement.hpp"
-#include "sqlite/c_api/wal_reset_bug.hpp"
 #include "sqlite/engine/batch.hpp"
 #include "sqlite/engine/errors.hpp"
 #include "text/database_names.hpp"
@@ -37,8 +36,9 @@ constexpr int private_flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE;
 
 constexpr int page_cache_kb = 16 * 1024;
 
-// The log shrinks to this after a burst.
-constexpr int max_idle_journal_size = 32 * 1024 * 1024;
+// The limits of `sqlite_options::log_size`.
+constexpr std::uint64_t min_log_size = std::uint64_t{64} * 1024;
+constexpr std::uint64_t max_log_size = std::uint64_t{64} * 1024 * 1024 * 1024;
 
 std::string query_text(sqlite::connection connection, const std::string& sql)
 {
@@ -131,7 +131,6 @@ void set_up(sqlite::connection connection, const database_options& options)
     }
     set_journal(connection, options);
     connection.execute("PRAGMA synchronous = " + std::string(pragma_value(options.durability)));
-    connection.execute("PRAGMA journal_size_limit = " + std::to_string(max_idle_journal_size));
     // Savepoints keep copies of changed pages. Writing them to a file would be wasted.
     connection.execute("PRAGMA temp_store = MEMORY");
     // A batch changes many pages. Those that do not fit are spilled to the log and read again.
@@ -146,6 +145,20 @@ void set_up(sqlite::connection connection, const database_options& options)
     if (options.read_only) {
         connection.execute("PRAGMA query_only = ON");
     }
+}
+
+void call_on_open(SQLite::Database& database, const database_options& options, connection_role role)
+{
+    if (!options.sqlite.on_open) {
+        return;
+    }
+    // The callback's statements may have to wait for another process, but never on the strand.
+    if (role != connection_role::checkpoint) {
+        database.setBusyTimeout(
+            static_cast<int>(std::min(options.sqlite.busy_timeout.count() * 1000, 2e9)));
+    }
+    options.sqlite.on_open(database, role);
+    database.setBusyTimeout(0);
 }
 
 bool file_exists(const std::string& name)
@@ -248,6 +261,11 @@ database_options checked_options(database_options options)
         options.sqlite.watch != watch::hybrid) {
         throw error(errc::invalid_argument, "watch: not a value of watch");
     }
+    if (const std::uint64_t size = options.sqlite.log_size.value_or(min_log_size);
+        size < min_log_size || size > max_log_size) {
+        throw error(errc::invalid_argument,
+                    "log_size: " + std::to_string(size) + " bytes; 64 KiB to 64 GiB are accepted");
+    }
     options.sqlite.watch_interval = std::min(options.sqlite.watch_interval, max_option_duration);
     options.sqlite.busy_timeout = std::min(options.sqlite.busy_timeout, max_option_duration);
     return options;
@@ -256,6 +274,11 @@ database_options checked_options(database_options options)
 std::string journal_of(sqlite::connection connection)
 {
     return query_text(connection, "PRAGMA journal_mode");
+}
+
+bool is_locked_exclusively(sqlite::connection connection)
+{
+    return query_text(connection, "PRAGMA main.locking_mode") == "exclusive";
 }
 
 void require_path(std::string_view argument, const std::filesystem::path& path)
@@ -279,18 +302,30 @@ std::filesystem::path resolve(const std::filesystem::path& path)
 }
 
 std::unique_ptr<SQLite::Database> open_secondary(const std::filesystem::path& path,
-                                                 const database_options& options)
+                                                 const database_options& options,
+                                                 connection_role role)
 {
-    const int flags = SQLite::OPEN_READONLY | private_flags;
-    auto database = std::make_unique<SQLite::Database>(platform::to_utf8(path), flags);
-    const sqlite::connection connection(database->getHandle());
-    sqlite3_extended_result_codes(connection.handle(), 1);
-    connection.skip_checkpoint_on_close();
-    if (options.sqlite.on_open) {
-        options.sqlite.on_open(*database);
+    const std::string file = platform::to_utf8(path);
+    const bool is_reader = role == connection_role::reader;
+    try {
+        const int flags = is_reader ? SQLite::OPEN_READONLY : SQLite::OPEN_READWRITE;
+        auto database = std::make_unique<SQLite::Database>(file, flags | private_flags);
+        const sqlite::connection connection(database->getHandle());
+        sqlite3_extended_result_codes(connection.handle(), 1);
+        connection.skip_checkpoint_on_close();
+        call_on_open(*database, options, role);
+        connection.execute("PRAGMA temp_store = MEMORY");
+        return database;
+    } catch (const sqlite::api_error& failure) {
+        throw to_error(failure, file);
+    } catch (const SQLite::Exception& failure) {
+        throw error(errc::storage_failure,
+                    file + ": opening the connection for " +
+                        (is_reader ? "long reads, which is read-only," : "checkpoints") +
+                        (options.sqlite.on_open ? " or calling on_open for it" : "") +
+                        " failed: " + failure.what(),
+                    failure.getExtendedErrorCode());
     }
-    connection.execute("PRAGMA temp_store = MEMORY");
-    return database;
 }
 
 std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& path,
@@ -301,13 +336,7 @@ std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& pat
         auto database = options.read_only ? open_read_only(file) : open_read_write(file);
         const sqlite::connection connection(database->getHandle());
         sqlite3_extended_result_codes(connection.handle(), 1);
-        if (options.sqlite.on_open) {
-            // The callback's statements may have to wait for another process, as ours do below.
-            database->setBusyTimeout(
-                static_cast<int>(std::min(options.sqlite.busy_timeout.count() * 1000, 2e9)));
-            options.sqlite.on_open(*database);
-            database->setBusyTimeout(0);
-        }
+        call_on_open(*database, options, connection_role::main);
         retry_while_busy(options.sqlite.busy_timeout, [&] { set_up(connection, options); });
         return database;
     } catch (const sqlite::api_error& failure) {
@@ -346,16 +375,6 @@ std::vector<skein::finding> opening_warnings(sqlite::connection connection)
                  " names (hard links): a program that opens it by another one uses another "
                  "write-ahead log, which corrupts the file",
              "use symbolic links instead");
-    }
-    // The loaded library counts, not the header that skein was compiled with.
-    if (sqlite::has_wal_reset_bug(sqlite3_libversion_number()) && journal_of(connection) == "wal") {
-        warnings.push_back(
-            {log_level::info,
-             "SQLite " + std::string(sqlite3_libversion()) +
-                 " has the WAL-reset bug, which can lose commits when several connections write to "
-                 "one file",
-             "upgrade to 3.51.3, 3.50.7 or 3.44.6, unless this build has been repaired; then set "
-             "warn_of_wal_reset_bug to false"});
     }
     return warnings;
 }

@@ -33,10 +33,11 @@ void require_path(std::string_view argument, const std::filesystem::path& path);
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& path,
                                                               const database_options& options);
 
-/// Opens a second, read-only connection to a file that is open with a write-ahead log. Closing it
-/// leaves the log alone. Throws `SQLite::Exception` and `sqlite::api_error`.
+/// Opens another connection to a file that is open with a write-ahead log; a `reader` is read-only.
+/// Closing it leaves the log alone. Throws `skein::error`, and the other exceptions of `on_open`.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_secondary(const std::filesystem::path& path,
-                                                               const database_options& options);
+                                                               const database_options& options,
+                                                               connection_role role);
 
 /// Names a file together with one of SQLite's parameters, such as "nolock=1".
 [[nodiscard]] std::string uri_of(const std::string& file, std::string_view parameter);
@@ -44,8 +45,10 @@ void require_path(std::string_view argument, const std::filesystem::path& path);
 /// The file's actual journal mode.
 [[nodiscard]] std::string journal_of(sqlite::connection connection);
 
-/// Warns of unsafe locations of the file, and notes if the loaded version of SQLite has a known
-/// bug.
+/// Whether the user has set `PRAGMA locking_mode = EXCLUSIVE`, which keeps other connections out.
+[[nodiscard]] bool is_locked_exclusively(sqlite::connection connection);
+
+/// Warns of unsafe locations of the file.
 [[nodiscard]] std::vector<skein::finding> opening_warnings(sqlite::connection connection);
 
 /// For a database file that is written under a temporary name and then renamed, such as a backup.

@@ -76,7 +76,7 @@ bool reader::begin()
 
 struct read_thread::own_connection {
     explicit own_connection(const file_engine& owner)
-        : database(open_secondary(owner.path(), owner.options())),
+        : database(open_secondary(owner.path(), owner.options(), connection_role::reader)),
           guard(owner, sqlite::connection(database->getHandle()), {}),
           reads(owner, *database, guard, &registry)
     {
@@ -111,11 +111,7 @@ bool read_thread::add(const std::shared_ptr<read_op>& op)
     }
     if (!is_alive_) {
         join(); // the old thread no longer needs the lock
-        try {
-            thread_ = std::thread([this] { work(); });
-        } catch (const std::system_error&) {
-            return false;
-        }
+        thread_ = std::thread([this] { work(); });
         is_alive_ = true;
     }
     waiting_.splice(waiting_.end(), node);
@@ -201,15 +197,27 @@ bool read_thread::wait(std::unique_lock<std::mutex>& lock)
     return !stop_reason_ && !waiting_.empty(); // something may have arrived meanwhile
 }
 
-/// A read that cannot begin gets no outcome.
 void read_thread::run(read_op& op) noexcept
 {
     try {
         if (!opened_) {
             open();
         }
-        opened_->reads.run(op);
-    } catch (...) { // NOLINT(bugprone-empty-catch): the strand retries and reports it
+        run_when_unlocked(op);
+    } catch (...) {
+        op.outcome.emplace().failure = translate(std::current_exception(), file_.path());
+    }
+}
+
+/// With a write-ahead log, a reader is locked out only briefly, as during a recovery.
+void read_thread::run_when_unlocked(read_op& op)
+{
+    const auto deadline = std::chrono::steady_clock::now() + owner_.options().sqlite.busy_timeout;
+    while (!opened_->reads.run(op)) {
+        if (should_interrupt(this) != 0 || std::chrono::steady_clock::now() >= deadline) {
+            throw busy_error(file_.path());
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds{1});
     }
 }
 
@@ -255,16 +263,20 @@ read_queue::read_queue(const file_engine& owner, const strand_connection& strand
     }
 }
 
-void read_queue::add(std::shared_ptr<read_op> op)
+void read_queue::add(const std::shared_ptr<read_op>& op)
 {
     read_thread* const thread = thread_for(*op);
-    if (thread != nullptr && thread->add(op)) {
-        if (on_threads_++ == 0) {
+    try {
+        if (thread == nullptr || !thread->add(op)) {
+            waiting_.push_back(op);
+        } else if (on_threads_++ == 0) {
             work_guard_ = asio::prefer(executor_, asio::execution::outstanding_work.tracked);
         }
-        return;
+    } catch (const std::system_error& failure) {
+        op->complete(std::make_exception_ptr(error(
+            errc::storage_failure,
+            owner_.name() + ": no thread can be started for a long read: " + failure.what())));
     }
-    waiting_.push_back(std::move(op));
 }
 
 /// Returns null if the read must run on the strand.
@@ -316,10 +328,6 @@ void read_queue::complete_ended()
     }
     while (!ended.empty()) {
         read_op& op = *ended.front();
-        if (!op.outcome) {
-            waiting_.splice(waiting_.end(), ended, ended.begin());
-            continue;
-        }
         if (op.outcome->failure && op.is_abandoned()) {
             op.outcome->failure = runtime::cancelled_failure(); // whatever the error was
         }

@@ -57,8 +57,8 @@ using read_list = std::list<std::shared_ptr<read_op>>;
 /// write-ahead log, readers and writers do not wait for each other.
 ///
 /// The thread and the connection are created for the first read, and released after `idle_timeout`
-/// without one. A read that cannot begin (the file is locked or gone, or memory runs out) is
-/// returned without an outcome; the strand then runs it, and it waits or fails like any other.
+/// without one. A read that cannot begin fails. It must not move to the strand, where it would
+/// hold up heartbeats.
 ///
 /// Used on the strand, which also completes the reads.
 class read_thread {
@@ -72,13 +72,13 @@ public:
     /// Requires `stop`. Waits for the running read.
     ~read_thread();
 
-    /// Returns false if no thread can run it.
+    /// Returns false after `stop`. Throws `std::system_error` if no thread can be started.
     [[nodiscard]] bool add(const std::shared_ptr<read_op>& op);
 
     /// Makes a cancelled read end soon. Returns false if this thread does not have it.
     bool cancel(const read_op& op);
 
-    /// Returns the reads that have ended, and those that could not begin, which have no outcome.
+    /// Returns the reads that have ended.
     [[nodiscard]] read_list take_ended() noexcept;
 
     /// Stops permanently: interrupts the running read, and fails all reads with `reason`.
@@ -93,6 +93,7 @@ private:
     void work() noexcept;
     bool wait(std::unique_lock<std::mutex>& lock);
     void run(read_op& op) noexcept;
+    void run_when_unlocked(read_op& op);
     void open();
     void close() noexcept;
 
@@ -128,7 +129,7 @@ public:
     read_queue(const file_engine& owner, const strand_connection& strand, runtime::event_sink& sink,
                asio::any_io_executor executor, bool has_threads, const std::function<void()>& wake);
 
-    void add(std::shared_ptr<read_op> op);
+    void add(const std::shared_ptr<read_op>& op);
 
     /// Removes a cancelled read. Returns false if a read thread has it; it then ends soon.
     [[nodiscard]] bool remove(const read_op& op);

@@ -33,7 +33,7 @@ public:
           handle_(database_.getHandle())
     {
         if (options.sqlite.on_open) {
-            options.sqlite.on_open(database_);
+            options.sqlite.on_open(database_, connection_role::backup);
         }
         database_.exec("PRAGMA journal_mode = OFF"); // a copy that fails is removed
     }

@@ -87,10 +87,10 @@ template <class FindLast, class Work>
 /// Runs one slice of a removal. `remove(limit)` removes at most `limit` rows and returns their
 /// number.
 template <class Remove>
-[[nodiscard]] backend::slice_result remove_slice(engine::batch& batch, Remove remove)
+[[nodiscard]] backend::slice_result remove_slice(engine::batch& batch,
+                                                 const backend::slice_range& range, Remove remove)
 {
-    const store::slice_outcome slice =
-        store::run_slice(batch.connection(), backend::slice_size, remove);
+    const store::slice_outcome slice = store::run_slice(batch.connection(), range.max_rows, remove);
     return {.count = static_cast<std::size_t>(slice.rows), .has_more = slice.may_have_more};
 }
 
@@ -98,10 +98,10 @@ template <class Remove>
 template <class Remove>
 [[nodiscard]] backend::bulk_step make_removal(Remove remove)
 {
-    return make_bulk_step(
-        [remove = std::move(remove)](engine::batch& batch, const backend::slice_range& /*range*/) {
-            return remove_slice(batch, [&](std::int64_t limit) { return remove(batch, limit); });
-        });
+    return make_bulk_step([remove = std::move(remove)](engine::batch& batch,
+                                                       const backend::slice_range& range) {
+        return remove_slice(batch, range, [&](std::int64_t limit) { return remove(batch, limit); });
+    });
 }
 
 /// Like the overload above, but calls `remove(batch, last, limit)` for the rows up to the id that
@@ -115,8 +115,9 @@ template <class FindLast, class Remove>
             return last ? backend::row_position{.time = 0, .id = *last} : backend::row_position();
         },
         [remove = std::move(remove)](engine::batch& batch, const backend::slice_range& range) {
-            return remove_slice(
-                batch, [&](std::int64_t limit) { return remove(batch, range.last.id, limit); });
+            return remove_slice(batch, range, [&](std::int64_t limit) {
+                return remove(batch, range.last.id, limit);
+            });
         });
 }
 

@@ -4,6 +4,7 @@
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/c_api/file_identity.hpp"
+#include "sqlite/c_api/wal_reset_bug.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/operations/generic_ops.hpp"
@@ -220,11 +221,29 @@ void check_disk_space(const std::filesystem::path& file, std::vector<finding>& f
 {
     std::error_code failure;
     const std::filesystem::space_info space = std::filesystem::space(file, failure);
-    if (!failure && space.available < low_space_threshold) {
+    if (!failure && space.available < std::min(low_space_threshold, space.capacity / 4)) {
         findings.push_back({log_level::warning,
                             "the disk has only " + std::to_string(space.available / 1024 / 1024) +
                                 " MB left for the file",
-                            "make room, since nothing can be written to a full disk"});
+                            "make room, since new jobs are refused when the disk is nearly full"});
+    }
+}
+
+/// The loaded library counts, not the header that skein was compiled with.
+void check_sqlite_version(sqlite::connection connection, std::vector<finding>& findings)
+{
+    if (sqlite::has_wal_reset_bug(sqlite3_libversion_number()) &&
+        engine::journal_of(connection) == "wal") {
+        findings.push_back(
+            {log_level::info,
+             "SQLite " + std::string(sqlite3_libversion()) +
+                 " has the WAL-reset bug. skein avoids it, but a checkpoint of any other "
+                 "connection "
+                 "to this file can lose commits, also if that connection has loaded skein's "
+                 "extension",
+             "nothing if only skein writes to the file. Otherwise run PRAGMA wal_autocheckpoint = "
+             "0 "
+             "on each other connection, or give those programs SQLite 3.51.3, 3.50.7 or 3.44.6"});
     }
 }
 
@@ -267,6 +286,7 @@ backend::storage_check run_checks(engine::file_engine& engine, const engine::rea
 {
     const sqlite::connection connection(context.database.getHandle());
     backend::storage_check check{engine::opening_warnings(connection), std::nullopt};
+    check_sqlite_version(connection, check.findings);
     check_disk_space(engine.path(), check.findings);
     try {
         check_pages(connection, check.findings);

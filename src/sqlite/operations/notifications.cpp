@@ -41,6 +41,7 @@ private:
 
 void notify_op::run_together(std::span<engine::write_op* const> group, engine::batch& batch)
 {
+    batch.note_addition();
     std::vector<store::new_notification> rows;
     rows.reserve(group.size());
     for (const engine::write_op* op : group) {

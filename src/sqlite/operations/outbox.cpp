@@ -13,6 +13,7 @@
 #include "sqlite/operations/table_store.hpp"
 #include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/sql/file.hpp"
+#include "sqlite/store/disk_space.hpp"
 #include "sqlite/store/notifications.hpp"
 #include "sqlite/store/schema_module.hpp"
 #include "sqlite/store/streams.hpp"
@@ -95,8 +96,13 @@ public:
     auto write(Tables& tables, Work work)
     {
         const std::int64_t saved_rowid = connection_.last_insert_rowid();
+        const auto add = [&](auto& statements, std::int64_t now) {
+            auto result = work(statements, now);
+            space_.require_room_to_add();
+            return result;
+        };
         try {
-            auto result = write_with_retry(tables, work);
+            auto result = write_with_retry(tables, add);
             connection_.set_last_insert_rowid(saved_rowid);
             return result;
         } catch (...) {
@@ -137,6 +143,7 @@ private:
     std::shared_ptr<clock> clock_;
     sqlite::atomic_write atomic_;
     sqlite::statement take_write_lock_;
+    store::disk_space space_;
 };
 
 namespace {
@@ -176,7 +183,7 @@ outbox_state::outbox_state(sqlite::connection connection, const outbox_options& 
     : transport(operations::transport_tables{names_of(options.prefix)}), connection_(connection),
       create_schema_(options.create_schema), fair_turns_(options.fair_turns),
       clock_(options.clock ? options.clock : system_clock()), atomic_(connection, "skein_outbox"),
-      take_write_lock_(connection, sql::file::take_write_lock)
+      take_write_lock_(connection, sql::file::take_write_lock), space_(connection)
 {
 }
 

@@ -97,6 +97,7 @@ engine::serve_result schedule_ticker::serve(std::span<waiter* const> /*waiters*/
         return {.served = 0, .next_poll = next_poll_};
     }
     scheduler_->ready_to_enqueue(batch);
+    batch.note_addition();
     const std::int64_t now = runtime::to_seconds(batch.now());
     const store::tick_outcome outcome = statements.tick.tick(now, now);
     for (const store::schedule_fire& fire : outcome.fires) {
@@ -154,6 +155,7 @@ std::optional<enqueued_job> run_now_in(const file_scheduler& owner, engine::batc
     if (!started) {
         return std::nullopt;
     }
+    batch.note_addition();
     const auto queue = queue_source_of(owner.file(), started->queue);
     const enqueued_job job = to_public(started->job);
     batch.notify_waiters(*queue);

@@ -43,6 +43,7 @@ private:
 
 void publish_events_op::run_together(std::span<engine::write_op* const> group, engine::batch& batch)
 {
+    batch.note_addition();
     std::vector<store::new_event> rows;
     rows.reserve(group.size());
     for (const engine::write_op* op : group) {

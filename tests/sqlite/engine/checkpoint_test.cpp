@@ -1,3 +1,4 @@
+#include "support/failing_disk.hpp"
 #include "support/running_queue.hpp"
 
 #include <sqlite3.h>
@@ -56,6 +57,34 @@ TEST_F(Checkpoint, KeepsTheLogFromGrowingWithoutBound)
     for (int iteration = 0; iteration < 3; ++iteration) {
         work();
         EXPECT_LT(log_size(), 20 * megabyte);
+    }
+}
+
+TEST(LogSize, LimitsTheLog)
+{
+    skein::support::manual_database db(
+        {.durability = skein::durability::off, .sqlite = {.log_size = megabyte / 4}});
+    for (int iteration = 0; iteration < 300; ++iteration) {
+        db.run(db.database().transport().publish("g", std::string(8000, 'x')));
+        ASSERT_LT(std::filesystem::file_size(db.path().string() + "-wal"), megabyte / 2);
+    }
+}
+
+// A quota looks like this: the disk seems to have room, and yet a write fails.
+TEST(FailedWrite, RestartsTheLogIfItWasForLackOfSpace)
+{
+    skein::support::failing_disk disk;
+    skein::support::manual_database db;
+    const skein::transport messages = db.database().transport();
+    const auto log_size = [&] { return std::filesystem::file_size(db.path().string() + "-wal"); };
+    const std::string payload(megabyte, 'x');
+    for (const int code : {SQLITE_FULL, SQLITE_IOERR_WRITE}) {
+        db.run(messages.publish("g", payload));
+        const std::uintmax_t size_at_failure = log_size();
+        disk.refuse(skein::support::disk_call::write, 1, 1, code);
+        EXPECT_THROW(db.run(messages.publish("g", "m")), skein::error);
+        db.run(messages.publish("g", "m"));
+        EXPECT_EQ(log_size(), size_at_failure);
     }
 }
 

@@ -98,7 +98,7 @@ protected:
     static constexpr int most_in_a_moment = 10;
 
     disk disk_;
-    skein::support::manual_database db_{{.sqlite = {.warn_of_wal_reset_bug = false}}}; // it syncs
+    skein::support::manual_database db_{skein::database_options()}; // it syncs
     skein::queue queue_ = db_.database().queue("q");
 };
 

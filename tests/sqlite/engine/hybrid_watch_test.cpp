@@ -372,10 +372,9 @@ protected:
     std::vector<std::string> warnings(const std::filesystem::path& path,
                                       skein::journal_mode journal = skein::journal_mode::wal)
     {
-        skein::support::manual_database db(path, {.durability = skein::durability::off,
-                                                  .sqlite = {.journal = journal,
-                                                             .watch = skein::watch::hybrid,
-                                                             .warn_of_wal_reset_bug = false}});
+        skein::support::manual_database db(
+            path, {.durability = skein::durability::off,
+                   .sqlite = {.journal = journal, .watch = skein::watch::hybrid}});
         const skein::transport queue = db.database().transport();
         auto waiting = db.start(queue.claim());
         db.settle();
@@ -456,8 +455,7 @@ TEST_F(AutomaticWatch, LeavesMostInstancesToOtherPrograms)
 
 TEST_F(AutomaticWatch, FallsBackToTheTimerWithoutAWarning)
 {
-    skein::database_options options{
-        .sqlite = {.journal = skein::journal_mode::truncate, .warn_of_wal_reset_bug = false}};
+    skein::database_options options{.sqlite = {.journal = skein::journal_mode::truncate}};
     options.log = [&](skein::log_level level, std::string_view text) {
         if (level == skein::log_level::warning) {
             warnings_ += text;

@@ -141,8 +141,8 @@ TEST_F(Backup, ThatOverlapsAnotherLeavesAWholeCopy)
     std::promise<void> first_has_begun;
     std::promise<void> second_has_ended;
     skein::database_options options = manual_database::quick();
-    options.sqlite.on_open = [&](SQLite::Database& opened) {
-        if (opened.getFilename().find(".part-") != std::string::npos) {
+    options.sqlite.on_open = [&](SQLite::Database& /*opened*/, skein::connection_role role) {
+        if (role == skein::connection_role::backup) {
             first_has_begun.set_value();
             second_has_ended.get_future().wait();
         }

@@ -25,7 +25,7 @@ backend::bulk_step for_live_jobs(const std::shared_ptr<const file_queue>& queue,
         store::job_selection& selection = queue->ready(batch).selection;
         const std::int64_t now = runtime::to_seconds(batch.now());
         backend::slice_result slice{.end = range.after};
-        store::run_slice(batch.connection(), backend::slice_size, [&](std::int64_t limit) {
+        store::run_slice(batch.connection(), range.max_rows, [&](std::int64_t limit) {
             const store::job_slice jobs = selection.next_slice(queue->name(), filter, slice.end.id,
                                                                range.last.id, limit, now);
             for (const std::int64_t id : jobs.ids) {
@@ -141,7 +141,7 @@ backend::bulk_operation file_queue::set_paused(bool is_paused) const
             batch.notify_waiters(*queue->source);
             return backend::slice_result{
                 .count = is_changed ? 1U : 0U,
-                .has_more = pauses.move_slice(queue->name(), backend::slice_size).may_have_more};
+                .has_more = pauses.move_slice(queue->name(), range.max_rows).may_have_more};
         })};
 }
 

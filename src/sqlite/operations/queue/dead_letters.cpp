@@ -75,7 +75,7 @@ backend::bulk_step for_dead_jobs(const std::shared_ptr<const file_queue>& queue,
     const auto run_slice = [queue, filter = std::move(filter),
                             action](engine::batch& batch, const backend::slice_range& range) {
         backend::slice_result slice{.end = range.after};
-        store::run_slice(batch.connection(), backend::slice_size, [&](std::int64_t limit) {
+        store::run_slice(batch.connection(), range.max_rows, [&](std::int64_t limit) {
             const store::dead_letter_slice jobs = queue->ready(batch).dead.next_slice(
                 {filter, to_time_cursor(slice.end), to_time_cursor(range.last)}, limit);
             for (const std::int64_t id : jobs.ids) {

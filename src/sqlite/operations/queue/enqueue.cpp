@@ -66,6 +66,7 @@ private:
 
 void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::batch& batch)
 {
+    batch.note_addition();
     store::job_enqueuer& enqueuer = queue_->ready(batch).enqueuer;
     const std::int64_t now = runtime::to_seconds(batch.now());
     plain_jobs plain;

@@ -65,6 +65,7 @@ std::optional<clock::wall_time> transport_store::next_due(sqlite::connection /*c
 
 void publish_op::run_together(std::span<write_op* const> group, engine::batch& batch)
 {
+    batch.note_addition();
     std::vector<store::new_message> rows;
     rows.reserve(group.size());
     for (const write_op* const op : group) {

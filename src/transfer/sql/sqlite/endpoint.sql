@@ -5,6 +5,9 @@
 -- 64 MB, for the indexes of many rows.
 PRAGMA cache_size = -65536;
 
+-- name: stop_automatic_checkpoints()
+PRAGMA wal_autocheckpoint = 0;
+
 -- name: begin()
 BEGIN IMMEDIATE;
 

@@ -1,0 +1,243 @@
+// A database on a real file system of 12 MB. Each test mounts it in a child process. Where that is
+// not allowed, `FailedWrite` in sqlite/engine still tests what follows a write that has failed.
+
+#include "support/manual_database.hpp"
+#include "support/paths.hpp"
+#include "support/platform/process.hpp"
+#include "support/refusal.hpp"
+#include "support/temporary_directory.hpp"
+
+#include <skein/skein.hpp>
+
+#include <SQLiteCpp/SQLiteCpp.h>
+#include <gmock/gmock.h>
+
+#include <sched.h>
+#include <sqlite3.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <optional>
+#include <string>
+
+namespace {
+
+using namespace std::chrono_literals;
+using skein::errc;
+using skein::support::code_of;
+using skein::support::expect_refused;
+
+asio::awaitable<void> finish_at_once(skein::job& /*job*/)
+{
+    co_return;
+}
+
+class SmallDisk : public ::testing::Test {
+protected:
+    /// Runs the test with `db_` open on the small disk.
+    void on_small_disk(const std::function<void()>& test)
+    {
+        constexpr int cannot_mount = 2;
+        std::fflush(stdout);
+        const int result = skein::support::in_child([&] {
+            if (!mount_disk()) {
+                return cannot_mount;
+            }
+            EXPECT_NO_THROW(open(); test());
+            std::fflush(stdout);
+            return HasFailure() ? 1 : 0;
+        });
+        if (result == cannot_mount) {
+            GTEST_SKIP() << "this system lets no process have mounts of its own";
+        }
+        EXPECT_EQ(result, 0);
+    }
+
+    void open() { db_.emplace(path_); }
+
+    [[nodiscard]] skein::queue jobs() { return db_->database().queue("jobs"); }
+
+    static std::string json_of_size(std::size_t size) { return '"' + std::string(size, 'x') + '"'; }
+
+    /// Calls `add` until it is refused twice in a row: the first refusal may have made room.
+    /// Returns how often it has succeeded.
+    static std::size_t fill_with(const std::function<void()>& add)
+    {
+        std::size_t count = 0;
+        for (int refusals = 0; refusals < 2;) {
+            const std::error_code failure = code_of(add);
+            EXPECT_TRUE(!failure || failure == errc::disk_full) << failure.message();
+            refusals = failure ? refusals + 1 : 0;
+            count += failure ? 0U : 1U;
+        }
+        return count;
+    }
+
+    std::size_t fill_with_jobs(std::size_t size)
+    {
+        const std::string payload = json_of_size(size);
+        return fill_with([&] { db_->run(jobs().enqueue(payload)); });
+    }
+
+    /// Runs a worker for some seconds, and expects that no job is left.
+    void expect_worker_finishes_all_jobs()
+    {
+        auto worker = db_->launch(skein::run(jobs(), finish_at_once, {.concurrency = 16}));
+        db_->pass(10s, 1s);
+        worker.cancel();
+        db_->settle();
+        const skein::queue_counts counts = db_->run(jobs().counts());
+        EXPECT_EQ(counts.pending + counts.processing + counts.scheduled + counts.dead, 0U);
+    }
+
+    /// Another program takes every byte that is left.
+    void fill_with_other_file() const
+    {
+        std::ofstream file(folder_ / "other");
+        while (file << std::string(4096, 'x') << std::flush) {
+        }
+    }
+
+    const skein::support::temporary_directory folder_;
+    const std::filesystem::path path_ = folder_ / "app.db";
+    std::optional<skein::support::manual_database> db_;
+
+private:
+    bool mount_disk() const
+    {
+        const std::string user = "0 " + std::to_string(::geteuid()) + " 1";
+        const std::string group = "0 " + std::to_string(::getegid()) + " 1";
+        return ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
+               std::ofstream("/proc/self/setgroups") << "deny" << std::flush &&
+               std::ofstream("/proc/self/uid_map") << user << std::flush &&
+               std::ofstream("/proc/self/gid_map") << group << std::flush &&
+               ::mount("tmpfs", folder_.path().c_str(), "tmpfs", 0, "size=12m") == 0;
+    }
+};
+
+TEST_F(SmallDisk, IsNotFilledByTheLogOfAnEmptyQueue)
+{
+    on_small_disk([&] {
+        for (int count = 0; count < 1000; ++count) {
+            db_->run(jobs().enqueue("1"));
+            EXPECT_TRUE(db_->run(db_->run(jobs().claim()).ack()));
+        }
+        EXPECT_LT(std::filesystem::file_size(folder_ / "app.db-wal"), 1'000'000U);
+    });
+}
+
+TEST_F(SmallDisk, LetsANewWorkerFinishABacklogThatHasFilledIt)
+{
+    on_small_disk([&] {
+        const std::size_t backlog = fill_with_jobs(3000);
+        EXPECT_GT(backlog * 4096, 9'000'000U) << "most of the disk holds jobs";
+        open();
+        expect_worker_finishes_all_jobs();
+        EXPECT_GT(fill_with_jobs(3000), backlog * 9 / 10) << "the free pages are room";
+    });
+}
+
+TEST_F(SmallDisk, RefusesEveryKindOfAdditionWhenItIsNearlyFull)
+{
+    on_small_disk([&] {
+        const skein::database& db = db_->database();
+        const std::string payload = json_of_size(100'000);
+        db_->run(db.scheduler().add("tick", "jobs", "* * * * *", payload));
+        fill_with_jobs(20'000);
+        const auto expect_full = [](skein::support::attempted_call add) {
+            expect_refused(errc::disk_full, "reserved for finishing jobs", add);
+        };
+        const auto enqueue = [&](skein::transaction& tx) { jobs().enqueue(tx, payload); };
+        expect_full([&] { db_->run(db.transaction(enqueue)); });
+        expect_full([&] { db_->run(db.transport().publish("g", payload)); });
+        expect_full([&] { db_->run(db.stream("s").publish(payload)); });
+        expect_full([&] { db_->run(db.channel("c").notify(payload)); });
+        expect_full([&] { db_->run(db.scheduler().run_now("tick")); });
+        SQLite::Database own(path_, SQLite::OPEN_READWRITE);
+        expect_full([&] { skein::outbox(own).enqueue("jobs", payload); });
+    });
+}
+
+TEST_F(SmallDisk, IsNotFilledThroughTheSqlFunctions)
+{
+    on_small_disk([&] {
+        SQLite::Database own(path_, SQLite::OPEN_READWRITE);
+        own.loadExtension(skein::support::paths::extension, nullptr);
+        own.exec("PRAGMA synchronous = OFF; PRAGMA wal_autocheckpoint = 100");
+        own.exec("SELECT honker_bootstrap()");
+        const auto with_payload = [](const std::string& call, std::size_t size) {
+            return std::string(call).replace(call.find('?'), 1, '\'' + json_of_size(size) + '\'');
+        };
+        const std::string enqueue = "SELECT honker_enqueue('jobs', ?, NULL, NULL, 0, 3, NULL)";
+        while (own.tryExec(with_payload(enqueue, 20'000)) == SQLITE_OK) {
+        }
+        for (const std::string call :
+             {enqueue.c_str(), "SELECT skein_enqueue('jobs', ?, '{}')", "SELECT notify('c', ?)",
+              "SELECT honker_stream_publish('s', NULL, ?)",
+              "SELECT skein_transport_publish('g', ?)"}) {
+            EXPECT_EQ(own.tryExec(with_payload(call, 100'000)), SQLITE_ERROR) << call;
+            EXPECT_THAT(own.getErrorMsg(), ::testing::HasSubstr("reserved for finishing jobs"));
+        }
+        db_->advance(std::chrono::system_clock::now() - db_->now() + 1s); // SQL has the real time
+        expect_worker_finishes_all_jobs();
+        EXPECT_EQ(own.tryExec(with_payload(enqueue, 20'000)), SQLITE_OK);
+    });
+}
+
+TEST_F(SmallDisk, LetsAnOperatorCancelAndPurgeLargeJobs)
+{
+    on_small_disk([&] {
+        const std::size_t backlog = fill_with_jobs(50'000);
+        EXPECT_EQ(db_->run(jobs().cancel_many({.all = true})), backlog);
+
+        const std::size_t dead = fill_with_jobs(50'000);
+        while (std::optional<skein::job> next = db_->run(jobs().try_claim())) {
+            EXPECT_TRUE(db_->run(next->fail("broken")));
+        }
+        EXPECT_EQ(db_->run(jobs().dead_letters().purge_many({.all = true})), dead);
+        EXPECT_GT(fill_with_jobs(50'000), backlog * 9 / 10);
+    });
+}
+
+TEST_F(SmallDisk, RefusesAJobThatFitsIntoTheLogButNotAlsoIntoTheFile)
+{
+    on_small_disk([&] {
+        const std::string payload = json_of_size(7'000'000);
+        EXPECT_EQ(code_of([&] { db_->run(jobs().enqueue(payload)); }), errc::disk_full);
+        EXPECT_GT(fill_with_jobs(50'000), 150U);
+    });
+}
+
+TEST_F(SmallDisk, LetsAWorkerGoOnWhenTheApplicationsRowsHaveFilledIt)
+{
+    on_small_disk([&] {
+        for (int count = 0; count < 200; ++count) {
+            db_->run(jobs().enqueue(json_of_size(1000)));
+        }
+        const auto insert = [](skein::transaction& tx) {
+            tx.sqlite().exec("CREATE TABLE IF NOT EXISTS scans (bytes);"
+                             "INSERT INTO scans VALUES (randomblob(100000))");
+        };
+        fill_with([&] { db_->run(db_->database().transaction(insert)); });
+        expect_worker_finishes_all_jobs();
+    });
+}
+
+TEST_F(SmallDisk, LetsAWorkerUseTheLogAgainWhenAnotherProgramHasFilledIt)
+{
+    on_small_disk([&] {
+        const std::size_t backlog = fill_with_jobs(3000);
+        fill_with_other_file();
+        expect_worker_finishes_all_jobs();
+        std::filesystem::remove(folder_ / "other");
+        EXPECT_GT(fill_with_jobs(3000), backlog * 9 / 10);
+    });
+}
+
+} // namespace
