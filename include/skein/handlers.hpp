@@ -182,7 +182,8 @@ template <class Payload = detail::deduced_payload, class Handler>
 /// Makes the fallback for `handlers`: it gets the jobs whose kind has no handler, and those without
 /// a kind.
 ///
-/// `handler`: as for `run`. It gets the whole payload, with its envelope.
+/// `handler`: as for `run`. It gets the whole payload, with its envelope. To accept every kind, it
+/// takes `job&`, a text or `nlohmann::json`; see `decode_payload` for other types.
 template <class Handler>
 [[nodiscard]] detail::handler_of_kind<std::decay_t<Handler>> otherwise(Handler&& handler)
 {

@@ -92,7 +92,8 @@ private:
 ///
 /// Wherever a value of such a type is stored, it is in an envelope with that name (see `of_kind`),
 /// and whatever decodes the type takes it out again. A payload of another kind is refused. One
-/// without an envelope is decoded as it is, except by `handlers`, which needs the name.
+/// without an envelope is decoded as it is, except by `handlers`, which needs the name. A type
+/// that declares no kind refuses an envelope, see `decode_payload`; a worker then retries the job.
 ///
 /// The options of a call win over these defaults, and these over the options of the queue and of
 /// the worker. A default that is out of range does not compile.

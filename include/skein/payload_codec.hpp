@@ -4,6 +4,7 @@
 #include <skein/job_kind.hpp>
 
 #include <concepts>
+#include <exception>
 #include <string>
 #include <string_view>
 
@@ -75,6 +76,13 @@ concept decodable = raw_text<Type> || requires(std::string_view payload) {
 [[nodiscard]] SKEIN_EXPORT std::string_view without_envelope(std::string_view kind,
                                                              std::string_view text);
 
+/// Whether the text is an envelope. A text that does not mention a kind is only searched.
+[[nodiscard]] SKEIN_EXPORT bool is_envelope(std::string_view text);
+
+/// Throws `errc::invalid_payload` for an envelope that a type without a kind has met. `failure` is
+/// what the codec has thrown, or empty.
+[[noreturn]] SKEIN_EXPORT void refuse_envelope(std::string_view text, std::string_view failure);
+
 template <class Value>
 consteval bool is_stored_in_base64()
 {
@@ -119,6 +127,28 @@ template <class Value>
     }
 }
 
+/// Decodes a text as a type that declares no kind. A lenient codec would ignore both members of an
+/// envelope and return an empty value, so an envelope is refused unless the value still contains
+/// it. Opening the envelope would be no safer, since it may hold a value of any other type.
+template <class Value>
+[[nodiscard]] Value decode_without_kind(std::string_view text)
+{
+    if (!is_envelope(text)) {
+        return decode_bare<Value>(text);
+    }
+    if constexpr (encodable<Value>) {
+        try {
+            auto value = decode_bare<Value>(text);
+            if (is_envelope(encode_payload(value))) {
+                return value;
+            }
+        } catch (const std::exception& failure) {
+            refuse_envelope(text, failure.what());
+        }
+    }
+    refuse_envelope(text, {});
+}
+
 } // namespace skein::detail
 
 namespace skein::inline v0_3 {
@@ -126,16 +156,24 @@ namespace skein::inline v0_3 {
 /// Decodes a stored text, such as `job_info::payload`, as `job::payload` does: it opens the
 /// envelope of a type that has a `job_kind`, undoes base64, and calls the codec.
 ///
-/// `Value`: a type with a `payload_codec`; `std::string` or `std::string_view` for the text itself.
-/// Throws: what the codec throws; `errc::invalid_payload` for a payload of another kind, and for
-/// bytes that are not a JSON string in base64.
+/// A type without a `job_kind` refuses an envelope, unless it reads and writes the envelope's
+/// members `kind` and `payload` as its own, as `nlohmann::json` does.
+///
+/// `Value`: a type with a `payload_codec`; `std::string` or `std::string_view` for the text itself,
+/// including its envelope.
+/// Throws: what the codec throws; `errc::invalid_payload` for a payload of a kind that the type
+/// does not declare, and for bytes that are not a JSON string in base64.
 template <class Value>
 [[nodiscard]] Value decode_payload(std::string_view text)
 {
     if constexpr (detail::has_kind<Value>) {
-        text = detail::without_envelope(detail::declared_kind<Value>()->name, text);
+        return detail::decode_bare<Value>(
+            detail::without_envelope(detail::declared_kind<Value>()->name, text));
+    } else if constexpr (detail::raw_text<Value>) {
+        return Value(text);
+    } else {
+        return detail::decode_without_kind<Value>(text);
     }
-    return detail::decode_bare<Value>(text);
 }
 
 } // namespace skein::inline v0_3

@@ -49,4 +49,18 @@ std::string_view without_envelope(std::string_view kind, std::string_view text)
     return envelope ? envelope->payload : text;
 }
 
+bool is_envelope(std::string_view text)
+{
+    return core::read_envelope(text).has_value();
+}
+
+void refuse_envelope(std::string_view text, std::string_view failure)
+{
+    throw error(errc::invalid_payload,
+                "payload: it is of the kind " + nlohmann::json(core::kind_of(text)).dump() +
+                    ", but the type that reads it declares no job_kind; a payload without a kind "
+                    "is accepted" +
+                    (failure.empty() ? "" : ". The codec says: ") + std::string(failure));
+}
+
 } // namespace skein::detail

@@ -79,11 +79,14 @@ std::optional<envelope> read_members(std::string_view text, std::size_t at)
     return members;
 }
 
-/// The name of the member may be written with escapes, all of which begin alike.
-bool may_name_kind(std::string_view text) noexcept
+/// Whether both names may occur. They may be written with escapes, all of which begin alike.
+bool may_be_envelope(std::string_view text) noexcept
 {
-    return text.find(R"(kind")") != std::string_view::npos ||
-           text.find(R"(\u006)") != std::string_view::npos;
+    const auto contains = [&](std::string_view part) {
+        return text.find(part) != std::string_view::npos;
+    };
+    return (contains(R"(kind")") && contains(R"(payload")")) || contains(R"(\u006)") ||
+           contains(R"(\u007)");
 }
 
 } // namespace
@@ -91,7 +94,7 @@ bool may_name_kind(std::string_view text) noexcept
 std::optional<envelope> read_envelope(std::string_view text)
 {
     const std::size_t at = skip_space(text, 0);
-    if (at == std::string_view::npos || text[at] != '{' || !may_name_kind(text)) {
+    if (at == std::string_view::npos || text[at] != '{' || !may_be_envelope(text)) {
         return std::nullopt;
     }
     try {

@@ -206,18 +206,21 @@ struct payload_type_of<Handler> {
 template <class Value>
 Value decoded(std::string_view payload)
 {
-    if constexpr (raw_text<Value>) {
-        return Value(payload);
-    } else {
-        if constexpr (has_kind<Value>) {
-            payload = payload_of_kind(declared_kind<Value>()->name, payload);
-        }
-        try {
+    if constexpr (has_kind<Value>) {
+        payload = payload_of_kind(declared_kind<Value>()->name, payload);
+    }
+    try {
+        if constexpr (has_kind<Value> || raw_text<Value>) {
             return decode_bare<Value>(payload);
-        } catch (...) {
-            throw permanent_failure("the payload cannot be decoded: " +
-                                    text_of(std::current_exception()));
+        } else {
+            return decode_without_kind<Value>(payload);
         }
+    } catch (...) {
+        if (!has_kind<Value> && is_envelope(payload)) {
+            throw; // the job is retried, because a newer worker may know the kind
+        }
+        throw permanent_failure("the payload cannot be decoded: " +
+                                text_of(std::current_exception()));
     }
 }
 

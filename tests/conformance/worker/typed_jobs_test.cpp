@@ -70,6 +70,19 @@ struct forwarded {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(forwarded, kind, payload)
 
+/// `support::resize` before it had a kind. It accepts any object, as the guide advises.
+struct old_resize {
+    int width = 0;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(old_resize, width)
+
+/// Has no kind, and looks like an envelope.
+struct webhook {
+    std::string kind;
+    int payload = 0;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(webhook, kind, payload)
+
 } // namespace typed
 
 template <>
@@ -242,6 +255,58 @@ TEST_F(TypedJobs, ReachAHandlerAloneAlsoWithoutAnEnvelopeButNoOtherKindDoes)
     EXPECT_THAT(seen_, ElementsAre("8", "9"));
     EXPECT_EQ(state_of(other), "scheduled") << "a newer worker may know it";
     EXPECT_THAT(info_of(other).errors.at(0).text, HasSubstr(R"(no handler for the kind "crop")"));
+}
+
+TEST_F(TypedJobs, AreRetriedByAHandlerWhoseTypeHasNoKind)
+{
+    const auto expect_retried = [this](const auto& handler) {
+        const std::int64_t id = add(resize_);
+        auto run = start_retrying(handler);
+        stop(run);
+        ASSERT_EQ(state_of(id), "scheduled") << "a newer worker may know it";
+        EXPECT_THAT(info_of(id).errors.at(0).text, HasSubstr(R"(of the kind "resize")"));
+    };
+    expect_retried(failing<typed::old_resize>());
+    expect_retried(failing<int>());
+    expect_retried(failing<support::raw_bytes>());
+    expect_retried(handlers(failing<typed::eager>(), otherwise(failing<typed::old_resize>())));
+    EXPECT_EQ(calls_, 0);
+}
+
+TEST_F(TypedJobs, AreNotDecodedAsATypeWithoutAKind)
+{
+    using typed::old_resize;
+    const auto expect_refused = [](support::attempted_call call) {
+        support::expect_refused(errc::invalid_payload, "declares no job_kind", call);
+    };
+    add(resize_);
+    const job claimed = claim();
+    expect_refused([&] { return claimed.payload<old_resize>(); });
+    expect_refused([&] { return decode_payload<old_resize>(stored_resize); });
+
+    const transport messages = db_.database().transport();
+    db_.run(messages.publish("g", resize_));
+    const message item = db_.run(messages.claim());
+    expect_refused([&] { return item.payload<old_resize>(); });
+
+    const stream events = db_.database().stream("t");
+    db_.run(events.publish(resize_));
+    const stream_event event = db_.run(events.read_since(0, 1)).at(0);
+    expect_refused([&] { return event.value<old_resize>(); });
+}
+
+TEST_F(TypedJobs, LeaveTheirEnvelopeToATypeThatKeepsIt)
+{
+    EXPECT_EQ(decode_payload<nlohmann::json>(stored_resize).dump(), stored_resize);
+    EXPECT_EQ(decode_payload<typed::old_resize>(R"({"kind":"wide","width":3})").width, 3);
+    add(typed::webhook{"push", 5});
+    const auto note = [this](typed::webhook hook) -> asio::awaitable<void> {
+        seen_.push_back(hook.kind + " " + std::to_string(hook.payload));
+        co_return;
+    };
+    auto run = start(note);
+    stop(run);
+    EXPECT_THAT(seen_, ElementsAre("push 5"));
 }
 
 TEST_F(TypedJobs, HaveTheTimeLimitOfTheirKind)
