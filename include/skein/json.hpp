@@ -5,8 +5,57 @@
 
 #include <nlohmann/json.hpp>
 
+#include <cmath>
+#include <optional>
 #include <string>
 #include <string_view>
+
+namespace skein::detail {
+
+/// Returns the path of the first NaN or infinity in a document, such as "/readings/2".
+inline std::optional<std::string> find_non_finite(const nlohmann::json& document)
+{
+    if (document.is_number_float() && !std::isfinite(document.get<double>())) {
+        return std::string();
+    }
+    if (document.is_structured()) {
+        for (const auto& member : document.items()) {
+            if (const std::optional<std::string> path = find_non_finite(member.value())) {
+                return '/' + member.key() + *path;
+            }
+        }
+    }
+    return std::nullopt;
+}
+
+/// Whether a type reads the `null` at `path` as a NaN or an infinity again.
+template <class Value>
+bool restores_non_finite(std::string_view text, const std::string& path)
+{
+    try {
+        return find_non_finite(nlohmann::json(nlohmann::json::parse(text).get<Value>())) == path;
+    } catch (const nlohmann::json::exception&) {
+        return false;
+    }
+}
+
+/// Throws `errc::invalid_payload` if `text`, which was made from `document`, has lost a number.
+/// nlohmann's library writes a NaN or an infinity as `null`.
+template <class Value>
+void require_finite(const nlohmann::json& document, std::string_view text)
+{
+    if (text.find("null") == std::string_view::npos) {
+        return;
+    }
+    const std::optional<std::string> path = find_non_finite(document);
+    if (path && !restores_non_finite<Value>(text, *path)) {
+        throw error(errc::invalid_payload, "payload" + *path +
+                                               ": a NaN or an infinity, which JSON cannot "
+                                               "express; a finite number is accepted");
+    }
+}
+
+} // namespace skein::detail
 
 namespace skein::inline v0_3 {
 
@@ -16,7 +65,9 @@ namespace skein::inline v0_3 {
 ///
 /// `payload<T>()` throws `errc::invalid_payload` for text that does not parse, or does not fit the
 /// type; the message is unaffected and can still be acknowledged. Publishing throws it for a value
-/// without JSON text, such as a string that is not UTF-8; nothing is published then.
+/// without JSON text, such as a string that is not UTF-8; nothing is published then. JSON has no
+/// NaN and no infinity, so these are refused too, unless the type's `from_json` reads `null` as
+/// such a number.
 template <class Value>
     requires(!detail::raw_text<Value>) && requires(const Value& value, const nlohmann::json& json) {
         nlohmann::json(value);
@@ -29,7 +80,10 @@ struct payload_codec<Value> {
     static std::string encode(const Value& value)
     {
         try {
-            return nlohmann::json(value).dump();
+            const nlohmann::json document(value);
+            std::string text = document.dump();
+            detail::require_finite<Value>(document, text);
+            return text;
         } catch (const nlohmann::json::exception& failure) {
             throw error(errc::invalid_payload, failure.what());
         }

@@ -3,6 +3,12 @@
 
 #include <skein/json.hpp>
 
+#include <cmath>
+#include <limits>
+#include <map>
+#include <string>
+#include <vector>
+
 namespace mailing {
 
 struct email {
@@ -13,6 +19,17 @@ struct email {
 };
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(email, to, tries)
+
+/// Is a NaN while it is unknown, and reads `null` as that.
+struct open_rate {
+    double value = std::numeric_limits<double>::quiet_NaN();
+
+    friend void to_json(nlohmann::json& json, const open_rate& rate) { json = rate.value; }
+    friend void from_json(const nlohmann::json& json, open_rate& rate)
+    {
+        rate = json.is_null() ? open_rate() : open_rate{json.get<double>()};
+    }
+};
 
 } // namespace mailing
 
@@ -70,6 +87,37 @@ TEST_F(QueueJson, TextThatIsNotUtf8IsRefusedAndNothingIsEnqueued)
     const email sent{"\xff", 1};
     EXPECT_EQ(code_of([&] { return queue_.enqueue(sent); }), errc::invalid_payload);
     EXPECT_FALSE(db_.run(queue_.try_claim()));
+}
+
+TEST_F(QueueJson, RefusesNumbersThatJsonDoesNotHave)
+{
+    using limits = std::numeric_limits<double>;
+    const skein::database& db = db_.database();
+    for (const double number : {limits::quiet_NaN(), limits::infinity(), -limits::infinity()}) {
+        const std::map<std::string, std::vector<double>> value{{"rates", {0.5, number}}};
+        const auto expect_refused = [](support::attempted_call call) {
+            support::expect_refused(errc::invalid_payload, "payload/rates/1: a NaN", call);
+        };
+        const nlohmann::json document = value;
+        expect_refused([&] { return queue_.enqueue(value); });
+        expect_refused([&] { return queue_.enqueue(document); });
+        expect_refused([&] { return queue_.change(1, {.payload = value}); });
+        expect_refused([&] { return db.transport().publish("g", value); });
+        expect_refused([&] { return db.stream("t").publish(value); });
+        expect_refused([&] { return db.channel("c").notify(value); });
+        expect_refused([&] { return db.scheduler().add("s", "q", "@daily", value); });
+        expect_refused([&] { return of_kind("rates", value); });
+    }
+    EXPECT_TRUE(is_empty());
+}
+
+TEST_F(QueueJson, CarriesNullAndANanThatItsTypeRestores)
+{
+    const nlohmann::json document = nlohmann::json::parse("[null,1.5]");
+    db_.run(queue_.enqueue(document));
+    EXPECT_THAT(serve(), ::testing::ElementsAre("[null,1.5]"));
+    db_.run(queue_.enqueue(mailing::open_rate()));
+    EXPECT_TRUE(std::isnan(claim().payload<mailing::open_rate>().value));
 }
 
 } // namespace

@@ -65,10 +65,10 @@ TEST_F(HandlerResult, OfAValueIsItsJson)
     EXPECT_EQ(kept(), R"({"pages":[1,2]})");
 }
 
-TEST_F(HandlerResult, OfANumberThatJsonDoesNotHaveIsNull)
+TEST_F(HandlerResult, OfANumberThatJsonDoesNotHaveIsNotKept)
 {
     work(std::numeric_limits<double>::quiet_NaN());
-    EXPECT_EQ(kept(), "null");
+    expect_not_kept("a NaN or an infinity");
 }
 
 TEST_F(HandlerResult, IsNotKeptWhenItsCodecThrows)
