@@ -149,7 +149,8 @@ struct database_options {
 
     /// Whether only to look: nothing is created or upgraded, and operations that would write fail
     /// with `errc::storage_failure`. The right to read the file, or to SELECT, is enough. A file
-    /// must exist, and keeps its journal mode.
+    /// must exist, and keeps its journal mode. `skein::run`, `stream::relay`, `scheduler::run` and
+    /// `database::maintain`, which retry other failures, throw that error at once.
     ///
     /// SQLite cannot lock a file in WAL mode for a user who may not write it, unless another
     /// program has it open. Such a file is read without locks, and once another program has changed

@@ -257,6 +257,7 @@ asio::awaitable<void> database::maintain_every(duration interval, maintenance_op
     return detail::defer_errors([&] {
         owner_->driver()->engine()->require_not_forked();
         owner_->driver()->engine()->require_outside_callback();
+        owner_->driver()->engine()->require_writable("maintenance");
         api::require_ages(options);
         return api::run_passes(owner_->driver(), options, api::checked_interval(interval),
                                std::move(stop));
@@ -268,6 +269,7 @@ asio::awaitable<maintenance_report> database::maintain_once(maintenance_options 
     return detail::defer_errors([&] {
         owner_->driver()->engine()->require_not_forked();
         owner_->driver()->engine()->require_outside_callback();
+        owner_->driver()->engine()->require_writable("maintenance");
         api::require_ages(options);
         return api::run_pass(owner_->driver(), options);
     });

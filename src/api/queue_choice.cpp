@@ -293,6 +293,7 @@ auto claim_from(const backend::claim_source& claims, std::size_t max_count,
     }
     std::vector<api::claim_part> parts;
     for (const auto& local_source : claims.local_sources()) {
+        local_source->engine()->require_writable("a claim");
         parts.push_back({local_source, request_for(*local_source)});
     }
     return race(std::move(parts), timeout, take);

@@ -386,6 +386,7 @@ asio::awaitable<void> stream::relay_into(std::string_view name, api::relay_sink 
     auto lock = state_->make_lock(arguments::checked_lock(
         *state_->engine(), relay_lock_name(owned_name, topic()), options.lock_ttl, {}));
     state_->engine()->require_outside_callback();
+    state_->engine()->require_writable("a relay");
     auto state = std::make_shared<const api::relay_state>(api::relay_state{
         state_, std::move(lock), std::move(owned_name), first, longest, deadlines});
     return api::run_relay(std::move(state), std::move(sink), std::move(stop));

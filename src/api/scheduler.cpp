@@ -258,6 +258,7 @@ asio::awaitable<void> scheduler::run(std::stop_token stop) const
     return detail::defer_errors([&] {
         state_->engine()->require_not_forked();
         state_->engine()->require_outside_callback();
+        state_->engine()->require_writable("a scheduler");
         return api::run_scheduler(state_, std::move(stop));
     });
 }

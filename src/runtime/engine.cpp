@@ -132,7 +132,7 @@ engine::engine(std::string name, asio::any_io_executor strand, const database_op
     : name_(std::move(name)), instance_id_(make_instance_id()),
       process_name_(platform::host_name() + ':' + std::to_string(platform::process_id())),
       clock_(options.clock ? options.clock : system_clock()), log_(options.log),
-      closed_(closed_error(name_)),
+      closed_(closed_error(name_)), is_read_only_(options.read_only),
       events_(options.observer, [this](const std::string& text) { log(log_level::warning, text); }),
       strand_(std::move(strand)),
       // The queue calls this under its lock, so never after the context has ended. It is `noexcept`
@@ -374,6 +374,14 @@ void engine::require_not_forked() const
 {
     if (is_forked_child()) {
         throw forked_error(name_);
+    }
+}
+
+void engine::require_writable(std::string_view verb) const
+{
+    if (is_read_only_) {
+        throw error(errc::storage_failure,
+                    name_ + ": opened with read_only, but " + std::string(verb) + " has to write");
     }
 }
 

@@ -152,6 +152,10 @@ public:
     /// Throws `errc::forked` in a child process.
     void require_not_forked() const;
 
+    /// Throws `errc::storage_failure` if the database was opened as read-only. A loop that retries
+    /// failed writes calls this first, because it would never end. `verb` names that loop.
+    void require_writable(std::string_view verb) const;
+
     /// The mode of this database's callback on the calling thread; `off` without one.
     [[nodiscard]] virtual callback_mode running_callback() const noexcept = 0;
 
@@ -296,6 +300,7 @@ private:
     const std::shared_ptr<clock> clock_;
     const log_function log_;
     const error closed_;
+    const bool is_read_only_;
     event_sink events_;
     asio::any_io_executor strand_;
     submission_queue submissions_;

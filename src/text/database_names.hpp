@@ -91,6 +91,26 @@ namespace skein::text {
            is_keyword_list(name);
 }
 
+/// Whether a URL or a password is somewhere in the name, as in "DATABASE_URL=postgres://db/app" or
+/// "ann:secret@db/app". A name that plainly begins as a path has neither.
+[[nodiscard]] inline bool contains_address(std::string_view name)
+{
+    const bool has_drive = name.find(":/") == 1 || name.find(":\\") == 1;
+    if (name.find_first_of("./\\") == 0 || has_drive) {
+        return false;
+    }
+    return name.find("://") != std::string_view::npos ||
+           name.find('@', name.find(':')) != std::string_view::npos;
+}
+
+/// Whether it is a name as SQLite or its drivers take it: "file:app.db" or "app.db?mode=ro".
+[[nodiscard]] inline bool is_sqlite_uri(std::string_view name)
+{
+    const bool has_parameters = name.find('=', name.find('?')) != std::string_view::npos;
+    return name.starts_with("file:") || name.starts_with("sqlite:") ||
+           name.starts_with("sqlite3:") || (has_parameters && name.find_first_of("./\\") != 0);
+}
+
 /// Returns why it cannot be the path of a file; empty if it can. That text does not repeat the
 /// name, which may have a password in it.
 [[nodiscard]] inline std::string why_no_path(std::string_view name)
@@ -99,10 +119,19 @@ namespace skein::text {
         return "it is a connection to a PostgreSQL server; the path of a file is accepted. For a "
                "file of such a name, begin with ./";
     }
-    const std::string_view scheme = scheme_of(name);
-    return scheme.empty() ? std::string()
-                          : "it looks like a URL with the scheme " + std::string(scheme) +
-                                ". That of a PostgreSQL server begins exactly with postgresql://";
+    if (const std::string_view scheme = scheme_of(name); !scheme.empty() && scheme != "file") {
+        return "it looks like a URL with the scheme " + std::string(scheme) +
+               ". That of a PostgreSQL server begins exactly with postgresql://";
+    }
+    if (!name.starts_with("file:") && contains_address(name)) {
+        return "it seems to contain a URL or a password. The URL of a PostgreSQL server begins "
+               "exactly with postgresql://. For a file of such a name, begin with ./";
+    }
+    if (is_sqlite_uri(name)) {
+        return "it looks like a URI of SQLite; the plain path of a file is accepted, without "
+               "parameters. For a file of such a name, begin with ./";
+    }
+    return {};
 }
 
 } // namespace skein::text

@@ -101,6 +101,7 @@ task_sources sources_of(const queue_choice& queues, const handler_function<job>&
     for (const auto& source : backend::claim_source::of(queues)->local_sources()) {
         source->engine()->require_not_forked();
         source->engine()->require_outside_callback();
+        source->engine()->require_writable("a worker");
         sources.push_back(std::make_shared<job_source>(source, settings, handler));
     }
     return sources;
@@ -112,6 +113,7 @@ task_sources sources_of(const transport& source, handler_function<message> handl
     const std::shared_ptr<const backend::transport>& state = backend::transport::of(source);
     state->engine()->require_not_forked();
     state->engine()->require_outside_callback();
+    state->engine()->require_writable("a worker");
     return {std::make_shared<message_source>(state, settings, options, std::move(handler))};
 }
 

@@ -42,4 +42,18 @@ TEST(OpenByName, SaysWhatToLinkForAServerWithoutShowingThePassword)
     }
 }
 
+TEST(OpenByName, RefusesWhatOnlyLooksLikeAPathWithoutShowingThePassword)
+{
+    for (const char* const name : {"file:app.db?mode=ro", "file:app.db", "file:///tmp/app.db",
+                                   "file::memory:", "sqlite:app.db", "app.db?mode=ro",
+                                   "DATABASE_URL=postgres://ann:secret@db/app", "ann:secret@db/app",
+                                   "export URL='postgresql://db/app?password=secret'"}) {
+        EXPECT_THAT(support::refusal_of([&] { return skein::open(name); }),
+                    ::testing::AllOf(::testing::HasSubstr("begin with ./"),
+                                     ::testing::Not(::testing::HasSubstr("secret"))))
+            << name;
+        EXPECT_FALSE(std::filesystem::exists(name));
+    }
+}
+
 } // namespace

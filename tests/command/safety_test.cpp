@@ -30,7 +30,8 @@ TEST_F(CommandSafety, MakesNoFileOfTheNameOfAServerAndShowsNoPassword)
          {"sslmode=disable host=/nowhere password=s3cret", "password=s3cret host=/nowhere",
           "mysql://ann:s3cret@db/app", "postgresql+psycopg://ann:s3cret@db/app",
           "host=/nowhere password=top s3cret", "\"host=h password=s3cret\"",
-          "postgres:/ann:s3cret@db/app", " postgresql://ann:s3cret@db/app"}) {
+          "postgres:/ann:s3cret@db/app", " postgresql://ann:s3cret@db/app",
+          "DATABASE_URL=postgres://ann:s3cret@db/app", "ann:s3cret@db", "file:app.db?mode=ro"}) {
         for (const std::string& command :
              {"--db '" + name + "' enqueue q 1", "--db '" + name + "' ls"}) {
             const script_end end = run("skein --timeout 10ms " + command);

@@ -235,7 +235,8 @@ void require_free_name(const std::string& argument, const std::string& name,
 std::string why_no_path(const std::filesystem::path& path)
 {
     try {
-        return text::why_no_path(platform::to_utf8(path));
+        const std::string name = platform::to_utf8(path);
+        return is_shared_memory(name) ? std::string() : text::why_no_path(name);
     } catch (const std::system_error&) {
         return "not valid Unicode; SQLite needs a name that UTF-8 can express";
     }
