@@ -50,6 +50,10 @@ struct dead_letter_filter {
 
     /// The letters of one group, by its `error_group::id`. Not empty.
     std::optional<text_ref> error_group = {};
+
+    /// Among these ids; an empty list selects no letter. With the ids of an earlier
+    /// `dead_letters::list`, an operation leaves alone the letters that have died since.
+    std::optional<list_ref<std::int64_t>> ids = {};
 };
 
 /// Dead letters whose errors differ only in numbers, ids and mail addresses.

@@ -46,6 +46,10 @@ struct job_filter {
     /// Selects the jobs that are being retried: an earlier attempt has failed or lost its lease.
     /// Snoozes and releases do not count. False: no condition.
     bool is_retrying = false;
+
+    /// Among these ids; an empty list selects no job. With the ids of an earlier `queue::list`, an
+    /// operation leaves alone the jobs that have come to match since.
+    std::optional<list_ref<std::int64_t>> ids = {};
 };
 
 } // namespace skein::inline v0_3

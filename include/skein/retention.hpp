@@ -26,6 +26,11 @@ struct event_retention {
     /// Removes the events that every consumer of the topic has passed, by the saved offsets.
     /// Removes none while there is no consumer, since one may still come.
     bool passed_by_all = false;
+
+    /// Not a condition, but a cap: removes at most this many events of a topic, the oldest ones.
+    /// With the result of `stream::count_prunable`, it keeps the events that have come to meet a
+    /// condition since. The events are then read first, as for that count.
+    std::optional<std::size_t> at_most = {};
 };
 
 } // namespace skein::inline v0_3

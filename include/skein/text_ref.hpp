@@ -48,23 +48,28 @@ public:
     }
 };
 
-/// A list of texts in options: a `std::span` that cannot be made from a temporary container. As
-/// with `text_ref`, the list and its texts must live until the function that takes it returns.
-class text_list_ref : public std::span<const std::string_view> {
+/// A list in options or in a filter: a `std::span` that cannot be made from a temporary container.
+/// As with `text_ref`, the list and its elements must live until the function that takes it
+/// returns.
+template <class Element>
+class list_ref : public std::span<const Element> {
 public:
     /// Refers to an empty list.
-    constexpr text_list_ref() noexcept = default;
+    constexpr list_ref() noexcept = default;
 
-    /// Refers to a named array or vector of `std::string_view`, or to the elements of a span.
-    template <std::convertible_to<std::span<const std::string_view>> List>
-        requires(!std::same_as<std::remove_cvref_t<List>, text_list_ref>)
-    constexpr text_list_ref(List&& list) // NOLINT(google-explicit-constructor)
-        : std::span<const std::string_view>(std::forward<List>(list))
+    /// Refers to a named array or vector, or to the elements of a span.
+    template <std::convertible_to<std::span<const Element>> List>
+        requires(!std::same_as<std::remove_cvref_t<List>, list_ref>)
+    constexpr list_ref(List&& list) // NOLINT(google-explicit-constructor)
+        : std::span<const Element>(std::forward<List>(list))
     {
         static_assert(std::ranges::borrowed_range<List>,
                       "options only refer to their lists, and this one is a temporary. Name the "
                       "list first: const std::array<std::string_view, 2> keys{...};");
     }
 };
+
+/// A list of texts in options.
+using text_list_ref = list_ref<std::string_view>;
 
 } // namespace skein::inline v0_3

@@ -1,7 +1,7 @@
 #include "api/arguments/common.hpp"
-#include "api/arguments/streams.hpp"
 #include "api/bulk.hpp"
 #include "api/exclusive_run.hpp"
+#include "api/inspection/listing.hpp"
 #include "backend/driver.hpp"
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
@@ -109,14 +109,13 @@ removed_count prune_dead_letters(driver_handle driver, maintenance_options optio
 
 removed_count prune_events(driver_handle driver, maintenance_options options)
 {
-    const backend::event_limits limits = arguments::checked_event_limits(options.events);
     const auto listing = driver->topics();
     const std::vector<std::string> topics =
         co_await runtime::await_request(driver->engine(), listing);
     std::size_t count = 0;
     for (const std::string& topic : topics) {
-        const backend::bulk_operation steps = driver->make_topic(topic)->prune(limits);
-        const std::size_t removed = co_await run_bulk(driver->engine(), steps);
+        removed_count removal = prune_topic(driver->make_topic(topic), options.events);
+        const std::size_t removed = co_await std::move(removal);
         count += removed;
     }
     co_return count;

@@ -1,8 +1,8 @@
 #include "backend/stream.hpp"
 #include "api/arguments/common.hpp"
 #include "api/arguments/streams.hpp"
-#include "api/bulk.hpp"
 #include "api/consumer.hpp"
+#include "api/inspection/listing.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 
@@ -153,10 +153,7 @@ asio::awaitable<stream_backlog> stream::backlog(std::string_view consumer) const
 
 asio::awaitable<std::size_t> stream::prune(event_retention limits) const
 {
-    return detail::defer_errors([&] {
-        const backend::event_limits checked = arguments::checked_event_limits(limits);
-        return api::run_bulk(state_->engine(), state_->prune(checked));
-    });
+    return detail::defer_errors([&] { return api::prune_topic(state_, limits); });
 }
 
 bool stream::operator==(const stream& other) const noexcept

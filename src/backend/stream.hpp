@@ -120,6 +120,8 @@ struct event_limits {
     std::optional<std::int64_t> older_than; ///< seconds
     std::optional<std::int64_t> keep;
     bool passed_by_all = false;
+    /// Removes the events up to this offset. It stands in for all of the above.
+    std::optional<std::int64_t> through = {};
 };
 
 /// Makes a page from the events of an unfiltered read. A full page gets a cursor, since more events

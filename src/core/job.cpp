@@ -6,6 +6,9 @@
 #include "core/json.hpp"
 #include "core/saturating.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace skein::core {
 
 std::optional<std::int64_t> expiry_of(const new_job& job, std::int64_t now)
@@ -87,6 +90,18 @@ void require_change(const job_change& change)
     if (change.payload) {
         require_json(*change.payload);
     }
+}
+
+id_condition::id_condition(std::span<const std::int64_t> ids)
+{
+    std::vector<std::int64_t> sorted(ids.begin(), ids.end());
+    std::ranges::sort(sorted);
+    sorted_ = std::make_shared<const std::vector<std::int64_t>>(std::move(sorted));
+}
+
+bool id_condition::accepts(std::int64_t id) const noexcept
+{
+    return !is_set() || std::ranges::binary_search(*sorted_, id);
 }
 
 bool dead_letter_filter::accepts(std::string_view payload, std::string_view error) const

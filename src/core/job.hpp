@@ -2,9 +2,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace skein::core {
 
@@ -137,6 +140,22 @@ enum class job_state {
     processing, ///< claimed, even if the lease has lapsed
 };
 
+/// The ids to which a filter is limited; by default all. Copies share the list, because each slice
+/// of a bulk operation copies its filter.
+class id_condition {
+public:
+    id_condition() = default;
+    explicit id_condition(std::span<const std::int64_t> ids);
+
+    [[nodiscard]] bool is_set() const noexcept { return sorted_ != nullptr; }
+    [[nodiscard]] bool accepts(std::int64_t id) const noexcept;
+
+    friend bool operator==(const id_condition&, const id_condition&) = default;
+
+private:
+    std::shared_ptr<const std::vector<std::int64_t>> sorted_;
+};
+
 /// Selects live jobs that meet every given condition. Times are epoch seconds.
 struct job_filter {
     std::optional<job_state> state = std::nullopt;
@@ -148,6 +167,7 @@ struct job_filter {
     std::optional<std::string> payload_part = std::nullopt;
     std::optional<std::string> kind = std::nullopt; ///< see `kind_of`
     bool is_retrying = false;
+    id_condition ids = {};
 
     friend bool operator==(const job_filter&, const job_filter&) = default;
 
@@ -172,11 +192,12 @@ struct dead_letter_filter {
     std::optional<std::string> kind = std::nullopt;        ///< see `kind_of`
     std::optional<std::string> error_group = std::nullopt; ///< see `error_group_of`
     bool newest_first = false;                             ///< the order of a list; not a condition
+    id_condition ids = {};
 
     [[nodiscard]] bool selects_all() const
     {
         return !died_before && !died_since && !last_error && !error_part && !payload_part &&
-               !kind && !error_group;
+               !kind && !error_group && !ids.is_set();
     }
 
     /// Whether it has conditions that SQL cannot decide, and whether a letter meets those.

@@ -152,6 +152,38 @@ class Forms(Dashboard):
         question = self.post("queue?name=emails&payload=1", {"do": "cancel", "which": "all"})
         self.assertIn("payload contains: 1", question.page.text)
 
+    def test_refuse_a_condition_that_they_would_ignore(self):
+        self.enqueue("emails", "1")
+        for query in ("state=held", "error=x", "group=x", "retrying=0", "kind=&kind=x", "state=dead&unique=x",
+                      "state=dead&limited=x", "state=dead&priority=1", "state=dead&retrying=1",
+                      "state=finished&error=x"):
+            page = "queue?name=emails&" + query
+            self.assertEqual(self.get(page).status, 400, query)
+            self.assertEqual(self.post(page, {"do": "cancel", "which": "all", "sure": 1}).status, 400, query)
+        self.assertEqual(self.post("queue?name=emails&stat=dead", {"do": "cancel", "which": "all"}).status, 400)
+        self.assertEqual(self.get("groups?state=held").status, 400)
+        self.assertEqual(len(self.jobs("emails")), 1)
+
+    def test_act_only_on_the_jobs_that_their_question_counted(self):
+        dead = "queue?name=emails&state=dead"
+        self.enqueue("emails", *"123", attempts=1)
+        self.fail_all("emails")
+        question = self.post(dead, {"do": "purge", "which": "all"}).page
+        self.assertIn("Remove 3 jobs?", question.text)
+        self.enqueue("emails", *"45", attempts=1)
+        self.fail_all("emails")
+        self.wait_for(self.post(dead, question.hidden).headers["Location"], "Finished: 3 jobs.")
+        again = self.post(dead, question.hidden).page  # an answer counts once
+        self.assertIn("Remove 2 jobs?", again.text)
+        self.wait_for(self.post(dead, again.hidden).headers["Location"], "Finished: 2 jobs.")
+
+        live = "queue?name=emails"
+        self.enqueue("emails", "6")
+        question = self.post(live, {"do": "cancel", "which": "all"}).page
+        self.enqueue("emails", "7")
+        self.wait_for(self.post(live, question.hidden).headers["Location"], "Finished: 1 job.")
+        self.assertEqual([job["payload"] for job in self.jobs("emails")], [7])
+
     def test_stop_what_takes_long(self):
         self.enqueue("emails", *"1" * 5000)
         task = self.post("queue?name=emails", {"do": "cancel", "which": "all", "sure": 1})

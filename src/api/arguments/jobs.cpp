@@ -266,6 +266,7 @@ core::job_filter checked_filter(const backend::queue& queue, const job_filter& f
     if (filter.state) {
         result.state = stored_state(*filter.state);
     }
+    result.ids = filter.ids ? core::id_condition(*filter.ids) : core::id_condition();
     require_all_alone(filter, result);
     return result;
 }
@@ -281,6 +282,7 @@ core::dead_letter_filter checked_filter(const backend::queue& queue,
     result.payload_part = owned_part(*queue.engine(), "payload_contains", filter.payload_contains);
     result.kind = owned_part(*queue.engine(), "kind", filter.kind);
     result.error_group = owned_part(*queue.engine(), "error_group", filter.error_group);
+    result.ids = filter.ids ? core::id_condition(*filter.ids) : core::id_condition();
     require_all_alone(filter, result);
     return result;
 }

@@ -4,7 +4,7 @@
 
 #include "api/arguments/jobs.hpp"
 #include "api/arguments/streams.hpp"
-#include "backend/stream.hpp"
+#include "api/bulk.hpp"
 #include "core/error_pattern.hpp"
 #include "core/saturating.hpp"
 #include "runtime/await.hpp"
@@ -101,9 +101,16 @@ asio::awaitable<std::vector<error_group>> group_errors(std::shared_ptr<const bac
     co_return groups;
 }
 
+/// The events at the front of a topic that pruning would remove.
+struct prunable_events {
+    std::size_t count = 0;
+    std::optional<std::int64_t> last_offset; ///< known only under a cap
+};
+
 /// Each limit removes events from the front, so the one that reaches furthest decides.
-asio::awaitable<std::size_t> count_events(std::shared_ptr<const backend::topic> topic,
-                                          backend::event_limits limits)
+asio::awaitable<prunable_events> find_prunable(std::shared_ptr<const backend::topic> topic,
+                                               backend::event_limits limits,
+                                               std::optional<std::size_t> cap)
 {
     constexpr std::int64_t page_size = 1000;
     const auto offsets_request = topic->consumers();
@@ -114,6 +121,7 @@ asio::awaitable<std::size_t> count_events(std::shared_ptr<const backend::topic> 
     const std::int64_t now = runtime::to_seconds(topic->engine()->wall_now());
     std::int64_t total = 0;
     std::int64_t leading = 0; // those before the first event that is both young and unread
+    std::vector<std::int64_t> first_offsets;
     std::optional<std::int64_t> after = 0;
     while (after && (limits.keep || leading == total)) {
         const auto request = topic->read_since(*after, page_size);
@@ -124,13 +132,50 @@ asio::awaitable<std::size_t> count_events(std::shared_ptr<const backend::topic> 
             const bool may_go = event.offset <= passed || age > limits.older_than.value_or(age);
             leading += leading == total && may_go ? 1 : 0;
             ++total;
+            if (first_offsets.size() < cap.value_or(0)) {
+                first_offsets.push_back(event.offset);
+            }
         }
         after = page.next;
     }
-    co_return static_cast<std::size_t>(std::max(leading, total - limits.keep.value_or(total)));
+    prunable_events events;
+    events.count = static_cast<std::size_t>(std::max(leading, total - limits.keep.value_or(total)));
+    events.count = std::min(events.count, cap.value_or(events.count));
+    if (cap && events.count != 0) {
+        events.last_offset = first_offsets[events.count - 1];
+    }
+    co_return events;
+}
+
+asio::awaitable<std::size_t> count_events(asio::awaitable<prunable_events> search)
+{
+    const prunable_events events = co_await std::move(search);
+    co_return events.count;
+}
+
+asio::awaitable<std::size_t> remove_events(std::shared_ptr<const backend::topic> topic,
+                                           asio::awaitable<prunable_events> search)
+{
+    const prunable_events events = co_await std::move(search);
+    backend::event_limits limits;
+    limits.through = events.last_offset;
+    auto removal = run_bulk(topic->engine(), topic->prune(limits));
+    const std::size_t count = co_await std::move(removal);
+    co_return count;
 }
 
 } // namespace
+
+asio::awaitable<std::size_t> prune_topic(const std::shared_ptr<const backend::topic>& topic,
+                                         const event_retention& limits)
+{
+    const backend::event_limits checked = arguments::checked_event_limits(limits);
+    if (!limits.at_most) {
+        return run_bulk(topic->engine(), topic->prune(checked));
+    }
+    topic->engine()->require_outside_callback();
+    return remove_events(topic, find_prunable(topic, checked, limits.at_most));
+}
 
 } // namespace skein::api
 
@@ -164,7 +209,8 @@ asio::awaitable<std::size_t> stream::count_prunable(event_retention limits) cons
 {
     return detail::defer_errors([&] {
         state_->engine()->require_outside_callback();
-        return api::count_events(state_, arguments::checked_event_limits(limits));
+        return api::count_events(
+            api::find_prunable(state_, arguments::checked_event_limits(limits), limits.at_most));
     });
 }
 

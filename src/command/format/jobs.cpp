@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <iostream>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -173,6 +174,26 @@ asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> li
         std::cerr << "There may be more: see -n\n";
     }
     co_return count == 0 ? exit_code::nothing : exit_code::done;
+}
+
+asio::awaitable<std::vector<std::int64_t>> confirm_jobs(page_reader read, std::string before,
+                                                        std::string noun, std::string after)
+{
+    list_options options{.limit = 20'000}; // a server sorts the queue for each page
+    std::vector<std::int64_t> ids;
+    std::optional<std::string> next;
+    do {
+        options.after = next;
+        const list_page<job_info> page = co_await read(options);
+        std::ranges::transform(page, std::back_inserter(ids), &job_info::id);
+        next = page.next;
+    } while (next);
+    // A job that changes its state meanwhile may be listed twice.
+    std::ranges::sort(ids);
+    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    const std::string question = before + counted(ids.size(), noun) + after;
+    co_await confirm(question);
+    co_return ids;
 }
 
 exit_code end_dry_run(std::size_t count, std::string_view noun, std::string_view outcome)

@@ -9,8 +9,10 @@
 #include <CLI/App.hpp>
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace skein::command {
@@ -31,6 +33,13 @@ using page_reader = std::function<asio::awaitable<list_page<job_info>>(list_opti
 /// `limit`: how many. Absent: 100, and a hint if there are more.
 [[nodiscard]] asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> limit,
                                                      page_reader read);
+
+/// Lists jobs, and asks about their number: "Cancel ", "job" and "?" give "Cancel 3 jobs?".
+///
+/// Returns: their ids. The answer applies to these, and not to others that match by then.
+/// Throws: as `confirm`.
+[[nodiscard]] asio::awaitable<std::vector<std::int64_t>>
+confirm_jobs(page_reader read, std::string before, std::string noun, std::string after);
 
 /// Prints "3 jobs would be cancelled" on standard error, after the list of a `--dry-run`.
 [[nodiscard]] exit_code end_dry_run(std::size_t count, std::string_view noun,

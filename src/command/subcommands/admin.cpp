@@ -10,9 +10,11 @@
 #include <cstdint>
 #include <filesystem>
 #include <limits>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace skein::command {
 
@@ -43,30 +45,64 @@ struct backup_arguments {
     std::string target;
 };
 
-/// Counts the dead letters and events that maintenance would remove. Only reads.
-asio::awaitable<maintenance_report> count_old_data(skein::database db, maintenance_options options)
+/// The dead letters and events that maintenance would remove now.
+struct old_data {
+    maintenance_report counts;
+    dead_letter_filter letters; ///< it has a fixed time, so it selects no more letters later
+    std::vector<std::string> queues;
+    std::map<std::string, event_retention> topics; ///< each capped at its count
+};
+
+/// Only reads.
+asio::awaitable<old_data> find_old_data(skein::database db, maintenance_options options)
 {
     const inventory snapshot = co_await db.inspect();
-    maintenance_report report;
+    old_data old;
     if (const auto age = options.dead_letters.older_than;
         age && *age < snapshot.at.time_since_epoch()) {
-        const dead_letter_filter old{.died_before =
-                                         std::chrono::floor<std::chrono::seconds>(snapshot.at) -
-                                         std::chrono::ceil<std::chrono::seconds>(*age)};
+        old.letters.died_before = std::chrono::floor<std::chrono::seconds>(snapshot.at) -
+                                  std::chrono::ceil<std::chrono::seconds>(*age);
         for (const auto& queue : snapshot.queues) {
             const skein::dead_letters letters = db.queue(queue.first).dead_letters();
-            const std::size_t count = co_await letters.count(old);
-            report.dead_letters += count;
+            const std::size_t count = co_await letters.count(old.letters);
+            old.counts.dead_letters += count;
+            if (count != 0) {
+                old.queues.push_back(queue.first);
+            }
         }
     }
     if (options.events.older_than || options.events.passed_by_all) {
         for (const auto& topic : snapshot.streams) {
             const skein::stream events = db.stream(topic.first);
             const std::size_t count = co_await events.count_prunable(options.events);
-            report.events += count;
+            old.counts.events += count;
+            old.topics.emplace(topic.first, options.events).first->second.at_most = count;
         }
     }
-    co_return report;
+    co_return old;
+}
+
+/// Asks first, and removes no other dead letters and events than those that it has counted.
+asio::awaitable<maintenance_report> prune_after_question(skein::database db,
+                                                         maintenance_options options)
+{
+    const old_data old = co_await find_old_data(db, options);
+    co_await confirm("Remove " + counted(old.counts.dead_letters, "dead letter") + " and " +
+                     counted(old.counts.events, "event") + " for good?");
+    options.dead_letters = {};
+    options.events = {};
+    maintenance_report removed = co_await db.maintain_once(options);
+    for (const std::string& queue : old.queues) {
+        const skein::dead_letters letters = db.queue(queue).dead_letters();
+        const std::size_t count = co_await letters.purge_many(old.letters);
+        removed.dead_letters += count;
+    }
+    for (const auto& topic : old.topics) {
+        const skein::stream events = db.stream(topic.first);
+        const std::size_t count = co_await events.prune(topic.second);
+        removed.events += count;
+    }
+    co_return removed;
 }
 
 asio::awaitable<maintenance_report> prune_database(session ctx, prune_arguments args)
@@ -74,8 +110,8 @@ asio::awaitable<maintenance_report> prune_database(session ctx, prune_arguments 
     const skein::database db = ctx.open(args.is_dry_run ? intent::read : intent::change);
     if (args.is_dry_run && db.engine() == engine_kind::postgres) {
         print_error("on a server, --dry-run counts only dead letters and events");
-        const maintenance_report report = co_await count_old_data(db, args.options);
-        co_return report;
+        const old_data old = co_await find_old_data(db, args.options);
+        co_return old.counts;
     }
     if (args.is_dry_run) {
         const std::shared_ptr<const skein::database> copy = co_await copy_of(db, "prune --dry-run");
@@ -85,9 +121,8 @@ asio::awaitable<maintenance_report> prune_database(session ctx, prune_arguments 
     const bool removes_data = args.options.dead_letters.older_than ||
                               args.options.events.older_than || args.options.events.passed_by_all;
     if (removes_data && !args.is_confirmed) {
-        const maintenance_report old = co_await count_old_data(db, args.options);
-        co_await confirm("Remove " + counted(old.dead_letters, "dead letter") + " and " +
-                         counted(old.events, "event") + " for good?");
+        const maintenance_report report = co_await prune_after_question(db, args.options);
+        co_return report;
     }
     const maintenance_report removed = co_await db.maintain_once(args.options);
     co_return removed;

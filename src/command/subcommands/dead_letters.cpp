@@ -30,13 +30,15 @@ struct dead_arguments {
     std::optional<std::string> payload;
     std::optional<clock::wall_time> since;
     std::optional<clock::wall_time> before;
+    std::optional<std::vector<std::int64_t>> counted_ids; ///< those that the question was about
 };
 
 /// The result holds views into `args`.
 dead_letter_filter dead_filter_of(const dead_arguments& args)
 {
     dead_letter_filter filter;
-    filter.all = args.is_all;
+    filter.all = args.is_all && !args.counted_ids;
+    filter.ids = args.counted_ids;
     filter.died_before = args.before;
     filter.died_since = args.since;
     filter.error_contains = args.error;
@@ -170,6 +172,20 @@ asio::awaitable<exit_code> preview_dead(session ctx, dead_arguments args, std::s
     co_return end_dry_run(count, "dead letter", outcome);
 }
 
+/// Asks "`verb` 3 dead letters of 'mail'`ending`", and returns the ids of those letters.
+asio::awaitable<std::vector<std::int64_t>> confirm_dead(skein::dead_letters dead_jobs,
+                                                        dead_arguments args, std::string verb,
+                                                        std::string ending)
+{
+    const page_reader read = [&](list_options options) {
+        return dead_jobs.list(dead_filter_of(args), options);
+    };
+    auto question =
+        confirm_jobs(read, verb + ' ', "dead letter", " of '" + args.queue + "'" + ending);
+    std::vector<std::int64_t> ids = co_await std::move(question);
+    co_return ids;
+}
+
 asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
 {
     require_one_selection(args);
@@ -182,9 +198,7 @@ asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
     std::map<std::int64_t, std::int64_t> jobs;
     if (args.ids.empty()) {
         if (!args.is_confirmed && can_ask()) {
-            const std::size_t matching = co_await dead_jobs.count(dead_filter_of(args));
-            co_await confirm("Redrive " + counted(matching, "dead letter") + " of '" + args.queue +
-                             "'?");
+            args.counted_ids = co_await confirm_dead(dead_jobs, args, "Redrive", "?");
         }
         jobs = co_await dead_jobs.redrive_many(dead_filter_of(args));
     }
@@ -210,9 +224,7 @@ asio::awaitable<exit_code> purge(session ctx, dead_arguments args)
     std::size_t count = 0;
     if (args.ids.empty()) {
         if (!args.is_confirmed) {
-            const std::size_t matching = co_await dead_jobs.count(dead_filter_of(args));
-            co_await confirm("Remove " + counted(matching, "dead letter") + " of '" + args.queue +
-                             "' for good?");
+            args.counted_ids = co_await confirm_dead(dead_jobs, args, "Remove", " for good?");
         }
         count = co_await dead_jobs.purge_many(dead_filter_of(args));
     }

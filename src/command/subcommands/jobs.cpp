@@ -28,6 +28,7 @@ struct job_selection {
     bool is_all = false;
     bool is_dry_run = false;
     bool is_confirmed = false;
+    std::optional<std::vector<std::int64_t>> counted_ids; ///< those that the question was about
 
     bool is_retrying = false;
     std::optional<std::string> state;
@@ -53,7 +54,8 @@ struct job_selection {
 job_filter job_selection::filter() const
 {
     job_filter filter;
-    filter.all = is_all;
+    filter.all = is_all && !counted_ids;
+    filter.ids = counted_ids;
     filter.state = text::find_live_state(state.value_or(""));
     if (state && !filter.state) {
         throw failure(exit_code::misuse, "--state finished: such jobs can only be listed, with "
@@ -158,6 +160,18 @@ asio::awaitable<exit_code> preview(session ctx, job_selection jobs, std::string 
     co_return end_dry_run(live_jobs.size(), "job", outcome);
 }
 
+/// Asks "`verb` 3 jobs of 'mail'`ending`", and returns the ids of those jobs.
+asio::awaitable<std::vector<std::int64_t>> confirm_selection(skein::queue queue, job_selection jobs,
+                                                             std::string verb, std::string ending)
+{
+    const page_reader read = [&](list_options options) {
+        return queue.list(jobs.filter(), options);
+    };
+    auto question = confirm_jobs(read, verb + ' ', "job", " of '" + jobs.queue + "'" + ending);
+    std::vector<std::int64_t> ids = co_await std::move(question);
+    co_return ids;
+}
+
 asio::awaitable<exit_code> cancel(session ctx, job_selection jobs)
 {
     jobs.require_one_selection();
@@ -170,8 +184,7 @@ asio::awaitable<exit_code> cancel(session ctx, job_selection jobs)
     std::size_t count = 0;
     if (jobs.ids.empty()) {
         if (!jobs.is_confirmed) {
-            const std::size_t matching = co_await queue.count(jobs.filter());
-            co_await confirm("Cancel " + counted(matching, "job") + " of '" + jobs.queue + "'?");
+            jobs.counted_ids = co_await confirm_selection(queue, jobs, "Cancel", "?");
         }
         count = co_await queue.cancel_many(jobs.filter());
     }
@@ -205,9 +218,8 @@ asio::awaitable<exit_code> change(session ctx, change_arguments args)
     std::size_t count = 0;
     if (args.jobs.ids.empty()) {
         if (!args.jobs.is_confirmed && can_ask()) {
-            const std::size_t matching = co_await queue.count(args.jobs.filter());
-            co_await confirm("Change " + counted(matching, "job") + " of '" + args.jobs.queue +
-                             "', unless running?");
+            args.jobs.counted_ids =
+                co_await confirm_selection(queue, args.jobs, "Change", ", unless running?");
         }
         count = co_await queue.change_many(args.jobs.filter(), changes);
     }

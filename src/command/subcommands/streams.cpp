@@ -303,6 +303,7 @@ asio::awaitable<exit_code> trim_stream(session ctx, trim_arguments args)
         }
         co_await confirm("Remove " + counted(matching, "event") + " of '" + args.topic +
                          "' for good?");
+        args.limits.at_most = matching;
     }
     const std::size_t count = co_await stream.prune(args.limits);
     co_return ctx.out.print_count(count, "removed");

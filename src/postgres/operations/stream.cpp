@@ -235,6 +235,12 @@ backend::bulk_operation server_topic::prune(backend::event_limits limits) const
                              return prune_slice(range, value_of(range.last.id), {});
                          }});
     }
+    if (limits.through) {
+        steps.push_back(
+            {.run_slice = [prune_slice, last = *limits.through](const backend::slice_range& range) {
+                return prune_slice(range, value_of(last), {});
+            }});
+    }
     if (limits.older_than || limits.passed_by_all) {
         steps.push_back({.run_slice = [prune_slice, limits](const backend::slice_range& range) {
             return prune_slice(range, std::nullopt, limits);

@@ -310,6 +310,13 @@ backend::bulk_step removal_by_count(const topic_handle& topic, std::int64_t kept
         });
 }
 
+backend::bulk_step removal_through(topic_handle topic, std::int64_t last)
+{
+    return make_removal([topic = std::move(topic), last](engine::batch& batch, std::int64_t limit) {
+        return topic->ready(batch).trim_through(topic->name(), last, limit);
+    });
+}
+
 /// Removes the events that all consumers have passed. The bound is recomputed for each slice,
 /// because a new consumer may need the remaining events.
 backend::bulk_step removal_of_consumed(topic_handle topic)
@@ -331,6 +338,9 @@ backend::bulk_operation file_topic::prune(backend::event_limits limits) const
     }
     if (limits.keep) {
         removals.push_back(removal_by_count(self(), *limits.keep));
+    }
+    if (limits.through) {
+        removals.push_back(removal_through(self(), *limits.through));
     }
     if (limits.passed_by_all) {
         removals.push_back(removal_of_consumed(self()));

@@ -6,8 +6,10 @@
 #include <asio/this_coro.hpp>
 #include <asio/use_awaitable.hpp>
 
+#include <algorithm>
 #include <exception>
 #include <memory>
+#include <optional>
 
 namespace skein::web {
 
@@ -36,6 +38,24 @@ struct action_outcomes {
 };
 
 } // namespace
+
+asio::awaitable<std::vector<std::int64_t>> list_ids(job_finder find)
+{
+    constexpr std::size_t page_size = 20'000; // a server sorts the queue for each page
+    std::vector<std::int64_t> ids;
+    std::optional<std::string> next;
+    do {
+        const list_options options{.limit = page_size, .after = next};
+        const list_page<job_info> page = co_await find(options);
+        for (const job_info& job : page) {
+            ids.push_back(job.id);
+        }
+        next = page.next;
+    } while (next);
+    std::ranges::sort(ids);
+    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    co_return ids;
+}
 
 asio::awaitable<std::size_t> act_on(std::vector<std::int64_t> ids, job_action act)
 {

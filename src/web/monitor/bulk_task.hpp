@@ -12,10 +12,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 namespace skein::web {
+
+/// The jobs that a question has counted, to which its action is limited. Null: no limit.
+using counted_ids = std::shared_ptr<const std::vector<std::int64_t>>;
 
 /// Returns a page of the jobs that a task applies to.
 using job_finder = std::function<asio::awaitable<list_page<job_info>>(list_options)>;
@@ -49,6 +53,9 @@ struct bulk_task {
     std::string last_error;
     asio::cancellation_signal stop;
 };
+
+/// Reads a whole list, and returns its ids. Each comes once, even if its job moves meanwhile.
+[[nodiscard]] asio::awaitable<std::vector<std::int64_t>> list_ids(job_finder find);
 
 /// Acts on several jobs concurrently, so that they share commits.
 ///

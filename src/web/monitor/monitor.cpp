@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstddef>
 #include <exception>
+#include <random>
 #include <system_error>
 #include <utility>
 
@@ -57,7 +58,7 @@ namespace {
 using steady = std::chrono::steady_clock;
 using namespace std::chrono_literals;
 
-/// How many finished tasks and old notices can still be seen.
+/// How many finished tasks and old notices can still be seen, and questions be answered.
 constexpr std::size_t kept_entries = 50;
 
 template <class Value>
@@ -66,22 +67,6 @@ void keep_newest(std::map<std::int64_t, Value>& entries)
     while (entries.size() > kept_entries) {
         entries.erase(entries.begin());
     }
-}
-
-/// Collects all ids before any job is changed, because a changed job may move within the list.
-asio::awaitable<std::vector<std::int64_t>> find_ids(job_finder find)
-{
-    std::vector<std::int64_t> ids;
-    std::optional<std::string> next;
-    do {
-        const list_options options{.limit = 500, .after = next};
-        const list_page<job_info> page = co_await find(options);
-        for (const job_info& job : page) {
-            ids.push_back(job.id);
-        }
-        next = page.next;
-    } while (next);
-    co_return ids;
 }
 
 asio::awaitable<void> work_on_all(std::shared_ptr<monitor> state, std::shared_ptr<bulk_task> task,
@@ -94,7 +79,8 @@ asio::awaitable<void> work_on_all(std::shared_ptr<monitor> state, std::shared_pt
         };
         co_await actions.in_bulk(show);
     } else {
-        const std::vector<std::int64_t> ids = co_await find_ids(actions.find);
+        // A changed job may move within the list, so all ids are collected first.
+        const std::vector<std::int64_t> ids = co_await list_ids(actions.find);
         task->changed = co_await act_on(ids, actions.one_by_one);
     }
     task->state = bulk_task::phase::done;
@@ -255,6 +241,29 @@ bulk_task* monitor::find_task(std::int64_t id) const
 {
     const auto entry = tasks_.find(id);
     return entry == tasks_.end() ? nullptr : entry->second.get();
+}
+
+std::string monitor::keep_question(std::vector<std::int64_t> ids)
+{
+    // The key is random, so that the page of an earlier process never answers a new question.
+    std::random_device random;
+    std::string key = std::to_string(random()) + '-' + std::to_string(random());
+    questions_.emplace_back(key, std::make_shared<const std::vector<std::int64_t>>(std::move(ids)));
+    if (questions_.size() > kept_entries) {
+        questions_.pop_front();
+    }
+    return key;
+}
+
+counted_ids monitor::take_question(std::string_view key)
+{
+    const auto entry = std::ranges::find(questions_, key, &open_question::first);
+    if (entry == questions_.end()) {
+        return nullptr;
+    }
+    counted_ids ids = std::move(entry->second);
+    questions_.erase(entry);
+    return ids;
 }
 
 std::int64_t monitor::keep_notice(std::string text)

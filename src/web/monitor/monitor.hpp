@@ -17,6 +17,8 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 namespace skein::web {
@@ -71,6 +73,12 @@ public:
     /// Finds a bulk task; null if it is unknown or was discarded.
     [[nodiscard]] bulk_task* find_task(std::int64_t id) const;
 
+    /// Keeps the jobs that a question has counted. Returns the key that its answer must send.
+    [[nodiscard]] std::string keep_question(std::vector<std::int64_t> ids);
+
+    /// Returns those jobs once; null if the question is unknown, answered or discarded.
+    [[nodiscard]] counted_ids take_question(std::string_view key);
+
     /// Keeps a sentence for the next page that the viewer gets. Returns its number.
     std::int64_t keep_notice(std::string text);
     [[nodiscard]] std::string notice(std::int64_t number) const;
@@ -87,6 +95,7 @@ public:
 
 private:
     using pointer = std::shared_ptr<monitor>;
+    using open_question = std::pair<std::string, counted_ids>;
 
     static asio::awaitable<void> commit_loop(pointer self);
     static asio::awaitable<void> refresh_loop(pointer self);
@@ -101,6 +110,7 @@ private:
     std::deque<asio::cancellation_signal> watchers_; ///< cancel the three loops
     std::map<std::int64_t, std::shared_ptr<bulk_task>> tasks_;
     std::map<std::int64_t, std::string> notices_;
+    std::deque<open_question> questions_; ///< the oldest first
     std::int64_t last_number_ = 0;
 };
 

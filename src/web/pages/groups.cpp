@@ -2,6 +2,8 @@
 #include "web/html/values.hpp"
 #include "web/pages/selection.hpp"
 
+#include <skein/error.hpp>
+
 #include <array>
 #include <chrono>
 #include <optional>
@@ -29,6 +31,9 @@ group_filter group_filter_of(const form& query)
         if (query["state"] == state_names.at(static_cast<std::size_t>(state))) {
             filter.state = state;
         }
+    }
+    if (query.find("state") && !filter.state) {
+        throw error(errc::invalid_argument, "state: free, in flight and parked are accepted");
     }
     return filter;
 }

@@ -25,6 +25,55 @@ constexpr std::array<job_command, 6> job_commands{{
     {"cancel", "Cancel", "cancelled", " pending scheduled processing", true},
 }};
 
+/// A field of the query that selects jobs.
+struct job_condition {
+    std::string_view name;
+    std::string_view text;
+    bool is_for_live = true;
+    bool is_for_dead = true;
+};
+
+constexpr std::array<job_condition, 10> job_conditions{{
+    {"state", "state"},
+    {"kind", "kind"},
+    {"payload", "payload contains"},
+    {.name = "error", .text = "error contains", .is_for_live = false},
+    {.name = "group", .text = "error group", .is_for_live = false},
+    {.name = "retrying", .text = "retrying", .is_for_dead = false},
+    {.name = "unique", .text = "unique key", .is_for_dead = false},
+    {.name = "limited", .text = "concurrency key", .is_for_dead = false},
+    {.name = "priority", .text = "priority from", .is_for_dead = false},
+    {"age", "older than, in seconds"},
+}};
+
+/// Returns why a field that is set would be ignored; empty if it would not.
+std::string_view why_ignored(const request& incoming, std::string_view name, std::string_view value)
+{
+    const std::string_view state = incoming.query["state"];
+    const auto condition = std::ranges::find(job_conditions, name, &job_condition::name);
+    if (condition == job_conditions.end()) {
+        // A link may carry the fields of other programs, so only an action refuses them.
+        const bool is_known =
+            name == "name" || name == "after" || name == "notice" || name == "token";
+        return is_known || incoming.method == "GET" ? "" : "there is no such condition";
+    }
+    if (value != incoming.query[name]) {
+        return "it is given twice; one value is accepted";
+    }
+    if (name == "state") {
+        const bool is_known =
+            state == "dead" || state == "finished" || text::find_live_state(state);
+        return is_known ? "" : "pending, scheduled, processing, dead and finished are accepted";
+    }
+    if (state == "finished") {
+        return "finished jobs are selected by their state alone";
+    }
+    if (state == "dead" ? !condition->is_for_dead : !condition->is_for_live) {
+        return state == "dead" ? "it selects only live jobs" : "it selects only dead letters";
+    }
+    return name == "retrying" && value != "1" ? "only 1 is accepted" : "";
+}
+
 asio::awaitable<bool> redrive(skein::dead_letters dead_letters, std::int64_t id)
 {
     const std::optional<std::int64_t> job = co_await dead_letters.redrive(id);
@@ -67,9 +116,12 @@ std::optional<clock::wall_time> time_before(const form& query, std::string_view 
     return std::chrono::system_clock::now() - std::chrono::seconds{*seconds};
 }
 
-job_filter live_jobs(const form& query)
+job_filter live_jobs(const form& query, const counted_ids& among)
 {
     job_filter filter;
+    if (among) {
+        filter.ids = *among;
+    }
     filter.state = text::find_live_state(query["state"]);
     filter.kind = query.find("kind");
     filter.payload_contains = query.find("payload");
@@ -80,20 +132,23 @@ job_filter live_jobs(const form& query)
     filter.is_retrying = query.find("retrying").has_value();
     filter.all = !filter.state && !filter.is_retrying && !filter.kind && !filter.payload_contains &&
                  !filter.unique_key && !filter.concurrency_key && !filter.min_priority &&
-                 !filter.created_before;
+                 !filter.created_before && !among;
     return filter;
 }
 
-dead_letter_filter dead_jobs(const form& query)
+dead_letter_filter dead_jobs(const form& query, const counted_ids& among)
 {
     dead_letter_filter filter;
+    if (among) {
+        filter.ids = *among;
+    }
     filter.kind = query.find("kind");
     filter.payload_contains = query.find("payload");
     filter.error_contains = query.find("error");
     filter.error_group = query.find("group");
     filter.died_before = time_before(query, "age");
     filter.all = !filter.kind && !filter.payload_contains && !filter.error_contains &&
-                 !filter.error_group && !filter.died_before;
+                 !filter.error_group && !filter.died_before && !among;
     return filter;
 }
 
@@ -162,25 +217,25 @@ job_action action_of(const job_command& command, const skein::queue& queue, cons
     return [queue, change](std::int64_t id) { return queue.change(id, change); };
 }
 
-bulk_action bulk_action_of(const job_command& command, const context_ptr& ctx)
+bulk_action bulk_action_of(const job_command& command, const context_ptr& ctx, counted_ids among)
 {
     const bool is_for_dead = command.states == "dead";
     if (command.name == "stop" || ctx->request.query["state"] == "finished" ||
         is_for_dead != (ctx->request.query["state"] == "dead")) {
         return {};
     }
-    return [name = command.name, change = change_of(command, ctx->request.body),
-            ctx](const progress_callback& on_progress) {
+    return [name = command.name, change = change_of(command, ctx->request.body), ctx,
+            among = std::move(among)](const progress_callback& on_progress) {
         const form& query = ctx->request.query;
         const skein::queue queue = ctx->monitor->db.queue(query["name"]);
         if (name == "redrive") {
-            return size_of(queue.dead_letters().redrive_many(dead_jobs(query), on_progress));
+            return size_of(queue.dead_letters().redrive_many(dead_jobs(query, among), on_progress));
         }
         if (name == "purge") {
-            return queue.dead_letters().purge_many(dead_jobs(query), on_progress);
+            return queue.dead_letters().purge_many(dead_jobs(query, among), on_progress);
         }
-        return name == "cancel" ? queue.cancel_many(live_jobs(query), on_progress)
-                                : queue.change_many(live_jobs(query), change, on_progress);
+        return name == "cancel" ? queue.cancel_many(live_jobs(query, among), on_progress)
+                                : queue.change_many(live_jobs(query, among), change, on_progress);
     };
 }
 
@@ -196,8 +251,9 @@ markup state_badge(const job_info& job)
 }
 
 asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options options,
-                                               dead_letter_order order)
+                                               dead_letter_order order, counted_ids among)
 {
+    require_known_conditions(*ctx);
     const form& query = ctx->request.query;
     const skein::queue queue = ctx->monitor->db.queue(query["name"]);
     if (query.find("payload") && !ctx->sees_payloads()) { // a search would reveal them bit by bit
@@ -206,31 +262,47 @@ asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options opt
     list_page<job_info> page;
     if (query["state"] == "dead") {
         const skein::dead_letters dead_letters = queue.dead_letters();
-        page = co_await dead_letters.list(dead_jobs(query), options, order);
+        page = co_await dead_letters.list(dead_jobs(query, among), options, order);
     } else if (query["state"] == "finished") {
-        if (!live_jobs(query).all) {
-            throw error(errc::invalid_argument,
-                        "filter: finished jobs are selected by their state alone");
-        }
         page = co_await queue.list_finished(options);
     } else {
-        page = co_await queue.list(live_jobs(query), options);
+        page = co_await queue.list(live_jobs(query, among), options);
     }
     co_return page;
 }
 
-asio::awaitable<std::size_t> count_jobs(context_ptr ctx)
+asio::awaitable<std::vector<std::int64_t>> find_job_ids(context_ptr ctx)
 {
-    const form& query = ctx->request.query;
-    const skein::queue queue = ctx->monitor->db.queue(query["name"]);
-    std::size_t count = 0;
-    if (query["state"] == "dead") {
-        const skein::dead_letters dead_letters = queue.dead_letters();
-        count = co_await dead_letters.count(dead_jobs(query));
-    } else if (query["state"] != "finished") {
-        count = co_await queue.count(live_jobs(query));
+    std::vector<std::int64_t> ids;
+    if (ctx->request.query["state"] != "finished") {
+        const job_finder find = [&](list_options options) {
+            return find_jobs(ctx, options, dead_letter_order::oldest_first);
+        };
+        ids = co_await list_ids(find);
     }
-    co_return count;
+    co_return ids;
+}
+
+void require_known_conditions(const page_context& ctx)
+{
+    for (const auto& [name, value] : ctx.request.query.fields()) {
+        const std::string_view reason = value.empty() ? "" : why_ignored(ctx.request, name, value);
+        if (!reason.empty()) {
+            throw error(errc::invalid_argument, name + ": " + std::string(reason));
+        }
+    }
+}
+
+markup conditions(const page_context& ctx)
+{
+    markup items;
+    for (const job_condition& condition : job_conditions) {
+        if (const auto value = ctx.request.query.find(condition.name)) {
+            items += html("<li>{}: {}</li>", condition.text, *value);
+        }
+    }
+    return items.empty() ? html("<p>No filter is set: these are all jobs of the queue.</p>")
+                         : html("<ul>{}</ul>", items);
 }
 
 markup filter_form(const page_context& ctx)

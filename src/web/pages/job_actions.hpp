@@ -30,7 +30,8 @@ struct job_command {
 
 /// Returns what a command does with all jobs that a queue's page asks for. It is empty if the
 /// library has no bulk operation for that command and these jobs.
-[[nodiscard]] bulk_action bulk_action_of(const job_command& command, const context_ptr& ctx);
+[[nodiscard]] bulk_action bulk_action_of(const job_command& command, const context_ptr& ctx,
+                                         counted_ids among);
 
 [[nodiscard]] markup state_badge(const job_info& job);
 
@@ -38,10 +39,18 @@ struct job_command {
 ///
 /// `order`: for dead letters.
 [[nodiscard]] asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options options,
-                                                             dead_letter_order order);
+                                                             dead_letter_order order,
+                                                             counted_ids among = nullptr);
 
-/// Counts the same jobs. Finished ones count as none, since no command applies to them.
-[[nodiscard]] asio::awaitable<std::size_t> count_jobs(context_ptr ctx);
+/// Returns the ids of the same jobs; none of finished ones, since no command applies to them.
+[[nodiscard]] asio::awaitable<std::vector<std::int64_t>> find_job_ids(context_ptr ctx);
+
+/// Throws `errc::invalid_argument` for a condition that the page would ignore, which would select
+/// more jobs than the viewer expects.
+void require_known_conditions(const page_context& ctx);
+
+/// Lists the conditions that are set, for the confirmation of "all that match".
+[[nodiscard]] markup conditions(const page_context& ctx);
 
 /// Returns the fields of these filters.
 [[nodiscard]] markup filter_form(const page_context& ctx);

@@ -3,7 +3,6 @@
 #include "web/pages/job_actions.hpp"
 #include "web/pages/selection.hpp"
 
-#include <array>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -214,30 +213,6 @@ asio::awaitable<list_page<job_info>> fill_page(context_ptr ctx)
     co_return jobs;
 }
 
-/// Lists the active filters, for the confirmation of "all that match".
-markup conditions(const page_context& ctx)
-{
-    constexpr std::array<std::array<std::string_view, 2>, 10> fields{
-        {{"state", "state"},
-         {"kind", "kind"},
-         {"payload", "payload contains"},
-         {"error", "error contains"},
-         {"group", "error group"},
-         {"retrying", "retrying"},
-         {"unique", "unique key"},
-         {"limited", "concurrency key"},
-         {"priority", "priority from"},
-         {"age", "older than, in seconds"}}};
-    markup items;
-    for (const auto& [name, text] : fields) {
-        if (const auto value = ctx.request.query.find(name)) {
-            items += html("<li>{}: {}</li>", text, *value);
-        }
-    }
-    return items.empty() ? html("<p>No filter is set: these are all jobs of the queue.</p>")
-                         : html("<ul>{}</ul>", items);
-}
-
 /// Names the selected jobs for the audit log, which must not hold parts of payloads.
 std::string selection_of(const page_context& ctx)
 {
@@ -258,7 +233,8 @@ std::string selection_of(const page_context& ctx)
     return target;
 }
 
-reply question(const page_context& ctx, const job_command& command, std::size_t count)
+reply question(const page_context& ctx, const job_command& command, std::size_t count,
+               std::string_view answer)
 {
     const bool is_for_all = ctx.request.body["which"] == "all";
     const bool is_one_word = command.text.find(' ') == std::string_view::npos;
@@ -266,44 +242,52 @@ reply question(const page_context& ctx, const job_command& command, std::size_t 
         ctx, std::string(command.text) + (is_one_word ? " " : ": ") + counted(count, "job") + '?',
         html("<p>They are in the queue {}.</p>{}", queue_link(ctx.request.query["name"]),
              is_for_all ? conditions(ctx) : markup()),
-        command.text, command.is_destructive);
+        command.text, command.is_destructive, answer);
 }
 
-reply begin_task(const context_ptr& ctx, const job_command& command, job_action act)
+reply begin_task(const context_ptr& ctx, const job_command& command, const counted_ids& among)
 {
+    const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
+    job_action act = action_of(command, queue, ctx->request.body);
     auto task = std::make_unique<bulk_task>();
     task->title = command.text;
     task->queue = ctx->request.query["name"];
     task->back = ctx->address();
     task->audit = describe_change(*ctx, command.name, selection_of(*ctx));
-    const auto find = [ctx](list_options options) {
-        return find_jobs(ctx, options, dead_letter_order::oldest_first);
+    const auto find = [ctx, among](list_options options) {
+        return find_jobs(ctx, options, dead_letter_order::oldest_first, among);
     };
-    const std::int64_t id =
-        ctx->monitor->begin(std::move(task), {find, bulk_action_of(command, ctx), std::move(act)});
+    const std::int64_t id = ctx->monitor->begin(
+        std::move(task), {find, bulk_action_of(command, ctx, among), std::move(act)});
     return see_other(url("task", {{"id", std::to_string(id)}}));
 }
 
-asio::awaitable<reply> change_jobs(context_ptr ctx, const job_command* command)
+/// Acts on the jobs that the question has counted. Asks again if that question is no longer known.
+asio::awaitable<reply> change_all_jobs(context_ptr ctx, const job_command* command)
+{
+    require_known_conditions(*ctx);
+    const std::string_view answer = ctx->request.body["sure"];
+    const counted_ids among = ctx->monitor->take_question(answer);
+    if (among || answer == plain_yes) {
+        co_return begin_task(ctx, *command, among);
+    }
+    std::vector<std::int64_t> ids = co_await find_job_ids(ctx);
+    const std::size_t count = ids.size();
+    co_return question(*ctx, *command, count, ctx->monitor->keep_question(std::move(ids)));
+}
+
+asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* command)
 {
     const form& fields = ctx->request.body;
-    const bool is_for_all = fields["which"] == "all";
     const std::vector<std::int64_t> ids = fields.numbers("id");
-    if (!is_for_all && ids.empty()) {
+    if (ids.empty()) {
         co_return back(*ctx, "Nothing was selected.");
     }
-    if ((is_for_all || command->is_destructive) && !fields.find("sure")) {
-        std::size_t count = ids.size();
-        if (is_for_all) {
-            count = co_await count_jobs(ctx);
-        }
-        co_return question(*ctx, *command, count);
+    if (command->is_destructive && !fields.find("sure")) {
+        co_return question(*ctx, *command, ids.size(), plain_yes);
     }
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
     job_action act = action_of(*command, queue, fields);
-    if (is_for_all) {
-        co_return begin_task(ctx, *command, std::move(act));
-    }
     const std::size_t changed = co_await act_on(ids, std::move(act));
     log_change(*ctx, command->name, selection_of(*ctx), changed);
     co_return back(*ctx,
@@ -355,7 +339,8 @@ asio::awaitable<reply> change_queue(context_ptr ctx)
     if (command == nullptr) {
         co_return message_page(*ctx, 400, "Unknown action", "This page has no such button.");
     }
-    const reply result = co_await change_jobs(ctx, command);
+    const auto change = ctx->request.body["which"] == "all" ? change_all_jobs : change_picked_jobs;
+    const reply result = co_await change(ctx, command);
     co_return result;
 }
 

@@ -31,19 +31,20 @@ std::vector<std::string> names_for(std::string_view command, const form& fields)
 }
 
 reply confirmation(const page_context& ctx, std::string_view question, const markup& details,
-                   std::string_view command, bool is_destructive)
+                   std::string_view command, bool is_destructive, std::string_view answer)
 {
     markup fields;
-    for (const auto& [name, value] : ctx.request.body.fields()) {
+    const form sent = ctx.request.body.with("sure", "");
+    for (const auto& [name, value] : sent.fields()) {
         fields += html(R"(<input type="hidden" name="{}*" value="{}">)", name,
                        text::percent_encoded(value));
     }
     return in_frame(ctx, question,
                     html(R"(<h1>{}</h1>{}<form method="post" action="{}" class="ask">{})"
-                         R"(<input type="hidden" name="sure" value="1">)"
+                         R"(<input type="hidden" name="sure" value="{}">)"
                          R"(<button class="{}">{}</button> <a href="{}">Back</a></form>)",
-                         question, details, ctx.address(), fields, is_destructive ? "danger" : "",
-                         command, ctx.address()));
+                         question, details, ctx.address(), fields, answer,
+                         is_destructive ? "danger" : "", command, ctx.address()));
 }
 
 std::string done_text(std::size_t changed, std::size_t tried, std::string_view noun,

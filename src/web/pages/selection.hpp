@@ -25,10 +25,15 @@ inline constexpr std::string_view picked_names = "picked*";
 /// Returns the names that such a form gives to a command; none if another button was pressed.
 [[nodiscard]] std::vector<std::string> names_for(std::string_view command, const form& fields);
 
+/// The answer that refers to no particular question.
+inline constexpr std::string_view plain_yes = "1";
+
 /// Returns a confirmation page, which posts the same form again with the field `sure`.
+///
+/// `answer`: the value of that field.
 [[nodiscard]] reply confirmation(const page_context& ctx, std::string_view question,
                                  const markup& details, std::string_view command,
-                                 bool is_destructive);
+                                 bool is_destructive, std::string_view answer = plain_yes);
 
 /// Says what was done: "3 jobs cancelled; 1 had changed meanwhile."
 ///

@@ -162,4 +162,29 @@ TEST_F(BulkOperation, EndsWithTheExceptionOfItsProgressCallback)
     EXPECT_EQ(live_jobs(), 700U);
 }
 
+TEST_F(BulkOperation, WithIdsTouchesOnlyThoseThatAlsoMeetTheOtherConditions)
+{
+    add_jobs(1100);
+    const std::int64_t urgent = enqueue("null", {.priority = 1});
+    const std::vector<std::int64_t> ids{urgent, 1050, 2, 9999, 2};
+    EXPECT_EQ(db_.run(queue_.count({.ids = ids})), 3U);
+    EXPECT_EQ(db_.run(queue_.change_many({.ids = ids}, {.due = 1h})), 3U);
+    EXPECT_EQ(db_.run(queue_.cancel_many({.min_priority = 1, .ids = ids})), 1U);
+    EXPECT_EQ(db_.run(queue_.cancel_many({.ids = ids})), 2U);
+    const std::vector<std::int64_t> none;
+    EXPECT_EQ(db_.run(queue_.cancel_many({.ids = none})), 0U);
+    EXPECT_EQ(counts().pending, 1098U);
+}
+
+TEST_F(BulkOperation, WithIdsLeavesTheLettersThatDiedInTheSameSecond)
+{
+    add_dead_letters(600);
+    const std::vector<std::int64_t> ids{590, 3};
+    const std::vector<std::int64_t> others{4, 3};
+    EXPECT_THAT(conformance::ids_of(db_.run(letters_.list({.ids = others}))), ElementsAre(3, 4));
+    EXPECT_EQ(db_.run(letters_.purge_many({.ids = ids})), 2U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.ids = others})).size(), 1U);
+    EXPECT_EQ(counts().dead, 597U);
+}
+
 } // namespace

@@ -26,6 +26,18 @@ TEST_F(StreamPruning, ByNumberLeavesTheLastOnes)
     EXPECT_EQ(publish(), 7) << "no offset is given again";
 }
 
+TEST_F(StreamPruning, StopsAtItsCap)
+{
+    publish_many(610);
+    EXPECT_EQ(prune({.keep = 1, .at_most = 0}), 0U);
+    EXPECT_EQ(db_.run(stream_.count_prunable({.keep = 1, .at_most = 605})), 605U);
+    EXPECT_EQ(prune({.keep = 1, .at_most = 605}), 605U);
+    EXPECT_EQ(prune({.keep = 3, .at_most = 605}), 2U) << "the cap is no condition";
+    EXPECT_EQ(db_.run(db_.database().maintain_once({.events = {.keep = 0, .at_most = 1}})).events,
+              1U);
+    EXPECT_THAT(left(), ElementsAre(609, 610));
+}
+
 TEST_F(StreamPruning, ByAgeLeavesTheYoungOnes)
 {
     publish();

@@ -35,7 +35,7 @@ bool selects(const core::dead_letter_filter& filter, const kept_job& letter)
     const auto contains = [](const std::string& text, const std::optional<std::string_view>& part) {
         return !part || text.find(*part) != std::string::npos;
     };
-    return letter.queue == filter.queue &&
+    return letter.queue == filter.queue && filter.ids.accepts(letter.id) &&
            (!filter.died_before || letter.ended_at < *filter.died_before) &&
            (!filter.died_since || letter.ended_at >= *filter.died_since) &&
            (!filter.last_error || letter.last_error == *filter.last_error) &&

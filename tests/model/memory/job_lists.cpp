@@ -155,7 +155,7 @@ bool kept_jobs::meets(const kept_job& job, const core::job_filter& filter, std::
                : expected == core::job_state::scheduled ? state == job_state::scheduled
                                                         : state == job_state::processing;
     };
-    return (!filter.state || is_state(*filter.state)) &&
+    return (!filter.state || is_state(*filter.state)) && filter.ids.accepts(job.id) &&
            (!filter.unique_key || job.unique_key == *filter.unique_key) &&
            (!filter.concurrency_key || (job.limit && job.limit->key == *filter.concurrency_key)) &&
            (!filter.min_priority || job.priority >= *filter.min_priority) &&

@@ -28,7 +28,7 @@ candidates read_candidates(rows row, const candidate_test& matches, backend::sli
     while (row.next()) {
         slice.has_more = true;
         slice.end = {.time = row.integer(time_column), .id = row.integer(id_column)};
-        if (matches(row.text(payload_column), row.text(error_column))) {
+        if (matches(slice.end.id, row.text(payload_column), row.text(error_column))) {
             ids.add(slice.end.id);
             payloads.add(row.text(payload_column));
             has_match = true;
@@ -45,20 +45,22 @@ candidates read_candidates(rows row, const candidate_test& matches, backend::sli
 
 candidate_test test_of(const core::job_filter& filter)
 {
-    if (!filter.kind) {
+    if (!filter.kind && !filter.ids.is_set()) {
         return {};
     }
-    return [kind = *filter.kind](std::string_view payload, std::string_view /*error*/) {
-        return core::kind_of(payload) == kind;
+    return [filter](std::int64_t id, std::string_view payload, std::string_view /*error*/) {
+        return filter.ids.accepts(id) && (!filter.kind || core::kind_of(payload) == *filter.kind);
     };
 }
 
 candidate_test test_of(const core::dead_letter_filter& filter)
 {
-    if (!filter.needs_contents()) {
+    if (!filter.needs_contents() && !filter.ids.is_set()) {
         return {};
     }
-    return std::bind_front(&core::dead_letter_filter::accepts, filter);
+    return [filter](std::int64_t id, std::string_view payload, std::string_view error) {
+        return filter.ids.accepts(id) && filter.accepts(payload, error);
+    };
 }
 
 decltype(backend::bulk_step::run_slice)

@@ -10,7 +10,8 @@
 
 // The server cannot tell the kind of a job: its JSON functions fail on a payload that is not JSON,
 // and on some that are. Nor does it know the pattern of an error. So statements only narrow the
-// jobs down to candidates, and the rules in `core` decide among those.
+// jobs down to candidates, and the rules in `core` decide among those. They also apply
+// the ids of a filter, which may be too many to send with every slice.
 
 namespace skein::postgres {
 
@@ -18,7 +19,7 @@ namespace skein::postgres {
 struct slice_scope {
     backend::slice_range range;
     parameter payloads = {}; ///< an array of the payloads that they may have; NULL: any
-    parameter ids = {};      ///< the same for their ids, which suffice for dead letters
+    parameter ids = {};      ///< the same for their ids
     /// Whether `range` ends before the last row of the operation.
     bool is_partial = false;
 
@@ -42,16 +43,17 @@ using candidate_finder = std::function<call(const slice_scope&)>;
 using slice_runner = std::function<runtime::request<backend::slice_result>(const slice_scope&)>;
 
 /// Decides whether a candidate matches. Empty if the server can apply the whole filter.
-using candidate_test = std::function<bool(std::string_view payload, std::string_view error)>;
+using candidate_test =
+    std::function<bool(std::int64_t id, std::string_view payload, std::string_view error)>;
 
 [[nodiscard]] candidate_test test_of(const core::job_filter& filter);
 [[nodiscard]] candidate_test test_of(const core::dead_letter_filter& filter);
 
 /// Returns the `bulk_step::run_slice` for the jobs that pass a test.
 ///
-/// With a test, two sorts of slice take turns. One reads candidates. The next runs on the jobs in
-/// their range that have one of the matching payloads, so it leaves alone a job that has got
-/// another kind in between.
+/// With a test, two sorts of slice take turns. One reads candidates. The next runs on those that
+/// have matched. If the filter names a kind, a live job must also still have one of the matching
+/// payloads, so that a job which has got another kind in between is left alone.
 [[nodiscard]] decltype(backend::bulk_step::run_slice)
 matching_slices(candidate_test matches, candidate_finder find_candidates, slice_runner run_slice);
 

@@ -84,9 +84,10 @@ std::vector<parameter> job_slice_parameters(const server_queue& queue,
                                             const slice_scope& scope)
 {
     std::vector<parameter> parameters = live_filter_parameters(queue, filter);
-    parameters.insert(parameters.end(), {scope.payloads, value_of(scope.range.after.id),
-                                         value_of(scope.range.last.id),
-                                         value_of(backend::slice_size), queue.now_parameter()});
+    parameters.insert(parameters.end(),
+                      {filter.kind ? scope.payloads : parameter(), scope.ids,
+                       value_of(scope.range.after.id), value_of(scope.range.last.id),
+                       value_of(backend::slice_size), queue.now_parameter()});
     return parameters;
 }
 

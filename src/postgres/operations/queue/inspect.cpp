@@ -167,7 +167,7 @@ runtime::request<list_page<job_info>> list_jobs(const server_queue& queue, call 
             page.next = page.back().cursor;
         }
         std::erase_if(page, [&](const job_info& job) {
-            return matches && !matches(job.payload, job.last_error.value_or(""));
+            return matches && !matches(job.id, job.payload, job.last_error.value_or(""));
         });
         return page;
     });

@@ -59,12 +59,14 @@ WHERE j.queue = :queue AND j.state < skein_finished()
     AND (:due_before::bigint IS NULL OR j.run_at < :due_before)
     AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
     AND {{may_be_of_kind}} AND (:payloads::text[] IS NULL OR j.payload = ANY (:payloads))
+    AND (:ids::bigint[] IS NULL OR j.id = ANY (:ids))
     AND (NOT :is_retrying::bool OR j.attempts - j.is_claimed::int > j.uncounted)
     AND j.id > :after_id::bigint AND j.id <= :last_id::bigint
 
 -- name: find_candidates(queue, state, unique_key, limit_key, min_priority, created_before,
---     due_before, payload_part, kind, is_retrying, payloads, after_id, last_id, limit, clock)
--- Returns the next jobs that may be of the kind, no more than a page of a list holds.
+--     due_before, payload_part, kind, is_retrying, payloads, ids, after_id, last_id, limit,
+--     clock)
+-- Returns the next jobs that may match, no more than a page of a list holds.
 SELECT page.time, page.id, page.payload, NULL FROM (
     SELECT job.*, sum(octet_length(job.payload))
         OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
@@ -73,14 +75,15 @@ SELECT page.time, page.id, page.payload, NULL FROM (
 WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
 
 -- name: cancel_slice(queue, state, unique_key, limit_key, min_priority, created_before, due_before,
---     payload_part, kind, is_retrying, payloads, after_id, last_id, limit, clock, is_observed)
+--     payload_part, kind, is_retrying, payloads, ids, after_id, last_id, limit, clock,
+--     is_observed)
 -- columns: id, payload
 -- Returns the cancelled jobs. The lock keeps them matching the filter until the commit.
 SELECT c.id, {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY(
     SELECT j.id FROM {{jobs_in_slice}} ORDER BY j.id LIMIT :limit FOR UPDATE OF j)) AS c (id);
 
 -- name: change_slice(queue, state, unique_key, limit_key, min_priority, created_before, due_before,
---     payload_part, kind, is_retrying, payloads, after_id, last_id, limit, clock, payload,
+--     payload_part, kind, is_retrying, payloads, ids, after_id, last_id, limit, clock, payload,
 --     priority, run_at, delay)
 -- columns: id, is_changed
 -- A worker that ends a job locks its concurrency key, and then the next job of that key. To avoid

@@ -124,7 +124,7 @@ dead_letter_page dead_letters::list(const core::dead_letter_filter& filter,
         }
         page.next = cursor;
         // In a damaged file, the index may list a row that `find` cannot read.
-        if (auto job = matches_texts(cursor.id, filter) ? find(cursor.id) : std::nullopt) {
+        if (auto job = matches(cursor.id, filter) ? find(cursor.id) : std::nullopt) {
             bytes += job->payload.size();
             page.jobs.push_back(*std::move(job));
         } else {
@@ -187,7 +187,7 @@ dead_letter_slice dead_letters::next_slice(const dead_letter_walk& walk, std::in
             return false;
         }
         slice.end = cursor;
-        if (matches_texts(cursor.id, walk.filter)) {
+        if (matches(cursor.id, walk.filter)) {
             slice.ids.push_back(cursor.id);
         }
         return !slice.is_last && --remaining > 0;
@@ -198,8 +198,11 @@ dead_letter_slice dead_letters::next_slice(const dead_letter_walk& walk, std::in
     return slice;
 }
 
-bool dead_letters::matches_texts(std::int64_t id, const core::dead_letter_filter& filter)
+bool dead_letters::matches(std::int64_t id, const core::dead_letter_filter& filter)
 {
+    if (!filter.ids.accepts(id)) {
+        return false;
+    }
     if (filter.needs_contents()) {
         const std::optional<dead_job> job = find(id);
         if (!job || !filter.accepts(job->payload, job->last_error.value_or(""))) {

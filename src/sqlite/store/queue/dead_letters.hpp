@@ -121,7 +121,7 @@ public:
     void remove(std::int64_t id);
 
 private:
-    [[nodiscard]] bool matches_texts(std::int64_t id, const core::dead_letter_filter& filter);
+    [[nodiscard]] bool matches(std::int64_t id, const core::dead_letter_filter& filter);
 
     held_jobs held_;
     concurrency_limits limits_;

@@ -64,6 +64,9 @@ bool job_selection::includes(std::string_view queue, std::int64_t id,
                              const core::job_filter& filter, std::optional<std::int64_t> now)
 {
     using column = list_sql::match_filter_columns;
+    if (!filter.ids.accepts(id)) {
+        return false;
+    }
     bool is_held = false;
     {
         sqlite::execution row =

@@ -1,0 +1,68 @@
+#include "command/shell.hpp"
+#include "command/terminal.hpp"
+
+#include <gmock/gmock.h>
+
+#include <string>
+#include <string_view>
+
+namespace {
+
+using ::testing::ContainsRegex;
+using ::testing::HasSubstr;
+
+/// More jobs or events come to match while a command waits for its answer.
+class CommandQuestion : public skein::support::shell {
+protected:
+    /// Returns what the command prints after the answer.
+    std::string answer_after(const std::string& command, const std::string& question,
+                             std::string_view meanwhile) const
+    {
+        skein::support::terminal window(arguments_for("NO_COLOR=1 skein " + command));
+        EXPECT_THAT(window.read_until("[y/N] "), HasSubstr(question));
+        output_of(meanwhile);
+        window.type("y\n");
+        EXPECT_EQ(window.wait(), 0);
+        return window.rest();
+    }
+
+    static constexpr std::string_view two_die =
+        "skein enqueue q 1 2 --attempts 1; skein work q --until-empty -- false";
+};
+
+TEST_F(CommandQuestion, LimitsAnActionToTheDeadLettersThatItCounted)
+{
+    // Job 1 dies last, so no bound on the ids would do.
+    output_of("skein enqueue q 0 --attempts 1 --delay 1h; " + std::string(two_die));
+    EXPECT_THAT(answer_after("dead purge q --all", "Remove 2 dead letters",
+                             "skein change q 1 --delay 0; " + std::string(two_die)),
+                HasSubstr("2 removed"));
+    answer_after("dead redrive q --all", "Redrive 3 dead letters", two_die);
+    EXPECT_EQ(output_of("skein find q --json | wc -l; skein dead ls q --json | wc -l"), "3\n2\n");
+}
+
+TEST_F(CommandQuestion, LimitsAnActionToTheJobsThatItCountedAndThatStillMatch)
+{
+    output_of("skein enqueue q 1 2 3");
+    EXPECT_THAT(
+        answer_after("change q --all --set-priority 1", "Change 3 jobs", "skein enqueue q 4"),
+        HasSubstr("3 changed"));
+    EXPECT_THAT(
+        answer_after("cancel q --priority 1", "Cancel 3 jobs",
+                     "skein change q 4 --set-priority 1; skein change q 1 --set-priority 0"),
+        HasSubstr("2 cancelled"));
+}
+
+TEST_F(CommandQuestion, LimitsAnActionToTheEventsThatItCounted)
+{
+    output_of("skein stream publish t 1 2 3");
+    EXPECT_THAT(
+        answer_after("stream trim t --keep 1", "Remove 2 events", "skein stream publish t 4 5"),
+        HasSubstr("2 removed"));
+    output_of("skein stream tail t --consumer c -n 1");
+    EXPECT_THAT(answer_after("prune --read-events", "and 1 event ",
+                             "skein stream tail t --consumer c -n 2"),
+                ContainsRegex("events +1"));
+}
+
+} // namespace
