@@ -246,6 +246,21 @@ TEST_F(CommandWork, GivesBackAJobWhoseCommandDiesOfTheSignalThatStopsIt)
     EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
 }
 
+TEST_F(CommandWork, TrustsTheExitCodeOfACommandThatOthersHaveSignalled)
+{
+    output_of(R"sh(skein enqueue q 1 --attempts 1
+echo 'trap "exit $1" TERM; echo $$; sleep 1000 & wait' > polite)sh");
+    for (const auto& [code, left] : {std::pair("143", "1\n"), std::pair("0", "0\n")}) {
+        child_process worker("/bin/sh",
+                             arguments_for("exec skein work q -- sh polite " + std::string(code)));
+        const pid_t command = std::stoi(worker.read_line().value_or("none"));
+        ::kill(worker.id(), SIGTERM);
+        ::kill(command, SIGTERM);
+        EXPECT_EQ(worker.wait(), 0);
+        EXPECT_EQ(run("skein find q --json | grep -c pending").text, left);
+    }
+}
+
 TEST_F(CommandWork, SaysWhyACommandHasFailed)
 {
     const auto error_of = [this](const std::string& command) {
