@@ -4,6 +4,7 @@
 
 #include <skein/error.hpp>
 
+#include <algorithm>
 #include <utility>
 
 namespace skein::api {
@@ -47,6 +48,8 @@ asio::awaitable<std::size_t> run_slices(std::shared_ptr<runtime::engine> engine,
             on_progress(count);
             range.after = slice.end;
             range.is_first = false;
+            // Slices grow again only slowly, since one that fails takes its batch with it.
+            range.max_rows = std::min(range.max_rows + range.max_rows / 8 + 1, backend::slice_size);
             has_more = slice.has_more;
         }
     }

@@ -98,7 +98,7 @@ public:
     virtual void write(const copy_step& step, row_reader& rows) = 0;
 
     /// Called after each commit.
-    virtual void after_commit() {}
+    virtual void after_commit() noexcept {}
 
     void begin() { execute(sql_.begin); }
 

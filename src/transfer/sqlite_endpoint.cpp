@@ -194,11 +194,13 @@ public:
         return store::transport_prefixes(file_);
     }
 
-    /// If the checkpoint fails, the next one copies more.
-    void after_commit() override
+    void after_commit() noexcept override
     {
-        if (checkpoints_) {
-            checkpoints_->checkpoint(sqlite::engine::checkpoint_guard::mode::beside_writers);
+        try {
+            if (checkpoints_) {
+                checkpoints_->checkpoint(sqlite::engine::checkpoint_guard::mode::beside_writers);
+            }
+        } catch (...) { // NOLINT(bugprone-empty-catch): closing the file checkpoints it, too
         }
     }
 

@@ -214,6 +214,18 @@ TEST_F(SmallDisk, RefusesAJobThatFitsIntoTheLogButNotAlsoIntoTheFile)
     });
 }
 
+TEST_F(SmallDisk, GetsBackTheLogOfAnotherConnectionsRollback)
+{
+    on_small_disk([&] {
+        db_->run(jobs().enqueue("1"));
+        SQLite::Database own(path_, SQLite::OPEN_READWRITE);
+        const std::string payload = json_of_size(10'000'000);
+        EXPECT_EQ(code_of([&] { skein::outbox(own).enqueue("jobs", payload); }), errc::disk_full);
+        EXPECT_TRUE(db_->run(db_->run(jobs().claim()).ack()));
+        EXPECT_LT(std::filesystem::file_size(folder_ / "app.db-wal"), 1'000'000U);
+    });
+}
+
 TEST_F(SmallDisk, LetsAWorkerGoOnWhenTheApplicationsRowsHaveFilledIt)
 {
     on_small_disk([&] {

@@ -61,10 +61,18 @@ checkpointer::~checkpointer()
 void checkpointer::run_if_due()
 {
     // After a batch that has written nothing, the last checkpoint would only be repeated.
-    if (!std::exchange(has_committed_, false) || pages_ < retry_at_ ||
-        pages_ < pages_between_checkpoints()) {
+    if (!std::exchange(has_committed_, false) || pages_ < retry_at_) {
         return;
     }
+    if (pages_ >= pages_between_checkpoints()) {
+        copy_log();
+    } else if (space_.is_log_file_wasteful()) {
+        make_room();
+    }
+}
+
+void checkpointer::copy_log()
+{
     using mode = checkpoint_guard::mode;
     const bool wants_lock = needs_write_lock();
     if (wants_lock && logs_with_lock_ == 0) {
@@ -100,7 +108,7 @@ void checkpointer::make_room()
     space_.measure();
     const bool is_copied = run(checkpoint_guard::mode::with_write_lock).code == SQLITE_OK;
     // Otherwise the log keeps its file, since the program that fills the disk would take the space.
-    if (space_.take_need_for_log_space() && is_copied) {
+    if ((space_.take_refused_growth() || space_.is_log_file_wasteful()) && is_copied) {
         static_cast<void>(run(checkpoint_guard::mode::truncating));
     }
 }

@@ -37,6 +37,7 @@ public:
 private:
     static int on_commit(void* self, sqlite3* handle, const char* schema, int pages);
     void on_log_restart() noexcept;
+    void copy_log();
     [[nodiscard]] checkpoint_guard::outcome run(checkpoint_guard::mode how);
     void limit_log_file();
     void emit_finished(int in_log, int copied, runtime::steady_time begin);

@@ -82,8 +82,9 @@ checkpoint_guard::outcome checkpoint_guard::checkpoint(mode how)
 
 checkpoint_guard::outcome checkpoint_guard::run(mode how) const noexcept
 {
-    // A callback may have set a busy handler.
-    sqlite3_busy_handler(connection_.handle(), nullptr, nullptr);
+    if (how == mode::truncating) { // it would call a busy handler that a callback has set
+        sqlite3_busy_handler(connection_.handle(), nullptr, nullptr);
+    }
     outcome result{.had_write_lock = true};
     result.code = sqlite3_wal_checkpoint_v2(connection_.handle(), nullptr,
                                             how == mode::truncating ? SQLITE_CHECKPOINT_TRUNCATE

@@ -123,9 +123,14 @@ void disk_space::require_room_for_growth()
     }
 }
 
-bool disk_space::take_need_for_log_space() noexcept
+bool disk_space::take_refused_growth() noexcept
 {
-    return std::exchange(has_refused_growth_, false) || log_file_size_ > 2 * usual_log_size();
+    return std::exchange(has_refused_growth_, false);
+}
+
+bool disk_space::is_log_file_wasteful() const noexcept
+{
+    return !is_ample_ && log_file_size_ > 2 * usual_log_size();
 }
 
 bool disk_space::is_ample() noexcept

@@ -42,9 +42,12 @@ public:
     /// Refuses any other write, but only if the database has grown since `begin_write`.
     void require_room_for_growth();
 
-    /// Whether `require_room_for_growth` has refused a write since the last call, or the log is
-    /// larger than it should be. The space of the log is then needed for other things.
-    [[nodiscard]] bool take_need_for_log_space() noexcept;
+    /// Whether `require_room_for_growth` has refused a write since the last call.
+    [[nodiscard]] bool take_refused_growth() noexcept;
+
+    /// Whether room is scarce, and the log's file is much larger than the log should be. A large
+    /// transaction of any connection leaves it so, even if it is rolled back.
+    [[nodiscard]] bool is_log_file_wasteful() const noexcept;
 
 private:
     /// Measures if the last result may be out of date. Returns whether the room is ample.
