@@ -128,6 +128,9 @@ public:
     /// Like the overload without `tx`, but takes effect if and when the transaction commits. Call
     /// it only from the transaction's callback.
     ///
+    /// On a server, under REPEATABLE READ or SERIALIZABLE, begin the transaction with one of these
+    /// calls, such as `extend`. A heartbeat that comes before the first of them makes it fail.
+    ///
     /// Returns: as above.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool ack(transaction& tx);

@@ -101,7 +101,7 @@ TEST_F(PostgresUpgrade, BesideADumpFreezesNoWorkerAndThePreviousReleaseRunsOn)
 TEST_F(PostgresUpgrade, ThatGetsNoLockFailsInTimeAndChangesNothing)
 {
     pass_job(db_);
-    other_.sql("UPDATE skein_parts SET version = version - 1 WHERE name = 'queues'");
+    other_.sql("UPDATE skein_parts SET version = 9 WHERE name = 'queues'");
     other_.sql("BEGIN; LOCK skein_job_limits IN ACCESS SHARE MODE");
     const database upgrading = open({.postgres = {.timeout = 100ms}});
     EXPECT_EQ(support::error_of(upgrading.queue("q").enqueue("1")).code(), errc::busy);
@@ -130,7 +130,7 @@ TEST_F(PostgresUpgrade, GivesNewTablesThePrivilegesOfTheOldOnes)
     pass_job(db_);
     other_.sql("DROP TABLE skein_slot_requests, skein_watermarks, skein_watermark_requests CASCADE;"
                "DROP TABLE skein_workers, skein_work_totals, skein_message_errors;"
-               "UPDATE skein_parts SET version = version - 1;"
+               "UPDATE skein_parts SET version = 9 WHERE name = 'queues';"
                "UPDATE skein_parts SET version = 2 WHERE name = 'common'; CREATE ROLE " +
                name_ +
                " LOGIN;"

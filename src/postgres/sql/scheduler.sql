@@ -21,7 +21,7 @@ name, queue, expression, payload, priority, expires_in, max_attempts, is_enabled
 j.state = skein_processing() AND j.leased_until >= skein_now(:clock) AS is_last_job_running,
     e.outcome, e.result, e.last_error, e.died_at
 FROM skein_schedules s
-LEFT JOIN skein_jobs j ON j.id = ANY (ARRAY[s.last_job])
+LEFT JOIN skein_shown_jobs j ON j.id = ANY (ARRAY[s.last_job])
 LEFT JOIN LATERAL skein_find_end(:clock, s.last_job) e ON s.last_job IS NOT NULL
 
 -- name: find(clock, name)

@@ -259,13 +259,13 @@ protected:
         const std::string condition = "OLD.id = " + std::to_string(id);
         execute("CREATE TRIGGER refuse BEFORE UPDATE ON _honker_live WHEN " + condition +
                     " BEGIN SELECT RAISE(ABORT, 'not this one'); END",
-                "ALTER TABLE skein_jobs ADD CONSTRAINT refuse CHECK (id <> " + std::to_string(id) +
-                    ") NOT VALID");
+                "ALTER TABLE skein_heartbeats ADD CONSTRAINT refuse CHECK (id <> " +
+                    std::to_string(id) + ") NOT VALID");
     }
 
     void accept_all()
     {
-        execute("DROP TRIGGER refuse", "ALTER TABLE skein_jobs DROP CONSTRAINT refuse");
+        execute("DROP TRIGGER refuse", "ALTER TABLE skein_heartbeats DROP CONSTRAINT refuse");
     }
 
 private:

@@ -16,6 +16,6 @@ FROM skein_claim_batch(:clock, :queues, :visibilities, :workers, :lease_lengths,
 -- columns: payload, max_attempts, leased_until, run_at, claimed_at, headers, checkpoint
 -- Reads a job that was claimed earlier, if its fence still holds.
 SELECT payload, max_attempts, leased_until, run_at, claimed_at, headers, checkpoint
-FROM skein_jobs
+FROM skein_shown_jobs
 WHERE queue = :queue AND id = :id AND worker = :worker AND attempts = :attempt
     AND state IN (skein_pending(), skein_processing());

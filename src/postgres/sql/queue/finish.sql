@@ -28,4 +28,4 @@ UPDATE skein_jobs SET
 WHERE id = :id AND worker = :worker AND attempts = :attempt
     AND state IN (skein_pending(), skein_processing())
 RETURNING
-    CASE WHEN :progress::float8 IS NOT NULL THEN skein_wake('jobs of ' || queue)::text END;
+    CASE WHEN :progress::float8 IS NOT NULL THEN skein_announce_progress(queue, id)::text END;

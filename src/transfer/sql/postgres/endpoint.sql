@@ -47,7 +47,7 @@ INSERT INTO skein_transfer VALUES (:id, :is_source, :moved, :is_over);
 DROP TABLE IF EXISTS skein_transfer;
 
 -- name: count_leased_jobs()
-SELECT count(*) FROM skein_jobs WHERE state = skein_processing() AND leased_until >= skein_now(NULL);
+SELECT count(*) FROM skein_shown_jobs WHERE state = skein_processing() AND leased_until >= skein_now(NULL);
 
 -- name: count_leased_messages()
 -- Here and below, <prefix> is that of a transport.

@@ -11,7 +11,7 @@ SELECT id, skein_full_name(queue), payload,
     CASE WHEN worker IS NOT NULL THEN 'processing'
         WHEN state = skein_scheduled() THEN 'scheduled' ELSE 'pending' END,
     priority, run_at, worker, leased_until, attempts, max_attempts, created_at, expires_at, claimed_at
-FROM skein_jobs WHERE state < skein_finished() ORDER BY id;
+FROM skein_shown_jobs WHERE state < skein_finished() ORDER BY id;
 
 -- name: dead_letters()
 SELECT id, skein_full_name(queue), payload, priority, run_at, attempts, max_attempts, last_error,
@@ -34,7 +34,7 @@ SELECT id, uncounted FROM skein_jobs WHERE state < skein_finished() AND uncounte
 
 -- name: job_metadata()
 SELECT id, headers, nullif(errors, '[]'), progress, progress_text, checkpoint
-FROM skein_jobs
+FROM skein_shown_jobs
 WHERE state <> skein_finished()
     AND (headers IS NOT NULL OR errors <> '[]' OR progress IS NOT NULL OR checkpoint IS NOT NULL)
 ORDER BY id;

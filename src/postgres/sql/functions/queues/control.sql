@@ -11,6 +11,7 @@ DECLARE
         CASE WHEN delay IS NOT NULL THEN skein_add(now, delay) ELSE new_run_at END;
     key_name TEXT;
 BEGIN
+    PERFORM skein_apply_heartbeats(ARRAY[job_id], now - 1);
     UPDATE skein_jobs j SET
         payload = coalesce(new_payload, j.payload),
         -- A new payload is a new start. `attempts` is part of the fence and must not fall, so the

@@ -13,59 +13,6 @@ RETURNS JSONB LANGUAGE sql STABLE AS $$
             ELSE left(reason, skein_max_error_length()) END)
 $$;
 
--- Identifies the lease of a job in `skein_lease_extensions`.
-CREATE OR REPLACE FUNCTION skein_job_fence(id BIGINT, attempt BIGINT) RETURNS TEXT
-LANGUAGE sql IMMUTABLE AS $$
-    SELECT id::text || '/' || attempt::text
-$$;
-
--- Whether the lease of a processing job still holds.
-CREATE OR REPLACE FUNCTION skein_is_leased(id BIGINT, attempt BIGINT, leased_until BIGINT, now BIGINT)
-RETURNS BOOLEAN LANGUAGE sql STABLE AS $$
-    SELECT leased_until >= now OR skein_is_extended(skein_job_fence(id, attempt), now)
-$$;
-
--- Renews a lease if its fence holds, and saves the job's progress. Otherwise the results are NULL.
--- It passes over a job that another transaction has locked, unless the lease is so close to its end
--- that this may be a sweep.
-CREATE OR REPLACE FUNCTION skein_extend(now BIGINT, job_id BIGINT, job_worker TEXT, attempt BIGINT,
-    seconds BIGINT, new_progress DOUBLE PRECISION, new_progress_text TEXT,
-    OUT lease_end BIGINT, OUT is_stopping BOOLEAN)
-LANGUAGE plpgsql AS $$
-DECLARE
-    fence CONSTANT TEXT := skein_job_fence(job_id, attempt);
-    job RECORD;
-BEGIN
-    SELECT j.queue, j.leased_until, j.stopping_attempt,
-        NOT EXISTS (SELECT FROM skein_jobs l WHERE l.id = job_id FOR NO KEY UPDATE SKIP LOCKED)
-            AS is_locked
-    INTO job FROM skein_jobs j
-    WHERE j.id = job_id AND j.worker = job_worker AND j.attempts = attempt
-        AND j.state IN (skein_pending(), skein_processing());
-    IF NOT FOUND THEN
-        RETURN;
-    ELSIF job.is_locked AND skein_is_leased(job_id, attempt, job.leased_until, now + 1) THEN
-        lease_end := skein_add(now, seconds);
-        is_stopping := job.stopping_attempt = attempt;
-        PERFORM skein_record_extension(fence, lease_end, now);
-        RETURN;
-    END IF;
-
-    UPDATE skein_jobs j SET state = skein_processing(), leased_until = skein_add(now, seconds),
-        progress = coalesce(new_progress, j.progress),
-        progress_text = CASE WHEN new_progress IS NULL THEN j.progress_text ELSE new_progress_text END
-    WHERE j.id = job_id AND j.worker = job_worker AND j.attempts = attempt
-        AND j.state IN (skein_pending(), skein_processing())
-    RETURNING j.leased_until, j.stopping_attempt = j.attempts INTO lease_end, is_stopping;
-    PERFORM skein_forget_extensions(fence);
-    IF lease_end < job.leased_until THEN
-        PERFORM skein_wake('queue ' || job.queue);
-    END IF;
-    IF lease_end < job.leased_until OR new_progress IS NOT NULL THEN
-        PERFORM skein_wake('jobs of ' || job.queue);
-    END IF;
-END $$;
-
 -- Removes finished jobs whose retention has ended, and returns how many. If the planner believes that
 -- no job has ended, sorting all of them looks as cheap as the index of their retentions.
 CREATE OR REPLACE FUNCTION skein_prune_finished(now BIGINT, max_jobs BIGINT) RETURNS BIGINT
@@ -169,6 +116,9 @@ BEGIN
         deleted := ARRAY(SELECT n FROM unnest(accepted) AS n
             WHERE retentions[n] IS NULL AND actions[n] = 'ack');
         DELETE FROM skein_jobs j WHERE j.id = ANY (ARRAY(SELECT ids[n] FROM unnest(deleted) AS n));
+        IF cardinality(deleted) < cardinality(accepted) THEN
+            PERFORM skein_apply_heartbeats(changed_ids, skein_max_bigint());
+        END IF;
 
         RETURN QUERY
         WITH updated AS (

@@ -4,6 +4,8 @@
 --   is_held     Whether a concurrency key or a pause keeps the job back.
 --   shown       Its public state. A held job is scheduled, and a claimed job is processing.
 --   turn, turn_priority, turn_time  Its sort key in lists.
+--
+-- The end of the lease and the progress include the job's heartbeat; see leases.sql.
 
 CREATE OR REPLACE VIEW skein_shown_jobs AS
 SELECT s.*,
@@ -31,10 +33,20 @@ FROM (
         FROM (
             -- Not `j.*`: a view cannot be replaced by one with a new column in its middle.
             SELECT j.id, j.queue, j.state, j.payload, j.priority, j.run_at, j.attempts,
-                j.max_attempts, j.created_at, j.expires_at, j.worker, j.leased_until, j.claimed_at,
+                j.max_attempts, j.created_at, j.expires_at, j.worker,
+                CASE WHEN j.state <> skein_processing() THEN j.leased_until
+                    ELSE greatest(j.leased_until, (SELECT b.leased_until FROM skein_heartbeats b
+                        WHERE b.id = j.id AND b.attempt = j.attempts)) END AS leased_until,
+                j.claimed_at,
                 j.stopping_attempt, j.uncounted, j.unique_key, j.is_unique_running, j.limit_key,
-                j.headers, j.errors, j.checkpoint, j.progress, j.progress_text, j.ended_at,
-                j.kept_until, j.last_error,
+                j.headers, j.errors, j.checkpoint,
+                coalesce((SELECT b.progress FROM skein_heartbeats b
+                    WHERE j.state = skein_processing() AND b.id = j.id AND b.attempt = j.attempts),
+                    j.progress) AS progress,
+                coalesce((SELECT coalesce(b.progress_text, '') FROM skein_heartbeats b
+                    WHERE j.state = skein_processing() AND b.id = j.id AND b.attempt = j.attempts
+                        AND b.progress IS NOT NULL), j.progress_text) AS progress_text,
+                j.ended_at, j.kept_until, j.last_error,
                 j.state = skein_processing()
                     OR j.state = skein_pending() AND j.worker IS NOT NULL AS is_claimed
             FROM skein_jobs j

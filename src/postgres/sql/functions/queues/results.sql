@@ -44,14 +44,20 @@ DECLARE
     now CONSTANT BIGINT := skein_now(clock);
     job skein_jobs;
     job_end skein_job_ends;
+    heartbeat skein_heartbeats;
 BEGIN
     SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
     IF FOUND AND job.state < skein_finished()
         AND (job.expires_at <= now OR job.attempts >= job.max_attempts)
-        AND (job.state <> skein_processing() OR job.leased_until < now)
+        AND (job.state <> skein_processing()
+            OR skein_lease_end(job_id, job.attempts, job.leased_until) < now)
     THEN -- the job can never run again, and no claim may come to sweep it
         PERFORM skein_dead_letter_expired(job.queue, skein_min_bigint(), now, skein_slice_size());
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
+    END IF;
+    IF job.state = skein_processing() THEN
+        SELECT * INTO heartbeat FROM skein_heartbeats h WHERE h.id = job_id AND h.attempt = job.attempts;
+        job.leased_until := greatest(job.leased_until, heartbeat.leased_until);
     END IF;
 
     -- Read the result after the job, since an ack may commit between the two statements.
@@ -64,8 +70,9 @@ BEGIN
         last_error := job.last_error;
         died_at := job.ended_at;
     ELSIF job.id IS NOT NULL THEN
-        progress := job.progress;
-        progress_text := job.progress_text;
+        progress := coalesce(heartbeat.progress, job.progress);
+        progress_text :=
+            CASE WHEN heartbeat.progress IS NULL THEN job.progress_text ELSE heartbeat.progress_text END;
         queue := job.queue;
         IF job.attempts >= job.max_attempts OR job.expires_at IS NOT NULL THEN
             pause := greatest(now + 1, -- another transaction may keep it from ending now

@@ -11,6 +11,7 @@ DECLARE
     dead_ids BIGINT[];
     keys TEXT[];
 BEGIN
+    PERFORM skein_sweep_heartbeats(queue_name, since, now);
     SELECT array_agg(dying.id) INTO dead_ids FROM (
         SELECT expired.id FROM (
             SELECT j.id FROM skein_jobs j
@@ -181,6 +182,10 @@ DECLARE
             AND NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name)),
         (SELECT skein_add(min(leased_until), 1) FROM skein_jobs
         WHERE queue = queue_name AND state = skein_processing()
+            AND leased_until BETWEEN now - skein_poll_interval() AND now + skein_poll_interval()
+            AND (skein_lease_end(id, attempts, leased_until) = leased_until) IS TRUE),
+        (SELECT skein_add(min(leased_until), 1) FROM skein_heartbeats
+        WHERE queue = queue_name
             AND leased_until BETWEEN now - skein_poll_interval() AND now + skein_poll_interval()),
         (SELECT min(expires_at) FROM skein_jobs
         WHERE queue = queue_name AND state < skein_finished()

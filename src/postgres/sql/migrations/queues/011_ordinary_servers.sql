@@ -1,0 +1,16 @@
+-- compatible: programs of the previous version call the same functions, and need no new table.
+
+-- See functions/queues/leases.sql.
+CREATE TABLE IF NOT EXISTS skein_heartbeats (
+    id BIGINT,
+    attempt BIGINT,
+    queue TEXT NOT NULL,
+    leased_until BIGINT NOT NULL,
+    progress DOUBLE PRECISION,
+    progress_text TEXT,
+    PRIMARY KEY (id, attempt)
+);
+
+CREATE INDEX IF NOT EXISTS skein_heartbeats_by_end ON skein_heartbeats (queue, leased_until);
+
+SELECT skein_copy_grants('skein_jobs', 'skein_heartbeats'), skein_vacuum_early('skein_heartbeats');
