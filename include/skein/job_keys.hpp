@@ -31,7 +31,8 @@ using due_time = std::variant<duration, clock::wall_time>;
 /// When another job holds the key, `enqueue` does nothing, unless `replaces_payload` or
 /// `moves_due_time` is set. A job that runs or has ended is never changed. A changed job expires
 /// when the new one would have. A waiting job that holds the key does not begin before the
-/// enqueuing transaction has committed, so it sees what that has written.
+/// enqueuing transaction has committed, so it sees what that has written. On a server, a job that
+/// a claim has just had to pass over for this reason counts as running.
 struct unique_options {
     /// Any text. Absent: the job is not unique.
     required<std::optional<text_ref>> key;

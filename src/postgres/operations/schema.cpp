@@ -16,6 +16,7 @@
 #include "postgres/sql/functions/queues/keys.hpp"
 #include "postgres/sql/functions/queues/leases.hpp"
 #include "postgres/sql/functions/queues/low_watermarks.hpp"
+#include "postgres/sql/functions/queues/passed_jobs.hpp"
 #include "postgres/sql/functions/queues/results.hpp"
 #include "postgres/sql/functions/queues/slots.hpp"
 #include "postgres/sql/functions/queues/sweep.hpp"
@@ -63,7 +64,8 @@ const shared_module& queue_schema()
          .functions = {functions::claim::statements, functions::control::statements,
                        functions::dead_letters::statements, functions::enqueue::statements,
                        functions::finish::statements, functions::inspect::statements,
-                       functions::keys::statements, functions::leases::statements, functions::low_watermarks::statements,
+                       functions::keys::statements, functions::leases::statements,
+                       functions::low_watermarks::statements, functions::passed_jobs::statements,
                        functions::results::statements, functions::slots::statements,
                        functions::sweep::statements, functions::throughput::statements,
                        sql::functions::interface::jobs::statements}});

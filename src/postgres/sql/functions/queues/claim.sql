@@ -36,12 +36,14 @@ DECLARE
     are_alike CONSTANT BOOLEAN := workers[1] = ALL (workers)
         AND cardinality(lease_lengths) IN (0, max_jobs) AND lease_lengths[1] = ALL (lease_lengths);
     queue_name TEXT;
+    needs_sweep BOOLEAN;
     dead_ids BIGINT[];
     watermark RECORD;
     scan RECORD;
     job_priority BIGINT;
     first_priority BIGINT;
     last_priority BIGINT;
+    last_run_at BIGINT;
     last_id BIGINT;
     chosen_rows TID[]; -- indexed by `number`; the rows are locked, so they do not move
     job_row TID;
@@ -55,8 +57,9 @@ BEGIN
         queue_index := queue_index + 1;
 
         -- Apply what time has changed, such as lapsed leases.
-        IF NOT EXISTS (SELECT FROM skein_sweeps s WHERE s.queue = queue_name AND s.swept_at = now)
-        THEN
+        needs_sweep :=
+            NOT EXISTS (SELECT FROM skein_sweeps s WHERE s.queue = queue_name AND s.swept_at = now);
+        IF needs_sweep THEN
             dead_ids := skein_sweep(queue_name, now);
             IF dead_ids <> '{}' THEN
                 RETURN QUERY
@@ -99,12 +102,19 @@ BEGIN
                 chosen_rows[number] := job_row;
                 first_priority := coalesce(first_priority, job_priority);
                 last_priority := job_priority;
+                last_run_at := run_at;
                 last_id := id;
                 RETURN NEXT;
             END LOOP;
             EXIT WHEN number = max_jobs;
         END LOOP;
-        CONTINUE WHEN chosen_rows = '{}';
+        IF chosen_rows = '{}' THEN
+            -- Claims look for locked jobs once a second, and more often only after finding some.
+            PERFORM skein_record_passed_jobs(queue_name, watermark.ranges, NULL, now)
+            WHERE number < max_jobs AND (needs_sweep OR EXISTS (SELECT FROM skein_passed_jobs p
+                WHERE p.passed_at > now - skein_poll_interval()));
+            CONTINUE;
+        END IF;
 
         -- Write the leases. The usual call needs no join, which costs a system call for each row.
         IF are_alike THEN
@@ -118,6 +128,10 @@ BEGIN
             FROM (SELECT unnest(chosen_rows) AS tid,
                 generate_subscripts(chosen_rows, 1) AS number) AS c
             WHERE j.ctid = c.tid;
+        END IF;
+        IF needs_sweep THEN
+            PERFORM skein_record_passed_jobs(queue_name, watermark.ranges,
+                skein_job_position(last_priority, last_run_at, last_id), now);
         END IF;
         IF watermark.needs_merge
             OR skein_is_time_to_raise(last_id, number - count_before, skein_jobs_per_watermark_step())

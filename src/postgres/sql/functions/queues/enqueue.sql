@@ -54,7 +54,11 @@ BEGIN
         id := skein_key_holder(queue_name, unique_name, now);
         IF id IS NOT NULL THEN
             outcome := 'skipped';
-            IF on_conflict <> 'skip' AND skein_change(queue_name, id, now,
+            IF on_conflict = 'skip' OR skein_is_passed_over(id, now)
+                AND skein_key_outlasts_claim(queue_name, unique_name, id, now)
+            THEN
+                RETURN;
+            ELSIF skein_change(queue_name, id, now,
                 CASE WHEN on_conflict LIKE 'replace%' THEN new_payload END, NULL,
                 CASE WHEN on_conflict LIKE '%move%' THEN due_at END, NULL)
             THEN

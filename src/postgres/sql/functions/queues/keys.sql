@@ -34,7 +34,8 @@ BEGIN
 END $$;
 
 -- Locks a unique key, and returns the id of the job that holds it, or NULL. If that job is not
--- claimed yet, it stays unclaimed until this transaction ends.
+-- claimed yet, it stays unclaimed until this transaction ends. A job that a claim has passed over
+-- counts as claimed; see passed_jobs.sql.
 CREATE OR REPLACE FUNCTION skein_key_holder(queue_name TEXT, key_name TEXT, now BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
@@ -48,14 +49,16 @@ BEGIN
     ON CONFLICT (queue, key) DO UPDATE SET id = k.id WHERE false;
     SELECT * INTO key_row FROM skein_job_keys k WHERE k.queue = queue_name AND k.key = key_name;
     IF key_row.ends_at > now THEN
-        PERFORM skein_lock_unclaimed_job(key_row.id);
+        PERFORM skein_lock_unclaimed_job(key_row.id) WHERE NOT skein_is_passed_over(key_row.id, now);
         RETURN key_row.id;
     END IF;
     LOOP -- search again after the lock, since a claim may come between the two
-        SELECT j.id, j.state = skein_processing() INTO holder_id, is_processing FROM skein_jobs j
+        SELECT j.id, j.state = skein_processing() OR skein_is_passed_over(j.id, now)
+        INTO holder_id, is_processing FROM skein_jobs j
         WHERE j.queue = queue_name AND j.unique_key = key_name AND j.state < skein_finished()
             AND (j.state <> skein_processing() AND j.worker IS NULL AND j.attempts < j.max_attempts
                     AND (j.expires_at IS NULL OR j.expires_at > now)
+                    AND NOT skein_is_passed_over(j.id, now)
                 OR j.is_unique_running AND (j.state = skein_processing()
                         AND skein_is_leased(j.id, j.attempts, j.leased_until, now)
                     OR j.attempts < j.max_attempts
@@ -66,6 +69,16 @@ BEGIN
         END IF;
         locked_id := CASE WHEN skein_lock_unclaimed_job(holder_id) THEN holder_id END;
     END LOOP;
+END $$;
+
+-- Whether the job that holds a locked key would still hold it after its claim.
+CREATE OR REPLACE FUNCTION skein_key_outlasts_claim(queue_name TEXT, key_name TEXT, job_id BIGINT,
+    now BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN EXISTS (SELECT FROM skein_jobs j WHERE j.id = job_id AND j.is_unique_running)
+        OR EXISTS (SELECT FROM skein_job_keys k
+            WHERE k.queue = queue_name AND k.key = key_name AND k.ends_at > now);
 END $$;
 
 -- Gives a locked key to a new job.

@@ -43,6 +43,18 @@ RETURNS TABLE (priority BIGINT, run_at BIGINT, id BIGINT) LANGUAGE sql STABLE AS
     ORDER BY j.priority DESC, j.run_at, j.id LIMIT 1
 $$;
 
+-- The first pending jobs in some ranges, in claim order, including those that have expired.
+CREATE OR REPLACE FUNCTION skein_first_jobs(queue_name TEXT, ranges skein_ranges, max_jobs BIGINT)
+RETURNS TABLE (priority BIGINT, run_at BIGINT, id BIGINT, attempts BIGINT, expires_at BIGINT)
+LANGUAGE sql STABLE AS $$
+    SELECT job.* FROM skein_job_scans(ranges) AS scan CROSS JOIN LATERAL (
+        SELECT j.priority, j.run_at, j.id, j.attempts, j.expires_at FROM skein_jobs j
+        WHERE j.queue = queue_name AND j.state = skein_pending()
+            AND j.priority BETWEEN scan.low AND scan.high AND (j.run_at, j.id) >= (scan.run_at, scan.id)
+        ORDER BY j.priority DESC, j.run_at, j.id LIMIT max_jobs) AS job
+    LIMIT max_jobs
+$$;
+
 -- Lowers the watermarks to new jobs that are due now. The arrays have an element for each job. A
 -- few priorities of a queue get a range each, and many share one.
 CREATE OR REPLACE FUNCTION skein_cover_new_jobs(queues TEXT[], priorities BIGINT[], now BIGINT,

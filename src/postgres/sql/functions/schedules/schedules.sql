@@ -12,7 +12,8 @@ DECLARE
 BEGIN
     SELECT * INTO schedule FROM skein_schedules s WHERE s.name = schedule_name;
     IF schedule.overlap = 'skip' THEN
-        PERFORM skein_lock_unclaimed_job(schedule.last_job);
+        PERFORM skein_lock_unclaimed_job(schedule.last_job)
+        WHERE NOT skein_is_passed_over(schedule.last_job, now);
         IF EXISTS (SELECT FROM skein_jobs j
             WHERE j.id = schedule.last_job AND j.state < skein_finished()
                 AND (j.state = skein_processing() AND skein_is_leased(j.id, j.attempts, j.leased_until, now)

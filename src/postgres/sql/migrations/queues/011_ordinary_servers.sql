@@ -14,3 +14,15 @@ CREATE TABLE IF NOT EXISTS skein_heartbeats (
 CREATE INDEX IF NOT EXISTS skein_heartbeats_by_end ON skein_heartbeats (queue, leased_until);
 
 SELECT skein_copy_grants('skein_jobs', 'skein_heartbeats'), skein_vacuum_early('skein_heartbeats');
+
+-- See functions/queues/passed_jobs.sql.
+CREATE TABLE IF NOT EXISTS skein_passed_jobs (
+    id BIGINT,
+    attempts BIGINT,
+    passed_at BIGINT,
+    PRIMARY KEY (id, attempts, passed_at)
+) WITH (vacuum_truncate = off);
+
+CREATE INDEX IF NOT EXISTS skein_passed_jobs_by_time ON skein_passed_jobs (passed_at);
+
+SELECT skein_copy_grants('skein_jobs', 'skein_passed_jobs');

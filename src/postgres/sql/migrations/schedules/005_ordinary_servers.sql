@@ -1,0 +1,3 @@
+-- compatible: programs of the previous version call the same functions.
+--
+-- `skein_enqueue_scheduled` does not lock a job that a claim has passed over.
