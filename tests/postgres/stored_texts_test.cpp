@@ -7,8 +7,12 @@
 
 #include <skein/postgres/outbox.hpp>
 
+#include <array>
 #include <optional>
+#include <random>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace {
 
@@ -80,6 +84,77 @@ TEST_F(PostgresTexts, OfAnOutboxAreThoseOfADatabase)
     EXPECT_EQ(claimed.payload(), support::all_bytes());
     EXPECT_TRUE(sync_wait(db_.inspect()).streams.contains(name + "t"));
     EXPECT_EQ(sync_wait(news.next()).payload, "3");
+}
+
+/// The character that stands for a byte.
+std::string escape_character_of(unsigned byte)
+{
+    return {'\xF4', '\x8F', static_cast<char>(0xB8U | (byte >> 6U)),
+            static_cast<char>(0x80U | (byte & 0x3FU))};
+}
+
+TEST_F(PostgresTexts, AreEscapedAlikeBySqlAndByTheLibrary)
+{
+    // The bounds of UTF-8's ranges.
+    constexpr std::array bytes{0x00U, 0x01U, 0x7FU, 0x80U, 0x8FU, 0x90U, 0x9FU, 0xA0U, 0xB8U, 0xBFU,
+                               0xC1U, 0xC2U, 0xDFU, 0xE0U, 0xEDU, 0xEFU, 0xF0U, 0xF4U, 0xF5U};
+    std::minstd_rand random;
+    std::vector<new_message> batch;
+    std::vector<std::string> texts(3000);
+    for (std::string& text : texts) {
+        for (auto length = 1 + random() % 4; length != 0; --length) {
+            text += random() % 8 == 0 ? "a" : escape_character_of(bytes[random() % bytes.size()]);
+        }
+        if (random() % 4 == 0) {
+            for (const char byte : std::exchange(text, {})) {
+                text += byte == 'a' ? "a" : escape_character_of(static_cast<unsigned char>(byte));
+            }
+        }
+        batch.emplace_back("g", text);
+    }
+    sync_wait(messages_.publish_many(batch));
+    std::string values;
+    for (const std::string& text : texts) {
+        values += (values.empty() ? "'" : ", '") + text + "'";
+    }
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM harel_transport_messages JOIN unnest(ARRAY[" +
+                         values +
+                         "]) WITH ORDINALITY AS given (text, seq) USING (seq)"
+                         " WHERE event = skein_escaped(text) AND skein_unescaped(event) = text"),
+              std::to_string(texts.size()));
+}
+
+TEST_F(PostgresTexts, KeepTheirEscapeCharactersInEverySqlFunction)
+{
+    const std::string name = escape_character_of(0);
+    const std::string json = '"' + name + '"';
+    const auto call = [&](const std::string& query) {
+        return other_.sql("SELECT " + query + " FROM (VALUES ('" + name + "', '" + json +
+                          "'::json)) AS given (name, value)");
+    };
+    const queue jobs = db_.queue(name);
+    const std::int64_t first = sync_wait(jobs.enqueue(json)).id;
+    call("skein_enqueue(name, value, headers => json_build_object('h', name))");
+    EXPECT_EQ(call("(SELECT payload FROM skein_claim(name, name))"), json);
+    EXPECT_EQ(call("skein_ack(1, name, 1, result => value)"), "t");
+    EXPECT_EQ(sync_wait(db_.results().get(first)), json);
+    EXPECT_EQ(call("(skein_result(1)).result"), json);
+    const job second = sync_wait(jobs.try_claim()).value();
+    EXPECT_EQ(second.payload(), json);
+    EXPECT_EQ(second.headers().at("h"), name);
+
+    sync_wait(messages_.publish(name, name));
+    call("skein_publish_message(name, name)");
+    EXPECT_EQ(call("(SELECT group_id || payload || skein_ack_message(token)"
+                   " FROM skein_claim_messages(name))"),
+              name + name + "true");
+    EXPECT_EQ(sync_wait(messages_.try_claim()).value().payload(), name);
+
+    listener news = sync_wait(db_.channel(name).listen());
+    call("skein_notify(name, value), skein_publish_event(name, value, key => name)");
+    EXPECT_EQ(sync_wait(news.next()).payload, json);
+    EXPECT_EQ(call("(SELECT payload FROM skein_read_notifications(name, 0))"), json);
+    EXPECT_EQ(call("(SELECT key || payload FROM skein_read_events(name))"), name + json);
 }
 
 /// The server abbreviates them, so this also compares its digests with ours, for each padding.

@@ -48,12 +48,88 @@ BEGIN
     RETURN skein_checked_length('visibility', value, false);
 END $$;
 
--- Abbreviates a long name, as wire/long_names.hpp describes. `is_written`: whether a row gets it.
+-- The next functions do what wire/escaped_text.hpp describes, for texts that PostgreSQL accepts. They
+-- work on hexadecimal digits, in which an escape character matches 'f48fb[89ab][89ab].'.
+
+-- Replaces each escape character with an 'x' and the digits of its byte.
+CREATE OR REPLACE FUNCTION skein_mark_escapes(digits TEXT) RETURNS TEXT
+LANGUAGE plpgsql IMMUTABLE AS $$
+DECLARE
+    tail TEXT;
+    byte INTEGER;
+BEGIN
+    FOR tail IN SELECT DISTINCT (regexp_matches(digits, 'f48f(b[89ab][89ab].)', 'g'))[1] LOOP
+        byte := get_byte(decode(tail, 'hex'), 0) % 4 * 64 + get_byte(decode(tail, 'hex'), 1) % 64;
+        digits := replace(digits, 'f48f' || tail, 'x' || lpad(to_hex(byte), 2, '0'));
+    END LOOP;
+    RETURN digits;
+END $$;
+
+-- How many rounds of escaping produce a text from bytes that PostgreSQL refuses; 0 if none do.
+CREATE OR REPLACE FUNCTION skein_escape_rounds(value TEXT) RETURNS INTEGER
+LANGUAGE plpgsql IMMUTABLE AS $$
+DECLARE
+    -- A character of UTF-8 other than NUL, all of whose bytes are marked.
+    plain_character CONSTANT TEXT := 'x0[^0]|x[1-7]|(xc[2-9a-f]|xd.|xe0x[ab].|xe[1-9abcef]x[89ab].'
+        || '|xedx[89].|(xf0x[9ab].|xf[1-3]x[89ab].|xf4x8.)x[89ab].)x[89ab]';
+    digits TEXT;
+    other_bytes TEXT;
+    rounds INTEGER := 0;
+BEGIN
+    IF position(decode('f48f', 'hex') IN convert_to(value, getdatabaseencoding())) = 0 THEN
+        RETURN 0;
+    END IF;
+    digits := encode(convert_to(value, getdatabaseencoding()), 'hex');
+    LOOP
+        digits := skein_mark_escapes(digits);
+        rounds := rounds + 1;
+        other_bytes := regexp_replace(digits, 'xf4x8fxb[89ab]x[89ab].', '-', 'g');
+        IF strpos(digits, 'x') = 0 OR other_bytes ~ plain_character THEN
+            RETURN 0;
+        ELSIF strpos(other_bytes, 'x') > 0 THEN
+            RETURN rounds;
+        END IF;
+        digits := replace(digits, 'x', '');
+    END LOOP;
+END $$;
+
+-- The form in which a text is stored.
+CREATE OR REPLACE FUNCTION skein_escaped(value TEXT) RETURNS TEXT LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+DECLARE
+    digits TEXT;
+    escape_character TEXT;
+BEGIN
+    IF skein_escape_rounds(value) = 0 THEN
+        RETURN value;
+    END IF;
+    digits := encode(convert_to(value, getdatabaseencoding()), 'hex');
+    FOR escape_character IN SELECT DISTINCT (regexp_matches(digits, 'f48fb[89ab][89ab].', 'g'))[1] LOOP
+        digits := replace(digits, escape_character, ( -- in upper case, which no later pass matches
+            SELECT upper(string_agg('f48f' || to_hex(184 + byte / 64) || to_hex(128 + byte % 64), '' ORDER BY n))
+            FROM generate_series(0, 3) AS n, get_byte(decode(escape_character, 'hex'), n) AS byte));
+    END LOOP;
+    RETURN convert_from(decode(digits, 'hex'), getdatabaseencoding());
+END $$;
+
+-- The inverse. A stored text whose bytes PostgreSQL would refuse stays escaped.
+CREATE OR REPLACE FUNCTION skein_unescaped(stored TEXT) RETURNS TEXT
+LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+BEGIN
+    IF skein_escape_rounds(stored) < 2 THEN
+        RETURN stored;
+    END IF;
+    RETURN convert_from(decode(replace(skein_mark_escapes(
+        encode(convert_to(stored, getdatabaseencoding()), 'hex')), 'x', ''), 'hex'), getdatabaseencoding());
+END $$;
+
+-- Escapes a name, and abbreviates a long one, as wire/long_names.hpp describes. `is_written`:
+-- whether a row gets it.
 CREATE OR REPLACE FUNCTION skein_stored_name(name TEXT, is_written BOOLEAN = true, max_bytes INTEGER = 1000)
 RETURNS TEXT LANGUAGE plpgsql STRICT AS $$
 DECLARE
     abbreviation TEXT;
 BEGIN
+    name := skein_escaped(name);
     IF octet_length(name) <= max_bytes AND (octet_length(name) <= 264 OR name !~ '\.\.\.sha256:.{64}$') THEN
         RETURN name;
     END IF;
@@ -71,7 +147,8 @@ DECLARE
     parsed JSONB;
 BEGIN
     IF octet_length(value::text) <= 256 AND value::text !~ '\\u[dD]|[0-9][eE]' THEN
-        RETURN value; -- it is too short to be deep, and has neither a surrogate nor an exponent
+        -- It is too short to be deep, and has neither a surrogate nor an exponent.
+        RETURN skein_escaped(value::text);
     END IF;
     parsed := replace(value::text, '\u0000', '\u0001'); -- JSONB refuses lone surrogates, but also NUL
     IF parsed @? 'strict $.**{128} ? (@.type() == "array" || @.type() == "object")'
@@ -80,7 +157,7 @@ BEGIN
         PERFORM skein_refuse(argument, value::text,
             'JSON of up to 128 levels, with numbers that fit a double,');
     END IF;
-    RETURN value;
+    RETURN skein_escaped(value::text);
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_checked_headers(value JSON) RETURNS TEXT
@@ -92,7 +169,7 @@ BEGIN
     THEN
         PERFORM skein_refuse('headers', value::text, 'an object of named strings, up to 8192 bytes,');
     END IF;
-    RETURN nullif(value::text, '{}');
+    RETURN skein_escaped(nullif(value::text, '{}'));
 END $$;
 
 -- For functions that must see every commit: a claim moves low watermarks, and a missing job counts as

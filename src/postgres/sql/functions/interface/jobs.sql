@@ -64,11 +64,11 @@ DECLARE
 BEGIN
     PERFORM skein_require_read_committed();
     RETURN QUERY
-    SELECT job.id, job.payload, job.attempts, job.max_attempts, job.headers,
-        to_timestamp(job.leased_until)
+    SELECT job.id, skein_unescaped(job.payload), job.attempts, job.max_attempts,
+        skein_unescaped(job.headers), to_timestamp(job.leased_until)
     FROM skein_claim_batch(NULL, ARRAY[skein_stored_name(skein_required('queue', queue))],
         ARRAY[ceil(skein_checked_visibility(visibility))::bigint],
-        array_fill(skein_required('worker', worker),
+        array_fill(skein_escaped(skein_required('worker', worker)),
             ARRAY[skein_checked_number('max_count', max_count, 1, 1000)::integer]), '{}') AS job
     WHERE job.number > 0;
 END $$;
@@ -81,9 +81,10 @@ CREATE OR REPLACE FUNCTION skein_finish_one(id BIGINT, worker TEXT, attempt BIGI
 LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
 BEGIN
     SELECT f.is_dead, f.is_stopping INTO is_dead, is_stopping
-    FROM skein_finish(NULL, ARRAY[skein_required('id', id)], ARRAY[skein_required('worker', worker)],
+    FROM skein_finish(NULL, ARRAY[skein_required('id', id)],
+        ARRAY[skein_escaped(skein_required('worker', worker))],
         ARRAY[skein_required('attempt', attempt)], ARRAY[action], ARRAY[ceil(seconds)::bigint],
-        ARRAY[left(coalesce(error, ''), 4096)], ARRAY[delay], ARRAY[max_delay],
+        ARRAY[skein_escaped(left(coalesce(error, ''), 4096))], ARRAY[delay], ARRAY[max_delay],
         ARRAY[CASE WHEN max_delay IS NOT NULL THEN random() END], ARRAY[ceil(retention)::bigint],
         ARRAY[result], ARRAY[ceil(result_ttl)::bigint], '{}', '{}') AS f;
 END $$;
@@ -155,6 +156,6 @@ BEGIN
             WHEN skein_outcome_cancelled() THEN 'cancelled'
             WHEN skein_outcome_gone() THEN 'gone'
             WHEN skein_outcome_unknown() THEN 'unknown' END,
-        job.result, job.last_error
+        skein_unescaped(job.result), skein_unescaped(job.last_error)
     INTO outcome, result, error FROM skein_find_end(NULL, skein_required('id', id)) AS job;
 END $$;

@@ -8,7 +8,7 @@ DECLARE
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
     RETURN (SELECT e.id FROM skein_publish_events(NULL,
-        skein_stored_name(skein_required('topic', topic)), ARRAY[key],
+        skein_stored_name(skein_required('topic', topic)), ARRAY[skein_escaped(key)],
         ARRAY[skein_checked_json('payload', skein_required('payload', payload))],
         ARRAY[skein_checked_headers(headers)]) AS e);
 END $$;
@@ -25,7 +25,9 @@ DECLARE
 BEGIN
     PERFORM skein_required('after', after), skein_checked_number('max_count', max_count, 1, 1000);
     RETURN QUERY
-    SELECT e.id, e.key, e.payload, e.headers, to_timestamp(e.created_at) FROM skein_events e
+    SELECT e.id, skein_unescaped(e.key), skein_unescaped(e.payload), skein_unescaped(e.headers),
+        to_timestamp(e.created_at)
+    FROM skein_events e
     WHERE e.topic = stored_topic AND e.id > after ORDER BY e.id LIMIT max_count;
 END $$;
 
@@ -89,6 +91,7 @@ DECLARE
 BEGIN
     PERFORM skein_required('after', after), skein_checked_number('max_count', max_count, 1, 1000);
     RETURN QUERY
-    SELECT n.id, n.payload, n.headers, to_timestamp(n.created_at) FROM skein_notifications n
+    SELECT n.id, skein_unescaped(n.payload), skein_unescaped(n.headers), to_timestamp(n.created_at)
+    FROM skein_notifications n
     WHERE n.channel = stored_channel AND n.id > after ORDER BY n.id LIMIT max_count;
 END $$;

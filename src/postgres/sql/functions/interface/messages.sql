@@ -20,7 +20,7 @@ DECLARE
 BEGIN
     EXECUTE format('SELECT FROM skein_%s_publish($1, $2, $3, $4, $5, $6)', skein_checked_prefix(prefix))
     USING ARRAY[skein_stored_name(skein_required('group_id', group_id), max_bytes => 2684)],
-        ARRAY[skein_required('payload', payload)],
+        ARRAY[skein_escaped(skein_required('payload', payload))],
         ARRAY[skein_checked_number('priority', priority, 0, skein_top_class())],
         ARRAY[skein_stored_name(routing_key)], ARRAY[skein_required('fair_turns', fair_turns)],
         ARRAY[skein_checked_headers(headers)];
@@ -37,13 +37,14 @@ SET enable_hashjoin = off SET enable_mergejoin = off SET plan_cache_mode = force
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    holders CONSTANT TEXT[] := ARRAY(SELECT skein_required('worker', worker) || '#' || gen_random_uuid()
+    holders CONSTANT TEXT[] := ARRAY(
+        SELECT skein_escaped(skein_required('worker', worker)) || '#' || gen_random_uuid()
         FROM generate_series(1, skein_checked_number('max_count', max_count, 1, 1000)));
 BEGIN
     PERFORM skein_require_read_committed();
     RETURN QUERY EXECUTE format($query$
-        SELECT concat_ws('/', %1$L, m.seq, $4[m.number]), skein_full_name(m.group_id), m.seq, m.event,
-            m.headers, to_timestamp(m.lease_end)
+        SELECT concat_ws('/', %1$L, m.seq, $4[m.number]), skein_unescaped(skein_full_name(m.group_id)),
+            m.seq, skein_unescaped(m.event), skein_unescaped(m.headers), to_timestamp(m.lease_end)
         FROM skein_%1$s_claim($1, $2, $3, NULL, $4, $5, '{}') AS m WHERE m.number > 0$query$,
         skein_checked_prefix(prefix))
     USING skein_checked_number('min_priority', min_priority, 0, skein_top_class()),

@@ -1,0 +1,3 @@
+-- compatible: programs of the previous version call the same functions.
+--
+-- The SQL interface escapes texts as C++ does.
