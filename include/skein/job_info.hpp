@@ -40,7 +40,7 @@ enum class job_outcome {
     /// skein's additions, it applies to all jobs without a result or a dead letter.
     gone,
 
-    /// No job has had this id yet.
+    /// No job has had this id yet. On a server also: row-level security may be hiding the job.
     unknown,
 };
 

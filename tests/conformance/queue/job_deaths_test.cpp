@@ -73,4 +73,22 @@ TEST_F(JobDeaths, ThatAreForgottenDoNotPassForSuccess)
     EXPECT_EQ(db_.run(db_.database().results().wait(jobs.back().id)).state, job_outcome::cancelled);
 }
 
+TEST_F(JobDeaths, ThatAreForgottenLeaveTheOutcomeOfAJobThatIsKeptOrHasAResult)
+{
+    const queue kept = db_.database().queue("kept", {.keep_finished = 1h});
+    const results ends = db_.database().results();
+    const std::vector<std::int64_t> ids{db_.run(kept.enqueue("1")).id,
+                                        db_.run(queue_.enqueue("2")).id};
+    auto wait = db_.launch(ends.wait_all(ids));
+    const queue other = db_.database().queue("other");
+    db_.run(other.enqueue_many(std::vector<new_job>(11'500, new_job{"1"})));
+    db_.run(other.cancel_many({.all = true}));
+    db_.run(ends.save(ids[1], "2"));
+    EXPECT_TRUE(db_.run(db_.run(queue_.claim()).ack()));
+    EXPECT_TRUE(db_.run(db_.run(kept.claim()).ack()));
+    db_.settle();
+    EXPECT_THAT(wait.result(),
+                ::testing::Each(::testing::Field(&job_end::state, job_outcome::finished)));
+}
+
 } // namespace

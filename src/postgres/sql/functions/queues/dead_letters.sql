@@ -46,6 +46,9 @@ BEGIN
         job.payload, job.priority, now, greatest(job.max_attempts, 1), now, job.headers, job.errors,
         job.checkpoint, job.unique_key, job.is_unique_running, job.limit_key)
     RETURNING id INTO new_id;
+    IF current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
+        PERFORM skein_lock_new_jobs(ARRAY[new_id]);
+    END IF;
     PERFORM skein_lower_watermark('queue ' || queue_name,
         skein_rest_of_priority(job.priority, now, new_id));
 

@@ -38,6 +38,9 @@ BEGIN
     PERFORM skein_lower_watermark('queue ' || queue_name,
             skein_rest_of_priority(new_priority, job.run_at, job.id), new_priority = 0),
         skein_wake('queue ' || queue_name);
+    IF current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
+        PERFORM skein_lock_new_jobs(ARRAY[job.id]);
+    END IF;
     RETURN job.id;
 END $$;
 
@@ -119,6 +122,7 @@ DECLARE
     job RECORD;
     first_id BIGINT;
     ids BIGINT[];
+    new_ids BIGINT[];
 BEGIN
     PERFORM skein_need_new_numbers();
     -- Turn all lengths of time into `run_ats`, `expiries` and `unique_periods`.
@@ -150,6 +154,7 @@ BEGIN
             RETURNING id
         )
         SELECT array_agg(id), min(id) INTO ids, first_id FROM added;
+        new_ids := ids;
         IF unique_count > 0 THEN
             PERFORM skein_give_key(n.queue, n.key, n.id, skein_add(now, n.period), now)
             FROM unnest(queues, unique_keys, ids, unique_periods) AS n (queue, key, id, period)
@@ -169,7 +174,10 @@ BEGIN
                 job.expires_at, job.headers, job.unique_key, coalesce(job.is_unique_running, false),
                 job.period, job.on_conflict, job.limit_key) AS k;
             ids[number] := id;
-            first_id := least(first_id, CASE WHEN outcome = 'created' THEN id END);
+            IF outcome = 'created' THEN
+                first_id := least(first_id, id);
+                new_ids := new_ids || id;
+            END IF;
             limit_keys[number] := CASE WHEN outcome = 'created' THEN job.limit_key END;
             RETURN NEXT;
         END LOOP;
@@ -177,6 +185,9 @@ BEGIN
 
     IF first_id IS NOT NULL THEN
         PERFORM skein_cover_new_jobs(queues, priorities, now, first_id);
+        IF current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
+            PERFORM skein_lock_new_jobs(new_ids);
+        END IF;
     END IF;
     IF num_nonnulls(VARIADIC limit_keys) > 0 THEN
         PERFORM skein_assign_slots(queues, limit_keys, ids, limits, now);

@@ -33,6 +33,45 @@ LANGUAGE sql AS $$
         FOR UPDATE SKIP LOCKED));
 $$;
 
+-- An ack leaves no trace, so a job that cannot be seen looks finished. A transaction that gives out
+-- the ids of its jobs before its commit therefore holds advisory locks on them. The server has room
+-- for few locks, so after its first jobs it locks whole blocks of ids.
+CREATE OR REPLACE FUNCTION skein_new_job_lock(job_id BIGINT, is_block BOOLEAN) RETURNS BIGINT
+LANGUAGE sql STABLE AS $$
+    SELECT hashint8extended(CASE WHEN is_block THEN ~(job_id / 16384) ELSE job_id END,
+        'skein_jobs'::regclass::oid::bigint)
+$$;
+
+CREATE OR REPLACE FUNCTION skein_lock_new_jobs(ids BIGINT[]) RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    max_single_locks CONSTANT BIGINT := 16;
+    job_count CONSTANT BIGINT :=
+        coalesce(nullif(current_setting('skein.new_jobs', true), '')::bigint, 0) + cardinality(ids);
+BEGIN
+    IF job_count <= max_single_locks THEN
+        PERFORM pg_advisory_xact_lock(skein_new_job_lock(id, false)),
+            set_config('skein.new_jobs', job_count::text, true)
+        FROM unnest(ids) AS id;
+    ELSE
+        PERFORM pg_advisory_xact_lock_shared(skein_new_job_lock(id, true)) FROM unnest(ids) AS id;
+    END IF;
+END $$;
+
+-- Whether another transaction holds such a lock. The exception releases the locks that test this.
+CREATE OR REPLACE FUNCTION skein_may_be_uncommitted(job_id BIGINT) RETURNS BOOLEAN
+LANGUAGE plpgsql AS $$
+DECLARE
+    is_locked BOOLEAN;
+BEGIN
+    -- One test of a block at a time, or each would take the other for a writer.
+    PERFORM pg_advisory_xact_lock(skein_new_job_lock(job_id, true) # 1);
+    is_locked := NOT (pg_try_advisory_xact_lock_shared(skein_new_job_lock(job_id, false))
+        AND pg_try_advisory_xact_lock(skein_new_job_lock(job_id, true)));
+    RAISE no_data_found;
+EXCEPTION WHEN no_data_found THEN
+    RETURN is_locked;
+END $$;
+
 -- Reports how a job has ended. While the job is live, `outcome` is NULL and the last four results
 -- are set: `pause` is the seconds until time alone may end the job, or NULL if it cannot.
 CREATE OR REPLACE FUNCTION skein_find_end(clock DOUBLE PRECISION, job_id BIGINT,
@@ -45,8 +84,13 @@ DECLARE
     job skein_jobs;
     job_end skein_job_ends;
     heartbeat skein_heartbeats;
+    may_be_uncommitted BOOLEAN;
 BEGIN
     SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
+    IF NOT FOUND AND job_id IS NOT NULL THEN
+        may_be_uncommitted := skein_may_be_uncommitted(job_id);
+        SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id; -- it may just have been committed
+    END IF;
     IF FOUND AND job.state < skein_finished()
         AND (job.expires_at <= now OR job.attempts >= job.max_attempts)
         AND (job.state <> skein_processing()
@@ -82,11 +126,18 @@ BEGIN
         END IF;
     ELSE
         -- An ack leaves no trace. So a job without a record has finished if its id was ever drawn,
-        -- unless its record may have been dropped or this role may not read the sequence.
+        -- unless it may be hidden, its record may have been dropped, or this role may not read the
+        -- sequence.
         SELECT * INTO job_end FROM skein_job_ends e WHERE e.id = job_id;
+        IF NOT FOUND AND may_be_uncommitted THEN
+            pause := 1; -- its queue, whose notifications would tell, is not known yet
+            RETURN;
+        END IF;
         outcome := CASE
             WHEN job_end.id IS NOT NULL AND job_end.died_at IS NULL THEN skein_outcome_cancelled()
             WHEN job_end.id IS NOT NULL THEN skein_outcome_dead()
+            WHEN row_security_active('skein_jobs') OR row_security_active('skein_job_ends')
+                THEN skein_outcome_unknown()
             WHEN EXISTS (SELECT FROM skein_home h WHERE h.skipped_job_ids @> job_id)
                 THEN skein_outcome_unknown()
             WHEN job_id BETWEEN 1 AND (SELECT max(e.id + 0) FROM skein_job_ends e
