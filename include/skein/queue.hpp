@@ -175,6 +175,9 @@ public:
     /// Leases the first job that is due, and waits for one without limit. To stop waiting, cancel
     /// it, close the database, or use `claim_within`.
     ///
+    /// While thousands of expired jobs are being removed, the jobs behind them do not wait, and may
+    /// overtake a job that lies among them.
+    ///
     /// Returns: a job, leased to the caller from the second in which the write lock was held.
     /// Throws: `errc::closed` when the database is closed before there is a job; `errc::disk_full`
     /// and similar when it cannot write. That can happen even without a job: a claim creates the

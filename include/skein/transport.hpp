@@ -258,8 +258,7 @@ public:
     /// apart beforehand.
     /// Cancellation, errors: also between two slices. Earlier slices stay done.
     /// Cost: checks each message and each group, in slices of at most 500, each its own commit, so
-    /// that others do not wait long. On a server, one statement does it, and locks only the groups
-    /// that it repairs.
+    /// that others do not wait long.
     [[nodiscard]] asio::awaitable<std::size_t> repair() const;
 
     /// Takes over the tables `messages` and `groups`, or `messages` alone, of an older program that

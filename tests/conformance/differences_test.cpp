@@ -134,13 +134,8 @@ TEST_F(Differences, OnlyAFileUsesTheOffsetOfARolledBackEventAgain)
     EXPECT_EQ(db_.run(orders.publish("3")), is_file_ ? 2 : 3);
 }
 
-TEST_F(Differences, OnlyAFileBuriesAllExpiredJobsInOneClaim)
+TEST_F(Differences, OnlyAFileBuriesAJobThatIsEnqueuedExpiredInTheNextClaim)
 {
-    db_.run(queue_.enqueue_many(std::vector<new_job>(5000, {"1", {.expires_in = 1s}})));
-    db_.advance(1s);
-    EXPECT_FALSE(db_.run(queue_.try_claim()));
-    EXPECT_EQ(db_.run(queue_.counts()).dead, is_file_ ? 5000U : 500U);
-
     const queue swept = database_.queue("swept");
     EXPECT_FALSE(db_.run(swept.try_claim()));
     db_.run(swept.enqueue("1", {.expires_in = -1h}));

@@ -99,7 +99,7 @@ TEST_F(PostgresTexts, AreEscapedAlikeBySqlAndByTheLibrary)
     constexpr std::array bytes{0x00U, 0x01U, 0x7FU, 0x80U, 0x8FU, 0x90U, 0x9FU, 0xA0U, 0xB8U, 0xBFU,
                                0xC1U, 0xC2U, 0xDFU, 0xE0U, 0xEDU, 0xEFU, 0xF0U, 0xF4U, 0xF5U};
     std::minstd_rand random;
-    std::vector<new_message> batch;
+    std::vector<publication> batch;
     std::vector<std::string> texts(3000);
     for (std::string& text : texts) {
         for (auto length = 1 + random() % 4; length != 0; --length) {

@@ -159,8 +159,11 @@ public:
     [[nodiscard]] virtual bool decode(rows row) = 0;
 
     /// Whether the last result has led to another call, which is to be sent at once, even if the
-    /// timeout has passed.
-    [[nodiscard]] virtual bool has_follow_up() const noexcept { return false; }
+    /// timeout has passed. A waiter that does not wait is still entitled to a complete search.
+    [[nodiscard]] virtual bool has_follow_up() const noexcept
+    {
+        return is_search_unfinished && timeout_.is_immediate();
+    }
 
     /// How soon to poll again at the latest, if something can change without a notification.
     [[nodiscard]] virtual std::optional<duration> poll_interval() const noexcept { return {}; }
@@ -176,6 +179,8 @@ public:
     std::uint64_t arrival_number = 0;
     /// Whether the result of an earlier call was lost. That call may have taken effect.
     bool has_lost_answer = false;
+    /// Whether the last poll of its queue has stopped after a slice of cleaning up.
+    bool is_search_unfinished = false;
 
 private:
     const runtime::timeout timeout_;

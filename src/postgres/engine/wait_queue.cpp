@@ -1,5 +1,6 @@
 #include "postgres/engine/wait_queue.hpp"
 
+#include "postgres/sql/constants.hpp"
 #include "postgres/wire/errors.hpp"
 #include "runtime/errors.hpp"
 
@@ -179,7 +180,8 @@ void wait_list::distribute(const waiters& polled, const shared_result& result, t
         return;
     }
     const waiter& first = *unserved.front();
-    if (pause || first.poll_interval()) {
+    const bool is_unfinished = pause && *pause <= double{sql::constants::unfinished_pause};
+    if (!is_unfinished && (pause || first.poll_interval())) {
         const duration longest = first.poll_interval().value_or(fallback_poll_interval);
         queue.next_poll = now + std::chrono::duration_cast<time_point::duration>(
                                     pause ? std::min(duration(*pause), longest) : longest);
@@ -187,8 +189,11 @@ void wait_list::distribute(const waiters& polled, const shared_result& result, t
     // If decoding has added a source, its notification may have been missed.
     const std::vector<std::string> old_sources = std::exchange(queue.sources, first.sources());
     const bool has_new_sources = queue.sources.size() > old_sources.size();
-    queue.is_dirty = queue.is_dirty || has_new_sources || first.has_follow_up();
     put_back(queue, unserved);
+    for (const std::shared_ptr<waiter>& member : queue.waiting) {
+        member->is_search_unfinished = is_unfinished;
+    }
+    queue.is_dirty = queue.is_dirty || has_new_sources || is_unfinished || first.has_follow_up();
     complete_expired(queue, now, duration(pause.value_or(0)));
 }
 

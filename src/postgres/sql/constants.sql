@@ -79,6 +79,9 @@ CREATE OR REPLACE FUNCTION skein_key_lifetime() RETURNS INTEGER LANGUAGE sql IMM
 -- The seconds after which a waiting claim asks again, even if nothing has woken it.
 CREATE OR REPLACE FUNCTION skein_poll_interval() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 5';
 
+-- The pause that a claim reports if it has stopped at the limit of a slice, and should go on at once.
+CREATE OR REPLACE FUNCTION skein_unfinished_pause() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT -1000000';
+
 -- Claims raise a low watermark once in about this many jobs: often enough to keep index scans
 -- short, and seldom enough to write little.
 CREATE OR REPLACE FUNCTION skein_jobs_per_watermark_step() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 50';

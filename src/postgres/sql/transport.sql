@@ -102,6 +102,32 @@ SELECT (SELECT count(*) FROM created), skein_harel_remove_empty(ARRAY(
     SELECT g.ctid FROM harel_transport_groups g
     WHERE NOT EXISTS (SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id)));
 
+-- name: last_message()
+-- The upper bound of a repair in slices, as a time and an id.
+SELECT 0, max(seq) FROM harel_transport_messages;
+
+-- name: repair_orphans(after, last, limit)
+-- columns: created, checked, last_seq
+-- Creates the missing groups of the next messages.
+WITH slice AS MATERIALIZED (
+    SELECT m.seq, m.group_id FROM harel_transport_messages m
+    WHERE m.seq > :after::bigint AND m.seq <= :last::bigint ORDER BY m.seq LIMIT :limit
+), created AS (
+    INSERT INTO harel_transport_groups (group_id)
+    SELECT m.group_id FROM slice m
+    WHERE NOT EXISTS (SELECT FROM harel_transport_groups g WHERE g.group_id = m.group_id OFFSET 0)
+    GROUP BY m.group_id ORDER BY min(m.seq)
+    ON CONFLICT DO NOTHING RETURNING skein_wake('transport harel_')
+)
+SELECT (SELECT count(*) FROM created), count(*), max(seq) FROM slice;
+
+-- name: repair_ghosts(first, limit)
+-- columns: removed, checked, last_stored
+-- Removes those of the next groups that have no messages. Their names are passed as they are stored.
+SELECT skein_harel_remove_empty(array_agg(g.ctid)), count(*), max(g.group_id) AS last_stored FROM (
+    SELECT ctid, group_id FROM harel_transport_groups WHERE group_id >= :first
+    ORDER BY group_id LIMIT :limit) AS g;
+
 -- name: prefixes()
 -- The prefixes of all transports in the current schema. They include transports that only other
 -- programs have used, if this role may read their tables.

@@ -62,7 +62,9 @@ TEST_F(QueueClaim, FindsAJobBehindThousandsThatHaveExpired)
                " SELECT 'q', 'null', 1, 50 FROM n");
     const std::int64_t id = enqueue("7");
     const support::statement_counter counter(db_.handle());
-    EXPECT_EQ(claim().id(), id);
+    const job fresh = claim();
+    EXPECT_EQ(fresh.id(), id);
+    EXPECT_FALSE(db_.run(queue_.try_claim())); // removes the rest
     EXPECT_GE(counter.count("COMMIT"), 3U) << "a few at a time, so that others can write, too";
     EXPECT_GE(std::stoi(value("SELECT count(*) FROM _honker_dead")), 3000);
 }

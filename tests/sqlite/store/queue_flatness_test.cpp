@@ -380,8 +380,11 @@ TEST(QueueCost, OfASomeClaimDoesNotGrowWithTheExpiredJobsInFront)
         queue_client client(directory / "test.db");
         insert(client.file(), {"", live, ", expires_at", "'q', '0', 1, 0, 500"}, count);
         client.enqueue("1", now);
+        client.enqueue("1", now);
         client.claim_some(1, now);
         long steps = steps_of(client.file().handle(), [&] { client.has_work(now); });
+        steps += steps_of(client.file().handle(),
+                          [&] { EXPECT_EQ(client.claim_some(1, now).jobs.size(), 1U); });
         steps += steps_of(client.file().handle(), [&] {
             const auto claim = client.claim_some(1, now);
             EXPECT_TRUE(claim.jobs.empty());

@@ -199,6 +199,7 @@ TEST(TransportCost, OfAClaimDoesNotGrowWithTheGhostsThatWereMetOnce)
         client.file().sql("DELETE FROM harel_transport_messages");
         client.publish("first", "m");
         client.claim(moment);
+        client.claim(moment); // finds nothing, and so meets all ghosts
         client.publish("second", "m");
         return steps_of(client.file().handle(), [&] { client.claim(moment); });
     };

@@ -440,6 +440,7 @@ TEST_P(TransportStore, RemovesManyGhostsInOneClaim)
                        " INSERT INTO harel_transport_groups (group_id) SELECT 'ghost' || i FROM n");
     client_.publish("g", "m");
     EXPECT_EQ(client_.claim_payload(100), "m");
+    EXPECT_FALSE(client_.claim(100));
     EXPECT_THAT(groups(), ElementsAre("g"));
 }
 
@@ -645,10 +646,10 @@ TEST_P(TransportStore, ClaimRemovesABoundedNumberOfGhostsAtATime)
         result = client_.get().claim({}, {&request, 1}, 100);
         client_.file().sql("COMMIT");
         EXPECT_LT(before - groups().size(), 1'000U);
+        EXPECT_EQ(result.messages.size(), calls == 0 ? 1U : 0U) << "the message does not wait";
         ++calls;
-    } while (result.messages.empty() && !result.is_finished);
+    } while (!result.messages.empty() || !result.is_finished);
     EXPECT_GT(calls, 2);
-    EXPECT_THAT(payloads(result.messages), ElementsAre("m"));
     EXPECT_THAT(groups(), ElementsAre("g"));
 }
 

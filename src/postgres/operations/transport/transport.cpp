@@ -1,6 +1,7 @@
 #include "postgres/operations/transport/transport.hpp"
 
 #include "postgres/engine/query.hpp"
+#include "postgres/operations/bulk.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
 #include "postgres/operations/workers.hpp"
@@ -32,6 +33,47 @@ std::size_t read_repaired(rows row)
     using column = sql::transport::repair_columns;
     row.next();
     return row.count(column::created) + row.count(column::removed);
+}
+
+backend::bulk_step repair_orphans_step(const std::shared_ptr<const transport_statements>& shared)
+{
+    const auto find_last = [shared] {
+        return make_bound(shared->schema,
+                          make_call(with_prefix(sql::transport::last_message, shared->prefix)));
+    };
+    const auto run_slice = [shared](const backend::slice_range& range) {
+        call request = make_call(
+            with_prefix(sql::transport::repair_orphans, shared->prefix),
+            {value_of(range.after.id), value_of(range.last.id), value_of(backend::slice_size)});
+        return make_query(shared->schema, std::move(request), [](rows row) {
+            using column = sql::transport::repair_orphans_columns;
+            row.next();
+            return backend::slice_result{.count = row.count(column::created),
+                                         .has_more =
+                                             row.integer(column::checked) == backend::slice_size,
+                                         .end = {.id = row.integer(column::last_seq)}};
+        });
+    };
+    return {.find_last = find_last, .run_slice = run_slice};
+}
+
+backend::bulk_step repair_ghosts_step(const std::shared_ptr<const transport_statements>& shared)
+{
+    // A `row_position` cannot hold a name. The slices run one after the other.
+    const auto last_name = std::make_shared<std::string>();
+    return {.run_slice = [shared, last_name](const backend::slice_range& /*range*/) {
+        call request =
+            make_call(with_prefix(sql::transport::repair_ghosts, shared->prefix),
+                      {value_of(std::string_view(*last_name)), value_of(backend::slice_size)});
+        return make_query(shared->schema, std::move(request), [last_name](rows row) {
+            using column = sql::transport::repair_ghosts_columns;
+            row.next();
+            *last_name = row.text(column::last_stored);
+            return backend::slice_result{.count = row.count(column::removed),
+                                         .has_more =
+                                             row.integer(column::checked) == backend::slice_size};
+        });
+    }};
 }
 
 transport_group read_group(const rows& row)
@@ -183,14 +225,9 @@ runtime::request<bool> server_transport::unpark(std::string group) const
                       read_has_row);
 }
 
-/// One slice suffices, because the statement locks only the rows that it repairs.
 backend::bulk_operation server_transport::repair() const
 {
-    return {{.run_slice = [shared = statements](const backend::slice_range& /*range*/) {
-        return make_query(shared->schema, {shared->repair, {}}, [](rows row) {
-            return backend::slice_result{.count = read_repaired(std::move(row))};
-        });
-    }}};
+    return {repair_orphans_step(statements), repair_ghosts_step(statements)};
 }
 
 runtime::request<std::size_t> server_transport::repair_at_once() const

@@ -149,14 +149,36 @@ ORDER BY priority DESC, run_at, id LIMIT :limit;
 
 -- name: select_bounded(queue, now, limit)
 -- For a queue with more dead jobs than one sweep removes. Reads only the first pending and the
--- first lapsed jobs, so that the claim does not walk past all the dead ones.
+-- first lapsed jobs, so that the claim does not walk past all the dead ones. So that fresh jobs need
+-- not wait for the sweeps, it also reads the pending jobs behind the one that has expired last. That
+-- takes three ranges, because the columns of the index differ in their direction.
+WITH last_expired AS (
+    SELECT priority, run_at, id FROM _honker_live INDEXED BY _honker_live_expiry
+    WHERE queue = :queue AND expires_at <= :now ORDER BY expires_at DESC LIMIT 1)
 SELECT id, payload, attempts + 1, max_attempts, run_at, state = 'processing' FROM _honker_live
 WHERE id IN (
     SELECT id FROM (
-        SELECT * FROM (
+        SELECT DISTINCT id, priority, run_at FROM (
             SELECT * FROM (
                 SELECT id, priority, run_at, attempts, max_attempts, expires_at
                 FROM {{pending_jobs}} ORDER BY priority DESC, run_at, id LIMIT 2000)
+            UNION ALL
+            SELECT * FROM (
+                SELECT id, priority, run_at, attempts, max_attempts, expires_at
+                FROM {{pending_jobs}} AND priority = (SELECT priority FROM last_expired)
+                    AND run_at = (SELECT run_at FROM last_expired) AND id > (SELECT id FROM last_expired)
+                ORDER BY id LIMIT 1000)
+            UNION ALL
+            SELECT * FROM (
+                SELECT id, priority, run_at, attempts, max_attempts, expires_at
+                FROM {{pending_jobs}} AND priority = (SELECT priority FROM last_expired)
+                    AND run_at > (SELECT run_at FROM last_expired)
+                ORDER BY run_at, id LIMIT 1000)
+            UNION ALL
+            SELECT * FROM (
+                SELECT id, priority, run_at, attempts, max_attempts, expires_at
+                FROM {{pending_jobs}} AND priority < (SELECT priority FROM last_expired)
+                ORDER BY priority DESC, run_at, id LIMIT 1000)
             UNION ALL
             SELECT * FROM (
                 SELECT id, priority, run_at, attempts, max_attempts, expires_at

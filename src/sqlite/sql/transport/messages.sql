@@ -10,6 +10,21 @@ VALUES <rows> ON CONFLICT (group_id) DO NOTHING;
 -- name: insert_messages()
 INSERT INTO harel_transport_messages (group_id, event) VALUES <rows>;
 
+-- name: free_groups_by_message(min_priority, now, limit)
+-- columns: last_claimed_at, rowid, routing_key
+-- Finds groups through the index of messages, so it meets no ghosts. Reads the first :limit there.
+WITH RECURSIVE names (name) AS (
+    SELECT min(group_id) FROM harel_transport_messages
+    UNION ALL
+    SELECT (SELECT min(group_id) FROM harel_transport_messages WHERE group_id > name)
+    FROM names WHERE name IS NOT NULL LIMIT :limit)
+SELECT g.last_claimed_at, g.rowid, g.routing_key
+FROM names CROSS JOIN harel_transport_groups g ON g.group_id = name
+WHERE g.priority >= :min_priority AND NOT EXISTS (
+    SELECT 1 FROM harel_transport_messages m
+    WHERE m.seq = (SELECT min(seq) FROM harel_transport_messages WHERE group_id = name)
+        AND m.locked_by IS NOT NULL AND m.lock_expiry >= :now);
+
 -- name: largest_stamp()
 SELECT max(last_claimed_at) FROM harel_transport_groups WHERE last_claimed_at < 9e999;
 

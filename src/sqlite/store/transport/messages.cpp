@@ -72,6 +72,8 @@ transport::transport(sqlite::connection connection, const transport_names& names
       insert_groups_(connection, names.in(sql::transport::messages::insert_groups)),
       insert_messages_(connection, names.in(sql::transport::messages::insert_messages)),
       read_heads_(connection, names.in(sql::transport::messages::read_heads), names.groups),
+      free_groups_by_message_(connection,
+                              names.in(sql::transport::messages::free_groups_by_message)),
       largest_stamp_(connection, names.in(sql::transport::messages::largest_stamp)),
       lease_(connection, names.in(sql::transport::messages::lease)),
       read_acked_(connection, names.in(sql::transport::messages::read_for_ack), names.messages),
@@ -131,35 +133,73 @@ claim_result transport::claim(const core::claim_filter& filter,
 {
     claim_result result;
     std::size_t corrected = 0;
+    std::size_t outdated = 0; // those of them that were not merely freed
     bool may_find_more = true;
     while (may_find_more && !requests.empty()) {
         if (corrected >= max_corrected_groups) {
-            result.is_finished = false;
+            if (outdated >=
+                max_corrected_groups) { // messages need not wait until all are corrected
+                lease_heads(result.messages, next_by_message(filter, now, requests.size()),
+                            requests, now);
+            }
+            result.is_finished = requests.empty();
             return result;
         }
         const std::size_t freed = groups_->free_lapsed(now);
         // Where one group had to be corrected, there may be many.
         const auto candidates = groups_->next(filter, now, requests.size() + corrected);
-        std::vector<core::claimed_message>& messages = result.messages;
-        const std::size_t offset = messages.size();
-        const std::vector<std::int64_t> groups = add_free_heads(messages, candidates, now);
-        corrected += freed + candidates.size() - groups.size();
-        const std::size_t taken = std::min(groups.size(), requests.size());
-        messages.resize(offset + taken);
-        for (std::size_t first = 0; first != taken;) {
-            const auto run_end = std::ranges::find_if_not(
-                requests.first(taken - first),
-                [&](const claim_request& request) { return request == requests.front(); });
-            const auto count = static_cast<std::size_t>(run_end - requests.begin());
-            lease(std::span(messages).subspan(offset + first, count),
-                  std::span(groups).subspan(first, count), requests.front(), now);
-            first += count;
-            requests = requests.subspan(count);
-        }
+        const std::size_t not_free = lease_heads(result.messages, candidates, requests, now);
+        outdated += not_free;
+        corrected += freed + not_free;
         result.has_freed = result.has_freed || freed != 0;
         may_find_more = freed != 0 || !candidates.empty();
     }
     return result;
+}
+
+/// At most `limit` free groups, in the order of their turns. It considers only some of the groups
+/// that have messages, but any number of ghosts costs nothing.
+std::vector<group_candidate> transport::next_by_message(const core::claim_filter& filter,
+                                                        double now, std::size_t limit)
+{
+    using column = sql::transport::messages::free_groups_by_message_columns;
+    constexpr int max_considered_groups = 500;
+    std::vector<group_candidate> candidates;
+    sqlite::execution row =
+        free_groups_by_message_.start(filter.min_priority, now, max_considered_groups);
+    while (row.step()) {
+        const std::optional<std::string> key = row.optional_text(column::routing_key);
+        if (!filter.routing_keys ||
+            (key ? std::ranges::count(*filter.routing_keys, *key) != 0 : filter.or_without_key)) {
+            candidates.push_back({row.real(column::last_claimed_at), row.integer(column::rowid)});
+        }
+    }
+    std::ranges::sort(candidates);
+    candidates.resize(std::min(candidates.size(), limit));
+    return candidates;
+}
+
+/// Leases the oldest messages of the first free candidates, appends them to `messages`, and removes
+/// the requests that they serve. Returns how many candidates were not free.
+std::size_t transport::lease_heads(std::vector<core::claimed_message>& messages,
+                                   const std::vector<group_candidate>& candidates,
+                                   std::span<const claim_request>& requests, double now)
+{
+    const std::size_t offset = messages.size();
+    const std::vector<std::int64_t> groups = add_free_heads(messages, candidates, now);
+    const std::size_t taken = std::min(groups.size(), requests.size());
+    messages.resize(offset + taken);
+    for (std::size_t first = 0; first != taken;) {
+        const auto run_end = std::ranges::find_if_not(
+            requests.first(taken - first),
+            [&](const claim_request& request) { return request == requests.front(); });
+        const auto count = static_cast<std::size_t>(run_end - requests.begin());
+        lease(std::span(messages).subspan(offset + first, count),
+              std::span(groups).subspan(first, count), requests.front(), now);
+        first += count;
+        requests = requests.subspan(count);
+    }
+    return candidates.size() - groups.size();
 }
 
 /// Appends the oldest message of each group to `heads` if that message is free, and returns the

@@ -134,6 +134,11 @@ public:
     [[nodiscard]] std::optional<double> next_lapse(double now);
 
 private:
+    std::vector<group_candidate> next_by_message(const core::claim_filter& filter, double now,
+                                                 std::size_t limit);
+    std::size_t lease_heads(std::vector<core::claimed_message>& messages,
+                            const std::vector<group_candidate>& candidates,
+                            std::span<const claim_request>& requests, double now);
     std::vector<std::int64_t> add_free_heads(std::vector<core::claimed_message>& heads,
                                              const std::vector<group_candidate>& groups,
                                              double now);
@@ -150,6 +155,7 @@ private:
     rows_insert insert_groups_;
     rows_insert insert_messages_;
     rows_query read_heads_;
+    sqlite::statement free_groups_by_message_;
     sqlite::statement largest_stamp_;
     rows_statement lease_;
     rows_query read_acked_;

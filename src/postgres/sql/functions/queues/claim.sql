@@ -13,6 +13,39 @@ BEGIN
     END IF;
 END $$;
 
+-- For a queue with more expired jobs than one sweep removes, in which a scan could take any time.
+-- Locks jobs among the first ones and those behind the job that has expired last. Returns a range for
+-- each, which begins with that job.
+CREATE OR REPLACE FUNCTION skein_lock_among_expired(queue_name TEXT, ranges skein_ranges, now BIGINT,
+    max_jobs BIGINT)
+RETURNS skein_ranges LANGUAGE plpgsql AS $$
+DECLARE
+    last_expired CONSTANT BIGINT[] := (
+        SELECT skein_job_position(j.priority, j.run_at, j.id) FROM skein_jobs j
+        WHERE j.queue = queue_name AND j.state < skein_finished() AND j.expires_at <= now
+        ORDER BY j.expires_at DESC LIMIT 1);
+    candidate RECORD;
+    job_position BIGINT[];
+    locked skein_ranges := '{}';
+BEGIN
+    FOR candidate IN SELECT DISTINCT job.priority, job.run_at, job.id
+        FROM (VALUES (ranges), (ranges * skein_ranges(skein_range(last_expired, NULL)))) AS part (ranges),
+            skein_first_jobs(queue_name, part.ranges, 2 * skein_sweep_size()) AS job
+        WHERE job.expires_at IS NULL OR job.expires_at > now
+        ORDER BY job.priority DESC, job.run_at, job.id
+    LOOP
+        SELECT skein_job_position(j.priority, j.run_at, j.id) INTO job_position FROM skein_jobs j
+        WHERE j.id = candidate.id
+            AND (j.state = skein_pending() AND (j.expires_at IS NULL OR j.expires_at > now)) IS TRUE
+        FOR UPDATE SKIP LOCKED;
+        CONTINUE WHEN NOT FOUND;
+        locked := locked + skein_ranges(skein_range(job_position, job_position, '[]'));
+        max_jobs := max_jobs - 1;
+        EXIT WHEN max_jobs = 0;
+    END LOOP;
+    RETURN locked;
+END $$;
+
 -- Leases up to one job for each element of `workers`, from `queues` in order of preference. A lease
 -- lasts for the worker's element of `lease_lengths`, or else for the queue's of `visibilities`.
 -- With `is_prefetch`, it stops at the first job that `core::can_be_prefetched` refuses.
@@ -22,7 +55,7 @@ END $$;
 -- * A job that the sweep has made a dead letter. `number` is 0, `payload` holds its error, and
 --   `attempts` the attempt whose lease had lapsed, or 0.
 -- * A last row with the `number` 0, if there were too few jobs. Its `pause` is the seconds until
---   time alone may make a job claimable.
+--   time alone may make a job claimable, or `skein_unfinished_pause()` if a sweep has more to do.
 CREATE OR REPLACE FUNCTION skein_claim_batch(clock DOUBLE PRECISION, queues TEXT[], visibilities BIGINT[],
     workers TEXT[], lease_lengths BIGINT[], is_prefetch BOOLEAN = false)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
@@ -38,6 +71,8 @@ DECLARE
     queue_name TEXT;
     needs_sweep BOOLEAN;
     dead_ids BIGINT[];
+    has_more_dead BOOLEAN;
+    is_unfinished BOOLEAN := false;
     watermark RECORD;
     scan RECORD;
     job_priority BIGINT;
@@ -59,8 +94,11 @@ BEGIN
         -- Apply what time has changed, such as lapsed leases.
         needs_sweep :=
             NOT EXISTS (SELECT FROM skein_sweeps s WHERE s.queue = queue_name AND s.swept_at = now);
+        has_more_dead := false;
         IF needs_sweep THEN
             dead_ids := skein_sweep(queue_name, now);
+            has_more_dead := cardinality(dead_ids) >= skein_slice_size();
+            is_unfinished := is_unfinished OR has_more_dead;
             IF dead_ids <> '{}' THEN
                 RETURN QUERY
                 SELECT 0::BIGINT, NULL::DOUBLE PRECISION, queue_index, j.id, j.last_error,
@@ -78,6 +116,10 @@ BEGIN
         count_before := number;
         first_priority := NULL;
         watermark := skein_read_watermark('queue ' || queue_name);
+        IF has_more_dead THEN
+            watermark.ranges :=
+                skein_lock_among_expired(queue_name, watermark.ranges, now, max_jobs - number);
+        END IF;
         FOR scan IN SELECT * FROM skein_job_scans(watermark.ranges) LOOP
             FOR job_row, job_priority, id, payload, attempts, max_attempts, run_at, headers,
                 checkpoint, had_lapsed
@@ -89,7 +131,8 @@ BEGIN
                     AND (j.run_at, j.id) >= (scan.run_at, scan.id)
                     AND (j.expires_at IS NULL OR j.expires_at > now)
                 ORDER BY j.priority DESC, j.run_at, j.id
-                LIMIT max_jobs - skein_claim_batch.number FOR UPDATE SKIP LOCKED
+                LIMIT CASE WHEN has_more_dead THEN 1 ELSE max_jobs - skein_claim_batch.number END
+                FOR UPDATE SKIP LOCKED
             LOOP
                 IF is_prefetch AND (attempts >= max_attempts OR had_lapsed) THEN
                     max_jobs := number;
@@ -142,7 +185,10 @@ BEGIN
 
     IF number < max_jobs THEN
         RETURN QUERY
-        SELECT 0::BIGINT, min(n.next_change) - skein_instant(clock), NULL::BIGINT, NULL::BIGINT,
+        SELECT 0::BIGINT,
+            CASE WHEN is_unfinished THEN skein_unfinished_pause()
+                ELSE min(n.next_change) - skein_instant(clock) END,
+            NULL::BIGINT, NULL::BIGINT,
             NULL, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL,
             NULL::BOOLEAN
         FROM unnest(queues) AS q CROSS JOIN LATERAL skein_next_change(q, now) AS n (next_change);

@@ -83,12 +83,38 @@ BEGIN
     LIMIT most;
 END $$;
 
+-- Does the same for a transport with more empty groups than one claim removes. It finds free groups
+-- through the index of messages, and considers only the first that it meets there.
+CREATE OR REPLACE FUNCTION skein_harel_choose_by_message(most BIGINT, min_priority BIGINT,
+    routing_keys TEXT[], or_without_key BOOLEAN)
+RETURNS TABLE (place TID, group_id TEXT, turn BIGINT, had_lapsed BOOLEAN)
+LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN QUERY
+    WITH RECURSIVE names (name) AS (
+        SELECT min(m.group_id) FROM harel_transport_messages m
+        UNION ALL
+        SELECT (SELECT min(m.group_id) FROM harel_transport_messages m WHERE m.group_id > n.name)
+        FROM names n WHERE n.name IS NOT NULL
+    ), candidates AS (
+        SELECT g.* FROM (SELECT * FROM names LIMIT skein_slice_size()) AS n CROSS JOIN LATERAL (
+            SELECT g.ctid AS tid, g.turn FROM harel_transport_groups g WHERE g.group_id = n.name
+                AND (g.priority >= min_priority AND (routing_keys IS NULL OR g.routing_key = ANY (routing_keys)
+                    OR or_without_key AND g.routing_key IS NULL)) IS TRUE OFFSET 0) AS g
+    )
+    SELECT f.* FROM (SELECT * FROM candidates c ORDER BY c.turn) AS c CROSS JOIN LATERAL (
+        SELECT g.ctid, g.group_id, g.turn, false FROM harel_transport_groups g
+        WHERE g.ctid = c.tid AND (g.locked_by IS NULL) IS TRUE FOR NO KEY UPDATE SKIP LOCKED) AS f
+    LIMIT most;
+END $$;
+
 -- Claims one message for each token, as far as there are any. The messages are read after their
 -- groups are locked, because until then an ack may remove them.
 --
 -- If there are too few, a last row with the number 0 has the seconds until the next lease or delay
 -- ends. It looks only 5 seconds ahead, since waiters poll that often anyway. A lease still holds at
--- its very end, so the pause is a microsecond longer.
+-- its very end, so the pause is a microsecond longer. A claim removes about one slice of empty groups,
+-- and reports `skein_unfinished_pause()` if there may be more.
 CREATE OR REPLACE FUNCTION skein_harel_claim(min_priority BIGINT, routing_keys TEXT[],
     or_without_key BOOLEAN, moment DOUBLE PRECISION, tokens TEXT[], lengths DOUBLE PRECISION[],
     are_counted BOOLEAN[])
@@ -105,17 +131,28 @@ DECLARE
     lapses BOOLEAN[];
     watermark RECORD;
     starts BIGINT[];
+    most BIGINT;
+    empty_count BIGINT := 0;
+    removed_count BIGINT := 0;
     needs_message BOOLEAN := false;
+    is_unfinished BOOLEAN := false;
 BEGIN
     PERFORM skein_need_new_numbers();
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
     watermark := skein_read_watermark('transport harel_');
     starts := skein_harel_starts(watermark.ranges);
     LOOP
-        SELECT array_agg(c.place), array_agg(c.group_id), array_agg(c.had_lapsed)
-        INTO tids, names, lapses
-        FROM (SELECT * FROM skein_harel_choose(requested - claimed, min_priority, routing_keys,
-            or_without_key, moment, starts, needs_message) ORDER BY turn LIMIT requested - claimed) AS c;
+        most := requested - claimed + empty_count; -- where one group was empty, there may be many
+        IF is_unfinished THEN
+            SELECT array_agg(c.place), array_agg(c.group_id), array_agg(c.had_lapsed)
+            INTO tids, names, lapses FROM skein_harel_choose_by_message(requested - claimed,
+                min_priority, routing_keys, or_without_key) AS c;
+        ELSE
+            SELECT array_agg(c.place), array_agg(c.group_id), array_agg(c.had_lapsed)
+            INTO tids, names, lapses
+            FROM (SELECT * FROM skein_harel_choose(most, min_priority, routing_keys,
+                or_without_key, moment, starts, needs_message) ORDER BY turn LIMIT most) AS c;
+        END IF;
         EXIT WHEN names IS NULL;
         PERFORM skein_harel_follow_clock(moment);
 
@@ -130,7 +167,7 @@ BEGIN
                     -- With an equality, the planner could take the order from the primary key.
                     WHERE m.group_id BETWEEN c.group_id AND c.group_id
                     ORDER BY m.group_id, m.seq LIMIT 1) AS m
-                ORDER BY c.number) AS h
+                ORDER BY c.number LIMIT requested - claimed) AS h
         ), leased AS (
             UPDATE harel_transport_groups g
             SET locked_by = tokens[h.number], lock_expiry = moment + lengths[h.number],
@@ -147,11 +184,14 @@ BEGIN
         GET DIAGNOSTICS claimed_now = ROW_COUNT;
 
         claimed := claimed + claimed_now;
-        EXIT WHEN claimed_now = cardinality(names);
+        EXIT WHEN claimed_now = cardinality(names) OR is_unfinished;
         -- Some groups had no messages. Remove them, and choose again. Those that a publisher has
-        -- locked are still in their places afterwards.
-        PERFORM skein_harel_remove_empty(tids);
-        needs_message := needs_message OR EXISTS (SELECT FROM harel_transport_groups g WHERE g.ctid = ANY (tids));
+        -- locked are still in their places afterwards; if there are only such groups, skip them.
+        removed_count := removed_count + skein_harel_remove_empty(tids);
+        EXIT WHEN claimed = requested OR cardinality(names) < most;
+        empty_count := empty_count + cardinality(names) - claimed_now;
+        is_unfinished := empty_count >= skein_slice_size() AND removed_count > 0;
+        needs_message := empty_count >= skein_slice_size();
     END LOOP;
     -- Every 250 messages or so: often enough for short scans, and seldom enough for few writes.
     IF claimed > 0 AND (watermark.needs_merge
@@ -161,8 +201,10 @@ BEGIN
     END IF;
     IF claimed < requested THEN
         RETURN QUERY
-        SELECT 0::BIGINT, min(g.lock_expiry) - moment + 0.000001, NULL::BIGINT, NULL, NULL,
-            NULL::DOUBLE PRECISION, NULL::BOOLEAN, NULL, NULL::BIGINT
+        SELECT 0::BIGINT,
+            CASE WHEN is_unfinished THEN skein_unfinished_pause()
+                ELSE min(g.lock_expiry) - moment + 0.000001 END,
+            NULL::BIGINT, NULL, NULL, NULL::DOUBLE PRECISION, NULL::BOOLEAN, NULL, NULL::BIGINT
         FROM harel_transport_groups g
         WHERE g.locked_by IS NOT NULL AND g.lock_expiry BETWEEN moment AND moment + 5;
     END IF;

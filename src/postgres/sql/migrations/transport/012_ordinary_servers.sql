@@ -1,0 +1,3 @@
+-- compatible: programs of the previous version call the same functions.
+--
+-- `skein_harel_claim` removes empty groups in slices.
