@@ -8,6 +8,7 @@
 #include <future>
 #include <memory>
 #include <optional>
+#include <vector>
 
 namespace {
 
@@ -130,6 +131,22 @@ TEST_F(PostgresSnapshot, CanPublishToItsOwnGroupAfterHeartbeats)
         read, [&] { EXPECT_TRUE(sync_wait(held.extend(60s))); },
         [&](transaction& tx) { messages.publish(tx, "g", "2"); });
     EXPECT_EQ(sync_wait(messages.counts()).messages, 2U);
+}
+
+TEST_F(PostgresSnapshot, CanPublishToAGroupThatHasDrainedSince)
+{
+    const transport messages = timed_.transport();
+    sync_wait(messages.publish("g", "1"));
+    const auto drain = [&] {
+        std::optional<message> next = sync_wait(messages.try_claim());
+        EXPECT_TRUE(!next || sync_wait(next->ack()));
+    };
+    span_heartbeats(read, drain, [&](transaction& tx) {
+        messages.publish(tx, "g", "2");
+        messages.publish(tx, "g", "3");
+    });
+    EXPECT_EQ(sync_wait(messages.counts()).messages, 2U);
+    EXPECT_EQ(sync_wait(messages.try_claim()).value().payload(), "2");
 }
 
 using PostgresHeartbeat = PostgresSnapshot;

@@ -42,6 +42,17 @@ BEGIN
     RETURN removed_count;
 END $$;
 
+-- Whether one of the groups was removed after this transaction took its snapshot. The subtransaction
+-- is always undone, because many that commit slow down the whole server.
+CREATE OR REPLACE FUNCTION skein_harel_has_removed(names TEXT[]) RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM FROM harel_transport_groups g WHERE g.group_id = ANY (names) FOR KEY SHARE;
+    RAISE no_data_found;
+EXCEPTION
+    WHEN no_data_found THEN RETURN false;
+    WHEN serialization_failure THEN RETURN true;
+END $$;
+
 DROP FUNCTION IF EXISTS skein_harel_publish(TEXT[], TEXT[], BIGINT[], TEXT[], BOOLEAN[], TEXT[]);
 
 -- Appends messages, and creates their groups. With `are_last`, a new group waits behind all others.
@@ -52,11 +63,16 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    has_snapshot CONSTANT BOOLEAN := current_setting('transaction_isolation') <> 'read committed';
+    removed TEXT[] := '{}'; -- groups that only an old snapshot still shows
     has_all_groups BOOLEAN := false;
 BEGIN
     PERFORM pg_current_xact_id(); -- the low watermarks need this before any turn is taken
     PERFORM skein_need_new_numbers();
     group_ids := skein_harel_stored_groups(group_ids);
+    IF has_snapshot AND skein_harel_has_removed(group_ids) THEN
+        removed := ARRAY(SELECT name FROM unnest(group_ids) AS name WHERE skein_harel_has_removed(ARRAY[name]));
+    END IF;
     WHILE NOT has_all_groups LOOP -- again if another transaction has just created one
         WITH missing AS MATERIALIZED (
             SELECT request.*, nextval('skein_harel_turns')
@@ -67,8 +83,9 @@ BEGIN
                         generate_subscripts(group_ids, 1) AS number) AS message
                 ORDER BY group_id COLLATE "C", number) AS first_message
                 ORDER BY number OFFSET 0) AS request
-            WHERE NOT EXISTS (SELECT FROM harel_transport_groups g WHERE g.group_id = request.group_id
-                OFFSET 0 FOR KEY SHARE)
+            WHERE CASE WHEN request.group_id = ANY (removed) THEN true
+                ELSE NOT EXISTS (SELECT FROM harel_transport_groups g WHERE g.group_id = request.group_id
+                    OFFSET 0 FOR KEY SHARE) END
         ), created AS (
             INSERT INTO harel_transport_groups (group_id, priority, routing_key, turn)
             SELECT m.group_id, m.priority, m.routing_key, m.turn FROM missing m
@@ -76,6 +93,7 @@ BEGIN
             ON CONFLICT (group_id) DO NOTHING RETURNING 1
         )
         SELECT (SELECT count(*) FROM created) = (SELECT count(*) FROM missing) INTO has_all_groups;
+        EXIT WHEN has_snapshot; -- a conflict was with its own row; any other one is an error
     END LOOP;
 
     INSERT INTO harel_transport_messages (group_id, event, headers)

@@ -1,3 +1,4 @@
 -- compatible: programs of the previous version call the same functions.
 --
--- `skein_harel_claim` removes empty groups in slices.
+-- `skein_harel_claim` removes empty groups in slices, and `skein_harel_publish` creates a group again
+-- that was removed after its snapshot.
