@@ -106,7 +106,9 @@ struct sqlite_options {
 
 /// The options that only a PostgreSQL server has.
 struct postgres_options {
-    /// The schema that holds skein's tables. Empty: the first one of the role's search path.
+    /// The schema that holds skein's tables. Empty: the first one of the role's search path in
+    /// which skein is installed, or else the first one of that path. The first connection makes
+    /// that choice, and logs a warning if it passes over a schema or finds a second installation.
     std::string schema = {};
 
     /// How many connections work at the same time; at least 1. One more is reserved for heartbeats

@@ -11,6 +11,7 @@
 #include "postgres/wire/escaped_text.hpp"
 #include "postgres/wire/long_names.hpp"
 #include "postgres/wire/rows.hpp"
+#include "postgres/wire/schema_choice.hpp"
 #include "transfer/plan.hpp"
 #include "transfer/sql/postgres/endpoint.hpp"
 
@@ -71,6 +72,29 @@ void run_call(PGconn* server, const postgres::call& call)
                      0),
         PQclear);
     require_success(server, result.get());
+}
+
+/// Runs a statement without parameters.
+postgres::rows query(PGconn* server, std::string_view statement)
+{
+    const postgres::shared_result result(PQexec(server, std::string(statement).c_str()), PQclear);
+    require_success(server, result.get());
+    return postgres::rows(result);
+}
+
+/// The schema that a `database` would choose. A transfer has no log to warn of an unexpected
+/// choice, so it refuses one.
+std::string schema_of_search_path(PGconn* server)
+{
+    const postgres::schema_choice choice =
+        postgres::choose_schema(query(server, postgres::sql::schema::search_path));
+    if (!choice.is_first) {
+        throw error(
+            errc::invalid_argument,
+            "schema: " + choice.ambiguity +
+                "; name one schema in transfer_options::schema, or as the whole search_path");
+    }
+    return choice.name;
 }
 
 void discard_results(PGconn* server) noexcept
@@ -311,8 +335,9 @@ postgres_endpoint::postgres_endpoint(const std::string& connection_string, std::
     postgres::require_unicode(server_.get());
     execute(server_sql::configure);
     execute(server_sql::lock);
-    if (!schema_.empty()) {
-        execute(server_sql::use_schema, {schema_});
+    const std::string chosen = schema_.empty() ? schema_of_search_path(server_.get()) : schema_;
+    if (!chosen.empty()) {
+        execute(server_sql::use_schema, {chosen});
     }
 }
 
@@ -324,10 +349,8 @@ void postgres_endpoint::create_tables(const std::vector<std::string>& prefixes)
     for (const std::string& text : postgres::migration_prologue(has_schema ? "" : schema_)) {
         run_script(server_.get(), text);
     }
-    const postgres::shared_result records(
-        PQexec(server_.get(), std::string(postgres::sql::schema::versions).c_str()), PQclear);
-    require_success(server_.get(), records.get());
-    postgres::module_versions versions = postgres::read_module_versions(postgres::rows(records));
+    postgres::module_versions versions =
+        postgres::read_module_versions(query(server_.get(), postgres::sql::schema::versions));
     for (const auto& module : postgres::schema_modules(prefixes)) {
         const postgres::module_version recorded = versions[module->name];
         if (!module->is_current(recorded, name())) {

@@ -8,7 +8,7 @@
 namespace skein::transfer {
 
 /// Connects to a server, and waits until no other transfer uses its database.
-/// `schema`: empty for the first one of the role's search path.
+/// `schema`: as in `transfer_options`.
 [[nodiscard]] std::unique_ptr<endpoint> open_postgres(const std::string& connection_string,
                                                       const std::string& schema);
 

@@ -54,6 +54,15 @@ skein schedule add s q @daily && skein lock run l -- true
 sql -c 'SELECT xmin, * FROM skein_parts ORDER BY 2' | diff before -)sh");
 }
 
+TEST_F(CommandOnPostgres, CreateEveryModuleWithInitAndLeaveNothingInThem)
+{
+    EXPECT_EQ(output_of(R"sh(set -e
+skein init
+psql -qAt "$SKEIN_DB" -c 'SELECT name FROM skein_parts ORDER BY 1' \
+    -c 'TABLE skein_locks' -c 'TABLE skein_paced_limits')sh"),
+              "common\nlocks\nlogs\nqueues\nrate limits\nschedules\ntransport harel_\n");
+}
+
 TEST_F(CommandOnPostgres, PublishAndFollowEvents)
 {
     EXPECT_EQ(output_of(R"sh(

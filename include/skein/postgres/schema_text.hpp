@@ -15,8 +15,10 @@ namespace skein::postgres {
 ///
 ///     PGOPTIONS='-c search_path=jobs' psql --single-transaction --file=skein.sql app
 ///
+/// It changes no other schema, and fails if only a later schema of the path has an installation.
 /// It can be run again, and keeps all rows. The role of your service then needs `USAGE` of the
-/// schema, `SELECT`, `INSERT`, `UPDATE` and `DELETE` on its tables, and `USAGE` of its sequences.
+/// schema and its sequences, `SELECT`, `INSERT`, `UPDATE` and `DELETE` on its tables, and `EXECUTE`
+/// on its functions. What a later run adds is granted to the same roles.
 ///
 /// `prefixes`: of the transports that you use, see `transport_options`.
 /// Throws: `errc::invalid_argument` for an invalid prefix.

@@ -16,6 +16,7 @@ namespace skein::postgres {
 /// How everything is moved.
 struct transfer_options {
     /// The schema that holds skein's tables on the server, as in `postgres_options::schema`.
+    /// Without it, a transfer refuses a search path that begins before its first installation.
     std::string schema = {};
 
     /// How long to wait for workers that hold jobs or messages. Meanwhile nobody gets any, but

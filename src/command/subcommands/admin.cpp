@@ -6,13 +6,20 @@
 #include "text/format.hpp"
 
 #include <skein/dead_letters.hpp>
+#include <skein/named_lock.hpp>
+#include <skein/rate_limit.hpp>
+#include <skein/scheduler.hpp>
 
+#include <chrono>
 #include <cstdint>
+#include <exception>
 #include <filesystem>
 #include <limits>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -20,17 +27,40 @@ namespace skein::command {
 
 namespace {
 
-/// Creates the tables of queues and messages by running an operation on each. Other tables are
-/// created on first use.
+constexpr std::string_view trial_name = "skein init";
+
+/// Creates the tables of schedules and rate limits, which outlast the rollback of their first use.
+asio::awaitable<void> create_by_trial(skein::database db)
+{
+    struct rollback : std::exception {};
+    const auto use_and_roll_back = [&db](transaction& tx) {
+        db.scheduler().pause(tx, trial_name);
+        static_cast<void>(
+            db.rate_limit(trial_name, paced(1, std::chrono::seconds(1))).try_take(tx));
+        throw rollback();
+    };
+    try {
+        co_await db.transaction(use_and_roll_back);
+    } catch (const rollback&) { // NOLINT(bugprone-empty-catch): it is the expected end
+    }
+}
+
+/// Creates the tables of each feature with a write that leaves nothing behind. A file gets only
+/// those of queues and messages, since every program that writes to it can create the others.
 asio::awaitable<exit_code> init(session ctx)
 {
     const skein::database db = ctx.open(intent::add);
     co_await db.queue("").sweep_expired();
     co_await db.transport().repair();
     if (is_server(ctx.database())) {
-        // SQL callers cannot create the tables of streams. This write does, and removes nothing.
         const skein::stream events = db.stream("");
         co_await events.prune({.keep = std::numeric_limits<std::int64_t>::max()});
+        co_await create_by_trial(db);
+        const named_lock trial_lock = db.lock(trial_name);
+        std::optional<lock_guard> held = co_await trial_lock.try_acquire();
+        if (held) {
+            co_await held->release();
+        }
     }
     co_return exit_code::done;
 }
@@ -188,7 +218,7 @@ asio::awaitable<exit_code> switch_throughput(session ctx, throughput_arguments a
 
 void add_init(const command_group& program)
 {
-    program.add("init", "Make the database, with the tables of queues and messages", init)
+    program.add("init", "Make the database and its tables, or upgrade them", init)
         .group("Database");
 }
 

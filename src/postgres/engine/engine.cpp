@@ -38,7 +38,9 @@ std::shared_ptr<server_engine> server_engine::open(const asio::any_io_executor& 
 server_engine::server_engine(asio::any_io_executor strand, std::string settings,
                              database_options options, module_finder find_module)
     : engine("postgresql", std::move(strand), options), options_(std::move(options)),
-      connector_(std::move(settings), options_), alarm_(make_alarm(engine::strand())),
+      connector_(std::move(settings), options_,
+                 [this](std::string text) { log_soon(log_level::warning, std::move(text)); }),
+      alarm_(make_alarm(engine::strand())),
       real_alarm_(system_clock()->make_alarm(engine::strand())),
       migrator_(name(), options_, find_module),
       waits_(name(), events(), steady_now(), max_notice_backoff * (has_system_clock() ? 1 : 0)),

@@ -71,7 +71,7 @@ private:
     void remember_current(const schema_module& checked);
 
     const std::string database_;
-    const std::string schema_; ///< empty: the first one in the role's search path
+    const std::string schema_; ///< of the options: the only one that it may create
     const bool may_create_;
     const bool is_read_only_;
     const module_finder find_module_;

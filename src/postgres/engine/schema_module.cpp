@@ -2,6 +2,7 @@
 
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/functions/common/failover.hpp"
+#include "postgres/sql/functions/common/grants.hpp"
 #include "postgres/sql/functions/common/lease_extensions.hpp"
 #include "postgres/sql/functions/common/long_names.hpp"
 #include "postgres/sql/functions/common/low_watermarks.hpp"
@@ -64,6 +65,7 @@ std::vector<std::string> schema_module::upgrade_statements(std::int64_t recorded
     for (const std::span<const std::string_view> script : functions) {
         append(upgrade, script);
     }
+    upgrade.emplace_back(sql::schema::grant_new_objects);
     upgrade.push_back(absl::StrReplaceAll(std::string(sql::schema::record_version),
                                           {{"<module>", name},
                                            {"<version>", std::to_string(latest_version())},
@@ -78,9 +80,10 @@ const shared_module& common_schema()
         {.name = "common",
          .migrations = sql::migrations::common::all,
          .functions = {sql::constants::statements, functions::failover::statements,
-                       functions::lease_extensions::statements, functions::long_names::statements,
-                       functions::low_watermarks::statements, functions::time::statements,
-                       functions::wake::statements, functions::workers::statements,
+                       functions::grants::statements, functions::lease_extensions::statements,
+                       functions::long_names::statements, functions::low_watermarks::statements,
+                       functions::time::statements, functions::wake::statements,
+                       functions::workers::statements,
                        sql::functions::interface::arguments::statements,
                        sql::functions::interface::messages::statements}});
     return common;

@@ -46,8 +46,8 @@ struct schema_module {
     /// The statements of the migrations after a version.
     [[nodiscard]] std::vector<std::string> migration_statements(std::int64_t recorded) const;
 
-    /// The same, then those that replace the functions and record the new version. Run them in one
-    /// transaction, after `migration_prologue`.
+    /// The same, then those that replace the functions, grant privileges on what is new, and record
+    /// the new version. Run them in one transaction, after `migration_prologue`.
     [[nodiscard]] std::vector<std::string> upgrade_statements(std::int64_t recorded) const;
 
 private:

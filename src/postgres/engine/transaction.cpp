@@ -27,6 +27,20 @@ asio::awaitable<void> run_calls(shared_connection link, std::vector<call> calls,
     *outcomes = co_await link->run(std::move(calls));
 }
 
+call use_own_path_call(std::string_view schema)
+{
+    static const auto prepared =
+        make_statement("skein_use_own_path", sql::transaction::use_own_path);
+    return {prepared, {value_of(schema)}};
+}
+
+call restore_user_path_call()
+{
+    static const auto prepared =
+        make_statement("skein_restore_user_path", sql::transaction::restore_user_path);
+    return {prepared, {}};
+}
+
 } // namespace
 
 server_transaction::server_transaction(server_engine& owner)
@@ -55,6 +69,7 @@ void server_transaction::run_and_commit(user_transaction& request)
 {
     request_ = &request;
     refusal_ = nullptr;
+    path_ = search_path::of_user;
     begin();
     std::exception_ptr failure;
     engine_of_callback = &owner_;
@@ -78,7 +93,7 @@ void server_transaction::begin()
     begin_call.precedes_settings = true; // the user may still choose an isolation level
     if (connection_->is_open()) {
         try {
-            send(begin_call);
+            send(begin_call, search_path::of_user);
             if (!connection_->is_demoted()) {
                 return;
             }
@@ -89,7 +104,7 @@ void server_transaction::begin()
     }
     try {
         block_on(owner_.connections().open(connection_, session::user, request_->gives_up_at));
-        send(begin_call);
+        send(begin_call, search_path::of_user);
     } catch (...) {
         const std::exception_ptr failure = std::current_exception();
         request_->connection_failure = is_transient(failure) ? failure : nullptr;
@@ -101,7 +116,8 @@ void server_transaction::commit()
 {
     const bool can_commit = connection_->is_open();
     try {
-        send(make_call(sql::transaction::commit));
+        // The user's deferred triggers run in the commit.
+        send(make_call(sql::transaction::commit), search_path::of_user);
     } catch (const std::bad_alloc&) {
         connection_->close(); // or the next transaction would commit this one
         std::rethrow_exception(after_commit_failure(std::current_exception(), owner_.name()));
@@ -118,7 +134,7 @@ void server_transaction::roll_back() noexcept
         connection_->close(); // the next transaction looks for the primary
     }
     try {
-        send(make_call(sql::transaction::roll_back));
+        send(make_call(sql::transaction::roll_back), path_);
     } catch (...) {
         connection_->close(); // that rolls back, too
     }
@@ -146,7 +162,7 @@ void server_transaction::run(const std::shared_ptr<runtime::operation>& operatio
 shared_result server_transaction::execute(call request)
 {
     try {
-        return send(std::move(request));
+        return send(std::move(request), search_path::of_user);
     } catch (...) {
         std::rethrow_exception(to_public_error(std::current_exception(), owner_.name(), false));
     }
@@ -200,6 +216,16 @@ void server_transaction::migrate(const std::vector<shared_module>& modules)
 
 shared_result server_transaction::send(call request)
 {
+    if (schema_.empty()) {
+        schema_ = owner_.connections().schema().name;
+    }
+    return send(std::move(request), schema_.empty() ? search_path::of_user : search_path::of_skein);
+}
+
+/// The user's search path may lead to another installation, and may change at any time. A call that
+/// switches the path shares the round trip of the request.
+shared_result server_transaction::send(call request, search_path needed)
+{
     if (refusal_) {
         std::rethrow_exception(refusal_);
     }
@@ -209,16 +235,20 @@ shared_result server_transaction::send(call request)
     std::vector<outcome> outcomes;
     try {
         std::vector<call> calls;
+        if (std::exchange(path_, needed) != needed) {
+            calls.push_back(needed == search_path::of_skein ? use_own_path_call(schema_)
+                                                            : restore_user_path_call());
+        }
         calls.push_back(std::move(request));
         block_on(run_calls(connection_, std::move(calls), &outcomes));
-        request_->sources.insert(outcomes.front().sources.begin(), outcomes.front().sources.end());
+        request_->sources.insert(outcomes.back().sources.begin(), outcomes.back().sources.end());
     } catch (const std::bad_alloc&) {
         connection_->close(); // the call may have been made
         throw;
     }
-    refusal_ = outcomes.front().failure;
+    refusal_ = outcomes.front().failure ? outcomes.front().failure : outcomes.back().failure;
     require_success(outcomes);
-    return outcomes.front().result;
+    return outcomes.back().result;
 }
 
 /// Runs a coroutine to its end on this thread.

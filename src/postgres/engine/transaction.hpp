@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -51,6 +52,11 @@ public:
     shared_result send(call request);
 
 private:
+    /// Where a statement finds the names that it uses.
+    enum class search_path { of_user, of_skein };
+
+    shared_result send(call request, search_path needed);
+
     void begin();
     void commit();
     void roll_back() noexcept;
@@ -65,6 +71,8 @@ private:
     const shared_connection connection_;
     user_transaction* request_ = nullptr; ///< the one that is running
     std::exception_ptr refusal_;          ///< of the call that has made it fail
+    std::string schema_;                  ///< skein's; empty while there is none
+    search_path path_ = search_path::of_user;
 };
 
 } // namespace skein::postgres

@@ -350,6 +350,9 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
              "upgrade the schema: run `skein init` as its owner, or the text of "
              "skein::postgres::schema_text"});
     }
+    if (const schema_choice schema = engine->connections().schema(); !schema.ambiguity.empty()) {
+        findings.push_back({log_level::warning, schema.ambiguity, ambiguity_remedy});
+    }
     if (hours != 0) {
         findings.push_back({log_level::warning,
                             "a transaction has been open for " + std::to_string(hours) +

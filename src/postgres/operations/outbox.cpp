@@ -41,7 +41,11 @@ shared_result run_qualified(const outbox_target& target, const call& request)
     std::string text = request.prepared->sql + ' ' +
                        absl::StrReplaceAll(std::string(sql::session::outbox_condition),
                                            {{"<wakes>", target.wakes_waiters ? "on" : "off"}});
-    text.insert(text.find("skein_"), target.qualifier);
+    const std::size_t function = text.find("skein_");
+    if (target.qualifier.empty()) {
+        text.insert(text.find(')', function), sql::session::outbox_anchor);
+    }
+    text.insert(function, target.qualifier);
     const parameter_arrays arrays(request.parameters);
     std::unique_ptr<PGresult, void (*)(PGresult*)> result(
         PQexecParams(connection, text.c_str(), arrays.count, nullptr, arrays.values.data(),

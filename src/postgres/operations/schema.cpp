@@ -33,6 +33,7 @@
 #include "postgres/sql/migrations/rate_limits.hpp"
 #include "postgres/sql/migrations/schedules.hpp"
 #include "postgres/sql/migrations/transport.hpp"
+#include "postgres/sql/transaction.hpp"
 
 #include <skein/postgres/schema_text.hpp>
 
@@ -159,6 +160,8 @@ std::string schema_text(const std::vector<std::string_view>& prefixes)
         text += "-- The module \"" + next->name + "\"\n\n";
         append_statements(text, next->upgrade_statements(0));
     }
+    // The user's own migrations may follow in the same transaction.
+    append_statements(text, {std::string(sql::transaction::restore_user_path)});
     return text;
 }
 

@@ -1,5 +1,11 @@
 -- Reads and records the state of the schema.
 
+-- name: search_path()
+-- columns: schema, has_installation
+-- The schemas of the session's search path that exist and that its role may use, in their order.
+SELECT nspname, to_regclass(format('%I.skein_parts', nspname)) IS NOT NULL
+FROM unnest(current_schemas(false)) WITH ORDINALITY AS path (nspname, number) ORDER BY number;
+
 -- name: versions()
 -- columns: name, version, min_version
 -- `to_jsonb` reads the column that older schemas lack.
@@ -9,6 +15,9 @@ SELECT name, version, coalesce((to_jsonb(p) ->> 'min_version')::bigint, version)
 -- C++ fills in the three values, because `schema_text` prints this statement.
 INSERT INTO skein_parts VALUES ('<module>', <version>, <min_version>)
 ON CONFLICT (name) DO UPDATE SET version = EXCLUDED.version, min_version = EXCLUDED.min_version;
+
+-- name: grant_new_objects()
+SELECT skein_grant_new_objects();
 
 -- name: has_versions(schema)
 SELECT to_regclass(concat(quote_ident(nullif(:schema::text, '')) || '.', 'skein_parts')) IS NOT NULL;

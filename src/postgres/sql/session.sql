@@ -58,5 +58,10 @@ SELECT count(pg_notify('skein', source)) FROM unnest(:sources::text[]) AS source
 -- An outbox appends this to its call, with 'on' or 'off'. The server evaluates it before the call.
 WHERE (SELECT set_config('skein.wakes', '<wakes>', true)) IS NOT NULL;
 
+-- name: outbox_anchor()
+-- An outbox without a schema adds this argument. The function then works on the first installation of
+-- the search path, even if only a later one has that function.
+, anchor => 'skein_parts';
+
 -- name: ping()
 SELECT 1;

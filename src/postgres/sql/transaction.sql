@@ -9,3 +9,12 @@ COMMIT;
 
 -- name: roll_back()
 ROLLBACK;
+
+-- name: use_own_path(schema)
+-- Makes the following statements resolve names in skein's schema alone.
+SELECT set_config('search_path', quote_ident(:schema::text) || ', pg_temp', true)
+FROM set_config('skein.user_path', current_setting('search_path'), true);
+
+-- name: restore_user_path()
+-- Undoes `use_own_path`, or what prepare_migration.sql has done.
+SELECT set_config('search_path', current_setting('skein.user_path'), true);

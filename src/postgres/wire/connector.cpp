@@ -1,5 +1,6 @@
 #include "postgres/wire/connector.hpp"
 
+#include "postgres/sql/schema.hpp"
 #include "postgres/sql/session.hpp"
 #include "postgres/wire/errors.hpp"
 
@@ -63,10 +64,12 @@ std::chrono::milliseconds retry_pause(int failures) noexcept
     return std::chrono::milliseconds(25 << std::clamp(failures, 1, 5));
 }
 
-connector::connector(std::string settings, const database_options& options)
+connector::connector(std::string settings, const database_options& options,
+                     std::function<void(std::string)> warn)
     : settings_(std::move(settings)), options_(options),
       timeout_(std::chrono::ceil<std::chrono::milliseconds>(
-          std::min<duration>(options.postgres.timeout, max_timeout)))
+          std::min<duration>(options.postgres.timeout, max_timeout))),
+      warn_(std::move(warn)), schema_{.name = options.postgres.schema}
 {
 }
 
@@ -125,13 +128,40 @@ void connector::set_last_failure(std::optional<error> failure) const
     last_failure_ = std::move(failure);
 }
 
+schema_choice connector::schema() const
+{
+    const std::lock_guard lock(mutex_);
+    return schema_;
+}
+
+/// Later connections keep the choice, even if the search path leads elsewhere by then.
+asio::awaitable<void> connector::choose_schema_once(shared_connection link) const
+{
+    if (!schema().name.empty()) {
+        co_return;
+    }
+    std::vector<call> calls{make_call(sql::schema::search_path)};
+    const std::vector<outcome> outcomes = co_await link->run(std::move(calls));
+    require_success(outcomes);
+    schema_choice choice = choose_schema(rows(outcomes.front().result));
+    const std::lock_guard lock(mutex_);
+    if (schema_.name.empty()) { // another connection may have been faster
+        if (!choice.ambiguity.empty()) {
+            warn_(choice.ambiguity + "; " + ambiguity_remedy);
+        }
+        schema_ = std::move(choice);
+    }
+}
+
 call connector::configure_call(session kind, bool is_local) const
 {
     const bool is_engine = kind == session::internal;
     const std::int64_t lock_timeout = (is_engine ? usual_lock_timeout : silence_limit()).count();
+    // Only the option changes where a user's statements find their tables.
+    const std::string first_schema = is_engine ? schema().name : options_.postgres.schema;
     return make_call(sql::session::configure,
                      {value_of(is_local), value_of(is_engine),
-                      value_of(std::string_view(options_.postgres.schema)),
+                      value_of(std::string_view(first_schema)),
                       value_of(options_.durability == durability::full),
                       value_of(options_.read_only), value_of(lock_timeout)});
 }
@@ -144,6 +174,7 @@ asio::awaitable<void> connector::set_up(shared_connection link, session kind) co
         const std::int64_t limit = silence_limit().count();
         calls.push_back(make_call(sql::session::end_if_unread, {value_of(limit)}));
     } else {
+        co_await choose_schema_once(link);
         if (kind == session::internal && link->is_pooled()) {
             calls.push_back(make_call(sql::session::use_read_committed));
         }

@@ -1,12 +1,14 @@
 #pragma once
 
 #include "postgres/wire/connection.hpp"
+#include "postgres/wire/schema_choice.hpp"
 
 #include <skein/asio.hpp>
 #include <skein/database_options.hpp>
 #include <skein/error.hpp>
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -28,8 +30,10 @@ enum class session { internal, user, listener };
 /// Creates and opens the connections of a database, with their session settings. Thread-safe.
 class connector {
 public:
-    /// `settings`: see `connection`. `options` must outlive this.
-    connector(std::string settings, const database_options& options);
+    /// `settings`: see `connection`. `options` must outlive this. `warn` logs a warning, from any
+    /// thread.
+    connector(std::string settings, const database_options& options,
+              std::function<void(std::string)> warn);
 
     /// Returns a closed connection, to be used on `strand`.
     [[nodiscard]] shared_connection make(const asio::any_io_executor& strand, session kind) const;
@@ -48,7 +52,11 @@ public:
     /// Why the latest attempt to open a connection has failed; nothing if it has succeeded.
     [[nodiscard]] std::optional<error> last_failure() const;
 
+    /// The schema of the options, or else the one that the first connection has chosen.
+    [[nodiscard]] schema_choice schema() const;
+
 private:
+    [[nodiscard]] asio::awaitable<void> choose_schema_once(shared_connection link) const;
     void set_last_failure(std::optional<error> failure) const;
     [[nodiscard]] std::chrono::milliseconds silence_limit() const noexcept;
     [[nodiscard]] call configure_call(session kind, bool is_local) const;
@@ -57,7 +65,9 @@ private:
     const std::string settings_;
     const database_options& options_;
     const std::chrono::milliseconds timeout_;
-    mutable std::mutex mutex_; ///< guards `last_failure_`
+    const std::function<void(std::string)> warn_;
+    mutable std::mutex mutex_; ///< guards what follows
+    mutable schema_choice schema_;
     mutable std::optional<error> last_failure_;
 };
 

@@ -3,10 +3,10 @@
 
 -- name: configure()
 -- Only the connection of a transfer sets `skein.is_mover`, see `create_refusal`. Commits wait for the
--- disk, and numbers are read with all their digits.
+-- disk, numbers are read with all their digits, and a backslash in a literal is an ordinary character.
 SELECT set_config('skein.is_mover', 'yes', false), set_config('lock_timeout', '10s', false),
     set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), false),
-    set_config('extra_float_digits', '3', false);
+    set_config('extra_float_digits', '3', false), set_config('standard_conforming_strings', 'on', false);
 
 -- name: lock()
 -- One transfer at a time: the server may still be committing what a killed one has sent. The number is

@@ -34,6 +34,13 @@ DECLARE
     last_value BIGINT;
     new_value BIGINT;
 BEGIN
+    IF coalesce(pg_partition_root(TG_RELID), TG_RELID) IS DISTINCT FROM (
+        SELECT to_regclass(p.pronamespace::regnamespace || '.skein_home')
+        FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid
+        WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME)
+    THEN -- a role with EXECUTE has attached it to a table of its own
+        RAISE insufficient_privilege USING MESSAGE = 'this trigger is only for skein_home';
+    END IF;
     EXECUTE format('SELECT count(*) > 0 AS is_used, bool_or(table_oid = $1) AS is_same_table, '
         'bool_or(table_oid = $1 AND place = $2) AS is_restart, '
         'coalesce(max(upper(skipped_job_ids)) - 1, 0) AS last_jump FROM %s', TG_RELID::regclass)
@@ -46,7 +53,7 @@ BEGIN
     PERFORM pg_advisory_xact_lock(126905466577264);
     FOR counter IN
         SELECT s.oid, s.relname, t.oid::regclass AS relation, a.attname,
-            history.is_used AND s.relname ~ '^skein_(jobs_id_seq|\w+_ids|fences|\w+_turns)$' AS jumps
+            history.is_used AND s.relname ~ E'^skein_(jobs_id_seq|\\w+_ids|fences|\\w+_turns)$' AS jumps
         FROM pg_class home
         JOIN pg_class s ON s.relnamespace = home.relnamespace
         LEFT JOIN pg_depend d ON d.classid = 'pg_class'::regclass AND d.objid = s.oid
@@ -54,11 +61,11 @@ BEGIN
         LEFT JOIN pg_class t ON t.oid = d.refobjid
         LEFT JOIN pg_attribute a ON a.attrelid = t.oid AND a.attnum = d.refobjsubid
         WHERE home.oid = TG_RELID AND s.relkind = 'S'
-            AND (s.relname LIKE 'skein\_%' AND s.relowner = home.relowner OR EXISTS (
+            AND (s.relname LIKE E'skein\\_%' AND s.relowner = home.relowner OR EXISTS (
                 SELECT FROM pg_class turns
                 WHERE turns.relnamespace = home.relnamespace AND turns.relowner = home.relowner
-                    AND turns.relname = regexp_replace(t.relname, '^(\w+)_transport_messages$',
-                        'skein_\1_turns') AND turns.relkind = 'S'))
+                    AND turns.relname = regexp_replace(t.relname, E'^(\\w+)_transport_messages$',
+                        E'skein_\\1_turns') AND turns.relkind = 'S'))
     LOOP
         CONTINUE WHEN NOT has_sequence_privilege(counter.oid, 'UPDATE');
         highest := NULL;

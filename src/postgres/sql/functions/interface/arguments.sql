@@ -130,7 +130,7 @@ DECLARE
     abbreviation TEXT;
 BEGIN
     name := skein_escaped(name);
-    IF octet_length(name) <= max_bytes AND (octet_length(name) <= 264 OR name !~ '\.\.\.sha256:.{64}$') THEN
+    IF octet_length(name) <= max_bytes AND (octet_length(name) <= 264 OR name !~ E'\\.\\.\\.sha256:.{64}$') THEN
         RETURN name;
     END IF;
     abbreviation := left(name, 200) || '...sha256:' || encode(sha256(convert_to(name, 'UTF8')), 'hex');
@@ -146,11 +146,11 @@ LANGUAGE plpgsql STRICT AS $$
 DECLARE
     parsed JSONB;
 BEGIN
-    IF octet_length(value::text) <= 256 AND value::text !~ '\\u[dD]|[0-9][eE]' THEN
+    IF octet_length(value::text) <= 256 AND value::text !~ E'\\\\u[dD]|[0-9][eE]' THEN
         -- It is too short to be deep, and has neither a surrogate nor an exponent.
         RETURN skein_escaped(value::text);
     END IF;
-    parsed := replace(value::text, '\u0000', '\u0001'); -- JSONB refuses lone surrogates, but also NUL
+    parsed := replace(value::text, E'\\u0000', E'\\u0001'); -- JSONB refuses lone surrogates, but also NUL
     IF parsed @? 'strict $.**{128} ? (@.type() == "array" || @.type() == "object")'
         OR parsed @? 'strict $.** ? (@.abs() > 1.7976931348623158e308)'
     THEN

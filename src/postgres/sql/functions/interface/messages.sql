@@ -58,7 +58,7 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_finish_message(token TEXT, verb TEXT, seconds DOUBLE PRECISION)
 RETURNS BOOLEAN LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
 DECLARE
-    parts CONSTANT TEXT[] := regexp_match(token, '^(\w+)/(-?[0-9]+)/(.+)$');
+    parts CONSTANT TEXT[] := regexp_match(token, E'^(\\w+)/(-?[0-9]+)/(.+)$');
     has_acted BOOLEAN;
 BEGIN
     IF parts IS NULL THEN

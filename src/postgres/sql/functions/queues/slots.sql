@@ -10,8 +10,9 @@
 --     a call that commits at once        does it at once
 --     a longer transaction               does it in its commit
 --     one with a snapshot of its own     leaves it to the next claim, as it would count wrongly
+--     one that has changed its role      leaves it to the next claim, too; see `skein_can_defer`
 --
--- The last two record what is to be done in `skein_slot_requests`. The commit's part is a deferred
+-- The last three record what is to be done in `skein_slot_requests`. The commit's part is a deferred
 -- trigger: it runs with the role that commits, and at once after SET CONSTRAINTS ALL IMMEDIATE.
 --
 -- The row is seldom rewritten, since each lookup would walk over its old versions beside a backup.
@@ -167,18 +168,29 @@ BEGIN
     PERFORM skein_grant_slots(ARRAY(SELECT skein_lock_limit(r) FROM unnest(requests) AS r));
 END $$;
 
+-- Whether the role that will commit has the privileges of the current one. Inside a SECURITY DEFINER
+-- function or after SET ROLE it may not, and a deferred trigger would then fail. Such a trigger could
+-- run as its definer, but would resolve names in a schema to which other roles may add functions.
+CREATE OR REPLACE FUNCTION skein_can_defer() RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN pg_has_role(session_user, current_user, 'USAGE') AND pg_has_role(
+        coalesce(nullif(current_setting('role'), 'none')::name, session_user), current_user, 'USAGE');
+END $$;
+
 -- Serves such requests now, or records them for later.
 CREATE OR REPLACE FUNCTION skein_submit_slot_requests(requests skein_slot_requests[]) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
-    has_snapshot CONSTANT BOOLEAN := current_setting('transaction_isolation') <> 'read committed';
+    are_for_claims BOOLEAN;
 BEGIN
     IF current_setting('skein.commits_at_once', true) = 'on' THEN
         PERFORM skein_serve_slot_requests(requests);
     ELSE
+        are_for_claims :=
+            current_setting('transaction_isolation') <> 'read committed' OR NOT skein_can_defer();
         INSERT INTO skein_slot_requests (queue, key, slots, first, enqueued_at, is_for_claims)
-        SELECT r.queue, r.key, r.slots, r.first, r.enqueued_at, has_snapshot FROM unnest(requests) AS r;
-        PERFORM skein_wake('queue ' || r.queue) FROM unnest(requests) AS r WHERE has_snapshot;
+        SELECT r.queue, r.key, r.slots, r.first, r.enqueued_at, are_for_claims FROM unnest(requests) AS r;
+        PERFORM skein_wake('queue ' || r.queue) FROM unnest(requests) AS r WHERE are_for_claims;
     END IF;
 END $$;
 
@@ -239,7 +251,8 @@ EXCEPTION WHEN duplicate_object THEN
     NULL; -- such a trigger cannot be replaced
 END $$;
 
--- Takes up the requests that were left to claims.
+-- Takes up the requests that were left to claims. A claim that cannot defer them serves them at once,
+-- because the next claim may be no better off.
 CREATE OR REPLACE FUNCTION skein_take_slot_requests(queue_name TEXT) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
@@ -252,7 +265,11 @@ BEGIN
         RETURNING skein_slot_requests AS r
     )
     SELECT array_agg(r) INTO requests FROM taken;
-    PERFORM skein_submit_slot_requests(skein_merge_slot_requests(requests));
+    IF current_setting('transaction_isolation') = 'read committed' AND NOT skein_can_defer() THEN
+        PERFORM skein_serve_slot_requests(skein_merge_slot_requests(requests));
+    ELSE
+        PERFORM skein_submit_slot_requests(skein_merge_slot_requests(requests));
+    END IF;
 END $$;
 
 -- A job whose lease has lapsed keeps its slot and its worker until a held job comes before it in

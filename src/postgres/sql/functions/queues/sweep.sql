@@ -142,6 +142,9 @@ BEGIN
     -- A sweep that has reached a limit is not recorded, so that the next claim continues it.
     IF cardinality(dead_ids) < skein_slice_size() AND promoted_count < skein_sweep_size() THEN
         UPDATE skein_sweeps s SET swept_at = now WHERE s.queue = queue_name;
+        IF NOT skein_can_defer() THEN
+            PERFORM skein_forget_keys(queue_name, now);
+        END IF;
     END IF;
     IF EXISTS (SELECT FROM skein_find_watermark('queue ' || queue_name) AS m WHERE m.proposed <> m.ranges)
     THEN -- also when no more jobs come
@@ -150,7 +153,8 @@ BEGIN
     RETURN dead_ids;
 END $$;
 
--- A sweep removes unused keys only in its commit, since enqueues and acks wait for their locks.
+-- A sweep removes unused keys only in its commit, since enqueues and acks wait for their locks. If
+-- the role that commits has no privileges, the sweep has removed them itself.
 CREATE OR REPLACE FUNCTION skein_forget_keys_in_commit() RETURNS TRIGGER LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
@@ -158,7 +162,9 @@ DECLARE
     own_path CONSTANT TEXT :=
         set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
 BEGIN
-    PERFORM skein_forget_keys(NEW.queue, NEW.swept_at);
+    IF has_table_privilege(TG_RELID, 'UPDATE') THEN
+        PERFORM skein_forget_keys(NEW.queue, NEW.swept_at);
+    END IF;
     RETURN NULL;
 END $$;
 

@@ -59,6 +59,7 @@ BEGIN
         enqueued BIGINT NOT NULL,
         ended BIGINT NOT NULL
     );
+    PERFORM skein_copy_grants('skein_jobs', 'skein_throughput');
     CREATE INDEX IF NOT EXISTS skein_throughput_by_queue ON skein_throughput (queue);
     CREATE TRIGGER skein_count_new_jobs AFTER INSERT ON skein_jobs
         REFERENCING NEW TABLE AS new_rows

@@ -32,12 +32,20 @@ CREATE OR REPLACE FUNCTION skein_harel_lower_mark() RETURNS TRIGGER LANGUAGE plp
 SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     max_bigint CONSTANT BIGINT := 9223372036854775807 /* max_bigint */;
-    level CONSTANT BIGINT := CASE WHEN NEW.locked_by IS NOT NULL THEN 10 /* blocked_level */
+    level BIGINT;
+    number BIGINT;
+BEGIN
+    IF coalesce(pg_partition_root(TG_RELID), TG_RELID) IS DISTINCT FROM (
+        SELECT to_regclass(p.pronamespace::regnamespace || '.harel_transport_groups')
+        FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid
+        WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME)
+    THEN -- a role with EXECUTE has attached it to a table of its own
+        RAISE insufficient_privilege USING MESSAGE = 'this trigger is only for harel_transport_groups';
+    END IF;
+    level := CASE WHEN NEW.locked_by IS NOT NULL THEN 10 /* blocked_level */
         ELSE least(NEW.priority, 4 /* top_class */)
             + CASE WHEN NEW.turn < 0 THEN 0 ELSE 5 /* class_count */ END END;
-    number CONSTANT BIGINT :=
-        CASE WHEN NEW.locked_by IS NULL THEN NEW.turn ELSE floor(NEW.lock_expiry)::bigint END;
-BEGIN
+    number := CASE WHEN NEW.locked_by IS NULL THEN NEW.turn ELSE floor(NEW.lock_expiry)::bigint END;
     IF NEW.priority >= 0 THEN
         EXECUTE format('INSERT INTO %1$I.skein_watermark_requests (list, generation, range)
             SELECT $1, coalesce($4, m.generation), needed

@@ -1,4 +1,10 @@
 -- compatible: programs of the previous version call the same functions, and need no new table.
+--
+-- No work is deferred to a commit whose role may lack the privileges for it.
+
+-- Earlier versions have created this table without privileges.
+SELECT skein_copy_grants('skein_jobs', target)
+FROM to_regclass('skein_throughput') AS target WHERE target IS NOT NULL;
 
 -- See functions/queues/leases.sql.
 CREATE TABLE IF NOT EXISTS skein_heartbeats (

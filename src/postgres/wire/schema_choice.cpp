@@ -1,0 +1,42 @@
+#include "postgres/wire/schema_choice.hpp"
+
+#include "postgres/sql/schema.hpp"
+#include "postgres/wire/call.hpp"
+
+#include <cstddef>
+#include <vector>
+
+namespace skein::postgres {
+
+schema_choice choose_schema(rows search_path)
+{
+    using column = sql::schema::search_path_columns;
+    std::string first;
+    std::vector<std::string> installed;
+    while (search_path.next()) {
+        if (first.empty()) {
+            first = search_path.text(column::schema);
+        }
+        if (search_path.flag(column::has_installation)) {
+            installed.emplace_back(search_path.text(column::schema));
+        }
+    }
+    if (installed.empty()) {
+        return {.name = first};
+    }
+    schema_choice choice{.name = installed.front(), .is_first = installed.front() == first};
+    std::string doubts;
+    if (!choice.is_first) {
+        doubts = ", although the search path begins with " + quote_identifier(first);
+    }
+    for (std::size_t index = 1; index != installed.size(); ++index) {
+        doubts += ", and ignores the one in " + quote_identifier(installed[index]);
+    }
+    if (!doubts.empty()) {
+        choice.ambiguity =
+            "skein uses the installation in the schema " + quote_identifier(choice.name) + doubts;
+    }
+    return choice;
+}
+
+} // namespace skein::postgres

@@ -1,0 +1,165 @@
+// The roles of the guide, and the settings that a role may inherit.
+
+#include "postgres/postgres_fixture.hpp"
+#include "support/postgres/guide_sql.hpp"
+#include "support/temporary_directory.hpp"
+
+#include <skein/postgres/schema_text.hpp>
+#include <skein/postgres/transfer.hpp>
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+using ::testing::HasSubstr;
+
+/// A schema whose owner is an ordinary role that makes no function public, and a second role.
+class PostgresRoles : public support::postgres_fixture {
+protected:
+    PostgresRoles()
+    {
+        other_.sql("CREATE ROLE " + owner_ + " LOGIN; CREATE ROLE " + role_ +
+                   " LOGIN; CREATE SCHEMA " + owner_ + " AUTHORIZATION " + owner_ +
+                   "; ALTER DEFAULT PRIVILEGES FOR ROLE " + owner_ +
+                   " REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC; SET search_path = " + owner_);
+    }
+
+    [[nodiscard]] std::string connection_of(const std::string& role) const
+    {
+        return server_ + " user=" + role + " options=-csearch_path=" + owner_;
+    }
+
+    [[nodiscard]] database open_as(const std::string& role) const
+    {
+        return postgres::open(connection_of(role));
+    }
+
+    void run_as_owner(const std::string& statements) const
+    {
+        support::plain_server_connection(connection_of(owner_)).sql(statements);
+    }
+
+    static void use_every_feature(const database& db)
+    {
+        const transport billing = db.transport({.prefix = "billing"});
+        sync_wait(db.queue("q").enqueue("1", {.concurrency = {.key = "k"}}));
+        EXPECT_TRUE(sync_wait(sync_wait(db.queue("q").claim()).ack()));
+        sync_wait(billing.publish("g", "1"));
+        EXPECT_TRUE(sync_wait(sync_wait(billing.claim()).ack()));
+        sync_wait(db.stream("s").publish("1"));
+        sync_wait(db.scheduler().add("n", "q", "0 3 * * *", "1"));
+        EXPECT_TRUE(sync_wait(sync_wait(db.lock("l").acquire()).release()));
+        EXPECT_TRUE(sync_wait(db.rate_limit("r", fixed_window(9, 1s)).try_take()).is_taken);
+        EXPECT_THAT(sync_wait(db.queue("q").list()), ::testing::IsEmpty());
+    }
+
+    const std::string owner_ = support::new_schema_name('_'); ///< also the name of the schema
+    const std::string role_ = owner_ + "_user";
+};
+
+TEST_F(PostgresRoles, GetTheirGrantsOnWhatIsCreatedLater)
+{
+    const database as_owner = open_as(owner_);
+    sync_wait(as_owner.transport().repair());
+    run_as_owner(support::guide_sql("grants.sql", owner_, role_));
+    use_every_feature(as_owner);
+    sync_wait(as_owner.count_throughput(true));
+    use_every_feature(open_as(role_));
+    EXPECT_EQ(other_.sql("SELECT has_function_privilege('" + role_ +
+                         "', 'skein_billing_lower_mark()', 'EXECUTE')"),
+              "f");
+}
+
+TEST_F(PostgresRoles, GetTheirGrantsFromTheSchemaTextButNotThoseThatWereRevoked)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_) +
+                 "REVOKE DELETE ON skein_events FROM " + role_);
+    run_as_owner(postgres::schema_text({"billing"}));
+    use_every_feature(open_as(role_));
+    EXPECT_EQ(other_.sql("SELECT has_table_privilege('" + role_ + "', 'skein_events', 'DELETE')"),
+              "f");
+}
+
+TEST_F(PostgresRoles, WithTheGrantsCannotRunCodeAsTheOwner)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_));
+    const support::plain_server_connection attacker(connection_of(role_));
+    for (const std::string function : {"skein_raise_sequences", "skein_harel_lower_mark"}) {
+        for (const std::string table : {"skein_home", "harel_transport_groups"}) {
+            const std::string attempt = "CREATE TEMPORARY TABLE " + table + " (LIKE " + table +
+                                        "); CREATE TRIGGER own BEFORE INSERT ON " + table +
+                                        " FOR EACH ROW EXECUTE FUNCTION " + function +
+                                        "(); INSERT INTO " + table + " DEFAULT VALUES";
+            PQclear(PQexec(attacker.handle(), attempt.c_str()));
+            EXPECT_THAT(PQerrorMessage(attacker.handle()), HasSubstr("this trigger is only for"));
+        }
+    }
+}
+
+TEST_F(PostgresRoles, ThatMayOnlyEnqueueCanPassAConcurrencyKey)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
+    const support::plain_server_connection web(connection_of(role_));
+    web.sql("BEGIN; SELECT enqueue_email('1', 'ann'); COMMIT");
+    other_.sql("BEGIN; SET LOCAL ROLE " + role_ + "; SELECT enqueue_email('2', 'ann'); COMMIT");
+    PQclear(PQexec(web.handle(), "SELECT skein_claim('emails', 'web')"));
+    EXPECT_THAT(PQerrorMessage(web.handle()), HasSubstr("permission denied"));
+
+    const database db = open_as(owner_);
+    const queue emails = db.queue("emails");
+    for (const char* const payload : {"1", "2"}) {
+        std::optional<job> next = sync_wait(emails.try_claim());
+        ASSERT_TRUE(next);
+        EXPECT_EQ(next->payload(), payload);
+        EXPECT_FALSE(sync_wait(emails.try_claim()));
+        EXPECT_TRUE(sync_wait(next->ack()));
+    }
+}
+
+TEST_F(PostgresRoles, ThatMayOnlyCallAWrapperCanClaimAndFinishJobsWithKeys)
+{
+    run_as_owner(
+        postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
+        "CREATE FUNCTION finish_one() RETURNS TEXT LANGUAGE sql SECURITY DEFINER AS $$"
+        " SELECT payload FROM skein_claim('emails', 'w') WHERE skein_ack(id, 'w', attempt) $$;"
+        "GRANT EXECUTE ON FUNCTION finish_one TO " +
+        role_ + "; INSERT INTO skein_job_limits VALUES ('emails', 'unused', 1, 0)");
+    const support::plain_server_connection worker(connection_of(role_));
+    worker.sql("SELECT enqueue_email('1', 'ann'), enqueue_email('2', 'ann')");
+    EXPECT_EQ(worker.sql("SELECT finish_one()"), "1");
+    EXPECT_EQ(worker.sql("SELECT finish_one()"), "2");
+    EXPECT_EQ(other_.sql("SELECT string_agg(key, ' ') FROM skein_job_limits"), "ann");
+}
+
+/// The server warns of each literal whose meaning depends on the setting.
+TEST_F(PostgresRoles, WithoutStandardStringsGetTheSameFunctions)
+{
+    other_.sql("ALTER ROLE " + owner_ + " SET standard_conforming_strings = off");
+    const support::plain_server_connection owner(connection_of(owner_));
+    std::string warnings;
+    const auto keep = [](void* texts, const PGresult* notice) {
+        *static_cast<std::string*>(texts) += PQresultErrorMessage(notice);
+    };
+    PQsetNoticeReceiver(owner.handle(), keep, &warnings);
+    owner.sql(postgres::schema_text() + "SELECT skein_publish_message('g', '1')");
+    EXPECT_EQ(owner.sql("SELECT skein_ack_message(token) FROM skein_claim_messages('w')"), "t");
+    EXPECT_THAT(warnings, ::testing::Not(HasSubstr("nonstandard")));
+    use_every_feature(open_as(owner_));
+}
+
+TEST_F(PostgresRoles, WithoutStandardStringsMoveNamesUnchanged)
+{
+    other_.sql("ALTER ROLE " + owner_ + " SET standard_conforming_strings = off");
+    const support::temporary_directory folder;
+    const paced hourly(1, 1h);
+    EXPECT_TRUE(sync_wait(open_as(owner_).rate_limit("a b", hourly).try_take()).is_taken);
+    sync_wait(postgres::transfer(folder / "app.db", connection_of(owner_)).to_file());
+    const database moved(folder / "app.db");
+    EXPECT_FALSE(sync_wait(moved.rate_limit("a b", hourly).try_take()).is_taken);
+}
+
+} // namespace

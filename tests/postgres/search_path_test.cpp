@@ -1,0 +1,181 @@
+// Which schema skein uses when the search path has several.
+
+#include "postgres/postgres_fixture.hpp"
+#include "support/paths.hpp"
+#include "support/temporary_directory.hpp"
+
+#include <skein/postgres/outbox.hpp>
+#include <skein/postgres/schema_text.hpp>
+#include <skein/postgres/transfer.hpp>
+
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <vector>
+
+namespace {
+
+using namespace skein;
+using ::testing::HasSubstr;
+
+/// A search path of two schemas, which are empty at first.
+class PostgresSearchPath : public support::postgres_fixture {
+protected:
+    PostgresSearchPath() { other_.sql("CREATE SCHEMA " + first_ + "; CREATE SCHEMA " + second_); }
+
+    [[nodiscard]] database open_on_path()
+    {
+        const auto keep = [this](log_level level, std::string_view text) {
+            if (level == log_level::warning) {
+                warnings_.emplace_back(text);
+            }
+        };
+        return postgres::open(on_path_, {.log = keep});
+    }
+
+    void install(const std::string& schema) const
+    {
+        other_.sql("SET search_path = " + schema + ';' + postgres::schema_text());
+    }
+
+    void restore_release_0_2(const std::string& schema) const
+    {
+        std::ifstream file(std::filesystem::path(support::paths::stored_databases) /
+                           "0.2.0/postgres.sql");
+        std::string dump;
+        std::getline(file, dump, '\0');
+        const std::string stored = "skein_stored";
+        for (std::size_t at = dump.find(stored); at != std::string::npos;
+             at = dump.find(stored, at)) {
+            dump.replace(at, stored.size(), schema);
+        }
+        support::plain_server_connection(server_).sql("DROP SCHEMA " + schema + ';' + dump);
+    }
+
+    /// The versions of its tables and functions; empty if it has none.
+    [[nodiscard]] std::string objects_in(const std::string& schema) const
+    {
+        const std::string number = '\'' + schema + "'::regnamespace";
+        return other_.sql(
+            "SELECT string_agg(line, ' ' ORDER BY line) FROM ("
+            "SELECT concat(relname, xmin) FROM pg_class WHERE relnamespace = " +
+            number + " UNION ALL SELECT concat(proname, xmin) FROM pg_proc WHERE pronamespace = " +
+            number + ") AS objects (line)");
+    }
+
+    [[nodiscard]] std::string jobs_in(const std::string& schema) const
+    {
+        return other_.sql("SELECT count(*) FROM " + schema + ".skein_jobs WHERE queue = 'new'");
+    }
+
+    const std::string first_ = support::new_schema_name('_');
+    const std::string second_ = support::new_schema_name('_');
+    const std::string on_path_ = server_ + " options=-csearch_path=" + first_ + ',' + second_;
+    std::vector<std::string> warnings_;
+};
+
+TEST_F(PostgresSearchPath, WithoutAnInstallationGetsOneInItsFirstSchema)
+{
+    sync_wait(open_on_path().queue("new").enqueue("1"));
+    EXPECT_EQ(jobs_in(first_), "1");
+    EXPECT_EQ(objects_in(second_), "");
+    EXPECT_THAT(warnings_, ::testing::IsEmpty());
+}
+
+TEST_F(PostgresSearchPath, ThatGainsAnEmptySchemaKeepsItsInstallationAndWarns)
+{
+    restore_release_0_2(second_);
+    const database db = open_on_path();
+    sync_wait(db.queue("new").enqueue("1"));
+    EXPECT_EQ(jobs_in(second_), "1");
+    EXPECT_EQ(objects_in(first_), "");
+    const auto names_both = ::testing::AllOf(HasSubstr(first_), HasSubstr(second_));
+    EXPECT_THAT(warnings_, ::testing::ElementsAre(names_both));
+    EXPECT_THAT(sync_wait(db.check()),
+                ::testing::Contains(::testing::Field(&finding::what, names_both)));
+}
+
+TEST_F(PostgresSearchPath, WithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
+{
+    restore_release_0_2(first_);
+    restore_release_0_2(second_);
+    const std::string before = objects_in(second_);
+    sync_wait(open_on_path().queue("new").enqueue("1"));
+    EXPECT_EQ(jobs_in(first_), "1");
+    EXPECT_EQ(objects_in(second_), before);
+    EXPECT_THAT(warnings_, ::testing::ElementsAre(HasSubstr(second_)));
+}
+
+TEST_F(PostgresSearchPath, OfTheSchemaTextLeadsToOneSchemaAndIsRestored)
+{
+    restore_release_0_2(second_);
+    const std::string before = objects_in(second_);
+    const support::plain_server_connection migration(on_path_);
+    PQclear(PQexec(migration.handle(), postgres::schema_text().c_str()));
+    EXPECT_THAT(PQerrorMessage(migration.handle()), HasSubstr("is installed in " + second_));
+    EXPECT_EQ(objects_in(first_), "");
+
+    restore_release_0_2(first_);
+    EXPECT_EQ(migration.sql(postgres::schema_text() + "SHOW search_path"), first_ + ',' + second_);
+    EXPECT_EQ(objects_in(second_), before);
+}
+
+TEST_F(PostgresSearchPath, IsReadOnlyOnceByADatabase)
+{
+    install(second_);
+    const database db = open_on_path();
+    const queue jobs = db.queue("new");
+    sync_wait(jobs.enqueue("1"));
+    install(first_);
+    const auto on_new_connection = [&](transaction& tx) { return jobs.enqueue(tx, "2").id; };
+    sync_wait(db.transaction(on_new_connection));
+    EXPECT_EQ(jobs_in(second_), "2");
+    EXPECT_EQ(jobs_in(first_), "0");
+}
+
+TEST_F(PostgresSearchPath, OfATransactionAppliesOnlyToItsOwnStatements)
+{
+    install(first_);
+    install(second_);
+    other_.sql("CREATE TABLE orders (id INT); CREATE TABLE audit (id INT);"
+               "CREATE FUNCTION audit() RETURNS TRIGGER LANGUAGE plpgsql AS"
+               " 'BEGIN INSERT INTO audit VALUES (NEW.id); RETURN NULL; END';"
+               "CREATE CONSTRAINT TRIGGER audit AFTER INSERT ON orders INITIALLY DEFERRED"
+               " FOR EACH ROW EXECUTE FUNCTION audit()");
+    const database db = open_on_path();
+    const auto work = [&](transaction& tx) {
+        postgres::execute(tx, "SET LOCAL search_path = " + second_);
+        static_cast<void>(db.queue("new").enqueue(tx, "1"));
+        postgres::execute(tx, "INSERT INTO orders VALUES (7)");
+        static_cast<void>(db.queue("new").enqueue(tx, "2"));
+    };
+    sync_wait(db.transaction(work));
+    EXPECT_EQ(jobs_in(first_), "2");
+    EXPECT_EQ(jobs_in(second_), "0");
+    EXPECT_EQ(other_.sql("SELECT id FROM audit"), "7");
+}
+
+TEST_F(PostgresSearchPath, LendsNoFeatureOfALaterInstallation)
+{
+    const database db = open_on_path();
+    sync_wait(db.queue("new").enqueue("1"));
+    install(second_);
+    other_.sql("SELECT skein_publish_message('g', '1')");
+    EXPECT_THAT(sync_wait(db.transport().groups()), ::testing::IsEmpty());
+
+    const support::plain_server_connection own(on_path_);
+    EXPECT_THROW(static_cast<void>(postgres::outbox(own.handle()).publish_event("t", "1")), error);
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_events"), "0");
+}
+
+TEST_F(PostgresSearchPath, ThatBeginsBeforeItsInstallationIsRefusedByATransfer)
+{
+    install(second_);
+    const support::temporary_directory folder;
+    sync_wait(database(folder / "app.db").queue("new").enqueue("1"));
+    EXPECT_THAT([&] { sync_wait(postgres::transfer(folder / "app.db", on_path_).to_server()); },
+                ::testing::ThrowsMessage<error>(HasSubstr(second_)));
+    EXPECT_EQ(objects_in(first_), "");
+}
+
+} // namespace
