@@ -66,6 +66,9 @@ endif()
 # Only these sources differ between the builds of the quick suites with and without PostgreSQL. So
 # `./cmake/dev test all` does not compile again what `./cmake/dev test` has compiled.
 set(engine_sources support/engines/choose_engine.cpp support/engines/server_sql.cpp)
+if(TARGET skein::postgres)
+    list(APPEND engine_sources support/postgres/service_storage.cpp)
+endif()
 block()
     set(sources ${engine_sources} conformance/upgrade/stored_database.cpp)
     set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

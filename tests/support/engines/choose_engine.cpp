@@ -1,8 +1,10 @@
 // The `main` of the suites `conformance` and `threads`. It runs the tests on one engine:
 // `--engine=sqlite`, the default, `--engine=postgres`, or
-// `--engine=pgbouncer`, which is the same server behind a pooler in transaction mode.
+// `--engine=pgbouncer`, which is the same server behind a pooler in transaction mode. There every
+// test is the owner of an empty schema, so that each operation is also tested as a first use.
 
 #ifdef SKEIN_TESTS_HAVE_POSTGRES
+#include "support/postgres/service_storage.hpp"
 #include "support/postgres_storage.hpp"
 #endif
 
@@ -18,8 +20,12 @@ namespace {
 bool choose_engine(std::string_view option)
 {
 #ifdef SKEIN_TESTS_HAVE_POSTGRES
-    if (option == "--engine=postgres" || option == "--engine=pgbouncer") {
-        skein::support::uses_pooler = option == "--engine=pgbouncer";
+    if (option == "--engine=postgres") {
+        skein::support::use_service_storages();
+        return true;
+    }
+    if (option == "--engine=pgbouncer") {
+        skein::support::uses_pooler = true;
         skein::support::test_storage::make_on_server = skein::support::postgres_storage;
         return true;
     }
