@@ -33,12 +33,15 @@ DECLARE
     highest BIGINT;
     last_value BIGINT;
     new_value BIGINT;
+    own_table REGCLASS;
 BEGIN
-    IF coalesce(pg_partition_root(TG_RELID), TG_RELID) IS DISTINCT FROM (
-        SELECT to_regclass(p.pronamespace::regnamespace || '.skein_home')
-        FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid
-        WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME)
-    THEN -- a role with EXECUTE has attached it to a table of its own
+    SELECT to_regclass(p.pronamespace::regnamespace || '.skein_home') INTO own_table
+    FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid
+    WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME;
+    IF NOT FOUND THEN -- the transaction's snapshot is older than the installation of this trigger
+        RETURN NEW;
+    ELSIF coalesce(pg_partition_root(TG_RELID), TG_RELID) IS DISTINCT FROM own_table THEN
+        -- A role with EXECUTE has attached this function to a table of its own.
         RAISE insufficient_privilege USING MESSAGE = 'this trigger is only for skein_home';
     END IF;
     EXECUTE format('SELECT count(*) > 0 AS is_used, bool_or(table_oid = $1) AS is_same_table, '

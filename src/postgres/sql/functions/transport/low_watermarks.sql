@@ -34,12 +34,15 @@ DECLARE
     max_bigint CONSTANT BIGINT := 9223372036854775807 /* max_bigint */;
     level BIGINT;
     number BIGINT;
+    own_table REGCLASS;
 BEGIN
-    IF coalesce(pg_partition_root(TG_RELID), TG_RELID) IS DISTINCT FROM (
-        SELECT to_regclass(p.pronamespace::regnamespace || '.harel_transport_groups')
-        FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid
-        WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME)
-    THEN -- a role with EXECUTE has attached it to a table of its own
+    SELECT to_regclass(p.pronamespace::regnamespace || '.harel_transport_groups') INTO own_table
+    FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid
+    WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME;
+    IF NOT FOUND THEN -- the transaction's snapshot is older than the installation of this trigger
+        RETURN NULL;
+    ELSIF coalesce(pg_partition_root(TG_RELID), TG_RELID) IS DISTINCT FROM own_table THEN
+        -- A role with EXECUTE has attached this function to a table of its own.
         RAISE insufficient_privilege USING MESSAGE = 'this trigger is only for harel_transport_groups';
     END IF;
     level := CASE WHEN NEW.locked_by IS NOT NULL THEN 10 /* blocked_level */
