@@ -102,6 +102,25 @@ TEST_F(PostgresSnapshot, CannotEndAJobThatAnotherWorkerHasTaken)
     EXPECT_TRUE(sync_wait(taken.value().ack()));
 }
 
+TEST_F(PostgresSnapshot, CannotTakeAJobWhoseHeartbeatsItMisses)
+{
+    job held = claim();
+    sync_wait(jobs_.enqueue(
+        "2", {.max_attempts = 1, .unique = {.key = "k", .holds_while_running = true}}));
+    job last_attempt = sync_wait(jobs_.claim("w"));
+    const auto heartbeats = [&] {
+        EXPECT_TRUE(sync_wait(held.extend(60s)));
+        EXPECT_TRUE(sync_wait(last_attempt.extend(60s)));
+    };
+    span_heartbeats(read, heartbeats, [&](transaction& tx) {
+        EXPECT_FALSE(jobs_.change(tx, held.id(), {.priority = 1}));
+        EXPECT_FALSE(jobs_.enqueue(tx, "3", {.unique = {.key = "k"}}).is_created());
+        EXPECT_EQ(jobs_.sweep_expired(tx), 0U);
+    });
+    EXPECT_TRUE(sync_wait(held.ack()));
+    EXPECT_TRUE(sync_wait(last_attempt.ack()));
+}
+
 /// Other programs read the lease of a message from its group's row, so heartbeats must write that.
 TEST_F(PostgresSnapshot, CanEndAMessageThatItHasExtendedFirst)
 {
@@ -150,6 +169,41 @@ TEST_F(PostgresSnapshot, CanPublishToAGroupThatHasDrainedSince)
 }
 
 using PostgresHeartbeat = PostgresSnapshot;
+
+TEST_F(PostgresHeartbeat, InATransactionKeepsItsJobFromAChangeThatWaitsForIt)
+{
+    job held = claim();
+    std::future<bool> is_changed;
+    const auto extend_slowly = [&](transaction& tx) {
+        EXPECT_TRUE(held.extend(tx, 1h));
+        time_->advance(2min);
+        is_changed = std::async(std::launch::async, [&] {
+            return sync_wait(jobs_.change(held.id(), {.priority = 1}));
+        });
+        const std::string waiting =
+            "SELECT count(*) FROM pg_stat_activity"
+            " WHERE query LIKE '%skein_change%' AND wait_event_type = 'Lock'";
+        while (other_.sql(waiting) == "0" &&
+               is_changed.wait_for(1ms) != std::future_status::ready) {
+        }
+    };
+    sync_wait(timed_.transaction(extend_slowly));
+    EXPECT_FALSE(is_changed.get());
+    EXPECT_TRUE(sync_wait(held.ack()));
+}
+
+TEST_F(PostgresHeartbeat, OfEndedJobsIsRemovedInSlices)
+{
+    sync_wait(claim().ack());
+    const std::string heartbeats = '"' + schema_ + "\".skein_heartbeats";
+    other_.sql("INSERT INTO " + heartbeats +
+               " SELECT n, 1, 'q', 50 FROM generate_series(100, 2099) n");
+    time_->advance(1min);
+    EXPECT_TRUE(sync_wait(claim().ack()));
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM " + heartbeats), "1500");
+    EXPECT_TRUE(sync_wait(claim().ack()));
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM " + heartbeats), "1000");
+}
 
 TEST_F(PostgresHeartbeat, IsShownAndOutlastsItsLapseAndIsThenRemoved)
 {

@@ -226,9 +226,17 @@ bool migrator::is_current(const schema_module& needed, const module_versions& ve
 std::vector<shared_module> migrator::outdated(const shared_module& needed,
                                               const module_versions& versions) const
 {
-    std::vector<shared_module> modules{common_schema(), needed};
-    for (const auto& [name, version] : versions) {
-        if (name != common_schema()->name && name != needed->name) {
+    std::vector<shared_module> modules{common_schema()};
+    if (needed->base && versions.contains(needed->base->name)) {
+        modules.push_back(needed->base); // the new functions of `needed` may call its new ones
+    }
+    modules.push_back(needed);
+    for (const auto& recorded : versions) {
+        const std::string& name = recorded.first;
+        const auto has_name = [&](const shared_module& listed) {
+            return listed != nullptr && listed->name == name;
+        };
+        if (std::ranges::none_of(modules, has_name)) {
             modules.push_back(find_module_(name));
         }
     }

@@ -11,7 +11,13 @@ DECLARE
         CASE WHEN delay IS NOT NULL THEN skein_add(now, delay) ELSE new_run_at END;
     key_name TEXT;
 BEGIN
-    PERFORM skein_apply_heartbeats(ARRAY[job_id], now - 1);
+    -- Waits for a transaction that may be extending the lease, so that the next statements see that.
+    PERFORM FROM skein_jobs j WHERE j.id = job_id
+        AND (j.state = skein_processing() AND NOT skein_is_leased(j.id, j.attempts, j.leased_until, now)) IS TRUE
+    FOR NO KEY UPDATE;
+    IF FOUND THEN
+        PERFORM skein_apply_heartbeats(ARRAY[job_id], now - 1);
+    END IF;
     UPDATE skein_jobs j SET
         payload = coalesce(new_payload, j.payload),
         -- A new payload is a new start. `attempts` is part of the fence and must not fall, so the

@@ -9,8 +9,9 @@
 -- * Whoever ends a lease and keeps its job copies the heartbeat to the job's row.
 -- * A sweep removes a heartbeat once its time has passed. So an ack need not know about heartbeats.
 --
--- The lock of a job's row also guards its heartbeat. While another transaction has that lock, see
--- common/lease_extensions.sql.
+-- The lock of a job's row also guards its heartbeat: whoever takes a job whose lease has lapsed checks
+-- the lease again once it has that lock. For a heartbeat that meets the lock of another transaction,
+-- see common/lease_extensions.sql.
 
 -- Identifies the lease of a job in `skein_lease_extensions`.
 CREATE OR REPLACE FUNCTION skein_job_fence(id BIGINT, attempt BIGINT) RETURNS TEXT
@@ -26,12 +27,29 @@ BEGIN
         WHERE h.id = job_id AND h.attempt = job_attempt));
 END $$;
 
--- Whether the lease of a processing job still holds.
-CREATE OR REPLACE FUNCTION skein_is_leased(id BIGINT, attempt BIGINT, leased_until BIGINT, now BIGINT)
+-- Whether the lease of a processing job holds, as far as the current snapshot shows.
+CREATE OR REPLACE FUNCTION skein_shows_lease(id BIGINT, attempt BIGINT, leased_until BIGINT, now BIGINT)
 RETURNS BOOLEAN LANGUAGE sql STABLE AS $$
     SELECT leased_until >= now OR skein_lease_end(id, attempt, leased_until) >= now
         OR skein_is_extended(skein_job_fence(id, attempt), now)
 $$;
+
+-- Whether the lease of a processing job must be respected. A transaction with a snapshot of its own
+-- misses later heartbeats, so it can never tell that a lease has lapsed.
+CREATE OR REPLACE FUNCTION skein_is_leased(id BIGINT, attempt BIGINT, leased_until BIGINT, now BIGINT)
+RETURNS BOOLEAN LANGUAGE sql STABLE AS $$
+    SELECT skein_shows_lease(id, attempt, leased_until, now)
+        OR current_setting('transaction_isolation') IN ('repeatable read', 'serializable')
+$$;
+
+-- The same for a job that the calling statement has locked. A volatile function takes a new snapshot,
+-- and so sees the heartbeat of a transaction that held the lock when that statement began.
+CREATE OR REPLACE FUNCTION skein_is_still_leased(id BIGINT, attempt BIGINT, leased_until BIGINT,
+    now BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql VOLATILE AS $$
+BEGIN
+    RETURN skein_is_leased(id, attempt, leased_until, now);
+END $$;
 
 -- Stores the heartbeat of a locked job. A progress of NULL keeps the earlier one.
 CREATE OR REPLACE FUNCTION skein_write_heartbeat(beat skein_heartbeats) RETURNS VOID
@@ -72,7 +90,7 @@ DECLARE
     fence CONSTANT TEXT := skein_job_fence(job_id, attempt);
     job RECORD;
 BEGIN
-    SELECT j.stopping_attempt, skein_is_leased(job_id, attempt, j.leased_until, now + 1) AS is_safe,
+    SELECT j.stopping_attempt, skein_shows_lease(job_id, attempt, j.leased_until, now + 1) AS is_safe,
         NOT EXISTS (SELECT FROM skein_jobs l WHERE l.id = job_id FOR NO KEY UPDATE SKIP LOCKED)
             AS is_locked
     INTO job FROM skein_jobs j
@@ -143,8 +161,8 @@ BEGIN
     END LOOP;
 END $$;
 
--- Removes the heartbeats whose time has passed after `since`. Those of leases that have lapsed are
--- copied first, so that the sweep finds the lapse in the job's row.
+-- Removes one slice of the heartbeats whose time has passed after `since`. Those of leases that have
+-- lapsed are copied first, so that the sweep finds the lapse in the job's row.
 CREATE OR REPLACE FUNCTION skein_sweep_heartbeats(queue_name TEXT, since BIGINT, now BIGINT)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
@@ -152,7 +170,7 @@ DECLARE
 BEGIN
     FOR beat IN SELECT h.ctid AS tid, h.id, h.attempt FROM skein_heartbeats h
         WHERE h.queue = queue_name AND h.leased_until > since AND h.leased_until < now
-        ORDER BY h.leased_until FOR UPDATE SKIP LOCKED
+        ORDER BY h.leased_until LIMIT skein_slice_size() FOR UPDATE SKIP LOCKED
     LOOP
         IF EXISTS (SELECT FROM skein_jobs j
             WHERE j.id = beat.id AND (j.attempts = beat.attempt AND j.state = skein_processing()) IS TRUE)

@@ -36,9 +36,12 @@ BEGIN
         UPDATE skein_jobs j SET state = skein_dead(), ended_at = now,
             last_error = CASE WHEN j.expires_at <= now THEN 'expired'
                 ELSE 'max attempts exceeded: its worker died, or lost its lease' END
-        WHERE j.id = ANY (dead_ids) RETURNING j.limit_key
+        WHERE j.id = ANY (dead_ids) AND (j.state <> skein_processing()
+            OR NOT skein_is_leased(j.id, j.attempts, j.leased_until, now)) IS TRUE
+        RETURNING j.id, j.limit_key
     )
-    SELECT array_agg(d.limit_key) FILTER (WHERE d.limit_key IS NOT NULL) INTO keys FROM dead d;
+    SELECT coalesce(array_agg(d.id), '{}'), array_agg(d.limit_key) FILTER (WHERE d.limit_key IS NOT NULL)
+    INTO dead_ids, keys FROM dead d;
     IF keys IS NOT NULL THEN
         PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys);
     END IF;
@@ -94,6 +97,8 @@ BEGIN
                     AND NOT skein_is_leased(s.id, s.attempts, s.leased_until, now)
                 ORDER BY s.leased_until LIMIT skein_sweep_size()
                 FOR UPDATE SKIP LOCKED) AS lapsed))
+            AND CASE WHEN j.state <> skein_processing() THEN true
+                ELSE NOT skein_is_still_leased(j.id, j.attempts, j.leased_until, now) END
         RETURNING j.id, j.state, j.limit_key
     )
     SELECT count(*), array_agg(p.limit_key) FILTER (WHERE p.state = skein_held()),
@@ -140,7 +145,11 @@ BEGIN
         PERFORM skein_repair_job_watermarks(queue_name);
     END IF;
     -- A sweep that has reached a limit is not recorded, so that the next claim continues it.
-    IF cardinality(dead_ids) < skein_slice_size() AND promoted_count < skein_sweep_size() THEN
+    IF cardinality(dead_ids) < skein_slice_size() AND promoted_count < skein_sweep_size()
+        AND NOT EXISTS (SELECT FROM skein_heartbeats h
+            WHERE h.queue = queue_name AND h.leased_until > since AND h.leased_until < now
+            ORDER BY h.leased_until OFFSET skein_slice_size())
+    THEN
         UPDATE skein_sweeps s SET swept_at = now WHERE s.queue = queue_name;
         IF NOT skein_can_defer() THEN
             PERFORM skein_forget_keys(queue_name, now);

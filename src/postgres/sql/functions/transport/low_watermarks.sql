@@ -38,7 +38,8 @@ DECLARE
 BEGIN
     SELECT to_regclass(p.pronamespace::regnamespace || '.harel_transport_groups') INTO own_table
     FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid
-    WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME;
+    WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME
+        AND pg_get_userbyid(p.proowner) = current_user; -- an old snapshot may show another function
     IF NOT FOUND THEN -- the transaction's snapshot is older than the installation of this trigger
         RETURN NULL;
     ELSIF coalesce(pg_partition_root(TG_RELID), TG_RELID) IS DISTINCT FROM own_table THEN
