@@ -105,7 +105,7 @@ set(suites_of_each_engine conformance threads)
 set(suites_of_long_tests crash faults memory model postgres)
 
 # `./cmake/dev test` builds and runs these. They test what a user of a SQLite file gets.
-set(quick_suites api command conformance extension platform sqlite_operations threads)
+set(quick_suites api command conformance extension platform sqlite_file threads)
 
 # skein_suite(<suite>)
 #
@@ -229,6 +229,12 @@ if(on_linux AND skein_has_static_sqlite) # a program whose only SQLite is the on
 endif()
 skein_register(extension NEEDS static_sqlite ONLY *WithASQLiteOfItsOwn)
 
+# Long runs that try every fault or many seeds.
+if(TARGET api_tests)
+    skein_register(api EXTENDED ONLY */OddTimes.*)
+endif()
+skein_register(extension EXTENDED ONLY ArbitraryCalls.* CallThatBreaksOff.*)
+skein_register(sqlite_file EXTENDED ONLY LimitsUnderKills.*)
 skein_register(model NIGHTLY ONLY *InManyRuns) # more seeds for what another test does
 
 if(TARGET command_tests)

@@ -72,7 +72,7 @@ jobs:
       run:
         shell: bash
     env:
-      SUITES: conformance extension platform runtime sqlite_operations threads
+      SUITES: conformance extension platform runtime sqlite_file sqlite_operations threads
     steps:
       - uses: actions/checkout@v4
       - name: Provide time zones
@@ -94,4 +94,4 @@ jobs:
       - name: Test
         run: >-
           ctest --test-dir build --build-config Debug --parallel 3 --output-on-failure
-          --no-tests=error --label-regex "^(${SUITES// /|})$|^runtime"
+          --no-tests=error --label-regex "^(${SUITES// /|})([.]extended)?$"

@@ -3,7 +3,7 @@
 
 downloads=$root/build/cross
 build_tools="cmake ninja-build ccache"
-portable_suites="conformance extension platform runtime sqlite_operations threads"
+portable_suites="conformance extension platform runtime sqlite_file sqlite_operations threads"
 
 # source_apt <arguments of apt-get>: knows Debian's source packages, and leaves the system alone.
 source_apt() {

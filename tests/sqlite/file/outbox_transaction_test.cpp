@@ -1,4 +1,4 @@
-#include "sqlite/operations/outbox_fixture.hpp"
+#include "sqlite/file/outbox_fixture.hpp"
 
 #include "support/older_queue_program.hpp"
 #include "support/other_process.hpp"

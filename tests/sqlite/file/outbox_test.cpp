@@ -1,4 +1,4 @@
-#include "sqlite/operations/outbox_fixture.hpp"
+#include "sqlite/file/outbox_fixture.hpp"
 #include "support/platform/utf8.hpp"
 #include "support/refusal.hpp"
 #include "support/typed_payloads.hpp"
