@@ -54,9 +54,12 @@ TEST_F(JobClaim, WaitsUntilAJobIsDue)
 
 TEST_F(JobClaim, IsServedInTurnsWhereOthersWantTheSameInAnotherWay)
 {
-    const queue other = db_.database().queue("other");
-    const queue_choice choice{queue_, other};
-    const queue_choice reverse{other, queue_};
+    // All schemas of a server share their notifications. With the usual names, other tests would
+    // wake these claims out of turn.
+    const queue jobs = db_.database().queue("served in turns");
+    const queue other = db_.database().queue("not served in turns");
+    const queue_choice choice{jobs, other};
+    const queue_choice reverse{other, jobs};
     const auto work = [](const auto& from, int& done) -> asio::awaitable<void> {
         while (true) {
             job next = co_await from.claim();
@@ -66,10 +69,10 @@ TEST_F(JobClaim, IsServedInTurnsWhereOthersWantTheSameInAnotherWay)
     };
     std::array<int, 3> done{};
     const auto first = db_.launch(work(choice, done[0]));
-    const auto second = db_.launch(work(queue_, done[1]));
+    const auto second = db_.launch(work(jobs, done[1]));
     const auto third = db_.launch(work(reverse, done[2]));
     for (int iteration = 0; iteration < 9; ++iteration) {
-        enqueue();
+        db_.run(jobs.enqueue("1"));
         db_.settle();
     }
     EXPECT_THAT(done, ElementsAre(3, 3, 3));

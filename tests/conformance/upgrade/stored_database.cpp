@@ -136,10 +136,9 @@ public:
 
     void restore(std::string_view release) override
     {
-        // The name of a function begins with the name of the dump's schema.
-        const std::string dump = read_dump(release, "postgres.sql");
-        sql(replaced_in(replaced_in(dump, "skein_stored.", name_ + '.'), "skein_stored;",
-                        name_ + ';'));
+        // The name of one function begins with the name of the dump's schema.
+        sql(replaced_in(replaced_in(read_dump(release, "postgres.sql"), "skein_stored", name_),
+                        name_ + "_name", "skein_stored_name"));
     }
 
     [[nodiscard]] std::vector<std::string> schema() const override
