@@ -16,6 +16,10 @@
 #include <stop_token>
 #include <string_view>
 
+#if __has_include(<valgrind/callgrind.h>)
+#include <valgrind/callgrind.h>
+#endif
+
 namespace {
 
 using namespace benchmarks;
@@ -86,5 +90,8 @@ int main(int argc, char** argv)
     run_all(io, with, chosen.before, at_once, rounds);
     work(); // makes the tables and prepares the statements
     run_all(io, with, chosen.before, at_once, rounds);
+#ifdef CALLGRIND_START_INSTRUMENTATION
+    CALLGRIND_START_INSTRUMENTATION; // until here, callgrind runs several times as fast
+#endif
     counted(work);
 }

@@ -299,6 +299,11 @@ if(TARGET skein::postgres)
         )
     endif()
     skein_register(model NEEDS postgres ONLY *ByAServer)
+    skein_register( # each of their attempts creates a schema
+        memory NIGHTLY NEEDS postgres
+        ONLY *FirstUse*/Server *Lock/Server *.OfWho*/Server *Listener/Server *Tables/Server
+            *Worker/Server *Relay/Server *Scheduler/Server
+    )
 endif()
 if(TARGET postgres_tests)
     add_dependencies(postgres_tests skein_postgres_process)

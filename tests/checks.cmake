@@ -20,7 +20,7 @@ if(preset MATCHES "^(dev|release)$") # only these have a record
     skein_test(
         checks.instructions EXTENDED NEEDS python valgrind BUILDS instructions
         COMMAND ${PROJECT_SOURCE_DIR}/benchmarks/instructions ${preset}
-        PROPERTIES TIMEOUT 600
+        PROPERTIES TIMEOUT 600 COST 100 # it starts first, so that it does not end alone
     )
 endif()
 

@@ -121,7 +121,7 @@ class Dev(unittest.TestCase):
 
     def test_goes_on_with_the_checks_before_a_release_when_one_has_failed(self):
         commands = self.dev("prerelease", "--list").splitlines()
-        self.assertLessEqual({"cross boost", "cross windows", "test asan"}, set(commands))
+        self.assertLessEqual({"cross boost", "cross windows", "test ubsan"}, set(commands))
         script = self.root / "cmake/dev"
         script.write_text(script.read_text().replace(" cmake/dev $words", " check_one $words"))
         self.program("bin/check_one", f'echo "$*" >> {self.root}/calls; [ "$*" != "cross boost" ]')

@@ -205,6 +205,7 @@ TEST_F(TransportForeignWriter, HealsManyGroupsThatAreFreeOnlyByTheirRows)
         " harel_transport_messages");
     client_.publish("free", "free");
     EXPECT_EQ(client_.claim_payload(100), "free");
+    EXPECT_FALSE(client_.claim(100)); // the message has not waited until all were healed
     expect_blocked_until_is_right();
     EXPECT_EQ(client_.next_lapse(100), 130);
 }
