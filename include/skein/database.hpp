@@ -128,7 +128,7 @@ public:
     /// `path`: resolved at once, including symbolic links, as the kernel does it. `:memory:` is a
     /// private database that ends with this object; for tests see also
     /// <skein/testing/memory_database.hpp>. A name that looks like a URL, a connection string or a
-    /// URI of SQLite ("file:app.db?mode=ro") is refused, unless it begins with "./" or "/".
+    /// URI of SQLite is refused, unless it begins with "./" or "/".
     /// Throws: `skein::error` as above, and `errc::storage_failure` when the file cannot be opened.
     /// Cost: blocks for up to `busy_timeout` while another process creates, recovers or locks the
     /// file.
