@@ -22,7 +22,8 @@ END $$;
 
 -- Only its owner may set a sequence, so this runs as its definer. As a trigger it needs no EXECUTE
 -- privilege. It resolves no name through its caller's search path, and reads no table of another
--- owner, except those of transports that skein has taken over.
+-- owner, except those of transports that skein has taken over. `skein_harel_lower_mark` has the same
+-- check of its table. They cannot share a function, since that check is what finds their schema.
 CREATE OR REPLACE FUNCTION skein_raise_sequences() RETURNS TRIGGER LANGUAGE plpgsql
 SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
