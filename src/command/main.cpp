@@ -111,8 +111,6 @@ void add_commands(const command_group& program)
     add_cron(program);
     add_lock(program);
     add_limit(program);
-    add_export(program);
-    add_import(program);
 #ifdef SKEIN_WITH_POSTGRES
     add_move(program);
 #endif

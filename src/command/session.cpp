@@ -114,16 +114,13 @@ asio::awaitable<void> confirm(std::string question)
     }
 }
 
-asio::awaitable<std::shared_ptr<const skein::database>>
-copy_of(skein::database original, std::string purpose, std::shared_ptr<clock> time)
+asio::awaitable<std::shared_ptr<const skein::database>> copy_of(skein::database original)
 {
-    require_file(original, purpose);
     const auto folder = std::make_shared<temporary_folder>();
     const std::filesystem::path path = folder->path() / "copy.db";
     co_await original.backup(path);
     database_options options;
     options.durability = durability::off;
-    options.clock = time;
     folder->database.emplace(path, options);
     co_return std::shared_ptr<const skein::database>(folder, &*folder->database);
 }

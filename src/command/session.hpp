@@ -3,7 +3,6 @@
 #include "command/failure.hpp"
 #include "command/terminal/output.hpp"
 
-#include <skein/clock.hpp>
 #include <skein/database.hpp>
 #include <skein/error.hpp>
 
@@ -63,13 +62,10 @@ private:
 /// Whether there is a terminal to ask on. Without one, an action that loses nothing goes ahead.
 [[nodiscard]] bool can_ask();
 
-/// Copies the file of a database into the folder for temporary files (TMPDIR), for dry runs and
-/// destructive reads. The copy is removed with the last pointer.
-///
-/// `purpose`: names the command in the error for a server: "prune --dry-run".
-/// `time`: the clock of the copy; null: the machine's.
+/// Copies the file of a database into the folder for temporary files (TMPDIR), for a dry run.
+/// The copy is removed with the last pointer.
 [[nodiscard]] asio::awaitable<std::shared_ptr<const skein::database>>
-copy_of(skein::database original, std::string purpose, std::shared_ptr<clock> time = {});
+copy_of(skein::database original);
 
 /// Returns whether the error is transient: a server cannot be reached, or a file is locked.
 [[nodiscard]] inline bool is_transient(const error& thrown)

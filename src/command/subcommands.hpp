@@ -124,8 +124,6 @@ void add_manual(const command_group& program);
 void add_bench(const command_group& program);
 void add_claims(const command_group& program); ///< `claim`, `ack` and the others
 void add_dead(const command_group& program);
-void add_export(const command_group& program);
-void add_import(const command_group& program);
 void add_lock(const command_group& program);
 void add_notifications(const command_group& program); ///< `notify`, `listen`
 void add_schema(const command_group& program);

@@ -37,9 +37,10 @@ TEST_F(CommandCompletion, WorksInFish)
 TEST_F(CommandCompletion, WorksInZsh)
 {
     terminal zsh(arguments_for("export HOME=$PWD; exec zsh -f -i"));
-    zsh.type("autoload -U compinit; compinit -D -u; source <(skein completion zsh)\n"
-             "skein fin\tmy\t--json | grep -o '\"queue.*\"state\"'\n"
-             "skein --db copy.db ini\t; skein --db copy.db import < a_\t; ls copy*; exit\n");
+    zsh.type(
+        "autoload -U compinit; compinit -D -u; source <(skein completion zsh)\n"
+        "skein fin\tmy\t--json | grep -o '\"queue.*\"state\"'\n"
+        "skein --db copy.db ini\t; skein --db copy.db enqueue q --text < a_\t; ls copy*; exit\n");
     EXPECT_THAT(zsh.read_until("\"queue\":\"my mail: new\""), HasSubstr("my mail: new\""));
     EXPECT_THAT(zsh.read_until("\ncopy.db"), HasSubstr("\ncopy.db"));
     EXPECT_EQ(zsh.wait(), 0);

@@ -39,6 +39,13 @@ TEST_F(CommandInspection, ListsObjectsOfOneShapeForScripts)
 )"));
 }
 
+TEST_F(CommandInspection, JsonOutputKeepsPayloadsByteForByte)
+{
+    const std::string payload = R"({ "n": 1.10, "big": 123456789012345678901234567890 })";
+    EXPECT_THAT(output_of("skein enqueue q '" + payload + "'; skein find q --json"),
+                HasSubstr("\"payload\":" + payload + "}\n"));
+}
+
 TEST_F(CommandInspection, ListsLocksThatAreHeld)
 {
     EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein lock ls"),

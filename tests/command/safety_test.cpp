@@ -67,7 +67,7 @@ TEST_F(CommandSafety, ChangesNothingInAFileThatItLooksAt)
     EXPECT_EQ(output_of(R"sh(
 sqlite3 app.db 'CREATE TABLE customers (name)'
 cp app.db before
-for look in ls show stats top check 'find q' 'dead ls q' 'group ls' 'stream read t' export \
+for look in ls show stats top check 'find q' 'dead ls q' 'group ls' 'stream read t' \
     'stream consumers t' 'schedule ls' 'schedule next' 'lock ls' 'limit ls' 'result 1' \
     'prune --dry-run' 'cancel q --all --dry-run' 'backup copy'; do
     skein $look > /dev/null 2>&1 || [ $? = 1 ] || echo "$look has failed"
@@ -99,7 +99,7 @@ TEST_F(CommandSafety, LetsNoStoredNameControlTheTerminalThroughJsonOrCompletion)
     // JSON does not escape U+009B, which terminals take for the start of a command.
     output_of(
         R"sh(name=$(printf 'evil\302\2332J'); skein enqueue "$name" 1; skein pause "$name")sh");
-    for (const std::string command : {"stats --json", "ls --json", "check", "export"}) {
+    for (const std::string command : {"stats --json", "ls --json", "check"}) {
         EXPECT_THAT(shown_by("skein " + command),
                     AllOf(HasSubstr("evil"), Not(HasSubstr("\u009b"))))
             << command;

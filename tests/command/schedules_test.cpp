@@ -52,15 +52,14 @@ TEST_F(CommandSchedules, AreAddedListedAndRemoved)
     EXPECT_EQ(run("skein schedule rm night").code, 1);
 }
 
-TEST_F(CommandSchedules, AreExportedAndImportedAsTheyAre)
+TEST_F(CommandSchedules, ListingShowsTheOptionsAsJson)
 {
-    EXPECT_THAT(output_of(R"sh(
-skein schedule add tick q '@every 1h' 1 --missed skip --no-overlap --expires 5min
-skein schedule pause tick
-skein export | skein --db copy.db import
-skein --db copy.db schedule ls --json | sed 's/"next_at":"[^"]*"/T/' > copied
-skein schedule ls --json | sed 's/"next_at":"[^"]*"/T/' | diff - copied && grep -c '"is_paused":true' copied)sh"),
-                HasSubstr("\n1\n"));
+    output_of("skein schedule add tick q '@every 1h' 1 --missed skip --no-overlap --expires 5min;"
+              "skein schedule pause tick");
+    EXPECT_THAT(output_of("skein schedule ls --json"),
+                ::testing::AllOf(HasSubstr(R"("is_paused":true)"),
+                                 HasSubstr(R"("missed":"skip","skips_overlap":true)"),
+                                 HasSubstr(R"("expires_in_seconds":300)")));
 }
 
 TEST_F(CommandSchedules, AreServedUntilAStop)

@@ -96,16 +96,9 @@ skein lock run nightly -- echo free)sh"),
               "2\n{\"a\":1}\npaused\nskein: somebody else holds the lock 'nightly'\n75\nfree\n");
 }
 
-TEST_F(CommandOnPostgres, CopyAllButMessagesToAFile)
+TEST_F(CommandOnPostgres, DryRunOfPruneNeedsNoFile)
 {
-    EXPECT_EQ(output_of(R"sh(
-skein enqueue copied 1 --priority 3 > /dev/null
-skein publish left_behind 2
-skein export --queue copied 2> /dev/null | skein --db app.db import
-skein --db app.db find copied --priority 3 --json | wc -l
-skein export 2>&1 > /dev/null | grep warning)sh"),
-              "1\nskein: warning: the messages of 'harel' are left out: they can only be exported "
-              "from a file\n");
+    output_of("skein enqueue mail 1");
     EXPECT_EQ(output_of("skein prune --dry-run 2> /dev/null"), "nothing to remove\n");
 }
 

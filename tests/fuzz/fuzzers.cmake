@@ -16,7 +16,7 @@ skein_fuzzer(json fuzz/json_main.cpp skein_internals)
 skein_fuzzer(options fuzz/options_main.cpp skein::skein)
 skein_fuzzer(http fuzz/http_main.cpp skein::web)
 
-set(sources values.cpp claim_token.cpp json.cpp)
+set(sources values.cpp claim_token.cpp)
 list(TRANSFORM sources PREPEND ${command}/format/)
 skein_fuzzer(command "fuzz/command_main.cpp;${sources}" skein::skein CLI11::CLI11)
 

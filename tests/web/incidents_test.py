@@ -37,8 +37,8 @@ class OnCall(InABrowser):
         subprocess.run(["psql", connection, "-qc", f"CREATE DATABASE {name}"], check=True)
         return f"{connection} dbname={name}"
 
-    def backdate(self, file_table, server_table, change):
-        """Stands in for minutes of waiting."""
+    def update(self, file_table, server_table, change):
+        """Changes rows with SQL, which stands in for minutes of waiting or for thousands of failures."""
         database = self.environment["SKEIN_DB"]
         if ON_SERVER:
             subprocess.run(["psql", database, "-qc", f"UPDATE {server_table} SET {change}"], check=True)
@@ -60,11 +60,13 @@ class OnCall(InABrowser):
         return worker
 
     def add_dead_letters(self):
-        def error(number):
-            return f"no mailbox user{number}@example.org" if number % 5 == 0 else f"order {number} timed out"
-        self.skein("import", stdin="".join(json.dumps(
-            {"queue": "mail", "state": "dead", "last_error": error(number), "payload": number}) + "\n"
-            for number in range(5000)))
+        self.skein("enqueue", "mail", "--expires=0", stdin="".join(f"{number}\n" for number in range(5000)))
+        while self.objects("find", "mail", "-n1"):
+            self.skein("claim", "mail", code=1)  # its sweep turns expired jobs into dead letters
+        self.update("_honker_dead", "skein_jobs",
+                    "last_error = CASE CAST(payload AS INTEGER) % 5"
+                    " WHEN 0 THEN 'no mailbox user' || payload || '@example.org'"
+                    " ELSE 'order ' || payload || ' timed out' END")
 
     def test_which_workers_are_alive(self):
         self.skein("workers", code=1)
@@ -74,8 +76,8 @@ class OnCall(InABrowser):
         killed = self.start_worker("thumbnails", "c", [])
         killed.kill()
         killed.wait()
-        self.backdate("_skein_workers", "skein_workers",
-                      "reported_at = reported_at - 300 WHERE description ->> 'name' = 'c'")
+        self.update("_skein_workers", "skein_workers",
+                    "reported_at = reported_at - 300 WHERE description ->> 'name' = 'c'")
 
         self.assertRegex(self.skein("workers"),
                          rf"\na \(\S+:{busy.pid}\) +busy +mail .* 1\nb .* idle +reports .*\nc .* dead .* 5 min ago")
@@ -179,10 +181,10 @@ class OnCall(InABrowser):
 
         self.skein("schedule", "add", "hourly", "mail", "@every 1h", "1")
         column = "next_at" if ON_SERVER else "next_fire_at"
-        self.backdate("_honker_scheduler_tasks", "skein_schedules", f"{column} = {column} - 7200")
+        self.update("_honker_scheduler_tasks", "skein_schedules", f"{column} = {column} - 7200")
         self.skein("stream", "publish", "orders", "1", "2", "3")
         self.skein("stream", "tail", "orders", "--consumer=billing", "-n1")
-        self.backdate("_honker_stream", "skein_events", "created_at = created_at - 900")
+        self.update("_honker_stream", "skein_events", "created_at = created_at - 900")
         self.assertRegex(self.skein("check", code=2), r'(?s)^error: the schedule "hourly".*"billing" is 15 min behind')
         self.wait_for("streams", "lagging")
 

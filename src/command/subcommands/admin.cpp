@@ -144,7 +144,7 @@ asio::awaitable<maintenance_report> prune_database(session ctx, prune_arguments 
         co_return old.counts;
     }
     if (args.is_dry_run) {
-        const std::shared_ptr<const skein::database> copy = co_await copy_of(db, "prune --dry-run");
+        const std::shared_ptr<const skein::database> copy = co_await copy_of(db);
         const maintenance_report report = co_await copy->maintain_once(args.options);
         co_return report;
     }

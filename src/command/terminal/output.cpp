@@ -28,13 +28,6 @@ output::output(bool is_json, int signals)
 {
 }
 
-output output::as_json() const noexcept
-{
-    output other = *this;
-    other.is_json_ = true;
-    return other;
-}
-
 std::size_t output::width() const noexcept
 {
     return is_terminal_ ? output_window().columns : 0;

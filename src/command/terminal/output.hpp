@@ -22,9 +22,6 @@ public:
     /// `stop_signals::descriptor`.
     output(bool is_json, int signals);
 
-    /// Returns the same output as if `--json` was given.
-    [[nodiscard]] output as_json() const noexcept;
-
     /// Return whether `--json` was given, and whether standard output is a terminal.
     [[nodiscard]] bool is_json() const noexcept { return is_json_; }
     [[nodiscard]] bool is_terminal() const noexcept { return is_terminal_; }
