@@ -129,7 +129,6 @@ void add_notifications(const command_group& program); ///< `notify`, `listen`
 void add_schema(const command_group& program);
 void add_stats(const command_group& program);
 void add_streams(const command_group& program);
-void add_top(const command_group& program);
 #ifdef SKEIN_WITH_POSTGRES
 void add_move(const command_group& program);
 #endif

@@ -71,11 +71,6 @@ TEST_F(CommandInspection, ShowsTheLoadOnceInAScript)
     EXPECT_THAT(output_of("skein stats"),
                 AllOf(StartsWith("KIND   NAME  PENDING  PROCESSING  SCHEDULED  DEAD  "),
                       HasSubstr("\nqueue  mail        3           0          0     0 ")));
-    EXPECT_THAT(output_of("skein claim mail > /dev/null; skein top"),
-                AllOf(StartsWith("ID  QUEUE  SINCE"), HasSubstr(" 1  mail ")));
-    EXPECT_THAT(output_of("skein top --json"),
-                MatchesRegex(R"(\{"id":1,"queue":"mail","state":"processing",.*"payload":1\})"
-                             "\n"));
 }
 
 TEST_F(CommandInspection, CountsWhatComesToAQueueAndEndsWhereAsked)
@@ -117,17 +112,6 @@ TEST_F(CommandInspection, DrawsTheLoadLiveOnATerminal)
     watching.type("\x03");
     EXPECT_EQ(watching.wait(), 0);
     EXPECT_THAT(watching.rest(), HasSubstr("\x1b[?1049l")) << "the shell's text comes back";
-}
-
-TEST_F(CommandInspection, DrawsRunningJobsLiveOnATerminal)
-{
-    output_of("skein enqueue mail '\"first\"' '\"second\"'; skein claim mail");
-    terminal watching(arguments_for("exec skein top"));
-    EXPECT_THAT(watching.read_until("\x1b[J"), AllOf(HasSubstr("first"), Not(HasSubstr("second"))));
-    output_of("skein claim mail");
-    watching.read_until("second");
-    watching.type("\x03");
-    EXPECT_EQ(watching.wait(), 0);
 }
 
 TEST_F(CommandInspection, ChecksAndRepairs)
@@ -187,12 +171,12 @@ TEST_F(CommandInspection, ListsAndFreesGroups)
     EXPECT_EQ(output_of("skein group repair"), "3 repaired\n");
 }
 
-TEST_F(CommandInspection, ShowsAllRunningJobsHoweverLargeTheyAre)
+TEST_F(CommandInspection, FindListsAllProcessingJobsDespiteLargePayloads)
 {
     EXPECT_EQ(output_of(R"sh(
 for job in 1 2 3; do printf '"%01200000d"\n' $job; done | skein enqueue q
 for job in 1 2 3; do skein claim q > /dev/null; done
-skein top --json | wc -l)sh"),
+skein find q --state processing --json | wc -l)sh"),
               "3\n");
 }
 

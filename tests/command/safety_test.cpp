@@ -67,7 +67,7 @@ TEST_F(CommandSafety, ChangesNothingInAFileThatItLooksAt)
     EXPECT_EQ(output_of(R"sh(
 sqlite3 app.db 'CREATE TABLE customers (name)'
 cp app.db before
-for look in ls show stats top check 'find q' 'dead ls q' 'group ls' 'stream read t' \
+for look in ls show stats check 'find q' 'dead ls q' 'group ls' 'stream read t' \
     'stream consumers t' 'schedule ls' 'schedule next' 'lock ls' 'limit ls' 'result 1' \
     'prune --dry-run' 'cancel q --all --dry-run' 'backup copy'; do
     skein $look > /dev/null 2>&1 || [ $? = 1 ] || echo "$look has failed"
