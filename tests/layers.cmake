@@ -6,11 +6,12 @@
 
 cmake_minimum_required(VERSION 3.25)
 
-# The layers are folders of src/. Each may include itself, and those that are listed here.
+# The layers are folders of src/. Each may include itself, and the layers and single headers that
+# are listed here.
 set(may_include_platform "")
 set(neutral platform core runtime backend api/arguments) # what both engines build on
 set(may_include_core platform)
-set(may_include_text "")
+set(may_include_text core/utf8.hpp)
 set(may_include_runtime platform core)
 set(may_include_backend core runtime text)
 set(may_include_api/arguments core runtime backend text)
@@ -33,7 +34,7 @@ set(may_include_postgres/operations ${wire} ${neutral} postgres/engine)
 set(may_include_transfer ${store} ${wire} sqlite/engine postgres/engine postgres/operations)
 set(may_include_extension ${store})
 set(may_include_command text)
-set(may_include_web text)
+set(may_include_web text core/utf8.hpp)
 
 # The external headers that a layer must not include.
 set(sqlite_headers "^(SQLiteCpp/|sqlite3)")
@@ -173,7 +174,7 @@ function(judge_source_include file mark header reason)
     elseif(mark STREQUAL "\"")
         layer_of(${header} included_layer)
         set(allowed ${layer} ${may_include_${layer}})
-        if(NOT included_layer IN_LIST allowed)
+        if(NOT included_layer IN_LIST allowed AND NOT header IN_LIST allowed)
             list(REMOVE_DUPLICATES allowed)
             list(JOIN allowed ", " layers)
             set(${reason} "${layer} may include only ${layers}" PARENT_SCOPE)

@@ -1,9 +1,9 @@
 #pragma once
 
+#include "core/utf8.hpp"
 #include "text/format.hpp"
 #include "text/inventories.hpp"
 #include "text/percent_codes.hpp"
-#include "text/utf8.hpp"
 
 #include <skein/inventory.hpp>
 
@@ -51,7 +51,7 @@ private:
     {
         std::string pair = std::string(name) + "=\"";
         while (!value.empty()) {
-            const std::size_t length = length_of_first(value);
+            const std::size_t length = core::character_length(value);
             const std::string_view first = value.substr(0, std::max<std::size_t>(length, 1));
             if (length == 0 || first == "%" || first == "\x7f" || first < " ") {
                 pair += percent_encoded(first);

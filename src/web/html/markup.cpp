@@ -1,6 +1,6 @@
 #include "web/html/markup.hpp"
 
-#include "text/utf8.hpp"
+#include "core/utf8.hpp"
 
 #include <algorithm>
 
@@ -49,7 +49,7 @@ void escape(std::string& out, std::string_view text)
 {
     out.reserve(out.size() + text.size());
     while (!text.empty()) {
-        const std::size_t length = text::length_of_first(text);
+        const std::size_t length = core::character_length(text);
         if (length == 1) {
             escape_ascii(out, text.front());
         } else {
@@ -83,7 +83,7 @@ std::string_view beginning(std::string_view text, std::size_t limit)
     if (text.size() <= limit) {
         return text;
     }
-    while (limit > 0 && text::is_continuation(text[limit])) {
+    while (limit > 0 && core::is_continuation(static_cast<unsigned char>(text[limit]))) {
         --limit;
     }
     return text.substr(0, limit);
