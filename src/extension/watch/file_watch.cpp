@@ -58,12 +58,12 @@ bool watch_members::use_hints() const noexcept
 
 std::chrono::milliseconds watch_members::interval(bool is_quiet) const noexcept
 {
-    std::chrono::milliseconds shortest = std::chrono::milliseconds::max();
+    std::chrono::milliseconds shortest = max_watcher_interval;
     for (const watch_member& member : members_) {
         const watcher_request& request = member.request;
-        const auto without_hints = is_quiet ? request.quiet_interval : request.interval;
-        shortest =
-            std::min(shortest, request.uses_hints ? poll_pacer::idle_interval : without_hints);
+        if (!request.uses_hints) {
+            shortest = std::min(shortest, is_quiet ? request.quiet_interval : request.interval);
+        }
     }
     return shortest;
 }
@@ -72,6 +72,9 @@ namespace {
 
 /// How often the paths are checked for a deleted or replaced file.
 constexpr std::chrono::milliseconds path_check_interval{100};
+
+/// A file counts as quiet after this time without a commit.
+constexpr std::chrono::seconds time_until_quiet{1};
 
 /// Writes to stderr, since a waiting program learns only that its watcher has ended.
 void log_lost_file(const std::string& path) noexcept
@@ -148,10 +151,16 @@ void file_watch::run_round(join_requests joining) noexcept
     const bool is_hinted = hints_ && hints_->take();
     try {
         const bool has_commit = poll_file(joining, lock);
+        const auto now = std::chrono::steady_clock::now();
         if (has_commit) {
             members_.wake();
+            last_commit_ = now;
         }
-        pace_.on_poll(is_hinted, has_commit, std::chrono::steady_clock::now());
+        if (is_hinted) {
+            pacer_.on_hint(has_commit, now);
+        } else {
+            pacer_.on_poll(has_commit, now);
+        }
         if (has_lost_file(!joining.empty())) {
             joining_.insert(joining_.end(), joining.begin(), joining.end());
         } else {
@@ -272,11 +281,15 @@ void file_watch::decide(join_request& request, std::exception_ptr failure) noexc
 
 void file_watch::sleep(std::unique_lock<std::mutex>& lock) noexcept
 {
-    const auto now = std::chrono::steady_clock::now();
-    const std::chrono::milliseconds interval = members_.interval(pace_.is_quiet(now));
+    const bool is_quiet = std::chrono::steady_clock::now() - last_commit_ >= time_until_quiet;
+    std::chrono::microseconds pause = members_.interval(is_quiet);
+    if (members_.use_hints()) {
+        pause = std::min(pause, pacer_.pause());
+    }
     lock.unlock();
-    const bool heeds_hints = hints_ && pace_.heeds_hints(now);
-    pause_.sleep(pace_.pause(interval, now), heeds_hints ? &*hints_ : nullptr);
+    // The shortest pauses ignore hints, so that a busy writer does not cause even more polls.
+    const bool heeds_hints = hints_ && pause > core::poll_pacer::shortest_pause;
+    pause_.sleep(pause, heeds_hints ? &*hints_ : nullptr);
     lock.lock();
 }
 

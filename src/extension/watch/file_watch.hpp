@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/poll_pacer.hpp"
 #include "extension/watch/threads.hpp"
 #include "extension/watch/update_watcher.hpp"
 #include "extension/watch/watched_file.hpp"
@@ -18,66 +19,6 @@
 #include <vector>
 
 namespace skein::extension {
-
-/// Decides when to read a file next.
-///
-/// A hint comes before its commit is visible. So after a hint, the file is polled every 100 µs
-/// until the commit shows, for at most `idle_interval`. A commit that shows together with the hint
-/// may be an earlier one, so polling then goes on, with pauses that double.
-class poll_pacer {
-public:
-    using duration = std::chrono::nanoseconds;
-    using time = std::chrono::steady_clock::time_point;
-
-    /// The pause while no commit is expected.
-    static constexpr std::chrono::milliseconds idle_interval{100};
-
-    /// Call it after each poll.
-    void on_poll(bool is_hinted, bool has_commit, time now) noexcept
-    {
-        if (has_commit) {
-            last_commit_ = now;
-        }
-        if (is_hinted) {
-            pause_ = shortest;
-            expected_until_ = now + idle_interval;
-            is_backing_off_ = has_commit;
-        } else if (has_commit) {
-            expected_until_ = now;
-        } else if (is_backing_off_) {
-            pause_ *= 2;
-        }
-    }
-
-    /// Whether nobody has committed for a while.
-    [[nodiscard]] bool is_quiet(time now) const noexcept
-    {
-        return now - last_commit_ >= std::chrono::seconds{1};
-    }
-
-    /// The pause until the next poll: `interval`, unless a commit is expected.
-    [[nodiscard]] duration pause(duration interval, time now) const noexcept
-    {
-        return expects_commit(now) && pause_ < interval ? pause_ : interval;
-    }
-
-    /// Whether a hint should end that pause. The shortest pauses ignore hints, so that a busy
-    /// writer does not cause even more polls.
-    [[nodiscard]] bool heeds_hints(time now) const noexcept
-    {
-        return !expects_commit(now) || pause_ > shortest;
-    }
-
-private:
-    [[nodiscard]] bool expects_commit(time now) const noexcept { return now < expected_until_; }
-
-    static constexpr duration shortest = std::chrono::microseconds{100};
-
-    duration pause_ = shortest;
-    time expected_until_{};
-    time last_commit_{};
-    bool is_backing_off_ = false;
-};
 
 /// A watcher of one file: its request, and the file that its path led to.
 struct watch_member {
@@ -119,7 +60,7 @@ public:
 
     [[nodiscard]] bool use_hints() const noexcept;
 
-    /// The longest pause between two polls that suits all members while there is no hint.
+    /// The longest pause between two polls that suits all members that do not use hints.
     [[nodiscard]] std::chrono::milliseconds interval(bool is_quiet) const noexcept;
 
 private:
@@ -179,8 +120,9 @@ private:
     std::string path_;
     watched_file file_;
     std::optional<platform::file_events> hints_;
-    poll_pacer pace_;
-    poll_pacer::time next_check_{};
+    core::poll_pacer pacer_;
+    std::chrono::steady_clock::time_point last_commit_{};
+    std::chrono::steady_clock::time_point next_check_{};
 };
 
 } // namespace skein::extension

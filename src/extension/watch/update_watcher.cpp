@@ -19,9 +19,6 @@ namespace skein::extension {
 
 namespace {
 
-/// Small enough to add to the present time of any clock.
-constexpr std::int64_t max_interval = std::chrono::milliseconds(std::chrono::hours{24}).count();
-
 std::string absolute(std::string_view path)
 {
     if (path.empty() || path == ":memory:") {
@@ -72,7 +69,7 @@ watcher_request make_watcher_request(std::string_view path, std::optional<std::s
         if (*interval <= 0) {
             throw core::invalid_argument("watcher poll interval must be positive");
         }
-        request.interval = std::chrono::milliseconds{std::min(*interval, max_interval)};
+        request.interval = std::min(std::chrono::milliseconds{*interval}, max_watcher_interval);
     }
     // Without file events, a program has no cheaper backend to choose.
     const bool slows_down = !interval && !platform::file_events::is_supported();

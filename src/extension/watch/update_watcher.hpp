@@ -11,6 +11,9 @@
 
 namespace skein::extension {
 
+/// Small enough to add to the present time of any clock.
+inline constexpr std::chrono::milliseconds max_watcher_interval = std::chrono::hours{24};
+
 /// What a program wants watched, and how.
 struct watcher_request {
     /// Absolute.

@@ -15,12 +15,6 @@ namespace {
 // Each hint uses one of the user's few inotify instances, which other programs need too.
 constexpr int max_automatic_hints = 16;
 
-constexpr std::chrono::microseconds idle_interval = std::chrono::milliseconds{100};
-
-// An fsync separates the hint from the commit. It rarely takes as long as `max_expecting_time`.
-constexpr std::chrono::microseconds fast_interval{100};
-constexpr std::chrono::milliseconds max_expecting_time{100};
-
 // The pace changes after this many hints, each within the fixed interval of the last, or this many
 // polls without a commit. A few commits in a row do not change it.
 constexpr int hints_in_a_burst = 16;
@@ -100,7 +94,7 @@ bool watcher::start()
         configured_hint source = find_hint_();
         hint_ = std::move(source.hint);
         find_hint_ = nullptr;
-        interval_ = hint_ ? std::min(interval_, idle_interval) : interval_;
+        interval_ = hint_ ? std::min(interval_, core::poll_pacer::idle_pause) : interval_;
         quiet_interval_ = 4 * interval_;
         if (source.is_refused) {
             quiet_interval_ =
@@ -113,10 +107,13 @@ bool watcher::start()
     seen_version_ = version_.read();
     const bool has_new_commit = prepared_at_ != sqlite::known_version(connection_);
     if (hint_) {
-        set_pace(has_new_commit ? pace::backing_off : pace::idle); // see `on_own_commit`
+        pacer_ = core::poll_pacer();
+        if (has_new_commit) {
+            pacer_->back_off(); // see `on_own_commit`
+        }
         listen();
     } else {
-        set_pace(pace::fixed);
+        use_fixed_interval();
     }
     arm();
     return has_new_commit;
@@ -140,19 +137,18 @@ void watcher::stop() noexcept
 bool watcher::on_own_commit()
 {
     if (seen_version_ && !hint_ && std::exchange(quiet_polls_, 0) == polls_until_idle) {
-        set_pace(pace::fixed); // another process may answer soon
-        arm();
+        arm(); // at the short interval, since another process may answer soon
     }
-    if (!seen_version_ || pace_ == pace::fixed) {
+    if (!seen_version_ || !pacer_) {
         return false;
     }
     hint_->take();
     const bool has_new_commit = has_changed();
     if (is_burst()) {
         hint_->cancel();
-        set_pace(pace::fixed);
+        use_fixed_interval();
     } else {
-        set_pace(pace::backing_off);
+        pacer_->back_off();
     }
     arm();
     return has_new_commit;
@@ -160,7 +156,9 @@ bool watcher::on_own_commit()
 
 void watcher::arm()
 {
-    timer_->set(delay_, [this] { poll(); });
+    const std::chrono::microseconds fixed_pause =
+        quiet_polls_ == polls_until_idle ? quiet_interval_ : interval_;
+    timer_->set(pacer_ ? pacer_->pause() : fixed_pause, [this] { poll(); });
 }
 
 void watcher::listen()
@@ -175,20 +173,13 @@ void watcher::poll()
     }
     bool has_new_commit = has_changed();
     quiet_polls_ = has_new_commit ? 0 : std::min(quiet_polls_ + 1, polls_until_idle);
-    if (pace_ == pace::expecting && (has_new_commit || time_.steady_now() >= expecting_until_)) {
-        set_pace(pace::idle);
-    } else if (pace_ == pace::backing_off) {
-        delay_ *= 2;
-        if (delay_ >= idle_interval) {
-            set_pace(pace::idle);
-        }
-    } else if (pace_ == pace::fixed && hint_ && quiet_polls_ >= polls_until_quiet) {
+    if (pacer_) {
+        pacer_->on_poll(has_new_commit, time_.steady_now());
+    } else if (hint_ && quiet_polls_ >= polls_until_quiet) {
         hint_->take();
         has_new_commit = has_changed();
-        set_pace(pace::idle);
+        pacer_ = core::poll_pacer();
         listen();
-    } else if (pace_ == pace::fixed) {
-        delay_ = quiet_polls_ == polls_until_idle ? quiet_interval_ : interval_;
     }
     report(has_new_commit);
 }
@@ -204,10 +195,9 @@ void watcher::on_hint()
     }
     const bool has_new_commit = has_changed();
     if (is_burst()) {
-        set_pace(pace::fixed);
+        use_fixed_interval();
     } else {
-        // The commit that was found may be older than the one that caused the hint.
-        set_pace(has_new_commit ? pace::backing_off : pace::expecting);
+        pacer_->on_hint(has_new_commit, time_.steady_now());
         listen();
     }
     report(has_new_commit);
@@ -246,26 +236,11 @@ bool watcher::is_burst()
     return hints_in_a_row_ >= hints_in_a_burst;
 }
 
-void watcher::set_pace(pace next)
+void watcher::use_fixed_interval()
 {
-    pace_ = next;
-    switch (next) {
-    case pace::fixed:
-        delay_ = interval_;
-        quiet_polls_ = 0;
-        hints_in_a_row_ = 0;
-        return;
-    case pace::idle:
-        delay_ = idle_interval;
-        return;
-    case pace::expecting:
-        delay_ = fast_interval;
-        expecting_until_ = time_.steady_now() + max_expecting_time;
-        return;
-    case pace::backing_off:
-        delay_ = fast_interval;
-        return;
-    }
+    pacer_.reset();
+    quiet_polls_ = 0;
+    hints_in_a_row_ = 0;
 }
 
 std::int64_t commit_source::number(sqlite::connection connection)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/poll_pacer.hpp"
 #include "platform/file_events/wal_hint.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/fork_detector.hpp"
@@ -45,10 +46,9 @@ struct configured_hint {
 /// database.
 ///
 /// Without a `wal_hint` it polls at a fixed interval, and less often after a long quiet period.
-/// With one it is idle until the log is written to. The hint precedes the commit, so it then polls
-/// every 100 µs until the commit appears. Hints may be lost, so even when idle it polls every 100
-/// ms. Hints that arrive faster than the fixed interval cost more than they save; it then returns
-/// to that interval until the database is quiet.
+/// With one, a `core::poll_pacer` decides when to poll. Hints that arrive faster than the fixed
+/// interval cost more than they save; the watcher then returns to that interval until the database
+/// is quiet.
 ///
 /// Call `prepare` before the poll that may decide to wait, and `start` after it. No commit is then
 /// missed.
@@ -74,13 +74,6 @@ public:
     [[nodiscard]] bool on_own_commit();
 
 private:
-    enum class pace {
-        fixed,       ///< polls at the configured interval and ignores hints
-        idle,        ///< waits for a hint, and polls rarely
-        expecting,   ///< a commit is under way: polls often, for a limited time
-        backing_off, ///< another commit may follow: polls less and less often
-    };
-
     void arm();
     void listen();
     void poll();
@@ -88,7 +81,7 @@ private:
     void report(bool has_new_commit);
     [[nodiscard]] bool has_changed();
     [[nodiscard]] bool is_burst();
-    void set_pace(pace next);
+    void use_fixed_interval();
 
     sqlite::connection connection_;
     sqlite::data_version version_;
@@ -104,9 +97,8 @@ private:
     std::optional<std::int64_t> seen_version_; ///< set while it watches
     std::optional<unsigned int> prepared_at_;  ///< see `sqlite::known_version`
 
-    pace pace_ = pace::fixed;
-    std::chrono::microseconds delay_{}; ///< until the next poll
-    runtime::steady_time expecting_until_{};
+    /// Present while it listens for hints; absent while it polls at the fixed interval.
+    std::optional<core::poll_pacer> pacer_;
     runtime::steady_time last_hint_{};
     int hints_in_a_row_ = 0;
     int quiet_polls_ = 0;
