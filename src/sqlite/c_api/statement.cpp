@@ -64,11 +64,6 @@ void statement::prepare_anew()
     prepare();
 }
 
-int statement::steps() const noexcept
-{
-    return handle_ == nullptr ? 0 : sqlite3_stmt_status(handle_, SQLITE_STMTSTATUS_VM_STEP, 0);
-}
-
 void statement::prepare()
 {
     if (handle_ != nullptr) {

@@ -125,9 +125,6 @@ public:
     /// Prepares the statement again, as SQLite must after a schema change.
     void prepare_anew();
 
-    /// The virtual-machine steps taken so far.
-    [[nodiscard]] int steps() const noexcept;
-
 private:
     void bind(int index, std::int64_t value);
     void bind(int index, int value) { bind(index, std::int64_t{value}); }

@@ -241,15 +241,4 @@ TEST_F(Statement, RefusesAParameterThatItDoesNotHave)
     EXPECT_EQ(code_of([&] { query.run(1, 2); }), SQLITE_RANGE);
 }
 
-TEST_F(Statement, CountsItsSteps)
-{
-    statement query(connection_, "SELECT ?1");
-    EXPECT_EQ(query.steps(), 0);
-    query.run(1);
-    const int once = query.steps();
-    EXPECT_GT(once, 0);
-    query.run(1);
-    EXPECT_EQ(query.steps(), 2 * once);
-}
-
 } // namespace
