@@ -260,16 +260,6 @@ public:
     /// the schedules if one is overdue. Other operations go on meanwhile.
     [[nodiscard]] asio::awaitable<inventory> inspect() const;
 
-    /// Begins or ends counting the jobs that come to each queue and leave it, whichever program
-    /// moves them: see `inventory::enqueued`. The database remembers it. Off by default, since
-    /// it adds about a tenth to the work for each job. Work that is done by `run` is counted
-    /// without it: see `inventory::queue_totals`.
-    ///
-    /// `is_on`: false also forgets what was counted.
-    /// Throws: `errc::busy` when, on a server, a transaction that has written jobs stays open for 2
-    /// seconds.
-    [[nodiscard]] asio::awaitable<void> count_throughput(bool is_on) const;
-
     /// Checks that the database answers, for health checks: reads the file's header, or makes one
     /// round trip to the server. It writes nothing and needs no tables, so it does not show that a
     /// write would succeed. `check` looks deeper.

@@ -59,14 +59,10 @@ struct inventory {
     /// messages. The difference between two inventories is how many were published in between.
     std::map<std::string, std::int64_t> last_seqs;
 
-    /// By name: those that have jobs, finished jobs or dead letters, paused ones, those of
-    /// `workers` and `queue_totals`, and those whose jobs were counted.
+    /// By name: those that have jobs, finished jobs or dead letters, paused ones, and those of
+    /// `workers` and `queue_totals`.
     std::map<std::string, queue_counts> queues;
     std::set<std::string> paused_queues; ///< the names of those that are paused
-    /// How many jobs have come to each of the `queues`, and how many were done, cancelled or died,
-    /// since `database::count_throughput`. A queue is absent while nobody counts.
-    std::map<std::string, std::int64_t> enqueued;
-    std::map<std::string, std::int64_t> ended;
     /// The id of the newest job. The difference between two inventories is how many were enqueued
     /// in between, in all queues; a few less where ids are left out.
     std::int64_t last_job = 0;

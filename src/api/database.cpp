@@ -158,14 +158,6 @@ asio::awaitable<std::map<std::string, queue_counts>> database::queues() const
     });
 }
 
-asio::awaitable<void> database::count_throughput(bool is_on) const
-{
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
-        return runtime::await_request(impl.engine(), impl.count_throughput(is_on));
-    });
-}
-
 asio::awaitable<void> database::ping(duration limit) const
 {
     return detail::defer_errors([&] {

@@ -103,7 +103,6 @@ public:
     find_job(std::int64_t id) const = 0;
     [[nodiscard]] virtual runtime::request<bool> cancel_job(std::int64_t id) const = 0;
     [[nodiscard]] virtual runtime::request<std::map<std::string, queue_counts>> queues() const = 0;
-    [[nodiscard]] virtual runtime::request<void> count_throughput(bool is_on) const = 0;
     [[nodiscard]] virtual runtime::request<std::int64_t> changed(std::int64_t seen) const = 0;
     /// Reaches the storage without writing, and without needing a table. It has no time limit.
     [[nodiscard]] virtual runtime::request<void> ping() const = 0;

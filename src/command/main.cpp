@@ -88,7 +88,6 @@ void add_commands(const command_group& program)
     add_ls(program);
     add_show(program);
     add_stats(program);
-    add_throughput(program);
     add_workers(program);
     add_check(program);
     add_metrics(program);

@@ -79,7 +79,6 @@ private:
 
 // admin.cpp
 void add_init(const command_group& program);
-void add_throughput(const command_group& program);
 void add_prune(const command_group& program);
 void add_backup(const command_group& program);
 

@@ -139,12 +139,6 @@ private:
             totals.waiting);
         add({"job_running_seconds", "The time in the handler.", "histogram"}, queue,
             totals.running);
-        if (const auto enqueued = find_named(contents_.enqueued, name)) {
-            add({"jobs_enqueued_total", "Jobs that any program has added.", "counter"}, queue,
-                *enqueued);
-            add({"jobs_ended_total", "Jobs that have ended in any way.", "counter"}, queue,
-                contents_.ended.at(name));
-        }
     }
 
     void add_transport(const std::string& prefix, const transport_counts& counts)
@@ -181,6 +175,8 @@ private:
 
     void add_database()
     {
+        add({"jobs_enqueued_total", "Jobs added to any queue, by the newest id.", "counter"}, "",
+            contents_.last_job);
         constexpr metric workers{"workers", "Registered workers. Dead ones count for an hour."};
         const auto alive = std::ranges::count(contents_.workers, true, &worker_info::is_alive);
         add(workers, R"(state="alive")", alive);

@@ -73,19 +73,6 @@ TEST_F(CommandInspection, ShowsTheLoadOnceInAScript)
                       HasSubstr("\nqueue  mail        3           0          0     0 ")));
 }
 
-TEST_F(CommandInspection, CountsWhatComesToAQueueAndEndsWhereAsked)
-{
-    output_of("skein enqueue mail 1; skein throughput on; skein enqueue mail 2 3; skein work mail "
-              "--until-empty -- true");
-    EXPECT_THAT(output_of("skein stats"),
-                AllOf(HasSubstr("  IN  OUT\n"), HasSubstr("   2    3\n")));
-    EXPECT_THAT(output_of("skein stats --json"), HasSubstr(",\"enqueued\":2,\"ended\":3}\n"));
-    EXPECT_THAT(output_of("skein show mail"), HasSubstr("enqueued    2\n"));
-    EXPECT_THAT(output_of("skein throughput off; skein enqueue mail 4; skein stats"),
-                Not(HasSubstr("OUT")));
-    EXPECT_EQ(run("skein throughput maybe").code, 2);
-}
-
 TEST_F(CommandInspection, FollowsTheLoadForAScriptAfterEachChange)
 {
     output_of("skein enqueue mail 1");

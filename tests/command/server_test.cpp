@@ -176,8 +176,6 @@ TEST_F(CommandOnPostgres, InspectTheSame)
     EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein lock ls"),
                 HasSubstr("held by me#"));
     EXPECT_EQ(output_of("skein check"), "all is well\n");
-    EXPECT_THAT(output_of("skein throughput on; skein enqueue mail 5; skein stats --json"),
-                HasSubstr(",\"enqueued\":1,\"ended\":0}"));
     EXPECT_EQ(output_of("skein prune --read-events --yes"), "nothing to remove\n");
     EXPECT_EQ(run("skein backup copy.db").code, 2);
 }

@@ -74,29 +74,6 @@ TEST_F(Inventory, HasTheStateOfEachQueue)
     EXPECT_EQ(found.last_job, 2);
 }
 
-TEST_F(Inventory, CountsWhatComesToEachQueueAndEndsOnlyWhereAsked)
-{
-    db_.run(mails_.enqueue("1"));
-    EXPECT_THAT(take().enqueued, IsEmpty());
-    db_.run(db_.database().count_throughput(true));
-    EXPECT_EQ(take().enqueued.at("mails"), 0);
-    db_.run(db_.database().count_throughput(true)); // already does
-    db_.run(mails_.enqueue("2"));
-    db_.run(db_.database().queue("bills").enqueue("3"));
-    for (int iteration = 0; iteration < 2; ++iteration) {
-        skein::job done = *db_.run(mails_.try_claim());
-        EXPECT_TRUE(db_.run(done.ack()));
-    }
-    const skein::inventory found = take();
-    EXPECT_TRUE(found.queues.contains("mails")) << "empty, but counted";
-    EXPECT_EQ(found.enqueued.at("mails"), 1);
-    EXPECT_EQ(found.ended.at("mails"), 2);
-    EXPECT_EQ(found.enqueued.at("bills"), 1);
-    db_.run(db_.database().count_throughput(false));
-    EXPECT_THAT(take().enqueued, IsEmpty());
-    EXPECT_FALSE(take().additions.contains("throughput"));
-}
-
 TEST_F(Inventory, HasEachTransportAndWhatWasPublished)
 {
     const skein::transport bills = db_.database().transport({.prefix = "Bills"});

@@ -43,7 +43,6 @@ asio::awaitable<void> fill(skein::database db)
     co_await events.publish("2");
     co_await prices.notify("3");
     co_await schedules.add("nightly", "reports", "0 3 * * *", "{}");
-    co_await db.count_throughput(true);
 }
 
 asio::awaitable<void> answer_into(context_ptr ctx, reply& result)

@@ -33,7 +33,6 @@ protected:
 
     static void use_every_feature(const database& db)
     {
-        sync_wait(db.count_throughput(true));
         const queue jobs = db.queue(std::string(2000, 'q'));
         sync_wait(jobs.enqueue("1", {.unique = {.key = "u"}, .concurrency = {.key = "c"}}));
         EXPECT_TRUE(sync_wait(sync_wait(jobs.claim()).release()));

@@ -55,46 +55,6 @@ TEST_F(PostgresInspection, HasQueuesAndTransports)
     EXPECT_EQ(found.last_seqs.at("harel"), 2);
 }
 
-TEST_F(PostgresInspection, CountsWhatComesToEachQueueAndEndsOnlyWhereAsked)
-{
-    const skein::queue mails = db_.queue("mails", {.keep_finished = 60s});
-    sync_wait(mails.enqueue("1"));
-    EXPECT_THAT(sync_wait(db_.inspect()).enqueued, IsEmpty());
-    sync_wait(db_.count_throughput(true));
-    sync_wait(db_.count_throughput(true)); // already does
-    EXPECT_EQ(sync_wait(db_.inspect()).enqueued.at("mails"), 0);
-    sync_wait(mails.enqueue("2"));
-    sync_wait(db_.queue("bills").enqueue("3"));
-    EXPECT_TRUE(sync_wait(sync_wait(mails.claim()).ack()));
-    EXPECT_TRUE(sync_wait(sync_wait(mails.claim()).fail("why")));
-    EXPECT_TRUE(sync_wait(sync_wait(db_.queue("bills").claim()).ack()));
-    const skein::inventory found = sync_wait(db_.inspect());
-    EXPECT_EQ(found.enqueued.at("mails"), 1);
-    EXPECT_EQ(found.ended.at("mails"), 2);
-    EXPECT_EQ(found.enqueued.at("bills"), 1);
-    EXPECT_EQ(found.ended.at("bills"), 1);
-    EXPECT_TRUE(found.queues.contains("bills")) << "empty, but counted";
-    sync_wait(db_.count_throughput(false));
-    EXPECT_THAT(sync_wait(db_.inspect()).enqueued, IsEmpty());
-}
-
-TEST_F(PostgresInspection, CountsWithoutWaitingForAnOpenTransaction)
-{
-    sync_wait(db_.count_throughput(true));
-    other_.sql("BEGIN");
-    other_.sql("INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts,"
-               " created_at) VALUES ('mails', 0, '1', 0, 0, 3, 0)");
-    sync_wait(db_.queue("mails").enqueue("2"));
-    try {
-        sync_wait(db_.count_throughput(false));
-        ADD_FAILURE() << "it did not wait";
-    } catch (const skein::error& refusal) {
-        EXPECT_EQ(refusal.code(), skein::errc::busy);
-    }
-    other_.sql("COMMIT");
-    EXPECT_EQ(sync_wait(db_.inspect()).enqueued.at("mails"), 2);
-}
-
 TEST_F(PostgresInspection, HasEverythingElse)
 {
     const skein::stream events = db_.stream("orders");

@@ -67,7 +67,6 @@ TEST_F(PostgresRoles, GetTheirGrantsOnWhatIsCreatedLater)
     sync_wait(as_owner.transport().repair());
     run_as_owner(support::guide_sql("grants.sql", owner_, role_));
     use_every_feature(as_owner);
-    sync_wait(as_owner.count_throughput(true));
     use_every_feature(open_as(role_));
     EXPECT_EQ(other_.sql("SELECT has_function_privilege('" + role_ +
                          "', 'skein_billing_lower_mark()', 'EXECUTE')"),

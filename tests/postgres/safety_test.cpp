@@ -28,7 +28,6 @@ protected:
         sync_wait(db_.scheduler().add("n", "q", "0 3 * * *", "1"));
         sync_wait(db_.lock("l").try_acquire());
         sync_wait(db_.rate_limit("r", fixed_window(1, 1s)).try_take());
-        sync_wait(db_.count_throughput(true));
     }
 
     /// Reads all that there is to read. Returns how many things it has found.

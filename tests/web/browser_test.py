@@ -42,12 +42,9 @@ class ItsUser(InABrowser):
         self.assertIn("2 schedules paused.", self.text())
         self.assertEqual(self.browser.problems, [])
 
-    def test_throughput_is_counted_from_a_click_on(self):
-        self.enqueue("emails", "1")
-        self.browser.wait_until("document.querySelector('button[name=count]')")
-        self.browser.click("button[name=count]")
-        self.enqueue("emails", "2", "3")
-        self.browser.wait_until("/^emails.*\\t2\\t0\\t0$/s.test(document.querySelector('#queues tbody tr').innerText)")
+    def test_the_overview_shows_the_arrivals_in_a_queue(self):
+        self.enqueue("emails", "1", "2")
+        self.browser.wait_until("/^emails.*\\t2\\t0\\t0$/s.test(document.querySelector('#queues tbody tr')?.innerText)")
         self.assertEqual(self.browser.problems, [])
 
     def test_a_chart_shows_its_values_under_the_pointer(self):
@@ -114,7 +111,6 @@ class OnEveryScreen(InABrowser):
 
     def work(self):
         """Does a bit of everything."""
-        self.skein("throughput", "on")
         self.enqueue("emails", '{"to":"ann@example.org","subject":"Your order 1001"}', attempts=1)
         self.fail_all("emails", "550 5.1.1 ann@example.org: no such user here")
         self.enqueue("emails", *(f'{{"to":"customer{n}@example.org","order":{n}}}' for n in range(80)))

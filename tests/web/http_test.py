@@ -79,16 +79,24 @@ class Pages(Dashboard):
         self.assertIn('"ann"', left)
         self.assertNotIn('"ben"', left)
 
-    def test_show_what_comes_to_a_queue_and_ends_once_that_is_counted(self):
+    def test_derive_arrivals_from_the_backlog_and_the_reports_of_workers(self):
+        self.wait_for("", "There are no jobs yet")
         self.enqueue("emails", "1")
-        self.wait_for("", "are not counted")
-        self.assertNotIn(" in, ", self.get("queue?name=emails").page.text)
-        self.assertIn("are counted.", self.do("", count="on"))
+        self.wait_for("queue?name=emails", "1 in, 0 out")
         self.enqueue("emails", "2", "3")
         self.skein("work", "emails", "--until-empty", "--", "true")
-        self.wait_for("queue?name=emails", "2 in, 3 out")
+        self.wait_for("queue?name=emails", "3 in, 3 out")
         self.assertIn("In / min", self.get("").page.text)
-        self.assertIn("are not counted", self.do("", count="off"))
+        self.assertIn(b"\nskein_jobs_enqueued_total 3\n", self.get("metrics").body)
+
+    def test_show_no_negative_arrivals_when_jobs_leave_without_a_report(self):
+        self.enqueue("emails", "1", "2")
+        self.stop()
+        self.start()  # these jobs are older than its history
+        self.wait_for("queue?name=emails", "Pending 2")
+        self.skein("cancel", "emails", "--all", "--yes")
+        self.wait_for("queue?name=emails", "Pending 0")
+        self.assertRegex(self.get("queue?name=emails").page.text, r"(?<!\d)0 in, 0 out")
 
     def test_show_hostile_names_and_payloads_as_text(self):
         names = ["<script>alert(1)</script>", "\"'><img src=x onerror=alert(1)>", "\u202egnp.exe",
@@ -461,7 +469,7 @@ class Shared(Dashboard):
         for page, form in (("job?id=1", {"do": "cancel"}), ("job?id=2", {"do": "change", "priority": 3}),
                            ("queue?name=a%0Ab", {"do": "cancel", "id": [1, 2]}),
                            ("queue?name=c", {"do": "pause"}), ("schedules", {"run": "nightly"}),
-                           ("groups", {"unpark": "g"}), ("", {"count": "on"}),
+                           ("groups", {"unpark": "g"}),
                            ("queue?name=a%0Ab", {"do": "cancel", "which": "all"})):
             answer = self.post(page, form | {"sure": 1}, **self.ann)
         while "Finished" not in self.get(answer.headers["Location"], **self.ann).page.text:
@@ -473,7 +481,6 @@ class Shared(Dashboard):
             '"pause" target="queue c" count=1',
             '"run" target="schedule nightly" count=1',
             '"unpark" target="transport harel: group g" count=0',
-            '"throughput on" target="database" count=1',
             r'"cancel" target="queue a\nb: all" count=0 status="started"',
             r'"cancel" target="queue a\nb: all" count=2 status="finished"'])
 

@@ -19,6 +19,7 @@ class OnPostgres(Dashboard):
         return f"{self.connection} dbname={name}"
 
     def test_is_the_same_dashboard(self):
+        self.wait_for("", "There are no jobs yet")
         self.enqueue("emails", "1", "2", "3", attempts=1)
         self.skein("publish", "customer-7", '{"order":1}')
         self.wait_for("", "harel")
@@ -29,9 +30,8 @@ class OnPostgres(Dashboard):
         self.assertIn("1 job removed.", self.do(dead, do="purge", id=2, sure=1))
         self.do(dead, do="redrive", which="all", sure=1)
         self.wait_for("task?id=3", "Finished: 1 job.")
-        self.assertIn("are counted.", self.do("", count="on"))
         self.enqueue("emails", "4", "5")
-        self.wait_for("queue?name=emails", "2 in, 2 out, 2 failed")  # the worker has reported two
+        self.wait_for("queue?name=emails", "5 in, 2 out, 2 failed")  # of six, less the cancelled one
         for page in ("streams", "schedules", "locks", "queue?name=emails"):
             self.assertEqual(self.get(page).status, 200, page)
 

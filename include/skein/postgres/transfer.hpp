@@ -46,8 +46,7 @@ using transfer_counts = std::map<std::string, std::size_t>;
 /// Then start your programs with the connection in place of the path. They go on where
 /// they stopped: jobs keep their ids, attempts, checkpoints, keys and limits, messages their order,
 /// events their offsets, consumers their places, schedules their next moments. Locks are not moved,
-/// but their fences go on rising. The list of workers, `count_throughput` and `work_totals` begin
-/// anew.
+/// but their fences go on rising. The list of workers and `work_totals` begin anew.
 ///
 /// A transfer closes the place that it moves from: whatever would change it fails from then on with
 /// `errc::storage_failure`, in any program. Its rows stay there until you remove them.

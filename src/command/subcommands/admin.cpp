@@ -1,4 +1,4 @@
-// init, prune, backup and throughput: commands that manage the database as a whole.
+// init, prune and backup: commands that manage the database as a whole.
 
 #include "command/format/values.hpp"
 #include "command/session.hpp"
@@ -203,17 +203,6 @@ asio::awaitable<exit_code> back_up(session ctx, backup_arguments args)
     co_return exit_code::done;
 }
 
-struct throughput_arguments {
-    std::string state;
-};
-
-asio::awaitable<exit_code> switch_throughput(session ctx, throughput_arguments args)
-{
-    const skein::database db = ctx.open(intent::change);
-    co_await db.count_throughput(args.state == "on");
-    co_return exit_code::done;
-}
-
 } // namespace
 
 void add_init(const command_group& program)
@@ -249,23 +238,6 @@ void add_backup(const command_group& program)
     command.group("Database");
     command.add_option("FILE", args->target, "The copy; an earlier one is replaced at the end")
         ->required();
-}
-
-void add_throughput(const command_group& program)
-{
-    const auto args = std::make_shared<throughput_arguments>();
-    CLI::App& command =
-        program.add("throughput", "Count the jobs that come to each queue and end, or stop it",
-                    args, switch_throughput);
-    command.group("Database");
-    command.add_option("STATE", args->state, "on or off; off also forgets the numbers")
-        ->required()
-        ->check(CLI::IsMember({"on", "off"}));
-    command.footer(
-        R"text(The database counts, whichever program moves the jobs, and remembers that it
-does. It is off at first, since it adds about a tenth to the work for each job.
-`skein stats`, `metrics` and `web` show the numbers. Workers report what they
-finish and fail without it; it adds arrivals, and the work of other programs.)text");
 }
 
 } // namespace skein::command

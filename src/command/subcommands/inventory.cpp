@@ -84,9 +84,7 @@ inventory_entry describe(const std::string& name, const queue_counts& counts,
         .add("finished", counts.finished)
         .add("dead", counts.dead)
         .add("oldest_ready", json_time(counts.oldest_ready))
-        .add("next_due", json_time(counts.next_due))
-        .add("enqueued", text::find_named(snapshot.enqueued, name))
-        .add("ended", text::find_named(snapshot.ended, name));
+        .add("next_due", json_time(counts.next_due));
     return {"queue", name, grouped(counts.pending + counts.scheduled + counts.processing),
             detail.take(), object};
 }
@@ -307,7 +305,7 @@ void add_ls(const command_group& program)
     command.footer(R"text(With --json, each has a kind, a name, and its counts and times:
 
   queue      is_paused pending scheduled held processing lapsed finished dead
-             oldest_ready next_due; enqueued ended, since `throughput on`
+             oldest_ready next_due
   transport  messages groups waiting in_flight parked orphans ghosts last_seq
   stream     first_offset last_offset consumers
   channel    notifications

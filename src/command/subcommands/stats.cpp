@@ -3,7 +3,6 @@
 #include "command/format/values.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/live_view.hpp"
-#include "text/inventories.hpp"
 
 #include <algorithm>
 #include <array>
@@ -105,8 +104,6 @@ struct load {
     std::size_t scheduled = 0;
     std::size_t dead = 0;
     std::optional<clock::wall_time> oldest;
-    std::optional<std::int64_t> enqueued; ///< absent while counting is off
-    std::optional<std::int64_t> ended;
 
     [[nodiscard]] std::size_t depth() const { return pending + processing + scheduled; }
 };
@@ -117,13 +114,11 @@ std::vector<load> loads_of(const inventory& snapshot)
     loads.reserve(snapshot.queues.size() + snapshot.transports.size());
     for (const auto& [name, counts] : snapshot.queues) {
         loads.push_back({"queue", name, snapshot.paused_queues.contains(name), counts.pending,
-                         counts.processing, counts.scheduled, counts.dead, counts.oldest_ready,
-                         text::find_named(snapshot.enqueued, name),
-                         text::find_named(snapshot.ended, name)});
+                         counts.processing, counts.scheduled, counts.dead, counts.oldest_ready});
     }
     for (const auto& [prefix, counts] : snapshot.transports) {
         loads.push_back({"transport", prefix, false, counts.waiting, counts.in_flight,
-                         counts.parked, 0, std::nullopt, std::nullopt, std::nullopt});
+                         counts.parked, 0, std::nullopt});
     }
     return loads;
 }
@@ -156,12 +151,6 @@ public:
                                     {"SCHEDULED", true},
                                     {"DEAD", true},
                                     {"OLDEST", true}};
-        is_counted_ =
-            std::ranges::any_of(loads_, [](const load& row) { return row.enqueued.has_value(); });
-        if (is_counted_) {
-            columns.push_back({"IN", true});
-            columns.push_back({"OUT", true});
-        }
         if (has_history) {
             columns.push_back({"CHANGE", true});
             columns.push_back({"LAST 20 S"});
@@ -190,9 +179,7 @@ public:
                 .add("processing", load.processing)
                 .add("scheduled", load.scheduled)
                 .add("dead", load.dead)
-                .add("oldest", json_time(load.oldest))
-                .add("enqueued", load.enqueued)
-                .add("ended", load.ended);
+                .add("oldest", json_time(load.oldest));
             result.push_back(object.text());
         }
         return result;
@@ -214,21 +201,6 @@ private:
                                            std::to_string(std::llround(ended)) + " ended a second");
     }
 
-    /// Formats a throughput counter: its total or, with `--watch`, its rate.
-    std::string counted(const std::string& key, const std::optional<std::int64_t>& total,
-                        bool has_history)
-    {
-        if (!total) {
-            return {};
-        }
-        const auto count = static_cast<std::size_t>(*total);
-        if (!has_history) {
-            return grouped(count);
-        }
-        history_.add(key, count);
-        return std::to_string(std::llround(history_.change_of(key))) + "/s";
-    }
-
     std::vector<cell> cells_of(const load& row, bool has_history)
     {
         std::vector<cell> cells{{row.kind, colour::dim},
@@ -238,10 +210,6 @@ private:
                                 grouped(row.scheduled),
                                 {grouped(row.dead), row.dead == 0 ? colour::plain : colour::red},
                                 distance(row.oldest)};
-        if (is_counted_) {
-            cells.emplace_back(counted("in " + row.name, row.enqueued, has_history));
-            cells.emplace_back(counted("out " + row.name, row.ended, has_history));
-        }
         if (has_history) {
             const std::string key = row.kind + ' ' + row.name;
             history_.add(key, row.depth());
@@ -256,7 +224,6 @@ private:
     clock::wall_time at_;
     std::size_t last_job_ = 0;
     std::vector<load> loads_;
-    bool is_counted_ = false;
     depth_history history_;
 };
 
@@ -306,10 +273,8 @@ void add_stats(const command_group& program)
     command.add_flag("-w,--watch", args->is_watching, "Go on showing it, until Ctrl-C");
     command.footer(R"text(With --json, each queue and transport has the members at, kind, name,
 is_paused, pending, processing, scheduled, dead and oldest; with --watch, again
-after each change. IN and OUT, or enqueued and ended, are the jobs that came to
-a queue and ended since `skein throughput on`; with --watch, each second.
-The waiting messages of a transport count as pending, those in flight as
-processing, and parked ones as scheduled.)text");
+after each change. The waiting messages of a transport count as pending, those
+in flight as processing, and parked ones as scheduled.)text");
 }
 
 } // namespace skein::command

@@ -149,11 +149,6 @@ public:
         return count_queues(*server_);
     }
 
-    runtime::request<void> count_throughput(bool is_on) const override
-    {
-        return postgres::count_throughput(is_on);
-    }
-
     runtime::request<std::int64_t> changed(std::int64_t seen) const override
     {
         return std::make_shared<commit_waiter>(seen);

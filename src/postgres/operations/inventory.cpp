@@ -68,7 +68,6 @@ asio::awaitable<std::int64_t> fetch_last_serial(const shared_engine& engine, std
 struct server_facts {
     inventory contents;
     bool has_modules = false;
-    bool has_throughput = false;
 };
 
 server_facts read_server_facts(rows row)
@@ -82,24 +81,7 @@ server_facts read_server_facts(rows row)
     facts.contents.page_size = static_cast<std::uint64_t>(row.integer(column::page_size));
     facts.contents.at = runtime::from_epoch(row.real(column::now));
     facts.has_modules = row.flag(column::has_modules);
-    facts.has_throughput = row.flag(column::has_throughput);
     return facts;
-}
-
-struct queue_throughput {
-    std::int64_t enqueued = 0;
-    std::int64_t ended = 0;
-};
-
-std::map<std::string, queue_throughput> read_throughput(rows row)
-{
-    using column = sql::inventory::throughput_columns;
-    std::map<std::string, queue_throughput> queues;
-    while (row.next()) {
-        queues[std::string(row.text(column::queue))] = {row.integer(column::enqueued),
-                                                        row.integer(column::ended)};
-    }
-    return queues;
 }
 
 std::map<std::string, stream_inventory> read_streams(rows row)
@@ -200,7 +182,7 @@ asio::awaitable<void> inspect_transports(shared_engine engine, inventory* conten
     }
 }
 
-asio::awaitable<void> inspect_queues(shared_engine engine, inventory* contents, bool has_throughput)
+asio::awaitable<void> inspect_queues(shared_engine engine, inventory* contents)
 {
     contents->queues = co_await runtime::await_request(engine, count_queues(*engine));
     const std::vector<std::string> paused =
@@ -208,18 +190,6 @@ asio::awaitable<void> inspect_queues(shared_engine engine, inventory* contents, 
     for (const std::string& name : paused) {
         contents->queues.try_emplace(name);
         contents->paused_queues.insert(name);
-    }
-    if (has_throughput) {
-        std::map<std::string, queue_throughput> totals =
-            co_await fetch(engine, sql::inventory::throughput, read_throughput);
-        for (const auto& [name, counts] : contents->queues) {
-            totals.try_emplace(name);
-        }
-        for (const auto& [name, total] : totals) {
-            contents->queues.try_emplace(name);
-            contents->enqueued[name] = total.enqueued;
-            contents->ended[name] = total.ended;
-        }
     }
     contents->last_job = co_await fetch_last_serial(engine, "skein_jobs", "id");
 }
@@ -297,7 +267,7 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
         contents.additions[name] = recorded.version;
     }
     if (modules.contains("queues")) {
-        co_await inspect_queues(engine, &contents, facts.has_throughput);
+        co_await inspect_queues(engine, &contents);
     }
     if (modules.contains("logs")) {
         contents.streams = co_await fetch(engine, sql::inventory::streams, read_streams);

@@ -20,7 +20,6 @@
 #include "postgres/sql/functions/queues/results.hpp"
 #include "postgres/sql/functions/queues/slots.hpp"
 #include "postgres/sql/functions/queues/sweep.hpp"
-#include "postgres/sql/functions/queues/throughput.hpp"
 #include "postgres/sql/functions/rate_limits/rate_limits.hpp"
 #include "postgres/sql/functions/schedules/schedules.hpp"
 #include "postgres/sql/functions/transport/claim.hpp"
@@ -68,8 +67,7 @@ const shared_module& queue_schema()
                        functions::keys::statements, functions::leases::statements,
                        functions::low_watermarks::statements, functions::passed_jobs::statements,
                        functions::results::statements, functions::slots::statements,
-                       functions::sweep::statements, functions::throughput::statements,
-                       sql::functions::interface::jobs::statements}});
+                       functions::sweep::statements, sql::functions::interface::jobs::statements}});
     return queues;
 }
 

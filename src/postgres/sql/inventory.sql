@@ -1,11 +1,11 @@
 -- What `database::inspect` and `check` read. These statements must also work on older schemas.
 
 -- name: server(clock)
--- columns: version, database, page_size, now, has_modules, has_throughput
+-- columns: version, database, page_size, now, has_modules
 SELECT split_part(current_setting('server_version'), ' ', 1), current_database(),
     current_setting('block_size'),
     coalesce(:clock::float8, extract(epoch FROM clock_timestamp())::float8),
-    to_regclass('skein_parts') IS NOT NULL, to_regclass('skein_throughput') IS NOT NULL;
+    to_regclass('skein_parts') IS NOT NULL;
 
 -- name: database_size()
 SELECT pg_database_size(current_database());
@@ -17,10 +17,6 @@ FROM pg_get_serial_sequence(:table_name::text, :column_name::text) AS s;
 
 -- name: paused_queues()
 SELECT queue FROM skein_paused_queues;
-
--- name: throughput()
--- columns: queue, enqueued, ended
-SELECT queue, sum(enqueued)::bigint, sum(ended)::bigint FROM skein_throughput GROUP BY queue;
 
 -- name: streams()
 -- columns: topic, first_offset, last_offset, consumers

@@ -170,11 +170,6 @@ public:
         return operations::count_queues(*file_);
     }
 
-    runtime::request<void> count_throughput(bool is_on) const override
-    {
-        return operations::count_throughput(*file_, is_on).op;
-    }
-
     runtime::request<std::int64_t> changed(std::int64_t seen) const override
     {
         auto commits = file_->registry().get<engine::commit_source>();

@@ -106,22 +106,6 @@ private:
                 inventory_.paused_queues.insert(name);
             }
         });
-        if (schema_.include("_skein_throughput")) {
-            read_throughput();
-        }
-    }
-
-    void read_throughput()
-    {
-        for (const auto& [name, counts] : inventory_.queues) {
-            inventory_.enqueued[name] = 0;
-            inventory_.ended[name] = 0;
-        }
-        for (const store::queue_throughput& throughput : store::read_throughput(connection_)) {
-            inventory_.queues.try_emplace(throughput.queue);
-            inventory_.enqueued[throughput.queue] = throughput.enqueued;
-            inventory_.ended[throughput.queue] = throughput.ended;
-        }
     }
 
     void read_streams()

@@ -42,7 +42,7 @@ asio::awaitable<reply> show_health(context_ptr ctx)
 }
 
 constexpr std::array<route, 14> routes{{
-    {"", show_overview, change_overview},
+    {"", show_overview},
     {"queue", show_queue, change_queue},
     {"job", show_job, change_job},
     {"payload", show_payload},

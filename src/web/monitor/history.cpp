@@ -78,26 +78,17 @@ sample messages_since(const std::string& prefix, const inventory& current, const
     return load;
 }
 
-/// Returns how much a counter has grown. One that did not exist before counts from zero.
-float growth(const std::optional<std::int64_t>& current, const std::optional<std::int64_t>& before)
-{
-    if (!current) {
-        return sample::unknown;
-    }
-    const double increase = static_cast<double>(*current) - static_cast<double>(before.value_or(0));
-    return static_cast<float>(std::max(0.0, increase));
-}
-
+/// Nothing counts the arrivals in a single queue, so they are derived: a job that has arrived is
+/// either still live or has ended. A worker reports a job a moment after it has left the queue, so
+/// one sample can be negative. A later one makes up for it.
 sample jobs_since(const std::string& queue, const inventory& current, const inventory& before)
 {
     const queue_counts& counts = current.queues.at(queue);
+    const queue_counts earlier = text::find_named(before.queues, queue).value_or(queue_counts());
+    const double growth = static_cast<double>(live(counts)) - static_cast<double>(live(earlier));
     const reported_work work(queue, current.queue_totals, before.queue_totals);
-    const float ended =
-        growth(text::find_named(current.ended, queue), text::find_named(before.ended, queue));
-    return {
-        static_cast<float>(counts.pending), static_cast<float>(counts.processing),
-        growth(text::find_named(current.enqueued, queue), text::find_named(before.enqueued, queue)),
-        std::isnan(ended) ? work.ended : ended, work.failed};
+    return {static_cast<float>(counts.pending), static_cast<float>(counts.processing),
+            static_cast<float>(growth) + work.ended, work.ended, work.failed};
 }
 
 float sum_of_known(float a, float b)
@@ -123,11 +114,10 @@ void series::add(clock::wall_time time, const sample& current)
         last_ = step;
     }
     // Nothing has happened in the steps between. A clock that was set back adds to the same step.
-    const float none = std::isnan(current.added) ? current.added : 0;
     while (last_ < step) {
         ++last_;
-        samples_.at(static_cast<std::size_t>(last_ % steps)) = {old.pending, old.processing, none,
-                                                                0, 0};
+        samples_.at(static_cast<std::size_t>(last_ % steps)) = {old.pending, old.processing, 0, 0,
+                                                                0};
     }
     sample& slot = samples_.at(static_cast<std::size_t>(last_ % steps));
     slot = {current.pending, current.processing, sum_of_known(slot.added, current.added),
@@ -157,7 +147,7 @@ std::vector<float> series::minutes(float sample::* metric) const
                                           : std::max(value, reading);
             }
         }
-        result.push_back(value);
+        result.push_back(value < 0 ? 0 : value); // an unknown value stays unknown
     }
     return result;
 }
@@ -168,7 +158,7 @@ std::size_t series::last_minute(float sample::* metric) const
     for (std::int64_t ago = 0; ago < 60 / length; ++ago) {
         total = sum_of_known(total, before(ago).*metric);
     }
-    return static_cast<std::size_t>(total);
+    return static_cast<std::size_t>(std::max(total, 0.0F));
 }
 
 void history::add_queues(inventory& current)

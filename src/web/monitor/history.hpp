@@ -19,7 +19,7 @@ struct sample {
 
     float pending = unknown;
     float processing = unknown;
-    float added = unknown;  ///< arrivals in the step; for a queue, only while counting is on
+    float added = unknown;  ///< arrivals in the step; for a queue, an estimate that can be negative
     float ended = unknown;  ///< how many finished, were cancelled or died
     float failed = unknown; ///< failed attempts, as workers have reported them
 };
@@ -34,7 +34,7 @@ public:
     [[nodiscard]] bool is_quiet() const;
 
     /// Returns one of the numbers in steps of a minute, the present one last: the highest of each
-    /// minute or, for `added`, `ended` and `failed`, their sum.
+    /// minute or, for `added`, `ended` and `failed`, their sum, which is at least zero.
     [[nodiscard]] std::vector<float> minutes(float sample::* metric) const;
 
     /// Returns the sum of one of those three over the last minute.

@@ -113,7 +113,7 @@ markup depth_chart(const series* samples)
     return samples == nullptr ? markup() : chart(depth_lines(*samples), "Depth in the last hour");
 }
 
-markup throughput_cells(const series* samples, bool has_arrivals)
+markup throughput_cells(const series* samples)
 {
     const auto rate = [&](float sample::* metric, std::string_view style) {
         return number_cell(samples == nullptr ? 0 : samples->last_minute(metric), style);
@@ -121,22 +121,20 @@ markup throughput_cells(const series* samples, bool has_arrivals)
     return html(R"(<td class="past wide wider">{}</td>{}{}{})",
                 samples == nullptr ? markup()
                                    : chart(flow_lines(*samples), "Throughput in the last hour"),
-                has_arrivals ? rate(&sample::added, "wide") : markup(),
-                rate(&sample::ended, "wide"), rate(&sample::failed, "wide failed"));
+                rate(&sample::added, "wide"), rate(&sample::ended, "wide"),
+                rate(&sample::failed, "wide failed"));
 }
 
-std::vector<column> with_throughput(std::vector<column> columns, bool has_arrivals)
+std::vector<column> with_throughput(std::vector<column> columns)
 {
-    columns.push_back({"Throughput", "wide wider"});
-    if (has_arrivals) {
-        columns.push_back({"In / min", "n wide"});
-    }
-    columns.insert(columns.end(), {{"Out / min", "n wide"}, {"Failed / min", "n wide"}});
+    columns.insert(columns.end(), {{"Throughput", "wide wider"},
+                                   {"In / min", "n wide"},
+                                   {"Out / min", "n wide"},
+                                   {"Failed / min", "n wide"}});
     return columns;
 }
 
-markup queue_row(const page_context& ctx, const std::string& name, const queue_counts& counts,
-                 bool is_counted)
+markup queue_row(const page_context& ctx, const std::string& name, const queue_counts& counts)
 {
     const markup paused = ctx.latest().paused_queues.contains(name)
                               ? html(R"( <span class="badge">paused</span>)")
@@ -156,7 +154,7 @@ markup queue_row(const page_context& ctx, const std::string& name, const queue_c
                 number_cell(counts.processing), number_cell(counts.scheduled), dead,
                 time_element(counts.oldest_ready),
                 number_cell(text::queue_capacity(ctx.latest().workers, name).workers, "wide"),
-                throughput_cells(samples, is_counted));
+                throughput_cells(samples));
 }
 
 markup name_filter(std::string_view search)
@@ -166,7 +164,7 @@ markup name_filter(std::string_view search)
                 search);
 }
 
-markup queue_table(const markup& rows, bool is_counted)
+markup queue_table(const markup& rows)
 {
     std::vector<column> columns{{"Queue"},
                                 {"Last hour", "wide"},
@@ -176,43 +174,30 @@ markup queue_table(const markup& rows, bool is_counted)
                                 {"Dead", "n"},
                                 {"Oldest pending", "wide"},
                                 {"Workers", "n wide"}};
-    return table("Queues", with_throughput(std::move(columns), is_counted), rows);
-}
-
-/// Returns the switch for the throughput counters, which are optional because they slow each job.
-markup counting_choice(const page_context& ctx, bool is_counted)
-{
-    const markup choice =
-        is_counted ? button("count", "off", "Stop counting") : button("count", "on", "Count them");
-    return html(R"(<form method="post" action="{}" id="counting" class="bar">{} {}</form>)",
-                ctx.address(),
-                is_counted ? "The jobs that come to each queue and end are counted."
-                           : "Arrivals, and the work of programs that do not register, are not "
-                             "counted: that adds about a tenth to each job.",
-                ctx.may_change() ? choice : markup());
+    return table("Queues", with_throughput(std::move(columns)), rows);
 }
 
 markup queues(const page_context& ctx)
 {
     const std::string_view search = ctx.request.query["name"];
     const auto& by_name = ctx.latest().queues;
-    const bool is_counted = !ctx.latest().enqueued.empty();
     markup rows;
     std::size_t count = 0;
     for (const auto& [name, counts] : by_name) {
         if (name.find(search) != std::string::npos && ++count <= max_queues) {
-            rows += queue_row(ctx, name, counts, is_counted);
+            rows += queue_row(ctx, name, counts);
         }
     }
     if (by_name.empty()) {
         return nothing("There are no jobs yet. A queue appears here with its first job.");
     }
-    markup result =
-        rows.empty() ? nothing("No queue has such a name.") : queue_table(rows, is_counted);
+    markup result = rows.empty() ? nothing("No queue has such a name.") : queue_table(rows);
     if (count > max_queues) {
         result += html("<p>These are the first {} of {}.</p>", max_queues, grouped(count));
     }
-    return result += counting_choice(ctx, is_counted);
+    return result += html(R"(<p class="remark">{}</p>)",
+                          "Out and Failed are what registered workers report. In is an estimate: "
+                          "Out plus the growth of the queue.");
 }
 
 markup transport_row(const page_context& ctx, const std::string& prefix,
@@ -222,8 +207,7 @@ markup transport_row(const page_context& ctx, const std::string& prefix,
     return html("<tr><th scope=\"row\">{}</th><td class=\"past wide\">{}</td>{}{}{}{}{}</tr>\n",
                 link(url("groups", {{"transport", prefix}}), prefix), depth_chart(samples),
                 number_cell(counts.waiting), number_cell(counts.in_flight),
-                number_cell(counts.parked), number_cell(counts.groups),
-                throughput_cells(samples, true));
+                number_cell(counts.parked), number_cell(counts.groups), throughput_cells(samples));
 }
 
 markup transports(const page_context& ctx)
@@ -242,8 +226,7 @@ markup transports(const page_context& ctx)
                                        {"Waiting", "n"},
                                        {"In flight", "n"},
                                        {"Parked", "n"},
-                                       {"Groups", "n"}},
-                                      true),
+                                       {"Groups", "n"}}),
                       rows));
 }
 
@@ -260,18 +243,6 @@ asio::awaitable<reply> show_overview(context_ptr ctx)
         findings(*ctx), tiles(*ctx), has_many ? name_filter(ctx->request.query["name"]) : markup(),
         queues(*ctx), transports(*ctx));
     co_return in_frame(*ctx, "Overview", content);
-}
-
-asio::awaitable<reply> change_overview(context_ptr ctx)
-{
-    const std::string_view setting = ctx->request.body["count"];
-    if (setting != "on" && setting != "off") {
-        co_return message_page(*ctx, 400, "Unknown action", "This page has no such button.");
-    }
-    co_await ctx->monitor->db.count_throughput(setting == "on");
-    log_change(*ctx, "throughput " + std::string(setting), "database", 1);
-    co_return back(*ctx, setting == "on" ? "Jobs are counted from now on."
-                                         : "Jobs are no longer counted.");
 }
 
 } // namespace skein::web

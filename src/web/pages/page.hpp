@@ -53,7 +53,6 @@ show_payload(context_ptr ctx); ///< as it is stored, for download
 [[nodiscard]] asio::awaitable<reply> show_task(context_ptr ctx);
 
 // The handlers of POST requests. A form is posted to the address of its own page.
-[[nodiscard]] asio::awaitable<reply> change_overview(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_queue(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_job(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_groups(context_ptr ctx);

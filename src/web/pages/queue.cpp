@@ -40,15 +40,13 @@ markup state_links(const page_context& ctx, const queue_counts& counts)
     return html(R"(<ul class="tabs" aria-label="States">{}</ul>)", links);
 }
 
-/// Arrivals are known only while the database counts them.
-markup throughput_of(const series& samples, bool is_counted)
+markup throughput_of(const series& samples)
 {
-    const markup arrivals = is_counted ? html(R"(<span class="second">{} in</span>, )",
-                                              grouped(samples.last_minute(&sample::added)))
-                                       : markup();
-    return html(R"(<figure>{}<figcaption>{}<span class="first">{} out</span>, )"
-                R"(<span class="failed">{} failed</span> per minute</figcaption></figure>)",
-                chart_with_axes(flow_lines(samples), "Throughput in the last hour"), arrivals,
+    return html(R"(<figure>{}<figcaption><span class="second">{} in</span>, )"
+                R"(<span class="first">{} out</span>, <span class="failed">{} failed</span>)"
+                " per minute</figcaption></figure>",
+                chart_with_axes(flow_lines(samples), "Throughput in the last hour"),
+                grouped(samples.last_minute(&sample::added)),
                 grouped(samples.last_minute(&sample::ended)),
                 grouped(samples.last_minute(&sample::failed)));
 }
@@ -63,7 +61,7 @@ markup history_of(const page_context& ctx, const std::string& name)
                 R"(<span class="first">pending</span>, <span class="second">processing</span>)"
                 R"(</figcaption></figure>{}</div>)",
                 chart_with_axes(depth_lines(*samples), "Jobs in the last hour"),
-                throughput_of(*samples, ctx.latest().enqueued.contains(name)));
+                throughput_of(*samples));
 }
 
 markup pause_form(const page_context& ctx, bool is_paused)

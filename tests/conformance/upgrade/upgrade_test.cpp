@@ -140,7 +140,6 @@ void use_every_feature(support::manual_database& db)
 {
     const skein::headers headers{{"a", "b"}};
     const database& handles = db.database();
-    db.run(handles.count_throughput(true));
     const queue jobs = handles.queue("new", {.keep_finished = 1h});
     db.run(jobs.enqueue(
         "1", {.unique = {.key = "u"}, .concurrency = {.key = "c"}, .headers = &headers}));
@@ -191,12 +190,10 @@ TEST_P(StoredDatabase, ServesJobsByPriorityAndDueTime)
                 ElementsAre(::testing::Field(&job_info::payload, R"("expiring")")));
 }
 
-TEST_P(StoredDatabase, GoesOnCountingJobs)
+TEST_P(StoredDatabase, GivesANewJobAHigherIdThanAllStoredJobs)
 {
     const inventory before = db_.run(database_.inspect());
-    EXPECT_EQ(before.enqueued.at("waiting"), 4);
     EXPECT_GT(db_.run(database_.queue("waiting").enqueue("1")).id, before.last_job);
-    EXPECT_EQ(db_.run(database_.inspect()).enqueued.at("waiting"), 5);
 }
 
 TEST_P(StoredDatabase, ResumesAJobWhenItsLeaseLapses)

@@ -43,7 +43,6 @@ std::vector<library_module> library_modules()
             {stop_request_tables()},
             {job_metadata_tables()},
             {finished_job_tables()},
-            {throughput_tables()},
             {notification_tables()},
             {notification_header_tables()},
             {stream_tables()},

@@ -241,11 +241,4 @@ backend::bulk_operation server_queue::set_paused(bool is_paused) const
     }}};
 }
 
-runtime::request<void> count_throughput(bool is_on)
-{
-    return make_query(queue_schema(),
-                      make_call(sql::queue::control::count_throughput, {value_of(is_on)}),
-                      read_has_row);
-}
-
 } // namespace skein::postgres

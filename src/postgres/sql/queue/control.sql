@@ -33,9 +33,6 @@ INSERT INTO skein_paused_queues (queue) VALUES (:queue) ON CONFLICT DO NOTHING R
 DELETE FROM skein_paused_queues WHERE queue = :queue
 RETURNING skein_wake('queue ' || :queue);
 
--- name: count_throughput(is_on)
-SELECT skein_count_throughput(:is_on);
-
 -- name: last_job()
 -- Returns the upper bound of a bulk operation, as a time and an id.
 SELECT 0, max(id) FROM skein_jobs;

@@ -166,17 +166,4 @@ runtime::request<bool> cancel_job(engine::file_engine& engine, std::int64_t id)
     });
 }
 
-runtime::request<bool> count_throughput(engine::file_engine& engine, bool is_on)
-{
-    return make_write_op([store = queue_store_of(engine), is_on](engine::batch& batch) {
-        store->ready(batch); // the triggers refer to the tables of queues
-        if (is_on) {
-            store::begin_counting_throughput(batch.connection());
-        } else {
-            store::end_counting_throughput(batch.connection());
-        }
-        return is_on;
-    });
-}
-
 } // namespace skein::sqlite::operations

@@ -142,7 +142,4 @@ count_queues(engine::file_engine& engine);
 [[nodiscard]] std::map<std::string, queue_counts> count_queues(store::queue_inspection& inspection,
                                                                std::int64_t now);
 
-/// Switches the counting of throughput on or off. The result is `is_on`.
-[[nodiscard]] runtime::request<bool> count_throughput(engine::file_engine& engine, bool is_on);
-
 } // namespace skein::sqlite::operations

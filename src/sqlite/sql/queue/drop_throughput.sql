@@ -1,4 +1,4 @@
--- Removes the module throughput, when counting is switched off.
+-- Removes the triggers with which versions up to 0.3 could count each job, and their table.
 
 DROP TRIGGER IF EXISTS _skein_count_new_job;
 

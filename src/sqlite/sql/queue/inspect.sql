@@ -76,7 +76,3 @@ SELECT min(name) FROM (
     WHERE state = 'processing' AND queue > :name AND queue < x''
     UNION ALL
     SELECT min(queue) FROM _honker_dead WHERE queue > :name AND queue < x'');
-
--- name: read_throughput()
--- columns: queue, enqueued, ended
-SELECT queue, enqueued, ended FROM _skein_throughput;

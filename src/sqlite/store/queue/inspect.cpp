@@ -1,6 +1,5 @@
 #include "sqlite/store/queue/inspect.hpp"
 
-#include "sqlite/sql/queue/drop_throughput.hpp"
 #include "sqlite/sql/queue/inspect.hpp"
 #include "sqlite/store/queue/time_order.hpp"
 
@@ -154,31 +153,6 @@ std::optional<std::string> queue_inspection::first_name()
 std::optional<std::string> queue_inspection::next_name(std::string_view after)
 {
     return first_of(read_name(next_queue_.start(after)), finished_.next_name(after));
-}
-
-void begin_counting_throughput(sqlite::connection connection)
-{
-    migrate_module(connection, throughput_tables());
-}
-
-void end_counting_throughput(sqlite::connection connection)
-{
-    for (const std::string_view statement : sql::queue::drop_throughput::statements) {
-        connection.execute(statement);
-    }
-}
-
-std::vector<queue_throughput> read_throughput(sqlite::connection connection)
-{
-    using column = inspect_sql::read_throughput_columns;
-    std::vector<queue_throughput> queues;
-    sqlite::statement read(connection, inspect_sql::read_throughput);
-    sqlite::execution row = read.start();
-    while (row.step()) {
-        queues.push_back({std::string(row.text(column::queue)), row.integer(column::enqueued),
-                          row.integer(column::ended)});
-    }
-    return queues;
 }
 
 } // namespace skein::sqlite::store

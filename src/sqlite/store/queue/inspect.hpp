@@ -92,19 +92,4 @@ private:
     sqlite::statement next_queue_;
 };
 
-/// How many jobs have entered and left a queue since counting began.
-struct queue_throughput {
-    std::string queue;
-    std::int64_t enqueued = 0;
-    std::int64_t ended = 0;
-};
-
-/// Counting slows down every job, so it is off by default. Both functions need the tables of queues
-/// and a write transaction.
-void begin_counting_throughput(sqlite::connection connection);
-void end_counting_throughput(sqlite::connection connection);
-
-/// Needs the table `_skein_throughput`.
-[[nodiscard]] std::vector<queue_throughput> read_throughput(sqlite::connection connection);
-
 } // namespace skein::sqlite::store

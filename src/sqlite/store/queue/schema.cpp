@@ -6,7 +6,6 @@
 #include "sqlite/sql/migrations/job_notes.hpp"
 #include "sqlite/sql/migrations/queue.hpp"
 #include "sqlite/sql/migrations/stop_requests.hpp"
-#include "sqlite/sql/migrations/throughput.hpp"
 #include "sqlite/sql/migrations/unique_jobs.hpp"
 #include "sqlite/sql/queue/repair_held_jobs.hpp"
 #include "sqlite/sql/queue/repair_metadata.hpp"
@@ -96,11 +95,6 @@ schema_module job_metadata_tables()
 schema_module finished_job_tables()
 {
     return {.name = "finished_jobs", .migrations = sql::migrations::finished_jobs::all};
-}
-
-schema_module throughput_tables()
-{
-    return {.name = "throughput", .migrations = sql::migrations::throughput::all};
 }
 
 queue_layout find_queue(sqlite::connection connection)

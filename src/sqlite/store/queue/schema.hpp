@@ -23,7 +23,6 @@ namespace skein::sqlite::store {
 [[nodiscard]] schema_module stop_request_tables();
 [[nodiscard]] schema_module job_metadata_tables();
 [[nodiscard]] schema_module finished_job_tables();
-[[nodiscard]] schema_module throughput_tables();
 
 /// Which tables of the shared format a file has, and which of their newer parts. The format has no
 /// version number, so this is found by inspection.

@@ -1,10 +1,12 @@
 -- compatible: programs of the previous version call the same functions, and need no new table.
+-- Only their `count_throughput` fails, so that they cannot bring back its triggers.
 --
 -- No work is deferred to a commit whose role may lack the privileges for it.
 
--- Earlier versions have created this table without privileges.
-SELECT skein_copy_grants('skein_jobs', target)
-FROM to_regclass('skein_throughput') AS target WHERE target IS NOT NULL;
+-- Earlier versions could count each job with triggers, which CASCADE drops with their function.
+DROP FUNCTION IF EXISTS skein_count_throughput, skein_add_throughput, skein_note_throughput CASCADE;
+
+DROP TABLE IF EXISTS skein_throughput;
 
 -- See functions/queues/leases.sql.
 CREATE TABLE IF NOT EXISTS skein_heartbeats (
