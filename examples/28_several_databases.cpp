@@ -1,4 +1,4 @@
-// Queues that are spread over several databases by their name, and one worker for all of them. Here
+// Queues that are spread over several databases by their name, and a worker for each database. Here
 // the databases are files; PostgreSQL servers, or some of each, work the same way.
 
 #include "rethrow.hpp"
@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <iostream>
+#include <map>
 #include <stop_token>
 #include <string_view>
 #include <vector>
@@ -40,14 +41,15 @@ int main(int argc, char* argv[])
     asio::io_context io;
     const std::vector<skein::database> databases{skein::database(directory.path() / "1.db"),
                                                  skein::database(directory.path() / "2.db")};
-    std::vector<skein::queue> queues;
-    for (const char* customer : {"ann", "ben", "cho", "dan"}) {
-        queues.push_back(databases[place_of(customer, databases.size())].queue(customer));
+    const std::vector<std::string_view> customers{"ann", "ben", "cho", "dan"};
+    std::map<std::size_t, std::vector<skein::queue>> queues_by_database;
+    for (const std::string_view customer : customers) {
+        const std::size_t place = place_of(customer, databases.size());
+        queues_by_database[place].push_back(databases[place].queue(customer));
     }
-    const skein::queue_choice all(queues);
 
     std::stop_source stopper;
-    std::size_t left = queues.size();
+    std::size_t left = customers.size();
     const auto greet = [&](skein::job& job) -> asio::awaitable<void> {
         std::cout << job.queue() << ": " << job.payload() << '\n';
         if (--left == 0) {
@@ -55,7 +57,11 @@ int main(int argc, char* argv[])
         }
         co_return;
     };
-    asio::co_spawn(io, skein::run(all, greet, {.concurrency = 10}, stopper.get_token()), rethrow);
-    asio::co_spawn(io, fill(queues), rethrow);
+    for (const auto& [place, queues] : queues_by_database) {
+        const skein::queue_choice choice(queues);
+        asio::co_spawn(io, skein::run(choice, greet, {.concurrency = 10}, stopper.get_token()),
+                       rethrow);
+        asio::co_spawn(io, fill(queues), rethrow);
+    }
     io.run();
 }

@@ -15,7 +15,7 @@
 #include <vector>
 
 namespace skein::backend {
-class claim_source;
+class local_claim_source;
 }
 
 namespace skein::inline v0_3 {
@@ -28,10 +28,8 @@ class queue;
 ///     const skein::queue_choice work{urgent, normal};
 ///     skein::job job = co_await work.claim();
 ///
-/// The queues may be of several databases, so that you can spread queues over files or servers. The
-/// order then counts among the queues of one database, and whichever database has a job first
-/// serves the claim. Should two of them have one at the same moment, one job is given back, and the
-/// attempt does not count.
+/// The queues must belong to the same `database` object. If you spread queues over several files or
+/// servers, use one `run` for each database.
 ///
 /// A job is leased for the `visibility` of its queue's handle unless the claim says otherwise.
 ///
@@ -40,7 +38,8 @@ class SKEIN_EXPORT queue_choice {
 public:
     /// Combines queues, the preferred one first.
     ///
-    /// Throws: `errc::invalid_argument` for no queue, more than 100, and duplicates.
+    /// Throws: `errc::invalid_argument` for no queue, more than 100, duplicates, and queues of
+    /// different databases.
     explicit queue_choice(std::span<const queue> queues);
     queue_choice(std::initializer_list<queue> queues);
 
@@ -56,16 +55,16 @@ public:
     claim_within(duration limit, claim_options options = {}) const;
 
     /// Leases up to `max_count` jobs, like the functions of `queue` with these names. If the jobs
-    /// of the first queue are not enough, it takes those of the next ones of its database.
+    /// of the first queue are not enough, it takes those of the next queues.
     [[nodiscard]] asio::awaitable<std::vector<job>> claim_many(std::size_t max_count,
                                                                claim_options options = {}) const;
     [[nodiscard]] asio::awaitable<std::vector<job>>
     claim_many_within(duration limit, std::size_t max_count, claim_options options = {}) const;
 
 private:
-    friend class backend::claim_source;
+    friend class backend::local_claim_source;
 
-    std::shared_ptr<const backend::claim_source> claims_;
+    std::shared_ptr<const backend::local_claim_source> claims_;
 };
 
 } // namespace skein::inline v0_3

@@ -124,8 +124,7 @@ namespace skein::inline v0_3 {
 /// `database_options::log`), and the operation is retried after pauses that grow to 30 s.
 ///
 /// `from`: a `queue`, or a choice of several; a job of a later queue is claimed only when none of
-/// the earlier ones has one due. If they are of several databases, `worker_options::concurrency`
-/// counts for each database: one that is slow or cannot be reached does not hold up the others.
+/// the earlier ones has one due. For queues of several databases, use one `run` for each database.
 /// `stop`: without one, only a cancellation stops `run`.
 /// Returns: nothing, after a stop.
 /// Throws: `errc::invalid_argument`, naming the option, and `errc::forked`; `errc::closed`,

@@ -12,7 +12,7 @@
 
 namespace skein::inline v0_3 {
 
-/// One call of `run` on one database, as it has last reported itself; see `database::workers`.
+/// One call of `run`, as it has last reported itself; see `database::workers`.
 ///
 /// A worker reports when it starts, 2 s after its numbers have changed, and otherwise every 30 s.
 /// It removes its entry when it stops. Times are whole seconds of the database's clock.

@@ -31,7 +31,6 @@
 
 namespace skein::backend {
 
-class local_claim_source;
 class scheduler;
 class worker_registry;
 struct job_lease;
@@ -69,37 +68,18 @@ struct queue_settings {
     std::optional<std::int64_t> keep_finished;
 };
 
-/// The object behind a `queue_choice`: one or more queues, in one or more databases. Engines
-/// implement `local_claim_source`; claims across databases are in api/queue_choice.cpp.
-class claim_source {
+/// The object behind a `queue_choice`: one queue, or several queues of the same database in order
+/// of preference.
+class local_claim_source : public std::enable_shared_from_this<local_claim_source> {
 public:
-    claim_source() = default;
-    claim_source(const claim_source&) = delete;
-    claim_source& operator=(const claim_source&) = delete;
-    virtual ~claim_source() = default;
+    local_claim_source(const local_claim_source&) = delete;
+    local_claim_source& operator=(const local_claim_source&) = delete;
+    virtual ~local_claim_source() = default;
 
-    [[nodiscard]] static std::shared_ptr<const claim_source> of(const queue_choice& handle)
+    [[nodiscard]] static std::shared_ptr<const local_claim_source> of(const queue_choice& handle)
     {
         return handle.claims_;
     }
-
-    /// Splits it into one source per database. The result is never empty.
-    [[nodiscard]] virtual std::vector<std::shared_ptr<const local_claim_source>>
-    local_sources() const = 0;
-
-    /// Returns null if it spans several databases.
-    [[nodiscard]] virtual const local_claim_source* as_local() const noexcept { return nullptr; }
-};
-
-/// One queue, or several queues of the same database in order of preference.
-class local_claim_source : public claim_source,
-                           public std::enable_shared_from_this<local_claim_source> {
-public:
-    [[nodiscard]] std::vector<std::shared_ptr<const local_claim_source>> local_sources() const final
-    {
-        return {shared_from_this()};
-    }
-    [[nodiscard]] const local_claim_source* as_local() const noexcept final { return this; }
 
     [[nodiscard]] const std::shared_ptr<runtime::engine>& engine() const noexcept
     {

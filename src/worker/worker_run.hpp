@@ -101,7 +101,7 @@ private:
     bool has_timed_out_ = false;
 };
 
-/// One call of `skein::run` on one database.
+/// One call of `skein::run`.
 ///
 ///     intake ──▶ running_handlers ──▶ finisher
 ///       └──────── heartbeat ────────────┘

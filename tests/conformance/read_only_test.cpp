@@ -31,11 +31,8 @@ TEST_F(ReadOnlyDatabase, RefusesEveryLoopThatWouldRetryItsWrites)
     const auto handle = [](std::string_view /*payload*/) -> asio::awaitable<void> { co_return; };
     const auto sink = [](std::string_view /*id*/,
                          const stream_event& /*event*/) -> asio::awaitable<void> { co_return; };
-    const queue_choice both{queue_, db.queue("q")};
     expect_refused([&] { return skein::run(db.queue("q"), handle); });
-    expect_refused([&] { return skein::run(both, handle); });
     expect_refused([&] { return skein::run(db.transport(), handle); });
-    expect_refused([&] { return both.claim(); });
     expect_refused([&] { return db.stream("t").relay("r", sink); });
     expect_refused([&] { return db.scheduler().run(); });
     expect_refused([&] { return db.maintain(); });

@@ -161,29 +161,6 @@ TEST_F(JobConservation, HoldsWhenClaimsRaceWithTimersOnManyThreads)
     race_on_many_threads(storage_.open(quick()));
 }
 
-TEST_F(JobConservation, HoldsWhenAClaimAsksTwoDatabases)
-{
-    const skein::database one = storage_.open(quick());
-    const skein::support::test_storage other_storage;
-    const skein::database other = other_storage.open(quick());
-    const skein::queue first = open(one, "q");
-    const skein::queue second = open(other, "q");
-    const skein::queue_choice both{first, second};
-    job_tally counts;
-    counts.wanted = 800;
-    contexts threads(2);
-    for (int index = 0; index < 2; ++index) {
-        for (unsigned seed = 0; seed < 4; ++seed) {
-            asio::co_spawn(threads[index], race(both, seed + 1, counts), rethrow);
-        }
-        asio::co_spawn(threads[index], limit(second, 100, counts), rethrow);
-        asio::co_spawn(threads[index], enqueue(first, 250, counts), rethrow);
-        asio::co_spawn(threads[index], enqueue(second, 250, counts), rethrow);
-    }
-    threads.run();
-    expect_conserved(both, counts);
-}
-
 TEST_F(JobConservation, HoldsWhenTwoDatabasesShareTheirStorage)
 {
     const skein::database one = storage_.open(quick());

@@ -76,7 +76,7 @@ namespace skein::testing {
 ///     EXPECT_EQ(report.finished, 3);
 ///     EXPECT_EQ(report.failures.at(0).error, "no such mailbox");
 ///
-/// A drain of queues first fires the due schedules of their databases, as `scheduler::run` would,
+/// A drain of queues first fires the due schedules of their database, as `scheduler::run` would,
 /// so that their jobs run, too. That includes the schedules of other queues, whose jobs then wait.
 /// Schedules that fall due during the drain are left for the next one. On PostgreSQL, so is a
 /// schedule that another transaction has locked, such as that of a running scheduler.

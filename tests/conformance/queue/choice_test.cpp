@@ -148,6 +148,14 @@ TEST_F(QueueChoice, RefusesWhatIsNoChoice)
     expect_refused(std::vector<queue>(101, queue_), "101 of them");
 }
 
+TEST_F(QueueChoice, RefusesQueuesOfDifferentDatabases)
+{
+    const database other = db_.storage().open(support::manual_database::quick());
+    const std::vector<queue> queues{urgent_, queue_, other.queue("remote")};
+    expect_refused(queues, "queues: 'urgent' and 'remote' belong to different database objects");
+    expect_refused(queues, "Use one run, or one claim, for each database");
+}
+
 TEST_F(QueueChoice, TellsNamesApartThatLookAlike)
 {
     const skein::queue odd = db_.database().queue("a/1:b");
