@@ -392,9 +392,9 @@ public:
     /// context that ends meanwhile waits for `function` before it destroys the coroutine.
     ///
     /// Do not await operations of this database inside `function`: they would wait for its end.
-    /// Such a call throws `errc::invalid_argument` at once on that thread, and names the overload
-    /// that takes the transaction, if there is one. Only `close` may be started there, but not
-    /// waited for.
+    /// Such a call throws `errc::invalid_argument` at once on that thread. Use the overload that
+    /// takes the transaction instead, or await the operation after `function` has returned. Only
+    /// `close` may be started there, but not waited for.
     /// Returns: what `function` returns.
     /// Throws: on a server, `errc::outcome_unknown` if the connection is lost in the commit, and
     /// `errc::unavailable` if it is lost before; `errc::busy` after a deadlock, or a conflict in

@@ -56,29 +56,20 @@ asio::awaitable<std::size_t> run_slices(std::shared_ptr<runtime::engine> engine,
     co_return count;
 }
 
-asio::awaitable<id_map> collect_new_ids(std::shared_ptr<runtime::engine> engine,
-                                        backend::bulk_operation steps,
-                                        progress_callback on_progress)
-{
-    id_map new_ids;
-    co_await run_slices(std::move(engine), std::move(steps), std::move(on_progress), &new_ids);
-    co_return new_ids;
-}
-
 } // namespace
 
 asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
                                       backend::bulk_operation steps, progress_callback on_progress)
 {
-    engine->require_outside_callback();
     return run_slices(std::move(engine), std::move(steps), std::move(on_progress), nullptr);
 }
 
 asio::awaitable<id_map> run_redrive(std::shared_ptr<runtime::engine> engine,
                                     backend::bulk_operation steps, progress_callback on_progress)
 {
-    engine->require_outside_callback();
-    return collect_new_ids(std::move(engine), std::move(steps), std::move(on_progress));
+    id_map new_ids;
+    co_await run_slices(std::move(engine), std::move(steps), std::move(on_progress), &new_ids);
+    co_return new_ids;
 }
 
 } // namespace skein::api

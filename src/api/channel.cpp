@@ -6,7 +6,6 @@
 #include "runtime/operation.hpp"
 
 #include <skein/channel.hpp>
-#include <skein/detail/defer_errors.hpp>
 #include <skein/listener.hpp>
 
 #include <memory>
@@ -75,13 +74,6 @@ namespace skein::inline v0_3 {
 
 namespace {
 
-asio::awaitable<std::optional<notification>>
-start_next(const std::shared_ptr<api::listener_state>& state, runtime::timeout timeout)
-{
-    state->log().engine()->require_outside_callback();
-    return api::listener_state::next(state, timeout);
-}
-
 asio::awaitable<notification> expect_notification(asio::awaitable<std::optional<notification>> wait)
 {
     std::optional<notification> entry = co_await std::move(wait);
@@ -115,13 +107,16 @@ std::string_view listener::channel() const noexcept
 
 asio::awaitable<notification> listener::next()
 {
-    return detail::defer_errors([&] { return expect_notification(start_next(state_, {})); });
+    return runtime::await_verb(state_->log().engine(), [&] {
+        return expect_notification(api::listener_state::next(state_, {}));
+    });
 }
 
 asio::awaitable<std::optional<notification>> listener::next_within(duration limit)
 {
-    return detail::defer_errors(
-        [&] { return start_next(state_, arguments::checked_timeout(limit)); });
+    return runtime::await_verb(state_->log().engine(), [&] {
+        return api::listener_state::next(state_, arguments::checked_timeout(limit));
+    });
 }
 
 asio::awaitable<std::optional<notification>> listener::try_next()
@@ -142,11 +137,9 @@ std::string_view channel::name() const noexcept
 asio::awaitable<std::int64_t> channel::notify(const awaited_payload& payload,
                                               notification_options options) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("notify(tx, payload)");
+    return runtime::await_verb(state_->engine(), [&] {
         std::string encoded;
-        return runtime::await_request(state_->engine(),
-                                      notify_request(*state_, payload.text(encoded), options));
+        return notify_request(*state_, payload.text(encoded), options);
     });
 }
 
@@ -160,10 +153,8 @@ std::int64_t channel::notify(transaction& tx, const new_payload& payload,
 
 asio::awaitable<listener> channel::listen() const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
-        return api::listener_state::listen(state_);
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return api::listener_state::listen(state_); });
 }
 
 bool channel::operator==(const channel& other) const noexcept

@@ -6,7 +6,6 @@
 #include "runtime/operation.hpp"
 
 #include <skein/consumer.hpp>
-#include <skein/detail/defer_errors.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -74,13 +73,6 @@ namespace {
 
 using event_list = std::vector<stream_event>;
 
-asio::awaitable<event_list> start_next(const std::shared_ptr<api::consumer_state>& state,
-                                       std::size_t max_count, runtime::timeout timeout)
-{
-    state->topic().engine()->require_outside_callback();
-    return api::consumer_state::next(state, max_count, timeout);
-}
-
 asio::awaitable<std::optional<stream_event>> first_of(asio::awaitable<event_list> wait)
 {
     event_list events = co_await std::move(wait);
@@ -124,7 +116,9 @@ std::int64_t consumer::offset() const noexcept
 
 asio::awaitable<stream_event> consumer::next()
 {
-    return detail::defer_errors([&] { return expect_first(start_next(state_, 1, {})); });
+    return runtime::await_verb(state_->topic().engine(), [&] {
+        return expect_first(api::consumer_state::next(state_, 1, {}));
+    });
 }
 
 asio::awaitable<std::optional<stream_event>> consumer::try_next()
@@ -134,32 +128,30 @@ asio::awaitable<std::optional<stream_event>> consumer::try_next()
 
 asio::awaitable<std::optional<stream_event>> consumer::next_within(duration limit)
 {
-    return detail::defer_errors(
-        [&] { return first_of(start_next(state_, 1, arguments::checked_timeout(limit))); });
+    return runtime::await_verb(state_->topic().engine(), [&] {
+        return first_of(api::consumer_state::next(state_, 1, arguments::checked_timeout(limit)));
+    });
 }
 
 asio::awaitable<std::vector<stream_event>> consumer::next_many(std::size_t max_count)
 {
-    return detail::defer_errors(
-        [&] { return start_next(state_, arguments::checked_max_count(max_count), {}); });
+    return runtime::await_verb(state_->topic().engine(), [&] {
+        return api::consumer_state::next(state_, arguments::checked_max_count(max_count), {});
+    });
 }
 
 asio::awaitable<std::vector<stream_event>> consumer::next_many_within(duration limit,
                                                                       std::size_t max_count)
 {
-    return detail::defer_errors([&] {
-        return start_next(state_, arguments::checked_max_count(max_count),
-                          arguments::checked_timeout(limit));
+    return runtime::await_verb(state_->topic().engine(), [&] {
+        return api::consumer_state::next(state_, arguments::checked_max_count(max_count),
+                                         arguments::checked_timeout(limit));
     });
 }
 
 asio::awaitable<bool> consumer::save(std::optional<std::int64_t> offset)
 {
-    return detail::defer_errors([&] {
-        state_->topic().engine()->require_outside_callback(offset ? "save(tx, offset)"
-                                                                  : "save(tx)");
-        return runtime::await_request(state_->topic().engine(), state_->save(offset));
-    });
+    return runtime::await_verb(state_->topic().engine(), [&] { return state_->save(offset); });
 }
 
 bool consumer::save(transaction& tx, std::optional<std::int64_t> offset)

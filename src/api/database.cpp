@@ -129,19 +129,14 @@ skein::scheduler database::scheduler() const
 
 asio::awaitable<std::optional<job_info>> database::find_job(std::int64_t id) const
 {
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
-        return runtime::await_request(impl.engine(), impl.find_job(id));
-    });
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(impl.engine(), [&] { return impl.find_job(id); });
 }
 
 asio::awaitable<bool> database::cancel_job(std::int64_t id) const
 {
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
-        impl.engine()->require_outside_callback("cancel_job(tx, id)");
-        return runtime::await_request(impl.engine(), impl.cancel_job(id));
-    });
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(impl.engine(), [&] { return impl.cancel_job(id); });
 }
 
 bool database::cancel_job(skein::transaction& tx, std::int64_t id) const
@@ -152,17 +147,14 @@ bool database::cancel_job(skein::transaction& tx, std::int64_t id) const
 
 asio::awaitable<std::map<std::string, queue_counts>> database::queues() const
 {
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
-        return runtime::await_request(impl.engine(), impl.queues());
-    });
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(impl.engine(), [&] { return impl.queues(); });
 }
 
 asio::awaitable<void> database::ping(duration limit) const
 {
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
-        impl.engine()->require_outside_callback();
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(impl.engine(), [&] {
         arguments::checked_length("limit", limit, arguments::accepted_length::more_than_zero);
         return expect_answer(impl.engine(), impl.ping(), limit);
     });
@@ -170,16 +162,14 @@ asio::awaitable<void> database::ping(duration limit) const
 
 asio::awaitable<std::int64_t> database::changed(std::int64_t seen) const
 {
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
-        return runtime::await_request(impl.engine(), impl.changed(seen));
-    });
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(impl.engine(), [&] { return impl.changed(seen); });
 }
 
 asio::awaitable<std::size_t> database::prune_rate_limits(duration older_than) const
 {
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(impl.engine(), [&] {
         return api::run_bulk(impl.engine(),
                              impl.prune_rate_limits(arguments::checked_age(older_than)));
     });
@@ -187,8 +177,8 @@ asio::awaitable<std::size_t> database::prune_rate_limits(duration older_than) co
 
 asio::awaitable<std::size_t> database::prune_notifications(retention limits) const
 {
-    return detail::defer_errors([&] {
-        const driver& impl = driver::of(*this);
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(impl.engine(), [&] {
         return api::run_bulk(impl.engine(),
                              impl.prune_notifications(arguments::checked_limits(limits)));
     });

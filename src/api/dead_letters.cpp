@@ -6,7 +6,6 @@
 #include "runtime/operation.hpp"
 
 #include <skein/dead_letters.hpp>
-#include <skein/detail/defer_errors.hpp>
 
 #include <utility>
 
@@ -19,30 +18,24 @@ dead_letters::dead_letters(std::shared_ptr<const backend::queue> state) noexcept
 
 asio::awaitable<std::optional<job_info>> dead_letters::find(std::int64_t id) const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->find_dead_letter(id)); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->find_dead_letter(id); });
 }
 
 asio::awaitable<list_page<job_info>>
 dead_letters::list(dead_letter_filter filter, list_options options, dead_letter_order order) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);
         core::dead_letter_filter checked = arguments::checked_filter(*state_, filter);
         checked.newest_first = order == dead_letter_order::newest_first;
-        return runtime::await_request(
-            state_->engine(),
-            state_->list_dead_letters(std::move(checked), backend::job_cursor::from(options.after),
-                                      limit));
+        return state_->list_dead_letters(std::move(checked),
+                                         backend::job_cursor::from(options.after), limit);
     });
 }
 
 asio::awaitable<std::optional<std::int64_t>> dead_letters::redrive(std::int64_t id) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("redrive(tx, id)");
-        return runtime::await_request(state_->engine(), state_->redrive(id));
-    });
+    return runtime::await_verb(state_->engine(), [&] { return state_->redrive(id); });
 }
 
 std::optional<std::int64_t> dead_letters::redrive(transaction& tx, std::int64_t id) const
@@ -53,7 +46,7 @@ std::optional<std::int64_t> dead_letters::redrive(transaction& tx, std::int64_t 
 asio::awaitable<std::map<std::int64_t, std::int64_t>>
 dead_letters::redrive_many(dead_letter_filter filter, const progress_callback& on_progress) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return api::run_redrive(state_->engine(),
                                 state_->redrive_many(arguments::checked_selection(*state_, filter)),
                                 on_progress);
@@ -62,16 +55,13 @@ dead_letters::redrive_many(dead_letter_filter filter, const progress_callback& o
 
 asio::awaitable<bool> dead_letters::purge(std::int64_t id) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
-        return runtime::await_request(state_->engine(), state_->remove_dead_letter(id));
-    });
+    return runtime::await_verb(state_->engine(), [&] { return state_->remove_dead_letter(id); });
 }
 
 asio::awaitable<std::size_t> dead_letters::purge_many(dead_letter_filter filter,
                                                       const progress_callback& on_progress) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return api::run_bulk(
             state_->engine(),
             state_->remove_dead_letters(arguments::checked_selection(*state_, filter), {}),
@@ -81,7 +71,7 @@ asio::awaitable<std::size_t> dead_letters::purge_many(dead_letter_filter filter,
 
 asio::awaitable<std::size_t> dead_letters::prune(retention limits) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return api::run_bulk(state_->engine(),
                              state_->remove_dead_letters({}, arguments::checked_limits(limits)));
     });

@@ -8,7 +8,6 @@
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
-#include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 #include <skein/job.hpp>
 
@@ -36,23 +35,6 @@ runtime::request<std::vector<retry_outcome>> finish_request(const job_lease_hand
 bool was_applied(const std::vector<retry_outcome>& outcomes) noexcept
 {
     return outcomes.front() != retry_outcome::stale;
-}
-
-/// `take` converts the outcomes to the result. `alternative` is the overload to suggest if this is
-/// called inside a transaction.
-template <class Take>
-auto finish(const job_lease_handle& lease, backend::job_action&& action,
-            std::string_view alternative, Take take)
-{
-    const std::shared_ptr<runtime::engine>& engine = lease->queue->engine();
-    engine->require_outside_callback(alternative);
-    return runtime::await_request(engine, finish_request(lease, std::move(action)), take);
-}
-
-asio::awaitable<bool> settle(const job_lease_handle& lease, backend::job_action&& action,
-                             std::string_view alternative)
-{
-    return finish(lease, std::move(action), alternative, was_applied);
 }
 
 retry_outcome finish_in(runtime::open_transaction& tx, const job_lease_handle& lease,
@@ -179,48 +161,47 @@ void job::set_progress(double fraction, std::string_view text)
 
 asio::awaitable<bool> job::ack()
 {
-    return detail::defer_errors([&] { return settle(lease_, job_actions::ack(), "ack(tx)"); });
+    return runtime::await_verb(lease_->queue->engine(), was_applied,
+                               [&] { return finish_request(lease_, job_actions::ack()); });
 }
 
 asio::awaitable<retry_outcome> job::retry(duration delay, std::string_view error)
 {
-    return detail::defer_errors([&] {
-        return finish(lease_, job_actions::retry(delay, error), "retry(tx, delay, error)",
-                      runtime::only_one());
+    return runtime::await_verb(lease_->queue->engine(), runtime::only_one(), [&] {
+        return finish_request(lease_, job_actions::retry(delay, error));
     });
 }
 
 asio::awaitable<bool> job::fail(std::string_view error)
 {
-    return detail::defer_errors(
-        [&] { return settle(lease_, job_actions::fail(error), "fail(tx, error)"); });
+    return runtime::await_verb(lease_->queue->engine(), was_applied,
+                               [&] { return finish_request(lease_, job_actions::fail(error)); });
 }
 
 asio::awaitable<bool> job::extend(duration visibility)
 {
-    return detail::defer_errors(
-        [&] { return settle(lease_, job_actions::extend(visibility), "extend(tx, visibility)"); });
+    return runtime::await_verb(lease_->queue->engine(), was_applied, [&] {
+        return finish_request(lease_, job_actions::extend(visibility));
+    });
 }
 
 asio::awaitable<bool> job::release()
 {
-    return detail::defer_errors(
-        [&] { return settle(lease_, job_actions::release(), "release(tx)"); });
+    return runtime::await_verb(lease_->queue->engine(), was_applied,
+                               [&] { return finish_request(lease_, job_actions::release()); });
 }
 
 asio::awaitable<bool> job::snooze(duration delay)
 {
-    return detail::defer_errors(
-        [&] { return settle(lease_, job_actions::snooze(delay), "snooze(tx, delay)"); });
+    return runtime::await_verb(lease_->queue->engine(), was_applied,
+                               [&] { return finish_request(lease_, job_actions::snooze(delay)); });
 }
 
 asio::awaitable<bool> job::save_checkpoint(const awaited_payload& state)
 {
-    return detail::defer_errors([&] {
-        lease_->queue->engine()->require_outside_callback("save_checkpoint(tx, state)");
+    return runtime::await_verb(lease_->queue->engine(), [&] {
         std::string encoded;
-        return runtime::await_request(lease_->queue->engine(),
-                                      save_request(lease_, state.text(encoded)));
+        return save_request(lease_, state.text(encoded));
     });
 }
 

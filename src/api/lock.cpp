@@ -8,7 +8,6 @@
 #include "runtime/time.hpp"
 
 #include <skein/clock.hpp>
-#include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 #include <skein/lock_guard.hpp>
 #include <skein/named_lock.hpp>
@@ -233,10 +232,7 @@ bool lock_guard::is_held() const noexcept
 
 asio::awaitable<bool> lock_guard::renew()
 {
-    return detail::defer_errors([&] {
-        held_->engine()->require_outside_callback("renew(tx)");
-        return runtime::await_request(held_->engine(), held_->renew());
-    });
+    return runtime::await_verb(held_->engine(), [&] { return held_->renew(); });
 }
 
 bool lock_guard::renew(transaction& tx)
@@ -246,10 +242,7 @@ bool lock_guard::renew(transaction& tx)
 
 asio::awaitable<bool> lock_guard::release()
 {
-    return detail::defer_errors([&] {
-        held_->engine()->require_outside_callback("release(tx)");
-        return runtime::await_request(held_->engine(), held_->release());
-    });
+    return runtime::await_verb(held_->engine(), [&] { return held_->release(); });
 }
 
 bool lock_guard::release(transaction& tx)
@@ -259,8 +252,8 @@ bool lock_guard::release(transaction& tx)
 
 asio::awaitable<void> lock_guard::run_work(asio::awaitable<void> work)
 {
-    held_->engine()->require_outside_callback();
-    return api::run_guarded(held_, std::move(work));
+    return runtime::await_verb(held_->engine(),
+                               [&] { return api::run_guarded(held_, std::move(work)); });
 }
 
 namespace {
@@ -285,25 +278,20 @@ std::string_view named_lock::name() const noexcept
 
 asio::awaitable<lock_guard> named_lock::acquire() const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return expect_guard(runtime::await_request(state_->engine(), state_->acquire({})));
     });
 }
 
 asio::awaitable<std::optional<lock_guard>> named_lock::acquire_within(duration limit) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(state_->engine(),
-                                      state_->acquire(arguments::checked_timeout(limit)));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return state_->acquire(arguments::checked_timeout(limit)); });
 }
 
 asio::awaitable<std::optional<lock_guard>> named_lock::try_acquire() const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("try_acquire(tx)");
-        return acquire_within(duration::zero());
-    });
+    return acquire_within(duration::zero());
 }
 
 std::optional<lock_guard> named_lock::try_acquire(transaction& tx) const
@@ -313,8 +301,7 @@ std::optional<lock_guard> named_lock::try_acquire(transaction& tx) const
 
 asio::awaitable<std::optional<lock_holder>> named_lock::holder() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->holder()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->holder(); });
 }
 
 bool named_lock::operator==(const named_lock& other) const noexcept

@@ -8,7 +8,6 @@
 
 #include <skein/asio.hpp>
 #include <skein/database.hpp>
-#include <skein/detail/defer_errors.hpp>
 
 #include <chrono>
 #include <exception>
@@ -244,18 +243,15 @@ namespace skein::inline v0_3 {
 
 asio::awaitable<void> database::maintain(maintenance_options options, std::stop_token stop) const
 {
-    return detail::defer_errors([&] {
-        constexpr std::chrono::minutes default_interval{5};
-        return maintain_every(default_interval, options, std::move(stop));
-    });
+    constexpr std::chrono::minutes default_interval{5};
+    return maintain_every(default_interval, options, std::move(stop));
 }
 
 asio::awaitable<void> database::maintain_every(duration interval, maintenance_options options,
                                                std::stop_token stop) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(owner_->driver()->engine(), [&] {
         owner_->driver()->engine()->require_not_forked();
-        owner_->driver()->engine()->require_outside_callback();
         owner_->driver()->engine()->require_writable("maintenance");
         api::require_ages(options);
         return api::run_passes(owner_->driver(), options, api::checked_interval(interval),
@@ -265,9 +261,8 @@ asio::awaitable<void> database::maintain_every(duration interval, maintenance_op
 
 asio::awaitable<maintenance_report> database::maintain_once(maintenance_options options) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(owner_->driver()->engine(), [&] {
         owner_->driver()->engine()->require_not_forked();
-        owner_->driver()->engine()->require_outside_callback();
         owner_->driver()->engine()->require_writable("maintenance");
         api::require_ages(options);
         return api::run_pass(owner_->driver(), options);

@@ -5,7 +5,6 @@
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
-#include <skein/detail/defer_errors.hpp>
 #include <skein/message.hpp>
 
 #include <string>
@@ -25,16 +24,6 @@ runtime::request<std::vector<bool>> finish_request(const message_lease_handle& l
     backend::message_updates updates;
     updates.emplace_back(lease, std::move(action));
     return lease->transport->finish(std::move(updates));
-}
-
-/// `alternative` is the overload to suggest if this is called inside a transaction.
-asio::awaitable<bool> finish(const message_lease_handle& lease, backend::message_action&& action,
-                             std::string_view alternative)
-{
-    const std::shared_ptr<runtime::engine>& engine = lease->transport->engine();
-    engine->require_outside_callback(alternative);
-    return runtime::await_request(engine, finish_request(lease, std::move(action)),
-                                  runtime::only_one());
 }
 
 bool finish_in(runtime::open_transaction& tx, const message_lease_handle& lease,
@@ -127,33 +116,35 @@ clock::wall_time message::leased_until() const noexcept
 
 asio::awaitable<bool> message::ack()
 {
-    return detail::defer_errors([&] { return finish(lease_, message_actions::ack(), "ack(tx)"); });
+    return runtime::await_verb(lease_->transport->engine(), runtime::only_one(),
+                               [&] { return finish_request(lease_, message_actions::ack()); });
 }
 
 asio::awaitable<bool> message::nack(duration delay)
 {
-    return detail::defer_errors(
-        [&] { return finish(lease_, message_actions::nack(delay), "nack(tx, delay)"); });
+    return runtime::await_verb(lease_->transport->engine(), runtime::only_one(), [&] {
+        return finish_request(lease_, message_actions::nack(delay));
+    });
 }
 
 asio::awaitable<bool> message::snooze(duration delay)
 {
-    return detail::defer_errors(
-        [&] { return finish(lease_, message_actions::snooze(delay), "snooze(tx, delay)"); });
+    return runtime::await_verb(lease_->transport->engine(), runtime::only_one(), [&] {
+        return finish_request(lease_, message_actions::snooze(delay));
+    });
 }
 
 asio::awaitable<bool> message::fail(std::string_view error, message_destination destination)
 {
-    return detail::defer_errors([&] {
-        return finish(lease_, fail_action(*lease_, error, destination),
-                      "fail(tx, error, destination)");
+    return runtime::await_verb(lease_->transport->engine(), runtime::only_one(), [&] {
+        return finish_request(lease_, fail_action(*lease_, error, destination));
     });
 }
 
 asio::awaitable<bool> message::extend(duration visibility)
 {
-    return detail::defer_errors([&] {
-        return finish(lease_, message_actions::extend(visibility), "extend(tx, visibility)");
+    return runtime::await_verb(lease_->transport->engine(), runtime::only_one(), [&] {
+        return finish_request(lease_, message_actions::extend(visibility));
     });
 }
 

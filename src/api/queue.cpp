@@ -5,7 +5,6 @@
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 
-#include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 #include <skein/queue.hpp>
 
@@ -51,14 +50,6 @@ runtime::request<outcomes> finish_request(const backend::queue& queue, std::span
     return queue.finish(std::move(updates));
 }
 
-/// `alternative` is the overload to suggest if this is called inside a transaction.
-asio::awaitable<outcomes> finish_many(const backend::queue& queue, std::span<const job> jobs,
-                                      const backend::job_action& action, const char* alternative)
-{
-    queue.engine()->require_outside_callback(alternative);
-    return runtime::await_request(queue.engine(), finish_request(queue, jobs, action));
-}
-
 outcomes finish_many_in(runtime::open_transaction& tx, const backend::queue& queue,
                         std::span<const job> jobs, const backend::job_action& action)
 {
@@ -74,12 +65,6 @@ std::vector<bool> were_applied(const outcomes& finished) noexcept
         applied.push_back(outcome != retry_outcome::stale);
     }
     return applied;
-}
-
-asio::awaitable<std::vector<bool>> were_applied(asio::awaitable<outcomes> finished)
-{
-    const outcomes results = co_await std::move(finished);
-    co_return were_applied(results);
 }
 
 asio::awaitable<bool> is_nonzero(asio::awaitable<std::size_t> counting)
@@ -113,14 +98,11 @@ std::string_view queue::name() const noexcept
 asio::awaitable<enqueued_job> queue::enqueue(const awaited_payload& payload,
                                              enqueue_options options) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("enqueue(tx, payload)");
+    return runtime::await_verb(state_->engine(), runtime::only_one(), [&] {
         detail::apply_defaults(payload.kind(), options);
         std::string encoded;
         const std::string_view text = payload.text(encoded);
-        return runtime::await_request(
-            state_->engine(), state_->enqueue(arguments::checked_jobs(*state_, text, options)),
-            runtime::only_one());
+        return state_->enqueue(arguments::checked_jobs(*state_, text, options));
     });
 }
 
@@ -137,11 +119,8 @@ enqueued_job queue::enqueue(transaction& tx, const new_payload& payload,
 
 asio::awaitable<std::vector<enqueued_job>> queue::enqueue_many(range_of<new_job> jobs) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("enqueue_many(tx, jobs)");
-        return runtime::await_request(state_->engine(),
-                                      state_->enqueue(arguments::checked_jobs(*state_, jobs)));
-    });
+    return runtime::await_verb(
+        state_->engine(), [&] { return state_->enqueue(arguments::checked_jobs(*state_, jobs)); });
 }
 
 std::vector<enqueued_job> queue::enqueue_many(transaction& tx, range_of<new_job> jobs) const
@@ -152,9 +131,8 @@ std::vector<enqueued_job> queue::enqueue_many(transaction& tx, range_of<new_job>
 
 asio::awaitable<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const
 {
-    return detail::defer_errors([&] {
-        return were_applied(finish_many(*state_, jobs, job_actions::ack(), "ack_many(tx, jobs)"));
-    });
+    return runtime::await_verb(state_->engine(), were_applied,
+                               [&] { return finish_request(*state_, jobs, job_actions::ack()); });
 }
 
 std::vector<bool> queue::ack_many(transaction& tx, std::span<const job> jobs) const
@@ -165,9 +143,8 @@ std::vector<bool> queue::ack_many(transaction& tx, std::span<const job> jobs) co
 asio::awaitable<std::vector<retry_outcome>>
 queue::retry_many(std::span<const job> jobs, duration delay, std::string_view error) const
 {
-    return detail::defer_errors([&] {
-        return finish_many(*state_, jobs, job_actions::retry(delay, error),
-                           "retry_many(tx, jobs, delay, error)");
+    return runtime::await_verb(state_->engine(), [&] {
+        return finish_request(*state_, jobs, job_actions::retry(delay, error));
     });
 }
 
@@ -180,9 +157,8 @@ std::vector<retry_outcome> queue::retry_many(transaction& tx, std::span<const jo
 asio::awaitable<std::vector<bool>> queue::fail_many(std::span<const job> jobs,
                                                     std::string_view error) const
 {
-    return detail::defer_errors([&] {
-        return were_applied(
-            finish_many(*state_, jobs, job_actions::fail(error), "fail_many(tx, jobs, error)"));
+    return runtime::await_verb(state_->engine(), were_applied, [&] {
+        return finish_request(*state_, jobs, job_actions::fail(error));
     });
 }
 
@@ -195,9 +171,8 @@ std::vector<bool> queue::fail_many(transaction& tx, std::span<const job> jobs,
 asio::awaitable<std::vector<bool>> queue::extend_many(std::span<const job> jobs,
                                                       duration visibility) const
 {
-    return detail::defer_errors([&] {
-        return were_applied(finish_many(*state_, jobs, job_actions::extend(visibility),
-                                        "extend_many(tx, jobs, visibility)"));
+    return runtime::await_verb(state_->engine(), were_applied, [&] {
+        return finish_request(*state_, jobs, job_actions::extend(visibility));
     });
 }
 
@@ -209,9 +184,8 @@ std::vector<bool> queue::extend_many(transaction& tx, std::span<const job> jobs,
 
 asio::awaitable<std::vector<bool>> queue::release_many(std::span<const job> jobs) const
 {
-    return detail::defer_errors([&] {
-        return were_applied(
-            finish_many(*state_, jobs, job_actions::release(), "release_many(tx, jobs)"));
+    return runtime::await_verb(state_->engine(), were_applied, [&] {
+        return finish_request(*state_, jobs, job_actions::release());
     });
 }
 
@@ -223,9 +197,8 @@ std::vector<bool> queue::release_many(transaction& tx, std::span<const job> jobs
 asio::awaitable<std::vector<bool>> queue::snooze_many(std::span<const job> jobs,
                                                       duration delay) const
 {
-    return detail::defer_errors([&] {
-        return were_applied(
-            finish_many(*state_, jobs, job_actions::snooze(delay), "snooze_many(tx, jobs, delay)"));
+    return runtime::await_verb(state_->engine(), were_applied, [&] {
+        return finish_request(*state_, jobs, job_actions::snooze(delay));
     });
 }
 
@@ -237,7 +210,7 @@ std::vector<bool> queue::snooze_many(transaction& tx, std::span<const job> jobs,
 
 asio::awaitable<std::optional<job>> queue::attach(const job_fence& fence) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return to_handle(runtime::await_request(
             state_->engine(), state_->attach({fence.id(), fence.worker(), fence.attempt()})));
     });
@@ -245,48 +218,40 @@ asio::awaitable<std::optional<job>> queue::attach(const job_fence& fence) const
 
 asio::awaitable<std::optional<job_info>> queue::find(std::int64_t id) const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->find(id)); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->find(id); });
 }
 
 asio::awaitable<list_page<job_info>> queue::list(job_filter filter, list_options options) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);
         const std::optional<backend::job_cursor> after = backend::job_cursor::from(options.after);
-        return runtime::await_request(
-            state_->engine(),
-            state_->list(arguments::checked_filter(*state_, filter), after, limit));
+        return state_->list(arguments::checked_filter(*state_, filter), after, limit);
     });
 }
 
 asio::awaitable<list_page<job_info>> queue::list_finished(list_options options) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);
         const std::optional<backend::job_cursor> after = backend::job_cursor::from(options.after);
-        return runtime::await_request(state_->engine(), state_->list_finished(after, limit));
+        return state_->list_finished(after, limit);
     });
 }
 
 asio::awaitable<queue_counts> queue::counts() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->counts()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->counts(); });
 }
 
 asio::awaitable<std::optional<clock::wall_time>> queue::next_due() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->next_due()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->next_due(); });
 }
 
 asio::awaitable<bool> queue::cancel(std::int64_t id) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("cancel(tx, id)");
-        return runtime::await_request(state_->engine(), state_->cancel(id));
-    });
+    return runtime::await_verb(state_->engine(), [&] { return state_->cancel(id); });
 }
 
 bool queue::cancel(transaction& tx, std::int64_t id) const
@@ -297,7 +262,7 @@ bool queue::cancel(transaction& tx, std::int64_t id) const
 asio::awaitable<std::size_t> queue::cancel_many(job_filter filter,
                                                 const progress_callback& on_progress) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return api::run_bulk(state_->engine(),
                              state_->cancel_many(arguments::checked_selection(*state_, filter)),
                              on_progress);
@@ -306,10 +271,8 @@ asio::awaitable<std::size_t> queue::cancel_many(job_filter filter,
 
 asio::awaitable<bool> queue::change(std::int64_t id, job_change changes) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("change(tx, id, change)");
-        return runtime::await_request(
-            state_->engine(), state_->change(id, arguments::checked_change(*state_, changes)));
+    return runtime::await_verb(state_->engine(), [&] {
+        return state_->change(id, arguments::checked_change(*state_, changes));
     });
 }
 
@@ -322,7 +285,7 @@ bool queue::change(transaction& tx, std::int64_t id, job_change changes) const
 asio::awaitable<std::size_t> queue::change_many(job_filter filter, job_change changes,
                                                 const progress_callback& on_progress) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return api::run_bulk(state_->engine(),
                              state_->change_many(arguments::checked_selection(*state_, filter),
                                                  checked_change_of_many(*state_, changes)),
@@ -332,10 +295,7 @@ asio::awaitable<std::size_t> queue::change_many(job_filter filter, job_change ch
 
 asio::awaitable<bool> queue::request_stop(std::int64_t id) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("request_stop(tx, id)");
-        return runtime::await_request(state_->engine(), state_->request_stop(id));
-    });
+    return runtime::await_verb(state_->engine(), [&] { return state_->request_stop(id); });
 }
 
 bool queue::request_stop(transaction& tx, std::int64_t id) const
@@ -345,28 +305,27 @@ bool queue::request_stop(transaction& tx, std::int64_t id) const
 
 asio::awaitable<bool> queue::pause() const
 {
-    return detail::defer_errors(
-        [&] { return is_nonzero(api::run_bulk(state_->engine(), state_->set_paused(true))); });
+    return runtime::await_verb(state_->engine(), [&] {
+        return is_nonzero(api::run_bulk(state_->engine(), state_->set_paused(true)));
+    });
 }
 
 asio::awaitable<bool> queue::resume() const
 {
-    return detail::defer_errors(
-        [&] { return is_nonzero(api::run_bulk(state_->engine(), state_->set_paused(false))); });
+    return runtime::await_verb(state_->engine(), [&] {
+        return is_nonzero(api::run_bulk(state_->engine(), state_->set_paused(false)));
+    });
 }
 
 asio::awaitable<bool> queue::is_paused() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->is_paused()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->is_paused(); });
 }
 
 asio::awaitable<std::size_t> queue::sweep_expired() const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("sweep_expired(tx)");
-        return api::run_bulk(state_->engine(), state_->sweep());
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return api::run_bulk(state_->engine(), state_->sweep()); });
 }
 
 std::size_t queue::sweep_expired(transaction& tx) const

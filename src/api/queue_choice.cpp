@@ -8,7 +8,6 @@
 #include "runtime/time.hpp"
 
 #include <skein/clock.hpp>
-#include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 #include <skein/job.hpp>
 #include <skein/queue.hpp>
@@ -52,21 +51,12 @@ void require_choice(const queue_handles& queues)
     }
 }
 
-/// `take` converts the claimed jobs to the result, as in `runtime::await_request`.
-template <class Take>
-auto claim_from(const backend::local_claim_source& source, std::size_t max_count,
-                const claim_options& options, runtime::timeout timeout, Take take)
+runtime::request<std::vector<job>> claim_request(const backend::local_claim_source& source,
+                                                 std::size_t max_count,
+                                                 const claim_options& options,
+                                                 runtime::timeout timeout)
 {
-    source.engine()->require_outside_callback();
-    return runtime::await_request(
-        source.engine(),
-        source.claim(arguments::checked_claim(*source.engine(), max_count, options), timeout),
-        take);
-}
-
-std::vector<job> take_all(std::vector<job>&& claimed) noexcept
-{
-    return std::move(claimed);
+    return source.claim(arguments::checked_claim(*source.engine(), max_count, options), timeout);
 }
 
 } // namespace
@@ -90,8 +80,8 @@ queue_choice::queue_choice(std::initializer_list<queue> queues)
 
 asio::awaitable<job> queue_choice::claim(claim_options options) const
 {
-    return detail::defer_errors(
-        [&] { return claim_from(*claims_, 1, options, {}, runtime::only_one()); });
+    return runtime::await_verb(claims_->engine(), runtime::only_one(),
+                               [&] { return claim_request(*claims_, 1, options, {}); });
 }
 
 asio::awaitable<job> queue_choice::claim(std::string_view worker) const
@@ -107,32 +97,30 @@ asio::awaitable<std::optional<job>> queue_choice::try_claim(claim_options option
 asio::awaitable<std::optional<job>> queue_choice::claim_within(duration limit,
                                                                claim_options options) const
 {
-    return detail::defer_errors([&] {
-        return claim_from(*claims_, 1, options, arguments::checked_timeout(limit),
-                          runtime::one_or_none());
+    return runtime::await_verb(claims_->engine(), runtime::one_or_none(), [&] {
+        return claim_request(*claims_, 1, options, arguments::checked_timeout(limit));
     });
 }
 
 asio::awaitable<std::vector<job>> queue_choice::claim_many(std::size_t max_count,
                                                            claim_options options) const
 {
-    return detail::defer_errors(
-        [&] { return claim_from(*claims_, max_count, options, {}, take_all); });
+    return runtime::await_verb(claims_->engine(),
+                               [&] { return claim_request(*claims_, max_count, options, {}); });
 }
 
 asio::awaitable<std::vector<job>>
 queue_choice::claim_many_within(duration limit, std::size_t max_count, claim_options options) const
 {
-    return detail::defer_errors([&] {
-        return claim_from(*claims_, max_count, options, arguments::checked_timeout(limit),
-                          take_all);
+    return runtime::await_verb(claims_->engine(), [&] {
+        return claim_request(*claims_, max_count, options, arguments::checked_timeout(limit));
     });
 }
 
 asio::awaitable<job> queue::claim(claim_options options) const
 {
-    return detail::defer_errors(
-        [&] { return claim_from(*state_, 1, options, {}, runtime::only_one()); });
+    return runtime::await_verb(state_->engine(), runtime::only_one(),
+                               [&] { return claim_request(*state_, 1, options, {}); });
 }
 
 asio::awaitable<job> queue::claim(std::string_view worker) const
@@ -147,24 +135,23 @@ asio::awaitable<std::optional<job>> queue::try_claim(claim_options options) cons
 
 asio::awaitable<std::optional<job>> queue::claim_within(duration limit, claim_options options) const
 {
-    return detail::defer_errors([&] {
-        return claim_from(*state_, 1, options, arguments::checked_timeout(limit),
-                          runtime::one_or_none());
+    return runtime::await_verb(state_->engine(), runtime::one_or_none(), [&] {
+        return claim_request(*state_, 1, options, arguments::checked_timeout(limit));
     });
 }
 
 asio::awaitable<std::vector<job>> queue::claim_many(std::size_t max_count,
                                                     claim_options options) const
 {
-    return detail::defer_errors(
-        [&] { return claim_from(*state_, max_count, options, {}, take_all); });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return claim_request(*state_, max_count, options, {}); });
 }
 
 asio::awaitable<std::vector<job>> queue::claim_many_within(duration limit, std::size_t max_count,
                                                            claim_options options) const
 {
-    return detail::defer_errors([&] {
-        return claim_from(*state_, max_count, options, arguments::checked_timeout(limit), take_all);
+    return runtime::await_verb(state_->engine(), [&] {
+        return claim_request(*state_, max_count, options, arguments::checked_timeout(limit));
     });
 }
 

@@ -4,7 +4,6 @@
 #include "runtime/operation.hpp"
 #include "runtime/standing_clock.hpp"
 
-#include <skein/detail/defer_errors.hpp>
 #include <skein/rate_limit.hpp>
 
 #include <algorithm>
@@ -57,7 +56,6 @@ asio::awaitable<bool> await_permit(const limit_handle& state, duration limit)
 {
     const runtime::timeout timeout = arguments::checked_timeout(limit);
     if (!timeout.is_immediate() && runtime::standing_clock::affects(*state->engine())) {
-        state->engine()->require_outside_callback();
         return advance_to_permit(state, limit);
     }
     return wait_for_permit(state, timeout);
@@ -77,10 +75,7 @@ std::string_view rate_limit::name() const noexcept
 
 asio::awaitable<permit_outcome> rate_limit::try_take() const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("try_take(tx)");
-        return runtime::await_request(state_->engine(), state_->try_take());
-    });
+    return runtime::await_verb(state_->engine(), [&] { return state_->try_take(); });
 }
 
 permit_outcome rate_limit::try_take(transaction& tx) const
@@ -90,13 +85,13 @@ permit_outcome rate_limit::try_take(transaction& tx) const
 
 asio::awaitable<void> rate_limit::take() const
 {
-    return detail::defer_errors(
-        [&] { return expect_permit(await_permit(state_, duration::max())); });
+    return runtime::await_verb(
+        state_->engine(), [&] { return expect_permit(await_permit(state_, duration::max())); });
 }
 
 asio::awaitable<bool> rate_limit::take_within(duration limit) const
 {
-    return detail::defer_errors([&] { return await_permit(state_, limit); });
+    return runtime::await_verb(state_->engine(), [&] { return await_permit(state_, limit); });
 }
 
 bool rate_limit::operator==(const rate_limit& other) const noexcept

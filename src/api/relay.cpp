@@ -378,18 +378,19 @@ runtime::steady_time::duration checked_pause(duration pause, duration shortest,
 asio::awaitable<void> stream::relay_into(std::string_view name, api::relay_sink sink,
                                          relay_options options, std::stop_token stop) const
 {
-    const auto first = checked_pause(options.initial_pause, duration::zero(), "initial_pause");
-    const auto longest = checked_pause(options.max_pause, options.initial_pause, "max_pause");
-    const arguments::deadlines deadlines = arguments::checked_deadlines(
-        options.time_limit, options.soft_deadline, options.hard_deadline);
-    std::string owned_name = arguments::owned_text(*state_->engine(), "name", name);
-    auto lock = state_->make_lock(arguments::checked_lock(
-        *state_->engine(), relay_lock_name(owned_name, topic()), options.lock_ttl, {}));
-    state_->engine()->require_outside_callback();
-    state_->engine()->require_writable("a relay");
-    auto state = std::make_shared<const api::relay_state>(api::relay_state{
-        state_, std::move(lock), std::move(owned_name), first, longest, deadlines});
-    return api::run_relay(std::move(state), std::move(sink), std::move(stop));
+    return runtime::await_verb(state_->engine(), [&] {
+        const auto first = checked_pause(options.initial_pause, duration::zero(), "initial_pause");
+        const auto longest = checked_pause(options.max_pause, options.initial_pause, "max_pause");
+        const arguments::deadlines deadlines = arguments::checked_deadlines(
+            options.time_limit, options.soft_deadline, options.hard_deadline);
+        std::string owned_name = arguments::owned_text(*state_->engine(), "name", name);
+        auto lock = state_->make_lock(arguments::checked_lock(
+            *state_->engine(), relay_lock_name(owned_name, topic()), options.lock_ttl, {}));
+        state_->engine()->require_writable("a relay");
+        auto state = std::make_shared<const api::relay_state>(api::relay_state{
+            state_, std::move(lock), std::move(owned_name), first, longest, deadlines});
+        return api::run_relay(std::move(state), std::move(sink), std::move(stop));
+    });
 }
 
 } // namespace skein::inline v0_3

@@ -6,7 +6,6 @@
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 
-#include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 #include <skein/results.hpp>
 
@@ -138,11 +137,9 @@ results::results(std::shared_ptr<const backend::results> state) noexcept
 asio::awaitable<void> results::save(std::int64_t job_id, const awaited_payload& text,
                                     time_to_live ttl) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("save(tx, job_id, text)");
+    return runtime::await_verb(state_->engine(), [&] {
         std::string encoded;
-        return runtime::await_request(state_->engine(),
-                                      save_request(*state_, job_id, text.text(encoded), ttl));
+        return save_request(*state_, job_id, text.text(encoded), ttl);
     });
 }
 
@@ -156,10 +153,7 @@ void results::save(transaction& tx, std::int64_t job_id, const new_payload& text
 
 asio::awaitable<std::optional<std::string>> results::get(std::int64_t job_id) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("get(tx, job_id)");
-        return runtime::await_request(state_->engine(), state_->get(job_id));
-    });
+    return runtime::await_verb(state_->engine(), [&] { return state_->get(job_id); });
 }
 
 std::optional<std::string> results::get(transaction& tx, std::int64_t job_id) const
@@ -169,7 +163,7 @@ std::optional<std::string> results::get(transaction& tx, std::int64_t job_id) co
 
 asio::awaitable<job_end> results::wait(std::int64_t job_id) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return expect_end(runtime::await_request(state_->engine(), state_->wait(job_id, {})));
     });
 }
@@ -177,10 +171,8 @@ asio::awaitable<job_end> results::wait(std::int64_t job_id) const
 asio::awaitable<std::optional<job_end>> results::wait_within(duration limit,
                                                              std::int64_t job_id) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(state_->engine(),
-                                      state_->wait(job_id, arguments::checked_timeout(limit)));
-    });
+    return runtime::await_verb(
+        state_->engine(), [&] { return state_->wait(job_id, arguments::checked_timeout(limit)); });
 }
 
 asio::awaitable<std::vector<job_end>> results::wait_all(std::span<const std::int64_t> job_ids) const
@@ -191,8 +183,7 @@ asio::awaitable<std::vector<job_end>> results::wait_all(std::span<const std::int
 asio::awaitable<std::vector<std::optional<job_end>>>
 results::wait_all_within(duration limit, std::span<const std::int64_t> job_ids) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
+    return runtime::await_verb(state_->engine(), [&] {
         return wait_in_order(state_, {job_ids.begin(), job_ids.end()},
                              arguments::checked_timeout(limit));
     });
@@ -201,14 +192,13 @@ results::wait_all_within(duration limit, std::span<const std::int64_t> job_ids) 
 asio::awaitable<std::optional<job_progress>>
 results::next_progress(std::int64_t job_id, const std::optional<job_progress>& last) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(state_->engine(), state_->next_progress(job_id, last));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return state_->next_progress(job_id, last); });
 }
 
 asio::awaitable<std::size_t> results::prune(retention limits) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return api::run_bulk(state_->engine(),
                              state_->prune(arguments::checked_age(limits.older_than),
                                            arguments::checked_keep(limits.keep)));

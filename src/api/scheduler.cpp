@@ -9,7 +9,6 @@
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
-#include <skein/detail/defer_errors.hpp>
 #include <skein/scheduler.hpp>
 
 #include <cstdint>
@@ -133,14 +132,11 @@ asio::awaitable<void> scheduler::add(std::string_view name, std::string_view que
                                      std::string_view expression, const awaited_payload& payload,
                                      schedule_options options) const
 {
-    return detail::defer_errors([&] {
-        const std::shared_ptr<runtime::engine>& engine = state_->engine();
-        engine->require_outside_callback("add(tx, name, queue, expression, payload)");
+    return runtime::await_verb(state_->engine(), [&] {
         detail::apply_defaults(payload.kind(), options);
         std::string encoded;
-        return runtime::await_request(
-            engine, state_->add(arguments::checked_schedule(*engine, name, queue, expression,
-                                                            payload.text(encoded), options)));
+        return state_->add(arguments::checked_schedule(*state_->engine(), name, queue, expression,
+                                                       payload.text(encoded), options));
     });
 }
 
@@ -157,10 +153,8 @@ void scheduler::add(transaction& tx, std::string_view name, std::string_view que
 
 asio::awaitable<bool> scheduler::update(std::string_view name, schedule_change change) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("update(tx, name, change)");
-        return runtime::await_request(state_->engine(), update_request(*state_, name, change));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return update_request(*state_, name, change); });
 }
 
 bool scheduler::update(transaction& tx, std::string_view name, schedule_change change) const
@@ -170,10 +164,8 @@ bool scheduler::update(transaction& tx, std::string_view name, schedule_change c
 
 asio::awaitable<bool> scheduler::remove(std::string_view name) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("remove(tx, name)");
-        return runtime::await_request(state_->engine(), state_->remove(owned_name(*state_, name)));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return state_->remove(owned_name(*state_, name)); });
 }
 
 bool scheduler::remove(transaction& tx, std::string_view name) const
@@ -183,10 +175,8 @@ bool scheduler::remove(transaction& tx, std::string_view name) const
 
 asio::awaitable<bool> scheduler::pause(std::string_view name) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("pause(tx, name)");
-        return runtime::await_request(state_->engine(), state_->pause(owned_name(*state_, name)));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return state_->pause(owned_name(*state_, name)); });
 }
 
 bool scheduler::pause(transaction& tx, std::string_view name) const
@@ -196,10 +186,8 @@ bool scheduler::pause(transaction& tx, std::string_view name) const
 
 asio::awaitable<bool> scheduler::resume(std::string_view name) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("resume(tx, name)");
-        return runtime::await_request(state_->engine(), state_->resume(owned_name(*state_, name)));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return state_->resume(owned_name(*state_, name)); });
 }
 
 bool scheduler::resume(transaction& tx, std::string_view name) const
@@ -209,10 +197,8 @@ bool scheduler::resume(transaction& tx, std::string_view name) const
 
 asio::awaitable<std::optional<enqueued_job>> scheduler::run_now(std::string_view name) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("run_now(tx, name)");
-        return runtime::await_request(state_->engine(), state_->run_now(owned_name(*state_, name)));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return state_->run_now(owned_name(*state_, name)); });
 }
 
 std::optional<enqueued_job> scheduler::run_now(transaction& tx, std::string_view name) const
@@ -222,42 +208,36 @@ std::optional<enqueued_job> scheduler::run_now(transaction& tx, std::string_view
 
 asio::awaitable<std::vector<schedule>> scheduler::list() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->list()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->list(); });
 }
 
 asio::awaitable<list_page<schedule>> scheduler::list(schedule_filter filter,
                                                      list_options options) const
 {
-    return detail::defer_errors([&] {
-        const std::shared_ptr<runtime::engine>& engine = state_->engine();
+    return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);
         std::optional<std::string> after =
-            arguments::owned_condition(*engine, "after", options.after);
-        return runtime::await_request(
-            engine,
-            state_->list(arguments::checked_filter(*engine, filter), limit, std::move(after)));
+            arguments::owned_condition(*state_->engine(), "after", options.after);
+        return state_->list(arguments::checked_filter(*state_->engine(), filter), limit,
+                            std::move(after));
     });
 }
 
 asio::awaitable<std::optional<schedule>> scheduler::find(std::string_view name) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(state_->engine(), state_->find(owned_name(*state_, name)));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return state_->find(owned_name(*state_, name)); });
 }
 
 asio::awaitable<std::optional<clock::wall_time>> scheduler::next_due() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->next_due()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->next_due(); });
 }
 
 asio::awaitable<void> scheduler::run(std::stop_token stop) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         state_->engine()->require_not_forked();
-        state_->engine()->require_outside_callback();
         state_->engine()->require_writable("a scheduler");
         return api::run_scheduler(state_, std::move(stop));
     });

@@ -6,7 +6,6 @@
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 
-#include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 #include <skein/stream.hpp>
 
@@ -60,11 +59,8 @@ std::string_view stream::topic() const noexcept
 asio::awaitable<std::int64_t> stream::publish(const awaited_payload& payload,
                                               event_options options) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("publish(tx, payload)");
-        return runtime::await_request(state_->engine(), publish_request(*state_, payload, options),
-                                      runtime::only_one());
-    });
+    return runtime::await_verb(state_->engine(), runtime::only_one(),
+                               [&] { return publish_request(*state_, payload, options); });
 }
 
 std::int64_t stream::publish(transaction& tx, const new_payload& payload,
@@ -76,10 +72,7 @@ std::int64_t stream::publish(transaction& tx, const new_payload& payload,
 
 asio::awaitable<std::vector<std::int64_t>> stream::publish_many(range_of<new_event> events) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("publish_many(tx, events)");
-        return runtime::await_request(state_->engine(), publish_request(*state_, events));
-    });
+    return runtime::await_verb(state_->engine(), [&] { return publish_request(*state_, events); });
 }
 
 std::vector<std::int64_t> stream::publish_many(transaction& tx, range_of<new_event> events) const
@@ -90,11 +83,8 @@ std::vector<std::int64_t> stream::publish_many(transaction& tx, range_of<new_eve
 asio::awaitable<list_page<stream_event, std::int64_t>>
 stream::read_since(std::int64_t offset, std::size_t max_count, event_filter filter) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("read_since(tx, offset)");
-        return runtime::await_request(state_->engine(),
-                                      read_request(*state_, offset, filter, max_count));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return read_request(*state_, offset, filter, max_count); });
 }
 
 list_page<stream_event, std::int64_t> stream::read_since(transaction& tx, std::int64_t offset,
@@ -107,21 +97,18 @@ list_page<stream_event, std::int64_t> stream::read_since(transaction& tx, std::i
 
 asio::awaitable<std::int64_t> stream::first_offset() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->first_offset()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->first_offset(); });
 }
 
 asio::awaitable<std::int64_t> stream::last_offset() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->last_offset()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->last_offset(); });
 }
 
 asio::awaitable<skein::consumer> stream::consumer(std::string_view name,
                                                   consumer_options options) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
+    return runtime::await_verb(state_->engine(), [&] {
         return api::consumer_state::make(
             state_, arguments::owned_text(*state_->engine(), "name", name), options);
     });
@@ -129,31 +116,26 @@ asio::awaitable<skein::consumer> stream::consumer(std::string_view name,
 
 asio::awaitable<std::map<std::string, std::int64_t>> stream::consumers() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->consumers()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->consumers(); });
 }
 
 asio::awaitable<bool> stream::forget_consumer(std::string_view name) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(
-            state_->engine(),
-            state_->forget_consumer(arguments::owned_text(*state_->engine(), "name", name)));
+    return runtime::await_verb(state_->engine(), [&] {
+        return state_->forget_consumer(arguments::owned_text(*state_->engine(), "name", name));
     });
 }
 
 asio::awaitable<stream_backlog> stream::backlog(std::string_view consumer) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(
-            state_->engine(),
-            state_->backlog(arguments::owned_text(*state_->engine(), "consumer", consumer)));
+    return runtime::await_verb(state_->engine(), [&] {
+        return state_->backlog(arguments::owned_text(*state_->engine(), "consumer", consumer));
     });
 }
 
 asio::awaitable<std::size_t> stream::prune(event_retention limits) const
 {
-    return detail::defer_errors([&] { return api::prune_topic(state_, limits); });
+    return runtime::await_verb(state_->engine(), [&] { return api::prune_topic(state_, limits); });
 }
 
 bool stream::operator==(const stream& other) const noexcept

@@ -6,7 +6,6 @@
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 
-#include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 #include <skein/transport.hpp>
 
@@ -62,16 +61,6 @@ runtime::request<std::vector<bool>> finish_request(const backend::transport& tra
         updates.push_back({lease, action});
     }
     return transport.finish(std::move(updates));
-}
-
-/// `alternative` is the overload to suggest if this is called inside a transaction.
-asio::awaitable<std::vector<bool>> finish_many(const backend::transport& transport,
-                                               std::span<const message> messages,
-                                               const backend::message_action& action,
-                                               const char* alternative)
-{
-    transport.engine()->require_outside_callback(alternative);
-    return runtime::await_request(transport.engine(), finish_request(transport, messages, action));
 }
 
 std::vector<bool> finish_many_in(runtime::open_transaction& tx, const backend::transport& transport,
@@ -160,11 +149,8 @@ transport::transport(std::shared_ptr<const backend::transport> state) noexcept
 asio::awaitable<void> transport::publish(std::string_view group, const awaited_payload& payload,
                                          publish_options options) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("publish(tx, group, payload)");
-        return runtime::await_request(state_->engine(),
-                                      publish_request(*state_, group, payload, options));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return publish_request(*state_, group, payload, options); });
 }
 
 void transport::publish(transaction& tx, std::string_view group, const new_payload& payload,
@@ -175,10 +161,8 @@ void transport::publish(transaction& tx, std::string_view group, const new_paylo
 
 asio::awaitable<void> transport::publish_many(range_of<publication> publications) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("publish_many(tx, publications)");
-        return runtime::await_request(state_->engine(), publish_request(*state_, publications));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return publish_request(*state_, publications); });
 }
 
 void transport::publish_many(transaction& tx, range_of<publication> publications) const
@@ -188,10 +172,8 @@ void transport::publish_many(transaction& tx, range_of<publication> publications
 
 asio::awaitable<message> transport::claim(message_claim_options options) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(state_->engine(), claim_request(*state_, 1, options, {}),
-                                      runtime::only_one());
-    });
+    return runtime::await_verb(state_->engine(), runtime::only_one(),
+                               [&] { return claim_request(*state_, 1, options, {}); });
 }
 
 asio::awaitable<message> transport::claim(std::string_view worker) const
@@ -207,37 +189,31 @@ asio::awaitable<std::optional<message>> transport::try_claim(message_claim_optio
 asio::awaitable<std::optional<message>> transport::claim_within(duration limit,
                                                                 message_claim_options options) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(
-            state_->engine(), claim_request(*state_, 1, options, arguments::checked_timeout(limit)),
-            runtime::one_or_none());
+    return runtime::await_verb(state_->engine(), runtime::one_or_none(), [&] {
+        return claim_request(*state_, 1, options, arguments::checked_timeout(limit));
     });
 }
 
 asio::awaitable<std::vector<message>> transport::claim_many(std::size_t max_count,
                                                             message_claim_options options) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(state_->engine(),
-                                      claim_request(*state_, max_count, options, {}));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return claim_request(*state_, max_count, options, {}); });
 }
 
 asio::awaitable<std::vector<message>>
 transport::claim_many_within(duration limit, std::size_t max_count,
                              message_claim_options options) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(
-            state_->engine(),
-            claim_request(*state_, max_count, options, arguments::checked_timeout(limit)));
+    return runtime::await_verb(state_->engine(), [&] {
+        return claim_request(*state_, max_count, options, arguments::checked_timeout(limit));
     });
 }
 
 asio::awaitable<std::vector<bool>> transport::ack_many(std::span<const message> messages) const
 {
-    return detail::defer_errors([&] {
-        return finish_many(*state_, messages, message_actions::ack(), "ack_many(tx, messages)");
+    return runtime::await_verb(state_->engine(), [&] {
+        return finish_request(*state_, messages, message_actions::ack());
     });
 }
 
@@ -249,9 +225,8 @@ std::vector<bool> transport::ack_many(transaction& tx, std::span<const message> 
 asio::awaitable<std::vector<bool>> transport::nack_many(std::span<const message> messages,
                                                         duration delay) const
 {
-    return detail::defer_errors([&] {
-        return finish_many(*state_, messages, message_actions::nack(delay),
-                           "nack_many(tx, messages, delay)");
+    return runtime::await_verb(state_->engine(), [&] {
+        return finish_request(*state_, messages, message_actions::nack(delay));
     });
 }
 
@@ -264,9 +239,8 @@ std::vector<bool> transport::nack_many(transaction& tx, std::span<const message>
 asio::awaitable<std::vector<bool>> transport::extend_many(std::span<const message> messages,
                                                           duration visibility) const
 {
-    return detail::defer_errors([&] {
-        return finish_many(*state_, messages, message_actions::extend(visibility),
-                           "extend_many(tx, messages, visibility)");
+    return runtime::await_verb(state_->engine(), [&] {
+        return finish_request(*state_, messages, message_actions::extend(visibility));
     });
 }
 
@@ -278,7 +252,7 @@ std::vector<bool> transport::extend_many(transaction& tx, std::span<const messag
 
 asio::awaitable<std::optional<message>> transport::attach(const message_fence& fence) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(state_->engine(), [&] {
         return to_handle(runtime::await_request(
             state_->engine(), state_->attach({fence.seq(), fence.group(), fence.token()})));
     });
@@ -286,10 +260,8 @@ asio::awaitable<std::optional<message>> transport::attach(const message_fence& f
 
 asio::awaitable<bool> transport::unpark(std::string_view group) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("unpark(tx, group)");
-        return runtime::await_request(state_->engine(), state_->unpark(arguments::owned_text(
-                                                            *state_->engine(), "group", group)));
+    return runtime::await_verb(state_->engine(), [&] {
+        return state_->unpark(arguments::owned_text(*state_->engine(), "group", group));
     });
 }
 
@@ -302,8 +274,7 @@ bool transport::unpark(transaction& tx, std::string_view group) const
 
 asio::awaitable<std::optional<message_info>> transport::peek(std::string_view group) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
+    return runtime::await_verb(state_->engine(), [&] {
         return read_first_message(state_, arguments::owned_text(*state_->engine(), "group", group));
     });
 }
@@ -311,8 +282,7 @@ asio::awaitable<std::optional<message_info>> transport::peek(std::string_view gr
 asio::awaitable<bool> transport::skip(std::string_view group, std::int64_t seq,
                                       const message_destination& destination) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
+    return runtime::await_verb(state_->engine(), [&] {
         return skip_message(state_, arguments::owned_text(*state_->engine(), "group", group), seq,
                             message_actions::fail(*state_, group, "skipped", destination));
     });
@@ -320,25 +290,21 @@ asio::awaitable<bool> transport::skip(std::string_view group, std::int64_t seq,
 
 asio::awaitable<transport_counts> transport::counts() const
 {
-    return detail::defer_errors(
-        [&] { return runtime::await_request(state_->engine(), state_->counts()); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->counts(); });
 }
 
 asio::awaitable<list_page<transport_group>> transport::groups(group_filter filter,
                                                               list_options options) const
 {
-    return detail::defer_errors([&] {
-        return runtime::await_request(
-            state_->engine(), state_->groups(checked_groups(*state_->engine(), filter, options)));
+    return runtime::await_verb(state_->engine(), [&] {
+        return state_->groups(checked_groups(*state_->engine(), filter, options));
     });
 }
 
 asio::awaitable<std::size_t> transport::repair() const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback("repair(tx)");
-        return api::run_bulk(state_->engine(), state_->repair());
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return api::run_bulk(state_->engine(), state_->repair()); });
 }
 
 std::size_t transport::repair(transaction& tx) const
@@ -348,10 +314,7 @@ std::size_t transport::repair(transaction& tx) const
 
 asio::awaitable<bool> transport::adopt_unprefixed_tables() const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
-        return runtime::await_request(state_->engine(), state_->adopt_unprefixed_tables());
-    });
+    return runtime::await_verb(state_->engine(), [&] { return state_->adopt_unprefixed_tables(); });
 }
 
 bool transport::operator==(const transport& other) const noexcept

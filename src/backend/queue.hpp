@@ -76,7 +76,8 @@ public:
     local_claim_source& operator=(const local_claim_source&) = delete;
     virtual ~local_claim_source() = default;
 
-    [[nodiscard]] static std::shared_ptr<const local_claim_source> of(const queue_choice& handle)
+    [[nodiscard]] static const std::shared_ptr<const local_claim_source>&
+    of(const queue_choice& handle)
     {
         return handle.claims_;
     }

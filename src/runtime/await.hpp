@@ -6,6 +6,8 @@
 #include "runtime/errors.hpp"
 #include "runtime/operation.hpp"
 
+#include <skein/detail/defer_errors.hpp>
+
 #include <exception>
 #include <memory>
 #include <optional>
@@ -137,7 +139,8 @@ struct start_closing {
 
 /// Runs an operation and returns when it is complete. Nothing happens until it is awaited.
 ///
-/// Inside a callback of the database, the call itself throws: see `require_outside_callback`.
+/// Inside a callback of the database, the call itself throws. That also protects the steps of a
+/// verb that was called outside the callback and is awaited inside it.
 inline asio::awaitable<void> await_request(std::shared_ptr<engine> engine, request<void> call)
 {
     engine->require_outside_callback();
@@ -163,6 +166,37 @@ asio::awaitable<Result> await_request(std::shared_ptr<engine> engine, request<Re
 {
     return await_request(std::move(engine), std::move(call),
                          [](Result&& result) { return std::move(result); });
+}
+
+template <class Type>
+inline constexpr bool is_request = false;
+template <class Result>
+inline constexpr bool is_request<request<Result>> = true;
+
+/// The body of every public verb that is awaited:
+///
+///     return runtime::await_verb(state_->engine(), [&] { return state_->cancel(id); });
+///
+/// `prepare` runs at once, because it checks and copies arguments that may not outlive the call. It
+/// returns a request or, for a verb of several steps, a coroutine. Whatever it throws comes out of
+/// the await. Inside a callback of the database nothing can be awaited, so there the call itself
+/// throws.
+template <class Prepare>
+auto await_verb(const std::shared_ptr<engine>& engine, Prepare prepare)
+{
+    engine->require_outside_callback();
+    if constexpr (is_request<std::invoke_result_t<Prepare&>>) {
+        return detail::defer_errors([&] { return await_request(engine, prepare()); });
+    } else {
+        return detail::defer_errors(prepare);
+    }
+}
+
+/// The same for a verb that returns `convert(result)` of its request; see `await_request`.
+template <class Convert, class Prepare>
+auto await_verb(const std::shared_ptr<engine>& engine, Convert convert, Prepare prepare)
+{
+    return await_verb(engine, [&] { return await_request(engine, prepare(), convert); });
 }
 
 /// A conversion for `await_request`: the only element of a result.

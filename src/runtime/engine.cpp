@@ -5,6 +5,8 @@
 #include "runtime/asio.hpp"
 #include "runtime/errors.hpp"
 
+#include <skein/detail/defer_errors.hpp>
+
 #include <algorithm>
 #include <iterator>
 #include <new>
@@ -385,13 +387,21 @@ void engine::require_writable(std::string_view verb) const
     }
 }
 
-void engine::require_outside_callback(std::string_view instead) const
+void engine::require_outside_callback() const
 {
     const callback_mode running = running_callback();
-    if (running != callback_mode::off) {
-        throw inside_callback_error(name_, running == callback_mode::writing ? instead
-                                                                             : std::string_view());
+    if (running == callback_mode::off) {
+        return;
     }
+    const char* const advice =
+        running == callback_mode::writing
+            ? "call the overload that takes the transaction, such as enqueue(tx, payload); "
+              "if there is none, await it after the callback"
+            : "await it after the callback";
+    throw detail::inside_callback(
+        name_ +
+        ": an operation was awaited inside a callback of this database, which would deadlock; " +
+        advice);
 }
 
 void engine::set_user_executor(const asio::any_io_executor& executor)

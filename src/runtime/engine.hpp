@@ -160,9 +160,8 @@ public:
     [[nodiscard]] virtual callback_mode running_callback() const noexcept = 0;
 
     /// Throws `errc::invalid_argument` if the calling thread is inside a callback of this database,
-    /// where blocking on an operation would deadlock. `instead` names the function to call there,
-    /// if any.
-    void require_outside_callback(std::string_view instead = {}) const;
+    /// where blocking on an operation would deadlock. Verbs get this check from `await_verb`.
+    void require_outside_callback() const;
 
     /// Stores the executor that the user passed. Call it before other threads can use the engine.
     void set_user_executor(const asio::any_io_executor& executor);

@@ -126,15 +126,6 @@ error forked_error(const std::string& database)
     return {errc::forked, database + ": opened before the fork that made this process"};
 }
 
-detail::inside_callback inside_callback_error(const std::string& database, std::string_view instead)
-{
-    const std::string advice =
-        instead.empty() ? "await it after the callback" : "call " + std::string(instead);
-    return detail::inside_callback(
-        database + ": awaited inside a callback of this database, for whose end it would wait; " +
-        advice);
-}
-
 std::exception_ptr cancelled_failure() noexcept
 {
     return std::make_exception_ptr(cancellation);

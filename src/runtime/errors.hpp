@@ -1,20 +1,15 @@
 #pragma once
 
-#include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 
 #include <exception>
 #include <string>
-#include <string_view>
 
 namespace skein::runtime {
 
 /// Errors for users. Each text begins with the name of the database.
 [[nodiscard]] error closed_error(const std::string& database);
 [[nodiscard]] error forked_error(const std::string& database);
-/// `instead` names the function to call inside a callback; it may be empty.
-[[nodiscard]] detail::inside_callback inside_callback_error(const std::string& database,
-                                                            std::string_view instead);
 [[nodiscard]] std::exception_ptr cancelled_failure() noexcept;
 
 /// Runs a step that follows an irreversible effect. An exception would make the caller believe that

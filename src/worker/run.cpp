@@ -21,13 +21,22 @@ namespace skein::worker {
 
 namespace {
 
+const std::shared_ptr<runtime::engine>& engine_of(const queue_choice& queues)
+{
+    return backend::local_claim_source::of(queues)->engine();
+}
+
+const std::shared_ptr<runtime::engine>& engine_of(const transport& source)
+{
+    return backend::transport::of(source)->engine();
+}
+
 std::shared_ptr<task_source> source_of(const queue_choice& queues, handler_function<job> handler,
                                        const worker_options& /*options*/,
                                        const run_settings& settings)
 {
     const auto state = backend::local_claim_source::of(queues);
     state->engine()->require_not_forked();
-    state->engine()->require_outside_callback();
     state->engine()->require_writable("a worker");
     return std::make_shared<job_source>(state, settings, std::move(handler));
 }
@@ -38,7 +47,6 @@ std::shared_ptr<task_source> source_of(const transport& source, handler_function
 {
     const std::shared_ptr<const backend::transport>& state = backend::transport::of(source);
     state->engine()->require_not_forked();
-    state->engine()->require_outside_callback();
     state->engine()->require_writable("a worker");
     return std::make_shared<message_source>(state, settings, options, std::move(handler));
 }
@@ -55,9 +63,11 @@ template <class Source, class Held, class Options>
 asio::awaitable<void> run_tasks(const Source& source, handler_function<Held> handler,
                                 const Options& options, std::stop_token stop)
 {
-    const run_settings settings = checked_settings(options, run_mode::endless);
-    return run_until_stopped(source_of(source, std::move(handler), options, settings), settings,
-                             std::move(stop));
+    return runtime::await_verb(engine_of(source), [&] {
+        const run_settings settings = checked_settings(options, run_mode::endless);
+        return run_until_stopped(source_of(source, std::move(handler), options, settings), settings,
+                                 std::move(stop));
+    });
 }
 
 /// Fires the due schedules of the source's database. Returns false if that was cancelled.
@@ -100,10 +110,12 @@ asio::awaitable<testing::drain_report>
 drain_tasks(const Source& source, handler_function<Held> handler, const Options& options,
             detail::drain_purpose purpose)
 {
-    run_settings settings = checked_settings(options, run_mode::until_empty);
-    settings.is_for_tests = purpose == detail::drain_purpose::test;
-    settings.registers = settings.registers && !settings.is_for_tests;
-    return run_until_empty(source_of(source, std::move(handler), options, settings), settings);
+    return runtime::await_verb(engine_of(source), [&] {
+        run_settings settings = checked_settings(options, run_mode::until_empty);
+        settings.is_for_tests = purpose == detail::drain_purpose::test;
+        settings.registers = settings.registers && !settings.is_for_tests;
+        return run_until_empty(source_of(source, std::move(handler), options, settings), settings);
+    });
 }
 
 } // namespace

@@ -20,7 +20,7 @@ TEST(InsideACallback, AnotherDatabaseIsNotConcerned)
     support::manual_database db;
     support::manual_database other;
     const auto inner = [&](transaction&) {
-        support::expect_refused("call enqueue(tx, payload)",
+        support::expect_refused("takes the transaction",
                                 [&] { return db.database().queue("q").enqueue("1"); });
     };
     const auto outer = [&](transaction&) {

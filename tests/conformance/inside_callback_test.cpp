@@ -27,6 +27,11 @@ using namespace skein;
 using support::manual_database;
 using ::testing::HasSubstr;
 
+constexpr const char* advice_in_transaction =
+    "; call the overload that takes the transaction, such as enqueue(tx, payload); if there is "
+    "none, await it after the callback";
+constexpr const char* advice_in_read = "deadlock; await it after the callback";
+
 /// An await inside a callback of the same database would wait for the callback's own end.
 class InsideACallback : public ::testing::Test {
 protected:
@@ -58,20 +63,11 @@ protected:
         return "none";
     }
 
-    /// The call is refused, with the name of what to call instead; so it is where nothing can be.
-    void expect_instead(const std::string& instead, const std::function<void()>& call)
+    /// Expects the call itself to throw, with advice that suits the kind of callback.
+    void expect_refused(const char* verb, const std::function<void()>& call)
     {
-        run([&] { EXPECT_THAT(refusal(call), HasSubstr("; call " + instead)); });
-        look([&] { EXPECT_THAT(refusal(call), HasSubstr("; await it after the callback")); });
-    }
-
-    void expect_later(const char* verb, const std::function<void()>& call)
-    {
-        const auto check = [&] {
-            EXPECT_THAT(refusal(call), HasSubstr("; await it after the callback")) << verb;
-        };
-        run(check);
-        look(check);
+        run([&] { EXPECT_THAT(refusal(call), HasSubstr(advice_in_transaction)) << verb; });
+        look([&] { EXPECT_THAT(refusal(call), HasSubstr(advice_in_read)) << verb; });
     }
 
     manual_database db_;
@@ -79,96 +75,92 @@ protected:
     skein::database& database_ = db_.database();
 };
 
-TEST_F(InsideACallback, TheVerbsOfQueuesNameTheirOtherForm)
+TEST_F(InsideACallback, QueueVerbsWithATransactionOverloadAreRefused)
 {
     const skein::queue queue = database_.queue("q");
     db_.run(queue.enqueue("1"));
     job claimed = db_.run(queue.claim());
     const std::vector<new_job> jobs = {{"1"}};
     const std::vector<int> value = {1};
-    expect_instead("enqueue(tx, payload)", [&] { return queue.enqueue("1"); });
-    expect_instead("enqueue(tx, payload)", [&] { return queue.enqueue(value); });
-    expect_instead("enqueue_many(tx, jobs)", [&] { return queue.enqueue_many(jobs); });
-    expect_instead("cancel(tx, id)", [&] { return queue.cancel(1); });
-    expect_instead("cancel_job(tx, id)", [&] { return database_.cancel_job(1); });
-    expect_instead("sweep_expired(tx)", [&] { return queue.sweep_expired(); });
-    expect_instead("change(tx, id, change)", [&] { return queue.change(1, {.priority = 2}); });
-    expect_instead("request_stop(tx, id)", [&] { return queue.request_stop(1); });
+    expect_refused("enqueue", [&] { return queue.enqueue("1"); });
+    expect_refused("enqueue", [&] { return queue.enqueue(value); });
+    expect_refused("enqueue_many", [&] { return queue.enqueue_many(jobs); });
+    expect_refused("cancel", [&] { return queue.cancel(1); });
+    expect_refused("cancel_job", [&] { return database_.cancel_job(1); });
+    expect_refused("sweep_expired", [&] { return queue.sweep_expired(); });
+    expect_refused("change", [&] { return queue.change(1, {.priority = 2}); });
+    expect_refused("request_stop", [&] { return queue.request_stop(1); });
     const std::span<const job> held(&claimed, 1);
-    expect_instead("ack_many(tx, jobs)", [&] { return queue.ack_many(held); });
-    expect_instead("retry_many(tx, jobs, delay, error)", [&] { return queue.retry_many(held); });
-    expect_instead("fail_many(tx, jobs, error)", [&] { return queue.fail_many(held, "no"); });
-    expect_instead("extend_many(tx, jobs, visibility)",
-                   [&] { return queue.extend_many(held, 5s); });
-    expect_instead("release_many(tx, jobs)", [&] { return queue.release_many(held); });
-    expect_instead("snooze_many(tx, jobs, delay)", [&] { return queue.snooze_many(held, 5s); });
-    expect_instead("ack(tx)", [&] { return claimed.ack(); });
-    expect_instead("retry(tx, delay, error)", [&] { return claimed.retry(); });
-    expect_instead("fail(tx, error)", [&] { return claimed.fail("no"); });
-    expect_instead("extend(tx, visibility)", [&] { return claimed.extend(5s); });
-    expect_instead("release(tx)", [&] { return claimed.release(); });
-    expect_instead("snooze(tx, delay)", [&] { return claimed.snooze(5s); });
-    expect_instead("save_checkpoint(tx, state)", [&] { return claimed.save_checkpoint("1"); });
-    expect_instead("redrive(tx, id)", [&] { return queue.dead_letters().redrive(1); });
-    expect_instead("save(tx, job_id, text)", [&] { return database_.results().save(1, "1"); });
-    expect_instead("get(tx, job_id)", [&] { return database_.results().get(1); });
+    expect_refused("ack_many", [&] { return queue.ack_many(held); });
+    expect_refused("retry_many", [&] { return queue.retry_many(held); });
+    expect_refused("fail_many", [&] { return queue.fail_many(held, "no"); });
+    expect_refused("extend_many", [&] { return queue.extend_many(held, 5s); });
+    expect_refused("release_many", [&] { return queue.release_many(held); });
+    expect_refused("snooze_many", [&] { return queue.snooze_many(held, 5s); });
+    expect_refused("ack", [&] { return claimed.ack(); });
+    expect_refused("retry", [&] { return claimed.retry(); });
+    expect_refused("fail", [&] { return claimed.fail("no"); });
+    expect_refused("extend", [&] { return claimed.extend(5s); });
+    expect_refused("release", [&] { return claimed.release(); });
+    expect_refused("snooze", [&] { return claimed.snooze(5s); });
+    expect_refused("save_checkpoint", [&] { return claimed.save_checkpoint("1"); });
+    expect_refused("redrive", [&] { return queue.dead_letters().redrive(1); });
+    expect_refused("save", [&] { return database_.results().save(1, "1"); });
+    expect_refused("get", [&] { return database_.results().get(1); });
     EXPECT_TRUE(db_.run(claimed.ack())) << "nothing has happened to it";
     EXPECT_EQ(db_.run(queue.counts()).pending, 0U);
 }
 
-TEST_F(InsideACallback, TheVerbsOfTransportsNameTheirOtherForm)
+TEST_F(InsideACallback, TransportVerbsWithATransactionOverloadAreRefused)
 {
     const skein::transport messages = database_.transport();
     db_.run(messages.publish("g", "1"));
     message claimed = db_.run(messages.claim());
     const std::vector<publication> publications = {{"g", "1"}};
-    expect_instead("publish(tx, group, payload)", [&] { return messages.publish("g", "1"); });
-    expect_instead("publish_many(tx, publications)",
-                   [&] { return messages.publish_many(publications); });
-    expect_instead("ack_many(tx, messages)", [&] { return messages.ack_many({&claimed, 1}); });
-    expect_instead("unpark(tx, group)", [&] { return messages.unpark("g"); });
-    expect_instead("repair(tx)", [&] { return messages.repair(); });
-    expect_instead("ack(tx)", [&] { return claimed.ack(); });
-    expect_instead("nack(tx, delay)", [&] { return claimed.nack(); });
-    expect_instead("extend(tx, visibility)", [&] { return claimed.extend(5s); });
+    expect_refused("publish", [&] { return messages.publish("g", "1"); });
+    expect_refused("publish_many", [&] { return messages.publish_many(publications); });
+    expect_refused("ack_many", [&] { return messages.ack_many({&claimed, 1}); });
+    expect_refused("unpark", [&] { return messages.unpark("g"); });
+    expect_refused("repair", [&] { return messages.repair(); });
+    expect_refused("ack", [&] { return claimed.ack(); });
+    expect_refused("nack", [&] { return claimed.nack(); });
+    expect_refused("extend", [&] { return claimed.extend(5s); });
     EXPECT_TRUE(db_.run(claimed.ack())) << "nothing has happened to it";
 }
 
-TEST_F(InsideACallback, TheVerbsOfLogsNameTheirOtherForm)
+TEST_F(InsideACallback, StreamAndChannelVerbsWithATransactionOverloadAreRefused)
 {
     const skein::stream topic = database_.stream("t");
     consumer reader = db_.run(topic.consumer("c"));
     const std::vector<new_event> events = {{"1"}};
-    expect_instead("notify(tx, payload)", [&] { return database_.channel("c").notify("1"); });
-    expect_instead("publish(tx, payload)", [&] { return topic.publish("1"); });
-    expect_instead("publish(tx, payload)", [&] { return topic.publish("1", {.key = "k"}); });
-    expect_instead("publish_many(tx, events)", [&] { return topic.publish_many(events); });
-    expect_instead("read_since(tx, offset)", [&] { return topic.read_since(0); });
-    expect_instead("read_since(tx, offset)",
-                   [&] { return topic.read_since(0, 100, {.key = "k"}); });
-    expect_instead("save(tx, offset)", [&] { return reader.save(1); });
-    expect_instead("save(tx)", [&] { return reader.save(); });
+    expect_refused("notify", [&] { return database_.channel("c").notify("1"); });
+    expect_refused("publish", [&] { return topic.publish("1"); });
+    expect_refused("publish", [&] { return topic.publish("1", {.key = "k"}); });
+    expect_refused("publish_many", [&] { return topic.publish_many(events); });
+    expect_refused("read_since", [&] { return topic.read_since(0); });
+    expect_refused("read_since", [&] { return topic.read_since(0, 100, {.key = "k"}); });
+    expect_refused("save", [&] { return reader.save(1); });
+    expect_refused("save", [&] { return reader.save(); });
 }
 
-TEST_F(InsideACallback, TheVerbsOfLocksLimitsAndSchedulesNameTheirOtherForm)
+TEST_F(InsideACallback, LockLimitAndScheduleVerbsWithATransactionOverloadAreRefused)
 {
     const named_lock lock = database_.lock("l");
     lock_guard guard = db_.run(database_.lock("other").acquire());
     const skein::rate_limit limit = database_.rate_limit("r", fixed_window(1, 1s));
     const skein::scheduler schedules = database_.scheduler();
-    expect_instead("try_acquire(tx)", [&] { return lock.try_acquire(); });
-    expect_instead("renew(tx)", [&] { return guard.renew(); });
-    expect_instead("release(tx)", [&] { return guard.release(); });
-    expect_instead("try_take(tx)", [&] { return limit.try_take(); });
-    expect_instead("add(tx, name, queue, expression, payload)",
-                   [&] { return schedules.add("s", "q", "@every 5s", "1"); });
-    expect_instead("update(tx, name, change)", [&] { return schedules.update("s", {}); });
-    expect_instead("remove(tx, name)", [&] { return schedules.remove("s"); });
-    expect_instead("pause(tx, name)", [&] { return schedules.pause("s"); });
-    expect_instead("resume(tx, name)", [&] { return schedules.resume("s"); });
+    expect_refused("try_acquire", [&] { return lock.try_acquire(); });
+    expect_refused("renew", [&] { return guard.renew(); });
+    expect_refused("release", [&] { return guard.release(); });
+    expect_refused("try_take", [&] { return limit.try_take(); });
+    expect_refused("add", [&] { return schedules.add("s", "q", "@every 5s", "1"); });
+    expect_refused("update", [&] { return schedules.update("s", {}); });
+    expect_refused("remove", [&] { return schedules.remove("s"); });
+    expect_refused("pause", [&] { return schedules.pause("s"); });
+    expect_refused("resume", [&] { return schedules.resume("s"); });
 }
 
-TEST_F(InsideACallback, VerbsWithoutAnotherFormAreRefusedToo)
+TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
 {
     const skein::queue queue = database_.queue("q");
     const skein::queue_choice choice{queue, database_.queue("other")};
@@ -176,98 +168,110 @@ TEST_F(InsideACallback, VerbsWithoutAnotherFormAreRefusedToo)
     job claimed = db_.run(queue.claim());
     const auto handler = [](job&) -> asio::awaitable<void> { co_return; };
     const auto reader = [](message&) -> asio::awaitable<void> { co_return; };
-    expect_later("run", [&] { return skein::run(queue, handler); });
-    expect_later("run", [&] { return skein::run(database_.transport(), reader); });
-    expect_later("drain", [&] { return skein::testing::drain(queue, handler); });
-    expect_later("pause", [&] { return queue.pause(); });
-    expect_later("resume", [&] { return queue.resume(); });
-    expect_later("is_paused", [&] { return queue.is_paused(); });
-    expect_later("claim", [&] { return queue.claim(); });
-    expect_later("try_claim", [&] { return queue.try_claim(); });
-    expect_later("claim_within", [&] { return queue.claim_within(1s); });
-    expect_later("claim_many", [&] { return queue.claim_many(5); });
-    expect_later("choice", [&] { return choice.claim(); });
-    expect_later("cancel_many", [&] { return queue.cancel_many({.min_priority = 1}); });
-    expect_later("cancel_many, all", [&] { return queue.cancel_many({.all = true}); });
-    expect_later("change_many, all",
-                 [&] { return queue.change_many({.all = true}, {.priority = 1}); });
-    expect_later("find", [&] { return queue.find(1); });
-    expect_later("list", [&] { return queue.list({.state = live_state::pending}); });
-    expect_later("counts", [&] { return queue.counts(); });
-    expect_later("next_due", [&] { return queue.next_due(); });
-    expect_later("find_job", [&] { return database_.find_job(1); });
-    expect_later("queues", [&] { return database_.queues(); });
-    expect_later("workers", [&] { return database_.workers(); });
-    expect_later("explain_job", [&] { return database_.explain_job(1); });
-    expect_later("count", [&] { return queue.count({}); });
-    expect_later("dead count", [&] { return queue.dead_letters().count({}); });
-    expect_later("errors", [&] { return queue.dead_letters().errors(); });
-    expect_later("inspect", [&] { return database_.inspect(); });
-    expect_later("check", [&] { return database_.check(); });
+    expect_refused("run", [&] { return skein::run(queue, handler); });
+    expect_refused("run", [&] { return skein::run(database_.transport(), reader); });
+    expect_refused("drain", [&] { return skein::testing::drain(queue, handler); });
+    expect_refused("pause", [&] { return queue.pause(); });
+    expect_refused("resume", [&] { return queue.resume(); });
+    expect_refused("is_paused", [&] { return queue.is_paused(); });
+    expect_refused("claim", [&] { return queue.claim(); });
+    expect_refused("try_claim", [&] { return queue.try_claim(); });
+    expect_refused("claim_within", [&] { return queue.claim_within(1s); });
+    expect_refused("claim_many", [&] { return queue.claim_many(5); });
+    expect_refused("choice", [&] { return choice.claim(); });
+    expect_refused("cancel_many", [&] { return queue.cancel_many({.min_priority = 1}); });
+    expect_refused("cancel_many, all", [&] { return queue.cancel_many({.all = true}); });
+    expect_refused("change_many, all",
+                   [&] { return queue.change_many({.all = true}, {.priority = 1}); });
+    expect_refused("find", [&] { return queue.find(1); });
+    expect_refused("list", [&] { return queue.list({.state = live_state::pending}); });
+    expect_refused("counts", [&] { return queue.counts(); });
+    expect_refused("next_due", [&] { return queue.next_due(); });
+    expect_refused("find_job", [&] { return database_.find_job(1); });
+    expect_refused("queues", [&] { return database_.queues(); });
+    expect_refused("workers", [&] { return database_.workers(); });
+    expect_refused("explain_job", [&] { return database_.explain_job(1); });
+    expect_refused("count", [&] { return queue.count({}); });
+    expect_refused("dead count", [&] { return queue.dead_letters().count({}); });
+    expect_refused("errors", [&] { return queue.dead_letters().errors(); });
+    expect_refused("inspect", [&] { return database_.inspect(); });
+    expect_refused("check", [&] { return database_.check(); });
     if (is_on_sqlite_) {
-        expect_later("backup", [&] { return database_.backup("copy"); });
+        expect_refused("backup", [&] { return database_.backup("copy"); });
     }
-    expect_later("changed", [&] { return database_.changed(0); });
-    expect_later("maintain", [&] { return database_.maintain(); });
-    expect_later("maintain_once", [&] { return database_.maintain_once(); });
+    expect_refused("changed", [&] { return database_.changed(0); });
+    expect_refused("maintain", [&] { return database_.maintain(); });
+    expect_refused("maintain_once", [&] { return database_.maintain_once(); });
     const skein::dead_letters dead = queue.dead_letters();
-    expect_later("dead find", [&] { return dead.find(1); });
-    expect_later("dead list", [&] { return dead.list(); });
-    expect_later("redrive_many, all", [&] { return dead.redrive_many({.all = true}); });
-    expect_later("purge_many, all", [&] { return dead.purge_many({.all = true}); });
-    expect_later("prune", [&] { return dead.prune({.keep = 1}); });
+    expect_refused("dead find", [&] { return dead.find(1); });
+    expect_refused("dead list", [&] { return dead.list(); });
+    expect_refused("redrive_many, all", [&] { return dead.redrive_many({.all = true}); });
+    expect_refused("purge_many, all", [&] { return dead.purge_many({.all = true}); });
+    expect_refused("prune", [&] { return dead.prune({.keep = 1}); });
     const skein::results results = database_.results();
-    expect_later("wait", [&] { return results.wait(1); });
-    expect_later("wait_within", [&] { return results.wait_within(1s, 1); });
-    expect_later("wait_all", [&] { return results.wait_all({}); });
-    expect_later("ping", [&] { return database_.ping(); });
-    expect_later("results prune", [&] { return results.prune(); });
+    expect_refused("wait", [&] { return results.wait(1); });
+    expect_refused("wait_within", [&] { return results.wait_within(1s, 1); });
+    expect_refused("wait_all", [&] { return results.wait_all({}); });
+    expect_refused("ping", [&] { return database_.ping(); });
+    expect_refused("results prune", [&] { return results.prune(); });
     const job_fence fence = claimed.detach();
-    expect_later("attach", [&] { return queue.attach(fence); });
+    expect_refused("attach", [&] { return queue.attach(fence); });
 }
 
-TEST_F(InsideACallback, VerbsOfTheOtherHandlesWithoutAnotherFormAreRefusedToo)
+TEST_F(InsideACallback, OtherVerbsOfTheRemainingHandlesAreRefused)
 {
     const skein::transport messages = database_.transport();
-    expect_later("adopt_unprefixed_tables",
-                 [&] { return database_.transport().adopt_unprefixed_tables(); });
-    expect_later("transport claim", [&] { return messages.claim(); });
-    expect_later("peek", [&] { return messages.peek("g"); });
-    expect_later("skip", [&] { return messages.skip("g", 1, skein::to_group{"h"}); });
-    expect_later("transport counts", [&] { return messages.counts(); });
-    expect_later("transport groups", [&] { return messages.groups(); });
+    expect_refused("adopt_unprefixed_tables",
+                   [&] { return database_.transport().adopt_unprefixed_tables(); });
+    expect_refused("transport claim", [&] { return messages.claim(); });
+    expect_refused("peek", [&] { return messages.peek("g"); });
+    expect_refused("skip", [&] { return messages.skip("g", 1, skein::to_group{"h"}); });
+    expect_refused("transport counts", [&] { return messages.counts(); });
+    expect_refused("transport groups", [&] { return messages.groups(); });
     const skein::stream topic = database_.stream("t");
     consumer reader = db_.run(topic.consumer("c"));
     listener hearer = db_.run(database_.channel("c").listen());
-    expect_later("consumer", [&] { return topic.consumer("d"); });
-    expect_later("consumers", [&] { return topic.consumers(); });
-    expect_later("forget", [&] { return topic.forget_consumer("c"); });
-    expect_later("count_prunable", [&] { return topic.count_prunable({.keep = 1}); });
-    expect_later("stream prune", [&] { return topic.prune({.keep = 1}); });
+    expect_refused("consumer", [&] { return topic.consumer("d"); });
+    expect_refused("consumers", [&] { return topic.consumers(); });
+    expect_refused("forget", [&] { return topic.forget_consumer("c"); });
+    expect_refused("count_prunable", [&] { return topic.count_prunable({.keep = 1}); });
+    expect_refused("stream prune", [&] { return topic.prune({.keep = 1}); });
     const auto take = [](std::string_view, const stream_event&) -> asio::awaitable<void> {
         co_return;
     };
-    expect_later("relay", [&] { return topic.relay("r", take); });
-    expect_later("first_offset", [&] { return topic.first_offset(); });
-    expect_later("consumer next", [&] { return reader.next(); });
-    expect_later("consumer try_next", [&] { return reader.try_next(); });
-    expect_later("listen", [&] { return database_.channel("c").listen(); });
-    expect_later("listener next", [&] { return hearer.next(); });
-    expect_later("prune", [&] { return database_.prune_notifications({.keep = 1}); });
+    expect_refused("relay", [&] { return topic.relay("r", take); });
+    expect_refused("first_offset", [&] { return topic.first_offset(); });
+    expect_refused("consumer next", [&] { return reader.next(); });
+    expect_refused("consumer try_next", [&] { return reader.try_next(); });
+    expect_refused("listen", [&] { return database_.channel("c").listen(); });
+    expect_refused("listener next", [&] { return hearer.next(); });
+    expect_refused("prune", [&] { return database_.prune_notifications({.keep = 1}); });
     const named_lock lock = database_.lock("l");
-    expect_later("acquire", [&] { return lock.acquire(); });
-    expect_later("holder", [&] { return lock.holder(); });
+    expect_refused("acquire", [&] { return lock.acquire(); });
+    expect_refused("holder", [&] { return lock.holder(); });
     const skein::rate_limit limit = database_.rate_limit("r", fixed_window(1, 1s));
-    expect_later("take", [&] { return limit.take(); });
-    expect_later("prune limits", [&] { return database_.prune_rate_limits(1s); });
-    expect_later("run", [&] { return database_.scheduler().run(); });
-    expect_later("list", [&] { return database_.scheduler().list(); });
+    expect_refused("take", [&] { return limit.take(); });
+    expect_refused("prune limits", [&] { return database_.prune_rate_limits(1s); });
+    expect_refused("run", [&] { return database_.scheduler().run(); });
+    expect_refused("list", [&] { return database_.scheduler().list(); });
     const auto nothing = [](transaction&) {};
-    expect_later("transaction", [&] { return database_.transaction(nothing); });
+    expect_refused("transaction", [&] { return database_.transaction(nothing); });
     const auto look_at_nothing = [](const SQLite::Database&) {};
     if (is_on_sqlite_) {
-        expect_later("read", [&] { return database_.read(look_at_nothing); });
+        expect_refused("read", [&] { return database_.read(look_at_nothing); });
     }
+}
+
+// Nobody could await the error about the argument there.
+TEST_F(InsideACallback, VerbWithAnInvalidArgumentIsRefusedAtTheCall)
+{
+    const skein::queue queue = database_.queue("q");
+    const auto handler = [](job&) -> asio::awaitable<void> { co_return; };
+    expect_refused("enqueue", [&] { return queue.enqueue("not JSON"); });
+    expect_refused("list", [&] { return queue.list({}, {.limit = 0}); });
+    expect_refused("cancel_many", [&] { return queue.cancel_many({}); });
+    expect_refused("transport claim_many", [&] { return database_.transport().claim_many(0); });
+    expect_refused("run", [&] { return skein::run(queue, handler, {.concurrency = 0}); });
 }
 
 TEST_F(InsideACallback, BlockingOnAFutureFailsAtOnceInsteadOfForEver)
@@ -282,12 +286,12 @@ TEST_F(InsideACallback, BlockingOnAFutureFailsAtOnceInsteadOfForEver)
             [&] { return asio::co_spawn(others, queue.enqueue("1"), asio::use_future).get(); });
     };
     auto outcome = asio::co_spawn(others, real.transaction(callback), asio::use_future);
-    EXPECT_THAT(outcome.get(), HasSubstr("call enqueue(tx, payload)"));
+    EXPECT_THAT(outcome.get(), HasSubstr(advice_in_transaction));
     others.stop();
     thread.join();
 }
 
-TEST_F(InsideACallback, AnotherThreadIsNotConcerned)
+TEST_F(InsideACallback, AnotherThreadMayCallVerbs)
 {
     const skein::queue queue = database_.queue("q");
     std::optional<asio::awaitable<enqueued_job>> pending_enqueue;
@@ -315,7 +319,7 @@ TEST_F(InsideACallback, ClosingMayBeStarted)
     EXPECT_TRUE(closing->is_done());
 }
 
-TEST_F(InsideACallback, ThatHasEndedEverythingIsAsBefore)
+TEST_F(InsideACallback, VerbsWorkAgainAfterTheCallbackHasEnded)
 {
     run([] {});
     const auto fails = [](transaction&) { throw std::runtime_error("no"); };

@@ -310,7 +310,7 @@ TEST_F(Transactions, GoOnAfterARefusedVerb)
 TEST_F(Transactions, RefuseToWaitForThemselves)
 {
     commit([&](transaction&) {
-        expect_refused("call enqueue(tx, payload)", [&] { return queue_.enqueue("1"); });
+        expect_refused("takes the transaction", [&] { return queue_.enqueue("1"); });
         expect_refused("await it after the callback", [&] { return queue_.claim(); });
     });
     db_.run(queue_.enqueue("1"));

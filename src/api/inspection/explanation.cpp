@@ -8,7 +8,6 @@
 #include "runtime/await.hpp"
 
 #include <skein/database.hpp>
-#include <skein/detail/defer_errors.hpp>
 #include <skein/job_explanation.hpp>
 
 #include <algorithm>
@@ -266,10 +265,8 @@ namespace skein::inline v0_3 {
 
 asio::awaitable<job_explanation> database::explain_job(std::int64_t id) const
 {
-    return detail::defer_errors([&] {
-        owner_->driver()->engine()->require_outside_callback();
-        return api::explain(owner_->driver(), id);
-    });
+    return runtime::await_verb(owner_->driver()->engine(),
+                               [&] { return api::explain(owner_->driver(), id); });
 }
 
 } // namespace skein::inline v0_3

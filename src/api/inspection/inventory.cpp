@@ -7,7 +7,6 @@
 #include "runtime/await.hpp"
 
 #include <skein/database.hpp>
-#include <skein/detail/defer_errors.hpp>
 
 #include <algorithm>
 #include <iterator>
@@ -162,16 +161,13 @@ namespace skein::inline v0_3 {
 
 asio::awaitable<inventory> database::inspect() const
 {
-    return detail::defer_errors([&] {
-        owner_->driver()->engine()->require_outside_callback();
-        return api::take_inventory(owner_->driver());
-    });
+    return runtime::await_verb(owner_->driver()->engine(),
+                               [&] { return api::take_inventory(owner_->driver()); });
 }
 
 asio::awaitable<std::vector<finding>> database::check(check_options options) const
 {
-    return detail::defer_errors([&] {
-        owner_->driver()->engine()->require_outside_callback();
+    return runtime::await_verb(owner_->driver()->engine(), [&] {
         api::require_thresholds(options);
         return api::run_checks(owner_->driver(), options);
     });
@@ -179,10 +175,8 @@ asio::awaitable<std::vector<finding>> database::check(check_options options) con
 
 asio::awaitable<std::vector<worker_info>> database::workers() const
 {
-    return detail::defer_errors([&] {
-        owner_->driver()->engine()->require_outside_callback();
-        return api::list_workers(owner_->driver());
-    });
+    return runtime::await_verb(owner_->driver()->engine(),
+                               [&] { return api::list_workers(owner_->driver()); });
 }
 
 } // namespace skein::inline v0_3

@@ -10,7 +10,6 @@
 #include "runtime/await.hpp"
 
 #include <skein/dead_letters.hpp>
-#include <skein/detail/defer_errors.hpp>
 #include <skein/queue.hpp>
 #include <skein/stream.hpp>
 
@@ -173,7 +172,6 @@ asio::awaitable<std::size_t> prune_topic(const std::shared_ptr<const backend::to
     if (!limits.at_most) {
         return run_bulk(topic->engine(), topic->prune(checked));
     }
-    topic->engine()->require_outside_callback();
     return remove_events(topic, find_prunable(topic, checked, limits.at_most));
 }
 
@@ -183,32 +181,28 @@ namespace skein::inline v0_3 {
 
 asio::awaitable<std::size_t> queue::count(job_filter filter) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
+    return runtime::await_verb(state_->engine(), [&] {
         return api::count_jobs(state_, arguments::checked_filter(*state_, filter));
     });
 }
 
 asio::awaitable<std::size_t> dead_letters::count(dead_letter_filter filter) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
+    return runtime::await_verb(state_->engine(), [&] {
         return api::count_jobs(state_, arguments::checked_filter(*state_, filter));
     });
 }
 
 asio::awaitable<std::vector<error_group>> dead_letters::errors(dead_letter_filter filter) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
+    return runtime::await_verb(state_->engine(), [&] {
         return api::group_errors(state_, arguments::checked_filter(*state_, filter));
     });
 }
 
 asio::awaitable<std::size_t> stream::count_prunable(event_retention limits) const
 {
-    return detail::defer_errors([&] {
-        state_->engine()->require_outside_callback();
+    return runtime::await_verb(state_->engine(), [&] {
         return api::count_events(
             api::find_prunable(state_, arguments::checked_event_limits(limits), limits.at_most));
     });

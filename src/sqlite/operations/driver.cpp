@@ -20,7 +20,6 @@
 #include <filesystem>
 #include <skein/database.hpp>
 #include <skein/database_options.hpp>
-#include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 #include <system_error>
 
@@ -325,7 +324,7 @@ const std::filesystem::path& database::path() const noexcept
 
 asio::awaitable<void> database::backup(const std::filesystem::path& to) const
 {
-    return detail::defer_errors([&] {
+    return runtime::await_verb(backend::driver::of(*this).engine(), [&] {
         const std::shared_ptr<sqlite::engine::file_engine> file =
             file_of(*this, "backup", "pg_dump");
         sqlite::engine::require_path("to", to);
