@@ -293,16 +293,16 @@ decltype(auto) invoke_handler(Handler& handler, Held& held, Value& value,
     }
 }
 
-/// Calls the `Handler` that `owner` points to. It and `held` live until that call has ended.
+/// Calls a handler. The handler and `held` live until that call has ended.
 template <class Held, class Handler>
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters)
-asio::awaitable<handled> call(std::shared_ptr<void> owner, Held& held, payload_part part)
+asio::awaitable<handled> call(std::shared_ptr<Handler> handler, Held& held, payload_part part)
 {
     auto value = payload_for<Handler>(held, part);
     const std::stop_token stop =
         signature<Handler>::takes_stop_token ? stop_token_of(held) : std::stop_token();
     handled outcome;
-    auto work = invoke_handler(*static_cast<Handler*>(owner.get()), held, value, stop);
+    auto work = invoke_handler(*handler, held, value, stop);
     co_await record_outcome(std::move(work), outcome);
     co_return outcome;
 }
@@ -364,26 +364,6 @@ consteval void require_handler()
     require_callable<Held, Handler>();
 }
 
-// Every lambda is a type of its own. The next two functions do not depend on the handler's type, so
-// a source compiles their `std::function` and `std::shared_ptr` once, and not for each handler.
-
-/// Takes ownership of `handler`, even if it throws.
-template <class Held>
-raw_handler<Held> share_handler(void* handler, void (*destroy)(void*),
-                                asio::awaitable<handled> (*invoke)(std::shared_ptr<void>, Held&,
-                                                                   payload_part))
-{
-    return [owner = std::shared_ptr<void>(handler, destroy),
-            invoke](Held& held, payload_part part) { return invoke(owner, held, part); };
-}
-
-template <class Held>
-handler_function<Held> catching_failures(raw_handler<Held> raw, handler_kinds kinds)
-{
-    return {[raw = std::move(raw)](Held& held) { return outcome_of(raw(held, std::nullopt)); },
-            std::move(kinds)};
-}
-
 /// Converts a handler of any form to one form. All calls share the handler.
 template <class Held, class Handler>
 raw_handler<Held> make_raw(Handler handler)
@@ -392,8 +372,8 @@ raw_handler<Held> make_raw(Handler handler)
         return std::move(handler).template into_raw<Held>();
     } else {
         require_handler<Held, Handler>();
-        constexpr auto destroy = [](void* owned) { delete static_cast<Handler*>(owned); };
-        return share_handler<Held>(new Handler(std::move(handler)), destroy, &call<Held, Handler>);
+        auto shared = std::make_shared<Handler>(std::move(handler));
+        return [shared](Held& held, payload_part part) { return call(shared, held, part); };
     }
 }
 
@@ -403,8 +383,8 @@ handler_function<Held> make_handler(Argument&& handler)
 {
     require_passable<Argument>();
     auto raw = make_raw<Held, std::decay_t<Argument>>(std::forward<Argument>(handler));
-    using payload = typename payload_type_of<std::decay_t<Argument>>::type;
-    return catching_failures<Held>(std::move(raw), kinds_of_payload<payload>());
+    return {[raw = std::move(raw)](Held& held) { return outcome_of(raw(held, std::nullopt)); },
+            kinds_of_payload<typename payload_type_of<std::decay_t<Argument>>::type>()};
 }
 
 } // namespace skein::detail
