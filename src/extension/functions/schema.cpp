@@ -51,7 +51,7 @@ void write_schema(const host_connection& host, Work work)
     sqlite::atomic_write transaction(connection, "skein_tables");
     sqlite::statement begin_read(connection, std::string(sqlite::sql::extension::host::begin_read));
     transaction.run([&] {
-        if (store::find_queue(connection).has_indexes_to_drop()) {
+        if (store::find_queue(connection).has_objects_to_drop()) {
             work();
         } else {
             sqlite::execution reader = begin_read.start();

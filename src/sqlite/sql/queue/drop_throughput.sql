@@ -1,4 +1,4 @@
--- Removes the triggers with which versions up to 0.3 could count each job, and their table.
+-- Removes the counting of throughput of skein 0.2 and 0.3, which slowed down each job.
 
 DROP TRIGGER IF EXISTS _skein_count_new_job;
 

@@ -7,6 +7,7 @@
 #include "sqlite/sql/migrations/queue.hpp"
 #include "sqlite/sql/migrations/stop_requests.hpp"
 #include "sqlite/sql/migrations/unique_jobs.hpp"
+#include "sqlite/sql/queue/drop_throughput.hpp"
 #include "sqlite/sql/queue/repair_held_jobs.hpp"
 #include "sqlite/sql/queue/repair_metadata.hpp"
 #include "sqlite/sql/queue/upgrade.hpp"
@@ -58,6 +59,10 @@ std::vector<std::string> upgrade_statements(const queue_layout& layout, std::str
     if (layout.has_expiry_to_drop()) {
         statements.emplace_back(upgrade_sql::drop_expiry_index);
     }
+    if (layout.counts_throughput) {
+        const auto& removal = sql::queue::drop_throughput::statements;
+        statements.insert(statements.end(), removal.begin(), removal.end());
+    }
     return statements;
 }
 
@@ -108,7 +113,8 @@ queue_layout find_queue(sqlite::connection connection)
             .has_older_indexes = objects.include("_honker_live_claim") ||
                                  objects.include("_honker_live_pending_deadline"),
             .has_state_in_expiry_index = has_state_in_expiry_index.start().step(),
-            .has_results = objects.include("_honker_results")};
+            .has_results = objects.include("_honker_results"),
+            .counts_throughput = objects.include("_skein_throughput")};
 }
 
 schema_state inspect_queue(sqlite::connection connection)
@@ -121,6 +127,7 @@ schema_state inspect_queue(sqlite::connection connection)
     }
     const auto is_damaged = [&](auto module) { return is_partly_installed(connection, module()); };
     const bool is_complete = state == schema_state::complete && layout.has_state_in_expiry_index &&
+                             !layout.counts_throughput &&
                              std::ranges::none_of(modules_with_triggers, is_damaged);
     return is_complete ? schema_state::complete : schema_state::plain;
 }

@@ -34,6 +34,8 @@ struct queue_layout {
     /// Whether the index of expiry times includes the state, so that sweeps skip claimed jobs.
     bool has_state_in_expiry_index = false;
     bool has_results = false;
+    /// Whether it has the table and the triggers with which skein 0.2 and 0.3 counted jobs.
+    bool counts_throughput = false;
     /// The id of the last job that an unfinished upgrade has converted.
     std::int64_t last_upgraded = 0;
 
@@ -43,10 +45,10 @@ struct queue_layout {
         return has_live && !has_state_in_expiry_index;
     }
 
-    /// Whether an upgrade drops any index.
-    [[nodiscard]] bool has_indexes_to_drop() const noexcept
+    /// Whether an upgrade drops any index or table.
+    [[nodiscard]] bool has_objects_to_drop() const noexcept
     {
-        return has_older_indexes || has_expiry_to_drop();
+        return has_older_indexes || has_expiry_to_drop() || counts_throughput;
     }
 };
 
