@@ -15,7 +15,7 @@
 #include <vector>
 
 namespace skein::backend {
-class local_claim_source;
+class claim_source;
 }
 
 namespace skein::inline v0_3 {
@@ -62,9 +62,9 @@ public:
     claim_many_within(duration limit, std::size_t max_count, claim_options options = {}) const;
 
 private:
-    friend class backend::local_claim_source;
+    friend class backend::claim_source;
 
-    std::shared_ptr<const backend::local_claim_source> claims_;
+    std::shared_ptr<const backend::claim_source> claims_;
 };
 
 } // namespace skein::inline v0_3

@@ -51,7 +51,7 @@ void require_choice(const queue_handles& queues)
     }
 }
 
-runtime::request<std::vector<job>> claim_request(const backend::local_claim_source& source,
+runtime::request<std::vector<job>> claim_request(const backend::claim_source& source,
                                                  std::size_t max_count,
                                                  const claim_options& options,
                                                  runtime::timeout timeout)

@@ -70,14 +70,13 @@ struct queue_settings {
 
 /// The object behind a `queue_choice`: one queue, or several queues of the same database in order
 /// of preference.
-class local_claim_source : public std::enable_shared_from_this<local_claim_source> {
+class claim_source : public std::enable_shared_from_this<claim_source> {
 public:
-    local_claim_source(const local_claim_source&) = delete;
-    local_claim_source& operator=(const local_claim_source&) = delete;
-    virtual ~local_claim_source() = default;
+    claim_source(const claim_source&) = delete;
+    claim_source& operator=(const claim_source&) = delete;
+    virtual ~claim_source() = default;
 
-    [[nodiscard]] static const std::shared_ptr<const local_claim_source>&
-    of(const queue_choice& handle)
+    [[nodiscard]] static const std::shared_ptr<const claim_source>& of(const queue_choice& handle)
     {
         return handle.claims_;
     }
@@ -97,17 +96,14 @@ public:
     claim(job_claim_request request, runtime::timeout timeout) const = 0;
 
 protected:
-    explicit local_claim_source(std::shared_ptr<runtime::engine> engine)
-        : engine_(std::move(engine))
-    {
-    }
+    explicit claim_source(std::shared_ptr<runtime::engine> engine) : engine_(std::move(engine)) {}
 
 private:
     const std::shared_ptr<runtime::engine> engine_;
 };
 
 /// The object behind a `queue` handle and its `dead_letters`.
-class queue : public local_claim_source {
+class queue : public claim_source {
 public:
     [[nodiscard]] virtual const std::string& name() const noexcept = 0;
     [[nodiscard]] const queue_settings& settings() const noexcept { return settings_; }
@@ -122,7 +118,7 @@ public:
     [[nodiscard]] virtual bool is_same_as(const queue& other) const noexcept = 0;
 
     /// Combines queues of this database into one source. This queue is the first of them.
-    [[nodiscard]] virtual std::shared_ptr<const local_claim_source>
+    [[nodiscard]] virtual std::shared_ptr<const claim_source>
     choice(std::vector<std::shared_ptr<const queue>> queues) const = 0;
 
     /// Adds jobs, all or none.
@@ -198,7 +194,7 @@ public:
 
 protected:
     queue(std::shared_ptr<runtime::engine> engine, queue_settings settings)
-        : local_claim_source(std::move(engine)), settings_(settings)
+        : claim_source(std::move(engine)), settings_(settings)
     {
     }
 

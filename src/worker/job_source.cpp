@@ -29,8 +29,8 @@ task_end end_of(verdict::kind type, retry_outcome outcome) noexcept
 
 } // namespace
 
-job_source::job_source(std::shared_ptr<const backend::local_claim_source> source,
-                       run_settings settings, handler_function<job> handler)
+job_source::job_source(std::shared_ptr<const backend::claim_source> source, run_settings settings,
+                       handler_function<job> handler)
     : source_(std::move(source)), settings_(std::move(settings)), handler_(std::move(handler))
 {
     require_lease(shortest_lease());

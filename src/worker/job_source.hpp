@@ -58,7 +58,7 @@ public:
 class job_source final : public task_source {
 public:
     /// Throws `errc::invalid_argument`.
-    job_source(std::shared_ptr<const backend::local_claim_source> source, run_settings settings,
+    job_source(std::shared_ptr<const backend::claim_source> source, run_settings settings,
                handler_function<job> handler);
 
     const std::shared_ptr<runtime::engine>& engine() const noexcept override
@@ -88,7 +88,7 @@ private:
     [[nodiscard]] asio::awaitable<handled> count_and_handle(job_task* claimed);
     [[nodiscard]] backend::job_action action_for(const task& ended, const verdict& decision) const;
 
-    const std::shared_ptr<const backend::local_claim_source> source_;
+    const std::shared_ptr<const backend::claim_source> source_;
     const run_settings settings_;
     const handler_function<job> handler_;
 };

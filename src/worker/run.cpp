@@ -23,7 +23,7 @@ namespace {
 
 const std::shared_ptr<runtime::engine>& engine_of(const queue_choice& queues)
 {
-    return backend::local_claim_source::of(queues)->engine();
+    return backend::claim_source::of(queues)->engine();
 }
 
 const std::shared_ptr<runtime::engine>& engine_of(const transport& source)
@@ -35,7 +35,7 @@ std::shared_ptr<task_source> source_of(const queue_choice& queues, handler_funct
                                        const worker_options& /*options*/,
                                        const run_settings& settings)
 {
-    const auto state = backend::local_claim_source::of(queues);
+    const auto state = backend::claim_source::of(queues);
     state->engine()->require_not_forked();
     state->engine()->require_writable("a worker");
     return std::make_shared<job_source>(state, settings, std::move(handler));

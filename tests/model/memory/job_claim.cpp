@@ -55,7 +55,7 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
 }
 
 plain_choice::plain_choice(const std::vector<std::shared_ptr<const backend::queue>>& all)
-    : local_claim_source(all.front()->engine())
+    : claim_source(all.front()->engine())
 {
     for (const std::shared_ptr<const backend::queue>& source_queue : all) {
         queues_.push_back(std::static_pointer_cast<const plain_queue>(source_queue));

@@ -32,7 +32,7 @@ private:
 };
 
 /// A claim from several queues.
-class plain_choice final : public backend::local_claim_source {
+class plain_choice final : public backend::claim_source {
 public:
     explicit plain_choice(const std::vector<std::shared_ptr<const backend::queue>>& all);
 

@@ -14,7 +14,7 @@ bool plain_queue::is_same_as(const backend::queue& other) const noexcept
     return engine() == other.engine() && name_ == other.name();
 }
 
-std::shared_ptr<const backend::local_claim_source>
+std::shared_ptr<const backend::claim_source>
 plain_queue::choice(std::vector<std::shared_ptr<const backend::queue>> all) const
 {
     return std::make_shared<plain_choice>(std::move(all));

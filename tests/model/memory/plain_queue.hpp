@@ -41,7 +41,7 @@ public:
     }
     std::shared_ptr<const backend::scheduler> make_scheduler() const override { return nullptr; }
     bool is_same_as(const backend::queue& other) const noexcept override;
-    std::shared_ptr<const backend::local_claim_source>
+    std::shared_ptr<const backend::claim_source>
     choice(std::vector<std::shared_ptr<const backend::queue>> all) const override;
     runtime::request<std::vector<job>> claim(backend::job_claim_request wish,
                                              runtime::timeout timeout) const override;

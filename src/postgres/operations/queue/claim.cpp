@@ -25,9 +25,8 @@ namespace {
 class job_claim final : public waiter {
 public:
     /// `targets` is a member of `owner`.
-    job_claim(std::shared_ptr<const backend::local_claim_source> owner,
-              const claim_targets& targets, backend::job_claim_request request,
-              runtime::timeout timeout)
+    job_claim(std::shared_ptr<const backend::claim_source> owner, const claim_targets& targets,
+              backend::job_claim_request request, runtime::timeout timeout)
         : waiter(queue_schema(), timeout), owner_(std::move(owner)), targets_(targets),
           request_(std::move(request)),
           prefetch_key_(request_.is_prefetch ? "prefetch " + targets_.wait_key : std::string())
@@ -135,7 +134,7 @@ private:
         result.push_back(backend::job_lease::make_job(std::move(lease)));
     }
 
-    const std::shared_ptr<const backend::local_claim_source> owner_;
+    const std::shared_ptr<const backend::claim_source> owner_;
     const claim_targets& targets_;
     const backend::job_claim_request request_;
     const std::string prefetch_key_;
@@ -143,10 +142,10 @@ private:
 };
 
 /// Several queues of one database, in order of preference.
-class server_choice final : public backend::local_claim_source {
+class server_choice final : public backend::claim_source {
 public:
     explicit server_choice(std::vector<std::shared_ptr<const backend::queue>> queues)
-        : local_claim_source(queues.front()->engine()), queues_(std::move(queues))
+        : claim_source(queues.front()->engine()), queues_(std::move(queues))
     {
         for (const std::shared_ptr<const backend::queue>& queue : queues_) {
             targets_.add(static_cast<const server_queue&>(*queue));
@@ -199,7 +198,7 @@ runtime::request<std::vector<job>> server_queue::claim(backend::job_claim_reques
     return std::make_shared<job_claim>(shared_from_this(), targets_, std::move(request), timeout);
 }
 
-std::shared_ptr<const backend::local_claim_source>
+std::shared_ptr<const backend::claim_source>
 server_queue::choice(std::vector<std::shared_ptr<const backend::queue>> queues) const
 {
     return std::make_shared<server_choice>(std::move(queues));

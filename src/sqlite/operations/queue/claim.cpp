@@ -27,9 +27,8 @@ constexpr std::size_t max_jobs_per_serve = 1000;
 class job_claim_waiter final : public engine::waiter {
 public:
     /// `target` must be a member of `owner`.
-    job_claim_waiter(std::shared_ptr<const backend::local_claim_source> owner,
-                     const claim_target& target, backend::job_claim_request&& request,
-                     runtime::timeout timeout)
+    job_claim_waiter(std::shared_ptr<const backend::claim_source> owner, const claim_target& target,
+                     backend::job_claim_request&& request, runtime::timeout timeout)
         : waiter(kind::taker, timeout), owner_(std::move(owner)), target_(target),
           request_(std::move(request)),
           prefetch_key_(request_.is_prefetch ? "prefetch " + target_.wait_key : std::string())
@@ -72,7 +71,7 @@ private:
     void make_leases(std::span<sourced_job> jobs);
     void emit_claimed(engine::batch& batch) const;
 
-    const std::shared_ptr<const backend::local_claim_source> owner_;
+    const std::shared_ptr<const backend::claim_source> owner_;
     const claim_target& target_;
     const backend::job_claim_request request_;
     const std::string prefetch_key_;
@@ -245,10 +244,10 @@ private:
 };
 
 /// Claims from several queues of one file.
-class file_queue_choice final : public backend::local_claim_source {
+class file_queue_choice final : public backend::claim_source {
 public:
     explicit file_queue_choice(std::vector<std::shared_ptr<const backend::queue>> queues)
-        : local_claim_source(queues.front()->engine()), queues_(std::move(queues))
+        : claim_source(queues.front()->engine()), queues_(std::move(queues))
     {
         std::vector<std::shared_ptr<queue_source>> sources;
         for (const std::shared_ptr<const backend::queue>& queue : queues_) {
@@ -324,7 +323,7 @@ runtime::request<std::vector<job>> file_queue::claim(backend::job_claim_request 
                                               timeout);
 }
 
-std::shared_ptr<const backend::local_claim_source>
+std::shared_ptr<const backend::claim_source>
 file_queue::choice(std::vector<std::shared_ptr<const backend::queue>> queues) const
 {
     return std::make_shared<file_queue_choice>(std::move(queues));

@@ -43,7 +43,7 @@ public:
     std::shared_ptr<const backend::worker_registry> make_registry() const override;
     runtime::request<std::vector<job>> claim(backend::job_claim_request request,
                                              runtime::timeout timeout) const override;
-    std::shared_ptr<const backend::local_claim_source>
+    std::shared_ptr<const backend::claim_source>
     choice(std::vector<std::shared_ptr<const backend::queue>> queues) const override;
     runtime::request<std::shared_ptr<backend::job_lease>>
     attach(core::job_fence fence) const override;
