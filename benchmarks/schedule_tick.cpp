@@ -9,6 +9,7 @@
 #include "support/quantile.hpp"
 #include "support/rethrow.hpp"
 #include "support/scratch_file.hpp"
+#include "support/tables.hpp"
 
 #include <skein/skein.hpp>
 #include <skein/testing/manual_clock.hpp>
@@ -36,20 +37,15 @@ constexpr int ticks_before = 100;
 /// Creates the tables and schedules: ten are due every second, the others not for years.
 void write_schedules(const std::string& path, int schedules)
 {
-    SQLite::Database file(path, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE);
-    file.exec("PRAGMA journal_mode = WAL; BEGIN");
-    for (const auto tables : {skein::schema::tables::queue, skein::schema::tables::schedules}) {
-        for (const std::string& statement : skein::schema::create(tables)) {
-            file.exec(statement);
-        }
-    }
+    benchmarks::create_skein_tables(path);
+    SQLite::Database file(path, SQLite::OPEN_READWRITE);
     const std::string is_due = "i <= " + std::to_string(due);
     file.exec("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT " +
               std::to_string(schedules) +
               ") INSERT INTO _honker_scheduler_tasks"
               " (name, queue, cron_expr, payload, next_fire_at) SELECT 's' || i, 'q', iif(" +
               is_due + ", '@every1s', '0 0 1 1 *'), 'null', iif(" + is_due +
-              ", 101, 4000000000 + i) FROM n; COMMIT");
+              ", 101, 4000000000 + i) FROM n");
 }
 
 /// A file with schedules, and a scheduler that sleeps until the clock is advanced.

@@ -1,6 +1,6 @@
 #include "plain_loop.hpp"
 
-#include <skein/schema.hpp>
+#include "tables.hpp"
 
 #include <sqlite3.h>
 
@@ -35,13 +35,8 @@ plain_loop::plain_loop(const std::string& path, skein::durability level, style m
 
 void plain_loop::create_tables()
 {
-    using skein::schema::tables;
+    create_skein_tables(file_.database.getFilename());
     SQLite::Transaction transaction(file_.database);
-    for (const tables feature : {tables::queue, tables::transport, tables::streams}) {
-        for (const std::string& statement : skein::schema::create(feature)) {
-            file_.database.exec(statement);
-        }
-    }
     if (style_ == style::format) {
         const std::string drops =
             file_.database

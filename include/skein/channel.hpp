@@ -54,7 +54,7 @@ public:
                         notification_options options = {}) const;
 
     /// Makes a listener, which gets the notifications that are committed from now on. Only reads,
-    /// unless the tables, or skein's additions to them, are missing.
+    /// unless the tables must be created or upgraded.
     [[nodiscard]] asio::awaitable<listener> listen() const;
 
     /// Handles are equal when they refer to the same channel of the same database object.

@@ -153,7 +153,8 @@ public:
 
     /// Returns a queue of jobs.
     ///
-    /// `name`: any text. Queues need not be created: each job carries the name.
+    /// `name`: up to 1,000 bytes. In all names and keys, NUL and bytes that are not UTF-8 count
+    /// four times. Queues need not be created: each job carries the name.
     /// Throws: `errc::invalid_argument` for invalid options.
     /// Cost: none; the first operation that writes creates the tables.
     [[nodiscard]] skein::queue queue(std::string_view name,
@@ -166,7 +167,7 @@ public:
 
     /// Returns a named lock.
     ///
-    /// `name`: any text.
+    /// `name`: up to 1,000 bytes.
     /// `ttl`: how long the lock is held without being renewed, and so how long others wait if its
     /// holder dies. More than zero. Rounded up to whole seconds; may last up to one second longer.
     /// `owner`: the holder's name, stored for inspection. Empty: "host:pid". Each
@@ -178,7 +179,7 @@ public:
 
     /// Returns a topic of durable events.
     ///
-    /// `topic`: any text. Topics need not be created: each event carries the name.
+    /// `topic`: up to 1,000 bytes. Topics need not be created: each event carries the name.
     /// Cost: none; the first operation that writes creates the tables. On a server, publishes to
     /// one topic wait for each other, so those that come together share a commit. Other topics go
     /// on.
@@ -186,13 +187,14 @@ public:
 
     /// Returns a channel of notifications.
     ///
-    /// `name`: any text. Channels need not be created.
+    /// `name`: up to 1,000 bytes. Channels need not be created.
     /// Cost: none; the first operation creates the tables.
     [[nodiscard]] skein::channel channel(std::string_view name) const;
 
     /// Returns a rate limit.
     ///
-    /// `name`: any text. Limits need not be created. Give the same options everywhere: paced limits
+    /// `name`: up to 1,000 bytes. Limits need not be created. Give the same options everywhere:
+    /// paced limits
     /// with different options count separately, see `rate_limit`.
     /// Throws: `errc::invalid_argument` for invalid options.
     /// Cost: none; the first operation creates the tables.
@@ -341,9 +343,9 @@ public:
     /// Run it with the same options in every process that uses the database. One of them works,
     /// under a named lock; the others wait. If its process dies, another takes over within 30 s.
     ///
-    /// It creates the table of named locks if that is missing, and completes tables that lack
-    /// skein's additions, unless `database_options::create_schema` is false. It does not create
-    /// tables of features that nobody has used yet.
+    /// Taking that lock is a write, so it creates or upgrades the main schema of a file, unless
+    /// `database_options::create_schema` is false. On PostgreSQL, it does not create the tables of
+    /// features that nobody has used yet.
     ///
     /// A database failure (locked for too long, disk full, no server) does not end it: the failure
     /// is logged as a warning (see `database_options::log`) and retried after 1 s, then 2 s, up to

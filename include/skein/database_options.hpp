@@ -137,16 +137,13 @@ struct database_options {
     /// the role, and keeps other values. The other levels mean `synchronous_commit = off` there.
     skein::durability durability = durability::full;
 
-    /// Whether to create or upgrade the tables of each feature on first use; operations that only
-    /// read create none. False if you run your own migrations (see <skein/schema.hpp> and
-    /// <skein/postgres/schema_text.hpp>): the first use then fails if the tables are missing.
+    /// Whether the first write creates or upgrades the tables; operations that only read never do.
+    /// False if you run your own migrations (see <skein/schema.hpp> and
+    /// <skein/postgres/schema_text.hpp>): a write then fails if the tables are missing or, in a
+    /// file, not current. The error names the command that upgrades them.
     ///
-    /// In a file, tables without skein's additions work, but listeners and consumers do not get
-    /// `lagged`, and paced rate limits fail. Large tables are upgraded in slices of some
-    /// milliseconds, each its own commit: the first use waits for all of them, while other programs
-    /// and operations go on. Only an index, or a missing table of groups, is created in one step,
-    /// during which nobody can write: about a second for a million jobs or groups.
-    /// Inside your own transaction, the whole upgrade is one step.
+    /// A file is upgraded in one transaction, during which nobody else can write: about a second
+    /// for each index over a million jobs or groups. Reads treat its missing tables as empty.
     bool create_schema = true;
 
     /// Whether only to look: nothing is created or upgraded, and operations that would write fail

@@ -51,7 +51,7 @@ struct inventory {
     /// Pages of a file that are free. They are used before the file grows; VACUUM gives them back
     /// to the disk. Zero on PostgreSQL.
     std::uint64_t free_pages = 0;
-    /// The versions of the tables that skein has made or completed, by name.
+    /// The versions that skein has recorded, by name: of each schema, and of optional triggers.
     std::map<std::string, std::int64_t> additions;
 
     std::map<std::string, transport_counts> transports; ///< by prefix

@@ -149,9 +149,7 @@ public:
     /// latest value is written.
     /// `fraction`: from 0 to 1.
     /// `text`: the current step; the first 1024 bytes are kept, made valid UTF-8.
-    /// Throws: `errc::invalid_argument` for another fraction; `errc::storage_failure` if you run
-    /// your own migrations and the tables have no place for progress (see
-    /// `schema::tables::job_notes`).
+    /// Throws: `errc::invalid_argument` for another fraction.
     void set_progress(double fraction, std::string_view text = {});
 
     /// Saves a checkpoint, replacing the previous one, so that the next attempt can continue from

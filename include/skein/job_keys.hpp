@@ -34,7 +34,7 @@ using due_time = std::variant<duration, clock::wall_time>;
 /// enqueuing transaction has committed, so it sees what that has written. On a server, a job that
 /// a claim has just had to pass over for this reason counts as running.
 struct unique_options {
-    /// Any text. Absent: the job is not unique.
+    /// Up to 1,000 bytes. Absent: the job is not unique.
     required<std::optional<text_ref>> key;
 
     /// Whether the job holds its key until it has ended. Otherwise it holds the key until it is
@@ -60,7 +60,7 @@ struct unique_options {
 /// attempt, becomes a dead letter. While a key is full, its other jobs are held, so that they do
 /// not delay jobs with other keys. The next one in claim order gets the first free place.
 struct concurrency_options {
-    /// Any text. Absent: the job is not limited.
+    /// Up to 1,000 bytes. Absent: the job is not limited.
     required<std::optional<text_ref>> key;
 
     /// How many jobs with the key run at once; at least 1. The latest value given for a key applies

@@ -54,7 +54,7 @@ public:
     /// takes it. Pass it along with what you do under the lock, so that a resource can refuse
     /// earlier holders.
     ///
-    /// Returns: nothing if the tables lack skein's additions.
+    /// Returns: the fence; every guard of skein's own engines has one.
     [[nodiscard]] std::optional<lock_fence> fence() const noexcept;
 
     /// Returns when the lock ends unless it is renewed, by the wall clock.

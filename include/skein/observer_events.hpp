@@ -240,10 +240,10 @@ struct storage_event {
         bool is_complete = false;
     };
 
-    /// The tables of an older program were upgraded, on the first use of their file.
+    /// The tables of an older program were upgraded, by the first write to their file.
     struct schema_upgraded {
-        std::chrono::nanoseconds duration{}; ///< how long others could not write, in total
-        std::string_view tables;             ///< "queue", "transport harel", "streams", …
+        std::chrono::nanoseconds duration{}; ///< how long others could not write
+        std::string_view tables;             ///< "main", "transport harel" or "workers"
     };
 
     /// One of the structs above.

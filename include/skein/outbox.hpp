@@ -37,7 +37,7 @@ struct outbox_options {
     bool fair_turns = false;
 
     /// Whether to create or upgrade the tables on first use. False if you run your own migrations
-    /// (see <skein/schema.hpp>): the first use then fails if the tables are missing.
+    /// (see <skein/schema.hpp>): the first use then fails unless the tables are current.
     bool create_schema = true;
 
     /// The source of written times; the machine's clock by default.

@@ -127,16 +127,16 @@ public:
     /// Returns the offset of the last event, even if that was removed: `read_since` with it reads
     /// what is published later. Only reads; creates no tables.
     ///
-    /// Returns: zero when there never was an event. On tables without skein's additions, the last
-    /// event that is still there.
+    /// Returns: zero when there never was an event. In a file that only other programs have
+    /// written, the last event that is still there.
     [[nodiscard]] asio::awaitable<std::int64_t> last_offset() const;
 
     /// Makes a consumer. If it has no saved offset for this topic, the offset that it starts after
     /// is saved: from then on, pruning with `passed_by_all` waits for it.
     ///
-    /// `name`: any text.
-    /// Returns: the consumer. If it has a saved offset, this only reads, unless the tables, or
-    /// skein's additions to them, are missing.
+    /// `name`: up to 1,000 bytes.
+    /// Returns: the consumer. If it has a saved offset, this only reads, unless the tables must
+    /// be created or upgraded.
     [[nodiscard]] asio::awaitable<skein::consumer> consumer(std::string_view name,
                                                             consumer_options options = {}) const;
 
@@ -148,7 +148,8 @@ public:
     /// pause, before any other. Failures to read or write the file, such as `errc::busy`, are
     /// retried the same way, but events that the sink has taken are not delivered again.
     ///
-    /// `name`: any text; the name of the consumer whose offset it saves.
+    /// `name`: about 1,000 bytes at most, together with the topic; the name of the consumer whose
+    /// offset it saves.
     /// `sink`: a coroutine that delivers one event. It is copied, and called on a strand over the
     /// caller's executor. It takes `std::string_view id` and `const stream_event& event`; both are
     /// valid until it ends. The id is `<topic>:<offset>`: unique in the file, and the same each

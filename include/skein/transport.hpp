@@ -109,6 +109,7 @@ class SKEIN_EXPORT transport : public database_handle {
 public:
     /// Appends a message to a group.
     ///
+    /// `group`: up to 2,684 bytes.
     /// `payload`: any text, delivered byte for byte, or a value (see `new_payload`).
     /// Returns: nothing, once the message is committed (see `database_options::durability`).
     /// Throws: as above. After `errc::storage_failure` you can publish it again at once; but if the
@@ -228,7 +229,7 @@ public:
     /// Counts messages and groups on one consistent state of the file, without the write lock.
     ///
     /// Returns: zeros when there are no tables yet. It neither creates nor upgrades tables.
-    /// Throws: `errc::storage_failure` when there are no tables and
+    /// Throws: `errc::storage_failure` on PostgreSQL, when there are no tables and
     /// `database_options::create_schema` is false.
     /// Cost: reads the oldest message of every group, about a quarter of a second for 100,000
     /// groups, and scans one index of the messages. Other operations go on meanwhile, see
@@ -266,9 +267,8 @@ public:
     /// their numbers, leases and delays.
     ///
     /// First stop every program that uses the old names: it would fail, or create them anew and
-    /// miss what is published here. To rename them in a transaction of your own, run the statements
-    /// of `schema::upgrade` instead, for `older_tables::transport_unprefixed` or
-    /// `transport_unprefixed_messages`; those do not check whose tables they rename.
+    /// miss what is published here. In a migration of your own, rename them with
+    /// `ALTER TABLE`, and then run the statements of `schema::upgrade`.
     /// Returns: true when it was done. False when there is nothing to take over: there is no table
     /// `messages`, or a table has other columns and so belongs to another program. Nothing has
     /// changed then.

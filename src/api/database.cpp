@@ -87,8 +87,7 @@ skein::queue database::queue(std::string_view name, const queue_options& options
 {
     const driver& impl = driver::of(*this);
     const backend::queue_settings settings = arguments::checked_settings(options);
-    return skein::queue(
-        impl.make_queue(arguments::owned_text(*impl.engine(), "name", name), settings));
+    return skein::queue(impl.make_queue(arguments::owned_name("name", name), settings));
 }
 
 skein::results database::results() const
@@ -105,21 +104,20 @@ named_lock database::lock(std::string_view name, duration ttl, std::string_view 
 skein::stream database::stream(std::string_view topic) const
 {
     const driver& impl = driver::of(*this);
-    return skein::stream(impl.make_topic(arguments::owned_text(*impl.engine(), "topic", topic)));
+    return skein::stream(impl.make_topic(arguments::owned_name("topic", topic)));
 }
 
 skein::channel database::channel(std::string_view name) const
 {
     const driver& impl = driver::of(*this);
-    return skein::channel(impl.make_channel(arguments::owned_text(*impl.engine(), "name", name)));
+    return skein::channel(impl.make_channel(arguments::owned_name("name", name)));
 }
 
 skein::rate_limit database::rate_limit(std::string_view name,
                                        const rate_limit_options& options) const
 {
     const driver& impl = driver::of(*this);
-    return skein::rate_limit(
-        impl.make_rate_limit(arguments::checked_rate_limit(*impl.engine(), name, options)));
+    return skein::rate_limit(impl.make_rate_limit(arguments::checked_rate_limit(name, options)));
 }
 
 skein::scheduler database::scheduler() const

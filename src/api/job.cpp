@@ -151,10 +151,6 @@ void job::set_progress(double fraction, std::string_view text)
         throw error(errc::invalid_argument,
                     "fraction: " + std::to_string(fraction) + "; 0 to 1 is accepted");
     }
-    if (!lease_->can_have_metadata) {
-        throw error(errc::storage_failure, "progress: no such table: _skein_job_notes; "
-                                           "skein::schema::create has its statements");
-    }
     lease_->progress.set(
         job_progress(fraction, core::storable_error_text(text, core::max_attempt_error_bytes)));
 }

@@ -383,7 +383,7 @@ asio::awaitable<void> stream::relay_into(std::string_view name, api::relay_sink 
         const auto longest = checked_pause(options.max_pause, options.initial_pause, "max_pause");
         const arguments::deadlines deadlines = arguments::checked_deadlines(
             options.time_limit, options.soft_deadline, options.hard_deadline);
-        std::string owned_name = arguments::owned_text(*state_->engine(), "name", name);
+        std::string owned_name = arguments::owned_name("name", name);
         auto lock = state_->make_lock(arguments::checked_lock(
             *state_->engine(), relay_lock_name(owned_name, topic()), options.lock_ttl, {}));
         state_->engine()->require_writable("a relay");

@@ -109,8 +109,7 @@ asio::awaitable<skein::consumer> stream::consumer(std::string_view name,
                                                   consumer_options options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        return api::consumer_state::make(
-            state_, arguments::owned_text(*state_->engine(), "name", name), options);
+        return api::consumer_state::make(state_, arguments::owned_name("name", name), options);
     });
 }
 
@@ -122,14 +121,14 @@ asio::awaitable<std::map<std::string, std::int64_t>> stream::consumers() const
 asio::awaitable<bool> stream::forget_consumer(std::string_view name) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        return state_->forget_consumer(arguments::owned_text(*state_->engine(), "name", name));
+        return state_->forget_consumer(arguments::owned_name("name", name));
     });
 }
 
 asio::awaitable<stream_backlog> stream::backlog(std::string_view consumer) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        return state_->backlog(arguments::owned_text(*state_->engine(), "consumer", consumer));
+        return state_->backlog(arguments::owned_name("consumer", consumer));
     });
 }
 

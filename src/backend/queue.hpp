@@ -239,16 +239,13 @@ private:
 /// The state behind a `job` handle.
 struct job_lease final : lease {
     /// `lease_seconds` is the length of the lease, which each heartbeat renews.
-    /// `metadata_is_storable` says whether the database can store the job's progress and
-    /// checkpoint.
     job_lease(std::shared_ptr<const backend::queue> source, core::claimed_job&& claimed,
-              std::int64_t lease_seconds, bool metadata_is_storable)
+              std::int64_t lease_seconds)
         : queue(std::move(source)), fence(std::move(claimed.fence)),
           payload(std::move(claimed.payload)),
           headers(claimed.metadata.headers ? read_headers(*claimed.metadata.headers)
                                            : skein::headers()),
-          checkpoint(std::move(claimed.metadata.checkpoint)),
-          can_have_metadata(metadata_is_storable), max_attempts(claimed.max_attempts),
+          checkpoint(std::move(claimed.metadata.checkpoint)), max_attempts(claimed.max_attempts),
           run_at(claimed.run_at), claimed_at(claimed.claimed_at), visibility(lease_seconds),
           leased_until(claimed.claim_expires_at)
     {
@@ -285,13 +282,14 @@ struct job_lease final : lease {
     const std::string payload;
     const skein::headers headers;
     const std::optional<std::string> checkpoint; ///< saved by an earlier attempt
-    const bool can_have_metadata;
     const std::int64_t max_attempts;
     const std::int64_t run_at;              ///< when it was due, in epoch seconds
     const std::int64_t claimed_at;          ///< epoch seconds
     const std::int64_t visibility;          ///< seconds
     std::atomic<std::int64_t> leased_until; ///< epoch seconds
     pending_progress progress;
+    /// Whether this attempt may have stored progress or a checkpoint. Only the strand uses it.
+    bool has_stored_metadata = false;
     /// Whether a heartbeat found a request to stop.
     std::atomic<bool> is_stop_requested = false;
 };

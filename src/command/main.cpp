@@ -85,6 +85,7 @@ void add_commands(const command_group& program)
 {
     add_init(program);
     add_schema(program);
+    add_upgrade(program);
     add_ls(program);
     add_show(program);
     add_stats(program);

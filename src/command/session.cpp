@@ -3,6 +3,7 @@
 #include "command/failure.hpp"
 #include "command/process/own_process.hpp"
 #include "command/terminal/input.hpp"
+#include "command/terminal/plain_text.hpp"
 #include "text/database_names.hpp"
 
 #include <skein/open.hpp>
@@ -123,6 +124,36 @@ asio::awaitable<std::shared_ptr<const skein::database>> copy_of(skein::database 
     options.durability = durability::off;
     folder->database.emplace(path, options);
     co_return std::shared_ptr<const skein::database>(folder, &*folder->database);
+}
+
+void skip_refused_name(const error& thrown, std::string_view kind, std::string_view name)
+{
+    if (thrown.code() != errc::invalid_argument) {
+        throw;
+    }
+    constexpr std::size_t shown_width = 40;
+    print_error("warning: skipped the " + std::string(kind) + " '" +
+                shortened(without_controls(name), shown_width) + "': " + thrown.what());
+}
+
+std::optional<skein::queue> listed_queue(const skein::database& db, std::string_view name)
+{
+    try {
+        return db.queue(name);
+    } catch (const error& thrown) {
+        skip_refused_name(thrown, "queue", name);
+        return std::nullopt;
+    }
+}
+
+std::optional<skein::stream> listed_stream(const skein::database& db, std::string_view topic)
+{
+    try {
+        return db.stream(topic);
+    } catch (const error& thrown) {
+        skip_refused_name(thrown, "stream", topic);
+        return std::nullopt;
+    }
 }
 
 } // namespace skein::command

@@ -5,6 +5,8 @@
 
 #include <skein/database.hpp>
 #include <skein/error.hpp>
+#include <skein/queue.hpp>
+#include <skein/stream.hpp>
 
 #include <asio/awaitable.hpp>
 #include <asio/steady_timer.hpp>
@@ -13,6 +15,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -66,6 +69,16 @@ private:
 /// The copy is removed with the last pointer.
 [[nodiscard]] asio::awaitable<std::shared_ptr<const skein::database>>
 copy_of(skein::database original);
+
+/// Warns that a listed name is skipped, or rethrows unless the library has refused the name. Other
+/// programs may write names to a file that are too long. Call it in the handler of `thrown`.
+void skip_refused_name(const error& thrown, std::string_view kind, std::string_view name);
+
+/// Returns a queue or a stream of an inventory, or warns and returns none if its name is refused.
+[[nodiscard]] std::optional<skein::queue> listed_queue(const skein::database& db,
+                                                       std::string_view name);
+[[nodiscard]] std::optional<skein::stream> listed_stream(const skein::database& db,
+                                                         std::string_view topic);
 
 /// Returns whether the error is transient: a server cannot be reached, or a file is locked.
 [[nodiscard]] inline bool is_transient(const error& thrown)

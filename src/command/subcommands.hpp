@@ -115,6 +115,10 @@ void add_groups(const command_group& program);
 void add_schedules(const command_group& program);
 void add_cron(const command_group& program);
 
+// schema.cpp
+void add_schema(const command_group& program);
+void add_upgrade(const command_group& program);
+
 // help.cpp
 void add_completion(const command_group& program);
 void add_manual(const command_group& program);
@@ -125,7 +129,6 @@ void add_claims(const command_group& program); ///< `claim`, `ack` and the other
 void add_dead(const command_group& program);
 void add_lock(const command_group& program);
 void add_notifications(const command_group& program); ///< `notify`, `listen`
-void add_schema(const command_group& program);
 void add_stats(const command_group& program);
 void add_streams(const command_group& program);
 #ifdef SKEIN_WITH_POSTGRES

@@ -38,9 +38,7 @@ struct claimed_job {
     std::int64_t claim_expires_at = 0; ///< the last second of the lease
     std::int64_t run_at = 0;           ///< when it was due
     bool had_lapsed = false;           ///< whether the claim took over a lapsed lease
-    /// The job's headers and checkpoint, and whether the database has a table for them.
     claim_metadata metadata = {};
-    bool has_metadata = false;
 };
 
 /// Whether a job may be leased before it has a slot. The crash of another job would cost it that

@@ -36,11 +36,9 @@ std::optional<pace> read_pace(std::string_view text)
 
 std::int64_t permits_in_use(const pace& rate, std::int64_t arrival, std::int64_t now)
 {
-    const permit_spacing spacing(rate);
-    const std::int64_t clamped_now = std::clamp(now, -spacing.max_time, spacing.max_time);
-    const std::int64_t last = clamped_now + spacing.tolerance + spacing.interval;
-    const std::int64_t left = std::clamp(arrival, clamped_now, last) - clamped_now;
-    return left / spacing.interval + (left % spacing.interval == 0 ? 0 : 1);
+    const token_bucket bucket(rate, arrival, now);
+    const std::int64_t left = bucket.arrival - bucket.now;
+    return left / bucket.interval + (left % bucket.interval == 0 ? 0 : 1);
 }
 
 permit_spacing::permit_spacing(const pace& rate)
@@ -49,6 +47,13 @@ permit_spacing::permit_spacing(const pace& rate)
     const std::int64_t rounded_up = (rate.per - 1) / rate.permits + 1;
     interval = std::min(rounded_up, max_time / burst);
     tolerance = (burst - 1) * interval;
+}
+
+token_bucket::token_bucket(const pace& rate, std::optional<std::int64_t> stored_arrival,
+                           std::int64_t time)
+    : permit_spacing(rate), now(std::clamp(time, -max_time, max_time)),
+      arrival(std::clamp(stored_arrival.value_or(now), now, now + tolerance + interval))
+{
 }
 
 } // namespace skein::core

@@ -38,4 +38,25 @@ struct permit_spacing {
     std::int64_t tolerance; ///< a permit is free while the arrival is at most this far ahead
 };
 
+/// The state of a paced limit at one time.
+///
+/// A limit whose burst is used up has the latest possible arrival. A later arrival was stored
+/// before the clock was set back, and is clamped, so the wait for a permit never exceeds what the
+/// pace requires.
+struct token_bucket : permit_spacing {
+    /// A limit without a stored arrival has its whole burst.
+    token_bucket(const pace& rate, std::optional<std::int64_t> stored_arrival, std::int64_t time);
+
+    [[nodiscard]] bool has_permit() const noexcept { return arrival - now <= tolerance; }
+
+    /// When the next permit is free: `now`, or later.
+    [[nodiscard]] std::int64_t free_at() const noexcept
+    {
+        return has_permit() ? now : arrival - tolerance;
+    }
+
+    std::int64_t now;
+    std::int64_t arrival;
+};
+
 } // namespace skein::core

@@ -2,7 +2,9 @@
 
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/sql/extension/host.hpp"
+#include "sqlite/store/schema/long_names.hpp"
 
+#include <algorithm>
 #include <new>
 
 namespace skein::extension {
@@ -14,6 +16,37 @@ namespace {
 /// Protects the stack: SQLite's own limit does not count triggers that fire each other through
 /// functions.
 constexpr std::size_t max_call_depth = 32;
+
+/// Whether `honker_bootstrap` has never run on the file, or a shared table was dropped afterwards.
+bool lacks_shared_tables(const store::upgrade_plan& plan)
+{
+    // Loading the extension creates the table of notifications.
+    const auto is_shared = [](const std::string& table) {
+        return table.starts_with("_honker_") && table != "_honker_notifications";
+    };
+    return std::ranges::any_of(plan.missing_tables, is_shared) &&
+           (plan.is_recorded || std::ranges::none_of(plan.existing_tables, is_shared));
+}
+
+/// Whether the file lacks a table, a column, an index or a trigger. An index that the file only
+/// defines differently, as honker defines `_honker_live_expiry`, does not count.
+bool lacks_additions(const store::upgrade_plan& plan)
+{
+    const auto adds = [](const std::string& statement) {
+        return statement.starts_with("CREATE ") || statement.starts_with("ALTER ");
+    };
+    return std::ranges::count_if(plan.statements, adds) > std::ssize(plan.altered_indexes);
+}
+
+/// SQLite drops no table or index while the caller's statement runs, so that part of an upgrade is
+/// left to `honker_bootstrap`.
+store::upgrade_plan without_drops(store::upgrade_plan plan)
+{
+    std::erase_if(plan.statements, [](const std::string& statement) {
+        return statement.starts_with("DROP INDEX") || statement.starts_with("DROP TABLE");
+    });
+    return plan;
+}
 
 } // namespace
 
@@ -46,6 +79,48 @@ prepared_statements& host_connection::prepared()
     return *statements;
 }
 
+/// The program may drop all tables between two calls, and create only those of the shared format.
+store::file_tables& host_connection::checked_file()
+{
+    store::file_tables& file = prepared().tables;
+    if (!connection_.has_table("_skein_meta")) {
+        file.unsettle();
+    }
+    return file;
+}
+
+sqlite::session& host_connection::tables()
+{
+    store::file_tables& file = checked_file();
+    const store::upgrade_plan& plan = file.plan();
+    if (plan.empty()) {
+        return file.to_write();
+    }
+    if (lacks_shared_tables(plan)) {
+        return file.unchecked();
+    }
+    if (plan.converts_older_honker) {
+        throw bad_argument(
+            "honker: the tables of this file need an upgrade; run SELECT honker_bootstrap() first");
+    }
+    if (lacks_additions(plan)) {
+        const store::upgrade_plan additions = without_drops(plan);
+        store::refuse_long_names(file.to_read());
+        // `with_write_lock` opens no savepoint in a transaction that already has the lock.
+        atomically_anywhere([&] {
+            store::run_upgrade(connection_, additions, read_clock());
+            return true;
+        });
+    }
+    return file.unchecked();
+}
+
+sqlite::session& host_connection::tables_to_read()
+{
+    store::file_tables& file = checked_file();
+    return lacks_shared_tables(file.plan()) ? file.unchecked() : file.to_read();
+}
+
 void host_connection::release() noexcept
 {
     is_closing_ = true;
@@ -57,22 +132,17 @@ void host_connection::release() noexcept
 std::int64_t host_connection::read_clock() const
 {
     // Prepared each time, since a kept statement would not notice that the function was replaced.
-    sqlite::statement clock(connection_, std::string(host_sql::read_clock));
-    sqlite::execution read = clock.start();
-    read.step();
-    return read.integer(0);
+    sqlite::session db(connection_);
+    return host_sql::read_clock(db).value_or(0);
 }
 
 double host_connection::read_exact_clock() const
 {
-    using column = host_sql::read_exact_clock_columns;
-    sqlite::statement clock(connection_, std::string(host_sql::read_exact_clock));
-    sqlite::execution row = clock.start();
-    row.step();
-    const std::int64_t seconds = row.integer(column::seconds);
-    const bool is_system_clock = seconds == row.integer(column::system_seconds);
-    return static_cast<double>(seconds) +
-           (is_system_clock ? row.real(column::milliseconds) / 1000 : 0);
+    sqlite::session db(connection_);
+    const host_sql::read_exact_clock_row now =
+        host_sql::read_exact_clock(db).value_or(host_sql::read_exact_clock_row());
+    const bool is_system_clock = now.seconds == now.system_seconds;
+    return static_cast<double>(now.seconds) + (is_system_clock ? now.milliseconds / 1000 : 0);
 }
 
 void host_connection::require_separate_select(const function_call& call)
@@ -81,14 +151,9 @@ void host_connection::require_separate_select(const function_call& call)
     prepared().savepoint.release();
 }
 
-bool host_connection::has_write_lock() const noexcept
-{
-    return sqlite3_txn_state(connection_.handle(), "main") == SQLITE_TXN_WRITE;
-}
-
 void host_connection::take_write_lock()
 {
-    if (!has_write_lock()) {
+    if (!connection_.has_write_lock()) {
         prepared().take_write_lock.run();
     }
 }

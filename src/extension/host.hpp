@@ -26,6 +26,17 @@ public:
     /// are in use. Those of an outermost call are kept for later calls, until `release`.
     [[nodiscard]] prepared_statements& prepared();
 
+    /// The session in which a function writes to the tables of the main schema. Call it under the
+    /// write lock. It first adds what a file of honker or of an older skein lacks. Throws
+    /// `bad_argument` for a file without the state 'scheduled', which needs `honker_bootstrap`.
+    ///
+    /// As the shared format demands, a missing table of that format stays missing, so that the
+    /// function fails with "no such table".
+    [[nodiscard]] sqlite::session& tables();
+
+    /// The same for a function that only reads. It never changes the file.
+    [[nodiscard]] sqlite::session& tables_to_read();
+
     /// Finalizes the statements, which would keep the connection from closing. From now on, none
     /// is kept between calls.
     void release() noexcept;
@@ -82,7 +93,7 @@ public:
     template <class Work>
     auto with_write_lock(Work work)
     {
-        return has_write_lock() ? work() : atomically_anywhere(work);
+        return connection_.has_write_lock() ? work() : atomically_anywhere(work);
     }
 
     /// Runs `work`, which adds jobs, messages or events of about this many bytes, under the write
@@ -119,8 +130,6 @@ private:
         }
     }
 
-    [[nodiscard]] bool has_write_lock() const noexcept;
-
     /// Keeps a read statement active during `work`, so that a lack of memory can be rolled back.
     /// SQLite then refuses every statement, even ROLLBACK, until the calling one ends. But it does
     /// roll back when an active statement is reset.
@@ -141,6 +150,7 @@ private:
         return result;
     }
 
+    [[nodiscard]] store::file_tables& checked_file();
     void begin(const function_call& call);
     [[nodiscard]] bool try_begin();
     void undo(const char* reason, bool is_outermost);

@@ -1,7 +1,5 @@
 #include "transfer/endpoint.hpp"
 
-#include "transfer/sql/sqlite/endpoint.hpp"
-
 #include <absl/strings/str_replace.h>
 
 namespace skein::transfer {
@@ -51,7 +49,7 @@ std::int64_t endpoint::count_leases(const std::vector<std::string>& prefixes)
 
 std::optional<transfer_record> endpoint::last_transfer()
 {
-    using column = sql::sqlite::endpoint::read_record_columns; // the same on both engines
+    enum column : std::uint8_t { id, is_source, moved, is_over }; // the same on both engines
     if (!has_table(sql_.record_table)) {
         return std::nullopt;
     }

@@ -1,13 +1,6 @@
 #include "transfer/plan.hpp"
 
-#include "sqlite/store/notifications.hpp"
-#include "sqlite/store/queue/schema.hpp"
-#include "sqlite/store/rate_limits.hpp"
-#include "sqlite/store/schedule/schedules.hpp"
-#include "sqlite/store/schedule/schema.hpp"
-#include "sqlite/store/schema_module.hpp"
-#include "sqlite/store/streams.hpp"
-#include "sqlite/store/transport/schema.hpp"
+#include "sqlite/store/schema/upgrade.hpp"
 #include "transfer/endpoint.hpp"
 #include "transfer/sql/postgres/source.hpp"
 #include "transfer/sql/postgres/target.hpp"
@@ -21,7 +14,7 @@ namespace skein::transfer {
 
 namespace {
 
-using create_function = std::function<void(sqlite::connection)>;
+using trigger_installer = std::function<void(sqlite::connection)>;
 
 /// Adds steps to a plan. With a transport's prefix, it fills in `<prefix>` in all texts.
 class plan_builder {
@@ -32,10 +25,10 @@ public:
     }
 
     void copy(std::string_view label, std::string_view table, std::string_view read,
-              std::string_view write, create_function create_tables = {})
+              std::string_view write, trigger_installer install_triggers = {})
     {
-        steps_.copies.push_back(
-            {expand(label), expand(table), expand(read), expand(write), std::move(create_tables)});
+        steps_.copies.push_back({expand(label), expand(table), expand(read), expand(write),
+                                 std::move(install_triggers)});
     }
 
     void finish(statement write, statement read = {})
@@ -143,7 +136,7 @@ plan plan_to_postgres(const std::vector<std::string>& prefixes)
     return steps;
 }
 
-// From a server to a file, which gets an optional table only if there are rows for it
+// From a server to a file, which gets optional triggers only if there are rows that need them
 
 namespace to_sqlite {
 
@@ -153,15 +146,14 @@ namespace store = sqlite::store;
 namespace source = sql::postgres::source;
 namespace target = sql::sqlite::target;
 
-create_function creating(store::schema_module (*tables)())
-{
-    return [tables](sqlite::connection file) { store::migrate_module(file, tables()); };
-}
+using store::optional_triggers;
 
-void create_schedule_tables(sqlite::connection file)
+trigger_installer installing(optional_triggers triggers, store::schema owner = store::main_schema())
 {
-    store::create_schedules(file);
-    store::create_scheduled_jobs(file);
+    return [triggers, owner = std::move(owner)](sqlite::connection file) {
+        sqlite::session db(file, [&](const std::string& text) { return owner.with_prefix(text); });
+        store::install_triggers(db, triggers);
+    };
 }
 
 /// Makes the ids of a table continue after the number that `last` reads from the server.
@@ -176,59 +168,55 @@ void add_jobs(plan_builder steps)
     steps.copy("jobs", "_honker_live", source::jobs, target::jobs);
     steps.copy("dead_letters", "_honker_dead", source::dead_letters, target::dead_letters);
     steps.copy("finished_jobs", "_skein_finished_jobs", source::finished_jobs,
-               target::finished_jobs, creating(&store::finished_job_tables));
+               target::finished_jobs);
     steps.copy("results", "_honker_results", source::results, target::results);
     steps.copy("", "", source::removed_jobs, target::removed_jobs);
     steps.copy("", "_skein_uncounted_attempts", source::uncounted_attempts,
                target::uncounted_attempts);
     steps.copy("", "_skein_job_notes", source::job_metadata, target::job_metadata,
-               creating(&store::job_metadata_tables));
+               installing(optional_triggers::job_notes));
     continue_ids(steps, "_honker_live", steps.bind(source::last_of_column, "skein_jobs", "id"));
 }
 
 void add_unique_keys(plan_builder steps)
 {
-    const create_function create = creating(&store::unique_job_tables);
-    steps.copy("", "_skein_unique_jobs", source::unique_keys, target::unique_keys, create);
+    const trigger_installer triggers = installing(optional_triggers::unique_jobs);
+    steps.copy("", "_skein_unique_jobs", source::unique_keys, target::unique_keys, triggers);
     steps.copy("", "_skein_earlier_unique_jobs", source::earlier_unique_jobs,
-               target::earlier_unique_jobs, create);
+               target::earlier_unique_jobs, triggers);
     steps.copy("", "_skein_unique_letters", source::unique_dead_letters,
-               target::unique_dead_letters, create);
+               target::unique_dead_letters, triggers);
 }
 
 /// The file's triggers hold the jobs whose key is full or whose queue is paused.
 void add_held_jobs(plan_builder steps)
 {
-    const create_function create = creating(&store::held_job_tables);
+    const trigger_installer triggers = installing(optional_triggers::held_jobs);
     steps.copy("", "_skein_job_limits", source::concurrency_limits, target::concurrency_limits,
-               create);
-    steps.copy("", "_skein_limited_jobs", source::limited_jobs, target::limited_jobs, create);
+               triggers);
+    steps.copy("", "_skein_limited_jobs", source::limited_jobs, target::limited_jobs, triggers);
     steps.copy("", "_skein_limited_letters", source::limited_dead_letters,
-               target::limited_dead_letters, create);
+               target::limited_dead_letters, triggers);
     steps.copy("paused_queues", "_skein_paused_queues", source::paused_queues,
-               target::paused_queues, create);
-    steps.copy("", "_skein_paused_jobs", source::paused_jobs, target::paused_jobs, create);
+               target::paused_queues, triggers);
+    steps.copy("", "_skein_paused_jobs", source::paused_jobs, target::paused_jobs, triggers);
 }
 
 void add_events(plan_builder steps)
 {
-    const create_function streams = creating(&store::stream_tables);
-    steps.copy("events", "_honker_stream", source::events, target::events, streams);
+    steps.copy("events", "_honker_stream", source::events, target::events);
     steps.copy("", "_skein_event_headers", source::event_headers, target::event_headers,
-               creating(&store::event_header_tables));
-    steps.copy("consumers", "_honker_stream_consumers", source::consumers, target::consumers,
-               streams);
-    steps.copy("", "_skein_removed_events", source::removed_events, target::removed_events,
-               streams);
+               installing(optional_triggers::event_headers));
+    steps.copy("consumers", "_honker_stream_consumers", source::consumers, target::consumers);
+    steps.copy("", "_skein_removed_events", source::removed_events, target::removed_events);
     continue_ids(steps, "_honker_stream", steps.bind(source::last_of_sequence, "skein_event_ids"));
 
-    const create_function channels = creating(&store::notification_tables);
     steps.copy("notifications", "_honker_notifications", source::notifications,
-               target::notifications, channels);
+               target::notifications);
     steps.copy("", "_skein_notification_headers", source::notification_headers,
-               target::notification_headers, creating(&store::notification_header_tables));
+               target::notification_headers, installing(optional_triggers::notification_headers));
     steps.copy("", "_skein_removed_notifications", source::removed_notifications,
-               target::removed_notifications, channels);
+               target::removed_notifications);
     continue_ids(steps, "_honker_notifications",
                  steps.bind(source::last_of_sequence, "skein_notification_ids"));
 }
@@ -236,35 +224,23 @@ void add_events(plan_builder steps)
 void add_schedules_and_limits(plan_builder steps)
 {
     steps.copy("schedules", "_honker_scheduler_tasks", source::shared_schedules,
-               target::shared_schedules, &create_schedule_tables);
-    steps.copy("schedules", "_skein_schedules", source::own_schedules, target::own_schedules,
-               &create_schedule_tables);
-    steps.copy("", "_skein_scheduled_jobs", source::scheduled_jobs, target::scheduled_jobs,
-               &create_schedule_tables);
+               target::shared_schedules);
+    steps.copy("schedules", "_skein_schedules", source::own_schedules, target::own_schedules);
+    steps.copy("", "_skein_scheduled_jobs", source::scheduled_jobs, target::scheduled_jobs);
 
-    const create_function limits = creating(&store::rate_limit_tables);
-    steps.copy("rate_limits", "_honker_rate_limits", source::rate_windows, target::rate_windows,
-               limits);
-    steps.copy("rate_limits", "_skein_rate_limits", source::paced_limits, target::paced_limits,
-               limits);
+    steps.copy("rate_limits", "_honker_rate_limits", source::rate_windows, target::rate_windows);
+    steps.copy("rate_limits", "_skein_rate_limits", source::paced_limits, target::paced_limits);
     continue_ids(steps, "_skein_lock_fences", steps.bind(source::last_of_sequence, "skein_fences"));
 }
 
 void add_transport(plan_builder steps, const std::string& prefix)
 {
-    const auto create = [prefix](sqlite::connection file) {
-        store::create_transport(file, store::transport_names(prefix));
-    };
-    const auto create_metadata = [prefix](sqlite::connection file) {
-        const store::transport_names names(prefix);
-        store::migrate_module(file, store::message_metadata_tables(names));
-    };
     constexpr std::string_view messages = "<prefix>_transport_messages";
-    steps.copy("<prefix>_groups", "<prefix>_transport_groups", source::groups, target::groups,
-               create);
-    steps.copy("<prefix>_messages", messages, source::messages, target::messages, create);
+    steps.copy("<prefix>_groups", "<prefix>_transport_groups", source::groups, target::groups);
+    steps.copy("<prefix>_messages", messages, source::messages, target::messages);
     steps.copy("", "_skein_<prefix>_message_notes", source::message_metadata,
-               target::message_metadata, create_metadata);
+               target::message_metadata,
+               installing(optional_triggers::message_notes, store::transport_schema(prefix)));
     continue_ids(steps, messages, steps.bind(source::last_of_column, messages, "seq"));
 }
 

@@ -20,8 +20,8 @@ struct copy_step {
     std::string table; ///< of the target, which must have no rows; empty if it may have some
     std::string read;  ///< a query in the source's `source.sql`
     std::string write; ///< its counterpart in the target's `target.sql`
-    /// Creates the missing tables of `write` in a file; may be empty.
-    std::function<void(sqlite::connection)> create_tables = {};
+    /// Installs the optional triggers that the rows need in a file; may be empty.
+    std::function<void(sqlite::connection)> install_triggers = {};
 };
 
 /// A statement that runs on the target once all rows have arrived.

@@ -9,15 +9,12 @@
 #include "postgres/wire/connector.hpp"
 #include "postgres/wire/errors.hpp"
 #include "postgres/wire/escaped_text.hpp"
-#include "postgres/wire/long_names.hpp"
 #include "postgres/wire/rows.hpp"
 #include "postgres/wire/schema_choice.hpp"
 #include "transfer/plan.hpp"
 #include "transfer/sql/postgres/endpoint.hpp"
 
 #include <skein/error.hpp>
-
-#include <absl/strings/str_split.h>
 
 #include <libpq-fe.h>
 
@@ -63,19 +60,8 @@ void run_script(PGconn* server, const std::string& script)
     require_success(server, result.get());
 }
 
-void run_call(PGconn* server, const postgres::call& call)
-{
-    const postgres::parameter_arrays parameters(call.parameters);
-    const postgres::shared_result result(
-        PQexecParams(server, call.prepared->sql.c_str(), parameters.count, nullptr,
-                     parameters.values.data(), parameters.lengths.data(), parameters.formats.data(),
-                     0),
-        PQclear);
-    require_success(server, result.get());
-}
-
 /// Runs a statement without parameters.
-postgres::rows query(PGconn* server, std::string_view statement)
+postgres::rows run_query(PGconn* server, std::string_view statement)
 {
     const postgres::shared_result result(PQexec(server, std::string(statement).c_str()), PQclear);
     require_success(server, result.get());
@@ -87,7 +73,7 @@ postgres::rows query(PGconn* server, std::string_view statement)
 std::string schema_of_search_path(PGconn* server)
 {
     const postgres::schema_choice choice =
-        postgres::choose_schema(query(server, postgres::sql::schema::search_path));
+        postgres::choose_schema(run_query(server, postgres::sql::schema::search_path.text));
     if (!choice.is_first) {
         throw error(
             errc::invalid_argument,
@@ -253,27 +239,6 @@ private:
     bool is_over_ = false;
 };
 
-/// For each column of a step's COPY statement, the length above which its texts are abbreviated; 0
-/// for a column that holds no names.
-std::vector<std::size_t> abbreviation_limits(const copy_step& step)
-{
-    const std::size_t start = step.write.find('(') + 1;
-    const std::vector<std::string> columns =
-        absl::StrSplit(step.write.substr(start, step.write.find(')') - start),
-                       absl::ByAnyChar(", \n"), absl::SkipEmpty());
-    std::vector<std::size_t> limits;
-    for (const std::string& column : columns) {
-        const bool is_key = column == "key" && step.table != "skein_events";
-        if (column == "group_id") {
-            limits.push_back(postgres::max_group_bytes);
-        } else {
-            limits.push_back(is_key || postgres::is_name_column(column) ? postgres::max_name_bytes
-                                                                        : 0);
-        }
-    }
-    return limits;
-}
-
 class postgres_endpoint final : public endpoint {
 public:
     postgres_endpoint(const std::string& connection_string, std::string schema);
@@ -291,7 +256,7 @@ public:
 
     [[nodiscard]] std::vector<std::string> transport_prefixes() override
     {
-        return read_column(postgres::sql::transport::prefixes);
+        return read_column(postgres::sql::transport::prefixes.text);
     }
 
     void create_tables(const std::vector<std::string>& prefixes) override;
@@ -349,8 +314,8 @@ void postgres_endpoint::create_tables(const std::vector<std::string>& prefixes)
     for (const std::string& text : postgres::migration_prologue(has_schema ? "" : schema_)) {
         run_script(server_.get(), text);
     }
-    postgres::module_versions versions =
-        postgres::read_module_versions(query(server_.get(), postgres::sql::schema::versions));
+    postgres::module_versions versions = postgres::read_module_versions(
+        run_query(server_.get(), postgres::sql::schema::versions.text));
     for (const auto& module : postgres::schema_modules(prefixes)) {
         const postgres::module_version recorded = versions[module->name];
         if (!module->is_current(recorded, name())) {
@@ -386,31 +351,24 @@ void postgres_endpoint::close(const std::string& reason)
     }
 }
 
-/// Stores texts as the engine's connections do: escaped, and long names abbreviated.
+/// Stores texts as the engine's connections do: escaped.
 void postgres_endpoint::write(const copy_step& step, row_reader& rows)
 {
-    const std::vector<std::size_t> limits = abbreviation_limits(step);
-    postgres::long_names abbreviated;
     copy_stream copy(server_.get(), step.write);
-    std::vector<std::string> texts(limits.size());
+    std::vector<std::string> texts;
     for (text_row row; rows.next(row);) {
+        texts.resize(row.size());
         for (std::size_t column = 0; column != row.size(); ++column) {
             if (!row[column]) {
                 continue;
             }
             std::string& text = texts[column];
             text = postgres::escaped(*row[column]);
-            if (limits[column] != 0 && postgres::needs_abbreviation(text, limits[column])) {
-                text = postgres::abbreviate(text, abbreviated);
-            }
             row[column] = text;
         }
         copy.add(row);
     }
     copy.end();
-    if (!abbreviated.empty()) {
-        run_call(server_.get(), postgres::store_names_call(abbreviated));
-    }
 }
 
 } // namespace

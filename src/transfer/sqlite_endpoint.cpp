@@ -1,6 +1,7 @@
 #include "transfer/sqlite_endpoint.hpp"
 
 #include "core/error.hpp"
+#include "core/names.hpp"
 #include "platform/paths.hpp"
 #include "postgres/wire/call.hpp"
 #include "postgres/wire/escaped_text.hpp"
@@ -9,15 +10,9 @@
 #include "sqlite/engine/checkpoint_guard.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/store/file_facts.hpp"
-#include "sqlite/store/notifications.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
-#include "sqlite/store/queue/schema.hpp"
-#include "sqlite/store/rate_limits.hpp"
-#include "sqlite/store/schedule/schedules.hpp"
-#include "sqlite/store/schedule/schema.hpp"
-#include "sqlite/store/streams.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
 #include "sqlite/store/transport/repair.hpp"
-#include "sqlite/store/transport/schema.hpp"
 #include "transfer/plan.hpp"
 #include "transfer/sql/sqlite/endpoint.hpp"
 
@@ -25,6 +20,7 @@
 
 #include <SQLiteCpp/Database.h>
 #include <SQLiteCpp/Exception.h>
+#include <absl/strings/str_split.h>
 
 #include <array>
 #include <charconv>
@@ -148,6 +144,46 @@ std::unique_ptr<SQLite::Database> open_file(const std::filesystem::path& path, b
     }
 }
 
+/// The columns of a step's COPY statement.
+std::vector<std::string> columns_of(const copy_step& step)
+{
+    const std::size_t start = step.write.find('(') + 1;
+    return absl::StrSplit(step.write.substr(start, step.write.find(')') - start),
+                          absl::ByAnyChar(", \n"), absl::SkipEmpty());
+}
+
+/// The most bytes that each column of a step may take on a server. Other programs may have written
+/// names to a file that the library would refuse. The columns called `key` need no such limit: an
+/// event's key has none, and the queries of the other tables leave out long keys.
+std::vector<std::size_t> length_limits(const copy_step& step)
+{
+    std::vector<std::size_t> limits;
+    for (const std::string& column : columns_of(step)) {
+        if (column == "group_id") {
+            limits.push_back(core::max_group_bytes);
+        } else if (column == "queue" || column == "name" || column == "topic" ||
+                   column == "channel" || column.ends_with("_key")) {
+            limits.push_back(core::max_name_bytes);
+        } else {
+            limits.push_back(postgres::max_text_bytes);
+        }
+    }
+    return limits;
+}
+
+/// The function `skein_is_short_name` of source.sql. SQL cannot count the bytes that need escapes.
+void is_short_name(sqlite3_context* context, int /*count*/, sqlite3_value** arguments) noexcept
+{
+    const auto* const bytes = reinterpret_cast<const char*>(sqlite3_value_text(arguments[0]));
+    const auto size = static_cast<std::size_t>(sqlite3_value_bytes(arguments[0]));
+    if (bytes == nullptr && size != 0) {
+        sqlite3_result_error_nomem(context);
+        return;
+    }
+    sqlite3_result_int(context,
+                       core::counted_length({bytes, size}) <= core::max_name_bytes ? 1 : 0);
+}
+
 class sqlite_endpoint final : public endpoint {
 public:
     sqlite_endpoint(std::filesystem::path path, bool is_new,
@@ -159,6 +195,7 @@ public:
         if (options.on_open) {
             options.on_open(*database_, connection_role::main);
         }
+        database_->createFunction("skein_is_short_name", 1, true, nullptr, is_short_name);
         file_.use_full_sync();
         execute(file_sql::configure);
         // Other programs may write their own tables meanwhile, so SQLite's checkpoints are unsafe.
@@ -205,6 +242,7 @@ public:
     }
 
     void create_tables(const std::vector<std::string>& prefixes) override;
+    void upgrade_closed(const std::vector<std::string>& prefixes) override;
     void refuse_claims(const std::string& reason) override;
     void close(const std::string& reason) override;
     void reopen() override;
@@ -212,7 +250,7 @@ public:
     void write(const copy_step& step, row_reader& rows) override;
 
 private:
-    void renumber_dead_letters();
+    void renumber_dead_letters(sqlite::session& db);
 
     const std::filesystem::path path_;
     const bool is_new_;
@@ -224,35 +262,35 @@ private:
 void sqlite_endpoint::create_tables(const std::vector<std::string>& prefixes)
 {
     const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    store::create_queue(file_, now.time_since_epoch().count());
-    if (is_new_) {
-        return;
-    }
-    for (const auto tables :
-         {&store::unique_job_tables, &store::held_job_tables, &store::job_metadata_tables,
-          &store::finished_job_tables, &store::stream_tables, &store::event_header_tables,
-          &store::notification_tables, &store::notification_header_tables,
-          &store::rate_limit_tables}) {
-        store::migrate_module(file_, tables());
-    }
-    store::create_schedules(file_);
-    store::create_scheduled_jobs(file_);
-    renumber_dead_letters();
+    store::file_tables tables(file_);
+    const auto upgraded = [&](const store::schema& target) -> sqlite::session& {
+        tables.upgrade(target, now.time_since_epoch().count());
+        return tables.to_write(target);
+    };
+    renumber_dead_letters(upgraded(store::main_schema()));
     for (const std::string& prefix : prefixes) {
-        const store::transport_names names(prefix);
-        store::create_transport(file_, names);
-        store::migrate_module(file_, store::message_metadata_tables(names));
-        store::transport_repair(file_, names, store::schema_state::complete).run();
+        sqlite::session& db = upgraded(store::transport_schema(prefix));
+        if (!is_new_) { // a new file gets its groups before their messages
+            store::repair_transport(db);
+        }
+    }
+}
+
+/// skein 0.3 gave a new file only the tables for the rows that had arrived. A file that it has
+/// closed has every table that a transfer reads, and would refuse an upgrade.
+void sqlite_endpoint::upgrade_closed(const std::vector<std::string>& prefixes)
+{
+    if (is_new_) {
+        create_tables(prefixes);
     }
 }
 
 /// Another program may have enqueued a dead job again under its id, and kept the dead letter. On a
 /// server both are in one table, so the dead letter needs a new id.
-void sqlite_endpoint::renumber_dead_letters()
+void sqlite_endpoint::renumber_dead_letters(sqlite::session& db)
 {
-    store::dead_letter_writer writer(file_);
     for (const std::string& id : read_column(file_sql::dead_letters_with_live_ids)) {
-        writer.resolve_id_collision(std::stoll(id));
+        store::resolve_id_collision(db, std::stoll(id));
     }
 }
 
@@ -294,14 +332,15 @@ void sqlite_endpoint::reopen()
 
 std::size_t sqlite_endpoint::count(const copy_step& step)
 {
+    const std::vector<std::size_t> limits = length_limits(step);
     sqlite_rows rows(file_, step.read);
     std::size_t row_count = 0;
     for (text_row row; rows.next(row); ++row_count) {
         for (std::size_t column = 0; column != row.size(); ++column) {
-            if (row[column] && postgres::escaped_length(*row[column]) > postgres::max_text_bytes) {
+            if (row[column] && postgres::escaped_length(*row[column]) > limits[column]) {
                 throw error(errc::invalid_argument,
                             name() + ": PostgreSQL stores at most " +
-                                std::to_string(postgres::max_text_bytes) +
+                                std::to_string(limits[column]) +
                                 " bytes, and needs 4 for each NUL and each byte that is not UTF-8. "
                                 "Change the " +
                                 rows.column_name(column) + " of " +
@@ -315,8 +354,8 @@ std::size_t sqlite_endpoint::count(const copy_step& step)
 
 void sqlite_endpoint::write(const copy_step& step, row_reader& rows)
 {
-    if (step.create_tables) {
-        step.create_tables(file_);
+    if (step.install_triggers) {
+        step.install_triggers(file_);
     }
     sqlite::statement insert(file_, step.write);
     for (text_row row; rows.next(row);) {

@@ -297,7 +297,8 @@ std::shared_ptr<const backend::rate_limit> limit_for(const rate_limit& handle,
         return limit;
     }
     backend::rate_limit_settings settings = limit->settings();
-    settings.name = arguments::owned_text(*limit->engine(), "key", settings.name + '/' + *key);
+    settings.name =
+        arguments::owned_name("key, with the name of its rate limit", settings.name + '/' + *key);
     return limit->sibling(std::move(settings));
 }
 

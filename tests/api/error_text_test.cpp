@@ -116,7 +116,7 @@ TEST_F(ErrorText, OfWhatSqliteRefuses)
 
 TEST_F(ErrorText, OfTablesOfANewerSkein)
 {
-    other_.sql("UPDATE _skein_meta SET version = 99 WHERE name = 'queue'");
+    other_.sql("UPDATE _skein_meta SET version = 99 WHERE name = 'main'");
     db_.reopen();
     queue_ = db_.database().queue("q");
     expect_file(errc::schema_too_new, [&] { db_.run(queue_.find(1)); });

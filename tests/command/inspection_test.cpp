@@ -129,6 +129,24 @@ TEST_F(CommandInspection, PrunesOnlyWhatItMay)
     EXPECT_EQ(output_of("skein prune --events 1h --yes --json"), counts);
 }
 
+TEST_F(CommandInspection, SkipsLongNamesOfOtherProgramsWithAWarning)
+{
+    output_of(R"sh(skein enqueue mail 1; skein stream publish orders 1; sqlite3 app.db "
+        UPDATE _honker_live SET expires_at = 1;
+        INSERT INTO _honker_live (queue, payload) VALUES (hex(zeroblob(501)), '1');
+        INSERT INTO _honker_stream (topic, payload) VALUES (hex(zeroblob(501)), '1');
+        INSERT INTO _honker_stream_consumers (name, topic)
+        VALUES (hex(zeroblob(501)), 'orders'), ('billing', 'orders')")sh");
+    EXPECT_THAT(
+        run("skein check --repair").text,
+        AllOf(HasSubstr("warning: skipped the queue '000"), HasSubstr("moved 1 jobs of 'mail'")));
+    EXPECT_THAT(run("skein prune --dead 1h --events 1h").text,
+                AllOf(HasSubstr("warning: skipped the queue '000"),
+                      HasSubstr("warning: skipped the stream '000"), HasSubstr("--yes")));
+    EXPECT_THAT(output_of("skein stream consumers orders"),
+                AllOf(HasSubstr("warning: skipped the consumer '000"), HasSubstr("billing")));
+}
+
 TEST_F(CommandInspection, BacksUpWhileWorkGoesOn)
 {
     output_of("seq 1000 | skein enqueue mail --json > /dev/null");

@@ -1,8 +1,9 @@
-// Names and keys may have any length and any bytes, and so may the texts that are not JSON.
+// Names and keys have a limited length. They may have any bytes, as may texts that are not JSON.
 
 #include "conformance/rate_limit/either_algorithm.hpp"
 #include "support/manual_fixture.hpp"
 #include "support/odd_names.hpp"
+#include "support/refusal.hpp"
 #include "support/test_name.hpp"
 
 #include <chrono>
@@ -21,13 +22,9 @@ using ::testing::Key;
 using ::testing::SizeIs;
 using ::testing::UnorderedElementsAre;
 
-// The lengths are beyond what an entry of an index holds of two names, what it holds of one, and
-// what a notification of PostgreSQL holds. The last text looks like an escaped one there.
-const std::vector<std::string> odd_stems{incompressible_text(1400),
-                                         incompressible_text(3000),
-                                         incompressible_text(9000),
-                                         support::all_bytes(),
-                                         support::all_bytes() + incompressible_text(3000),
+// The first text leaves a little room for what the tests append. The last text looks like an
+// escaped one on PostgreSQL.
+const std::vector<std::string> odd_stems{incompressible_text(980), support::all_bytes(),
                                          "\xF4\x8F\xBB\xBF"};
 
 /// `name_` and `twin_` differ only in their last byte.
@@ -48,8 +45,7 @@ protected:
 };
 
 INSTANTIATE_TEST_SUITE_P(, AnyName, ::testing::Range(std::size_t{0}, odd_stems.size()),
-                         support::named({"of_1400_bytes", "of_3000_bytes", "of_9000_bytes",
-                                         "of_all_bytes", "long_and_of_all_bytes", "private_use"}));
+                         support::named({"long", "of_all_bytes", "private_use"}));
 
 TEST_P(AnyName, OfAQueueHasItsOwnJobs)
 {
@@ -384,6 +380,45 @@ TEST_F(AnyBytes, OrNoneNameAGroupThatIsListed)
     db_.run(transport_.publish("", "1"));
     EXPECT_THAT(db_.run(transport_.groups()), SizeIs(1));
     EXPECT_THAT(db_.run(transport_.groups({}, {.after = ""})), IsEmpty());
+}
+
+class NameLength : public support::manual_fixture {};
+
+TEST_F(NameLength, LongestNamesAndKeysAreAccepted)
+{
+    for (const std::string& name : {incompressible_text(1000), std::string(250, '\xFF')}) {
+        const queue jobs = db_.database().queue(name);
+        db_.run(jobs.enqueue("1", {.unique = {.key = name}, .concurrency = {.key = name}}));
+        EXPECT_TRUE(db_.run(jobs.try_claim()));
+        EXPECT_TRUE(db_.run(db_.database().rate_limit(name, paced(1, 1h)).try_take()));
+    }
+    const std::string group = incompressible_text(2684);
+    db_.run(db_.database().transport().publish(group, "1"));
+    EXPECT_EQ(db_.run(db_.database().transport().claim()).group(), group);
+}
+
+TEST_F(NameLength, LongerNamesAndKeysAreRefused)
+{
+    const database handles = db_.database();
+    const std::string name(1001, 'n');
+    const auto expect_too_long = [](const std::string& argument, support::attempted_call call) {
+        support::expect_refused(argument + ": 1001 bytes; at most 1000 are accepted", call);
+    };
+    expect_too_long("name", [&] { return handles.queue(name); });
+    expect_too_long("topic", [&] { return handles.stream(name); });
+    expect_too_long("name", [&] { return handles.channel(name); });
+    expect_too_long("name", [&] { return handles.lock(name); });
+    expect_too_long("name", [&] { return handles.rate_limit(name, paced(1, 1h)); });
+    expect_too_long("name", [&] { return handles.stream("t").consumer(name); });
+    expect_too_long("queue", [&] { return handles.scheduler().add("s", name, "@daily", "1"); });
+    expect_too_long("unique.key",
+                    [&] { return handles.queue("q").enqueue("1", {.unique = {.key = name}}); });
+    expect_too_long("routing_key",
+                    [&] { return handles.transport().publish("g", "1", {.routing_key = name}); });
+    support::expect_refused("group: 2685 bytes; at most 2684", [&] {
+        return handles.transport().publish(std::string(2685, 'g'), "1");
+    });
+    support::expect_refused("count as 4", [&] { return handles.queue(std::string(251, '\xFF')); });
 }
 
 } // namespace

@@ -166,7 +166,7 @@ TEST_F(Differences, OnlyAFileLetsItsContextRunOutOfWorkWhileItIsOpen)
 
 TEST_F(Differences, OnlyAFileSortsEveryNameByItsBytes)
 {
-    const std::string start = support::incompressible_text(3000);
+    const std::string start = support::incompressible_text(300);
     const std::vector<std::string> by_bytes{std::string(1, '\0'), "A", start + 'a', start + 'b',
                                             start + 'c'};
     for (const std::string& name : by_bytes) {
@@ -180,7 +180,7 @@ TEST_F(Differences, OnlyAFileSortsEveryNameByItsBytes)
         }
         return order;
     };
-    const std::string expected = is_file_ ? "01234" : "14320";
+    const std::string expected = is_file_ ? "01234" : "12340";
     EXPECT_EQ(order_of(db_.run(database_.transport().groups())), expected);
     EXPECT_EQ(order_of(db_.run(database_.scheduler().list())), expected);
 }

@@ -35,8 +35,11 @@ protected:
         } catch (const error& refused) {
             EXPECT_EQ(refused.code(),
                       argument == "payload" ? errc::payload_too_large : errc::invalid_argument);
-            EXPECT_THAT(refused.what(),
-                        StartsWith(argument + ": 2147483648 bytes; at most 99999")); // of 1e9
+            // The limits of texts (nearly 1e9), of names and of groups.
+            const std::string start = argument + ": 2147483648 bytes; at most ";
+            EXPECT_THAT(refused.what(), ::testing::AnyOf(StartsWith(start + "99999"),
+                                                         StartsWith(start + "1000 are"),
+                                                         StartsWith(start + "2684 are")));
         }
     }
 

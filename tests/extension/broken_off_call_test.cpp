@@ -28,8 +28,8 @@ const std::string some_of_everything =
     "SELECT honker_claim_batch('running', 'w', 1, 60);"
     "SELECT honker_scheduler_register('s', 'q', '@every 1s', '1', 0, NULL)";
 
-/// Functions that write more than one row; the last ones create tables at their first use.
-constexpr std::size_t calls_without_tables = 9;
+/// Functions that write more than one row; the last ones install triggers at their first use.
+constexpr std::size_t calls_without_triggers = 9;
 const std::vector<std::string> broken_off_calls{
     "honker_claim_batch('q', 'w', 9, 60)",
     "honker_sweep_expired('q')",
@@ -174,7 +174,7 @@ TEST(CallThatBreaksOff, WhileItMakesTheTablesLeavesNone)
 
 TEST(CallThatBreaksOff, AtAnInterruptLeavesNothingHalfDone)
 {
-    expect_whole_or_nothing(run_interrupted, calls_without_tables);
+    expect_whole_or_nothing(run_interrupted, calls_without_triggers);
 }
 
 // If SQLite refuses to undo a part of the program's transaction, the extension ends the whole

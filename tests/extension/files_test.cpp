@@ -170,19 +170,30 @@ TEST_F(Files, MayLoseTheirTablesBetweenCalls)
     }
 }
 
-TEST_F(Files, MayBeMadeByAProgramThatHasNoAdditions)
+TEST_F(Files, MadeByAnotherProgramGetTheAdditionsAtTheFirstWrite)
 {
     create_queue_format(connection_, queue_format::newest);
     sql(plain_tables);
+    sql("INSERT INTO _honker_locks VALUES ('old', 'me', unixepoch() + 99)");
+    const auto definitions = sql("SELECT sql FROM sqlite_schema");
+    EXPECT_EQ(value("SELECT skein_lock_holder('old') ->> 'fence'"), "NULL");
+    EXPECT_EQ(value("SELECT honker_scheduler_list()"), "[]");
+    EXPECT_EQ(sql("SELECT sql FROM sqlite_schema"), definitions) << "reads change nothing";
+
     expect_to_work(connection_);
-    sql("INSERT INTO _honker_locks VALUES ('l', 'me', unixepoch() + 99)");
-    EXPECT_EQ(value("SELECT skein_lock_holder('l') ->> 'fence'"), "NULL");
-    EXPECT_THAT(refusal("SELECT skein_scheduler_add('s', 'q', '@every 1s', '{}', '{\"runs\":1}')"),
-                HasSubstr("_skein_schedules"));
-    EXPECT_EQ(value("SELECT honker_bootstrap()"), "1");
-    EXPECT_NE(value("SELECT skein_lock_holder('l') ->> 'fence'"), "NULL");
+    EXPECT_NE(value("SELECT skein_lock_holder('old') ->> 'fence'"), "NULL");
     EXPECT_EQ(refusal("SELECT skein_scheduler_add('s', 'q', '@every 1s', '{}', '{\"runs\":1}')"),
               "");
+}
+
+TEST_F(Files, WithoutTheScheduledStateRefuseWritesUntilTheBootstrap)
+{
+    create_queue_format(connection_, queue_format::without_scheduled);
+    sql(plain_tables);
+    EXPECT_THAT(refusal("SELECT honker_enqueue('q', '{}', NULL, NULL, 0, 3, NULL)"),
+                HasSubstr("run SELECT honker_bootstrap() first"));
+    EXPECT_EQ(value("SELECT honker_bootstrap()"), "1");
+    expect_to_work(connection_);
 }
 
 TEST_F(Files, MayBeMadeByAnotherConnection)
@@ -229,6 +240,32 @@ TEST_F(Files, OfOlderProgramsAreUpgraded)
             " 4102444800); SELECT honker_bootstrap()");
         EXPECT_EQ(value("SELECT state FROM _honker_live WHERE id = 9"), "scheduled");
     }
+}
+
+TEST_F(Files, UpgradeByAWriteRefusesLongNamesOfAnEarlierSkein)
+{
+    sql("SELECT honker_bootstrap(); DROP TABLE _skein_job_notes;"
+        "UPDATE _skein_meta SET name = 'queue' WHERE name = 'main';"
+        "INSERT INTO _honker_live (queue, payload) VALUES (hex(zeroblob(5000)), '1')");
+    const extension_connection program(path_.string());
+    EXPECT_THAT(program.refusal("SELECT honker_enqueue('q', '1', NULL, NULL, 0, 3, NULL)"),
+                HasSubstr("cannot upgrade: _honker_live.queue"));
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_meta WHERE name = 'main'"), "0");
+}
+
+TEST_F(Files, FailedUpgradeLeavesNothingInATransactionThatHasTheWriteLock)
+{
+    sql("SELECT honker_bootstrap(); DROP TABLE _skein_job_notes;"
+        "DELETE FROM _skein_meta WHERE name = 'main';"
+        "CREATE TRIGGER spoiled BEFORE INSERT ON _skein_meta WHEN NEW.name = 'main'"
+        " BEGIN SELECT raise(ABORT, 'spoiled'); END");
+    const extension_connection program(path_.string());
+    program.sql("BEGIN IMMEDIATE; INSERT INTO _honker_live (queue, payload) VALUES ('q', '1')");
+    EXPECT_THAT(program.refusal("SELECT honker_enqueue('q', '2', NULL, NULL, 0, 3, NULL)"),
+                HasSubstr("spoiled"));
+    program.sql("COMMIT");
+    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_job_notes'"), "0");
+    EXPECT_THAT(sql("SELECT payload FROM _honker_live"), ElementsAre("1"));
 }
 
 TEST_F(Files, MayBeReadOnly)

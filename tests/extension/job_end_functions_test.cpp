@@ -34,6 +34,49 @@ TEST_F(JobEndFunctions, AckWhatIsHeld)
     EXPECT_EQ(call("honker_ack(3, 'w', 0)"), "0"); // nobody has claimed it
 }
 
+TEST_F(JobEndFunctions, RetryAndRedriveKeepErrorsInAFileWithoutHeaders)
+{
+    const auto errors = [&](const std::string& id) {
+        return each(value("SELECT errors FROM _skein_job_notes WHERE id = " + id), "text");
+    };
+    const std::string first = enqueue("q");
+    claim("q");
+    EXPECT_EQ(call("honker_retry(" + first + ", 'w', 0, 'timeout')"), "1");
+    EXPECT_THAT(errors(first), ::testing::ElementsAre("timeout"));
+
+    claim("q");
+    EXPECT_EQ(call("honker_fail(" + first + ", 'w', 'rejected')"), "1");
+    const std::string second = call("skein_dead_letter_redrive('q', " + first + ")");
+    EXPECT_THAT(errors(second), ::testing::ElementsAre("timeout", "rejected"));
+
+    claim("q");
+    EXPECT_EQ(call("honker_ack(" + second + ", 'w')"), "1");
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_job_notes"), "0");
+}
+
+/// The first error also installs the triggers of the notes, here beside a running statement.
+TEST_F(JobEndFunctions, RetryKeepsItsErrorInsideAWritingStatement)
+{
+    enqueue("q");
+    enqueue("q");
+    claim("q", 2);
+    sql("CREATE TABLE jobs (id); INSERT INTO jobs VALUES (1), (2); CREATE TABLE outcomes (v);"
+        "INSERT INTO outcomes SELECT honker_retry(id, 'w', 0, 'timeout') FROM jobs");
+    EXPECT_THAT(sql("SELECT v FROM outcomes"), ::testing::ElementsAre("1", "1"));
+    EXPECT_THAT(sql("SELECT errors ->> '$[0].text' FROM _skein_job_notes"),
+                ::testing::ElementsAre("timeout", "timeout"));
+}
+
+TEST_F(JobEndFunctions, RedriveKeepsTheOnlyErrorInAFileWithoutHeaders)
+{
+    const std::string first = enqueue("q");
+    claim("q");
+    EXPECT_EQ(call("honker_fail(" + first + ", 'w', 'rejected')"), "1");
+    const std::string second = call("skein_dead_letter_redrive('q', " + first + ")");
+    EXPECT_EQ(value("SELECT id, errors ->> '$[0].text' FROM _skein_job_notes"),
+              second + "|rejected");
+}
+
 TEST_F(JobEndFunctions, AckLists)
 {
     struct example {

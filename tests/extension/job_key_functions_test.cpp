@@ -28,7 +28,9 @@ TEST_F(JobKeyFunctions, EnqueueWithOptions)
               "scheduled|1005|2|7|1060");
     add(R"({"run_at":990})");
     EXPECT_EQ(value("SELECT run_at FROM _honker_live WHERE id = 3"), "990");
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name LIKE '_skein_unique%'"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE type = 'trigger'"
+                    " AND sql LIKE '%_skein_unique%'"),
+              "0");
 }
 
 TEST_F(JobKeyFunctions, LetOneJobHaveAKey)
@@ -134,12 +136,14 @@ TEST_F(JobKeyFunctions, TakeNoDueTimeForAJobThatIsHeld)
     }
 }
 
-TEST_F(JobKeyFunctions, AreUndoneWithTheirTables)
+TEST_F(JobKeyFunctions, RollbackRemovesTheTriggersOfKeys)
 {
     sql("BEGIN");
     add(R"({"unique_key":"u","concurrency_key":"c"})");
     sql("ROLLBACK");
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name LIKE '_skein_unique%'"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE type = 'trigger'"
+                    " AND sql LIKE '%_skein_unique%'"),
+              "0");
     EXPECT_EQ(add(R"({"unique_key":"u","concurrency_key":"c"})"),
               R"({"id":1,"outcome":"created"})");
 }

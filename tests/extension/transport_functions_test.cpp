@@ -76,7 +76,7 @@ TEST_F(TransportFunctions, DeliverHeaders)
 {
     publish("a", "1", R"({"headers":null})");
     publish("b", "2", R"({"headers":{}})");
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name GLOB '_skein_*notes*'"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name GLOB '*forget_message*'"), "0");
     EXPECT_EQ(publish("c", "3", R"({"headers":{"trace":"7","by":"ann"}})"), "3");
     EXPECT_THAT(
         sql("SELECT value ->> 'payload', value -> 'headers' FROM json_each('" + claim(9) + "')"),
@@ -317,6 +317,19 @@ TEST_F(TransportFunctions, SeeWhatOthersMakeOfTheTables)
         EXPECT_EQ(finish("ack", message, ", '{\"prefix\":\"late\"}'"), "1");
         extension_connection(path_).sql("SELECT skein_transport_bootstrap('late')");
     }
+}
+
+TEST_F(TransportFunctions, LeaveUpgradesThatDropAnIndexToTheBootstrap)
+{
+    publish("g", "m");
+    sql("DROP INDEX _skein_harel_free_groups;"
+        "CREATE INDEX _skein_harel_free_groups ON harel_transport_groups (priority)");
+    const extension_connection later(path_);
+    EXPECT_EQ(later.value("SELECT skein_transport_next_due() IS NOT NULL"), "1");
+    EXPECT_THAT([&] { later.sql("SELECT skein_transport_publish('g', 'n')"); },
+                ::testing::ThrowsMessage<std::exception>(HasSubstr("skein_transport_bootstrap")));
+    later.sql("SELECT skein_transport_bootstrap()");
+    EXPECT_EQ(later.value("SELECT skein_transport_publish('g', 'n')"), "2");
 }
 
 TEST(TransportFunctionsClock, TellsFractionsOfASecond)

@@ -17,7 +17,7 @@ public:
         run_sql("PRAGMA encoding = '" + encoding + "'; CREATE TABLE first (x)");
     }
 
-    explicit file_subject(sqlite::store::format_version format) : creates_schema_(false)
+    explicit file_subject(sqlite::store::format_version format)
     {
         sqlite::store::create_format(connection(), format);
     }
@@ -86,9 +86,7 @@ public:
 private:
     database open() override
     {
-        return {context.get_executor(),
-                path_,
-                {.durability = durability::off, .create_schema = creates_schema_, .clock = time}};
+        return {context.get_executor(), path_, {.durability = durability::off, .clock = time}};
     }
 
     void run_sql(const std::string& statements) override { connection().sql(statements); }
@@ -106,7 +104,6 @@ private:
         return stranger_ ? *stranger_ : stranger_.emplace(path_);
     }
 
-    const bool creates_schema_ = true;
     support::temporary_directory directory_;
     int lives_ = 0;
     std::filesystem::path path_ = directory_ / "test.db";
@@ -126,7 +123,7 @@ std::unique_ptr<subject> on_a_file_in_utf16()
     return std::make_unique<file_subject>("UTF-16le");
 }
 
-std::unique_ptr<subject> on_the_format_alone()
+std::unique_ptr<subject> on_the_shared_format()
 {
     return std::make_unique<file_subject>(sqlite::store::format_version::keys);
 }

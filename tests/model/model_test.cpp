@@ -91,9 +91,9 @@ TEST(Model, IsFollowedByAFileInUtf16)
     compare({.make = on_a_file_in_utf16, .rotation = {features::both}}, 10, effort(1));
 }
 
-TEST(Model, IsFollowedByATransportWithoutOurAdditions)
+TEST(Model, IsFollowedByATransportThatAnotherProgramCreated)
 {
-    compare({.make = on_the_format_alone, .rotation = {features::messages}}, 20, effort(2));
+    compare({.make = on_the_shared_format, .rotation = {features::messages}}, 20, effort(2));
 }
 
 #ifdef SKEIN_TESTS_HAVE_POSTGRES

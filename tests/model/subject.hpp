@@ -98,8 +98,8 @@ private:
 [[nodiscard]] std::unique_ptr<subject> in_memory();
 [[nodiscard]] std::unique_ptr<subject> on_a_file();
 [[nodiscard]] std::unique_ptr<subject> on_a_file_in_utf16();
-/// A file with a transport's tables as the format defines them, which skein may not add to.
-[[nodiscard]] std::unique_ptr<subject> on_the_format_alone();
+/// A file with a transport's tables as the format defines them, which skein must upgrade.
+[[nodiscard]] std::unique_ptr<subject> on_the_shared_format();
 [[nodiscard]] std::unique_ptr<subject> on_a_server();
 
 } // namespace skein::model

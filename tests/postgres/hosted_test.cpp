@@ -33,7 +33,7 @@ protected:
 
     static void use_every_feature(const database& db)
     {
-        const queue jobs = db.queue(std::string(2000, 'q'));
+        const queue jobs = db.queue(std::string(1000, 'q'));
         sync_wait(jobs.enqueue("1", {.unique = {.key = "u"}, .concurrency = {.key = "c"}}));
         EXPECT_TRUE(sync_wait(sync_wait(jobs.claim()).release()));
         EXPECT_TRUE(sync_wait(sync_wait(jobs.claim()).ack()));
@@ -147,12 +147,12 @@ TEST_F(PostgresHosted, UsesARenamedSchemaBesideANewOneOfItsOldName)
     const database staging = open_as_app("staging");
     use_every_feature(staging);
     const postgres::outbox outbox(other_.handle(), {.schema = "staging"});
-    outbox.enqueue(std::string(2000, 'r'), "1",
+    outbox.enqueue(std::string(1000, 'r'), "1",
                    {.due = clock::wall_time(), .concurrency = {.key = "c"}});
     outbox.publish("g", "1");
     outbox.publish_event("t", "1");
     outbox.notify("c", "1");
-    EXPECT_TRUE(sync_wait(staging.queue(std::string(2000, 'r')).try_claim()));
+    EXPECT_TRUE(sync_wait(staging.queue(std::string(1000, 'r')).try_claim()));
     EXPECT_TRUE(sync_wait(staging.transport().try_claim()));
     EXPECT_EQ(contents_of_work(), before);
 }

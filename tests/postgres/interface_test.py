@@ -151,11 +151,13 @@ class Jobs(Fixture):
                          self.rows("unnest(ARRAY[skein_dead(), skein_scheduled(), skein_finished()])"))
 
     def test_share_long_names_with_cpp(self):
-        queue = "é" * 3000
+        queue = "é" * 500
         self.value("skein_enqueue(%s, '41')", queue)
         self.assertIn(queue, skein("ls", "--json"))
         skein("enqueue", queue, "42")
         self.assertEqual(self.rows("payload FROM skein_claim(%s, 'w', 9)", queue), [("41",), ("42",)])
+        self.assertRaisesRegex(psycopg.DataError, "queue: .*1001 bytes.*1000 bytes",
+                               self.value, "skein_enqueue(%s, '1')", queue + "x")
 
     def test_survive_kills_of_python_and_cpp_workers(self):
         def hang(_payload):

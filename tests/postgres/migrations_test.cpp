@@ -126,12 +126,12 @@ TEST_F(PostgresMigrations, RecordTheNumberOfTheLastFileAsTheVersion)
 TEST_F(PostgresMigrations, RunOnlyAboveTheRecordedVersionAndThenRestoreAllFunctions)
 {
     sync_wait(db_.stream("t").publish("1"));
-    other_.sql("DROP TABLE skein_long_names, skein_lease_extensions; DROP FUNCTION skein_full_name;"
+    other_.sql("DROP TABLE skein_long_names, skein_lease_extensions; DROP FUNCTION skein_escaped;"
                "UPDATE skein_parts SET version = 2 WHERE name = 'common'");
     sync_wait(open().stream("t").publish("2"));
     EXPECT_EQ(other_.sql("SELECT to_regclass('skein_long_names')"), "") << "it is from migration 2";
     EXPECT_EQ(other_.sql("SELECT to_regclass('skein_lease_extensions')"), "skein_lease_extensions");
-    EXPECT_EQ(other_.sql("SELECT skein_full_name('a')"), "a");
+    EXPECT_EQ(other_.sql("SELECT skein_escaped('a')"), "a");
 }
 
 } // namespace

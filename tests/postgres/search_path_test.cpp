@@ -50,6 +50,8 @@ protected:
             dump.replace(at, stored.size(), schema);
         }
         support::plain_server_connection(server_).sql("DROP SCHEMA " + schema + ';' + dump);
+        // Its name is too long for an upgrade.
+        other_.sql("DELETE FROM " + schema + ".skein_jobs WHERE queue LIKE 'nnn%'");
     }
 
     /// The versions of its tables and functions; empty if it has none.

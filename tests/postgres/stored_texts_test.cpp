@@ -1,9 +1,8 @@
-// How long names and bytes that are not UTF-8 are stored. That they work is tested in
+// How names and bytes that are not UTF-8 are stored. That they work is tested in
 // `conformance`.
 
 #include "postgres/postgres_fixture.hpp"
 #include "support/odd_names.hpp"
-#include "support/refusal.hpp"
 
 #include <skein/postgres/outbox.hpp>
 
@@ -53,7 +52,11 @@ TEST_F(PostgresTexts, OfOtherProgramsNameTheirGroupsWhateverTheyContain)
         SCOPED_TRACE(name);
         publish_plainly(name, "1");
         message first = sync_wait(messages_.claim());
-        sync_wait(messages_.publish(first.group(), "2"));
+        if (first.group().size() <= 2684) {
+            sync_wait(messages_.publish(first.group(), "2"));
+        } else {
+            publish_plainly(name, "2");
+        }
         EXPECT_EQ(other_.sql("SELECT count(*) FROM harel_transport_groups"), "1");
         EXPECT_TRUE(sync_wait(first.ack()));
         message second = sync_wait(messages_.claim());
@@ -66,7 +69,7 @@ TEST_F(PostgresTexts, OfOtherProgramsNameTheirGroupsWhateverTheyContain)
 
 TEST_F(PostgresTexts, OfAnOutboxAreThoseOfADatabase)
 {
-    const std::string name = incompressible_text(9000) + support::all_bytes();
+    const std::string name = incompressible_text(340) + support::all_bytes();
     sync_wait(db_.queue("q").try_claim()); // these make the tables
     sync_wait(messages_.try_claim());
     listener news = sync_wait(db_.channel(name + "c").listen());
@@ -157,115 +160,19 @@ TEST_F(PostgresTexts, KeepTheirEscapeCharactersInEverySqlFunction)
     EXPECT_EQ(call("(SELECT key || payload FROM skein_read_events(name))"), name + json);
 }
 
-/// The server abbreviates them, so this also compares its digests with ours, for each padding.
-TEST_F(PostgresTexts, ThatAnOlderSkeinHasStoredAreFoundAfterTheUpgrade)
+TEST_F(PostgresTexts, LongGroupsOfOtherProgramsAreListedOnceEach)
 {
-    const std::string name = "\xC3\xA9" + incompressible_text(1100);
-    sync_wait(db_.queue("q").enqueue("1", {.unique = {.key = "k"}}));
-    sync_wait(db_.stream("t").publish("2"));
-    other_.sql(
-        "DROP TABLE skein_long_names; UPDATE skein_parts SET version = 1 WHERE name = 'common';"
-        "UPDATE skein_jobs SET queue = '" +
-        name + "', unique_key = '" + name +
-        "';"
-        "UPDATE skein_job_keys SET queue = '" +
-        name + "', key = '" + name +
-        "';"
-        "CREATE TABLE skein_marks AS SELECT 'queue " +
-        name +
-        "' AS list;"
-        "INSERT INTO skein_consumers SELECT 't', '" +
-        name +
-        "' || repeat('x', n), 0"
-        " FROM generate_series(0, 63) AS n");
-    const auto upgraded = open();
-    EXPECT_TRUE(sync_wait(upgraded.queues()).contains(name)) << "looking needs no upgrade";
-    EXPECT_EQ(sync_wait(upgraded.queue(name).claim()).payload(), "1");
-    EXPECT_FALSE(
-        sync_wait(upgraded.queue(name).enqueue("1", {.unique = {.key = name}})).is_created());
-    EXPECT_TRUE(sync_wait(upgraded.queues()).contains(name));
-    for (std::size_t more = 0; more != 64; ++more) {
-        EXPECT_TRUE(sync_wait(upgraded.stream("t").forget_consumer(name + std::string(more, 'x'))));
-    }
-}
-
-TEST_F(PostgresTexts, ThatNoRowHasAreForgottenAfterTwoDays)
-{
-    const std::string name = incompressible_text(3000);
-    sync_wait(messages_.publish(name + "gone", "1"));
-    EXPECT_TRUE(sync_wait(sync_wait(messages_.claim()).ack()));
-    sync_wait(messages_.publish(name + "group", "2"));
-    sync_wait(db_.queue(name + "queue").enqueue("3"));
-    const std::string kept =
-        "SELECT string_agg(substr(name, 3001), ' ' ORDER BY substr(name, 3001))"
-        " FROM skein_long_names";
-
-    other_.sql("UPDATE skein_long_names SET used_at = now() - interval '47 hours'");
-    sync_wait(messages_.publish(name + "new", "4"));
-    EXPECT_EQ(other_.sql(kept), "gone group new queue");
-    other_.sql("UPDATE skein_long_names SET used_at = used_at - interval '2 hours'");
-    sync_wait(messages_.publish(name + "newer", "5"));
-    EXPECT_EQ(other_.sql(kept), "group new newer queue");
-}
-
-TEST_F(PostgresTexts, WhoseFullNameCannotBeKeptAreNotStored)
-{
-    sync_wait(messages_.publish("short", "1"));
-    other_.sql("ALTER TABLE skein_long_names ADD CHECK (false)");
-    const auto single = open({.postgres = {.connections = 1}});
-    for (int round = 0; round != 2; ++round) { // before and after the statement is prepared
-        EXPECT_THROW(sync_wait(single.transport().publish(incompressible_text(3000), "2")), error);
-        sync_wait(single.transport().publish("short", "3"));
-    }
-    EXPECT_EQ(sync_wait(messages_.counts()).messages, 3U);
-}
-
-TEST_F(PostgresTexts, OfOtherProgramsAreListedOnceEach)
-{
-    sync_wait(messages_.publish(std::string(3000, 'g') + "ours", "1"));
+    sync_wait(messages_.try_claim()); // makes the tables
     publish_plainly("repeat('g', 3000) || 'a'", "2");
     publish_plainly("repeat('g', 3000) || 'b'", "3");
     std::string endings;
     std::optional<std::string> next;
-    for (int page = 0; page != 4; ++page) {
+    for (int page = 0; page != 3; ++page) {
         const auto groups = sync_wait(messages_.groups({}, {.limit = 1, .after = next}));
         endings += groups.empty() ? "." : groups.front().name.substr(3000);
         next = groups.next;
     }
-    EXPECT_EQ(endings, "oursab.");
-}
-
-TEST_F(PostgresTexts, ThatEqualAnAbbreviationAreNamesOfTheirOwn)
-{
-    const std::string name = incompressible_text(3000);
-    sync_wait(db_.queue(name).enqueue("1"));
-    sync_wait(messages_.publish(name, "1"));
-    const std::string abbreviation = other_.sql("SELECT abbreviation FROM skein_long_names");
-    EXPECT_FALSE(sync_wait(db_.queue(abbreviation).try_claim()));
-    sync_wait(messages_.publish(abbreviation, "2"));
-    const std::vector<message> heads = sync_wait(messages_.claim_many(2));
-    ASSERT_EQ(heads.size(), 2U);
-    EXPECT_EQ(heads[1].group(), abbreviation);
-    EXPECT_THAT(sync_wait(messages_.ack_many(heads)), ::testing::Each(true));
-}
-
-TEST_F(PostgresTexts, WhoseFullNameCannotBeReadLeaveACommittedCallInDoubt)
-{
-    const std::string name = incompressible_text(3000);
-    sync_wait(messages_.publish(name + 'a', "1"));
-    sync_wait(messages_.publish(name + 'b', "2"));
-    const std::int64_t id = sync_wait(db_.queue(name).enqueue("3")).id;
-    other_.sql("ALTER TABLE skein_long_names RENAME name TO hidden");
-    support::expect_refused(errc::outcome_unknown, "long names",
-                            [&] { return sync_wait(messages_.claim()); });
-    EXPECT_EQ(other_.sql("SELECT count(locked_by) FROM harel_transport_groups"), "1");
-
-    const auto cancel = [&](transaction& tx) {
-        EXPECT_EQ(support::code_of([&] { return db_.cancel_job(tx, id); }), errc::storage_failure);
-    };
-    EXPECT_EQ(support::error_of(db_.transaction(cancel)).code(), errc::storage_failure);
-    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_jobs"), "1")
-        << "the transaction has undone it";
+    EXPECT_EQ(endings, "ab.");
 }
 
 } // namespace

@@ -8,7 +8,6 @@
 #include <skein/observer.hpp>
 #include <skein/outbox.hpp>
 #include <skein/relay.hpp>
-#include <skein/schema.hpp>
 #include <skein/sync_wait.hpp>
 #include <skein/task_group.hpp>
 #include <skein/worker.hpp>

@@ -38,8 +38,8 @@ clock::wall_time wall(double time)
 
 database_options database_options_for(usage table_usage)
 {
-    const bool owns_schema = table_usage == usage::by_message || table_usage == usage::attached;
-    return owns_schema ? manual_database::quick() : manual_database::leaving_schema();
+    return table_usage == usage::on_external_schema ? manual_database::leaving_schema()
+                                                    : manual_database::quick();
 }
 
 /// `options`, and the values it refers to.

@@ -352,7 +352,7 @@ TEST_F(PostgresTransfer, HarmsNoFileOfAnotherDatabase)
 TEST_F(PostgresTransfer, KeepsLongNamesAndAnyBytes)
 {
     const std::string bytes = support::all_bytes();
-    const std::string name = bytes + support::incompressible_text(9000) + " 1/2";
+    const std::string name = bytes + support::incompressible_text(340) + " 1/2";
     const std::string reason("a\0b\\u0000", 9);
     const enqueue_options keyed{.unique = {.key = name}, .concurrency = {.key = name}};
     const rate_limit_options paced = skein::paced(1, 24h);
@@ -397,6 +397,42 @@ TEST_F(PostgresTransfer, KeepsLongNamesAndAnyBytes)
         EXPECT_FALSE(sync_wait(db.rate_limit(name, paced).try_take()));
         EXPECT_FALSE(sync_wait(db.rate_limit(name, fixed).try_take()));
     });
+}
+
+TEST_F(PostgresTransfer, RefusesLongNamesInUseBeforeAnythingIsClosed)
+{
+    const database db(folder_ / "app.db");
+    sync_wait(db.queue("q").enqueue("1", {.unique = {.key = "k"}}));
+    const support::plain_connection other(folder_ / "app.db");
+    const auto expect_refused = [&](const std::string& advice) {
+        expect_refusal(with("app.db", {.is_trial = true}).to_server(), errc::invalid_argument,
+                       advice);
+        expect_refusal(with("app.db").to_server(), errc::invalid_argument, advice);
+        EXPECT_TRUE(sync_wait(db.queue("q").enqueue("2")).is_created());
+    };
+    other.sql("INSERT INTO _honker_stream (topic, payload) VALUES (hex(zeroblob(501)), '1')");
+    expect_refused("Change the topic of 1 in events");
+    other.sql("UPDATE _skein_unique_jobs SET key = hex(zeroblob(501))");
+    expect_refused("Change the unique_key of 1 in jobs");
+    EXPECT_TRUE(sync_wait(db_.queue("q").enqueue("3")).is_created());
+}
+
+TEST_F(PostgresTransfer, SkipsLeftoversWithLongNames)
+{
+    sync_wait(database(folder_ / "app.db").queue("q").enqueue("1"));
+    const support::plain_connection other(folder_ / "app.db");
+    other.sql("CREATE TEMP TABLE names AS SELECT hex(randomblob(2000)) AS name"
+              " UNION ALL SELECT replace(hex(zeroblob(150)), '0', CAST(x'ff' AS TEXT))"
+              " UNION ALL SELECT hex(zeroblob(500));"
+              "INSERT INTO _honker_rate_limits SELECT name, 0, 1 FROM names;"
+              "INSERT INTO _skein_rate_limits SELECT name || ' 1/60000000/5', 1 FROM names;"
+              "INSERT INTO _skein_unique_jobs SELECT 'q', name, 10 + rowid, 0, 1 FROM names;"
+              "INSERT INTO _skein_job_limits SELECT name, 'k', 1 FROM names;"
+              "INSERT INTO _skein_removed_events SELECT name, 1 FROM names;"
+              "INSERT INTO _skein_removed_notifications SELECT name, 1 FROM names");
+    const transfer_counts moved = sync_wait(with("app.db").to_server());
+    EXPECT_EQ(moved.at("jobs"), 1U);
+    EXPECT_EQ(moved.at("rate_limits"), 2U) << "those whose name has exactly 1,000 bytes";
 }
 
 TEST_F(PostgresTransfer, TakesAlongTheTransportsOfOtherPrograms)

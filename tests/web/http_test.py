@@ -100,7 +100,7 @@ class Pages(Dashboard):
 
     def test_show_hostile_names_and_payloads_as_text(self):
         names = ["<script>alert(1)</script>", "\"'><img src=x onerror=alert(1)>", "\u202egnp.exe",
-                 "a\nb", "..", "&amp;%00", "x" * 3000]
+                 "a\nb", "..", "&amp;%00", "x" * 1000]
         for name in names:
             self.enqueue(name, '"</pre><script>alert(2)</script>"', '"' + "y" * 1_000_000 + '"')
             with self.subTest(name[:20]):
@@ -128,6 +128,15 @@ class Pages(Dashboard):
             file.execute("INSERT INTO _honker_stream_consumers (name, topic, offset) VALUES ('c', 'orders', 0)")
         self.assertIn("nobody runs it", self.get("schedules").page.text)
         self.assertNotRegex(self.get("stream?topic=orders").page.text, r"in \d+ days")
+
+    def test_skip_a_consumer_whose_name_is_too_long(self):
+        self.skein("stream", "publish", "orders", "1")
+        with sqlite3.connect(self.environment["SKEIN_DB"]) as file:
+            file.executemany("INSERT INTO _honker_stream_consumers (name, topic) VALUES (?, ?)",
+                             [("a" * 1001, "orders"), ("billing", "orders")])
+        text = self.get("stream?topic=orders").page.text
+        self.assertIn("Skipped: consumer: 1001 bytes", text)
+        self.assertIn("billing", text)
 
 
 class Forms(Dashboard):

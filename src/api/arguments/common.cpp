@@ -113,6 +113,23 @@ void require_room(std::size_t limit, std::string_view payload,
                     " bytes; at most " + std::to_string(accepted) + " are accepted");
 }
 
+void require_counted_length(std::string_view argument, std::string_view name, std::size_t limit)
+{
+    const bool is_too_long = name.size() > limit;
+    if (is_too_long || core::counted_length(name) > limit) {
+        throw error(errc::invalid_argument,
+                    std::string(argument) + ": " + std::to_string(name.size()) +
+                        " bytes; at most " + std::to_string(limit) + " are accepted" +
+                        (is_too_long ? "" : ", and NUL and bytes that are not UTF-8 count as 4"));
+    }
+}
+
+std::string owned_name(std::string_view argument, std::string_view name)
+{
+    require_name(argument, name);
+    return std::string(name);
+}
+
 std::string owned_text(const runtime::engine& database, std::string_view argument,
                        std::string_view text)
 {
@@ -198,7 +215,7 @@ backend::lock_settings checked_lock(const runtime::engine& database, std::string
 {
     backend::lock_settings settings;
     settings.ttl = checked_seconds("ttl", ttl, accepted_length::more_than_zero);
-    settings.name = owned_text(database, "name", name);
+    settings.name = owned_name("name", name);
     settings.owner = owner.empty() ? database.process_name() : owned_text(database, "owner", owner);
     return settings;
 }

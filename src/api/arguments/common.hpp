@@ -3,6 +3,7 @@
 #include "backend/lock.hpp"
 #include "core/error.hpp"
 #include "core/job.hpp"
+#include "core/names.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/time.hpp"
 
@@ -73,6 +74,21 @@ inline void require_room(const runtime::engine& database, std::string_view paylo
 {
     require_room(database.length_limit(), payload, others);
 }
+
+/// Throws `errc::invalid_argument` if `core::counted_length` of the name exceeds the limit.
+void require_counted_length(std::string_view argument, std::string_view name, std::size_t limit);
+
+/// Checks the length of a name or a key. A short one needs no counting.
+inline void require_name(std::string_view argument, std::string_view name,
+                         std::size_t limit = core::max_name_bytes)
+{
+    if (name.size() > limit / core::escaped_byte_length) {
+        require_counted_length(argument, name, limit);
+    }
+}
+
+/// Checks a name with `require_name`, and copies it.
+[[nodiscard]] std::string owned_name(std::string_view argument, std::string_view name);
 
 /// Checks a text with `require_room`, and copies it.
 [[nodiscard]] std::string owned_text(const runtime::engine& database, std::string_view argument,

@@ -151,6 +151,7 @@ core::job_keys stored_keys(const unique_options& unique, const concurrency_optio
 {
     core::job_keys keys;
     if (unique.key) {
+        require_name("unique.key", *unique.key);
         keys.unique = {*unique.key, unique.holds_while_running};
         if (unique.period) {
             keys.unique->period = checked_seconds("period", *unique.period, accepted_length::any);
@@ -158,6 +159,7 @@ core::job_keys stored_keys(const unique_options& unique, const concurrency_optio
         keys.on_conflict = stored_conflict(unique);
     }
     if (concurrency.key) {
+        require_name("concurrency.key", *concurrency.key);
         keys.limit = {*concurrency.key, concurrency.limit};
     }
     return keys;
@@ -166,6 +168,7 @@ core::job_keys stored_keys(const unique_options& unique, const concurrency_optio
 void require_room(std::size_t limit, std::string_view queue, std::string_view payload,
                   const enqueue_options& options)
 {
+    require_name("queue", queue);
     require_room(limit, payload,
                  {{"queue", queue},
                   {"unique.key", options.unique.key.value_or("")},

@@ -54,6 +54,8 @@ backend::new_message checked_message(std::string_view group, std::string_view pa
                                      std::size_t length_limit)
 {
     checked([&] { core::require_priority("priority", options.priority); });
+    require_name("group", group, core::max_group_bytes);
+    require_name("routing_key", options.routing_key.value_or(""));
     require_room(length_limit, payload,
                  {{"group", group}, {"routing_key", options.routing_key.value_or("")}});
     return {std::string(group), std::string(payload),
@@ -108,17 +110,15 @@ backend::message_claim_request checked_claim(const backend::transport& transport
 std::shared_ptr<const backend::failure_destination>
 checked_destination(const backend::transport& transport, const message_destination& destination)
 {
-    const runtime::engine& database = *transport.engine();
     auto result = std::make_shared<backend::failure_destination>();
     if (const auto* const letters = std::get_if<to_dead_letters>(&destination)) {
         result->dead_letter_queue =
-            transport.make_queue(owned_text(database, "destination.queue", letters->queue));
+            transport.make_queue(owned_name("destination.queue", letters->queue));
         return result;
     }
     const auto& target = std::get<to_group>(destination);
-    require_room(database, {},
-                 {{"destination.group", target.group},
-                  {"destination.routing_key", target.routing_key.value_or("")}});
+    require_name("destination.group", target.group, core::max_group_bytes);
+    require_name("destination.routing_key", target.routing_key.value_or(""));
     result->group = target.group;
     result->routing_key = target.routing_key;
     return result;

@@ -38,13 +38,12 @@ backend::rate_limit_settings checked_algorithm(const Algorithm& options)
 
 } // namespace
 
-backend::rate_limit_settings checked_rate_limit(const runtime::engine& database,
-                                                std::string_view name,
+backend::rate_limit_settings checked_rate_limit(std::string_view name,
                                                 const rate_limit_options& options)
 {
     backend::rate_limit_settings settings =
         std::visit([](const auto& algorithm) { return checked_algorithm(algorithm); }, options);
-    settings.name = owned_text(database, "name", name);
+    settings.name = owned_name("name", name);
     return settings;
 }
 

@@ -10,8 +10,7 @@
 namespace skein::arguments {
 
 /// Checks and copies the arguments of a rate limit. Throws `errc::invalid_argument`.
-[[nodiscard]] backend::rate_limit_settings checked_rate_limit(const runtime::engine& database,
-                                                              std::string_view name,
+[[nodiscard]] backend::rate_limit_settings checked_rate_limit(std::string_view name,
                                                               const rate_limit_options& options);
 
 } // namespace skein::arguments

@@ -162,6 +162,10 @@ backend::new_schedule checked_schedule(const runtime::engine& database, std::str
 {
     const missed_rule missed = checked_missed(options.missed);
     const overlap_rule overlap = checked_overlap(options.overlap);
+    require_name("name", name);
+    require_name("queue", queue);
+    require_name("unique.key", overlap.unique.key.value_or(""));
+    require_name("concurrency.key", options.concurrency.key.value_or(""));
     require_room(database, payload,
                  {{"name", name},
                   {"queue", queue},
@@ -201,6 +205,8 @@ backend::schedule_change checked_change(const runtime::engine& database, std::st
     if (change.payload) {
         payload = change.payload->text(encoded);
     }
+    require_name("unique.key", unique.key.value_or(""));
+    require_name("concurrency.key", concurrency.key.value_or(""));
     require_room(database, payload.value_or(""),
                  {{"name", name},
                   {"expression", expression.value_or("")},

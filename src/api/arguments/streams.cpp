@@ -18,6 +18,7 @@ namespace {
 backend::new_event checked_event(std::string_view topic, std::string_view payload,
                                  const event_options& options, std::size_t length_limit)
 {
+    require_name("topic", topic);
     require_room(length_limit, payload, {{"key", options.key.value_or("")}, {"topic", topic}});
     checked([&] { core::require_json(payload); });
     return {std::optional<std::string>(options.key), std::string(payload),
@@ -52,6 +53,7 @@ backend::new_event checked_notification(std::string_view channel, std::string_vi
                                         std::size_t length_limit)
 {
     std::optional<std::string> stored_headers = backend::header_text(options.headers);
+    require_name("channel", channel);
     require_room(length_limit, payload, {{"channel", channel}});
     checked([&] { core::require_json(payload); });
     return {std::nullopt, std::string(payload), std::move(stored_headers)};

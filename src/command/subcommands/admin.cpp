@@ -45,8 +45,8 @@ asio::awaitable<void> create_by_trial(skein::database db)
     }
 }
 
-/// Creates the tables of each feature with a write that leaves nothing behind. A file gets only
-/// those of queues and messages, since every program that writes to it can create the others.
+/// Creates the tables of each feature with a write that leaves nothing behind. In a file, the
+/// first write creates the whole main schema.
 asio::awaitable<exit_code> init(session ctx)
 {
     const skein::database db = ctx.open(intent::add);
@@ -93,7 +93,11 @@ asio::awaitable<old_data> find_old_data(skein::database db, maintenance_options 
         old.letters.died_before = std::chrono::floor<std::chrono::seconds>(snapshot.at) -
                                   std::chrono::ceil<std::chrono::seconds>(*age);
         for (const auto& queue : snapshot.queues) {
-            const skein::dead_letters letters = db.queue(queue.first).dead_letters();
+            const std::optional<skein::queue> jobs = listed_queue(db, queue.first);
+            if (!jobs) {
+                continue;
+            }
+            const skein::dead_letters letters = jobs->dead_letters();
             const std::size_t count = co_await letters.count(old.letters);
             old.counts.dead_letters += count;
             if (count != 0) {
@@ -103,8 +107,11 @@ asio::awaitable<old_data> find_old_data(skein::database db, maintenance_options 
     }
     if (options.events.older_than || options.events.passed_by_all) {
         for (const auto& topic : snapshot.streams) {
-            const skein::stream events = db.stream(topic.first);
-            const std::size_t count = co_await events.count_prunable(options.events);
+            const std::optional<skein::stream> events = listed_stream(db, topic.first);
+            if (!events) {
+                continue;
+            }
+            const std::size_t count = co_await events->count_prunable(options.events);
             old.counts.events += count;
             old.topics.emplace(topic.first, options.events).first->second.at_most = count;
         }

@@ -12,6 +12,7 @@
 #include <array>
 #include <exception>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -54,8 +55,11 @@ asio::awaitable<void> repair_all(session ctx, skein::database db)
         }
     }
     for (const auto& [name, counts] : snapshot.queues) {
-        const skein::queue queue = db.queue(name);
-        const std::size_t swept = co_await queue.sweep_expired();
+        const std::optional<skein::queue> queue = listed_queue(db, name);
+        if (!queue) {
+            continue;
+        }
+        const std::size_t swept = co_await queue->sweep_expired();
         if (!ctx.out.is_json() && swept != 0) {
             ctx.out.print("moved " + std::to_string(swept) + " jobs of '" + without_controls(name) +
                           "' that were over to the dead letters");

@@ -1,4 +1,4 @@
-// schema: prints the SQL that creates skein's tables, for users who run their own migrations.
+// schema and upgrade: create and upgrade skein's tables, for users who run their own migrations.
 
 #include "command/failure.hpp"
 #include "command/subcommands.hpp"
@@ -8,7 +8,8 @@
 #include <skein/postgres/schema_text.hpp>
 #endif
 
-#include <array>
+#include <SQLiteCpp/Database.h>
+
 #include <memory>
 #include <string>
 #include <string_view>
@@ -23,32 +24,34 @@ struct schema_arguments {
     std::vector<std::string> transports{"harel"};
 };
 
-/// Each set of tables follows those that it needs.
-constexpr std::array shared_tables{
-    schema::tables::queue,         schema::tables::unique_jobs,
-    schema::tables::held_jobs,     schema::tables::stop_requests,
-    schema::tables::finished_jobs, schema::tables::job_notes,
-    schema::tables::notifications, schema::tables::notification_headers,
-    schema::tables::streams,       schema::tables::event_headers,
-    schema::tables::locks,         schema::tables::rate_limits,
-    schema::tables::schedules,     schema::tables::scheduled_jobs,
-    schema::tables::workers,
+struct upgrade_arguments {
+    std::vector<std::string> transports; ///< empty: the main schema
+    bool is_dry_run = false;
 };
+
+std::string script_of(const std::vector<std::string>& statements)
+{
+    std::string script;
+    for (const std::string& statement : statements) {
+        script += statement + ";\n\n";
+    }
+    return script;
+}
+
+void print_script(const output& out, const std::string& script)
+{
+    if (out.is_json()) {
+        out.print(json_object().add("sql", script));
+    } else {
+        out.write(script);
+    }
+}
 
 std::string sqlite_script(const std::vector<std::string>& transports)
 {
-    std::string script;
-    const auto append = [&](const std::vector<std::string>& statements) {
-        for (const std::string& statement : statements) {
-            script += statement + ";\n\n";
-        }
-    };
-    for (const schema::tables feature : shared_tables) {
-        append(schema::create(feature));
-    }
+    std::string script = script_of(schema::create(schema::tables::main));
     for (const std::string& prefix : transports) {
-        append(schema::create(schema::tables::transport, prefix));
-        append(schema::create(schema::tables::message_notes, prefix));
+        script += script_of(schema::create(schema::tables::transport, prefix));
     }
     return script;
 }
@@ -67,14 +70,63 @@ asio::awaitable<exit_code> print_schema(session ctx, schema_arguments args)
 {
     const bool is_postgres =
         args.engine.empty() ? is_server(ctx.database()) : args.engine == "postgres";
-    const std::string script =
-        is_postgres ? postgres_script(args.transports) : sqlite_script(args.transports);
+    print_script(ctx.out,
+                 is_postgres ? postgres_script(args.transports) : sqlite_script(args.transports));
+    co_return exit_code::done;
+}
+
+/// The script that upgrades the named transports, or the main schema if none is named. It is empty
+/// if they are current.
+std::string upgrade_script(const SQLite::Database& file, const std::vector<std::string>& transports)
+{
+    if (transports.empty()) {
+        return script_of(schema::upgrade(file.getHandle(), schema::tables::main));
+    }
+    std::string script;
+    for (const std::string& prefix : transports) {
+        script += script_of(schema::upgrade(file.getHandle(), schema::tables::transport, prefix));
+    }
+    return script;
+}
+
+asio::awaitable<exit_code> print_upgrade(session ctx, std::vector<std::string> transports)
+{
+    const skein::database db = ctx.open(intent::read);
+    const auto plan = [&](const SQLite::Database& file) {
+        return upgrade_script(file, transports);
+    };
+    const std::string script = co_await db.read(plan);
+    print_script(ctx.out, script);
+    co_return exit_code::done;
+}
+
+/// Writes through a `database`, because its checkpoints are safe from SQLite's WAL-reset bug.
+asio::awaitable<exit_code> run_upgrade(session ctx, std::vector<std::string> transports)
+{
+    const skein::database db = ctx.open(intent::change);
+    const auto plan_and_run = [&](transaction& tx) {
+        const std::string script = upgrade_script(tx.sqlite(), transports);
+        tx.sqlite().exec(script);
+        return !script.empty();
+    };
+    const bool is_upgraded = co_await db.transaction(plan_and_run);
     if (ctx.out.is_json()) {
-        ctx.out.print(json_object().add("sql", script));
+        ctx.out.print(json_object().add("is_upgraded", is_upgraded));
     } else {
-        ctx.out.write(script);
+        ctx.out.print(is_upgraded ? "upgraded" : "there is nothing to upgrade");
     }
     co_return exit_code::done;
+}
+
+asio::awaitable<exit_code> upgrade(session ctx, upgrade_arguments args)
+{
+    if (is_server(ctx.database())) {
+        throw failure(exit_code::misuse, "this command upgrades a SQLite file. For a PostgreSQL "
+                                         "server, run `skein schema postgres | psql`");
+    }
+    const auto run = args.is_dry_run ? print_upgrade : run_upgrade;
+    const exit_code code = co_await run(ctx, args.transports);
+    co_return code;
 }
 
 } // namespace
@@ -97,8 +149,32 @@ void add_schema(const command_group& program)
   (echo 'BEGIN;'; skein schema sqlite; echo 'COMMIT;') | sqlite3 -bail app.db
   skein schema postgres | psql --single-transaction --file=- app
 
-Those for SQLite are for a file without skein's tables. Those for PostgreSQL
-also upgrade older tables, and can be run again.)text");
+Those for SQLite are for a file without skein's tables; `skein upgrade` is for
+older tables. Those for PostgreSQL also upgrade, and can be run again.)text");
+}
+
+void add_upgrade(const command_group& program)
+{
+    const auto args = std::make_shared<upgrade_arguments>();
+    CLI::App& command =
+        program.add("upgrade", "Give a file the tables of this version of skein", args, upgrade);
+    command.group("Database");
+    command
+        .add_option("--transport", args->transports,
+                    "Upgrade this transport instead of the main schema; can be repeated")
+        ->type_name("PREFIX")
+        ->allow_extra_args(false);
+    command.add_flag("--dry-run", args->is_dry_run, "Only print the SQL that it would run");
+    command.footer(
+        R"text(Programs upgrade a file at their first write, unless create_schema is off. This
+command does it for them, in one transaction; other writers wait meanwhile. It also
+creates missing tables, and the triggers that programs install only at first use.
+
+The main schema is everything except transports. The default transport is harel:
+
+  skein upgrade && skein upgrade --transport harel
+
+For a PostgreSQL server, see `skein schema`.)text");
 }
 
 } // namespace skein::command

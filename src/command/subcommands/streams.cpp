@@ -266,7 +266,13 @@ asio::awaitable<exit_code> list_consumers(session ctx, topic_arguments args)
     for (const auto& entry : ranked) {
         const std::int64_t saved = entry.first;
         const std::string& consumer = entry.second;
-        const stream_backlog backlog = co_await stream.backlog(consumer);
+        stream_backlog backlog;
+        try {
+            backlog = co_await stream.backlog(consumer);
+        } catch (const error& thrown) {
+            skip_refused_name(thrown, "consumer", consumer);
+            continue;
+        }
         if (ctx.out.is_json()) {
             json_object object;
             object.add("consumer", consumer)

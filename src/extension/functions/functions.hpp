@@ -3,6 +3,7 @@
 #pragma once
 
 #include "extension/call.hpp"
+#include "sqlite/store/schema/schema.hpp"
 
 #include <vector>
 
@@ -24,5 +25,8 @@ namespace skein::extension {
 /// Creates the notification tables, which programs expect once the extension is loaded. Does
 /// nothing if they exist or the file is read-only. Throws `sqlite::api_error`.
 void create_notification_tables(host_connection& host);
+
+/// Creates or upgrades the tables of a schema, and gives the call its result.
+void bootstrap_schema(function_call& call, const sqlite::store::schema& target);
 
 } // namespace skein::extension

@@ -4,7 +4,9 @@
 
 #include "extension/host.hpp"
 #include "extension/options.hpp"
-#include "sqlite/store/queue/schema.hpp"
+#include "sqlite/store/queue/control.hpp"
+#include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/held_jobs.hpp"
 
 #include <array>
 #include <string>
@@ -28,7 +30,7 @@ void change_job(function_call& call)
     options.read_number("delay_s", change.delay);
     core::require_change(change);
     call.result(call.host().atomically(call, [&] {
-        return call.host().prepared().control.change(queue, id, change, call.now());
+        return store::change_job(call.host().tables(), queue, id, change, call.now());
     }));
 }
 
@@ -37,10 +39,8 @@ void request_stop(function_call& call)
     const std::string_view queue = call.text(0);
     const std::int64_t id = call.integer(1);
     host_connection& host = call.host();
-    call.result(host.atomically(call, [&] {
-        store::migrate_module(host.connection(), store::stop_request_tables());
-        return host.prepared().stops.request(queue, id, call.now());
-    }));
+    call.result(host.atomically(
+        call, [&] { return store::request_job_stop(host.tables(), queue, id, call.now()); }));
 }
 
 /// Like `honker_heartbeat`, but returns 2 when the lease was extended and its holder is to stop.
@@ -49,17 +49,13 @@ void heartbeat_or_stop(function_call& call)
     const core::job_fence fence{call.integer(0), std::string(call.text(1)), call.integer(3)};
     const std::int64_t seconds = call.integer(2);
     host_connection& host = call.host();
-    const bool is_extended = host.with_write_lock(
-        [&] { return host.prepared().finisher.extend(fence, seconds, call.now()); });
-    if (!is_extended) {
-        call.result(false);
-        return;
-    }
-    const bool has_table = store::inspect_module(host.connection(), store::stop_request_tables()) !=
-                           store::schema_state::missing;
-    const bool is_stop_requested =
-        has_table && host.prepared().stops.is_requested(fence.id, *fence.attempts);
-    call.result(std::int64_t{is_stop_requested ? 2 : 1});
+    call.result(host.with_write_lock([&]() -> std::int64_t {
+        sqlite::session& db = host.tables();
+        if (!store::extend_job(db, fence, seconds, call.now())) {
+            return 0;
+        }
+        return store::is_job_stop_requested(db, fence) ? 2 : 1;
+    }));
 }
 
 /// The most jobs that one call moves, since it holds the write lock meanwhile.
@@ -67,31 +63,32 @@ constexpr std::int64_t max_jobs_per_call = 1000;
 
 /// Records the pause or its end, then holds or releases the next slice of jobs. Returns their
 /// number.
-void move_jobs(function_call& call, bool (store::queue_pauses::*toggle)(std::string_view))
+void move_jobs(function_call& call, bool pauses)
 {
     const std::string_view queue = call.text(0);
     host_connection& host = call.host();
     call.result(host.atomically(call, [&] {
-        store::migrate_module(host.connection(), store::held_job_tables());
-        store::queue_pauses& pauses = host.prepared().pauses;
-        (pauses.*toggle)(queue);
-        return pauses.move_slice(queue, max_jobs_per_call).rows;
+        sqlite::session& db = host.tables();
+        store::set_queue_paused(db, queue, pauses);
+        return store::move_paused_jobs(db, queue, max_jobs_per_call).rows;
     }));
 }
 
 void pause_queue(function_call& call)
 {
-    move_jobs(call, &store::queue_pauses::pause);
+    move_jobs(call, true);
 }
 
 void resume_queue(function_call& call)
 {
-    move_jobs(call, &store::queue_pauses::resume);
+    move_jobs(call, false);
 }
 
 void is_paused(function_call& call)
 {
-    call.result(call.host().prepared().held.is_paused(call.text(0)));
+    const std::string_view queue = call.text(0);
+    call.result(
+        sqlite::sql::queue::held_jobs::is_paused(call.host().tables_to_read(), {.queue = queue}));
 }
 
 } // namespace

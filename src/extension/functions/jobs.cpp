@@ -5,6 +5,14 @@
 #include "extension/functions/job_keys.hpp"
 #include "extension/host.hpp"
 #include "extension/options.hpp"
+#include "sqlite/sql/queue/finish.hpp"
+#include "sqlite/store/queue/claim.hpp"
+#include "sqlite/store/queue/control.hpp"
+#include "sqlite/store/queue/enqueue.hpp"
+#include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/inspect.hpp"
+#include "sqlite/store/queue/metadata.hpp"
+#include "sqlite/store/queue/sweep.hpp"
 
 #include <array>
 
@@ -25,7 +33,7 @@ void enqueue(function_call& call)
     core::require_job(job);
     host_connection& host = call.host();
     call.result(host.add(job.payload.size(),
-                         [&] { return host.prepared().enqueuer.enqueue(job, call.now()); }));
+                         [&] { return store::enqueue_job(host.tables(), job, call.now()); }));
 }
 
 constexpr std::array enqueue_options{"run_at",          "delay_s",           "priority",
@@ -61,8 +69,7 @@ void enqueue_with_options(function_call& call)
     host_connection& host = call.host();
     const store::enqueued_job enqueued = host.atomically(call, [&] {
         host.require_room(job.payload.size());
-        host.prepared().keyed.create_tables(keys);
-        return host.prepared().keyed.enqueue(job, keys, call.now());
+        return store::enqueue_job(host.tables(), job, keys, call.now());
     });
     call.result(text_of(outcome_json(enqueued)));
 }
@@ -86,7 +93,8 @@ void claim_batch(function_call& call)
     const std::int64_t max_count = call.integer(2);
     const std::string claimed = call.host().atomically(call, [&] {
         json jobs = json::array();
-        for (const auto& job : call.host().prepared().claimer.claim(claim, max_count, call.now())) {
+        for (const auto& job :
+             store::claim_jobs(call.host().tables(), claim, max_count, call.now())) {
             jobs.push_back(to_json(job, claim.queue));
         }
         return text_of(jobs);
@@ -97,9 +105,10 @@ void claim_batch(function_call& call)
 void queue_next_claim_at(function_call& call)
 {
     const std::string_view queue = call.text(0);
-    const auto next = call.host().prepared().next_due.next_claim_at(queue, call.now());
+    sqlite::session& db = call.host().tables_to_read();
+    const auto next = store::next_job_claim_at(db, queue, call.now());
     if (!next) {
-        call.host().prepared().types.due_times.require(queue);
+        require_types(db, type_checks::due_times, {.queue = queue});
     }
     call.result(next.value_or(0));
 }
@@ -124,14 +133,15 @@ json to_json(const store::live_job& job)
 void get_job(function_call& call)
 {
     const std::int64_t id = call.integer(0);
-    call.host().prepared().types.job.require(id);
-    const auto job = call.host().prepared().inspection.find_live(id);
+    sqlite::session& db = call.host().tables_to_read();
+    require_types(db, type_checks::job, {.id = id});
+    const auto job = store::find_live_job(db, id);
     if (!job) {
         call.result(std::string_view()); // a literal would convert to bool
         return;
     }
     json object = to_json(*job);
-    add_headers(object, call.host().prepared().metadata.headers(id));
+    add_headers(object, store::find_job_metadata(db, id).headers);
     call.result(text_of(object));
 }
 
@@ -139,21 +149,23 @@ void cancel(function_call& call)
 {
     host_connection& host = call.host();
     call.result(
-        host.with_write_lock([&] { return host.prepared().control.cancel(call.integer(0)); }));
+        host.with_write_lock([&] { return store::cancel_job(host.tables(), call.integer(0)); }));
 }
 
 void cancel_in_queue(function_call& call)
 {
     host_connection& host = call.host();
     call.result(host.with_write_lock(
-        [&] { return host.prepared().control.cancel(call.text(0), call.integer(1)); }));
+        [&] { return store::cancel_job(host.tables(), call.text(0), call.integer(1)); }));
 }
 
 void sweep_expired(function_call& call)
 {
     const std::string_view queue = call.text(0);
-    call.result(call.host().atomically(
-        call, [&] { return call.host().prepared().sweeper.sweep_expired(queue, call.now()); }));
+    call.result(call.host().atomically(call, [&] {
+        return static_cast<std::int64_t>(
+            store::sweep_expired_jobs(call.host().tables(), queue, call.now()).size());
+    }));
 }
 
 json to_json(const store::queue_counts& counts)
@@ -169,24 +181,24 @@ json to_json(const store::queue_counts& counts)
             {"scheduled", counts.scheduled}};
 }
 
-json counts_of(function_call& call, std::string_view queue)
+json counts_of(function_call& call, sqlite::session& db, std::string_view queue)
 {
-    prepared_statements& prepared = call.host().prepared();
-    prepared.types.due_times.require(queue);
-    return to_json(prepared.inspection.counts(queue, call.now()));
+    require_types(db, type_checks::due_times, {.queue = queue});
+    return to_json(store::count_jobs(db, queue, call.now()));
 }
 
 void queue_counts(function_call& call)
 {
-    call.result(text_of(counts_of(call, call.text(0))));
+    const std::string_view queue = call.text(0);
+    call.result(text_of(counts_of(call, call.host().tables_to_read(), queue)));
 }
 
 void queues(function_call& call)
 {
-    store::queue_inspection& inspection = call.host().prepared().inspection;
+    sqlite::session& db = call.host().tables_to_read();
     json counts = json::object();
-    for (auto name = inspection.first_name(); name; name = inspection.next_name(*name)) {
-        counts[*name] = counts_of(call, *name);
+    for (auto name = store::first_queue_name(db); name; name = store::next_queue_name(db, *name)) {
+        counts[*name] = counts_of(call, db, *name);
     }
     call.result(text_of(counts));
 }
@@ -196,7 +208,7 @@ template <class Work>
 void finish(function_call& call, Work work)
 {
     host_connection& host = call.host();
-    call.result(host.with_write_lock([&] { return work(host.prepared().finisher); }));
+    call.result(host.with_write_lock([&] { return work(host.tables()); }));
 }
 
 /// Reads the id and the worker, and the attempt if the call has one. That limits the fence to one
@@ -213,7 +225,7 @@ core::job_fence fence_of(const function_call& call, std::size_t attempt_index)
 void ack(function_call& call)
 {
     const core::job_fence fence = fence_of(call, 2);
-    finish(call, [&](store::job_finisher& finisher) { return finisher.ack(fence, call.now()); });
+    finish(call, [&](sqlite::session& db) { return store::ack_job(db, fence, call.now()); });
 }
 
 void ack_batch(function_call& call)
@@ -221,28 +233,26 @@ void ack_batch(function_call& call)
     const std::string_view jobs = call.text(0);
     const std::string_view worker = call.text(1);
     host_connection& host = call.host();
-    call.result(host.with_write_lock(
-        [&] { return host.prepared().finisher.ack_json_list(jobs, worker, call.now()); }));
+    call.result(host.with_write_lock([&]() -> std::int64_t {
+        return sqlite::sql::queue::finish::ack_json_list(
+            host.tables(), {.list = jobs, .worker = worker, .now = call.now()});
+    }));
 }
 
-/// A job with attempts left needs one statement, so this also works inside a trigger. Only moving a
-/// job to the dead letters needs a savepoint.
+/// A job with attempts left needs no savepoint, so this also works inside a trigger. Only moving a
+/// job to the dead letters needs one.
 void retry(function_call& call)
 {
     const core::job_fence fence = fence_of(call, 4);
     const std::int64_t delay = call.integer(2);
     const std::string_view error = call.text(3);
-    finish(call, [&](store::job_finisher& finisher) {
+    finish(call, [&](sqlite::session& db) {
         const std::int64_t now = call.now();
-        if (finisher.requeue(fence, delay, now)) {
-            store::job_metadata_table& metadata = call.host().prepared().metadata;
-            if (!error.empty() && metadata.has_table()) {
-                metadata.add_error(fence.id, error, now);
-            }
+        if (store::requeue_job(db, fence, delay, error, now)) {
             return true;
         }
-        return finisher.is_exhausted(fence, now) && call.host().atomically(call, [&] {
-            return finisher.dead_letter_exhausted(fence, error, now);
+        return store::is_job_exhausted(db, fence, now) && call.host().atomically(call, [&] {
+            return store::dead_letter_exhausted_job(db, fence, error, now);
         });
     });
 }
@@ -252,32 +262,29 @@ void fail(function_call& call)
     const core::job_fence fence = fence_of(call, 3);
     const std::string_view error = call.text(2);
     call.result(call.host().atomically(
-        call, [&] { return call.host().prepared().finisher.fail(fence, error, call.now()); }));
+        call, [&] { return store::fail_job(call.host().tables(), fence, error, call.now()); }));
 }
 
 void heartbeat(function_call& call)
 {
     const core::job_fence fence = fence_of(call, 3);
     const std::int64_t seconds = call.integer(2);
-    finish(call, [&](store::job_finisher& finisher) {
-        return finisher.extend(fence, seconds, call.now());
-    });
+    finish(call,
+           [&](sqlite::session& db) { return store::extend_job(db, fence, seconds, call.now()); });
 }
 
 void release(function_call& call)
 {
     const core::job_fence fence = fence_of(call, 2);
-    finish(call,
-           [&](store::job_finisher& finisher) { return finisher.release(fence, call.now()); });
+    finish(call, [&](sqlite::session& db) { return store::release_job(db, fence, call.now()); });
 }
 
 void snooze(function_call& call)
 {
     const core::job_fence fence = fence_of(call, 3);
     const std::int64_t delay = call.integer(2);
-    finish(call, [&](store::job_finisher& finisher) {
-        return finisher.snooze(fence, delay, call.now());
-    });
+    finish(call,
+           [&](sqlite::session& db) { return store::snooze_job(db, fence, delay, call.now()); });
 }
 
 } // namespace

@@ -4,50 +4,48 @@
 
 #include "extension/host.hpp"
 #include "extension/options.hpp"
+#include "sqlite/store/locks.hpp"
 
 namespace skein::extension {
 
 namespace {
 
-store::named_locks& locks_of(const function_call& call)
+store::lock_request lock_request_of(const function_call& call)
 {
-    return call.host().prepared().locks;
+    return {.name = call.text(0), .owner = call.text(1), .ttl = call.integer(2)};
 }
 
 void acquire(function_call& call)
 {
-    const std::string_view name = call.text(0);
-    const std::string_view owner = call.text(1);
-    const std::int64_t ttl = call.integer(2);
+    const store::lock_request request = lock_request_of(call);
     call.result(call.host().with_write_lock(
-        [&] { return locks_of(call).acquire(name, owner, ttl, call.now()).is_held; }));
+        [&] { return store::acquire_lock(call.host().tables(), request, call.now()).is_held; }));
 }
 
 void renew(function_call& call)
 {
-    const std::string_view name = call.text(0);
-    const std::string_view owner = call.text(1);
-    const std::int64_t ttl = call.integer(2);
-    store::require_lock_ttl(ttl);
+    const store::lock_request request = lock_request_of(call);
     call.result(call.host().with_write_lock(
-        [&] { return locks_of(call).renew(name, owner, ttl, call.now()); }));
+        [&] { return store::renew_lock(call.host().tables(), request, call.now()); }));
 }
 
 void release_lock(function_call& call)
 {
     const std::string_view name = call.text(0);
-    call.result(locks_of(call).release(name, call.text(1)));
+    const std::string_view owner = call.text(1);
+    call.result(call.host().with_write_lock([&] {
+        return sqlite::sql::locks::release(call.host().tables(), {.name = name, .owner = owner}) ==
+               1;
+    }));
 }
 
-/// An expired lock has no holder.
 void holder(function_call& call)
 {
     const std::string_view name = call.text(0);
-    const sqlite::connection connection = call.host().connection();
-    call.host().prepared().types.lock.require(name);
-    store::named_locks locks(connection, store::inspect_module(connection, store::lock_tables()));
-    const auto lock = locks.find(name);
-    if (!lock || lock->expires_at <= call.now()) {
+    sqlite::session& db = call.host().tables_to_read();
+    require_types(db, type_checks::lock, {.name = name});
+    const auto lock = store::find_lock_holder(db, name, call.now());
+    if (!lock) {
         call.result_null();
         return;
     }

@@ -5,11 +5,16 @@
 #include "core/json.hpp"
 #include "core/saturating.hpp"
 #include "extension/host.hpp"
+#include "sqlite/sql/notifications.hpp"
+#include "sqlite/store/log.hpp"
 
 namespace skein::extension {
 
 namespace {
 
+namespace notification_sql = sqlite::sql::notifications;
+
+/// Works without `honker_bootstrap`, because loading the extension has created the table.
 void notify(function_call& call)
 {
     const std::string_view channel = call.text(0);
@@ -17,7 +22,8 @@ void notify(function_call& call)
     core::require_json(payload);
     host_connection& host = call.host();
     call.result(host.add(payload.size(), [&] {
-        return host.prepared().notifications.notify(channel, payload, call.now());
+        return store::append(host.prepared().tables.unchecked(), store::log_kind::notifications,
+                             {.name = channel, .payload = payload}, call.now());
     }));
 }
 
@@ -25,14 +31,18 @@ void prune_notifications(function_call& call)
 {
     const retention limits = retention_of(call, 0);
     call.result(call.host().atomically(call, [&] {
-        store::notifications& notifications = call.host().prepared().notifications;
+        // Like `notify`, this needs only the table that loading the extension has created.
+        sqlite::session& db = call.host().prepared().tables.unchecked();
         std::int64_t count = 0;
         if (limits.older_than) {
-            count += notifications.purge(core::saturating_subtract(call.now(), *limits.older_than),
-                                         no_limit);
+            const std::int64_t before = core::saturating_subtract(call.now(), *limits.older_than);
+            count +=
+                notification_sql::delete_older(db, {.created_before = before, .limit = no_limit});
         }
-        if (const auto last = limits.keep ? notifications.newest_but(*limits.keep) : std::nullopt) {
-            count += notifications.remove_through(*last, no_limit);
+        if (limits.keep) {
+            if (const auto last = notification_sql::newest_but(db, {.kept = *limits.keep})) {
+                count += notification_sql::delete_through(db, {.id = *last, .limit = no_limit});
+            }
         }
         return count;
     }));

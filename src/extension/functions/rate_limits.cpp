@@ -3,6 +3,7 @@
 #include "extension/functions/functions.hpp"
 
 #include "extension/host.hpp"
+#include "sqlite/store/rate_limits.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -17,15 +18,19 @@ void try_take(function_call& call)
     const std::int64_t limit = call.integer(1);
     const std::int64_t per = call.integer(2);
     store::require_rate_limit(limit, per);
-    call.result(call.host().atomically_anywhere(
-        [&] { return call.host().prepared().windows.try_take(name, limit, per, call.now()); }));
+    call.result(call.host().atomically_anywhere([&] {
+        return store::take_window_permit(call.host().tables(),
+                                         {.name = name, .permits = limit, .per = per}, call.now())
+            .is_taken;
+    }));
 }
 
 void sweep(function_call& call)
 {
     const std::int64_t older_than = call.integer(0);
-    call.result(call.host().with_write_lock(
-        [&] { return call.host().prepared().windows.sweep(older_than, no_limit, call.now()); }));
+    call.result(call.host().with_write_lock([&] {
+        return store::prune_windows(call.host().tables(), older_than, no_limit, call.now());
+    }));
 }
 
 constexpr std::int64_t microseconds_per_second = 1'000'000;
@@ -45,7 +50,7 @@ void try_take_paced(function_call& call)
     core::require_pace(pace);
     call.result(call.host().atomically_anywhere([&] {
         const std::int64_t now = to_microseconds(call.now());
-        return call.host().prepared().paced.try_take(name, pace, now).is_taken;
+        return store::take_paced_permit(call.host().tables(), name, pace, now).is_taken;
     }));
 }
 

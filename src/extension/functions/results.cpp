@@ -3,8 +3,8 @@
 #include "extension/functions/functions.hpp"
 
 #include "core/json.hpp"
-#include "core/saturating.hpp"
 #include "extension/host.hpp"
+#include "sqlite/store/queue/results.hpp"
 
 namespace skein::extension {
 
@@ -17,14 +17,15 @@ void save(function_call& call)
     const std::int64_t ttl = call.integer(2);
     core::require_json(value);
     call.result(call.host().with_write_lock([&] {
-        call.host().prepared().results.save(job, value, ttl, call.now());
+        store::save_job_result(call.host().tables(), job, value, ttl, call.now());
         return true;
     }));
 }
 
 void get(function_call& call)
 {
-    const auto value = call.host().prepared().results.get(call.integer(0), call.now());
+    const std::int64_t job = call.integer(0);
+    const auto value = store::find_job_result(call.host().tables_to_read(), job, call.now());
     if (value) {
         call.result(*value);
     } else {
@@ -34,22 +35,24 @@ void get(function_call& call)
 
 void sweep_results(function_call& call)
 {
-    call.result(call.host().with_write_lock(
-        [&] { return call.host().prepared().results.prune_expired(no_limit, call.now()); }));
+    call.result(call.host().with_write_lock([&]() -> std::int64_t {
+        return sqlite::sql::queue::results::prune_expired_results(
+            call.host().tables(), {.now = call.now(), .limit = no_limit});
+    }));
 }
 
 void prune_results(function_call& call)
 {
     const retention limits = retention_of(call, 0);
     call.result(call.host().atomically(call, [&] {
-        store::job_results& results = call.host().prepared().results;
+        sqlite::session& db = call.host().tables();
         std::int64_t count = 0;
         if (limits.older_than) {
-            count += results.prune_before(core::saturating_subtract(call.now(), *limits.older_than),
-                                          no_limit);
+            count += store::prune_old_job_results(db, *limits.older_than, no_limit, call.now());
         }
         if (limits.keep) {
-            count += results.keep_newest(*limits.keep, no_limit);
+            count += sqlite::sql::queue::results::prune_results_beyond(
+                db, {.keep = *limits.keep, .limit = no_limit});
         }
         return count;
     }));

@@ -7,7 +7,10 @@
 #include "extension/functions/job_keys.hpp"
 #include "extension/host.hpp"
 #include "extension/options.hpp"
+#include "sqlite/sql/schedule/read.hpp"
+#include "sqlite/store/schedule/last_jobs.hpp"
 #include "sqlite/store/schedule/schedules.hpp"
+#include "sqlite/store/schedule/tick.hpp"
 
 #include <array>
 
@@ -15,16 +18,11 @@ namespace skein::extension {
 
 namespace {
 
-store::schedules& schedules_of(const function_call& call)
-{
-    return call.host().prepared().schedules.get();
-}
-
 /// Atomic, since a schedule may move from one table to the other.
 template <class Work>
 void change_schedules(function_call& call, Work work)
 {
-    call.result(call.host().atomically_anywhere([&] { return work(schedules_of(call)); }));
+    call.result(call.host().atomically_anywhere([&] { return work(call.host().tables()); }));
 }
 
 /// The shared format requires the next occurrence to be the first one after now, even for an
@@ -41,8 +39,8 @@ void register_schedule(function_call& call)
     if (call.count() > 6) {
         schedule.max_attempts = call.integer(6);
     }
-    change_schedules(call, [&](store::schedules& schedules) {
-        schedules.register_schedule(schedule, call.now());
+    change_schedules(call, [&](sqlite::session& db) {
+        store::register_schedule(db, schedule, call.now());
         return true;
     });
 }
@@ -50,19 +48,19 @@ void register_schedule(function_call& call)
 void unregister(function_call& call)
 {
     const std::string_view name = call.text(0);
-    change_schedules(call, [&](store::schedules& schedules) { return schedules.unregister(name); });
+    change_schedules(call, [&](sqlite::session& db) { return store::remove_schedule(db, name); });
 }
 
 void pause(function_call& call)
 {
     const std::string_view name = call.text(0);
-    change_schedules(call, [&](store::schedules& schedules) { return schedules.pause(name); });
+    change_schedules(call, [&](sqlite::session& db) { return store::pause_schedule(db, name); });
 }
 
 void resume(function_call& call)
 {
     const std::string_view name = call.text(0);
-    change_schedules(call, [&](store::schedules& schedules) { return schedules.resume(name); });
+    change_schedules(call, [&](sqlite::session& db) { return store::resume_schedule(db, name); });
 }
 
 /// NULL leaves a value as it is, unless the `touch_…` number after it is not 0.
@@ -83,8 +81,8 @@ void update(function_call& call)
             change.max_attempts = max_attempts.value_or(core::new_schedule().max_attempts);
         }
     }
-    change_schedules(call, [&](store::schedules& schedules) {
-        return schedules.update(name, change, call.now());
+    change_schedules(call, [&](sqlite::session& db) {
+        return store::update_schedule(db, name, change, call.now());
     });
 }
 
@@ -103,9 +101,10 @@ json to_json(const core::schedule& schedule)
 
 void list_schedules(function_call& call)
 {
-    call.host().prepared().types.schedules.require();
+    sqlite::session& db = call.host().tables_to_read();
+    require_types(db, type_checks::schedules);
     json list = json::array();
-    for (const core::schedule& schedule : schedules_of(call).list()) {
+    for (const core::schedule& schedule : store::list_schedules(db)) {
         list.push_back(to_json(schedule));
     }
     call.result(text_of(list));
@@ -113,9 +112,10 @@ void list_schedules(function_call& call)
 
 void soonest(function_call& call)
 {
-    const std::optional<std::int64_t> next = schedules_of(call).soonest();
+    sqlite::session& db = call.host().tables_to_read();
+    const std::optional<std::int64_t> next = sqlite::sql::schedule::read::soonest(db);
     if (!next) {
-        call.host().prepared().types.enabled_schedules.require();
+        require_types(db, type_checks::enabled_schedules);
     }
     call.result(next.value_or(0));
 }
@@ -132,11 +132,11 @@ void tick(function_call& call)
 {
     const std::int64_t due = call.integer(0);
     call.result(call.host().atomically(call, [&] {
-        if (schedules_of(call).count_due(due) > 0) {
+        sqlite::session& db = call.host().tables();
+        if (sqlite::sql::schedule::read::count_due(db, {.now = due}) > 0) {
             call.host().require_room(0);
-            store::create_scheduled_jobs(call.host().connection());
         }
-        const store::tick_outcome outcome = call.host().prepared().tick.get().tick(due, call.now());
+        const store::tick_outcome outcome = store::tick_schedules(db, due, call.now());
         store::require_no_refusal(outcome);
         json fires = json::array();
         for (const store::schedule_fire& fire : outcome.fires) {
@@ -208,16 +208,6 @@ core::schedule_change read_options(const function_call& call, std::size_t index)
     return change;
 }
 
-/// Creates the tables that jobs with these options need. Call it in a write transaction.
-void create_tables_for(const host_connection& host, const core::job_options& jobs)
-{
-    if (jobs.any()) {
-        store::create_schedules(host.connection());
-        store::create_scheduled_jobs(host.connection());
-        store::create_tables_of(host.connection(), jobs.keys());
-    }
-}
-
 void add(function_call& call)
 {
     core::new_schedule schedule;
@@ -235,12 +225,10 @@ void add(function_call& call)
     schedule.grace = options.grace.value_or(schedule.grace);
     schedule.overlap = options.overlap.value_or(schedule.overlap);
     schedule.jobs = options.jobs();
-    host_connection& host = call.host();
-    call.result(host.atomically_anywhere([&] {
-        create_tables_for(host, schedule.jobs);
-        schedules_of(call).add(schedule, call.now());
+    change_schedules(call, [&](sqlite::session& db) {
+        store::add_schedule(db, schedule, call.now());
         return true;
-    }));
+    });
 }
 
 void change(function_call& call)
@@ -251,11 +239,9 @@ void change(function_call& call)
     core::schedule_change changes = read_options(call, 3);
     changes.expression = expression;
     changes.payload = payload;
-    host_connection& host = call.host();
-    call.result(host.atomically_anywhere([&] {
-        create_tables_for(host, changes.jobs());
-        return schedules_of(call).update(name, changes, call.now());
-    }));
+    change_schedules(call, [&](sqlite::session& db) {
+        return store::update_schedule(db, name, changes, call.now());
+    });
 }
 
 std::string_view name_of(const store::last_job& last)
@@ -304,7 +290,7 @@ void add_job_options(json& object, const core::job_options& jobs)
     }
 }
 
-json to_full_json(function_call& call, const core::schedule& schedule)
+json to_full_json(sqlite::session& db, const core::schedule& schedule, std::int64_t now)
 {
     json object{{"cron_expr", schedule.expression},
                 {"enabled", schedule.is_enabled},
@@ -320,7 +306,7 @@ json to_full_json(function_call& call, const core::schedule& schedule)
                 {"priority", schedule.priority},
                 {"queue", schedule.queue},
                 {"runs_left", or_null(schedule.runs_left)}};
-    add_last_job(object, call.host().prepared().last_jobs.find(schedule, call.now()));
+    add_last_job(object, store::find_last_job(db, schedule, now));
     add_job_options(object, schedule.jobs);
     return object;
 }
@@ -328,10 +314,11 @@ json to_full_json(function_call& call, const core::schedule& schedule)
 void find(function_call& call)
 {
     const std::string_view name = call.text(0);
-    call.host().prepared().types.schedule.require(name);
-    const auto schedule = schedules_of(call).find(name);
+    sqlite::session& db = call.host().tables_to_read();
+    require_types(db, type_checks::schedule, {.name = name});
+    const auto schedule = store::find_schedule(db, name);
     if (schedule) {
-        call.result(text_of(to_full_json(call, *schedule)));
+        call.result(text_of(to_full_json(db, *schedule, call.now())));
     } else {
         call.result_null();
     }
@@ -340,10 +327,11 @@ void find(function_call& call)
 /// Like `honker_scheduler_list`, whose members the format fixes, but with all members.
 void list_with_options(function_call& call)
 {
-    call.host().prepared().types.schedules.require();
+    sqlite::session& db = call.host().tables_to_read();
+    require_types(db, type_checks::schedules);
     json list = json::array();
-    for (const core::schedule& schedule : schedules_of(call).list()) {
-        list.push_back(to_full_json(call, schedule));
+    for (const core::schedule& schedule : store::list_schedules(db)) {
+        list.push_back(to_full_json(db, schedule, call.now()));
     }
     call.result(text_of(list));
 }
@@ -354,8 +342,7 @@ void run_now(function_call& call)
     host_connection& host = call.host();
     const auto started = host.atomically(call, [&] {
         host.require_room(0);
-        store::create_scheduled_jobs(host.connection());
-        return host.prepared().tick.get().run_now(name, call.now());
+        return store::run_schedule_now(host.tables(), name, call.now());
     });
     if (started) {
         call.result(text_of(outcome_json(started->job)));

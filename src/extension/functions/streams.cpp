@@ -6,15 +6,13 @@
 #include "core/saturating.hpp"
 #include "extension/host.hpp"
 #include "extension/options.hpp"
+#include "sqlite/store/streams.hpp"
 
 namespace skein::extension {
 
 namespace {
 
-store::streams& streams_of(const function_call& call)
-{
-    return call.host().prepared().streams;
-}
+namespace stream_sql = sqlite::sql::streams;
 
 void publish_event(function_call& call)
 {
@@ -22,15 +20,17 @@ void publish_event(function_call& call)
     const std::optional<std::string_view> key = call.text_or_null(1);
     const std::string_view payload = call.text(2);
     core::require_json(payload);
-    call.result(call.host().add(
-        payload.size(), [&] { return streams_of(call).publish(topic, key, payload, call.now()); }));
+    call.result(call.host().add(payload.size(), [&] {
+        return store::append(call.host().tables(), store::log_kind::events,
+                             {.name = topic, .payload = payload, .key = key}, call.now());
+    }));
 }
 
-json to_json(const store::stream_event& event, std::string_view topic)
+json to_json(const sqlite::sql::log::entry_row& event, std::string_view topic)
 {
     return {{"created_at", event.created_at},
             {"key", or_null(event.key)},
-            {"offset", event.offset},
+            {"offset", event.number},
             {"payload", event.payload},
             {"topic", topic}};
 }
@@ -40,9 +40,11 @@ void read_since(function_call& call)
     const std::string_view topic = call.text(0);
     const std::int64_t offset = call.integer(1);
     const std::int64_t limit = call.integer(2);
-    call.host().prepared().types.events.require(topic, offset, limit);
+    sqlite::session& db = call.host().tables_to_read();
+    require_types(db, type_checks::events, {.topic = topic, .after = offset, .limit = limit});
     json events = json::array();
-    for (const auto& event : streams_of(call).read_since(topic, offset, limit)) {
+    for (const auto& event :
+         sqlite::sql::log::read_events(db, {.name = topic, .after = offset, .limit = limit})) {
         events.push_back(to_json(event, topic));
     }
     call.result(text_of(events));
@@ -52,21 +54,28 @@ void save_offset(function_call& call)
 {
     const std::string_view consumer = call.text(0);
     const std::string_view topic = call.text(1);
-    call.result(streams_of(call).save_offset(consumer, topic, call.integer(2)));
+    const std::int64_t offset = call.integer(2);
+    call.result(call.host().with_write_lock([&] {
+        return stream_sql::save_offset(call.host().tables(),
+                                       {.consumer = consumer, .topic = topic, .offset = offset}) ==
+               1;
+    }));
 }
 
 void get_offset(function_call& call)
 {
     const std::string_view consumer = call.text(0);
-    call.result(streams_of(call).offset(consumer, call.text(1)));
+    const std::string_view topic = call.text(1);
+    call.result(store::saved_offset(call.host().tables_to_read(), consumer, topic).value_or(0));
 }
 
 void consumers(function_call& call)
 {
     const std::string_view topic = call.text(0);
-    call.host().prepared().types.consumers.require(topic);
+    sqlite::session& db = call.host().tables_to_read();
+    require_types(db, type_checks::consumers, {.topic = topic});
     json offsets = json::object();
-    for (const store::stream_consumer& consumer : streams_of(call).consumers(topic)) {
+    for (const auto& consumer : stream_sql::list_consumers(db, {.topic = topic})) {
         offsets[consumer.name] = consumer.offset;
     }
     call.result(text_of(offsets));
@@ -75,7 +84,11 @@ void consumers(function_call& call)
 void forget_consumer(function_call& call)
 {
     const std::string_view consumer = call.text(0);
-    call.result(streams_of(call).forget_consumer(consumer, call.text(1)));
+    const std::string_view topic = call.text(1);
+    call.result(call.host().with_write_lock([&] {
+        return stream_sql::delete_consumer(call.host().tables(),
+                                           {.consumer = consumer, .topic = topic}) == 1;
+    }));
 }
 
 void trim(function_call& call)
@@ -83,14 +96,18 @@ void trim(function_call& call)
     const std::string_view topic = call.text(0);
     const retention limits = retention_of(call, 1);
     call.result(call.host().atomically(call, [&] {
-        store::streams& streams = streams_of(call);
+        sqlite::session& db = call.host().tables();
         std::int64_t count = 0;
         if (limits.older_than) {
             const std::int64_t before = core::saturating_subtract(call.now(), *limits.older_than);
-            count += streams.trim_older(topic, before, no_limit);
+            count += store::trim_older(db, topic, before, no_limit);
         }
-        if (const auto last = limits.keep ? streams.last_but(topic, *limits.keep) : std::nullopt) {
-            count += streams.trim_through(topic, *last, no_limit);
+        if (limits.keep) {
+            if (const auto last =
+                    stream_sql::last_but(db, {.topic = topic, .kept = *limits.keep})) {
+                count += stream_sql::delete_through(
+                    db, {.topic = topic, .offset = *last, .limit = no_limit});
+            }
         }
         return count;
     }));
@@ -99,11 +116,8 @@ void trim(function_call& call)
 void trim_passed(function_call& call)
 {
     const std::string_view topic = call.text(0);
-    call.result(call.host().atomically(call, [&] {
-        store::streams& streams = streams_of(call);
-        const std::optional<std::int64_t> last = streams.passed_by_all(topic);
-        return last ? streams.trim_through(topic, *last, no_limit) : 0;
-    }));
+    call.result(call.host().atomically(
+        call, [&] { return store::trim_consumed(call.host().tables(), topic, no_limit); }));
 }
 
 } // namespace

@@ -5,6 +5,13 @@
 #include "core/error.hpp"
 #include "extension/host.hpp"
 #include "extension/options.hpp"
+#include "sqlite/sql/transport/groups.hpp"
+#include "sqlite/store/transport/claim.hpp"
+#include "sqlite/store/transport/groups.hpp"
+#include "sqlite/store/transport/inspect.hpp"
+#include "sqlite/store/transport/lease_tokens.hpp"
+#include "sqlite/store/transport/messages.hpp"
+#include "sqlite/store/transport/repair.hpp"
 
 #include <algorithm>
 #include <array>
@@ -42,24 +49,50 @@ double lease_of(const function_call& call, std::size_t index)
     return seconds;
 }
 
-/// The transport that the option `prefix` names. Call it inside the transaction.
-open_transport& transport_of(host_connection& host, const json_options& options)
+/// The schema of the transport that the option `prefix` names. Refuses a transport that the file
+/// does not have, since the prefix may be misspelled. Call it inside the transaction.
+store::schema existing_transport(store::file_tables& file, const json_options& options)
 {
-    return host.prepared().transports.get(
-        options.has("prefix") ? std::string_view(options.text("prefix")) : default_prefix);
+    const std::string_view prefix =
+        options.has("prefix") ? std::string_view(options.text("prefix")) : default_prefix;
+    store::schema transport = store::transport_schema(prefix);
+    const std::vector<std::string>& missing = file.plan(transport).missing_tables;
+    if (!missing.empty() &&
+        std::ranges::count(missing, transport.with_prefix("harel_transport_messages")) != 0) {
+        throw core::invalid_argument("prefix: the file has no tables of \"" + std::string(prefix) +
+                                     "\"; skein_transport_bootstrap creates them");
+    }
+    return transport;
+}
+
+/// The session in which a function reads a transport. It never changes the file.
+sqlite::session& transport_to_read(host_connection& host, const json_options& options)
+{
+    store::file_tables& file = host.prepared().tables;
+    return file.to_read(existing_transport(file, options));
+}
+
+/// The session in which a function writes to a transport. Call it under the write lock. It first
+/// upgrades older tables, if SQLite allows that beside a running statement.
+sqlite::session& transport_to_write(host_connection& host, const json_options& options)
+{
+    store::file_tables& file = host.prepared().tables;
+    const store::schema transport = existing_transport(file, options);
+    const store::upgrade_plan& plan = file.plan(transport);
+    if (plan.needs_idle_connection()) {
+        throw core::invalid_argument("prefix: the tables of this transport need an upgrade; run "
+                                     "skein_transport_bootstrap first");
+    }
+    if (!plan.empty()) {
+        file.upgrade(transport, host.read_clock());
+    }
+    return file.to_write(transport);
 }
 
 void bootstrap_transport(function_call& call)
 {
-    const store::transport_names names(call.count() > 0 ? call.text(0) : default_prefix);
-    host_connection& host = call.host();
-    const bool is_complete =
-        store::inspect_transport(host.connection(), names) == store::schema_state::complete &&
-        !store::has_outdated_triggers(host.connection(), names);
-    call.result(is_complete || host.atomically(call, [&] {
-        store::create_transport(host.connection(), names);
-        return true;
-    }));
+    bootstrap_schema(call,
+                     store::transport_schema(call.count() > 0 ? call.text(0) : default_prefix));
 }
 
 int priority_of(const json_options& options, const char* name)
@@ -84,18 +117,16 @@ void publish(function_call& call)
     }
     message.takes_last_turn = options.has("fair_turns") && options.flag("fair_turns");
     const std::string headers = options.has_value("headers") ? options.headers("headers") : "{}";
+    if (headers != "{}") {
+        message.headers = headers;
+    }
     host_connection& host = call.host();
     const auto publish_now = [&] {
         host.require_room(message.payload.size());
-        store::transport& messages = transport_of(host, options).messages;
-        if (headers != "{}") {
-            messages.create_metadata_table();
-            message.headers = headers;
-        }
-        messages.publish(message);
+        store::publish_message(transport_to_write(host, options), message);
         return host.connection().last_insert_rowid();
     };
-    // The first headers in a file create a table.
+    // The first headers of a transport create a trigger.
     call.result(headers == "{}" ? host.atomically_anywhere(publish_now)
                                 : host.atomically(call, publish_now));
 }
@@ -165,11 +196,11 @@ void claim(function_call& call)
     bool is_done = false;
     while (!is_done) { // a claim that must repair many groups takes several transactions
         claimed = host.atomically(call, [&] {
-            store::transport& messages = transport_of(host, options).messages;
+            sqlite::session& db = transport_to_write(host, options);
             const std::vector<store::claim_request> requests(static_cast<std::size_t>(max_count),
                                                              {worker, seconds});
             const store::claim_result result =
-                messages.claim(filter, requests, host.read_exact_clock());
+                store::claim_messages(db, filter, requests, host.read_exact_clock());
             is_done = result.is_finished || !result.messages.empty();
             return result_of(call, result);
         });
@@ -187,12 +218,13 @@ void next_due(function_call& call)
     const core::claim_filter filter = filter_of(options);
     host_connection& host = call.host();
     const std::optional<double> due = host.in_snapshot([&]() -> std::optional<double> {
-        store::transport& messages = transport_of(host, options).messages;
+        sqlite::session& db = transport_to_read(host, options);
         const double now = host.read_exact_clock();
-        if (messages.has_work(filter, now)) {
+        if (store::has_claimable_group(db, filter, now)) {
             return now;
         }
-        const std::optional<double> end = messages.next_lapse(now);
+        const std::optional<double> end =
+            sqlite::sql::transport::groups::next_lapse(db, {.now = now});
         return end ? std::optional(*end + clock_step) : std::nullopt;
     });
     if (due) {
@@ -208,7 +240,8 @@ void unpark(function_call& call)
     const json_options options = prefix_options_of(call, 1);
     host_connection& host = call.host();
     call.result(host.with_write_lock([&] {
-        return transport_of(host, options).messages.unpark(group, host.read_exact_clock());
+        return store::unpark_group(transport_to_write(host, options), group,
+                                   host.read_exact_clock());
     }));
 }
 
@@ -216,48 +249,46 @@ void repair(function_call& call)
 {
     const json_options options = prefix_options_of(call, 0);
     host_connection& host = call.host();
-    const store::repaired_groups repaired =
-        host.atomically(call, [&] { return transport_of(host, options).repair.run(); });
+    const store::repaired_groups repaired = host.atomically(
+        call, [&] { return store::repair_transport(transport_to_write(host, options)); });
     call.result(
         text_of(json{{"ghosts_removed", repaired.ghosts}, {"orphans_healed", repaired.orphans}}));
 }
 
 json to_json(const store::message_counts& counts)
 {
-    const auto& oldest = counts.oldest_waiting;
+    const json oldest{{"group", counts.oldest_waiting_group},
+                      {"seq", or_null(counts.oldest_waiting_seq)}};
     return {{"ghosts", counts.ghosts},
             {"groups", counts.groups},
             {"in_flight", counts.in_flight},
             {"messages", counts.messages},
-            {"oldest_waiting",
-             oldest ? json{{"group", oldest->group_id}, {"seq", oldest->seq}} : json()},
+            {"oldest_waiting", counts.oldest_waiting_seq ? oldest : json()},
             {"orphans", counts.orphans},
             {"parked", counts.parked},
-            {"waiting", counts.messages - counts.in_flight - counts.parked}};
+            {"waiting", counts.waiting}};
 }
 
 void counts(function_call& call)
 {
     const json_options options = prefix_options_of(call, 0);
     host_connection& host = call.host();
-    call.result(text_of(to_json(host.in_snapshot(
-        [&] { return transport_of(host, options).inspection.counts(host.read_exact_clock()); }))));
+    call.result(text_of(to_json(host.in_snapshot([&] {
+        return store::count_transport(transport_to_read(host, options), host.read_exact_clock());
+    }))));
 }
 
-json to_json(const store::inspected_group& group)
+json to_json(const store::group_row& group)
 {
-    const bool is_parked = group.lock && group.lock->locked_by == core::parked_marker;
-    const bool is_in_flight = group.lock && !is_parked;
-    return {{"group", group.group_id},
-            {"last_claimed_at", group.last_claimed_at != 0 ? json(group.last_claimed_at) : json()},
-            {"messages", group.messages},
-            {"priority", group.priority},
-            {"routing_key", or_null(group.routing_key)},
-            {"state", is_parked      ? "parked"
-                      : is_in_flight ? "in_flight"
-                                     : "free"},
-            {"until", group.lock ? json(group.lock->expiry) : json()},
-            {"worker", is_in_flight ? json(store::worker_of(group.lock->locked_by)) : json()}};
+    return {
+        {"group", group.group_id},
+        {"last_claimed_at", group.last_claimed_at != 0 ? json(group.last_claimed_at) : json()},
+        {"messages", group.messages},
+        {"priority", group.priority},
+        {"routing_key", or_null(group.routing_key)},
+        {"state", group.state},
+        {"until", or_null(group.until)},
+        {"worker", group.state == "in_flight" ? json(store::worker_of(group.locked_by)) : json()}};
 }
 
 void groups(function_call& call)
@@ -271,11 +302,11 @@ void groups(function_call& call)
         options.has("after") ? options.text_or_null("after") : std::nullopt;
     host_connection& host = call.host();
     const store::group_page page = host.in_snapshot([&] {
-        return transport_of(host, options)
-            .inspection.groups({}, limit, after, host.read_exact_clock());
+        return store::list_groups(transport_to_read(host, options), {}, limit, after,
+                                  host.read_exact_clock());
     });
     json list = json::array();
-    for (const store::inspected_group& group : page.groups) {
+    for (const store::group_row& group : page.groups) {
         list.push_back(to_json(group));
     }
     call.result(text_of(list));
@@ -292,8 +323,8 @@ void ack_message(function_call& call)
     const core::message_fence fence = message_fence_of(call);
     const json_options options = prefix_options_of(call, 3);
     host_connection& host = call.host();
-    call.result(
-        host.atomically(call, [&] { return transport_of(host, options).messages.ack(fence); }));
+    call.result(host.atomically(
+        call, [&] { return store::ack_message(transport_to_write(host, options), fence); }));
 }
 
 /// Ignores other members, so that the result of a claim can be passed as it is.
@@ -325,11 +356,11 @@ void ack_messages(function_call& call)
     const std::vector<core::message_fence> fences = fences_in(text);
     host_connection& host = call.host();
     call.result(host.atomically(call, [&] {
-        store::transport& messages = transport_of(host, options).messages;
+        sqlite::session& db = transport_to_write(host, options);
         std::vector<const core::message_fence*> pointers;
         std::ranges::transform(fences, std::back_inserter(pointers),
                                [](const core::message_fence& fence) { return &fence; });
-        return std::int64_t{std::ranges::count(messages.ack(pointers), true)};
+        return std::int64_t{std::ranges::count(store::ack_messages(db, pointers), true)};
     }));
 }
 
@@ -340,9 +371,8 @@ void nack(function_call& call)
     const json_options options = prefix_options_of(call, 4);
     host_connection& host = call.host();
     call.result(host.with_write_lock([&] {
-        store::transport& messages = transport_of(host, options).messages;
-        return delay > 0 ? messages.park(fence, host.read_exact_clock() + delay)
-                         : messages.release(fence);
+        sqlite::session& db = transport_to_write(host, options);
+        return store::nack_message(db, fence, delay, delay > 0 ? host.read_exact_clock() : 0);
     }));
 }
 
@@ -353,8 +383,8 @@ void extend(function_call& call)
     const json_options options = prefix_options_of(call, 4);
     host_connection& host = call.host();
     call.result(host.with_write_lock([&] {
-        return transport_of(host, options)
-            .messages.extend(fence, host.read_exact_clock() + seconds);
+        return store::extend_message(transport_to_write(host, options), fence,
+                                     host.read_exact_clock() + seconds);
     }));
 }
 

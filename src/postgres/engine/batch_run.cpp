@@ -301,7 +301,7 @@ bool server_engine::settle_or_repeat(running_batch& current, const std::vector<o
 bool server_engine::plan_repetition(running_batch& current, const call_group& group,
                                     const std::exception_ptr& failure, int attempt) const
 {
-    if (holds<unconfirmed_commit>(failure) || holds<unreadable_names>(failure)) {
+    if (holds<unconfirmed_commit>(failure)) {
         return false; // it has taken effect
     }
     if (is_read_only_refusal(failure) && !options_.read_only) {

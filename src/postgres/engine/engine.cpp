@@ -57,9 +57,9 @@ runtime::callback_mode server_engine::running_callback() const noexcept
                                                              : runtime::callback_mode::off;
 }
 
-parameter server_engine::now_parameter() const
+std::optional<double> server_engine::clock_argument() const
 {
-    return has_system_clock() ? std::nullopt : value_of(runtime::to_epoch(wall_now()));
+    return has_system_clock() ? std::nullopt : std::optional(runtime::to_epoch(wall_now()));
 }
 
 void server_engine::make_room_soon()
@@ -331,7 +331,7 @@ void server_engine::start_batch(pending_batch pending)
 void server_engine::start_transactions()
 {
     if (barrier_ == nullptr && transactions_.has_waiting() && has_overdue_leases()) {
-        barrier_ = make_query(nullptr, make_call(sql::session::ping), read_has_row);
+        barrier_ = make_query(nullptr, sql::session::ping.unprepared());
         commands_.add(barrier_);
     }
     if (barrier_ != nullptr && !barrier_->is_complete()) {
@@ -389,11 +389,7 @@ void server_engine::settle(user_transaction& tx)
 /// Wakes the waiters of all processes, after a commit of this one.
 void server_engine::wake(const std::string& source) noexcept
 {
-    if (is_abbreviation(source)) {
-        waits_.notify_all_waiters(); // they know only the full names of their sources
-    } else {
-        waits_.notify_waiters(source);
-    }
+    waits_.notify_waiters(source);
     try {
         notifier_.add(source);
     } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the others poll
@@ -421,11 +417,7 @@ void server_engine::on_notices(const std::vector<connection::notice>& notices)
         if (pool_.has_process(notice.sender)) {
             continue; // `wake` has notified the waiters
         }
-        if (is_abbreviation(notice.payload)) {
-            waits_.notify_all_waiters();
-        } else {
-            waits_.on_notice(notice.payload);
-        }
+        waits_.on_notice(notice.payload);
     }
     schedule_work();
 }

@@ -58,7 +58,7 @@ public:
 
     /// The time of the user's clock, in epoch seconds. Without such a clock it is NULL, and the
     /// server reads its own.
-    [[nodiscard]] parameter now_parameter() const;
+    [[nodiscard]] std::optional<double> clock_argument() const;
 
     [[nodiscard]] const connector& connections() const noexcept { return connector_; }
     [[nodiscard]] migrator& schema() noexcept { return migrator_; }

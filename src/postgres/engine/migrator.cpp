@@ -36,12 +36,6 @@ module_version version_of(const schema_module& recorded, const module_versions& 
     return entry != versions.end() ? entry->second : module_version();
 }
 
-bool is_true(const outcome& answer)
-{
-    rows row(answer.result);
-    return row.next() && row.flag(0);
-}
-
 void append_calls(std::vector<call>& calls, const std::vector<std::string>& statements)
 {
     for (const std::string& text : statements) {
@@ -58,10 +52,10 @@ asio::awaitable<bool> has_transport_tables(shared_connection link, std::string p
         co_return false;
     }
     const std::string table = prefix + "_transport_groups";
-    std::vector<call> calls{make_call(sql::schema::has_table, {value_of(std::string_view(table))})};
+    std::vector<call> calls{sql::schema::has_table.unprepared({.table_name = table})};
     const std::vector<outcome> answers = co_await link->run(std::move(calls));
     require_success(answers);
-    co_return is_true(answers.front());
+    co_return sql::schema::has_table.read(rows(answers.front().result)).value_or(false);
 }
 
 /// Begins a transaction that migrates, and returns the version that a module has then. Another
@@ -69,15 +63,15 @@ asio::awaitable<bool> has_transport_tables(shared_connection link, std::string p
 asio::awaitable<module_version> begin_migration(shared_connection link, shared_module target,
                                                 std::string new_schema)
 {
-    std::vector<call> calls{make_call(sql::transaction::begin)};
+    std::vector<call> calls{sql::transaction::begin.unprepared()};
     append_calls(calls, migration_prologue(new_schema));
     calls[1].lock_timeout = other_upgrade_timeout; // it takes the lock of all upgrades
     calls[2].lock_timeout = upgrade_lock_timeout;
-    calls.push_back(make_call(sql::schema::versions));
+    calls.push_back(sql::schema::versions.unprepared());
     const std::vector<outcome> outcomes = co_await link->run(std::move(calls));
     if (std::ranges::any_of(outcomes,
                             [](const outcome& answer) { return answer.failure != nullptr; })) {
-        std::vector<call> roll_back{make_call(sql::transaction::roll_back)};
+        std::vector<call> roll_back{sql::transaction::roll_back.unprepared()};
         co_await link->run(std::move(roll_back));
         require_success(outcomes);
     }
@@ -89,7 +83,7 @@ asio::awaitable<void> end_migration(shared_connection link, std::vector<std::str
 {
     std::vector<call> calls;
     append_calls(calls, statements);
-    calls.push_back(make_call(sql::transaction::commit));
+    calls.push_back(sql::transaction::commit.unprepared());
     const std::vector<outcome> outcomes = co_await link->run(std::move(calls));
     require_success(outcomes);
 }
@@ -98,11 +92,10 @@ asio::awaitable<void> end_migration(shared_connection link, std::vector<std::str
 
 module_versions read_module_versions(rows row)
 {
-    using column = sql::schema::versions_columns;
     module_versions versions;
-    while (row.next()) {
-        versions.emplace(row.text(column::name), module_version{row.integer(column::version),
-                                                                row.integer(column::min_version)});
+    for (auto& recorded : sql::schema::versions.read(std::move(row))) {
+        versions.emplace(std::move(recorded.name),
+                         module_version{recorded.version, recorded.min_version});
     }
     return versions;
 }
@@ -135,7 +128,8 @@ asio::awaitable<void> migrator::ensure(shared_connection link, shared_module nee
         }
         co_return;
     }
-    std::vector<call> calls{make_call(sql::schema::versions), make_call(sql::schema::has_schema)};
+    std::vector<call> calls{sql::schema::versions.unprepared(),
+                            sql::schema::has_schema.unprepared()};
     const std::vector<outcome> answers = co_await link->run(std::move(calls));
     if (answers.front().failure && is_lock_timeout(answers.front().failure)) {
         throw busy_error();
@@ -145,7 +139,9 @@ asio::awaitable<void> migrator::ensure(shared_connection link, shared_module nee
         if (!may_create_) {
             throw missing_error(*needed);
         }
-        std::string new_schema = is_true(answers.back()) ? "" : schema_;
+        const bool has_schema =
+            sql::schema::has_schema.read(rows(answers.back().result)).value_or(false);
+        std::string new_schema = has_schema ? "" : schema_;
         std::vector<shared_module> targets = outdated(needed, versions);
         co_await upgrade(link, needed->name, std::move(targets), std::move(new_schema));
     }
@@ -176,7 +172,7 @@ asio::awaitable<void> migrator::upgrade(shared_connection link, std::string need
 
 call migrator::has_versions_call() const
 {
-    return make_call(sql::schema::has_versions, {value_of(std::string_view(schema_))});
+    return sql::schema::has_versions.unprepared({.schema = schema_});
 }
 
 void migrator::remember_if_current(shared_module needed, const module_versions& versions)
@@ -193,7 +189,7 @@ asio::awaitable<bool> migrator::can_read(shared_connection link, shared_module n
     if (std::ranges::count(unchecked(needed), needed) == 0) {
         co_return true;
     }
-    std::vector<call> calls{make_call(sql::schema::versions)};
+    std::vector<call> calls{sql::schema::versions.unprepared()};
     const std::vector<outcome> answers = co_await link->run(std::move(calls));
     const module_versions versions = versions_in(answers.front());
     if (is_current(*needed, versions)) {

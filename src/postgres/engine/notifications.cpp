@@ -21,7 +21,7 @@ constexpr std::chrono::seconds pause_for_other_work{60};
 /// Sends NOTIFY for some sources. It is tried once: without it, waiters are only late.
 class notify_command final : public command {
 public:
-    explicit notify_command(parameter sources) : command(nullptr), sources_(std::move(sources)) {}
+    explicit notify_command(call request) : command(nullptr), call_(std::move(request)) {}
 
     const void* kind() const noexcept override { return nullptr; }
     std::size_t size() const noexcept override { return 1; }
@@ -29,12 +29,11 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
     {
-        static const auto prepared = make_statement("skein_notify", sql::session::notify);
-        return {prepared, {sources_}};
+        return call_;
     }
 
 private:
-    const parameter sources_;
+    const call call_;
 };
 
 } // namespace
@@ -44,11 +43,11 @@ std::shared_ptr<command> notifier::take_due(real_time now)
     if (now < next_due()) {
         return nullptr;
     }
-    array<std::string_view> payloads;
+    sql::session::notify_parameters arguments{};
     for (const std::string& source : sources_) {
-        payloads.add(source);
+        arguments.sources.add(source);
     }
-    auto sending = std::make_shared<notify_command>(payloads.take());
+    auto sending = std::make_shared<notify_command>(sql::session::notify(arguments));
     sources_.clear();
     sent_at_ = now;
     return sending;
@@ -126,7 +125,7 @@ asio::awaitable<void> commit_listener::listen()
             "the connection leads through a pooler; see postgres_options::listen_connection");
         co_return;
     }
-    std::vector<call> calls{make_call(sql::session::listen)};
+    std::vector<call> calls{sql::session::listen.unprepared()};
     const std::vector<outcome> outcomes = co_await link_->run(std::move(calls));
     require_success(outcomes);
     failures_ = 0;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "postgres/engine/op.hpp"
+#include "postgres/wire/query.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -17,11 +18,11 @@ namespace skein::postgres {
 
 /// A command with a call of its own, whose result is `read(rows)`.
 template <class Read>
-class query final : public command {
+class query_command final : public command {
 public:
     using result_type = std::invoke_result_t<Read&, rows>;
 
-    query(shared_module schema, call request, Read read)
+    query_command(shared_module schema, call request, Read read)
         : command(std::move(schema)), call_(std::move(request)), read_(std::move(read))
     {
     }
@@ -59,42 +60,51 @@ private:
 };
 
 template <class Read>
-[[nodiscard]] std::shared_ptr<query<Read>> make_query(shared_module schema, call request, Read read)
+[[nodiscard]] std::shared_ptr<query_command<Read>> make_query(shared_module schema, call request,
+                                                              Read read)
 {
-    return std::make_shared<query<Read>>(std::move(schema), std::move(request), std::move(read));
+    return std::make_shared<query_command<Read>>(std::move(schema), std::move(request),
+                                                 std::move(read));
 }
 
 /// A query that only reads; see `command::only_reads`.
 template <class Read>
-[[nodiscard]] std::shared_ptr<query<Read>> make_read(shared_module schema, call request, Read read)
+[[nodiscard]] std::shared_ptr<query_command<Read>> make_read(shared_module schema, call request,
+                                                             Read read)
 {
-    std::shared_ptr<query<Read>> reader =
+    std::shared_ptr<query_command<Read>> reader =
         make_query(std::move(schema), std::move(request), std::move(read));
     reader->is_read = true;
     return reader;
 }
 
-// Functions that read the commonest results.
-
-[[nodiscard]] inline bool read_has_row(rows row) noexcept
-{
-    return row.next();
-}
-
-/// The only value of a result; zero if it is NULL or there is no row.
-[[nodiscard]] inline std::int64_t read_single_integer(rows row) noexcept
-{
-    return row.next() ? row.integer(0) : 0;
-}
-
-/// The values of a result's only column.
-[[nodiscard]] inline std::vector<std::string> read_text_column(rows row)
-{
-    std::vector<std::string> texts;
-    while (row.next()) {
-        texts.emplace_back(row.text(0));
+/// Returns its argument.
+struct as_it_is {
+    template <class Value>
+    [[nodiscard]] Value operator()(Value value) const
+    {
+        return value;
     }
-    return texts;
+};
+
+/// A command whose result is `convert(result)`, where `result` is what the query returns.
+template <class Result, class Convert = as_it_is>
+[[nodiscard]] auto make_query(shared_module schema, typed_call<Result> request,
+                              Convert convert = {})
+{
+    return make_query(std::move(schema), static_cast<call&&>(request),
+                      [convert = std::move(convert)](rows result) mutable {
+                          return convert(read_result(Result(), std::move(result)));
+                      });
+}
+
+/// The same for a query that only reads; see `command::only_reads`.
+template <class Result, class Convert = as_it_is>
+[[nodiscard]] auto make_read(shared_module schema, typed_call<Result> request, Convert convert = {})
+{
+    auto reader = make_query(std::move(schema), std::move(request), std::move(convert));
+    reader->is_read = true;
+    return reader;
 }
 
 } // namespace skein::postgres

@@ -4,7 +4,6 @@
 #include "postgres/sql/functions/common/failover.hpp"
 #include "postgres/sql/functions/common/grants.hpp"
 #include "postgres/sql/functions/common/lease_extensions.hpp"
-#include "postgres/sql/functions/common/long_names.hpp"
 #include "postgres/sql/functions/common/low_watermarks.hpp"
 #include "postgres/sql/functions/common/time.hpp"
 #include "postgres/sql/functions/common/wake.hpp"
@@ -81,9 +80,8 @@ const shared_module& common_schema()
          .migrations = sql::migrations::common::all,
          .functions = {sql::constants::statements, functions::failover::statements,
                        functions::grants::statements, functions::lease_extensions::statements,
-                       functions::long_names::statements, functions::low_watermarks::statements,
-                       functions::time::statements, functions::wake::statements,
-                       functions::workers::statements,
+                       functions::low_watermarks::statements, functions::time::statements,
+                       functions::wake::statements, functions::workers::statements,
                        sql::functions::interface::arguments::statements,
                        sql::functions::interface::messages::statements}});
     return common;

@@ -62,7 +62,7 @@ using shared_module = std::shared_ptr<const schema_module>;
     return std::make_shared<const schema_module>(std::move(definition));
 }
 
-/// What all modules use: constants, times, long names, low watermarks, failover and workers. It is
+/// What all modules use: constants, times, low watermarks, failover and workers. It is
 /// upgraded before any other.
 [[nodiscard]] const shared_module& common_schema();
 

@@ -27,20 +27,6 @@ asio::awaitable<void> run_calls(shared_connection link, std::vector<call> calls,
     *outcomes = co_await link->run(std::move(calls));
 }
 
-call use_own_path_call(std::string_view schema)
-{
-    static const auto prepared =
-        make_statement("skein_use_own_path", sql::transaction::use_own_path);
-    return {prepared, {value_of(schema)}};
-}
-
-call restore_user_path_call()
-{
-    static const auto prepared =
-        make_statement("skein_restore_user_path", sql::transaction::restore_user_path);
-    return {prepared, {}};
-}
-
 } // namespace
 
 server_transaction::server_transaction(server_engine& owner)
@@ -89,7 +75,7 @@ void server_transaction::run_and_commit(user_transaction& request)
 
 void server_transaction::begin()
 {
-    call begin_call = make_call(sql::transaction::begin);
+    call begin_call = sql::transaction::begin.unprepared();
     begin_call.precedes_settings = true; // the user may still choose an isolation level
     if (connection_->is_open()) {
         try {
@@ -117,7 +103,7 @@ void server_transaction::commit()
     const bool can_commit = connection_->is_open();
     try {
         // The user's deferred triggers run in the commit.
-        send(make_call(sql::transaction::commit), search_path::of_user);
+        send(sql::transaction::commit.unprepared(), search_path::of_user);
     } catch (const std::bad_alloc&) {
         connection_->close(); // or the next transaction would commit this one
         std::rethrow_exception(after_commit_failure(std::current_exception(), owner_.name()));
@@ -134,7 +120,7 @@ void server_transaction::roll_back() noexcept
         connection_->close(); // the next transaction looks for the primary
     }
     try {
-        send(make_call(sql::transaction::roll_back), path_);
+        send(sql::transaction::roll_back.unprepared(), path_);
     } catch (...) {
         connection_->close(); // that rolls back, too
     }
@@ -175,16 +161,15 @@ void server_transaction::ensure_schema(const op& operation)
         return;
     }
     // Usually the tables are current, and no second connection is needed to find that out.
-    rows has_versions(send(schema.has_versions_call()));
-    if (has_versions.next() && has_versions.flag(0)) {
+    if (sql::schema::has_versions.read(rows(send(schema.has_versions_call()))).value_or(false)) {
         const module_versions versions =
-            read_module_versions(rows(send(make_call(sql::schema::versions))));
+            read_module_versions(rows(send(sql::schema::versions.unprepared())));
         schema.remember_if_current(operation.required_schema(), versions);
     }
     const std::vector<shared_module> modules = schema.unchecked(operation.required_schema());
     if (!modules.empty()) {
         migrate(modules);
-        send(make_call(sql::schema::refresh_catalog));
+        send(sql::schema::refresh_catalog.unprepared());
     }
 }
 
@@ -236,8 +221,11 @@ shared_result server_transaction::send(call request, search_path needed)
     try {
         std::vector<call> calls;
         if (std::exchange(path_, needed) != needed) {
-            calls.push_back(needed == search_path::of_skein ? use_own_path_call(schema_)
-                                                            : restore_user_path_call());
+            if (needed == search_path::of_skein) {
+                calls.push_back(sql::transaction::use_own_path({.schema = schema_}));
+            } else {
+                calls.push_back(sql::transaction::restore_user_path());
+            }
         }
         calls.push_back(std::move(request));
         block_on(run_calls(connection_, std::move(calls), &outcomes));

@@ -3,46 +3,51 @@
 #include "backend/bulk.hpp"
 #include "postgres/engine/query.hpp"
 
-#include <string>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <utility>
-#include <vector>
 
 // The two kinds of query from which a `backend::bulk_step` is built.
 
 namespace skein::postgres {
 
-/// Reads the one row of a slice: how many rows it has changed or removed, and optionally the time
-/// and the id of the last of them.
-[[nodiscard]] inline backend::slice_result read_slice(rows row)
+/// The result of a slice whose query returns how many rows it has changed or removed.
+[[nodiscard]] inline backend::slice_result to_slice_result(std::int64_t count)
 {
-    enum : int { count_column, time_column, id_column };
-    row.next();
-    backend::slice_result slice{.count = row.count(count_column),
-                                .has_more = row.integer(count_column) >= backend::slice_size};
-    if (row.columns() > time_column) {
-        slice.end = {.time = row.integer(time_column), .id = row.integer(id_column)};
+    return {.count = static_cast<std::size_t>(count), .has_more = count >= backend::slice_size};
+}
+
+/// The same for a row with that `count`, and optionally the `time` and the `id` of the last row.
+template <core::generated_row Row>
+[[nodiscard]] backend::slice_result to_slice_result(const Row& row)
+{
+    backend::slice_result slice = to_slice_result(row.count);
+    if constexpr (requires { row.id; }) {
+        slice.end = {.time = row.time, .id = row.id};
     }
     return slice;
 }
 
-/// One slice of a bulk operation, whose statement returns what `read_slice` reads.
-[[nodiscard]] inline runtime::request<backend::slice_result> make_slice(shared_module schema,
-                                                                        call request)
+/// One slice of a bulk operation, whose query returns what `to_slice_result` converts.
+template <class Row>
+[[nodiscard]] runtime::request<backend::slice_result> make_slice(shared_module schema,
+                                                                 typed_call<core::one<Row>> request)
 {
-    return make_query(std::move(schema), std::move(request), read_slice);
+    return make_query(std::move(schema), std::move(request), [](const std::optional<Row>& row) {
+        return to_slice_result(row.value_or(Row()));
+    });
 }
 
-/// Finds the last row of a bulk operation. The statement returns its time and its id; if there is
+/// Finds the last row of a bulk operation. The query returns its `time` and its `id`; if there is
 /// none, NULLs or no row.
-[[nodiscard]] inline runtime::request<backend::row_position> make_bound(shared_module schema,
-                                                                        call request)
+template <class Row>
+[[nodiscard]] runtime::request<backend::row_position> make_bound(shared_module schema,
+                                                                 typed_call<core::one<Row>> request)
 {
-    enum : int { time_column, id_column };
-    return make_query(std::move(schema), std::move(request), [](rows row) {
-        return row.next() && !row.is_null(id_column)
-                   ? backend::row_position{.time = row.integer(time_column),
-                                           .id = row.integer(id_column)}
-                   : backend::row_position();
+    return make_query(std::move(schema), std::move(request), [](const std::optional<Row>& row) {
+        return row && row->id ? backend::row_position{.time = row->time, .id = *row->id}
+                              : backend::row_position();
     });
 }
 

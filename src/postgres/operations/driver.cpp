@@ -49,18 +49,16 @@ public:
 
     call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
     {
-        static const auto prepared = make_statement("skein_commits", sql::commits::poll);
-        return {prepared,
-                {value_of(last_seen_), value_of(static_cast<std::int64_t>(waiters.size()))}};
+        return sql::commits::poll({.last_seen = last_seen_, .waiters = std::ssize(waiters)});
     }
 
     bool decode(rows row) override
     {
-        const bool has_changed = row.next();
-        if (has_changed) {
-            result = row.integer(sql::commits::poll_columns::snapshot);
+        const auto change = sql::commits::poll.read(std::move(row));
+        if (change) {
+            result = change->snapshot;
         }
-        return has_changed;
+        return change.has_value();
     }
 
     std::int64_t result = 0; ///< the hash of the new snapshot
@@ -156,7 +154,7 @@ public:
 
     runtime::request<void> ping() const override
     {
-        return make_query(nullptr, make_call(sql::session::ping), read_has_row);
+        return make_query(nullptr, sql::session::ping.unprepared());
     }
 
     asio::awaitable<inventory> inspect() const override { return take_inventory(server_); }

@@ -25,125 +25,61 @@ namespace {
 
 using shared_engine = std::shared_ptr<server_engine>;
 
-/// Runs a statement, without creating or upgrading tables, and returns `read(rows)`.
-template <class Read>
-auto fetch(const shared_engine& engine, std::string_view text, Read read)
+/// Runs a call, without creating or upgrading tables, and returns its result.
+template <class Result>
+auto fetch(const shared_engine& engine, typed_call<Result> request)
 {
-    return runtime::await_result(engine, make_query(nullptr, make_call(text), read));
+    return runtime::await_result(engine, make_query(nullptr, std::move(request)));
 }
 
-/// The same for a statement whose only parameter is the clock.
-template <class Read>
-auto fetch_with_clock(const shared_engine& engine, std::string_view text, Read read)
+/// The same for a query without parameters.
+template <class Parameters, class Result>
+auto fetch(const shared_engine& engine, const query<Parameters, Result>& source)
 {
-    return runtime::await_result(
-        engine, make_query(nullptr, make_call(text, {engine->now_parameter()}), read));
+    return fetch(engine, source.unprepared());
+}
+
+/// The same for a query whose only parameter is the clock.
+template <class Query>
+auto fetch_with_clock(const shared_engine& engine, const Query& source)
+{
+    return fetch(engine, source.unprepared({.clock = engine->clock_argument()}));
 }
 
 /// Like `fetch`, for what a hosted server may withhold. The result is then empty.
-template <class Read>
-asio::awaitable<std::invoke_result_t<Read&, rows>> fetch_if_allowed(shared_engine engine,
-                                                                    call request, Read read)
+template <class Result, class Value = decltype(read_result(Result(), std::declval<rows>()))>
+asio::awaitable<Value> fetch_if_allowed(shared_engine engine, typed_call<Result> request)
 {
     try {
-        auto result =
-            co_await runtime::await_result(engine, make_query(nullptr, std::move(request), read));
+        auto result = co_await fetch(engine, std::move(request));
         co_return result;
     } catch (const error& refusal) {
         if (refusal.sqlstate() != "42501") { // insufficient_privilege
             throw;
         }
     }
-    co_return std::invoke_result_t<Read&, rows>();
+    co_return Value();
 }
 
 asio::awaitable<std::int64_t> fetch_last_serial(const shared_engine& engine, std::string_view table,
                                                 std::string_view column)
 {
-    call request = make_call(sql::inventory::last_serial, {value_of(table), value_of(column)});
-    return runtime::await_result(engine,
-                                 make_query(nullptr, std::move(request), read_single_integer));
+    const auto find = make_query(
+        nullptr,
+        sql::inventory::last_serial.unprepared({.table_name = table, .column_name = column}),
+        [](std::optional<std::int64_t> last) { return last.value_or(0); });
+    return runtime::await_result(engine, find);
 }
 
-struct server_facts {
+inventory describe_server(const sql::inventory::server_row& server)
+{
     inventory contents;
-    bool has_modules = false;
-};
-
-server_facts read_server_facts(rows row)
-{
-    using column = sql::inventory::server_columns;
-    row.next();
-    server_facts facts;
-    facts.contents.engine = "PostgreSQL";
-    facts.contents.version = row.text(column::version);
-    facts.contents.place = row.text(column::database);
-    facts.contents.page_size = static_cast<std::uint64_t>(row.integer(column::page_size));
-    facts.contents.at = runtime::from_epoch(row.real(column::now));
-    facts.has_modules = row.flag(column::has_modules);
-    return facts;
-}
-
-std::map<std::string, stream_inventory> read_streams(rows row)
-{
-    using column = sql::inventory::streams_columns;
-    std::map<std::string, stream_inventory> streams;
-    while (row.next()) {
-        streams[std::string(row.text(column::topic))] = {row.integer(column::first_offset),
-                                                         row.integer(column::last_offset),
-                                                         row.count(column::consumers)};
-    }
-    return streams;
-}
-
-std::map<std::string, std::size_t> read_channels(rows row)
-{
-    using column = sql::inventory::channels_columns;
-    std::map<std::string, std::size_t> channels;
-    while (row.next()) {
-        channels.emplace(row.text(column::channel), row.count(column::notifications));
-    }
-    return channels;
-}
-
-struct schedule_counts {
-    std::size_t active = 0;
-    std::optional<clock::wall_time> next_at;
-};
-
-schedule_counts read_schedule_counts(rows row)
-{
-    using column = sql::inventory::active_schedules_columns;
-    if (!row.next() || row.count(column::count) == 0) {
-        return {};
-    }
-    return {row.count(column::count), runtime::from_seconds(row.integer(column::next_at))};
-}
-
-std::map<std::string, lock_holder> read_locks(rows row)
-{
-    using column = sql::inventory::locks_columns;
-    std::map<std::string, lock_holder> locks;
-    while (row.next()) {
-        locks[std::string(row.text(column::name))] = {
-            std::string(row.text(column::owner)),
-            runtime::from_seconds(row.integer(column::expires_at)),
-            std::optional<lock_fence>(row.optional_integer(column::fence))};
-    }
-    return locks;
-}
-
-std::vector<rate_limit_inventory> read_rate_windows(rows row)
-{
-    using column = sql::inventory::rate_windows_columns;
-    std::vector<rate_limit_inventory> limits;
-    while (row.next()) {
-        limits.push_back({.name = std::string(row.text(column::name)),
-                          .pace = std::nullopt,
-                          .taken = row.integer(column::taken),
-                          .window = runtime::from_seconds(row.integer(column::starts_at))});
-    }
-    return limits;
+    contents.engine = "PostgreSQL";
+    contents.version = server.version;
+    contents.place = server.database;
+    contents.page_size = static_cast<std::uint64_t>(server.page_size);
+    contents.at = runtime::from_epoch(server.now);
+    return contents;
 }
 
 /// `key`: a `backend::rate_limit::key`, such as "permit 1/60000000/5 name". Times are microseconds.
@@ -169,15 +105,14 @@ std::optional<rate_limit_inventory> parse_paced_limit(std::string_view key, std:
 
 asio::awaitable<void> inspect_transports(shared_engine engine, inventory* contents)
 {
-    const std::vector<std::string> prefixes =
-        co_await fetch(engine, sql::transport::prefixes, read_text_column);
+    const std::vector<std::string> prefixes = co_await fetch(engine, sql::transport::prefixes);
     for (const std::string& prefix : prefixes) {
-        const std::string count_messages = with_prefix(sql::transport::counts, prefix);
+        auto count_call =
+            prefixed_call(sql::transport::counts, prefix, {.clock = engine->clock_argument()});
         const std::string table = prefix + "_transport_messages";
-        const transport_counts counts =
-            co_await fetch_with_clock(engine, count_messages, read_transport_counts);
+        const auto counts = co_await fetch(engine, std::move(count_call));
         const std::int64_t last_seq = co_await fetch_last_serial(engine, table, "seq");
-        contents->transports[prefix] = counts;
+        contents->transports[prefix] = to_transport_counts(counts);
         contents->last_seqs[prefix] = last_seq;
     }
 }
@@ -185,8 +120,7 @@ asio::awaitable<void> inspect_transports(shared_engine engine, inventory* conten
 asio::awaitable<void> inspect_queues(shared_engine engine, inventory* contents)
 {
     contents->queues = co_await runtime::await_request(engine, count_queues(*engine));
-    const std::vector<std::string> paused =
-        co_await fetch(engine, sql::inventory::paused_queues, read_text_column);
+    const std::vector<std::string> paused = co_await fetch(engine, sql::inventory::paused_queues);
     for (const std::string& name : paused) {
         contents->queues.try_emplace(name);
         contents->paused_queues.insert(name);
@@ -194,37 +128,57 @@ asio::awaitable<void> inspect_queues(shared_engine engine, inventory* contents)
     contents->last_job = co_await fetch_last_serial(engine, "skein_jobs", "id");
 }
 
+asio::awaitable<void> inspect_logs(shared_engine engine, inventory* contents)
+{
+    const auto streams = co_await fetch(engine, sql::inventory::streams);
+    for (const auto& row : streams) {
+        contents->streams[row.topic] = {row.first_offset, row.last_offset,
+                                        static_cast<std::size_t>(row.consumers)};
+    }
+    const auto channels = co_await fetch(engine, sql::inventory::channels);
+    for (const auto& row : channels) {
+        contents->channels.emplace(row.channel, static_cast<std::size_t>(row.notifications));
+    }
+}
+
+asio::awaitable<void> inspect_schedules(shared_engine engine, inventory* contents)
+{
+    const auto active = co_await fetch(engine, sql::inventory::active_schedules);
+    if (active && active->next_at) {
+        contents->active_schedules = static_cast<std::size_t>(active->count);
+        contents->next_schedule_at = runtime::from_seconds(*active->next_at);
+    }
+}
+
+asio::awaitable<void> inspect_locks(shared_engine engine, inventory* contents)
+{
+    const auto locks = co_await fetch_with_clock(engine, sql::inventory::locks);
+    for (const auto& row : locks) {
+        contents->locks[row.name] = {row.owner, runtime::from_seconds(row.expires_at),
+                                     std::optional<lock_fence>(row.fence)};
+    }
+}
+
 asio::awaitable<void> inspect_rate_limits(shared_engine engine, inventory* contents)
 {
-    const auto read_paced = [now = runtime::to_microseconds(contents->at)](rows row) {
-        using column = sql::inventory::paced_limits_columns;
-        std::vector<rate_limit_inventory> limits;
-        while (row.next()) {
-            if (auto limit =
-                    parse_paced_limit(row.text(column::key), row.integer(column::arrival), now)) {
-                limits.push_back(*std::move(limit));
-            }
+    const auto windows = co_await fetch(engine, sql::inventory::rate_windows);
+    for (const auto& row : windows) {
+        contents->rate_limits.push_back({.name = row.name,
+                                         .pace = std::nullopt,
+                                         .taken = row.taken,
+                                         .window = runtime::from_seconds(row.starts_at)});
+    }
+    const auto paced = co_await fetch(engine, sql::inventory::paced_limits);
+    const std::int64_t now = runtime::to_microseconds(contents->at);
+    for (const auto& row : paced) {
+        if (auto limit = parse_paced_limit(row.name, row.arrival, now)) {
+            contents->rate_limits.push_back(*std::move(limit));
         }
-        return limits;
-    };
-    contents->rate_limits = co_await fetch(engine, sql::inventory::rate_windows, read_rate_windows);
-    const std::vector<rate_limit_inventory> paced =
-        co_await fetch(engine, sql::inventory::paced_limits, read_paced);
-    contents->rate_limits.insert(contents->rate_limits.end(), paced.begin(), paced.end());
+    }
 }
 
 /// Descriptions of transactions, by their virtual ids.
 using transaction_descriptions = std::map<std::string, std::string>;
-
-transaction_descriptions read_writers(rows row)
-{
-    using column = sql::inventory::writers_columns;
-    transaction_descriptions writers;
-    while (row.next()) {
-        writers.emplace(row.text(column::transaction), row.text(column::description));
-    }
-    return writers;
-}
 
 /// The transactions that keep rows of skein's tables locked for a second. Only privileged roles can
 /// see when those of others began, so this looks several times.
@@ -234,12 +188,13 @@ asio::awaitable<transaction_descriptions> find_lasting_writers(shared_engine eng
     constexpr double pause = 0.25;
     transaction_descriptions lasting;
     for (int look = 0; look != looks && (look == 0 || !lasting.empty()); ++look) {
-        call request = make_call(sql::inventory::writers, {value_of(look == 0 ? 0.0 : pause)});
-        transaction_descriptions writers =
-            co_await fetch_if_allowed(engine, std::move(request), read_writers);
-        if (look != 0) {
-            std::erase_if(writers,
-                          [&](const auto& entry) { return !lasting.contains(entry.first); });
+        auto request = sql::inventory::writers.unprepared({.pause = look == 0 ? 0.0 : pause});
+        const auto found = co_await fetch_if_allowed(engine, std::move(request));
+        transaction_descriptions writers;
+        for (const auto& row : found) {
+            if (look == 0 || lasting.contains(row.virtual_id)) {
+                writers.emplace(row.virtual_id, row.description);
+            }
         }
         lasting = std::move(writers);
     }
@@ -250,42 +205,36 @@ asio::awaitable<transaction_descriptions> find_lasting_writers(shared_engine eng
 
 asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
 {
-    server_facts facts =
-        co_await fetch_with_clock(engine, sql::inventory::server, read_server_facts);
-    inventory& contents = facts.contents;
-    call size_call = make_call(sql::inventory::database_size);
-    const std::int64_t size =
-        co_await fetch_if_allowed(engine, std::move(size_call), read_single_integer);
-    contents.size = static_cast<std::uint64_t>(size);
+    const auto server = co_await fetch_with_clock(engine, sql::inventory::server);
+    inventory contents = describe_server(server.value());
+    auto size_call = sql::inventory::database_size.unprepared();
+    const std::optional<std::int64_t> size =
+        co_await fetch_if_allowed(engine, std::move(size_call));
+    contents.size = static_cast<std::uint64_t>(size.value_or(0));
     co_await inspect_transports(engine, &contents);
-    if (!facts.has_modules) {
-        co_return std::move(contents);
+    if (!server->has_modules) {
+        co_return contents;
     }
-    const module_versions modules =
-        co_await fetch(engine, sql::schema::versions, read_module_versions);
-    for (const auto& [name, recorded] : modules) {
-        contents.additions[name] = recorded.version;
+    const auto modules = co_await fetch(engine, sql::schema::versions);
+    for (const auto& recorded : modules) {
+        contents.additions[recorded.name] = recorded.version;
     }
-    if (modules.contains("queues")) {
+    if (contents.additions.contains("queues")) {
         co_await inspect_queues(engine, &contents);
     }
-    if (modules.contains("logs")) {
-        contents.streams = co_await fetch(engine, sql::inventory::streams, read_streams);
-        contents.channels = co_await fetch(engine, sql::inventory::channels, read_channels);
+    if (contents.additions.contains("logs")) {
+        co_await inspect_logs(engine, &contents);
     }
-    if (modules.contains("schedules")) {
-        const schedule_counts schedules =
-            co_await fetch(engine, sql::inventory::active_schedules, read_schedule_counts);
-        contents.active_schedules = schedules.active;
-        contents.next_schedule_at = schedules.next_at;
+    if (contents.additions.contains("schedules")) {
+        co_await inspect_schedules(engine, &contents);
     }
-    if (modules.contains("locks")) {
-        contents.locks = co_await fetch_with_clock(engine, sql::inventory::locks, read_locks);
+    if (contents.additions.contains("locks")) {
+        co_await inspect_locks(engine, &contents);
     }
-    if (modules.contains("rate limits")) {
+    if (contents.additions.contains("rate limits")) {
         co_await inspect_rate_limits(engine, &contents);
     }
-    co_return std::move(contents);
+    co_return contents;
 }
 
 asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engine> engine)
@@ -307,11 +256,10 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
             throw;
         }
     }
-    call hours_call = make_call(sql::inventory::hours_of_oldest_transaction);
-    const std::int64_t hours =
-        co_await fetch_if_allowed(engine, std::move(hours_call), read_single_integer);
-    const bool has_unsafe_function =
-        co_await fetch(engine, sql::inventory::has_unsafe_function, read_has_row);
+    auto hours_call = sql::inventory::hours_of_oldest_transaction.unprepared();
+    const std::optional<std::int64_t> hours =
+        co_await fetch_if_allowed(engine, std::move(hours_call));
+    const bool has_unsafe_function = co_await fetch(engine, sql::inventory::has_unsafe_function);
     if (has_unsafe_function) {
         findings.push_back(
             {log_level::error,
@@ -323,9 +271,9 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
     if (const schema_choice schema = engine->connections().schema(); !schema.ambiguity.empty()) {
         findings.push_back({log_level::warning, schema.ambiguity, ambiguity_remedy});
     }
-    if (hours != 0) {
+    if (hours && *hours != 0) {
         findings.push_back({log_level::warning,
-                            "a transaction has been open for " + std::to_string(hours) +
+                            "a transaction has been open for " + std::to_string(*hours) +
                                 " h, so that PostgreSQL keeps all rows deleted since",
                             "end it; pg_stat_activity shows whose it is"});
     }

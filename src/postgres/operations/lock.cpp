@@ -27,12 +27,12 @@ std::string lock_source(std::string_view name)
 
 /// Reads until when a lock is held. The server's clock may differ from ours, so this counts the
 /// seconds that are left from `sent_at`, which was before the server read its clock.
-template <class Column>
-backend::lock_time read_lock_time(const rows& row, const runtime::clock_reading& sent_at)
+template <class Row>
+backend::lock_time read_lock_time(const Row& row, const runtime::clock_reading& sent_at)
 {
     const auto time_left = std::chrono::duration_cast<std::chrono::nanoseconds>(
-        std::min(duration(row.real(Column::seconds_left)), duration(backend::longest_hold)));
-    return {row.integer(Column::expires_at), sent_at.steady + time_left,
+        std::min(duration(row.seconds_left), duration(backend::longest_hold)));
+    return {row.expires_at, sent_at.steady + time_left,
             sent_at.wall + std::chrono::floor<clock::wall_time::duration>(time_left)};
 }
 
@@ -79,23 +79,22 @@ public:
     /// Asks for this waiter alone, since only the first in the wait queue can get the lock.
     call encode(std::span<const std::shared_ptr<waiter>> /*waiters*/) const override
     {
-        static const auto prepared =
-            make_statement("skein_lock_acquire", sql::lock::acquire, stores_names({2}));
         const server_lock& lock = held_->lock();
         sent_at_ = lock.server().read_clocks();
-        return {prepared,
-                {lock.server().now_parameter(), value_of(std::string_view(lock.name())),
-                 value_of(std::string_view(held_->owner())), value_of(lock.settings().ttl)}};
+        return sql::lock::acquire({.clock = lock.server().clock_argument(),
+                                   .name = lock.name(),
+                                   .owner = held_->owner(),
+                                   .ttl = lock.settings().ttl});
     }
 
     bool decode(rows row) override
     {
-        using column = sql::lock::acquire_columns;
-        if (!row.next()) {
+        const auto acquired = sql::lock::acquire.read(std::move(row));
+        if (!acquired) {
             return false;
         }
-        held_->set_fence(row.integer(column::fence));
-        held_until_ = read_lock_time<column>(row, sent_at_);
+        held_->set_fence(acquired->fence);
+        held_until_ = read_lock_time(*acquired, sent_at_);
         result = backend::held_lock::make_guard(held_);
         return true;
     }
@@ -131,27 +130,25 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        static const auto prepared =
-            make_statement("skein_lock_renew", sql::lock::renew, with_names({2}));
         server_engine& server = held_->lock().server();
-        array<std::string_view> names;
-        array<std::string_view> owners;
-        array<std::int64_t> ttls;
+        sql::lock::renew_parameters arguments{};
         for (const std::shared_ptr<command>& member : commands) {
             const auto& renewal = static_cast<const lock_renewal&>(*member);
             renewal.sent_at_ = server.read_clocks();
-            names.add(renewal.held_->name());
-            owners.add(renewal.held_->owner());
-            ttls.add(renewal.held_->lock().settings().ttl);
+            arguments.names.add(renewal.held_->name());
+            arguments.owners.add(renewal.held_->owner());
+            arguments.ttls.add(renewal.held_->lock().settings().ttl);
         }
-        return {prepared, {server.now_parameter(), names.take(), owners.take(), ttls.take()}};
+        arguments.clock = server.clock_argument();
+        return sql::lock::renew(arguments);
     }
 
     void decode(rows row) override
     {
-        result = row.next() && held_->may_be_held();
+        const auto renewed = sql::lock::renew.read(std::move(row));
+        result = renewed && held_->may_be_held();
         if (result) {
-            held_until_ = read_lock_time<sql::lock::renew_columns>(row, sent_at_);
+            held_until_ = read_lock_time(*renewed, sent_at_);
         } else {
             held_->end(); // the lock is lost, whether or not the transaction commits
         }
@@ -187,19 +184,20 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        static const auto prepared =
-            make_statement("skein_lock_release", sql::lock::release, with_names({1}));
-        array<std::string_view> names;
-        array<std::string_view> owners;
+        sql::lock::release_parameters arguments{};
         for (const std::shared_ptr<command>& member : commands) {
             const held_server_lock& held = *static_cast<const lock_release&>(*member).held_;
-            names.add(held.name());
-            owners.add(held.owner());
+            arguments.names.add(held.name());
+            arguments.owners.add(held.owner());
         }
-        return {prepared, {names.take(), owners.take()}};
+        return sql::lock::release(arguments);
     }
 
-    void decode(rows row) override { result = row.next() && held_->may_be_held(); }
+    void decode(rows row) override
+    {
+        result = sql::lock::release.read(std::move(row)) && held_->may_be_held();
+    }
+
     void committed() noexcept override { held_->end(); }
 
     bool result = false; ///< whether the lock was still held
@@ -218,15 +216,13 @@ runtime::request<bool> held_server_lock::release()
     return std::make_shared<lock_release>(self());
 }
 
-std::optional<lock_holder> read_lock_holder(rows row)
+std::optional<lock_holder> to_lock_holder(std::optional<sql::lock::find_holder_row> row)
 {
-    using column = sql::lock::find_holder_columns;
-    if (!row.next()) {
+    if (!row) {
         return std::nullopt;
     }
-    return lock_holder{std::string(row.text(column::owner)),
-                       runtime::from_seconds(row.integer(column::expires_at)),
-                       lock_fence(row.integer(column::fence))};
+    return lock_holder{std::move(row->owner), runtime::from_seconds(row->expires_at),
+                       lock_fence(row->fence)};
 }
 
 } // namespace
@@ -239,11 +235,9 @@ runtime::request<std::optional<lock_guard>> server_lock::acquire(runtime::timeou
 
 runtime::request<std::optional<lock_holder>> server_lock::holder() const
 {
-    static const auto prepared =
-        make_statement("skein_lock_find_holder", sql::lock::find_holder, with_names({1}));
     return make_read(lock_schema(),
-                     {prepared, {value_of(std::string_view(name())), server().now_parameter()}},
-                     read_lock_holder);
+                     sql::lock::find_holder({.name = name(), .clock = server().clock_argument()}),
+                     to_lock_holder);
 }
 
 } // namespace skein::postgres

@@ -5,26 +5,44 @@
 
 namespace skein::postgres {
 
+namespace {
+
+// The statements of notifications are called and read with the types of streams.
+static_assert(sql::notifications::publish_parameters::signature ==
+              sql::stream::publish_parameters::signature);
+static_assert(sql::notifications::publish_row::signature == sql::stream::publish_row::signature);
+static_assert(sql::notifications::read_parameters::signature ==
+              sql::stream::read_parameters::signature);
+static_assert(sql::notifications::read_row::signature == sql::stream::read_row::signature);
+
+template <class Parameters, class Result>
+std::shared_ptr<const statement> log_statement(const query<Parameters, Result>& original)
+{
+    return make_statement(statement_name(original), original.text);
+}
+
+} // namespace
+
 const log_kind& log_kind::events()
 {
-    static const log_kind kind{
-        "stream ", make_statement("skein_publish_events", sql::stream::publish, stores_names({2})),
-        make_statement("skein_read_events", sql::stream::read, with_names({1})),
-        make_statement("skein_last_event", sql::stream::last_id, with_names({1})),
-        backend::emit_event_published};
+    static const log_kind kind{"stream ", log_statement(sql::stream::publish),
+                               log_statement(sql::stream::read), backend::emit_event_published};
     return kind;
 }
 
 const log_kind& log_kind::notifications()
 {
-    static const log_kind kind{
-        "channel ",
-        make_statement("skein_publish_notifications", sql::notifications::publish,
-                       stores_names({2})),
-        make_statement("skein_read_notifications", sql::notifications::read, with_names({1})),
-        make_statement("skein_last_notification", sql::notifications::last_id, with_names({1})),
-        backend::emit_notification_published};
+    static const log_kind kind{"channel ", log_statement(sql::notifications::publish),
+                               log_statement(sql::notifications::read),
+                               backend::emit_notification_published};
     return kind;
+}
+
+void add_entry(sql::stream::publish_parameters& arguments, const backend::new_event& entry)
+{
+    arguments.keys.add_optional(optional_view(entry.key));
+    arguments.payloads.add(entry.payload);
+    arguments.headers.add_optional(optional_view(entry.headers));
 }
 
 log_publish::log_publish(std::shared_ptr<const server_engine> server, const log_kind& kind,
@@ -36,19 +54,21 @@ log_publish::log_publish(std::shared_ptr<const server_engine> server, const log_
 
 call log_publish::encode(std::span<const std::shared_ptr<command>> commands) const
 {
-    entry_parameters parameters;
+    sql::stream::publish_parameters arguments{};
+    arguments.clock = server_->clock_argument();
+    arguments.log = log_;
     for (const std::shared_ptr<command>& member : commands) {
         for (const backend::new_event& entry : static_cast<const log_publish&>(*member).entries_) {
-            parameters.add(entry);
+            add_entry(arguments, entry);
         }
     }
-    return {kind_.publish, parameters.take(server_->now_parameter(), log_)};
+    return sql::stream::publish.with(kind_.publish, arguments);
 }
 
 void log_publish::decode(rows row)
 {
-    while (row.next()) {
-        result[row.array_index()] = row.integer(sql::stream::publish_columns::id);
+    for (const auto& published : sql::stream::publish.read(std::move(row))) {
+        result[published.number] = published.id;
     }
 }
 

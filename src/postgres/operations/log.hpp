@@ -38,34 +38,15 @@ struct log_kind {
     }
 
     const std::string source_prefix;
+    // The statements for `sql::stream::publish.with` and `sql::stream::read.with`.
     const std::shared_ptr<const statement> publish;
     const std::shared_ptr<const statement> read;
-    const std::shared_ptr<const statement> last_id;
     void (*const emit_published)(runtime::event_sink& sink, std::string_view log, std::int64_t id,
                                  const std::optional<std::string>& header_text);
 };
 
-/// Collects new entries as the parameters of `log_kind::publish`.
-class entry_parameters {
-public:
-    void add(const backend::new_event& entry)
-    {
-        keys_.add_optional(optional_view(entry.key));
-        payloads_.add(entry.payload);
-        headers_.add_optional(optional_view(entry.headers));
-    }
-
-    /// `now`: see `server_engine::now_parameter`.
-    [[nodiscard]] std::vector<parameter> take(parameter now, std::string_view log)
-    {
-        return {std::move(now), value_of(log), keys_.take(), payloads_.take(), headers_.take()};
-    }
-
-private:
-    array<std::string_view> keys_;
-    array<std::string_view> payloads_;
-    array<std::string_view> headers_;
-};
+/// Adds a new entry to the arguments of `log_kind::publish`.
+void add_entry(sql::stream::publish_parameters& arguments, const backend::new_event& entry);
 
 /// Appends entries to a log, all or none. Publishing locks the log, so each log is a lane.
 class log_publish final : public command {
@@ -91,37 +72,36 @@ private:
     const backend::new_events entries_;
 };
 
-/// Reads the entry in the current row of a statement that has the columns of `log_kind::read`.
-template <class Entry>
-[[nodiscard]] Entry read_entry(const rows& row)
+/// The entry in a row of `sql::stream::read` or `sql::stream::read_filtered`.
+template <class Entry, class Row>
+[[nodiscard]] Entry to_entry(Row row)
 {
-    using column = sql::stream::read_columns;
     Entry entry;
     if constexpr (std::is_same_v<Entry, stream_event>) {
-        entry.offset = row.integer(column::id);
-        entry.key = row.optional_text(column::key);
+        entry.offset = row.id;
+        entry.key = std::move(row.key);
     } else {
-        entry.id = row.integer(column::id);
+        entry.id = row.id;
     }
-    entry.payload = row.text(column::payload);
-    if (!row.is_null(column::headers)) {
-        entry.headers = backend::read_headers(row.text(column::headers));
+    entry.payload = std::move(row.payload).value_or("");
+    if (row.headers) {
+        entry.headers = backend::read_headers(*row.headers);
     }
-    entry.created_at = runtime::from_seconds(row.integer(column::created_at));
+    entry.created_at = runtime::from_seconds(row.created_at.value_or(0));
     return entry;
 }
 
-/// Reads the result of `log_kind::read`.
+/// The page that `log_kind::read` has returned.
 template <class Entry>
-[[nodiscard]] backend::log_page<Entry> read_page(rows row)
+[[nodiscard]] backend::log_page<Entry> to_log_page(std::vector<sql::stream::read_row> found)
 {
-    using column = sql::stream::read_columns;
     backend::log_page<Entry> page;
-    while (row.next()) {
-        if (row.is_null(column::payload)) {
-            page.removed_through = row.integer(column::id);
+    page.entries.reserve(found.size());
+    for (sql::stream::read_row& row : found) {
+        if (row.payload) {
+            page.entries.push_back(to_entry<Entry>(std::move(row)));
         } else {
-            page.entries.push_back(read_entry<Entry>(row));
+            page.removed_through = row.id;
         }
     }
     return page;
@@ -153,15 +133,17 @@ public:
         for (const std::shared_ptr<waiter>& member : waiters) {
             static_cast<log_waiter&>(*member).shared_page_ = shared_page;
         }
-        return {kind_.read,
-                {value_of(std::string_view(log_)), value_of(cursor_.read), value_of(max_count_),
-                 value_of(std::int64_t{core::max_page_bytes})}};
+        return sql::stream::read.with(kind_.read, {.log = log_,
+                                                   .after = cursor_.read,
+                                                   .max_count = max_count_,
+                                                   .max_bytes = core::max_page_bytes});
     }
 
     bool decode(rows row) override
     {
         if (*shared_page_ == nullptr) {
-            *shared_page_ = std::make_shared<backend::log_page<Entry>>(read_page<Entry>(row));
+            *shared_page_ = std::make_shared<backend::log_page<Entry>>(
+                to_log_page<Entry>(sql::stream::read.read(std::move(row))));
         }
         result = *shared_page_;
         return !result->entries.empty() || result->has_gap_after(cursor_);

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -35,27 +36,26 @@ std::string_view main_table_of(backend::feature feature)
 runtime::request<bool> has_tables(backend::feature feature)
 {
     return make_query(nullptr,
-                      make_call(sql::schema::has_table, {value_of(main_table_of(feature))}),
-                      [](rows row) { return row.next() && row.flag(0); });
+                      sql::schema::has_table.unprepared({.table_name = main_table_of(feature)}),
+                      [](std::optional<bool> exists) { return exists.value_or(false); });
 }
 
 runtime::request<std::vector<std::string>> queues_with_dead_letters()
 {
-    return make_query(nullptr, make_call(sql::maintenance::queues_with_ended_jobs),
-                      read_text_column);
+    return make_query(nullptr, sql::maintenance::queues_with_ended_jobs.unprepared());
 }
 
 runtime::request<std::vector<std::string>> topics()
 {
-    return make_query(nullptr, make_call(sql::maintenance::topics), read_text_column);
+    return make_query(nullptr, sql::maintenance::topics.unprepared());
 }
 
 backend::bulk_operation prune_finished_jobs(const std::shared_ptr<server_engine>& server)
 {
     return {{.run_slice = [server](const backend::slice_range& /*range*/) {
-        return make_slice(nullptr,
-                          make_call(sql::maintenance::prune_finished_jobs,
-                                    {server->now_parameter(), value_of(backend::slice_size)}));
+        return make_slice(
+            nullptr, sql::maintenance::prune_finished_jobs.unprepared(
+                         {.clock = server->clock_argument(), .max_count = backend::slice_size}));
     }}};
 }
 
@@ -65,26 +65,26 @@ backend::bulk_operation prune_unique_keys(const std::shared_ptr<server_engine>& 
 {
     const auto queues = std::make_shared<std::vector<std::string>>();
     const auto find_last = [queues] {
-        return make_query(
-            nullptr, make_call(sql::maintenance::queues_with_keys), [queues](rows row) {
-                *queues = read_text_column(std::move(row));
-                return queues->empty() ? backend::row_position()
-                                       : backend::row_position{.id = std::ssize(*queues)};
-            });
+        return make_query(nullptr, sql::maintenance::queues_with_keys.unprepared(),
+                          [queues](std::vector<std::string> names) {
+                              *queues = std::move(names);
+                              return queues->empty()
+                                         ? backend::row_position()
+                                         : backend::row_position{.id = std::ssize(*queues)};
+                          });
     };
     const auto run_slice = [server, queues](const backend::slice_range& range) {
         const std::int64_t index = range.is_first ? 0 : range.after.id;
         const std::string_view queue = queues->at(static_cast<std::size_t>(index));
-        const auto read = [index, last = range.last.id](rows row) {
-            row.next();
-            const std::size_t removed = row.count(0);
+        const auto read = [index, last = range.last.id](std::optional<std::int64_t> count) {
+            const auto removed = static_cast<std::size_t>(count.value_or(0));
             const std::int64_t next = removed == 0 ? index + 1 : index;
             return backend::slice_result{
                 .count = removed, .has_more = next != last, .end = {.id = next}};
         };
         return make_query(nullptr,
-                          make_call(sql::maintenance::prune_keys,
-                                    {value_of(queue), server->now_parameter()}, with_names({1})),
+                          sql::maintenance::prune_keys.unprepared(
+                              {.queue = queue, .clock = server->clock_argument()}),
                           read);
     };
     return {{find_last, run_slice}};

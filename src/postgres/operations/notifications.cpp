@@ -27,29 +27,30 @@ server_channel::next_page(const backend::log_cursor& cursor, std::size_t max_cou
 
 asio::awaitable<backend::log_cursor> server_channel::end() const
 {
-    const auto find_end = make_query(
-        log_schema(), {log_kind::notifications().last_id, {value_of(std::string_view(name()))}},
-        [](rows row) { return backend::log_cursor{read_single_integer(std::move(row)), 0}; });
+    const auto to_cursor = [](std::optional<std::int64_t> last_id) {
+        return backend::log_cursor{last_id.value_or(0), 0};
+    };
+    const auto find_end =
+        make_query(log_schema(), sql::notifications::last_id({.channel = name()}), to_cursor);
     return runtime::await_result(engine(), find_end);
 }
 
 backend::bulk_operation prune_notifications(const std::shared_ptr<server_engine>& server,
                                             core::retention_limits limits)
 {
-    static const auto find_bound =
-        make_statement("skein_last_notification_to_prune", sql::notifications::prune_bound);
-    static const auto remove_slice =
-        make_statement("skein_prune_notifications", sql::notifications::prune_slice);
     const auto find_last = [server, limits] {
-        return make_bound(log_schema(), {find_bound,
-                                         {server->now_parameter(), value_of(limits.older_than),
-                                          value_of(limits.keep)}});
+        return make_bound(log_schema(),
+                          sql::notifications::prune_bound({.clock = server->clock_argument(),
+                                                           .older_than = limits.older_than,
+                                                           .keep = limits.keep}));
     };
     const auto run_slice = [](const backend::slice_range& range) {
-        return make_slice(log_schema(), {remove_slice,
-                                         {value_of(range.after.time), value_of(range.after.id),
-                                          value_of(range.last.time), value_of(range.last.id),
-                                          value_of(backend::slice_size)}});
+        return make_slice(log_schema(),
+                          sql::notifications::prune_slice({.after_time = range.after.time,
+                                                           .after_id = range.after.id,
+                                                           .last_time = range.last.time,
+                                                           .last_id = range.last.id,
+                                                           .max_count = backend::slice_size}));
     };
     return {{find_last, run_slice}};
 }

@@ -12,7 +12,6 @@
 #include "postgres/sql/session.hpp"
 #include "postgres/wire/call.hpp"
 #include "postgres/wire/errors.hpp"
-#include "postgres/wire/long_names.hpp"
 
 #include <skein/error.hpp>
 
@@ -61,26 +60,6 @@ shared_result run_qualified(const outbox_target& target, const call& request)
     std::rethrow_exception(to_public_error(failure, "postgresql", true));
 }
 
-/// The same, after abbreviating and storing the long names among its parameters.
-rows store(const outbox_target& target, call request)
-{
-    const long_names abbreviated = abbreviate(request.parameters, request.prepared->names);
-    if (!abbreviated.empty()) {
-        run_qualified(target, store_names_call(abbreviated));
-    }
-    return rows(run_qualified(target, request));
-}
-
-/// The ids of new events or notifications.
-std::vector<std::int64_t> read_entry_ids(rows row)
-{
-    std::vector<std::int64_t> ids;
-    while (row.next()) {
-        ids.push_back(row.integer(sql::stream::publish_columns::id));
-    }
-    return ids;
-}
-
 /// The result holds views of the arguments.
 backend::job_request checked_request(std::string_view queue, std::string_view payload,
                                      const enqueue_options& options)
@@ -93,20 +72,26 @@ void store_messages(const outbox_target& target, const std::string& prefix,
                     const backend::new_messages& messages)
 {
     require_room_for_escapes(messages);
-    message_parameters parameters;
-    parameters.add(messages);
-    store(target, {make_publish_statement(prefix), parameters.take()});
+    sql::transport::publish_parameters parameters{};
+    add_messages(parameters, messages);
+    run_qualified(target, prefixed_call(sql::transport::publish, prefix, parameters));
 }
 
-std::vector<std::int64_t> store_events(const outbox_target& target, std::string_view topic,
-                                       const backend::new_events& events)
+/// Stores events or notifications, and returns their ids.
+std::vector<std::int64_t> store_entries(const outbox_target& target, const log_kind& kind,
+                                        std::string_view log, const backend::new_events& entries)
 {
-    entry_parameters parameters;
-    for (const backend::new_event& event : events) {
-        parameters.add(event);
+    sql::stream::publish_parameters parameters{};
+    parameters.log = log;
+    for (const backend::new_event& entry : entries) {
+        add_entry(parameters, entry);
     }
-    return read_entry_ids(
-        store(target, {log_kind::events().publish, parameters.take(std::nullopt, topic)}));
+    const rows result(run_qualified(target, sql::stream::publish.with(kind.publish, parameters)));
+    std::vector<std::int64_t> ids;
+    for (const auto& published : sql::stream::publish.read(result)) {
+        ids.push_back(published.id);
+    }
+    return ids;
 }
 
 } // namespace
@@ -127,22 +112,22 @@ enqueued_job outbox::enqueue(std::string_view queue, const new_payload& payload,
 {
     detail::apply_defaults(payload.kind(), options);
     std::string encoded;
-    enqueue_parameters parameters;
-    parameters.add(checked_request(queue, payload.text(encoded), options));
-    return read_enqueued(
-               store({connection_, schema_, wakes_waiters_}, parameters.take_call(std::nullopt)))
+    sql::queue::enqueue::enqueue_parameters parameters{};
+    add_new_job(parameters, checked_request(queue, payload.text(encoded), options));
+    return read_enqueued(rows(run_qualified({connection_, schema_, wakes_waiters_},
+                                            sql::queue::enqueue::enqueue(parameters))))
         .front();
 }
 
 std::vector<enqueued_job> outbox::enqueue_many(std::string_view queue, range_of<new_job> jobs) const
 {
     std::vector<new_job> buffer;
-    enqueue_parameters parameters;
+    sql::queue::enqueue::enqueue_parameters parameters{};
     for (const new_job& job : jobs.items(buffer)) {
-        parameters.add(checked_request(queue, job.payload(), job.options()));
+        add_new_job(parameters, checked_request(queue, job.payload(), job.options()));
     }
-    return read_enqueued(
-        store({connection_, schema_, wakes_waiters_}, parameters.take_call(std::nullopt)));
+    return read_enqueued(rows(run_qualified({connection_, schema_, wakes_waiters_},
+                                            sql::queue::enqueue::enqueue(parameters))));
 }
 
 void outbox::publish(std::string_view group, const new_payload& payload,
@@ -163,13 +148,12 @@ void outbox::publish_many(range_of<publication> publications) const
 std::int64_t outbox::notify(std::string_view channel, const new_payload& payload,
                             notification_options options) const
 {
-    entry_parameters parameters;
     std::string encoded;
-    parameters.add(
+    backend::new_events checked;
+    checked.push_back(
         arguments::checked_notification(channel, payload.text(encoded), options, max_text_bytes));
-    return read_entry_ids(
-               store({connection_, schema_, wakes_waiters_},
-                     {log_kind::notifications().publish, parameters.take(std::nullopt, channel)}))
+    return store_entries({connection_, schema_, wakes_waiters_}, log_kind::notifications(), channel,
+                         checked)
         .front();
 }
 
@@ -179,14 +163,15 @@ std::int64_t outbox::publish_event(std::string_view topic, const new_payload& pa
     std::string encoded;
     const backend::new_events checked =
         arguments::checked_events(topic, payload.text(encoded), options, max_text_bytes);
-    return store_events({connection_, schema_, wakes_waiters_}, topic, checked).front();
+    return store_entries({connection_, schema_, wakes_waiters_}, log_kind::events(), topic, checked)
+        .front();
 }
 
 std::vector<std::int64_t> outbox::publish_events(std::string_view topic,
                                                  range_of<new_event> events) const
 {
-    return store_events({connection_, schema_, wakes_waiters_}, topic,
-                        arguments::checked_events(topic, events, max_text_bytes));
+    return store_entries({connection_, schema_, wakes_waiters_}, log_kind::events(), topic,
+                         arguments::checked_events(topic, events, max_text_bytes));
 }
 
 } // namespace skein::postgres

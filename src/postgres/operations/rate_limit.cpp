@@ -32,27 +32,27 @@ public:
 
     call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
     {
-        static const auto take_paced = make_statement(
-            "skein_rate_limit_paced", sql::rate_limit::take_paced, stores_names({2}));
-        static const auto take_in_window = make_statement(
-            "skein_rate_limit_window", sql::rate_limit::take_in_window, stores_names({2}));
-        const parameter now = static_cast<const server_engine&>(*limit_->engine()).now_parameter();
-        const parameter requested = value_of(static_cast<std::int64_t>(waiters.size()));
+        const auto now = static_cast<const server_engine&>(*limit_->engine()).clock_argument();
+        const auto requested = static_cast<std::int64_t>(waiters.size());
         const backend::rate_limit_settings& settings = limit_->settings();
         if (settings.pace) {
             const core::permit_spacing spacing(*settings.pace);
-            return {take_paced,
-                    {now, value_of(std::string_view(limit_->key())), value_of(spacing.interval),
-                     value_of(spacing.tolerance), requested}};
+            return sql::rate_limit::take_paced({.clock = now,
+                                                .key = limit_->key(),
+                                                .spacing = spacing.interval,
+                                                .tolerance = spacing.tolerance,
+                                                .requested = requested});
         }
-        return {take_in_window,
-                {now, value_of(std::string_view(settings.name)), value_of(settings.permits),
-                 value_of(settings.per), requested}};
+        return sql::rate_limit::take_in_window({.clock = now,
+                                                .name = settings.name,
+                                                .permits = settings.permits,
+                                                .window_length = settings.per,
+                                                .requested = requested});
     }
 
     bool decode(rows row) override
     {
-        result.is_taken = row.next();
+        result.is_taken = read_result(core::exists(), std::move(row)); // of either query
         return result.is_taken;
     }
 
@@ -64,14 +64,12 @@ private:
     const std::shared_ptr<const backend::rate_limit> limit_;
 };
 
-backend::turn_times read_turn_row(rows row)
+backend::turn_times to_turn_times(const std::optional<sql::rate_limit::read_turn_times_row>& row)
 {
-    using column = sql::rate_limit::read_turn_times_columns;
-    if (!row.next()) {
+    if (!row) {
         return {};
     }
-    return {row.integer(column::now), row.optional_integer(column::ticket),
-            row.optional_integer(column::line), row.optional_integer(column::lifeline)};
+    return {.now = row->now, .ticket = row->ticket, .line = row->line, .lifeline = row->lifeline};
 }
 
 } // namespace
@@ -88,74 +86,65 @@ runtime::request<permit_outcome> server_rate_limit::take(runtime::timeout timeou
     return std::make_shared<permit_wait>(shared_from_this(), timeout);
 }
 
-parameter server_rate_limit::turn_key(std::string_view label) const
+std::string server_rate_limit::turn_key(std::string_view label) const
 {
-    const std::string key = "permit " + turn_tag(label) + ' ' + settings().name;
-    return value_of(std::string_view(key));
+    return "permit " + turn_tag(label) + ' ' + settings().name;
 }
 
 runtime::request<backend::turn_times>
 server_rate_limit::read_turn_times(std::string_view ticket, std::string_view line,
                                    std::string_view lifeline) const
 {
-    static const auto prepared = make_statement(
-        "skein_rate_limit_read_turns", sql::rate_limit::read_turn_times, with_names({2, 3, 4}));
-    const parameter now = static_cast<const server_engine&>(*engine()).now_parameter();
+    const auto now = static_cast<const server_engine&>(*engine()).clock_argument();
     // It is no `make_read`, which would return no time while the tables are missing.
     return make_query(rate_limit_schema(),
-                      {prepared, {now, turn_key(ticket), turn_key(line), turn_key(lifeline)}},
-                      read_turn_row);
+                      sql::rate_limit::read_turn_times({.clock = now,
+                                                        .ticket = turn_key(ticket),
+                                                        .line = turn_key(line),
+                                                        .lifeline = turn_key(lifeline)}),
+                      to_turn_times);
 }
 
 runtime::request<bool> server_rate_limit::write_turn_time(std::string_view label,
                                                           std::optional<std::int64_t> time) const
 {
-    // Long keys are not recorded in full, since each job has its own, and nobody lists them.
-    static const auto write = make_statement("skein_rate_limit_write_turn",
-                                             sql::rate_limit::write_turn_time, with_names({1}));
-    static const auto remove = make_statement("skein_rate_limit_remove_turn",
-                                              sql::rate_limit::remove_turn_time, with_names({1}));
+    const std::string key = turn_key(label);
     return make_query(rate_limit_schema(),
-                      time ? call{write, {turn_key(label), value_of(*time)}}
-                           : call{remove, {turn_key(label)}},
-                      read_has_row);
+                      time ? sql::rate_limit::write_turn_time({.key = key, .time = *time})
+                           : sql::rate_limit::remove_turn_time({.key = key}));
 }
 
 runtime::request<std::optional<std::int64_t>>
 server_rate_limit::book_slot(std::string_view label, backend::slot_range slots) const
 {
-    static const auto prepared =
-        make_statement("skein_rate_limit_book", sql::rate_limit::book_slot, stores_names({1}));
-    return make_query(rate_limit_schema(),
-                      {prepared,
-                       {turn_key(label), value_of(slots.earliest), value_of(slots.latest),
-                        value_of(slots.spacing)}},
-                      [](rows row) { return row.next() ? row.optional_integer(0) : std::nullopt; });
+    return make_query(rate_limit_schema(), sql::rate_limit::book_slot({.key = turn_key(label),
+                                                                       .earliest = slots.earliest,
+                                                                       .latest = slots.latest,
+                                                                       .spacing = slots.spacing}));
 }
 
 backend::bulk_operation prune_rate_limits(const std::shared_ptr<server_engine>& server,
                                           std::int64_t older_than)
 {
     static_assert(sql::constants::slice_size == backend::slice_size);
-    static const auto prepared =
-        make_statement("skein_rate_limit_prune_slice", sql::rate_limit::prune_slice);
     return {{.run_slice = [server, older_than](const backend::slice_range& /*range*/) {
         return make_slice(rate_limit_schema(),
-                          {prepared, {server->now_parameter(), value_of(older_than)}});
+                          sql::rate_limit::prune_slice(
+                              {.clock = server->clock_argument(), .older_than = older_than}));
     }}};
 }
 
 runtime::request<std::optional<std::string>> find_ticket(std::string_view label)
 {
-    const auto read = [](rows row) -> std::optional<std::string> {
-        if (!row.next()) {
+    const auto name_of_limit =
+        [](const std::optional<std::string>& key) -> std::optional<std::string> {
+        if (!key) {
             return std::nullopt;
         }
-        const std::string_view key = row.text(0); // see `turn_key`
-        return std::string(key.substr(key.find(' ', key.find(' ') + 1) + 1));
+        return key->substr(key->find(' ', key->find(' ') + 1) + 1); // see `turn_key`
     };
-    return make_read(rate_limit_schema(),
-                     make_call(sql::rate_limit::find_ticket, {value_of(label)}), read);
+    return make_read(rate_limit_schema(), sql::rate_limit::find_ticket.unprepared({.label = label}),
+                     name_of_limit);
 }
 
 } // namespace skein::postgres

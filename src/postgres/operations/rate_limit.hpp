@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -33,7 +34,7 @@ public:
     book_slot(std::string_view label, backend::slot_range slots) const override;
 
 private:
-    [[nodiscard]] parameter turn_key(std::string_view label) const;
+    [[nodiscard]] std::string turn_key(std::string_view label) const;
 };
 
 /// See `database::prune_rate_limits`. `older_than` is in seconds.

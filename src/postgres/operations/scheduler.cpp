@@ -21,6 +21,7 @@
 #include <skein/log.hpp>
 #include <skein/schedule.hpp>
 
+#include <algorithm>
 #include <exception>
 #include <functional>
 #include <iterator>
@@ -35,111 +36,101 @@ namespace {
 /// The source that is notified when any schedule changes; see `waiter::sources`.
 constexpr const char* schedules_source = "schedules";
 
-using schedule_column = sql::scheduler::find_columns;
+using sql::scheduler::polled_row;
+using sql::scheduler::run_row;
+using sql::scheduler::schedule_row;
 
-struct stored_schedule {
-    core::schedule schedule;
-    std::int64_t version = 0; ///< changes with everything that its occurrences depend on
-};
-
-core::job_options read_job_options(const rows& row, int offset)
+/// Moves the options for its jobs out of a `schedule_row` or a `polled_row`.
+template <class Row>
+core::job_options take_job_options(Row& row)
 {
-    using column = schedule_column;
     core::job_options options;
-    if (!row.is_null(offset + column::unique_key)) {
-        options.unique = {std::string(row.text(offset + column::unique_key)),
-                          row.flag(offset + column::is_unique_running),
-                          row.optional_integer(offset + column::unique_period),
-                          core::conflict_of(row.text(offset + column::on_conflict))};
+    if (row.unique_key) {
+        options.unique = {std::move(*row.unique_key), row.is_unique_running, row.unique_period,
+                          core::conflict_of(row.on_conflict)};
     }
-    if (!row.is_null(offset + column::limit_key)) {
-        options.limit = {std::string(row.text(offset + column::limit_key)),
-                         row.integer(offset + column::slots)};
+    if (row.limit_key) {
+        options.limit = {std::move(*row.limit_key), row.slots};
     }
-    options.headers = row.optional_text(offset + column::headers);
+    options.headers = std::move(row.headers);
     return options;
 }
 
-/// Reads a schedule whose columns begin at `offset`.
-stored_schedule read_stored_schedule(const rows& row, int offset)
+/// Moves the schedule out of a `schedule_row` or a `polled_row`.
+template <class Row>
+core::schedule take_schedule(Row& row)
 {
-    using column = schedule_column;
-    return {.schedule = {.name = std::string(row.text(offset + column::name)),
-                         .queue = std::string(row.text(offset + column::queue)),
-                         .expression = std::string(row.text(offset + column::expression)),
-                         .payload = std::string(row.text(offset + column::payload)),
-                         .priority = row.integer(offset + column::priority),
-                         .expires_in = row.optional_integer(offset + column::expires_in),
-                         .max_attempts = row.integer(offset + column::max_attempts),
-                         .is_enabled = row.flag(offset + column::is_enabled),
-                         .next_fire_at = row.optional_integer(offset + column::next_at),
-                         .ends_at = row.optional_integer(offset + column::ends_at),
-                         .runs_left = row.optional_integer(offset + column::runs_left),
-                         .missed = core::missed_of(row.text(offset + column::missed)),
-                         .grace = row.integer(offset + column::grace),
-                         .overlap = core::overlap_of(row.text(offset + column::overlap)),
-                         .jobs = read_job_options(row, offset),
-                         .last_job = row.optional_integer(offset + column::last_job),
-                         .last_job_at = row.optional_integer(offset + column::last_job_at)},
-            .version = row.integer(offset + column::version)};
+    return {.name = std::move(row.name),
+            .queue = std::move(row.queue),
+            .expression = std::move(row.expression),
+            .payload = std::move(row.payload),
+            .priority = row.priority,
+            .expires_in = row.expires_in,
+            .max_attempts = row.max_attempts,
+            .is_enabled = row.is_enabled,
+            .next_fire_at = row.next_at,
+            .ends_at = row.ends_at,
+            .runs_left = row.runs_left,
+            .missed = core::missed_of(row.missed),
+            .grace = row.grace,
+            .overlap = core::overlap_of(row.overlap),
+            .jobs = take_job_options(row),
+            .last_job = row.last_job,
+            .last_job_at = row.last_job_at};
 }
 
-/// Reads a row of `find` or `list`: a schedule with the state of its last job.
-schedule read_public_schedule(const rows& row)
+schedule to_public_schedule(schedule_row row)
 {
-    using column = schedule_column;
-    schedule info = backend::to_public_schedule(read_stored_schedule(row, 0).schedule);
-    if (!row.is_null(column::last_job)) {
-        info.last_job_id = row.integer(column::last_job);
-        info.last_job_at = read_time(row, column::last_job_at);
-        info.is_last_job_running = row.flag(column::is_last_job_running);
-        info.last_job_end = read_job_end(row, column::outcome);
+    schedule info = backend::to_public_schedule(take_schedule(row));
+    if (row.last_job) {
+        info.last_job_id = *row.last_job;
+        info.last_job_at = to_wall_time(row.last_job_at);
+        info.is_last_job_running = row.is_last_job_running;
+        info.last_job_end = to_job_end(std::move(row));
     }
     return info;
 }
 
-std::vector<schedule> read_public_schedules(rows row)
+std::vector<schedule> to_public_schedules(std::vector<schedule_row> found)
 {
     std::vector<schedule> schedules;
-    while (row.next()) {
-        schedules.push_back(read_public_schedule(row));
+    schedules.reserve(found.size());
+    for (schedule_row& row : found) {
+        schedules.push_back(to_public_schedule(std::move(row)));
     }
     return schedules;
 }
 
-/// The parameters of `insert`, which are also the first ones of `replace`.
-std::vector<parameter> schedule_parameters(const core::schedule& schedule)
+/// The arguments that `insert` and `replace` have in common. They refer to the schedule.
+template <class Parameters>
+Parameters schedule_arguments(const core::schedule& schedule)
 {
     const core::job_keys keys = schedule.jobs.keys();
     const core::unique_key unique = keys.unique.value_or(core::unique_key());
     const core::job_limit limit = keys.limit.value_or(core::job_limit());
-    return {value_of(std::string_view(schedule.name)),
-            value_of(std::string_view(schedule.queue)),
-            value_of(std::string_view(schedule.expression)),
-            value_of(std::string_view(schedule.payload)),
-            value_of(schedule.priority),
-            value_of(schedule.expires_in),
-            value_of(schedule.max_attempts),
-            value_of(schedule.is_enabled),
-            value_of(schedule.next_fire_at),
-            value_of(schedule.ends_at),
-            value_of(schedule.runs_left),
-            value_of(core::text_of(schedule.missed)),
-            value_of(schedule.grace),
-            value_of(core::text_of(schedule.overlap)),
-            keys.unique ? value_of(unique.key) : std::nullopt,
-            value_of(unique.while_running),
-            value_of(unique.period),
-            value_of(core::text_of(keys.on_conflict)),
-            keys.limit ? value_of(limit.key) : std::nullopt,
-            value_of(limit.max_concurrent),
-            value_of(keys.headers)};
-}
-
-/// Those of them that hold names: the schedule, its queue, its unique key and its concurrency key.
-name_parameters schedule_names()
-{
-    return stores_names({1, 2, 15, 19});
+    Parameters written{};
+    written.name = schedule.name;
+    written.queue = schedule.queue;
+    written.expression = schedule.expression;
+    written.payload = schedule.payload;
+    written.priority = schedule.priority;
+    written.expires_in = schedule.expires_in;
+    written.max_attempts = schedule.max_attempts;
+    written.is_enabled = schedule.is_enabled;
+    written.next_at = schedule.next_fire_at;
+    written.ends_at = schedule.ends_at;
+    written.runs_left = schedule.runs_left;
+    written.missed = core::text_of(schedule.missed);
+    written.grace = schedule.grace;
+    written.overlap = core::text_of(schedule.overlap);
+    written.unique_key = keys.unique ? std::optional(unique.key) : std::nullopt;
+    written.is_unique_running = unique.while_running;
+    written.unique_period = unique.period;
+    written.on_conflict = core::text_of(keys.on_conflict);
+    written.limit_key = keys.limit ? std::optional(limit.key) : std::nullopt;
+    written.slots = limit.max_concurrent;
+    written.headers = keys.headers;
+    return written;
 }
 
 /// Adds or changes a schedule. It reads the schedule, computes the new one and writes that. If
@@ -165,49 +156,42 @@ public:
 
     call encode(std::span<const std::shared_ptr<waiter>> /*waiters*/) const override
     {
-        static const auto find = make_statement("skein_schedule_find_for_edit",
-                                                sql::scheduler::find_for_edit, with_names({2}));
-        static const auto insert =
-            make_statement("skein_schedule_insert", sql::scheduler::insert, schedule_names());
-        static const auto replace =
-            make_statement("skein_schedule_replace", sql::scheduler::replace, schedule_names());
         if (!edited_) {
-            return {find, {scheduler_->now_parameter(), value_of(std::string_view(name_))}};
+            return sql::scheduler::find_for_edit(
+                {.clock = scheduler_->clock_argument(), .name = name_});
         }
-        std::vector<parameter> parameters = schedule_parameters(*edited_);
         if (!version_) {
-            return {insert, std::move(parameters)};
+            return sql::scheduler::insert(
+                schedule_arguments<sql::scheduler::insert_parameters>(*edited_));
         }
-        parameters.push_back(value_of(*version_));
-        return {replace, std::move(parameters)};
+        auto replacement = schedule_arguments<sql::scheduler::replace_parameters>(*edited_);
+        replacement.version = *version_;
+        return sql::scheduler::replace(replacement);
     }
 
     bool decode(rows row) override
     {
-        const bool has_row = row.next();
         if (edited_) { // the write has returned a row unless the version had changed
             edited_.reset();
-            result = has_row;
+            result = row.next();
             return result;
         }
-        apply_edit(row);
+        apply_edit(sql::scheduler::find_for_edit.read(std::move(row)).value());
         return !edited_;
     }
 
     bool result = false; ///< whether it has written the schedule
 
 private:
-    void apply_edit(const rows& row)
+    void apply_edit(polled_row row)
     {
-        using column = sql::scheduler::find_for_edit_columns;
         std::optional<core::schedule> current;
         version_.reset();
-        if (!row.is_null(column::schedule)) {
-            stored_schedule stored = read_stored_schedule(row, column::schedule);
-            current = std::move(stored.schedule);
-            version_ = stored.version;
+        if (row.is_found) {
+            current = take_schedule(row);
+            version_ = row.version;
         }
-        edited_ = arguments::checked([&] { return edit_(current, row.integer(column::now)); });
+        edited_ = arguments::checked([&] { return edit_(current, row.now); });
     }
 
     const std::shared_ptr<const server_scheduler> scheduler_;
@@ -227,24 +211,20 @@ struct scheduled_run {
 };
 
 /// Whether a row of `fire` stands for a schedule that another transaction has kept from firing.
-bool is_locked(const rows& row) noexcept
+bool is_locked(const run_row& row) noexcept
 {
-    return row.text(sql::scheduler::fire_columns::outcome) == "locked";
+    return row.outcome == "locked";
 }
 
-/// Reads the result of `fire` or `run_now`.
-std::vector<scheduled_run> read_runs(rows row)
+/// Converts the result of `fire` or `run_now`.
+std::vector<scheduled_run> to_runs(std::vector<run_row> fired)
 {
-    using column = sql::scheduler::fire_columns;
     std::vector<scheduled_run> runs;
-    while (row.next()) {
-        if (is_locked(row)) {
-            continue;
+    for (run_row& row : fired) {
+        if (!is_locked(row)) {
+            runs.push_back({std::move(row.queue), to_enqueued_job(row.id, row.outcome),
+                            std::move(row.headers), std::move(row.payload)});
         }
-        runs.push_back({std::string(row.text(column::queue)),
-                        to_enqueued_job(row.integer(column::id), row.text(column::outcome)),
-                        row.optional_text(column::headers),
-                        std::string(row.text(column::payload))});
     }
     return runs;
 }
@@ -305,17 +285,17 @@ public:
         runs_.clear();
         has_locked_schedules_ = false;
         if (!due_.empty()) {
-            runs_ = read_runs(row);
-            while (row.next()) {
-                has_locked_schedules_ = has_locked_schedules_ || is_locked(row);
-            }
+            std::vector<run_row> fired = sql::scheduler::fire.read(std::move(row));
+            has_locked_schedules_ = std::ranges::any_of(fired, is_locked);
+            runs_ = to_runs(std::move(fired));
             due_.clear();
             return !has_locked_schedules_;
         }
-        if (!row.next()) {
+        std::vector<polled_row> found = sql::scheduler::find_due.read(std::move(row));
+        if (found.empty()) {
             return false;
         }
-        plan(std::move(row));
+        plan(std::move(found));
         return due_.empty(); // if all schedules were refused, the tick ends without firing
     }
 
@@ -340,31 +320,29 @@ private:
 
     [[nodiscard]] call find_due_call() const
     {
-        static const auto prepared =
-            make_statement("skein_schedule_find_due", sql::scheduler::find_due);
         const bool has_refusals = failures_.is_pausing() && failures_.last()->tried;
-        return {prepared,
-                {scheduler_->now_parameter(),
-                 has_refusals ? value_of(failures_.last()->tried) : std::nullopt,
-                 has_refusals ? value_of(failures_.last()->refused) : std::nullopt}};
+        return sql::scheduler::find_due(
+            {.clock = scheduler_->clock_argument(),
+             .last_tick = has_refusals ? failures_.last()->tried : std::nullopt,
+             .refused_count =
+                 has_refusals ? std::optional(failures_.last()->refused) : std::nullopt});
     }
 
-    /// Fills `due_` from the result of `find_due`, which stands at its first row.
-    void plan(rows row)
+    /// Fills `due_` from the result of `find_due`, which is not empty.
+    void plan(std::vector<polled_row> found)
     {
-        using column = sql::scheduler::find_due_columns;
-        const std::int64_t now = row.integer(column::now);
+        const std::int64_t now = found.front().now;
         std::vector<core::schedule_refusal> refusals;
-        do {
-            const auto [stored, version] = read_stored_schedule(row, column::schedule);
+        for (polled_row& row : found) {
+            const core::schedule stored = take_schedule(row);
             try {
                 const core::due_occurrences due =
                     core::find_due_occurrences(stored, core::cron_grammar::extended, now);
-                due_.push_back({stored.name, version, std::ssize(due.occurrences), due.next});
+                due_.push_back({stored.name, row.version, std::ssize(due.occurrences), due.next});
             } catch (const core::invalid_argument& refusal) {
                 refusals.push_back({stored.name, core::storable_error_text(refusal.what())});
             }
-        } while (row.next());
+        }
         result = failures_.after_refusals(refusals, now, [this](const std::string& line) {
             scheduler_->engine()->log(log_level::warning, line);
         });
@@ -372,21 +350,16 @@ private:
 
     [[nodiscard]] call fire_call() const
     {
-        static const auto prepared =
-            make_statement("skein_schedule_fire", sql::scheduler::fire, with_names({2}));
-        array<std::string_view> names;
-        array<std::int64_t> versions;
-        array<std::int64_t> job_counts;
-        array<std::int64_t> next_times;
+        sql::scheduler::fire_parameters firing{};
+        firing.clock = scheduler_->clock_argument();
         for (const due_schedule& due : due_) {
-            names.add(due.name);
-            versions.add(due.version);
-            job_counts.add(due.job_count);
-            next_times.add_optional(due.next_time);
+            firing.names.add(due.name);
+            firing.versions.add(due.version);
+            firing.job_counts.add(due.job_count);
+            firing.next_times.add_optional(due.next_time);
         }
-        return {prepared,
-                {scheduler_->now_parameter(), names.take(), versions.take(), job_counts.take(),
-                 next_times.take(), observed_parameter(*scheduler_->engine())}};
+        firing.is_observed = scheduler_->engine()->has_observer();
+        return sql::scheduler::fire(firing);
     }
 
     const std::shared_ptr<const server_scheduler> scheduler_;
@@ -410,16 +383,14 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
     {
-        static const auto prepared =
-            make_statement("skein_schedule_run_now", sql::scheduler::run_now, with_names({2}));
-        return {prepared,
-                {scheduler_->now_parameter(), value_of(std::string_view(name_)),
-                 observed_parameter(*scheduler_->engine())}};
+        return sql::scheduler::run_now({.clock = scheduler_->clock_argument(),
+                                        .name = name_,
+                                        .is_observed = scheduler_->engine()->has_observer()});
     }
 
     void decode(rows row) override
     {
-        runs_ = read_runs(std::move(row));
+        runs_ = to_runs(sql::scheduler::run_now.read(std::move(row)));
         if (!runs_.empty()) {
             result = runs_.front().job;
         }
@@ -435,23 +406,17 @@ private:
     std::vector<scheduled_run> runs_;
 };
 
-/// Runs a statement that takes the name of a schedule, and returns a row if it has changed it.
-runtime::request<bool> change_schedule(const std::shared_ptr<const statement>& prepared,
-                                       std::string_view name)
-{
-    return make_query(schedule_schema(), {prepared, {value_of(name)}}, read_has_row);
-}
-
 /// Without a `limit`, it lists all schedules.
-call list_schedules_call(const parameter& now, const core::schedule_filter& filter,
+auto list_schedules_call(std::optional<double> now, const core::schedule_filter& filter,
                          const std::optional<std::string>& after, std::optional<std::int64_t> limit)
 {
-    static const auto prepared =
-        make_statement("skein_schedule_list", sql::scheduler::list, with_names({2, 3}));
-    return {prepared,
-            {now, value_of(optional_view(after)), value_of(filter.queue),
-             value_of(filter.name_part), value_of(filter.is_enabled), value_of(filter.has_ended),
-             value_of(limit)}};
+    return sql::scheduler::list({.clock = now,
+                                 .after = optional_view(after),
+                                 .queue = filter.queue,
+                                 .name_part = filter.name_part,
+                                 .is_enabled = filter.is_enabled,
+                                 .has_ended = filter.has_ended,
+                                 .limit = limit});
 }
 
 } // namespace
@@ -485,23 +450,17 @@ runtime::request<bool> server_scheduler::update(std::string name,
 
 runtime::request<bool> server_scheduler::remove(std::string name) const
 {
-    static const auto prepared =
-        make_statement("skein_schedule_remove", sql::scheduler::remove, with_names({1}));
-    return change_schedule(prepared, name);
+    return make_query(schedule_schema(), sql::scheduler::remove({.name = name}));
 }
 
 runtime::request<bool> server_scheduler::pause(std::string name) const
 {
-    static const auto prepared =
-        make_statement("skein_schedule_pause", sql::scheduler::pause, with_names({1}));
-    return change_schedule(prepared, name);
+    return make_query(schedule_schema(), sql::scheduler::pause({.name = name}));
 }
 
 runtime::request<bool> server_scheduler::resume(std::string name) const
 {
-    static const auto prepared =
-        make_statement("skein_schedule_resume", sql::scheduler::resume, with_names({1}));
-    return change_schedule(prepared, name);
+    return make_query(schedule_schema(), sql::scheduler::resume({.name = name}));
 }
 
 runtime::request<std::optional<enqueued_job>> server_scheduler::run_now(std::string name) const
@@ -511,50 +470,40 @@ runtime::request<std::optional<enqueued_job>> server_scheduler::run_now(std::str
 
 runtime::request<std::vector<schedule>> server_scheduler::list() const
 {
-    return make_read(schedule_schema(), list_schedules_call(now_parameter(), {}, {}, {}),
-                     read_public_schedules);
+    return make_read(schedule_schema(), list_schedules_call(clock_argument(), {}, {}, {}),
+                     to_public_schedules);
 }
 
 runtime::request<list_page<schedule>> server_scheduler::list(backend::schedule_filter filter,
                                                              std::int64_t limit,
                                                              std::optional<std::string> after) const
 {
-    // The server cannot search abbreviated names, so it returns all of those as candidates.
-    const auto read_page =
-        [limit, name_part = std::string(filter.view().name_part.value_or(""))](rows row) {
-            std::vector<schedule> candidates = read_public_schedules(std::move(row));
-            list_page<schedule> page;
-            if (std::cmp_equal(candidates.size(), limit)) {
-                page.next = candidates.back().name;
-            }
-            for (schedule& candidate : candidates) {
-                if (candidate.name.find(name_part) != std::string::npos) {
-                    page.push_back(std::move(candidate));
-                }
-            }
-            return page;
-        };
+    const auto read_page = [limit](std::vector<schedule_row> found) {
+        list_page<schedule> page;
+        for (schedule& next : to_public_schedules(std::move(found))) {
+            page.push_back(std::move(next));
+        }
+        if (!page.empty() && std::cmp_equal(page.size(), limit)) {
+            page.next = page.back().name;
+        }
+        return page;
+    };
     return make_read(schedule_schema(),
-                     list_schedules_call(now_parameter(), filter.view(), after, limit), read_page);
+                     list_schedules_call(clock_argument(), filter.view(), after, limit), read_page);
 }
 
 runtime::request<std::optional<schedule>> server_scheduler::find(std::string name) const
 {
-    static const auto prepared =
-        make_statement("skein_schedule_find", sql::scheduler::find, with_names({2}));
-    return make_read(schedule_schema(),
-                     {prepared, {now_parameter(), value_of(std::string_view(name))}}, [](rows row) {
-                         return row.next() ? std::optional(read_public_schedule(row))
-                                           : std::nullopt;
-                     });
+    return make_read(
+        schedule_schema(), sql::scheduler::find({.clock = clock_argument(), .name = name}),
+        [](std::optional<schedule_row> row) {
+            return row ? std::optional(to_public_schedule(std::move(*row))) : std::nullopt;
+        });
 }
 
 runtime::request<std::optional<clock::wall_time>> server_scheduler::next_due() const
 {
-    static const auto prepared =
-        make_statement("skein_schedule_next_due", sql::scheduler::next_due);
-    return make_read(schedule_schema(), {prepared, {}},
-                     [](rows row) { return row.next() ? read_time(row, 0) : std::nullopt; });
+    return make_read(schedule_schema(), sql::scheduler::next_due(), to_wall_time);
 }
 
 runtime::request<std::optional<backend::tick_backoff>>

@@ -16,10 +16,10 @@ class server_scheduler final : public backend::scheduler {
 public:
     explicit server_scheduler(const std::shared_ptr<server_engine>& engine) : scheduler(engine) {}
 
-    /// See `server_engine::now_parameter`.
-    [[nodiscard]] parameter now_parameter() const
+    /// See `server_engine::clock_argument`.
+    [[nodiscard]] std::optional<double> clock_argument() const
     {
-        return static_cast<const server_engine&>(*engine()).now_parameter();
+        return static_cast<const server_engine&>(*engine()).clock_argument();
     }
 
     runtime::request<void> add(backend::new_schedule definition) const override;

@@ -159,7 +159,7 @@ std::string schema_text(const std::vector<std::string_view>& prefixes)
         append_statements(text, next->upgrade_statements(0));
     }
     // The user's own migrations may follow in the same transaction.
-    append_statements(text, {std::string(sql::transaction::restore_user_path)});
+    append_statements(text, {std::string(sql::transaction::restore_user_path.text)});
     return text;
 }
 

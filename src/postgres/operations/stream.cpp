@@ -26,80 +26,73 @@ public:
     {
     }
 
-    const void* kind() const noexcept override { return save_statement().get(); }
+    const void* kind() const noexcept override { return &sql::stream::save_offsets; }
     std::size_t size() const noexcept override { return offset_ ? 1 : 0; }
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        array<std::string_view> topics;
-        array<std::string_view> consumers;
-        array<std::int64_t> offsets;
+        sql::stream::save_offsets_parameters arguments{};
         for (const std::shared_ptr<command>& member : commands) {
             const auto& save = static_cast<const offset_save&>(*member);
             if (save.offset_) {
-                topics.add(save.topic_);
-                consumers.add(save.consumer_);
-                offsets.add(*save.offset_);
+                arguments.topics.add(save.topic_);
+                arguments.consumers.add(save.consumer_);
+                arguments.offsets.add(*save.offset_);
             }
         }
-        return {save_statement(), {topics.take(), consumers.take(), offsets.take()}};
+        return sql::stream::save_offsets(arguments);
     }
 
-    void decode(rows row) override { result = row.next(); }
+    void decode(rows row) override { result = sql::stream::save_offsets.read(std::move(row)); }
 
     bool result = false; ///< whether the saved offset has moved
 
 private:
-    static const std::shared_ptr<const statement>& save_statement()
-    {
-        static const auto prepared =
-            make_statement("skein_topic_save", sql::stream::save_offsets, stores_names({1, 2}));
-        return prepared;
-    }
-
     const std::string topic_;
     const std::string consumer_;
     const std::optional<std::int64_t> offset_;
 };
 
-list_page<stream_event, std::int64_t> read_filtered_events(rows row)
+list_page<stream_event, std::int64_t>
+to_filtered_page(std::vector<sql::stream::read_filtered_row> found)
 {
-    using column = sql::stream::read_filtered_columns;
     list_page<stream_event, std::int64_t> page;
-    while (row.next()) {
-        if (row.flag(column::is_match)) {
-            page.push_back(read_entry<stream_event>(row));
+    for (sql::stream::read_filtered_row& row : found) {
+        if (row.ends_page) {
+            page.next = row.id;
         }
-        if (row.flag(column::ends_page)) {
-            page.next = row.integer(column::id);
+        if (row.is_match) {
+            page.push_back(to_entry<stream_event>(std::move(row)));
         }
     }
     return page;
 }
 
-backend::consumer_position read_consumer_position(rows row)
+std::int64_t offset_or_zero(std::optional<std::int64_t> offset)
 {
-    using column = sql::stream::open_consumer_columns;
-    row.next();
-    return {{row.integer(column::position), row.integer(column::removed)},
-            row.integer(column::saved)};
+    return offset.value_or(0);
 }
 
-std::map<std::string, std::int64_t> read_saved_offsets(rows row)
+backend::consumer_position
+to_consumer_position(const std::optional<sql::stream::open_consumer_row>& found)
 {
-    using column = sql::stream::consumers_columns;
+    const sql::stream::open_consumer_row& row = found.value();
+    return {{row.position, row.removed}, row.saved};
+}
+
+std::map<std::string, std::int64_t> to_saved_offsets(std::vector<sql::stream::consumers_row> found)
+{
     std::map<std::string, std::int64_t> offsets;
-    while (row.next()) {
-        offsets.emplace(row.text(column::name), row.integer(column::saved));
+    for (sql::stream::consumers_row& row : found) {
+        offsets.emplace(std::move(row.name), row.saved);
     }
     return offsets;
 }
 
-stream_backlog read_backlog(rows row)
+stream_backlog to_stream_backlog(const std::optional<sql::stream::backlog_row>& found)
 {
-    using column = sql::stream::backlog_columns;
-    row.next();
-    return {row.count(column::events), std::chrono::seconds{row.integer(column::age)}};
+    const sql::stream::backlog_row& row = found.value();
+    return {static_cast<std::size_t>(row.events), std::chrono::seconds{row.age}};
 }
 
 } // namespace
@@ -126,54 +119,52 @@ server_topic::next_page(const backend::log_cursor& cursor, std::size_t max_count
 runtime::request<list_page<stream_event, std::int64_t>>
 server_topic::read_since(std::int64_t offset, std::int64_t limit) const
 {
+    const auto to_page = [limit](std::vector<sql::stream::read_row> found) {
+        return backend::page_of(to_log_page<stream_event>(std::move(found)).entries, limit);
+    };
     return make_read(log_schema(),
-                     {log_kind::events().read,
-                      {name_parameter(), value_of(offset), value_of(limit),
-                       value_of(std::int64_t{core::max_page_bytes})}},
-                     [limit](rows row) {
-                         return backend::page_of(read_page<stream_event>(std::move(row)).entries,
-                                                 limit);
-                     });
+                     sql::stream::read({.log = name(),
+                                        .after = offset,
+                                        .max_count = limit,
+                                        .max_bytes = core::max_page_bytes}),
+                     to_page);
 }
 
 runtime::request<list_page<stream_event, std::int64_t>>
 server_topic::read_since(std::int64_t offset, backend::event_filter filter,
                          std::int64_t limit) const
 {
-    static const auto prepared =
-        make_statement("skein_topic_select", sql::stream::read_filtered, with_names({1}));
     return make_read(log_schema(),
-                     {prepared,
-                      {name_parameter(), value_of(offset), value_of(optional_view(filter.key)),
-                       value_of(filter.created_since), value_of(limit),
-                       value_of(std::int64_t{core::max_page_bytes})}},
-                     read_filtered_events);
+                     sql::stream::read_filtered({.topic = name(),
+                                                 .after = offset,
+                                                 .key = optional_view(filter.key),
+                                                 .created_since = filter.created_since,
+                                                 .max_count = limit,
+                                                 .max_bytes = core::max_page_bytes}),
+                     to_filtered_page);
 }
 
 runtime::request<std::int64_t> server_topic::first_offset() const
 {
-    static const auto prepared =
-        make_statement("skein_topic_first", sql::stream::first_id, with_names({1}));
-    return make_read(log_schema(), {prepared, {name_parameter()}}, read_single_integer);
+    return make_read(log_schema(), sql::stream::first_id({.topic = name()}), offset_or_zero);
 }
 
 runtime::request<std::int64_t> server_topic::last_offset() const
 {
-    return make_read(log_schema(), {log_kind::events().last_id, {name_parameter()}},
-                     read_single_integer);
+    return make_read(log_schema(), sql::stream::last_id({.topic = name()}), offset_or_zero);
 }
 
 asio::awaitable<backend::consumer_position>
 server_topic::open_consumer(std::string consumer, backend::consumer_origin origin) const
 {
-    static const auto prepared =
-        make_statement("skein_topic_enter", sql::stream::open_consumer, stores_names({1, 2}));
     const auto opening =
         make_query(log_schema(),
-                   {prepared,
-                    {name_parameter(), value_of(std::string_view(consumer)), value_of(origin.after),
-                     value_of(!origin.ignores_saved), value_of(!origin.starts_at_end)}},
-                   read_consumer_position);
+                   sql::stream::open_consumer({.topic = name(),
+                                               .consumer = consumer,
+                                               .after = origin.after,
+                                               .uses_saved = !origin.ignores_saved,
+                                               .starts_at_first = !origin.starts_at_end}),
+                   to_consumer_position);
     return runtime::await_result(engine(), opening);
 }
 
@@ -185,60 +176,53 @@ runtime::request<bool> server_topic::save_offset(std::string consumer,
 
 runtime::request<std::map<std::string, std::int64_t>> server_topic::consumers() const
 {
-    static const auto prepared =
-        make_statement("skein_topic_consumers", sql::stream::consumers, with_names({1}));
-    return make_read(log_schema(), {prepared, {name_parameter()}}, read_saved_offsets);
+    return make_read(log_schema(), sql::stream::consumers({.topic = name()}), to_saved_offsets);
 }
 
 runtime::request<bool> server_topic::forget_consumer(std::string consumer) const
 {
-    static const auto prepared =
-        make_statement("skein_topic_forget", sql::stream::forget_consumer, with_names({1, 2}));
     return make_query(log_schema(),
-                      {prepared, {name_parameter(), value_of(std::string_view(consumer))}},
-                      read_has_row);
+                      sql::stream::forget_consumer({.topic = name(), .consumer = consumer}));
 }
 
 runtime::request<stream_backlog> server_topic::backlog(std::string consumer) const
 {
-    static const auto prepared =
-        make_statement("skein_topic_backlog", sql::stream::backlog, with_names({1, 2}));
     return make_read(
         log_schema(),
-        {prepared,
-         {name_parameter(), value_of(std::string_view(consumer)), server_->now_parameter()}},
-        read_backlog);
+        sql::stream::backlog(
+            {.topic = name(), .consumer = consumer, .clock = server_->clock_argument()}),
+        to_stream_backlog);
 }
 
 backend::bulk_operation server_topic::prune(backend::event_limits limits) const
 {
-    static const auto find_bound =
-        make_statement("skein_topic_last_but", sql::stream::prune_bound, with_names({1}));
-    static const auto remove_slice =
-        make_statement("skein_topic_prune", sql::stream::prune_slice, with_names({1}));
     // `through`: the last event that `keep` does not keep. `other_limits`: all but `keep`.
-    const auto prune_slice = [server = server_, topic_name = name_parameter()](
-                                 const backend::slice_range& range, const parameter& through,
-                                 const backend::event_limits& other_limits) {
-        return make_slice(
-            log_schema(),
-            {remove_slice,
-             {topic_name, value_of(range.after.id), through, server->now_parameter(),
-              value_of(other_limits.older_than), value_of(other_limits.passed_by_all)}});
+    const auto prune_slice = [server = server_,
+                              topic_name = name()](const backend::slice_range& range,
+                                                   std::optional<std::int64_t> through,
+                                                   const backend::event_limits& other_limits) {
+        return make_slice(log_schema(),
+                          sql::stream::prune_slice({.topic = topic_name,
+                                                    .after = range.after.id,
+                                                    .through = through,
+                                                    .clock = server->clock_argument(),
+                                                    .older_than = other_limits.older_than,
+                                                    .passed_by_all = other_limits.passed_by_all}));
     };
     backend::bulk_operation steps;
     if (limits.keep) {
-        steps.push_back({[topic_name = name_parameter(), kept = value_of(*limits.keep)] {
-                             return make_bound(log_schema(), {find_bound, {topic_name, kept}});
-                         },
-                         [prune_slice](const backend::slice_range& range) {
-                             return prune_slice(range, value_of(range.last.id), {});
+        const auto find_last = [topic_name = name(), keep = *limits.keep] {
+            return make_bound(log_schema(),
+                              sql::stream::prune_bound({.topic = topic_name, .keep = keep}));
+        };
+        steps.push_back({find_last, [prune_slice](const backend::slice_range& range) {
+                             return prune_slice(range, range.last.id, {});
                          }});
     }
     if (limits.through) {
         steps.push_back(
             {.run_slice = [prune_slice, last = *limits.through](const backend::slice_range& range) {
-                return prune_slice(range, value_of(last), {});
+                return prune_slice(range, last, {});
             }});
     }
     if (limits.older_than || limits.passed_by_all) {

@@ -43,8 +43,6 @@ public:
     backend::bulk_operation prune(backend::event_limits limits) const override;
 
 private:
-    [[nodiscard]] parameter name_parameter() const { return value_of(std::string_view(name())); }
-
     const std::shared_ptr<server_engine> server_;
 };
 

@@ -4,77 +4,66 @@
 #include "postgres/sql/workers.hpp"
 #include "runtime/await.hpp"
 
-#include <string_view>
+#include <cstdint>
+#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace skein::postgres {
 
 namespace {
 
-call report_call(const core::worker_report& report, parameter now)
+typed_call<core::exists> report_call(const core::worker_report& report, std::optional<double> now)
 {
-    static const auto prepared =
-        make_statement("skein_report_worker", sql::workers::report, stores_names({6}));
-    array<bool> are_transports;
-    array<std::string_view> names;
-    array<std::string_view> increments;
+    sql::workers::report_parameters arguments{};
+    arguments.clock = now;
+    arguments.id = report.id;
+    arguments.description = optional_view(report.description);
+    arguments.uptime = report.uptime;
     for (const core::stored_totals& increment : report.increments) {
-        are_transports.add(increment.is_transport);
-        names.add(increment.name);
-        increments.add(increment.counters);
+        arguments.are_transports.add(increment.is_transport);
+        arguments.names.add(increment.name);
+        arguments.increments.add(increment.counters);
     }
-    array<std::int64_t> seqs;
-    array<std::string_view> errors;
-    array<std::int64_t> retentions;
+    arguments.transport = report.transport;
     for (const core::message_error& failure : report.errors) {
-        seqs.add(failure.seq);
-        errors.add(failure.text);
-        retentions.add(failure.retention);
+        arguments.seqs.add(failure.seq);
+        arguments.errors.add(failure.text);
+        arguments.error_retentions.add(failure.retention);
     }
-    return {prepared,
-            {std::move(now), value_of(std::string_view(report.id)),
-             value_of(optional_view(report.description)), value_of(report.uptime),
-             are_transports.take(), names.take(), increments.take(),
-             value_of(std::string_view(report.transport)), seqs.take(), errors.take(),
-             retentions.take(), value_of(core::worker_retention),
-             value_of(core::totals_retention)}};
+    arguments.worker_retention = core::worker_retention;
+    arguments.totals_retention = core::totals_retention;
+    return sql::workers::report(arguments);
 }
 
-struct registry_probe {
-    std::int64_t now = 0;
-    bool has_tables = false;
-};
+using registry_probe = sql::workers::probe_row;
 
 asio::awaitable<registry_probe> probe_registry(const std::shared_ptr<server_engine>& engine)
 {
-    const auto read = [](rows row) {
-        using column = sql::workers::probe_columns;
-        row.next();
-        return registry_probe{row.integer(column::now), row.flag(column::has_tables)};
-    };
-    return runtime::await_result(
-        engine,
-        make_query(nullptr, make_call(sql::workers::probe, {engine->now_parameter()}), read));
+    const auto probe =
+        make_query(nullptr, sql::workers::probe.unprepared({.clock = engine->clock_argument()}),
+                   [](std::optional<registry_probe> row) { return row.value(); });
+    return runtime::await_result(engine, probe);
 }
 
-std::vector<core::stored_worker> read_workers(rows row)
+std::vector<core::stored_worker>
+to_stored_workers(std::vector<sql::workers::list_workers_row> found)
 {
-    using column = sql::workers::list_workers_columns;
     std::vector<core::stored_worker> workers;
-    while (row.next()) {
-        workers.push_back({std::string(row.text(column::description)),
-                           row.integer(column::started_at), row.integer(column::reported_at)});
+    workers.reserve(found.size());
+    for (auto& row : found) {
+        workers.push_back({std::move(row.description), row.started_at, row.reported_at});
     }
     return workers;
 }
 
-std::vector<core::stored_totals> read_totals(rows row)
+std::vector<core::stored_totals> to_stored_totals(std::vector<sql::workers::list_totals_row> found)
 {
-    using column = sql::workers::list_totals_columns;
     std::vector<core::stored_totals> totals;
-    while (row.next()) {
-        totals.push_back({row.flag(column::is_transport), std::string(row.text(column::name)),
-                          std::string(row.text(column::counters))});
+    totals.reserve(found.size());
+    for (auto& row : found) {
+        totals.push_back({row.is_transport, std::move(row.name), std::move(row.counters)});
     }
     return totals;
 }
@@ -85,8 +74,9 @@ asio::awaitable<core::registry_rows> read_registry(std::shared_ptr<server_engine
     core::registry_rows registry{.now = probe.now};
     if (probe.has_tables) {
         const auto workers =
-            make_query(nullptr, make_call(sql::workers::list_workers), read_workers);
-        const auto totals = make_query(nullptr, make_call(sql::workers::list_totals), read_totals);
+            make_query(nullptr, sql::workers::list_workers.unprepared(), to_stored_workers);
+        const auto totals =
+            make_query(nullptr, sql::workers::list_totals.unprepared(), to_stored_totals);
         registry.workers = co_await runtime::await_result(engine, workers);
         registry.totals = co_await runtime::await_result(engine, totals);
     }
@@ -94,15 +84,16 @@ asio::awaitable<core::registry_rows> read_registry(std::shared_ptr<server_engine
 }
 
 asio::awaitable<std::optional<std::string>> read_error(std::shared_ptr<server_engine> engine,
-                                                       call request)
+                                                       std::string transport, std::int64_t seq)
 {
     const registry_probe probe = co_await probe_registry(engine);
     if (!probe.has_tables) {
         co_return std::nullopt;
     }
-    const auto find = make_query(nullptr, std::move(request), read_text_column);
-    const std::vector<std::string> errors = co_await runtime::await_result(engine, find);
-    co_return errors.empty() ? std::nullopt : std::optional(errors.front());
+    const auto find = make_query(
+        nullptr, sql::workers::find_error.unprepared({.transport = transport, .seq = seq}));
+    std::optional<std::string> text = co_await runtime::await_result(engine, find);
+    co_return text;
 }
 
 class server_worker_registry final : public backend::worker_registry {
@@ -114,8 +105,8 @@ public:
 
     runtime::request<void> write(core::worker_report report) const override
     {
-        const auto request = make_query(
-            common_schema(), report_call(report, server_->now_parameter()), read_has_row);
+        const auto request =
+            make_query(common_schema(), report_call(report, server_->clock_argument()));
         request->own_lane = "workers"; // the workers of a queue share the row of its totals
         return request;
     }
@@ -125,9 +116,7 @@ public:
     asio::awaitable<std::optional<std::string>> find_error(std::string transport,
                                                            std::int64_t seq) const override
     {
-        return read_error(server_,
-                          make_call(sql::workers::find_error,
-                                    {value_of(std::string_view(transport)), value_of(seq)}));
+        return read_error(server_, std::move(transport), seq);
     }
 
 private:

@@ -1,25 +1,24 @@
 -- What `database::inspect` and `check` read. These statements must also work on older schemas.
 
--- name: server(clock)
--- columns: version, database, page_size, now, has_modules
-SELECT split_part(current_setting('server_version'), ' ', 1), current_database(),
-    current_setting('block_size'),
-    coalesce(:clock::float8, extract(epoch FROM clock_timestamp())::float8),
-    to_regclass('skein_parts') IS NOT NULL;
+-- name: server(clock: real?)
+--     -> one (version: text, database: text, page_size: int, now: real, has_modules: bool)
+SELECT split_part(current_setting('server_version'), ' ', 1) AS version,
+    current_database() AS database, current_setting('block_size')::bigint AS page_size,
+    coalesce(:clock::float8, extract(epoch FROM clock_timestamp())::float8) AS now,
+    to_regclass('skein_parts') IS NOT NULL AS has_modules;
 
--- name: database_size()
+-- name: database_size() -> one int
 SELECT pg_database_size(current_database());
 
--- name: last_serial(table_name, column_name)
+-- name: last_serial(table_name: text, column_name: text) -> one int
 -- The last value of a column's sequence; NULL if this role may not read it.
 SELECT CASE WHEN has_sequence_privilege(s, 'SELECT, USAGE') THEN pg_sequence_last_value(s::regclass) END
 FROM pg_get_serial_sequence(:table_name::text, :column_name::text) AS s;
 
--- name: paused_queues()
+-- name: paused_queues() -> many text
 SELECT queue FROM skein_paused_queues;
 
--- name: streams()
--- columns: topic, first_offset, last_offset, consumers
+-- name: streams() -> many (topic: text, first_offset: int, last_offset: int, consumers: int)
 -- Finds each topic with one index lookup.
 WITH RECURSIVE topics (topic) AS (
     (SELECT topic FROM skein_events ORDER BY topic LIMIT 1)
@@ -27,51 +26,46 @@ WITH RECURSIVE topics (topic) AS (
     SELECT (SELECT e.topic FROM skein_events e WHERE e.topic > t.topic ORDER BY e.topic LIMIT 1)
     FROM topics t WHERE t.topic IS NOT NULL
 )
-SELECT t.topic, (SELECT min(id) FROM skein_events e WHERE e.topic = t.topic),
+SELECT t.topic, (SELECT min(id) FROM skein_events e WHERE e.topic = t.topic) AS first_offset,
     greatest((SELECT max(id) FROM skein_events e WHERE e.topic = t.topic),
-        (SELECT last FROM skein_removed_events r WHERE r.topic = t.topic)),
-    (SELECT count(*) FROM skein_consumers c WHERE c.topic = t.topic)
+        (SELECT last FROM skein_removed_events r WHERE r.topic = t.topic)) AS last_offset,
+    (SELECT count(*) FROM skein_consumers c WHERE c.topic = t.topic) AS consumers
 FROM topics t WHERE t.topic IS NOT NULL;
 
--- name: channels()
--- columns: channel, notifications
-SELECT channel, count(*) FROM skein_notifications GROUP BY channel;
+-- name: channels() -> many (channel: text, notifications: int)
+SELECT channel, count(*) AS notifications FROM skein_notifications GROUP BY channel;
 
--- name: active_schedules()
--- columns: count, next_at
-SELECT count(*), min(next_at) FROM skein_schedules WHERE is_enabled AND next_at IS NOT NULL;
+-- name: active_schedules() -> one (count: int, next_at: int?)
+SELECT count(*) AS count, min(next_at) AS next_at FROM skein_schedules
+WHERE is_enabled AND next_at IS NOT NULL;
 
--- name: locks(clock)
--- columns: name, owner, expires_at, fence
+-- name: locks(clock: real?) -> many (name: text, owner: text, expires_at: int, fence: int?)
 SELECT name, owner, expires_at, fence FROM skein_locks WHERE expires_at > skein_now(:clock);
 
--- name: rate_windows()
--- columns: name, starts_at, taken
+-- name: rate_windows() -> many (name: text, starts_at: int, taken: int)
 -- The last window of each limit.
 SELECT w.name, w.starts_at, w.taken
 FROM (SELECT name, max(starts_at) AS last FROM skein_rate_windows
     GROUP BY name ORDER BY name LIMIT 1000) AS l
 JOIN skein_rate_windows w ON w.name = l.name AND w.starts_at = l.last ORDER BY w.name;
 
--- name: paced_limits()
--- columns: key, arrival
--- The alias makes the connection restore abbreviated keys. It skips the turns of throttled jobs.
+-- name: paced_limits() -> many (name: text, arrival: int)
+-- Skips the turns of throttled jobs.
 SELECT key AS name, arrival FROM skein_paced_limits WHERE key NOT LIKE 'permit 0/%'
 ORDER BY key LIMIT 1000;
 
--- name: hours_of_oldest_transaction()
+-- name: hours_of_oldest_transaction() -> one int
 SELECT floor(extract(epoch FROM max(now() - xact_start)) / 3600)::bigint FROM pg_stat_activity
 WHERE datname = current_database() AND backend_xmin IS NOT NULL;
 
--- name: writers(pause)
--- columns: transaction, description
+-- name: writers(pause: real) -> many (virtual_id: text, description: text)
 -- After `:pause` seconds, lists the open transactions that may have locked rows of skein's tables.
 -- A vacuum locks none, and a dump only reads.
-SELECT l.virtualtransaction, format('%s has changed or locked %s',
+SELECT l.virtualtransaction AS virtual_id, format('%s has changed or locked %s',
     coalesce('the transaction of server process ' || l.pid, 'a prepared transaction')
         || coalesce((SELECT format(' (role %s, application "%s")', a.usename, a.application_name)
             FROM pg_stat_activity a WHERE a.pid = l.pid), ''),
-    string_agg(DISTINCT c.relname, ', '))
+    string_agg(DISTINCT c.relname, ', ')) AS description
 FROM pg_locks l JOIN pg_class c ON c.oid = l.relation
 WHERE (SELECT true FROM pg_sleep(:pause::float8)) AND l.granted
     AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())
@@ -80,6 +74,6 @@ WHERE (SELECT true FROM pg_sleep(:pause::float8)) AND l.granted
     AND c.relname ~ '^skein_|_transport_(groups|messages)$'
 GROUP BY l.virtualtransaction, l.pid;
 
--- name: has_unsafe_function()
+-- name: has_unsafe_function() -> exists
 -- skein 0.2 created this function as SECURITY DEFINER.
 SELECT 1 FROM pg_proc WHERE oid = to_regprocedure('skein_move_in()') AND prosecdef;

@@ -1,15 +1,15 @@
 -- The statements of named locks. `:clock` is the user's time in epoch seconds, or NULL for the
 -- server's. `number` is the index of the request that a row answers, counted from 1.
 
--- name: acquire(clock, name, owner, ttl)
--- columns: number, seconds_left, expires_at, fence
+-- name: acquire(clock: real?, name: text, owner: text, ttl: int)
+--     -> one (number: int, seconds_left: real, expires_at: int, fence: int)
 SELECT * FROM skein_acquire_lock(:clock, :name, :owner, :ttl);
 
--- name: renew(clock, names, owners, ttls)
--- columns: number, seconds_left, expires_at
+-- name: renew(clock: real?, names: text[], owners: text[], ttls: int[])
+--     -> one (number: int, seconds_left: real, expires_at: int)
 SELECT * FROM skein_renew_locks(:clock, :names, :owners, :ttls);
 
--- name: release(names, owners)
+-- name: release(names: text[], owners: text[]) -> exists
 -- Returns a row for each lock that its owner still had, and wakes those who wait for it.
 WITH released AS (
     DELETE FROM skein_locks l
@@ -19,7 +19,6 @@ WITH released AS (
 )
 SELECT r.number, skein_wake('lock ' || r.name) FROM released r ORDER BY r.number;
 
--- name: find_holder(name, clock)
--- columns: owner, expires_at, fence
+-- name: find_holder(name: text, clock: real?) -> one (owner: text, expires_at: int, fence: int)
 SELECT owner, expires_at, fence FROM skein_locks
 WHERE name = :name AND expires_at > skein_now(:clock);

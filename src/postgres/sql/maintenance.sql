@@ -1,7 +1,7 @@
 -- What `database::maintain` needs beside the statements of single queues and streams. The recursive
 -- queries find each distinct name with one index lookup, however many rows have it.
 
--- name: queues_with_ended_jobs()
+-- name: queues_with_ended_jobs() -> many text
 -- The queues that have finished or dead jobs.
 WITH RECURSIVE queues (name) AS (
     (SELECT queue FROM skein_jobs WHERE state >= skein_finished() ORDER BY queue LIMIT 1)
@@ -12,7 +12,7 @@ WITH RECURSIVE queues (name) AS (
 )
 SELECT name FROM queues WHERE name IS NOT NULL;
 
--- name: queues_with_keys()
+-- name: queues_with_keys() -> many text
 -- The queues that have unique keys or concurrency keys.
 WITH RECURSIVE with_unique_keys (name) AS (
     (SELECT queue FROM skein_job_keys ORDER BY queue LIMIT 1)
@@ -28,7 +28,7 @@ WITH RECURSIVE with_unique_keys (name) AS (
 SELECT name FROM with_unique_keys WHERE name IS NOT NULL
 UNION SELECT name FROM with_limits WHERE name IS NOT NULL;
 
--- name: topics()
+-- name: topics() -> many text
 WITH RECURSIVE topics (name) AS (
     (SELECT topic FROM skein_events ORDER BY topic LIMIT 1)
     UNION ALL
@@ -37,7 +37,7 @@ WITH RECURSIVE topics (name) AS (
 )
 SELECT name FROM topics WHERE name IS NOT NULL;
 
--- name: prune_finished_jobs(clock, max_count)
+-- name: prune_finished_jobs(clock: real?, max_count: int) -> one int
 -- Removes finished jobs whose retention has ended, and returns how many. It also removes the
 -- watermark and the record of sweeps of each queue that has had no claim for a day.
 WITH idle_queues AS (
@@ -50,6 +50,6 @@ WITH idle_queues AS (
 )
 SELECT skein_prune_finished(skein_now(:clock), :max_count);
 
--- name: prune_keys(queue, clock)
+-- name: prune_keys(queue: text, clock: real?) -> one int
 -- Checks the next keys of a queue, and removes those that no job uses. Returns how many unique keys.
 SELECT skein_forget_keys(:queue, skein_now(:clock));

@@ -1,37 +1,40 @@
--- The notifications of channels. The first three statements are those of stream.sql, for other
--- tables: they have the same parameters and columns, because C++ shares its code for both.
+-- The notifications of channels. `publish` and `read` are those of stream.sql, for other tables:
+-- they have the same signatures, because C++ shares its code for both. `:log` is the channel.
 
--- name: publish(clock, channel, keys, payloads, headers)
-SELECT * FROM skein_publish_notifications(:clock, :channel, :keys, :payloads, :headers);
+-- name: publish(clock: real?, log: text, keys: text[], payloads: text[], headers: text[])
+--     -> many (number: index, id: int)
+SELECT * FROM skein_publish_notifications(:clock, :log, :keys, :payloads, :headers);
 
--- name: read(channel, after, max_count, max_bytes)
+-- name: read(log: text, after: int, max_count: int, max_bytes: int)
+--     -> many (number: int, id: int, key: text?, payload: text?, headers: text?, created_at: int?)
 SELECT 1::bigint AS number, r.last AS id, NULL AS key, NULL AS payload, NULL AS headers,
     NULL::bigint AS created_at
-FROM skein_removed_notifications r WHERE r.channel = :channel
+FROM skein_removed_notifications r WHERE r.channel = :log
 UNION ALL
 SELECT 1, n.id, n.key, n.payload, n.headers, n.created_at
 FROM (SELECT page.*, sum(octet_length(page.payload))
         OVER (ORDER BY page.id ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
-    FROM (SELECT * FROM skein_notifications WHERE channel = :channel AND id > :after
+    FROM (SELECT * FROM skein_notifications WHERE channel = :log AND id > :after
         ORDER BY id LIMIT :max_count) AS page) AS n
 WHERE coalesce(n.bytes_before, 0) < :max_bytes::bigint
 ORDER BY id;
 
--- name: last_id(channel)
+-- name: last_id(channel: text) -> one int
 SELECT greatest((SELECT max(id) FROM skein_notifications WHERE channel = :channel),
     (SELECT last FROM skein_removed_notifications WHERE channel = :channel), 0);
 
--- name: prune_bound(clock, older_than, keep)
+-- name: prune_bound(clock: real?, older_than: int?, keep: int?) -> one (time: int, id: int?)
 -- All channels are pruned together, in the order of time and id. Returns the last such pair that a
 -- limit does not keep, as `make_bound` reads it.
-SELECT b.bound[1], b.bound[2] FROM (SELECT greatest(
+SELECT b.bound[1] AS time, b.bound[2] AS id FROM (SELECT greatest(
     CASE WHEN :older_than::bigint IS NOT NULL
         THEN ARRAY[skein_add(skein_now(:clock), -:older_than), 0] END,
     CASE WHEN :keep::bigint IS NOT NULL THEN (SELECT ARRAY[created_at, id] FROM skein_notifications
         ORDER BY created_at DESC, id DESC OFFSET :keep LIMIT 1) END) AS bound) AS b
 WHERE b.bound IS NOT NULL;
 
--- name: prune_slice(after_time, after_id, last_time, last_id, max_count)
+-- name: prune_slice(after_time: int, after_id: int, last_time: int, last_id: int, max_count: int)
+--     -> one (count: int, time: int, id: int)
 -- The columns are those that `make_slice` reads.
 WITH slice AS MATERIALIZED (
     SELECT ctid FROM skein_notifications
@@ -42,4 +45,4 @@ WITH slice AS MATERIALIZED (
     DELETE FROM skein_notifications n USING slice s WHERE n.ctid = s.ctid
     RETURNING ARRAY[n.created_at, n.id] AS sort_key
 )
-SELECT count(*), (max(sort_key))[1], (max(sort_key))[2] FROM removed;
+SELECT count(*) AS count, (max(sort_key))[1] AS time, (max(sort_key))[2] AS id FROM removed;

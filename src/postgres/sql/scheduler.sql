@@ -1,11 +1,29 @@
 -- The statements of schedules. `:clock` is the user's time in epoch seconds, or NULL for the
 -- server's. Statements of waiters begin with the column `number`: 1 for an answer, 0 for a pause.
 
+-- row: schedule_row(name: text, version: int, queue: text, expression: text, payload: text,
+--     priority: int, expires_in: int?, max_attempts: int, is_enabled: bool, next_at: int?,
+--     ends_at: int?, runs_left: int?, missed: text, grace: int, overlap: text, unique_key: text?,
+--     is_unique_running: bool, unique_period: int?, on_conflict: text, limit_key: text?,
+--     slots: int, headers: text?, last_job: int?, last_job_at: int?, is_last_job_running: bool,
+--     outcome: int?, result: text?, last_error: text?, died_at: int?)
+-- A schedule with the state of its last job.
+
+-- row: polled_row(number: int, pause: real?, now: int, is_found: bool, name: text, version: int,
+--     queue: text, expression: text, payload: text, priority: int, expires_in: int?,
+--     max_attempts: int, is_enabled: bool, next_at: int?, ends_at: int?, runs_left: int?,
+--     missed: text, grace: int, overlap: text, unique_key: text?, is_unique_running: bool,
+--     unique_period: int?, on_conflict: text, limit_key: text?, slots: int, headers: text?,
+--     last_job: int?, last_job_at: int?)
+-- The time and a schedule, as a waiter reads them. Unless `is_found`, the later columns are NULL.
+
+-- row: run_row(number: int, queue: text, id: int, outcome: text, headers: text?, payload: text)
+
 -- fragment: schedule_columns
 s.name, s.version, s.queue, s.expression, s.payload, s.priority, s.expires_in, s.max_attempts,
     s.is_enabled, s.next_at, s.ends_at, s.runs_left, s.missed, s.grace, s.overlap, s.unique_key,
-    s.is_unique_running, s.unique_period, s.on_conflict, s.limit_key, s.most, s.headers, s.last_job,
-    s.last_job_at
+    s.is_unique_running, s.unique_period, s.on_conflict, s.limit_key, s.most AS slots, s.headers,
+    s.last_job, s.last_job_at
 
 -- fragment: written_columns
 name, queue, expression, payload, priority, expires_in, max_attempts, is_enabled, next_at, ends_at,
@@ -24,71 +42,69 @@ FROM skein_schedules s
 LEFT JOIN skein_shown_jobs j ON j.id = ANY (ARRAY[s.last_job])
 LEFT JOIN LATERAL skein_find_end(:clock, s.last_job) e ON s.last_job IS NOT NULL
 
--- name: find(clock, name)
--- columns: name, version, queue, expression, payload, priority, expires_in, max_attempts,
---     is_enabled, next_at, ends_at, runs_left, missed, grace, overlap, unique_key,
---     is_unique_running, unique_period, on_conflict, limit_key, slots, headers, last_job,
---     last_job_at, is_last_job_running, outcome, result, last_error, died_at
+-- name: find(clock: real?, name: text) -> one schedule_row
 SELECT {{schedule_columns}}, {{with_last_job}}
 WHERE s.name = :name;
 
--- name: list(clock, after, queue, name_part, is_enabled, has_ended, limit)
--- Returns the columns of `find`. It includes all abbreviated names, since only the client gets the
--- full ones and can check them for `:name_part`.
+-- name: list(clock: real?, after: text?, queue: text?, name_part: text?, is_enabled: bool?,
+--     has_ended: bool?, limit: int?) -> many schedule_row
 SELECT {{schedule_columns}}, {{with_last_job}}
 WHERE (:after::text IS NULL OR s.name > :after)
     AND (:queue::text IS NULL OR s.queue = :queue)
-    AND (:name_part::text IS NULL OR strpos(s.name, :name_part) > 0
-        OR strpos(s.name, '...sha256:') > 0)
+    AND (:name_part::text IS NULL OR strpos(s.name, :name_part) > 0)
     AND (:is_enabled::bool IS NULL OR s.is_enabled = :is_enabled)
     AND (:has_ended::bool IS NULL OR (s.next_at IS NULL) = :has_ended)
 ORDER BY s.name LIMIT :limit;
 
--- name: next_due()
+-- name: next_due() -> one int
 SELECT min(next_at) FROM skein_schedules WHERE is_enabled;
 
--- name: find_for_edit(clock, name)
--- columns: number, now, schedule
--- Always returns one row. The columns from `schedule` on are NULL if there is no such schedule.
-SELECT 1::bigint, skein_now(:clock), {{schedule_columns}}
+-- name: find_for_edit(clock: real?, name: text) -> one polled_row
+-- Always returns one row.
+SELECT 1::bigint AS number, NULL::float8 AS pause, skein_now(:clock) AS now,
+    s.name IS NOT NULL AS is_found, {{schedule_columns}}
 FROM (VALUES (1)) AS one LEFT JOIN skein_schedules s ON s.name = :name;
 
--- name: insert(name, queue, expression, payload, priority, expires_in, max_attempts, is_enabled,
---     next_at, ends_at, runs_left, missed, grace, overlap, unique_key, is_unique_running,
---     unique_period, on_conflict, limit_key, slots, headers)
+-- name: insert(name: text, queue: text, expression: text, payload: text, priority: int,
+--     expires_in: int?, max_attempts: int, is_enabled: bool, next_at: int?, ends_at: int?,
+--     runs_left: int?, missed: text, grace: int, overlap: text, unique_key: text?,
+--     is_unique_running: bool, unique_period: int?, on_conflict: text, limit_key: text?,
+--     slots: int, headers: text?) -> exists
 -- Returns no row if another process has added the schedule since it was read.
 INSERT INTO skein_schedules ({{written_columns}}) VALUES ({{written_values}})
 ON CONFLICT DO NOTHING
 RETURNING 1::bigint, skein_wake('schedules');
 
--- name: replace(name, queue, expression, payload, priority, expires_in, max_attempts, is_enabled,
---     next_at, ends_at, runs_left, missed, grace, overlap, unique_key, is_unique_running,
---     unique_period, on_conflict, limit_key, slots, headers, version)
+-- name: replace(name: text, queue: text, expression: text, payload: text, priority: int,
+--     expires_in: int?, max_attempts: int, is_enabled: bool, next_at: int?, ends_at: int?,
+--     runs_left: int?, missed: text, grace: int, overlap: text, unique_key: text?,
+--     is_unique_running: bool, unique_period: int?, on_conflict: text, limit_key: text?,
+--     slots: int, headers: text?, version: int) -> exists
 -- Returns no row if another process has changed the schedule since it was read.
 UPDATE skein_schedules SET (version, {{written_columns}}) = ROW(DEFAULT, {{written_values}})
 WHERE name = :name AND version = :version
 RETURNING 1::bigint, skein_wake('schedules');
 
--- name: remove(name)
+-- name: remove(name: text) -> exists
 DELETE FROM skein_schedules WHERE name = :name RETURNING skein_wake('schedules');
 
--- name: pause(name)
+-- name: pause(name: text) -> exists
 UPDATE skein_schedules SET version = DEFAULT, is_enabled = false
 WHERE name = :name AND is_enabled RETURNING skein_wake('schedules');
 
--- name: resume(name)
+-- name: resume(name: text) -> exists
 UPDATE skein_schedules SET version = DEFAULT, is_enabled = true
 WHERE name = :name AND NOT is_enabled RETURNING skein_wake('schedules');
 
--- name: find_due(clock, last_tick, refused_count)
--- columns: number, delay, now, schedule
+-- name: find_due(clock: real?, last_tick: int?, refused_count: int?) -> many polled_row
 -- Returns the schedules that are due, or else one row with the seconds until the next one is.
 --
 -- If the previous tick refused schedules as invalid, it ran at `:last_tick` and refused
 -- `:refused_count` of them. While they are the only ones due by that time, they cause no new tick.
 -- The concatenation in the ORDER BY keeps the plan from reading the whole primary key.
-SELECT (s.name IS NOT NULL)::int::bigint, CASE WHEN s.name IS NULL THEN tick.due_at - tick.now END,
-    floor(tick.now)::bigint, {{schedule_columns}}
+SELECT (s.name IS NOT NULL)::int::bigint AS number,
+    CASE WHEN s.name IS NULL THEN tick.due_at - tick.now END AS pause,
+    floor(tick.now)::bigint AS now, s.name IS NOT NULL AS is_found, {{schedule_columns}}
 FROM (
     SELECT coalesce(:clock::float8, extract(epoch FROM clock_timestamp())::float8) AS now,
         CASE WHEN (SELECT count(*) FROM skein_schedules
@@ -101,19 +117,18 @@ LEFT JOIN skein_schedules s
     ON tick.due_at <= tick.now AND s.is_enabled AND s.next_at <= floor(tick.now)::bigint
 ORDER BY s.name || '';
 
--- name: fire(clock, names, versions, job_counts, next_times, is_observed)
--- columns: number, queue, id, outcome, headers, payload
+-- name: fire(clock: real?, names: text[], versions: int[], job_counts: int[], next_times: int[],
+--     is_observed: bool) -> many run_row
 -- The rows of the function do not name their schedule, so it is called once for each.
 SELECT f.*, CASE WHEN :is_observed::bool
-    THEN (SELECT s.payload FROM skein_schedules s WHERE s.name = due.name) END
+    THEN (SELECT s.payload FROM skein_schedules s WHERE s.name = due.name) END AS payload
 FROM unnest(:names::text[], :versions::bigint[], :job_counts::bigint[], :next_times::bigint[])
     AS due (name, version, job_count, next_time)
 CROSS JOIN LATERAL skein_fire_schedules(:clock, ARRAY[due.name], ARRAY[due.version],
     ARRAY[due.job_count], ARRAY[due.next_time]) AS f;
 
--- name: run_now(clock, name, is_observed)
--- Returns the columns of `fire`.
-SELECT 1::bigint, s.queue, e.id, e.outcome, s.headers,
-    CASE WHEN :is_observed::bool THEN s.payload END
+-- name: run_now(clock: real?, name: text, is_observed: bool) -> many run_row
+SELECT 1::bigint AS number, s.queue, e.id, e.outcome, s.headers,
+    CASE WHEN :is_observed::bool THEN s.payload END AS payload
 FROM (SELECT * FROM skein_schedules WHERE name = :name FOR UPDATE) AS s
 CROSS JOIN LATERAL skein_enqueue_scheduled(:clock, s.name) AS e;

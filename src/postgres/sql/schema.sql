@@ -1,40 +1,40 @@
 -- Reads and records the state of the schema.
 
--- name: search_path()
--- columns: schema, has_installation
+-- name: search_path() -> many (schema: text, has_installation: bool)
 -- The schemas of the session's search path that exist and that its role may use, in their order.
-SELECT nspname, to_regclass(format('%I.skein_parts', nspname)) IS NOT NULL
+SELECT nspname AS schema,
+    to_regclass(format('%I.skein_parts', nspname)) IS NOT NULL AS has_installation
 FROM unnest(current_schemas(false)) WITH ORDINALITY AS path (nspname, number) ORDER BY number;
 
--- name: versions()
--- columns: name, version, min_version
+-- name: versions() -> many (name: text, version: int, min_version: int)
 -- `to_jsonb` reads the column that older schemas lack.
-SELECT name, version, coalesce((to_jsonb(p) ->> 'min_version')::bigint, version) FROM skein_parts p;
+SELECT name, version, coalesce((to_jsonb(p) ->> 'min_version')::bigint, version) AS min_version
+FROM skein_parts p;
 
--- name: record_version()
+-- text: record_version
 -- C++ fills in the three values, because `schema_text` prints this statement.
 INSERT INTO skein_parts VALUES ('<module>', <version>, <min_version>)
 ON CONFLICT (name) DO UPDATE SET version = EXCLUDED.version, min_version = EXCLUDED.min_version;
 
--- name: grant_new_objects()
+-- text: grant_new_objects
 SELECT skein_grant_new_objects();
 
--- name: has_versions(schema)
+-- name: has_versions(schema: text) -> one bool
 SELECT to_regclass(concat(quote_ident(nullif(:schema::text, '')) || '.', 'skein_parts')) IS NOT NULL;
 
--- name: has_schema()
+-- name: has_schema() -> one bool
 SELECT current_schema() IS NOT NULL;
 
--- name: refresh_schemas()
+-- text: refresh_schemas
 -- A session remembers that a schema was missing until it locks a table. An advisory lock is not
 -- enough, so `create_schema` would collide with the schema of the process that it has waited for.
 SELECT FROM pg_catalog.pg_namespace LIMIT 0;
 
--- name: create_schema()
+-- text: create_schema
 -- C++ fills in <schema>. Even if it exists, this needs a privilege on the whole database.
 CREATE SCHEMA IF NOT EXISTS <schema>;
 
--- name: has_table(table_name)
+-- name: has_table(table_name: text) -> one bool
 SELECT to_regclass(:table_name::text) IS NOT NULL;
 
 -- name: refresh_catalog()

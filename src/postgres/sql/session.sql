@@ -5,7 +5,8 @@
 -- This form lasts for one transaction, and must be its first statement.
 SET transaction_isolation = 'read committed';
 
--- name: configure(is_local, is_engine, schema, is_durable, is_read_only, lock_timeout)
+-- name: configure(is_local: bool, is_engine: bool, schema: text, is_durable: bool,
+--     is_read_only: bool, lock_timeout: int)
 -- Applies the settings of a session or, with `:is_local`, of one transaction.
 --
 -- * PostgreSQL keeps a plan while its table grows, so the engine's plans must use an index however
@@ -35,33 +36,33 @@ SELECT count(set_config(name, value, :is_local::bool)) FROM (VALUES
     ('skein.commits_at_once', 'on', :is_engine)
 ) AS setting (name, value, applies) WHERE applies;
 
--- name: limit_lock_wait(milliseconds)
+-- name: limit_lock_wait(milliseconds: int)
 SELECT set_config('lock_timeout', :milliseconds::bigint::text, true);
 
--- name: server_process()
+-- name: server_process() -> one int
 SELECT pg_backend_pid();
 
 -- name: listen()
 -- The payload of a notification names what has changed, such as "queue emails".
 LISTEN skein;
 
--- name: end_if_unread(milliseconds)
+-- name: end_if_unread(milliseconds: int)
 -- A server process that cannot deliver a notification waits inside a transaction, and so keeps vacuum
 -- from removing rows. This ends its TCP connection instead.
 SELECT set_config('tcp_user_timeout', :milliseconds::bigint::text, false);
 
--- name: notify(sources)
+-- name: notify(sources: text[])
 -- Its transaction writes nothing, so its commit does not wait for the disk.
 SELECT count(pg_notify('skein', source)) FROM unnest(:sources::text[]) AS source;
 
--- name: outbox_condition()
+-- text: outbox_condition
 -- An outbox appends this to its call, with 'on' or 'off'. The server evaluates it before the call.
 WHERE (SELECT set_config('skein.wakes', '<wakes>', true)) IS NOT NULL;
 
--- name: outbox_anchor()
+-- text: outbox_anchor
 -- An outbox without a schema adds this argument. The function then works on the first installation of
 -- the search path, even if only a later one has that function.
 , anchor => 'skein_parts';
 
--- name: ping()
+-- name: ping() -> exists
 SELECT 1;

@@ -10,7 +10,7 @@ COMMIT;
 -- name: roll_back()
 ROLLBACK;
 
--- name: use_own_path(schema)
+-- name: use_own_path(schema: text)
 -- Makes the following statements resolve names in skein's schema alone.
 SELECT set_config('search_path', quote_ident(:schema::text) || ', pg_temp', true)
 FROM set_config('skein.user_path', current_setting('search_path'), true);

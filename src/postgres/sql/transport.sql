@@ -1,49 +1,56 @@
 -- The messages and groups of a transport. The statements are written for the default prefix; for
 -- another one, C++ replaces `harel_` in them.
 
--- name: publish(groups, payloads, priorities, routing_keys, take_last_turn, headers)
+-- name: publish(groups: text[], payloads: text[], priorities: int[],
+--     routing_keys: text[], take_last_turn: bool[], headers: text[]) -> many int
 SELECT * FROM skein_harel_publish(:groups, :payloads, :priorities, :routing_keys, :take_last_turn,
     :headers);
 
--- name: claim(min_priority, routing_keys, or_without_key, clock, tokens, lease_lengths, count_attempt)
--- columns: number, pause, seq, group_id, payload, lease_end, had_lapsed, headers, attempts
+-- name: claim(min_priority: int, routing_keys: text[]?, or_without_key: bool, clock: real?,
+--     tokens: text[], lease_lengths: real[], count_attempt: bool[])
+--     -> many (number: index, pause: real?, seq: int, group_id: text, event: text,
+--     lease_end: real, had_lapsed: bool, headers: text?, attempts: int)
 SELECT * FROM skein_harel_claim(:min_priority, :routing_keys, :or_without_key, :clock, :tokens,
     :lease_lengths, :count_attempt);
 
--- name: finish(clock, seqs, groups, tokens, actions, lengths, unattempted, new_groups, new_keys, new_payloads, new_headers, dead_letter_queues, errors)
--- columns: number, lease_end
+-- name: finish(clock: real?, seqs: int[], groups: text[], tokens: text[], actions: text[],
+--     lengths: real[], unattempted: bool[], new_groups: text[], new_keys: text[],
+--     new_payloads: text[], new_headers: text[], dead_letter_queues: text[], errors: text[])
+--     -> many (number: index, lease_end: real)
 SELECT * FROM skein_harel_finish(:clock, :seqs, :groups, :tokens, :actions, :lengths, :unattempted,
     :new_groups, :new_keys, :new_payloads, :new_headers, :dead_letter_queues, :errors);
 
--- name: attach(seq, group_id, token)
--- columns: payload, lease_end, headers, attempts
+-- name: attach(seq: int, group_id: text, token: text)
+--     -> one (payload: text, lease_end: real, headers: text?, attempts: int)
 -- A claimed message, if the token still holds its group.
-SELECT m.event, g.lock_expiry, m.headers, m.attempts
+SELECT m.event AS payload, g.lock_expiry AS lease_end, m.headers, m.attempts
 FROM harel_transport_messages m JOIN harel_transport_groups g ON g.group_id = m.group_id
-WHERE m.seq = :seq AND m.group_id = (skein_harel_stored_groups(ARRAY[:group_id::text]))[1]
+WHERE m.seq = :seq AND m.group_id = :group_id
     AND (g.locked_by = :token) IS TRUE;
 
--- name: peek(group_id, group_in_full)
--- columns: seq, payload, headers, attempts
--- See `groups` for `to_jsonb`, and for the name in full.
-SELECT m.seq, m.event, to_jsonb(m) ->> 'headers', (to_jsonb(m) ->> 'attempts')::bigint
+-- name: peek(group_id: text)
+--     -> one (seq: int, payload: text, headers: text?, attempts: int?)
+-- See `groups` for `to_jsonb`.
+SELECT m.seq, m.event AS payload, to_jsonb(m) ->> 'headers' AS headers,
+    (to_jsonb(m) ->> 'attempts')::bigint AS attempts
 FROM harel_transport_messages m
-WHERE m.group_id = (SELECT min(g.group_id) FROM harel_transport_groups g
-    WHERE g.group_id IN (:group_id::text, :group_in_full::text))
+WHERE m.group_id = (SELECT g.group_id FROM harel_transport_groups g WHERE g.group_id = :group_id)
 ORDER BY m.seq LIMIT 1;
 
 -- fragment: now
 coalesce(:clock::float8, extract(epoch FROM now())::float8)
 
--- name: unpark(group_id, clock)
+-- name: unpark(group_id: text, clock: real?) -> exists
 UPDATE harel_transport_groups SET locked_by = NULL, lock_expiry = NULL
-WHERE group_id = (skein_harel_stored_groups(ARRAY[:group_id::text]))[1]
+WHERE group_id = :group_id
     AND locked_by = '__parked__' AND lock_expiry >= {{now}}
 RETURNING skein_wake('transport harel_');
 
--- name: counts(clock)
--- columns: messages, groups, in_flight, parked, ghosts, orphans, oldest_seq, oldest_group
+-- name: counts(clock: real?)
+--     -> one (messages: int, groups: int, in_flight: int, parked: int, ghosts: int, orphans: int,
+--     oldest_seq: int?, group_id: text?)
 -- The oldest waiting message of a group is its first one, or its second if the group is blocked.
+-- `group_id` is the group of the message `oldest_seq`.
 WITH groups AS (
     SELECT g.group_id, g.locked_by,
         coalesce(g.locked_by IS NOT NULL AND g.lock_expiry >= {{now}}, false) AS is_blocked
@@ -55,41 +62,40 @@ WITH groups AS (
             ORDER BY m.seq OFFSET g.is_blocked::int LIMIT 1) AS oldest
     FROM groups g
 )
-SELECT (SELECT count(*) FROM harel_transport_messages),
-    count(*) FILTER (WHERE has_messages),
-    count(*) FILTER (WHERE has_messages AND is_blocked AND locked_by <> '__parked__'),
-    count(*) FILTER (WHERE has_messages AND is_blocked AND locked_by = '__parked__'),
-    count(*) FILTER (WHERE NOT has_messages),
+SELECT (SELECT count(*) FROM harel_transport_messages) AS messages,
+    count(*) FILTER (WHERE has_messages) AS groups,
+    count(*) FILTER (WHERE has_messages AND is_blocked AND locked_by <> '__parked__') AS in_flight,
+    count(*) FILTER (WHERE has_messages AND is_blocked AND locked_by = '__parked__') AS parked,
+    count(*) FILTER (WHERE NOT has_messages) AS ghosts,
     (SELECT count(DISTINCT m.group_id) FROM harel_transport_messages m
-        WHERE NOT EXISTS (SELECT FROM harel_transport_groups g WHERE g.group_id = m.group_id)),
-    min(oldest), (SELECT m.group_id FROM harel_transport_messages m WHERE m.seq = min(heads.oldest))
+        WHERE NOT EXISTS (SELECT FROM harel_transport_groups g WHERE g.group_id = m.group_id))
+        AS orphans,
+    min(oldest) AS oldest_seq,
+    (SELECT m.group_id FROM harel_transport_messages m WHERE m.seq = min(heads.oldest)) AS group_id
 FROM heads;
 
--- name: groups(clock, max_count, after, name_prefix, state, min_priority, routing_key, after_in_full)
--- columns: name, messages, priority, routing_key, claimed_at, state, lock_expiry, locked_by
+-- name: groups(clock: real?, max_count: int, after: text?, name_prefix: text, state: int?,
+--     min_priority: int?, routing_key: text?)
+--     -> many (group_id: text, messages: int, priority: int, routing_key: text?,
+--     claimed_at: real?, state: int, lock_expiry: real?, locked_by: text?)
 -- A page of groups in the order of their names.
--- - `to_jsonb` reads the two columns that are missing if only other programs have used the table.
--- - An abbreviated name may match `name_prefix` only in its first part; C++ checks the full name.
--- - `after_in_full` is `after` without abbreviation, for a long name that another program stored.
-SELECT g.group_id, (SELECT count(*) FROM harel_transport_messages m WHERE m.group_id = g.group_id),
-    g.priority, to_jsonb(g) ->> 'routing_key' AS routing_key, (to_jsonb(g) ->> 'claimed_at')::float8,
-    s.state, g.lock_expiry, g.locked_by
+-- `to_jsonb` reads the two columns that are missing if only other programs have used the table.
+SELECT g.group_id,
+    (SELECT count(*) FROM harel_transport_messages m WHERE m.group_id = g.group_id) AS messages,
+    g.priority, to_jsonb(g) ->> 'routing_key' AS routing_key,
+    (to_jsonb(g) ->> 'claimed_at')::float8 AS claimed_at, s.state, g.lock_expiry, g.locked_by
 FROM harel_transport_groups g CROSS JOIN LATERAL (
     SELECT CASE WHEN g.locked_by IS NULL OR g.lock_expiry < {{now}} THEN skein_group_free()
         WHEN g.locked_by = '__parked__' THEN skein_group_parked()
         ELSE skein_group_in_flight() END::bigint AS state) AS s
-WHERE g.group_id COLLATE "C" >= coalesce((SELECT a.group_id FROM harel_transport_groups a
-        WHERE a.group_id = :after_in_full), :after, '')
-    AND g.group_id IS DISTINCT FROM :after AND g.group_id IS DISTINCT FROM :after_in_full
-    AND (starts_with(g.group_id, :name_prefix)
-        OR strpos(g.group_id, '...sha256:') > 0 AND starts_with(:name_prefix, left(g.group_id, 200)))
+WHERE g.group_id COLLATE "C" >= coalesce(:after::text, '') AND g.group_id IS DISTINCT FROM :after
+    AND starts_with(g.group_id, :name_prefix)
     AND (:state::bigint IS NULL OR s.state = :state)
     AND (:min_priority::bigint IS NULL OR g.priority >= :min_priority)
     AND (:routing_key::text IS NULL OR to_jsonb(g) ->> 'routing_key' = :routing_key)
 ORDER BY g.group_id COLLATE "C" LIMIT :max_count;
 
--- name: repair()
--- columns: created, removed
+-- name: repair() -> one (created: int, removed: int)
 -- Creates the missing groups of messages, and removes groups without messages.
 WITH created AS (
     INSERT INTO harel_transport_groups (group_id)
@@ -98,16 +104,17 @@ WITH created AS (
     GROUP BY m.group_id ORDER BY min(m.seq)
     ON CONFLICT DO NOTHING RETURNING skein_wake('transport harel_')
 )
-SELECT (SELECT count(*) FROM created), skein_harel_remove_empty(ARRAY(
+SELECT (SELECT count(*) FROM created) AS created, skein_harel_remove_empty(ARRAY(
     SELECT g.ctid FROM harel_transport_groups g
-    WHERE NOT EXISTS (SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id)));
+    WHERE NOT EXISTS (SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id)))
+    AS removed;
 
--- name: last_message()
+-- name: last_message() -> one (time: int, id: int?)
 -- The upper bound of a repair in slices, as a time and an id.
-SELECT 0, max(seq) FROM harel_transport_messages;
+SELECT 0 AS time, max(seq) AS id FROM harel_transport_messages;
 
--- name: repair_orphans(after, last, limit)
--- columns: created, checked, last_seq
+-- name: repair_orphans(after: int, last: int, limit: int)
+--     -> one (created: int, checked: int, last_seq: int?)
 -- Creates the missing groups of the next messages.
 WITH slice AS MATERIALIZED (
     SELECT m.seq, m.group_id FROM harel_transport_messages m
@@ -119,16 +126,19 @@ WITH slice AS MATERIALIZED (
     GROUP BY m.group_id ORDER BY min(m.seq)
     ON CONFLICT DO NOTHING RETURNING skein_wake('transport harel_')
 )
-SELECT (SELECT count(*) FROM created), count(*), max(seq) FROM slice;
+SELECT (SELECT count(*) FROM created) AS created, count(*) AS checked, max(seq) AS last_seq
+FROM slice;
 
--- name: repair_ghosts(first, limit)
--- columns: removed, checked, last_stored
+-- name: repair_ghosts(first: text, limit: int)
+--     -> one (removed: int, checked: int, last_stored: text?)
 -- Removes those of the next groups that have no messages. Their names are passed as they are stored.
-SELECT skein_harel_remove_empty(array_agg(g.ctid)), count(*), max(g.group_id) AS last_stored FROM (
+SELECT skein_harel_remove_empty(array_agg(g.ctid)) AS removed, count(*) AS checked,
+    max(g.group_id) AS last_stored
+FROM (
     SELECT ctid, group_id FROM harel_transport_groups WHERE group_id >= :first
     ORDER BY group_id LIMIT :limit) AS g;
 
--- name: prefixes()
+-- name: prefixes() -> many text
 -- The prefixes of all transports in the current schema. They include transports that only other
 -- programs have used, if this role may read their tables.
 SELECT t.prefix FROM pg_class m

@@ -21,46 +21,16 @@ namespace skein::postgres {
 /// PostgreSQL limits a field to 1 GiB, including its headers.
 inline constexpr std::size_t max_text_bytes = 1'000'000'000;
 
-/// Longer names are abbreviated; see `long_names.hpp`. Two names must fit into one index entry.
-inline constexpr std::size_t max_name_bytes = 1000;
-
-/// The limit for groups, which other programs must find under their names. It is the most that an
-/// index accepts without compression.
-inline constexpr std::size_t max_group_bytes = 2684;
-
-/// The parameters of a statement that are names or keys, or arrays of them; 1 stands for $1.
-struct name_parameters {
-    std::vector<std::size_t> numbers = {};
-    std::vector<std::size_t> groups = {}; ///< those that are groups of a transport
-    bool are_stored = false;              ///< whether the statement may put a new name into a row
-};
-
-/// For a statement that only searches for the names in these parameters.
-[[nodiscard]] inline name_parameters with_names(std::vector<std::size_t> numbers,
-                                                std::vector<std::size_t> groups = {})
-{
-    return {std::move(numbers), std::move(groups), false};
-}
-
-/// For a statement that may store the names in these parameters.
-[[nodiscard]] inline name_parameters stores_names(std::vector<std::size_t> numbers,
-                                                  std::vector<std::size_t> groups = {})
-{
-    return {std::move(numbers), std::move(groups), true};
-}
-
 /// Each connection prepares a statement with a name once, and one without a name for every call.
 struct statement {
     std::string name;
     std::string sql;
-    name_parameters names = {};
 };
 
-[[nodiscard]] inline std::shared_ptr<const statement>
-make_statement(std::string name, std::string_view sql, name_parameters names = {})
+[[nodiscard]] inline std::shared_ptr<const statement> make_statement(std::string name,
+                                                                     std::string_view sql)
 {
-    return std::make_shared<statement>(
-        statement{.name = std::move(name), .sql = std::string(sql), .names = std::move(names)});
+    return std::make_shared<statement>(statement{.name = std::move(name), .sql = std::string(sql)});
 }
 
 /// A parameter, in PostgreSQL's binary format unless `call` says otherwise. `nullopt` is NULL.
@@ -71,7 +41,7 @@ struct call {
     std::shared_ptr<const statement> prepared;
     std::vector<parameter> parameters;
     /// Whether the user wrote the statement. Its parameters are then in text format, so that the
-    /// server infers their types, and neither they nor the result are escaped or abbreviated.
+    /// server infers their types, and neither they nor the result are escaped.
     bool is_user_sql = false;
     /// How long it waits for a lock, if not as long as its session does.
     std::optional<std::chrono::milliseconds> lock_timeout = {};
@@ -107,11 +77,10 @@ struct parameter_arrays {
     std::vector<int> formats;
 };
 
-/// A call of an unnamed statement, for those that run too seldom to stay prepared.
-[[nodiscard]] inline call make_call(std::string_view sql, std::vector<parameter> parameters = {},
-                                    name_parameters names = {})
+/// A call of an unnamed statement that is not a generated query, such as a migration.
+[[nodiscard]] inline call make_call(std::string_view sql)
 {
-    return {make_statement({}, sql, std::move(names)), std::move(parameters), false};
+    return {make_statement({}, sql), {}};
 }
 
 /// Quotes a name for SQL.
@@ -220,7 +189,7 @@ public:
 
     void add_optional(const std::optional<Value>& value) { value ? add(*value) : add_null(); }
 
-    [[nodiscard]] parameter take()
+    [[nodiscard]] parameter encoded() const
     {
         std::string text;
         binary::add_number(text, 1, 4); // dimensions

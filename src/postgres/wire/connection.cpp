@@ -1,7 +1,6 @@
 #include "postgres/wire/connection.hpp"
 
 #include "platform/sockets.hpp"
-#include "postgres/sql/long_names.hpp"
 #include "postgres/sql/session.hpp"
 #include "postgres/wire/errors.hpp"
 
@@ -48,6 +47,32 @@ std::chrono::nanoseconds silence_limit_for(std::span<const call> calls,
             request.is_slow ? std::max<std::chrono::nanoseconds>(usual, slow_call_limit) : usual;
     }
     return usual + std::chrono::seconds(bytes / megabyte);
+}
+
+void unescape_field(PGresult* result, int row, int column)
+{
+    const std::string_view stored(PQgetvalue(result, row, column),
+                                  static_cast<std::size_t>(PQgetlength(result, row, column)));
+    if (!has_escapes(stored)) {
+        return;
+    }
+    std::string bytes = unescaped(stored);
+    if (PQsetvalue(result, row, column, bytes.data(), static_cast<int>(bytes.size())) == 0) {
+        throw std::bad_alloc();
+    }
+}
+
+/// Replaces the escapes in all columns of the type `text` with their bytes.
+void unescape_texts(PGresult* result)
+{
+    for (int column = 0; column != PQnfields(result); ++column) {
+        if (PQftype(result, column) != binary::type_oid<std::string_view>) {
+            continue;
+        }
+        for (int row = 0; row != PQntuples(result); ++row) {
+            unescape_field(result, row, column);
+        }
+    }
 }
 
 } // namespace
@@ -160,12 +185,11 @@ void connection::skip_silent_host(host_list hosts)
 /// A pooler cannot know at the start which process will serve the connection, so it invents an id.
 asio::awaitable<void> connection::detect_pooler()
 {
-    std::vector<call> calls{make_call(sql::session::server_process)};
+    std::vector<call> calls{sql::session::server_process.unprepared()};
     const std::vector<outcome> outcomes = co_await exchange(std::move(calls));
     require_success(outcomes);
     const int announced = PQbackendPID(stream_.handle());
-    rows row(outcomes.front().result);
-    is_pooled_ = !row.next() || row.integer(0) != announced;
+    is_pooled_ = sql::session::server_process.read(rows(outcomes.front().result)) != announced;
     server_process_ = is_pooled_ ? 0 : announced;
 }
 
@@ -254,13 +278,9 @@ std::vector<connection::step> connection::steps_of(call request)
     }
     if (request.lock_timeout) {
         const std::int64_t milliseconds = request.lock_timeout->count();
-        steps.push_back({make_call(sql::session::limit_lock_wait, {value_of(milliseconds)})});
+        steps.push_back({sql::session::limit_lock_wait.unprepared({.milliseconds = milliseconds})});
     }
     const statement& prepared = *request.prepared;
-    const long_names abbreviated = abbreviate(request.parameters, prepared.names);
-    if (prepared.names.are_stored && !abbreviated.empty()) {
-        steps.push_back({store_names_call(abbreviated)});
-    }
     const bool is_named = !is_pooled_ && !prepared.name.empty();
     const bool prepares = is_named && !prepared_.contains(prepared.name);
     steps.push_back({std::move(request), is_named, prepares});
@@ -376,42 +396,15 @@ asio::awaitable<std::vector<outcome>> connection::run(std::vector<call> calls)
     try {
         std::vector<outcome> outcomes = co_await std::move(work);
         for (std::size_t index = 0; index != outcomes.size(); ++index) {
-            outcome& answer = outcomes[index];
-            if (are_user_sql[index] || answer.failure) {
-                continue;
+            if (!are_user_sql[index] && !outcomes[index].failure) {
+                unescape_texts(outcomes[index].result.get());
             }
-            long_names names;
-            std::set<std::string> abbreviations = find_abbreviations(answer.result.get());
-            if (!abbreviations.empty()) {
-                try {
-                    names = co_await look_up_names(std::move(abbreviations));
-                } catch (const server_error& refused) {
-                    // In a longer transaction, the refusal undoes the call as well.
-                    answer.failure = PQtransactionStatus(stream_.handle()) == PQTRANS_INERROR
-                                         ? std::current_exception()
-                                         : std::make_exception_ptr(unreadable_names(refused));
-                }
-            }
-            restore_texts(answer.result.get(), names);
         }
         co_return outcomes;
     } catch (const std::bad_alloc&) {
         close();
         std::rethrow_exception(abandoned_connection_failure());
     }
-}
-
-asio::awaitable<long_names> connection::look_up_names(std::set<std::string> abbreviations)
-{
-    std::vector<call> calls{look_up_names_call(abbreviations)};
-    const std::vector<outcome> outcomes = co_await exchange(std::move(calls));
-    require_success(outcomes);
-    long_names names;
-    using column = sql::long_names::look_up_columns;
-    for (rows row(outcomes.front().result); row.next();) {
-        names.emplace(row.text(column::abbreviation), row.text(column::name));
-    }
-    co_return names;
 }
 
 asio::awaitable<std::vector<connection::notice>> connection::next_notices()

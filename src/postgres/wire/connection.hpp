@@ -2,7 +2,6 @@
 
 #include "postgres/wire/call.hpp"
 #include "postgres/wire/host_list.hpp"
-#include "postgres/wire/long_names.hpp"
 #include "postgres/wire/rows.hpp"
 #include "postgres/wire/socket_stream.hpp"
 
@@ -23,7 +22,7 @@ namespace skein::postgres {
 /// The outcome of a call: a result, or why there is none.
 struct outcome {
     shared_result result;
-    std::exception_ptr failure; ///< `server_error`, `unconfirmed_commit` or `unreadable_names`
+    std::exception_ptr failure; ///< `server_error` or `unconfirmed_commit`
     std::string log_line = {};  ///< raised by one of skein's functions; usually empty
     /// What it has changed, for those who wait; see sql/functions/common/wake.sql.
     std::vector<std::string> sources = {};
@@ -75,8 +74,7 @@ public:
     /// begins a longer one. They are sent together, without waiting for answers, except
     /// through a pooler.
     ///
-    /// Long names are abbreviated on their way to the server, and results have the full names and
-    /// unescaped texts; see `long_names.hpp`.
+    /// The texts in the results are unescaped, except for SQL of the user; see `escaped_text.hpp`.
     ///
     /// If memory runs out after sending has begun, the connection counts as lost, because the
     /// unread results would be mistaken for those of the next calls. `std::bad_alloc` therefore
@@ -122,7 +120,6 @@ private:
     [[nodiscard]] asio::awaitable<shared_result> next_result();
     [[nodiscard]] asio::awaitable<outcome> next_outcome();
     [[nodiscard]] asio::awaitable<std::exception_ptr> next_sync();
-    [[nodiscard]] asio::awaitable<long_names> look_up_names(std::set<std::string> abbreviations);
     [[nodiscard]] std::exception_ptr refusal(const PGresult* failed);
 
     socket_stream stream_;

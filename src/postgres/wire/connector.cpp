@@ -140,7 +140,7 @@ asio::awaitable<void> connector::choose_schema_once(shared_connection link) cons
     if (!schema().name.empty()) {
         co_return;
     }
-    std::vector<call> calls{make_call(sql::schema::search_path)};
+    std::vector<call> calls{sql::schema::search_path.unprepared()};
     const std::vector<outcome> outcomes = co_await link->run(std::move(calls));
     require_success(outcomes);
     schema_choice choice = choose_schema(rows(outcomes.front().result));
@@ -159,11 +159,13 @@ call connector::configure_call(session kind, bool is_local) const
     const std::int64_t lock_timeout = (is_engine ? usual_lock_timeout : silence_limit()).count();
     // Only the option changes where a user's statements find their tables.
     const std::string first_schema = is_engine ? schema().name : options_.postgres.schema;
-    return make_call(sql::session::configure,
-                     {value_of(is_local), value_of(is_engine),
-                      value_of(std::string_view(first_schema)),
-                      value_of(options_.durability == durability::full),
-                      value_of(options_.read_only), value_of(lock_timeout)});
+    return sql::session::configure.unprepared(
+        {.is_local = is_local,
+         .is_engine = is_engine,
+         .schema = first_schema,
+         .is_durable = options_.durability == durability::full,
+         .is_read_only = options_.read_only,
+         .lock_timeout = lock_timeout});
 }
 
 /// Through a pooler, no setting may outlive its transaction: other clients get the same session.
@@ -172,11 +174,11 @@ asio::awaitable<void> connector::set_up(shared_connection link, session kind) co
     std::vector<call> calls;
     if (kind == session::listener) {
         const std::int64_t limit = silence_limit().count();
-        calls.push_back(make_call(sql::session::end_if_unread, {value_of(limit)}));
+        calls.push_back(sql::session::end_if_unread.unprepared({.milliseconds = limit}));
     } else {
         co_await choose_schema_once(link);
         if (kind == session::internal && link->is_pooled()) {
-            calls.push_back(make_call(sql::session::use_read_committed));
+            calls.push_back(sql::session::use_read_committed.unprepared());
         }
         calls.push_back(configure_call(kind, link->is_pooled()));
     }

@@ -225,9 +225,6 @@ std::exception_ptr to_public_error(const std::exception_ptr& failure, const std:
     } catch (const unconfirmed_commit& doubtful) {
         return std::make_exception_ptr(
             error(errc::outcome_unknown, database + ": " + doubtful.what()));
-    } catch (const unreadable_names& unread) {
-        return std::make_exception_ptr(
-            error(errc::outcome_unknown, database + ": " + unread.what(), unread.state()));
     } catch (const error& known) {
         return std::make_exception_ptr(known); // each caller gets its own
     } catch (const std::bad_alloc&) {

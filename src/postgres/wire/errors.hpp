@@ -52,24 +52,6 @@ public:
     }
 };
 
-/// A call has succeeded, but the server has refused to read the full names in its answer.
-class unreadable_names : public std::runtime_error {
-public:
-    explicit unreadable_names(const server_error& refusal)
-        : std::runtime_error(
-              std::string(
-                  "the call has succeeded, but the long names in its answer cannot be read: ") +
-              refusal.what()),
-          state_(refusal.state())
-    {
-    }
-
-    [[nodiscard]] const std::string& state() const noexcept { return state_; }
-
-private:
-    std::string state_;
-};
-
 /// The server has committed, but its wait for a synchronous standby was cancelled, for example by
 /// `pg_cancel_backend`. It then reports success with a warning. A failover may lose the commit.
 class unconfirmed_commit : public std::runtime_error {

@@ -90,15 +90,6 @@ public:
         return number<double>(result_.get(), row_, column);
     }
 
-    [[nodiscard]] std::optional<std::string> optional_text(int column) const
-    {
-        return is_null(column) ? std::nullopt : std::optional<std::string>(text(column));
-    }
-    [[nodiscard]] std::optional<std::int64_t> optional_integer(int column) const noexcept
-    {
-        return is_null(column) ? std::nullopt : std::optional(integer(column));
-    }
-
     /// Reads a number from any row. NULL reads as zero.
     template <class Number>
     [[nodiscard]] static Number number(const PGresult* result, int row, int column) noexcept

@@ -4,21 +4,21 @@
 #include "postgres/wire/call.hpp"
 
 #include <cstddef>
+#include <utility>
 #include <vector>
 
 namespace skein::postgres {
 
 schema_choice choose_schema(rows search_path)
 {
-    using column = sql::schema::search_path_columns;
     std::string first;
     std::vector<std::string> installed;
-    while (search_path.next()) {
+    for (const auto& row : sql::schema::search_path.read(std::move(search_path))) {
         if (first.empty()) {
-            first = search_path.text(column::schema);
+            first = row.schema;
         }
-        if (search_path.flag(column::has_installation)) {
-            installed.emplace_back(search_path.text(column::schema));
+        if (row.has_installation) {
+            installed.push_back(row.schema);
         }
     }
     if (installed.empty()) {

@@ -64,6 +64,12 @@ public:
         return sqlite3_get_autocommit(handle_) == 0;
     }
 
+    /// Whether a transaction has begun to write to the main database.
+    [[nodiscard]] bool has_write_lock() const noexcept
+    {
+        return sqlite3_txn_state(handle_, "main") == SQLITE_TXN_WRITE;
+    }
+
     /// Whether the table exists, in the schema that the last statement saw. Runs no statement.
     [[nodiscard]] bool has_table(const char* name) const noexcept
     {

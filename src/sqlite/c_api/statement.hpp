@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 
 namespace skein::sqlite {
 
@@ -37,20 +36,11 @@ public:
     /// The bytes as stored, including NULs; valid until the next step. Throws `std::bad_alloc` if
     /// SQLite has no memory for them.
     [[nodiscard]] std::string_view text(int column) const;
-    /// `nullopt` for NULL.
-    [[nodiscard]] std::optional<std::string> optional_text(int column) const
-    {
-        return is_null(column) ? std::nullopt : std::optional<std::string>(text(column));
-    }
 
     /// For queries with a single value: step once and return it. `nullopt` for no row or NULL.
     [[nodiscard]] std::optional<std::int64_t> single_integer()
     {
         return step() ? optional_integer(0) : std::nullopt;
-    }
-    [[nodiscard]] std::optional<double> single_real()
-    {
-        return step() && !is_null(0) ? std::optional(real(0)) : std::nullopt;
     }
 
 private:
@@ -102,25 +92,12 @@ public:
         return connection_.changes();
     }
 
-    /// Like `run`, for a statement with the same parameters for each of several rows. `values(row)`
-    /// returns a tuple.
-    template <class Rows, class Values>
-    int run_rows(const Rows& rows, const Values& values)
-    {
-        prepare();
-        int index = 0;
-        for (const auto& row : rows) {
-            std::apply([&](const auto&... value) { (bind(++index, value), ...); }, values(row));
-        }
-        execution cursor(handle_);
-        while (cursor.step()) {
-        }
-        return connection_.changes();
-    }
-
     /// Prepares the statement if it is not yet prepared. Call it in advance if memory may be short
     /// at the first use.
     void prepare();
+
+    /// Null until the statement has been prepared.
+    [[nodiscard]] sqlite3_stmt* handle() const noexcept { return handle_; }
 
     /// Prepares the statement again, as SQLite must after a schema change.
     void prepare_anew();

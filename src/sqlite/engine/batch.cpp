@@ -1,26 +1,28 @@
 #include "sqlite/engine/batch.hpp"
 
-#include "sqlite/engine/callback_guard.hpp"
+#include "runtime/time.hpp"
 #include "sqlite/engine/engine.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/engine/wait_queue.hpp"
 #include "sqlite/sql/event_log.hpp"
 
+#include <skein/observer_events.hpp>
+
 #include <SQLiteCpp/Database.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace skein::sqlite::engine {
 
 void event_log::prepare(sqlite::connection connection)
 {
-    connection.execute(std::string(sql::event_log::create_table));
-    connection.execute(std::string(sql::event_log::insert_row));
+    connection.execute(sql::event_log::create_table);
+    connection.execute(sql::event_log::insert_row);
 }
 
 event_log::event_log(runtime::event_sink& sink, sqlite::connection connection)
-    : sink_(sink), write_last_(connection, std::string(sql::event_log::write_last)),
-      read_last_(connection, std::string(sql::event_log::read_last))
+    : sink_(sink), db_(connection)
 {
 }
 
@@ -31,7 +33,7 @@ void event_log::add(event emitter)
     }
     entries_.push_back({++last_number_, std::move(emitter)});
     if (callback_begin_) {
-        write_last_.run(last_number_);
+        sql::event_log::write_last(db_, {.number = last_number_});
     }
 }
 
@@ -44,8 +46,7 @@ void event_log::discard_from(std::size_t first) noexcept
 
 void event_log::discard_undone()
 {
-    sqlite::execution row = read_last_.start();
-    const std::int64_t last = row.step() ? row.integer(0) : 0;
+    const std::int64_t last = sql::event_log::read_last(db_).value_or(0);
     while (entries_.size() > *callback_begin_ && entries_.back().number > last) {
         entries_.pop_back();
     }
@@ -83,6 +84,55 @@ void batch::run(const std::shared_ptr<runtime::operation>& op)
 sqlite::connection batch::connection() const noexcept
 {
     return sqlite::connection(database_.getHandle());
+}
+
+session& batch::tables(const store::schema& target)
+{
+    store::file_tables& file = owner_.tables();
+    if (session* const settled = file.if_settled(target)) {
+        return *settled;
+    }
+    if (owner_.options().create_schema && !file.is_current(target)) {
+        owner_.require_writable("an upgrade of the schema");
+        upgrade(target);
+    }
+    return file.to_write(target);
+}
+
+session& batch::tables_to_read(const store::schema& target)
+{
+    return owner_.tables().to_read(target);
+}
+
+/// Creating the tables of a new file is not reported.
+void batch::upgrade(const store::schema& target)
+{
+    store::file_tables& file = owner_.tables();
+    const store::upgrade_plan plan = file.plan(target);
+    const runtime::steady_time begin = time_.steady_now();
+    file.upgrade(target, runtime::to_seconds(now()));
+    const std::chrono::nanoseconds duration = time_.steady_now() - begin;
+
+    const auto is_ours = [](const std::string& table) { return table.starts_with("_skein_"); };
+    if (std::ranges::all_of(plan.existing_tables, is_ours)) {
+        return;
+    }
+    const std::string& name = target.record.name;
+    after_commit([&database = owner_, converted = plan.converts_older_honker,
+                  text = "the schema \"" + name + "\" was upgraded or repaired"] {
+        if (converted) {
+            database.log(
+                log_level::warning,
+                "the queues were upgraded to the state 'scheduled': workers of a honker "
+                "release without that state no longer claim delayed jobs, and must be upgraded");
+        }
+        database.log(log_level::info, text);
+    });
+    if (is_observed()) {
+        record_event([name, duration](runtime::event_sink& sink) {
+            sink.emit_storage(storage_event::schema_upgraded{duration, name});
+        });
+    }
 }
 
 void batch::notify_waiters(const wait_source& source)
@@ -125,18 +175,6 @@ void batch::undo_atomic(bool has_savepoint)
     } catch (const sqlite::api_error&) { // NOLINT(bugprone-empty-catch): SQLite has rolled back
     }
     at_end([failure = std::current_exception()] { std::rethrow_exception(failure); });
-}
-
-bool batch::can_postpone() const noexcept
-{
-    return callback_guard::current_mode(owner_) == callback_guard::mode::off;
-}
-
-void batch::postpone(std::function<void()> work)
-{
-    struct postponed {}; // the committer checks `prerequisite_`, not this type
-    prerequisite_ = std::move(work);
-    throw postponed();
 }
 
 void batch::run_checks()

@@ -3,9 +3,10 @@
 #include "runtime/event_sink.hpp"
 #include "runtime/operation.hpp"
 #include "sqlite/c_api/connection.hpp"
-#include "sqlite/c_api/statement.hpp"
+#include "sqlite/c_api/session.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/engine/registry.hpp"
+#include "sqlite/store/schema/schema.hpp"
 
 #include <skein/clock.hpp>
 
@@ -79,8 +80,7 @@ private:
     void discard_undone();
 
     runtime::event_sink& sink_;
-    sqlite::statement write_last_;
-    sqlite::statement read_last_;
+    sqlite::session db_;
     std::vector<entry> entries_;
     std::int64_t last_number_ = 0;
     std::optional<std::size_t> callback_begin_; ///< position of the running callback's first event
@@ -101,6 +101,14 @@ public:
 
     [[nodiscard]] file_engine& engine() const noexcept { return owner_; }
     [[nodiscard]] sqlite::connection connection() const noexcept;
+
+    /// The session in which the store writes. First creates or upgrades the schema if it is not
+    /// current; with `create_schema` off, throws `store::outdated_schema` instead. A
+    /// read-only database is never upgraded.
+    [[nodiscard]] session& tables(const store::schema& target = store::main_schema());
+
+    /// A session for an operation that only reads, and that must not change the schema.
+    [[nodiscard]] session& tables_to_read(const store::schema& target = store::main_schema());
 
     /// The wall clock, read under the write lock.
     [[nodiscard]] clock::wall_time now() const noexcept { return time_.wall_now(); }
@@ -144,14 +152,6 @@ public:
         }
     }
 
-    /// Whether the running operation can be postponed. Inside a user's callback it cannot.
-    [[nodiscard]] bool can_postpone() const noexcept;
-
-    /// Aborts and undoes the running operation, and queues it for a later batch. `work`, its
-    /// prerequisite, runs at the end of this batch, after which other processes get a chance to
-    /// write. A failure of `work` is not reported. Requires `can_postpone`.
-    [[noreturn]] void postpone(std::function<void()> work);
-
     /// Notes that the current operation adds jobs, messages or events. It fails at its end if
     /// the disk has only the room that is reserved for finishing others.
     void note_addition() noexcept { has_added_ = true; }
@@ -174,12 +174,9 @@ public:
         checks_.clear();
         has_added_ = false;
     }
-    [[nodiscard]] std::function<void()> take_prerequisite() noexcept
-    {
-        return std::exchange(prerequisite_, nullptr);
-    }
 
 private:
+    void upgrade(const store::schema& target);
     [[nodiscard]] bool begin_atomic();
     void undo_atomic(bool has_savepoint);
 
@@ -192,7 +189,6 @@ private:
     std::vector<std::function<void()>> checks_; ///< of the current operation
     bool has_added_ = false;                    ///< of the current operation
     std::vector<std::function<void()>> actions_;
-    std::function<void()> prerequisite_; ///< set by `postpone`
 };
 
 } // namespace skein::sqlite::engine

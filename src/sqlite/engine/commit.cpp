@@ -83,8 +83,7 @@ bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, w
     do {
         run_writes(writes, current);
         serve_queues(waiters, current);
-    } while (can_continue() && !prerequisite_ && owner_.take_late_arrivals());
-    run_prerequisite(writes, current);
+    } while (can_continue() && owner_.take_late_arrivals());
     if (has_lost_lock_) {
         requeue(writes);
         return false;
@@ -109,9 +108,6 @@ void committer::abandon(const std::exception_ptr& failure) noexcept
     }
     for (const std::shared_ptr<waiter>& unserved : unserved_) {
         unserved->complete(own_failure());
-    }
-    for (const std::shared_ptr<write_op>& postponed : postponed_) {
-        postponed->complete(own_failure());
     }
     reset();
 }
@@ -149,13 +145,10 @@ void committer::handle_failure(std::size_t first, const std::exception_ptr& fail
                                std::deque<std::shared_ptr<write_op>>& writes, batch& batch)
 {
     const std::size_t tried = members_.size() - first;
-    const bool is_postponed = was_postponed(batch);
     if (tried == 0 && !writes.empty()) {
         // The savepoint itself failed. Fail the first write, or it would be retried forever.
         members_.push_back({writes.front(), failure});
         writes.pop_front();
-    } else if (tried == 1 && is_postponed && !batch_error_) {
-        postpone(first);
     } else if (tried == 1 || batch_error_) {
         members_.back().failure = failure; // the last one caused it
     } else if (!has_lost_lock_) {
@@ -208,49 +201,12 @@ void committer::take_group(std::deque<std::shared_ptr<write_op>>& writes)
     }
 }
 
-/// Whether the step that just failed called `batch::postpone`. Only the first prerequisite of a
-/// batch is kept; the other operations request theirs again when they are retried.
-bool committer::was_postponed(batch& batch)
-{
-    std::function<void()> work = batch.take_prerequisite();
-    if (!work) {
-        return false;
-    }
-    if (!prerequisite_) {
-        prerequisite_ = std::move(work);
-    }
-    return true;
-}
-
-/// Moves a member of this batch to a later one.
-void committer::postpone(std::size_t index)
-{
-    postponed_.push_back(std::static_pointer_cast<write_op>(members_[index].op));
-    members_.erase(members_.begin() + static_cast<std::ptrdiff_t>(index));
-}
-
-/// Also requeues the postponed writes. If the prerequisite fails, they notice when they run again.
-void committer::run_prerequisite(std::deque<std::shared_ptr<write_op>>& writes, batch& batch)
-{
-    if (prerequisite_ && !batch_error_ && !has_lost_lock_) {
-        ran_prerequisite_ = true;
-        run_undoable(batch, false, std::exchange(prerequisite_, nullptr));
-    }
-    for (; !postponed_.empty(); postponed_.pop_back()) {
-        writes.push_front(postponed_.back());
-    }
-}
-
 void committer::run_one_by_one(std::size_t first, batch& batch)
 {
-    for (std::size_t index = first; index < members_.size() && !batch_error_ && !has_lost_lock_;) {
+    for (std::size_t index = first; index < members_.size() && !batch_error_ && !has_lost_lock_;
+         ++index) {
         auto& op = static_cast<write_op&>(*members_[index].op);
-        std::exception_ptr failure = run_undoable(batch, false, [&] { run_write(op, batch); });
-        if (was_postponed(batch)) {
-            postpone(index);
-        } else {
-            members_[index++].failure = std::move(failure);
-        }
+        members_[index].failure = run_undoable(batch, false, [&] { run_write(op, batch); });
     }
 }
 
@@ -290,9 +246,6 @@ void committer::serve_queue(wait_queue& queue, wait_list& waiters, batch& batch)
         serve_result result;
         const std::exception_ptr failure =
             run_undoable(batch, false, [&] { result = tried.front()->serve(tried, &batch); });
-        if (was_postponed(batch)) {
-            return;
-        }
         if (failure && !batch_error_ && tried.size() > 1) {
             limit = 1; // retry one by one
             continue;
@@ -420,7 +373,7 @@ void committer::end(batch& batch, wait_list& waiters)
         lacks_space_ = lacks_space_ || may_lack_space(*batch_error_);
     }
     complete_members(batch);
-    last_ = {batch_error_, !members_.empty() || !unserved_.empty(), ran_prerequisite_};
+    last_ = {batch_error_, !members_.empty() || !unserved_.empty()};
     reset();
 }
 
@@ -444,12 +397,9 @@ void committer::reset() noexcept
 {
     members_.clear();
     unserved_.clear();
-    postponed_.clear();
-    prerequisite_ = nullptr;
     events_.discard_from(0);
     batch_error_.reset();
     has_worked_ = false;
-    ran_prerequisite_ = false;
     has_lost_lock_ = false;
 }
 

@@ -56,9 +56,6 @@ public:
     struct outcome {
         std::optional<error> failure; ///< empty if the batch was committed
         bool is_reported = false;     ///< whether an operation has received the failure
-        /// Whether it ran a postponed operation's prerequisite, which is one slice of a long task.
-        /// Other processes should get the lock before the next slice.
-        bool ran_prerequisite = false;
     };
     [[nodiscard]] const outcome& last() const noexcept { return last_; }
 
@@ -84,9 +81,6 @@ private:
     void handle_failure(std::size_t first, const std::exception_ptr& failure,
                         std::deque<std::shared_ptr<write_op>>& writes, batch& batch);
     void run_one_by_one(std::size_t first, batch& batch);
-    bool was_postponed(batch& batch);
-    void postpone(std::size_t index);
-    void run_prerequisite(std::deque<std::shared_ptr<write_op>>& writes, batch& batch);
     void run_write(write_op& op, batch& batch);
     void serve_queues(wait_list& waiters, batch& batch);
     void serve_queue(wait_queue& queue, wait_list& waiters, batch& batch);
@@ -124,15 +118,12 @@ private:
 
     // The state of the running batch.
     std::vector<member> members_;
-    std::vector<write_op*> group_;                     ///< the argument of `run_together`
-    std::vector<std::shared_ptr<waiter>> unserved_;    ///< found nothing, and do not wait
-    std::size_t unreported_failures_ = 0;              ///< individual failures, for the next event
-    std::optional<error> batch_error_;                 ///< why the whole batch failed
-    bool has_worked_ = false;                          ///< later steps need a savepoint
-    std::vector<std::shared_ptr<write_op>> postponed_; ///< they wait for `prerequisite_`
-    std::function<void()> prerequisite_;
-    bool ran_prerequisite_ = false;
-    bool has_lost_lock_ = false; ///< to another process, during a restart
+    std::vector<write_op*> group_;                  ///< the argument of `run_together`
+    std::vector<std::shared_ptr<waiter>> unserved_; ///< found nothing, and do not wait
+    std::size_t unreported_failures_ = 0;           ///< individual failures, for the next event
+    std::optional<error> batch_error_;              ///< why the whole batch failed
+    bool has_worked_ = false;                       ///< later steps need a savepoint
+    bool has_lost_lock_ = false;                    ///< to another process, during a restart
     runtime::steady_time started_;
     // Measured only if there is an observer.
     runtime::steady_time commit_begun_;

@@ -18,19 +18,16 @@ namespace skein::sqlite::engine {
 
 namespace {
 
-// The pause between two slices of a long task: about as long as a slice blocks other processes.
-constexpr std::chrono::milliseconds yield_time{5};
-
 // A queue must grow for a while before a query plan for a small one becomes slow.
 constexpr std::chrono::seconds statistics_check_interval{1};
 
 } // namespace
 
 file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Database> opened)
-    : database(std::move(opened)), connection(database->getHandle()),
+    : database(std::move(opened)), connection(database->getHandle()), tables(connection),
       files(connection, owner.time().make_alarm(owner.strand()), [&owner] { owner.work(); }),
       space(connection, owner.options_.sqlite.log_size), commits(owner, *database, space),
-      reads(owner, {*database, commits.guard(), files}, owner.events(), owner.strand(),
+      reads(owner, {*database, tables, commits.guard(), files}, owner.events(), owner.strand(),
             owner.can_use_read_threads(connection), [&owner] { owner.schedule_work(); }),
       checkpoints(owner, connection, space),
       other_commits(
@@ -42,8 +39,8 @@ file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Da
               owner.work();
           }),
       lock(owner.time().make_alarm(owner.strand()), [&owner] { owner.work(); }),
-      polls(waiters, connection, owner.time(), owner.name()),
-      deadline(waiters, connection, owner.forks(), owner.time(),
+      polls(waiters, tables, owner.time(), owner.name()),
+      deadline(waiters, tables, owner.forks(), owner.time(),
                owner.time().make_alarm(owner.strand()), [&owner] { owner.work(); })
 {
 }
@@ -250,6 +247,7 @@ bool file_engine::write_batch()
         return false;
     }
     file_->lock.on_success();
+    file_->tables.settle();
     if (remove_statistics_if_due()) {
         log(log_level::info,
             "removed the statistics that ANALYZE has made of skein's tables, since "
@@ -261,9 +259,6 @@ bool file_engine::write_batch()
     }
     file_->checkpoints.run_if_due();
     handle_outcome();
-    if (file_->commits.last().ran_prerequisite) {
-        file_->lock.pause(yield_time);
-    }
     return true;
 }
 

@@ -13,6 +13,7 @@
 #include "sqlite/engine/wait_queue.hpp"
 #include "sqlite/engine/watch.hpp"
 #include "sqlite/store/disk_space.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
 
 #include <skein/asio.hpp>
 #include <skein/database_options.hpp>
@@ -63,13 +64,12 @@ public:
 
     [[nodiscard]] const database_options& options() const noexcept { return options_; }
 
-    /// Whether skein creates and upgrades the tables; see `database_options::create_schema`.
-    [[nodiscard]] bool creates_schema() const noexcept { return options_.create_schema; }
-
     // For the committer and the checkpointer, on the strand.
 
     using runtime::engine::events;
     using runtime::engine::time;
+
+    [[nodiscard]] store::file_tables& tables() noexcept { return file_->tables; }
 
     /// Queues the operations submitted since the batch began. Returns whether the batch has more to
     /// do.
@@ -86,6 +86,7 @@ private:
 
         std::unique_ptr<SQLite::Database> database;
         sqlite::connection connection;
+        store::file_tables tables;
         file_guard files;
         store::disk_space space;
         committer commits;

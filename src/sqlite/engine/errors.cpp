@@ -1,7 +1,7 @@
 #include "sqlite/engine/errors.hpp"
 
 #include "core/error.hpp"
-#include "sqlite/store/schema_module.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
 
 namespace skein::sqlite::engine {
 
@@ -34,6 +34,8 @@ std::exception_ptr translate(const std::exception_ptr& thrown, const std::string
             throw error(errc::invalid_payload, invalid.what());
         } catch (const store::schema_too_new& too_new) {
             throw error(errc::schema_too_new, file + ": " + too_new.what());
+        } catch (const store::outdated_schema& outdated) {
+            throw error(errc::storage_failure, file + ": " + outdated.what());
         }
     } catch (...) {
         return std::current_exception();

@@ -4,6 +4,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/engine/batch.hpp"
 #include "sqlite/engine/registry.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
 
 #include <skein/clock.hpp>
 
@@ -96,22 +97,7 @@ enum class read_length {
 /// The connection on which a read runs.
 struct read_context {
     const SQLite::Database& database;
-    /// The registry of a read thread's connection; null on the strand, which uses the engine's.
-    object_registry* own_registry = nullptr;
-
-    /// Returns this connection's equivalent of a statement cache of the strand: `original` itself
-    /// on the strand, otherwise a cache constructed from `arguments`. `original` lives until the
-    /// database closes, so its address can serve as the key.
-    template <class Cache, class... Arguments>
-    [[nodiscard]] std::shared_ptr<Cache> counterpart_of(const std::shared_ptr<Cache>& original,
-                                                        const Arguments&... arguments) const
-    {
-        if (own_registry == nullptr) {
-            return original;
-        }
-        const auto address = reinterpret_cast<std::uintptr_t>(original.get());
-        return own_registry->get_named<Cache>(std::to_string(address), arguments...);
-    }
+    store::file_tables& tables; ///< of that connection
 };
 
 struct read_outcome {
@@ -193,8 +179,9 @@ public:
     /// queue.
     [[nodiscard]] virtual const std::string& wait_key() const noexcept = 0;
 
-    /// Checks the database on behalf of the whole wait queue. Must not write.
-    [[nodiscard]] virtual poll_result poll(sqlite::connection connection, clock::wall_time now) = 0;
+    /// Checks the database on behalf of the whole wait queue. Must not write. A taker reports
+    /// work if its schema is not current, so that a batch creates the tables or refuses.
+    [[nodiscard]] virtual poll_result poll(store::file_tables& file, clock::wall_time now) = 0;
 
     /// Serves `waiters`, the front of one wait queue, beginning with this waiter. If `poll` has
     /// just found an answer, `tx` is null and all of them receive it. Otherwise they claim or write

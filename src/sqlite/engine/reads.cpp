@@ -28,10 +28,10 @@ constexpr std::chrono::seconds thread_idle_timeout{30};
 
 } // namespace
 
-reader::reader(const file_engine& owner, SQLite::Database& database, callback_guard& guard,
-               object_registry* own_registry)
-    : owner_(owner), file_(platform::to_utf8(owner.path())), database_(database), guard_(guard),
-      own_registry_(own_registry), connection_(database.getHandle()), begin_(connection_, "BEGIN"),
+reader::reader(const file_engine& owner, SQLite::Database& database, store::file_tables& tables,
+               callback_guard& guard)
+    : owner_(owner), file_(platform::to_utf8(owner.path())), database_(database), tables_(tables),
+      guard_(guard), connection_(database.getHandle()), begin_(connection_, "BEGIN"),
       take_snapshot_(connection_, "SELECT 1 FROM sqlite_schema LIMIT 1"), rollback_(connection_)
 {
 }
@@ -45,7 +45,7 @@ bool reader::run(read_op& op)
             return false;
         }
         const callback_guard::scope guarded(guard_, callback_guard::mode::reading);
-        op.run({database_, own_registry_});
+        op.run({database_, tables_});
     } catch (...) {
         outcome.failure = translate(std::current_exception(), file_);
     }
@@ -78,16 +78,13 @@ struct read_thread::own_connection {
     explicit own_connection(const file_engine& owner)
         : database(open_secondary(owner.path(), owner.options(), connection_role::reader)),
           guard(owner, sqlite::connection(database->getHandle()), {}),
-          reads(owner, *database, guard, &registry)
+          tables(sqlite::connection(database->getHandle())), reads(owner, *database, tables, guard)
     {
     }
-    own_connection(const own_connection&) = delete;
-    own_connection& operator=(const own_connection&) = delete;
-    ~own_connection() { registry.disconnect_all(); }
 
     std::unique_ptr<SQLite::Database> database;
     callback_guard guard;
-    object_registry registry;
+    store::file_tables tables;
     reader reads;
 };
 
@@ -253,7 +250,7 @@ read_queue::read_queue(const file_engine& owner, const strand_connection& strand
                        runtime::event_sink& sink, asio::any_io_executor executor, bool has_threads,
                        const std::function<void()>& wake)
     : owner_(owner), files_(strand.files), sink_(sink),
-      reader_(owner, strand.database, strand.guard), executor_(std::move(executor))
+      reader_(owner, strand.database, strand.tables, strand.guard), executor_(std::move(executor))
 {
     if (has_threads) {
         const sqlite::connection connection(strand.database.getHandle());

@@ -29,9 +29,8 @@ class file_engine;
 /// Runs reads on one connection, each in a snapshot of its own.
 class reader {
 public:
-    /// For `own_registry`, see `read_context`.
-    reader(const file_engine& owner, SQLite::Database& database, callback_guard& guard,
-           object_registry* own_registry = nullptr);
+    reader(const file_engine& owner, SQLite::Database& database, store::file_tables& tables,
+           callback_guard& guard);
 
     /// Runs one read and records its outcome; the strand completes it. Returns false, without
     /// running it, if another process prevents reading.
@@ -43,8 +42,8 @@ private:
     const file_engine& owner_;
     const std::string file_;
     SQLite::Database& database_;
+    store::file_tables& tables_;
     callback_guard& guard_;
-    object_registry* const own_registry_;
     sqlite::connection connection_;
     sqlite::statement begin_;
     sqlite::statement take_snapshot_;
@@ -120,6 +119,7 @@ public:
     /// The strand's connection and its guards.
     struct strand_connection {
         SQLite::Database& database;
+        store::file_tables& tables;
         callback_guard& guard;
         file_guard& files;
     };

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "sqlite/c_api/connection.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
 
 #include <skein/clock.hpp>
 
@@ -27,8 +27,8 @@ public:
 
     /// The first time after `since` at which something may become claimable without a commit, such
     /// as the end of a delay. It may already have passed. Must not write.
-    [[nodiscard]] virtual std::optional<clock::wall_time>
-    next_due(sqlite::connection /*connection*/, clock::wall_time /*since*/)
+    [[nodiscard]] virtual std::optional<clock::wall_time> next_due(store::file_tables& /*file*/,
+                                                                   clock::wall_time /*since*/)
     {
         return std::nullopt;
     }

@@ -2,7 +2,7 @@
 
 #include "runtime/errors.hpp"
 #include "sqlite/engine/errors.hpp"
-#include "sqlite/store/schema_module.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -302,7 +302,7 @@ void wait_list::set_scheduled_dirty()
     }
 }
 
-std::optional<clock::wall_time> wait_list::next_due(sqlite::connection connection,
+std::optional<clock::wall_time> wait_list::next_due(store::file_tables& tables,
                                                     clock::wall_time now)
 {
     std::optional<clock::wall_time> next;
@@ -311,7 +311,7 @@ std::optional<clock::wall_time> wait_list::next_due(sqlite::connection connectio
     }
     for (auto& [source, state] : sources_) {
         if (!state.due_is_known) {
-            state.due = source->next_due(connection, std::min(state.polled_at.value_or(now), now));
+            state.due = source->next_due(tables, std::min(state.polled_at.value_or(now), now));
             // Ask again while a queue is dirty: its poll may open tables that the source has not
             // seen yet.
             state.due_is_known = !has_dirty();
@@ -406,7 +406,7 @@ bool poller::poll_or_fail(wait_queue& queue)
 bool poller::poll(wait_queue& queue)
 {
     const clock::wall_time now = clock_.wall_now();
-    const poll_result result = queue.waiters.front()->poll(connection_, now);
+    const poll_result result = queue.waiters.front()->poll(tables_, now);
     if (result.what == poll_result::kind::nothing) {
         const auto unserved = waiters_.put_to_sleep(queue, now, result.next_poll);
         runtime::caller_group callers;
@@ -439,10 +439,10 @@ void poller::serve_all(wait_queue& queue)
     }
 }
 
-wait_alarm::wait_alarm(wait_list& waiters, sqlite::connection connection,
+wait_alarm::wait_alarm(wait_list& waiters, store::file_tables& tables,
                        const runtime::fork_detector& forks, skein::clock& clock,
                        std::unique_ptr<skein::alarm> alarm, std::function<void()> on_alarm)
-    : waiters_(waiters), connection_(connection), forks_(forks), clock_(clock),
+    : waiters_(waiters), tables_(tables), forks_(forks), clock_(clock),
       on_alarm_(std::move(on_alarm)), alarm_(std::move(alarm)), clock_offset_(clock_offset())
 {
 }
@@ -452,7 +452,7 @@ void wait_alarm::set(runtime::steady_time latest)
     const clock::wall_time wall = clock_.wall_now();
     const runtime::steady_time steady = clock_.steady_now();
     runtime::steady_time at = std::min(latest, steady + max_sleep);
-    if (const auto due = waiters_.next_due(connection_, wall)) {
+    if (const auto due = waiters_.next_due(tables_, wall)) {
         at = std::min(at, steady + sleep_until(*due, wall));
     }
     if (const auto limit = waiters_.next_deadline()) {

@@ -107,7 +107,7 @@ public:
 
     /// The next time at which something may become claimable without a commit. It may already have
     /// passed. Queries only the sources that have changed.
-    [[nodiscard]] std::optional<clock::wall_time> next_due(sqlite::connection connection,
+    [[nodiscard]] std::optional<clock::wall_time> next_due(store::file_tables& tables,
                                                            clock::wall_time now);
     /// These fail all waiters of one queue, or of all queues. Each waiter gets its own exception,
     /// because they may be thrown on different threads.
@@ -156,8 +156,8 @@ private:
 /// queue that met it.
 class poller {
 public:
-    poller(wait_list& waiters, sqlite::connection connection, skein::clock& clock, std::string file)
-        : waiters_(waiters), connection_(connection), clock_(clock), file_(std::move(file))
+    poller(wait_list& waiters, store::file_tables& tables, skein::clock& clock, std::string file)
+        : waiters_(waiters), tables_(tables), clock_(clock), file_(std::move(file))
     {
     }
 
@@ -177,7 +177,7 @@ private:
     void serve_all(wait_queue& queue);
 
     wait_list& waiters_;
-    sqlite::connection connection_;
+    store::file_tables& tables_;
     skein::clock& clock_;
     const std::string file_;
 };
@@ -187,9 +187,9 @@ private:
 class wait_alarm {
 public:
     /// `on_alarm` is called after each ring, once `pass_time` has run.
-    wait_alarm(wait_list& waiters, sqlite::connection connection,
-               const runtime::fork_detector& forks, skein::clock& clock,
-               std::unique_ptr<skein::alarm> alarm, std::function<void()> on_alarm);
+    wait_alarm(wait_list& waiters, store::file_tables& tables, const runtime::fork_detector& forks,
+               skein::clock& clock, std::unique_ptr<skein::alarm> alarm,
+               std::function<void()> on_alarm);
 
     /// Rings at `latest` or earlier.
     void set(runtime::steady_time latest = runtime::steady_time::max());
@@ -204,7 +204,7 @@ private:
     [[nodiscard]] skein::duration clock_offset() const noexcept;
 
     wait_list& waiters_;
-    sqlite::connection connection_;
+    store::file_tables& tables_;
     const runtime::fork_detector& forks_;
     skein::clock& clock_;
     std::function<void()> on_alarm_;

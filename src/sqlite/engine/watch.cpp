@@ -257,9 +257,9 @@ commit_waiter::commit_waiter(std::shared_ptr<commit_source> commits, std::int64_
 {
 }
 
-poll_result commit_waiter::poll(sqlite::connection connection, clock::wall_time /*now*/)
+poll_result commit_waiter::poll(store::file_tables& file, clock::wall_time /*now*/)
 {
-    result = commits_->number(connection);
+    result = commits_->number(file.connection());
     return {result != seen_version_ ? poll_result::kind::answer : poll_result::kind::nothing};
 }
 

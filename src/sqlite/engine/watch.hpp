@@ -125,7 +125,7 @@ public:
 
     wait_source& origin() const noexcept override { return *commits_; }
     const std::string& wait_key() const noexcept override { return wait_key_; }
-    poll_result poll(sqlite::connection connection, clock::wall_time now) override;
+    poll_result poll(store::file_tables& file, clock::wall_time now) override;
     serve_result serve(std::span<waiter* const> waiters, batch* tx) override;
 
     std::int64_t result = 0;

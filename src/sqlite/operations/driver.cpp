@@ -17,6 +17,12 @@
 #include "sqlite/operations/stream.hpp"
 #include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/operations/workers.hpp"
+#include "sqlite/sql/queue/results.hpp"
+#include "sqlite/sql/streams.hpp"
+#include "sqlite/store/queue/dead_letters.hpp"
+#include "sqlite/store/queue/inspect.hpp"
+#include "sqlite/store/queue/unique_keys.hpp"
+#include <algorithm>
 #include <filesystem>
 #include <skein/database.hpp>
 #include <skein/database_options.hpp>
@@ -55,34 +61,35 @@ public:
     void run(const engine::read_context& /*context*/) override {}
 };
 
+/// Whether any program has used the feature, so that maintenance creates no tables in a file that
+/// has nothing to maintain.
 bool has_tables_of(backend::feature tables, engine::batch& batch)
 {
-    engine::file_engine& file = batch.engine();
-    const sqlite::connection connection = batch.connection();
+    const std::vector<std::string>& existing = batch.engine().tables().plan().existing_tables;
+    const auto has = [&](std::string_view table) {
+        return std::ranges::find(existing, table) != existing.end();
+    };
     switch (tables) {
     case backend::feature::jobs:
-        return operations::queue_store_of(file)->exists(connection);
     case backend::feature::finished_jobs:
-        return operations::queue_features_of(file)->finished.exists(connection);
     case backend::feature::unique_keys:
-        return operations::queue_features_of(file)->unique.exists(connection);
+        return has("_honker_live") || has("_honker_dead") || has("_honker_results");
     case backend::feature::notifications:
-        return operations::notification_store_of(file)->exists(connection);
+        return has("_honker_notifications");
     case backend::feature::streams:
-        return operations::stream_store_of(file)->exists(connection);
+        return has("_honker_stream") || has("_honker_stream_consumers");
     case backend::feature::rate_limits:
         break;
     }
-    return operations::rate_limit_store_of(file)->exists(connection);
+    return has("_honker_rate_limits");
 }
 
 std::vector<std::string> list_queues_with_dead_letters(engine::batch& batch)
 {
-    operations::queue_statements& tables = operations::queue_store_of(batch.engine())->ready(batch);
+    session& db = batch.tables();
     std::vector<std::string> names;
-    for (auto name = tables.inspection.first_name(); name;
-         name = tables.inspection.next_name(*name)) {
-        if (tables.dead.newest_but(*name, 0)) {
+    for (auto name = store::first_queue_name(db); name; name = store::next_queue_name(db, *name)) {
+        if (store::newest_dead_job_but(db, *name, 0)) {
             names.push_back(*name);
         }
     }
@@ -101,9 +108,7 @@ public:
     std::shared_ptr<const backend::transport>
     make_transport(backend::transport_settings settings) const override
     {
-        auto store = file_->registry().get_named<operations::transport_store>(
-            settings.folded_prefix, file_->creates_schema(), settings.prefix);
-        return std::make_shared<operations::file_transport>(file_, std::move(store), settings);
+        return std::make_shared<operations::file_transport>(file_, settings);
     }
 
     std::shared_ptr<const backend::queue>
@@ -205,32 +210,29 @@ public:
 
     runtime::request<std::vector<std::string>> topics() const override
     {
-        return operations::make_write_op([](engine::batch& batch) {
-            return operations::stream_store_of(batch.engine())->ready(batch).topics();
-        });
+        return operations::make_write_op(
+            [](engine::batch& batch) { return sql::streams::list_topics(batch.tables()); });
     }
 
     backend::bulk_operation prune_finished_jobs() const override
     {
         return {operations::make_removal([](engine::batch& batch, std::int64_t limit) {
-            return operations::queue_features_of(batch.engine())
-                ->finished.ready(batch)
-                .prune_expired(limit, runtime::to_seconds(batch.now()));
+            return sql::queue::results::prune_finished(
+                batch.tables(), {.now = runtime::to_seconds(batch.now()), .limit = limit});
         })};
     }
 
     backend::bulk_operation prune_unique_keys() const override
     {
         return {operations::make_removal([](engine::batch& batch, std::int64_t limit) {
-            return operations::queue_features_of(batch.engine())
-                ->unique.ready(batch)
-                .prune_expired(limit, runtime::to_seconds(batch.now()));
+            return store::prune_unique_keys(batch.tables(), limit,
+                                            runtime::to_seconds(batch.now()));
         })};
     }
 
     backend::bulk_operation prune_notifications(core::retention_limits limits) const override
     {
-        return operations::prune_notifications(*file_, limits);
+        return operations::prune_notifications(limits);
     }
 
     backend::bulk_operation prune_rate_limits(std::int64_t older_than) const override

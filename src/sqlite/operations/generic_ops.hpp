@@ -121,7 +121,7 @@ template <class FindLast, class Remove>
         });
 }
 
-/// A read whose result is `read(context)`, for what needs no `table_store`.
+/// A read whose result is `read(context)`, for what needs the connection itself.
 template <class Read>
 class lambda_read_op final : public engine::read_op {
 public:
@@ -143,90 +143,54 @@ template <class Read>
     return std::make_shared<lambda_read_op<Read>>(length, std::move(read));
 }
 
-/// Calls `read` with the store's statements for the connection of a read operation. Does nothing if
-/// the tables do not exist.
-template <class Store, class Read>
-void read_store(const engine::read_context& context, const std::shared_ptr<Store>& store,
-                std::int64_t now, Read read)
-{
-    const std::shared_ptr<Store> local_store =
-        context.counterpart_of(store, store->creates_schema(), store->tables());
-    std::unique_ptr<typename Store::statements> temporary;
-    auto* const statements = local_store->find_any_to_read(
-        sqlite::connection(context.database.getHandle()), now, temporary);
-    if (statements != nullptr) {
-        read(*statements);
-    }
-}
-
-/// Reads the tables of a `table_store`. Without tables, the result keeps its initial value.
-template <class Store, class Read>
+/// Reads the tables of a schema, which it never creates or upgrades.
+template <class Read>
 class table_read_op final : public engine::read_op {
 public:
-    using result_type =
-        std::invoke_result_t<Read&, typename Store::statements&, std::int64_t /*now*/>;
-
-    table_read_op(std::shared_ptr<runtime::engine> engine, std::shared_ptr<Store> store,
+    table_read_op(std::shared_ptr<runtime::engine> engine, const store::schema& target,
                   engine::read_length length, Read read)
-        : read_op(length), engine_(std::move(engine)), store_(std::move(store)),
-          read_(std::move(read))
+        : read_op(length), engine_(std::move(engine)), schema_(target), read_(std::move(read))
     {
     }
 
     void run(const engine::read_context& context) override
     {
-        const std::int64_t now = runtime::to_seconds(engine_->wall_now());
-        read_store(context, store_, now,
-                   [&](auto& statements) { result = read_(statements, now); });
+        result = read_(context.tables.to_read(schema_), runtime::to_seconds(engine_->wall_now()));
     }
 
-    /// The batch itself may have created the tables.
     void run_inside(engine::batch& batch) override
     {
-        std::unique_ptr<typename Store::statements> temporary;
-        auto* const statements = store_->find_any_to_read(batch, temporary);
-        if (statements != nullptr) {
-            result = read_(*statements, runtime::to_seconds(batch.now()));
-        }
+        result = read_(batch.tables_to_read(schema_), runtime::to_seconds(batch.now()));
     }
 
-    result_type result{};
+    std::invoke_result_t<Read&, session&, std::int64_t> result{};
 
 private:
     std::shared_ptr<runtime::engine> engine_;
-    std::shared_ptr<Store> store_;
+    const store::schema& schema_;
     Read read_;
 };
 
-/// Reads tables from one snapshot of the file. The result is that of `read(statements, now)`, with
-/// `now` in epoch seconds. Tables of an older schema version are read as they are. Without tables
-/// the result is default-constructed and none are created; if the schema is managed externally, the
-/// read fails with `errc::storage_failure`.
+/// Reads from one snapshot of the file. The result is that of `read(db, now)`, with `now` in epoch
+/// seconds. Tables that the file lacks are empty. `read` is copied, and must keep `target` alive.
 ///
-/// `read` is copied. It runs on the strand, so its cost must not depend on the amount of data.
-template <class Store, class Read>
-[[nodiscard]] auto make_read_op(const std::shared_ptr<runtime::engine>& engine,
-                                const std::shared_ptr<Store>& store, Read read)
+/// It runs on the strand, so its cost must not depend on the amount of data.
+template <class Read>
+[[nodiscard]] auto make_read_op(const std::shared_ptr<runtime::engine>& engine, Read read,
+                                const store::schema& target = store::main_schema())
 {
-    return std::make_shared<table_read_op<Store, Read>>(engine, store, engine::read_length::lookup,
-                                                        std::move(read));
+    return std::make_shared<table_read_op<Read>>(engine, target, engine::read_length::lookup,
+                                                 std::move(read));
 }
 
 /// Like `make_read_op`, for counts and lists, which may take long. It runs off the strand if
-/// possible, so `read` must not use any state of the strand other than the statements passed to it.
-template <class Store, class Read>
-[[nodiscard]] auto make_scan_op(const std::shared_ptr<runtime::engine>& engine,
-                                const std::shared_ptr<Store>& store, Read read)
+/// possible, so `read` must not use any state of the strand.
+template <class Read>
+[[nodiscard]] auto make_scan_op(const std::shared_ptr<runtime::engine>& engine, Read read,
+                                const store::schema& target = store::main_schema())
 {
-    return std::make_shared<table_read_op<Store, Read>>(engine, store, engine::read_length::scan,
-                                                        std::move(read));
-}
-
-template <class Store, class Read>
-auto read_tables(const std::shared_ptr<runtime::engine>& engine,
-                 const std::shared_ptr<Store>& store, Read read)
-{
-    return runtime::await_result(engine, make_read_op(engine, store, std::move(read)));
+    return std::make_shared<table_read_op<Read>>(engine, target, engine::read_length::scan,
+                                                 std::move(read));
 }
 
 /// Creates the leases of one claim, on the strand. The first lease is allocated by the thread that

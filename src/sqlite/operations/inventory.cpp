@@ -1,5 +1,6 @@
 #include "sqlite/operations/inventory.hpp"
 
+#include "backend/rate_limit.hpp"
 #include "platform/paths.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
@@ -9,16 +10,17 @@
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/lock.hpp"
-#include "sqlite/operations/notifications.hpp"
 #include "sqlite/operations/queue/queue.hpp"
-#include "sqlite/operations/rate_limit.hpp"
-#include "sqlite/operations/scheduler.hpp"
-#include "sqlite/operations/stream.hpp"
 #include "sqlite/operations/transport/transport.hpp"
+#include "sqlite/sql/locks.hpp"
+#include "sqlite/sql/notifications.hpp"
+#include "sqlite/sql/queue/held_jobs.hpp"
+#include "sqlite/sql/rate_limits.hpp"
+#include "sqlite/sql/schedule/read.hpp"
+#include "sqlite/sql/streams.hpp"
 #include "sqlite/store/file_facts.hpp"
-#include "sqlite/store/queue/inspect.hpp"
-#include "sqlite/store/queue/schema.hpp"
-#include "sqlite/store/schema_module.hpp"
+#include "sqlite/store/log.hpp"
+#include "sqlite/store/rate_limits.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -36,13 +38,12 @@ constexpr std::int64_t max_rate_limits = 1000;
 
 constexpr std::uintmax_t low_space_threshold = std::uintmax_t{100} * 1024 * 1024;
 
-/// Takes the inventory of one snapshot of a file, feature by feature. Tables that do not exist are
-/// left out, whoever owns the schema.
+/// Takes the inventory of one snapshot of a file, feature by feature.
 class inventory_reader {
 public:
     inventory_reader(engine::file_engine& engine, const engine::read_context& context)
-        : engine_(engine), context_(context), connection_(context.database.getHandle()),
-          wall_now_(engine.wall_now()), now_(runtime::to_seconds(wall_now_)), schema_(connection_)
+        : engine_(engine), tables_(context.tables), connection_(tables_.connection()),
+          wall_now_(engine.wall_now()), now_(runtime::to_seconds(wall_now_))
     {
     }
 
@@ -51,12 +52,13 @@ public:
         inventory_.at = wall_now_;
         read_storage();
         read_transports();
-        read_queues();
-        read_streams();
-        read_channels();
-        read_schedules();
-        read_locks();
-        read_rate_limits();
+        session& db = tables_.to_read();
+        read_queues(db);
+        read_streams(db);
+        read_channels(db);
+        read_schedules(db);
+        read_locks(db);
+        read_rate_limits(db);
         return std::move(inventory_);
     }
 
@@ -84,113 +86,80 @@ private:
     void read_transports()
     {
         for (const std::string& prefix : store::transport_prefixes(connection_)) {
-            const auto store = engine_.registry().get_named<transport_store>(
-                prefix, engine_.creates_schema(), prefix);
-            read_store(context_, store, now_, [&](transport_statements& statements) {
-                inventory_.transports[prefix] =
-                    count_messages(statements.inspection, runtime::to_epoch(wall_now_));
-                inventory_.last_seqs[prefix] =
-                    store::last_number(connection_, prefix + "_transport_messages");
-            });
+            session& db = tables_.to_read(store::transport_schema(prefix));
+            inventory_.transports[prefix] = count_messages(db, runtime::to_epoch(wall_now_));
+            inventory_.last_seqs[prefix] =
+                store::last_number(connection_, prefix + "_transport_messages");
         }
     }
 
-    void read_queues()
+    void read_queues(session& db)
     {
-        read("_honker_live", queue_store_of(engine_), [&](queue_statements& statements) {
-            for (auto& [name, counts] : count_queues(statements.inspection, now_)) {
-                inventory_.queues[name] = counts;
-            }
-            for (const std::string& name : statements.held.paused_queues()) {
-                inventory_.queues.try_emplace(name);
-                inventory_.paused_queues.insert(name);
-            }
-        });
+        for (const auto& [name, counts] : count_queues(db, now_)) {
+            inventory_.queues[name] = counts;
+        }
+        for (const std::string& name : sql::queue::held_jobs::list_paused(db)) {
+            inventory_.queues.try_emplace(name);
+            inventory_.paused_queues.insert(name);
+        }
     }
 
-    void read_streams()
+    void read_streams(session& db)
     {
-        read("_honker_stream", stream_store_of(engine_), [&](store::streams& statements) {
-            for (const std::string& topic : statements.topics()) {
-                inventory_.streams[topic] = {statements.first_offset(topic),
-                                             statements.last_offset(topic),
-                                             statements.consumers(topic).size()};
-            }
-        });
+        for (const std::string& topic : sql::streams::list_topics(db)) {
+            inventory_.streams[topic] = {
+                sql::streams::first_offset(db, {.topic = topic}).value_or(0),
+                store::end_of_log(db, {store::log_kind::events, topic}),
+                sql::streams::list_consumers(db, {.topic = topic}).size()};
+        }
     }
 
-    void read_channels()
+    void read_channels(session& db)
     {
-        read("_honker_notifications", notification_store_of(engine_),
-             [&](store::notifications& statements) {
-                 for (const store::channel_count& count : statements.channels()) {
-                     inventory_.channels[count.channel] =
-                         static_cast<std::size_t>(count.notifications);
-                 }
-             });
+        for (const auto& count : sql::notifications::count_by_channel(db)) {
+            inventory_.channels[count.channel] = to_size(count.notifications);
+        }
     }
 
-    void read_schedules()
+    void read_schedules(session& db)
     {
-        const auto store = engine_.registry().get<schedule_store>(engine_.creates_schema());
-        read("_honker_scheduler_tasks", store, [&](schedule_statements& statements) {
-            constexpr std::int64_t end = std::numeric_limits<std::int64_t>::max();
-            inventory_.active_schedules = static_cast<std::size_t>(statements.rows.count_due(end));
-            if (const std::optional<std::int64_t> next = statements.rows.soonest()) {
-                inventory_.next_schedule_at = runtime::from_seconds(*next);
-            }
-        });
+        constexpr std::int64_t end = std::numeric_limits<std::int64_t>::max();
+        inventory_.active_schedules =
+            to_size(sql::schedule::read::count_due(db, {.now = end}).value_or(0));
+        if (const std::optional<std::int64_t> next = sql::schedule::read::soonest(db)) {
+            inventory_.next_schedule_at = runtime::from_seconds(*next);
+        }
     }
 
-    void read_locks()
+    void read_locks(session& db)
     {
-        const auto store = engine_.registry().get<lock_store>(engine_.creates_schema());
-        read("_honker_locks", store, [&](store::named_locks& statements) {
-            for (auto& [name, lock] : statements.held(now_)) {
-                inventory_.locks[name] = {std::move(lock.owner),
-                                          runtime::from_seconds(lock.expires_at),
-                                          std::optional<lock_fence>(lock.fence)};
-            }
-        });
+        for (const sql::locks::lock_row& lock : sql::locks::list_held(db, {.now = now_})) {
+            inventory_.locks[lock.name] = public_holder(lock);
+        }
     }
 
-    void read_rate_limits()
+    void read_rate_limits(session& db)
     {
-        const auto store = rate_limit_store_of(engine_);
-        read("_honker_rate_limits", store, [&](rate_limit_statements& statements) {
-            for (store::counted_window& window : statements.windows.last_windows(max_rate_limits)) {
-                inventory_.rate_limits.push_back({.name = std::move(window.name),
-                                                  .pace = std::nullopt,
-                                                  .taken = window.permits,
-                                                  .window = runtime::from_seconds(window.start)});
-            }
-        });
-        read("_skein_rate_limits", store, [&](rate_limit_statements& statements) {
-            const std::int64_t now = runtime::to_microseconds(wall_now_);
-            for (store::paced_limit& limit : statements.paced.list(max_rate_limits, now)) {
-                inventory_.rate_limits.push_back({.name = std::move(limit.name),
-                                                  .pace = backend::public_pace(limit.pace),
-                                                  .taken = limit.taken,
-                                                  .window = std::nullopt});
-            }
-        });
-    }
-
-    /// Reads the tables of a feature if `table` exists.
-    template <class Store, class Read>
-    void read(const char* table, const std::shared_ptr<Store>& store, Read read_statements)
-    {
-        if (schema_.include(table)) {
-            read_store(context_, store, now_, read_statements);
+        for (auto& window : sql::rate_limits::list_last_windows(db, {.limit = max_rate_limits})) {
+            inventory_.rate_limits.push_back({.name = std::move(window.name),
+                                              .pace = std::nullopt,
+                                              .taken = window.permits,
+                                              .window = runtime::from_seconds(window.start)});
+        }
+        const std::int64_t now = runtime::to_microseconds(wall_now_);
+        for (store::paced_limit& limit : store::list_paced_limits(db, max_rate_limits, now)) {
+            inventory_.rate_limits.push_back({.name = std::move(limit.name),
+                                              .pace = backend::public_pace(limit.pace),
+                                              .taken = limit.taken,
+                                              .window = std::nullopt});
         }
     }
 
     engine::file_engine& engine_;
-    const engine::read_context& context_;
+    store::file_tables& tables_;
     sqlite::connection connection_;
     clock::wall_time wall_now_;
     std::int64_t now_; ///< in epoch seconds
-    store::schema_objects schema_;
     inventory inventory_;
 };
 

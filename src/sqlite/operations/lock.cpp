@@ -5,6 +5,8 @@
 #include "runtime/time.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/operations/generic_ops.hpp"
+#include "sqlite/store/locks.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -54,9 +56,9 @@ class lock_waiter final : public engine::waiter {
 public:
     lock_waiter(std::shared_ptr<const file_lock> lock, runtime::timeout timeout);
 
-    engine::wait_source& origin() const noexcept override { return *lock_->store; }
+    engine::wait_source& origin() const noexcept override { return lock_->source(); }
     const std::string& wait_key() const noexcept override { return wait_key_; }
-    engine::poll_result poll(sqlite::connection connection, clock::wall_time now) override;
+    engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
     void committed() noexcept override;
     void run_inside(engine::batch& tx) override;
@@ -98,8 +100,8 @@ held_file_lock::held_file_lock(std::shared_ptr<const file_lock> lock) : held_loc
 std::optional<std::int64_t> held_file_lock::take(engine::batch& batch)
 {
     const clock::wall_time now = batch.now();
-    const store::lock_attempt attempt = lock().ready(batch).acquire(
-        name(), owner(), lease_seconds(lock(), now), runtime::to_seconds(now));
+    const store::lock_attempt attempt = store::acquire_lock(
+        batch.tables(), {name(), owner(), lease_seconds(lock(), now)}, runtime::to_seconds(now));
     if (!attempt.is_held) {
         return attempt.expires_at;
     }
@@ -112,8 +114,9 @@ bool held_file_lock::renew_in(engine::batch& batch)
 {
     const clock::wall_time now = batch.now();
     const bool is_ours =
-        may_be_held() && lock().ready(batch).renew(name(), owner(), lease_seconds(lock(), now),
-                                                   runtime::to_seconds(now));
+        may_be_held() &&
+        store::renew_lock(batch.tables(), {name(), owner(), lease_seconds(lock(), now)},
+                          runtime::to_seconds(now));
     if (is_ours) {
         batch.at_end([self = self(), &batch] { self->confirm(batch); });
     } else {
@@ -125,7 +128,8 @@ bool held_file_lock::renew_in(engine::batch& batch)
 bool held_file_lock::release_in(engine::batch& batch)
 {
     // An expired lock is released too. Its row blocks nobody, but would otherwise remain.
-    const bool had_row = lock().ready(batch).release(name(), owner());
+    const bool had_row =
+        sql::locks::release(batch.tables(), {.name = name(), .owner = owner()}) == 1;
     const bool is_ours = had_row && may_be_held();
     batch.notify_waiters_by_prefix(lock_wait_key(name()));
     batch.at_end([self = self(), &batch] { self->confirm(batch); });
@@ -138,9 +142,8 @@ void held_file_lock::confirm(engine::batch& batch)
 {
     const runtime::steady_time since = engine()->steady_now();
     const clock::wall_time now = batch.now();
-    store::named_locks* const locks = lock().store->find_after_write(batch);
-    const std::optional<store::lock_state> state =
-        locks == nullptr ? std::nullopt : locks->find(name());
+    const std::optional<sql::locks::lock_row> state =
+        sql::locks::find(batch.tables_to_read(), {.name = name()});
     if (!state || state->owner != owner()) {
         batch.after_commit([self = self()] { self->end(); });
         return;
@@ -181,14 +184,13 @@ lock_waiter::lock_waiter(std::shared_ptr<const file_lock> lock, runtime::timeout
 {
 }
 
-engine::poll_result lock_waiter::poll(sqlite::connection connection, clock::wall_time now)
+engine::poll_result lock_waiter::poll(store::file_tables& file, clock::wall_time now)
 {
-    store::named_locks* const locks = lock_->store->find(connection);
-    if (locks == nullptr) {
+    if (!file.is_current()) {
         return engine::work_if(true); // whoever takes the lock creates the tables
     }
     const std::optional<std::int64_t> expiry =
-        locks->next_expiry(lock_->name(), runtime::to_seconds(now));
+        store::next_lock_expiry(file.to_read(), lock_->name(), runtime::to_seconds(now));
     return expiry ? engine::poll_result{.next_poll = next_poll_time(now, *expiry)}
                   : engine::work_if(true);
 }
@@ -225,36 +227,31 @@ void lock_waiter::run_inside(engine::batch& tx)
     }
 }
 
-namespace {
-
-lock_holder public_holder(store::lock_state state)
+lock_holder public_holder(sql::locks::lock_row lock)
 {
-    return {std::move(state.owner), runtime::from_seconds(state.expires_at),
-            std::optional<lock_fence>(state.fence)};
+    return {std::move(lock.owner), runtime::from_seconds(lock.expires_at),
+            std::optional<lock_fence>(lock.fence)};
 }
-
-} // namespace
 
 file_lock::file_lock(const std::shared_ptr<engine::file_engine>& engine,
                      backend::lock_settings settings)
     : named_lock(engine, std::move(settings)),
-      store(engine->registry().get<lock_store>(engine->creates_schema()))
+      source_(engine->registry().share<engine::wait_source>("locks"))
 {
 }
 
 runtime::request<std::optional<lock_guard>> file_lock::acquire(runtime::timeout timeout) const
 {
-    return std::make_shared<lock_waiter>(self(), timeout);
+    return std::make_shared<lock_waiter>(
+        std::static_pointer_cast<const file_lock>(shared_from_this()), timeout);
 }
 
 runtime::request<std::optional<lock_holder>> file_lock::holder() const
 {
-    return make_read_op(
-        engine(), store, [lock_name = name()](store::named_locks& locks, std::int64_t now) {
-            std::optional<store::lock_state> state = locks.find(lock_name);
-            const bool is_held = state && state->expires_at > now;
-            return is_held ? std::optional(public_holder(*std::move(state))) : std::nullopt;
-        });
+    return make_read_op(engine(), [lock_name = name()](session& db, std::int64_t now) {
+        std::optional<sql::locks::lock_row> lock = store::find_lock_holder(db, lock_name, now);
+        return lock ? std::optional(public_holder(*std::move(lock))) : std::nullopt;
+    });
 }
 
 } // namespace skein::sqlite::operations

@@ -7,18 +7,14 @@
 #include "sqlite/c_api/file_identity.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/engine/errors.hpp"
-#include "sqlite/operations/log_entries.hpp"
 #include "sqlite/operations/queue/enqueue.hpp"
-#include "sqlite/operations/queue/tables.hpp"
-#include "sqlite/operations/table_store.hpp"
-#include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/sql/file.hpp"
 #include "sqlite/store/disk_space.hpp"
-#include "sqlite/store/notifications.hpp"
-#include "sqlite/store/schema_module.hpp"
-#include "sqlite/store/streams.hpp"
+#include "sqlite/store/log.hpp"
+#include "sqlite/store/queue/enqueue.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
+#include "sqlite/store/transport/messages.hpp"
 #include <SQLiteCpp/Database.h>
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <exception>
@@ -32,44 +28,12 @@
 
 namespace skein::sqlite::operations {
 
-/// The tables of one feature on a user's connection, and the statements prepared on them. The
-/// outbox is not notified when the user's transaction ends, and a rollback may remove the tables.
-///
-/// `Tables` describes them; see `operations::table_store`.
-template <class Tables>
-class outbox_tables {
-public:
-    using statements = typename Tables::statements;
-
-    explicit outbox_tables(Tables tables = {}) : tables_(std::move(tables)) {}
-
-    /// Returns the statements from the last call of `ready`, or null before the first call.
-    [[nodiscard]] statements* opened() noexcept { return statements_.get(); }
-
-    /// Whether the error is due to tables that have changed since they were made ready.
-    [[nodiscard]] bool is_schema_change(const sqlite::api_error& failure,
-                                        sqlite::connection connection) const
-    {
-        return failure.primary_code() == SQLITE_ERROR &&
-               tables_.inspect(connection) != schema_state_;
-    }
-
-    /// Checks the tables, and creates or upgrades them if `create_schema` is set and they need it.
-    statements& ready(sqlite::connection connection, bool create_schema, std::int64_t now)
-    {
-        schema_state_ = tables_.inspect(connection);
-        if (create_schema && schema_state_ != store::schema_state::complete) {
-            tables_.create(connection, now);
-            schema_state_ = store::schema_state::complete;
-        }
-        statements_ = tables_.open(connection, schema_state_);
-        return *statements_;
-    }
-
-private:
-    Tables tables_;
-    std::unique_ptr<statements> statements_;
-    store::schema_state schema_state_ = store::schema_state::missing;
+/// A schema that an outbox writes to.
+struct outbox_schema {
+    store::schema definition;
+    /// Set once the schema has been current. The outbox is not told when the user's transaction
+    /// ends, so a rollback may have removed the tables since.
+    session* db = nullptr;
 };
 
 /// A user's connection, and the statements prepared on it.
@@ -78,26 +42,21 @@ public:
     /// Throws `errc::invalid_argument`.
     outbox_state(sqlite::connection connection, const outbox_options& options);
 
-    outbox_tables<operations::queue_tables> queues;
-    outbox_tables<operations::transport_tables> transport;
-    outbox_tables<operations::module_tables<store::notifications, store::notification_tables>>
-        notifications;
-    outbox_tables<operations::module_tables<store::streams, store::stream_tables>> streams;
+    outbox_schema main_tables{store::main_schema()};
+    outbox_schema transport_tables;
 
-    [[nodiscard]] sqlite::connection connection() const noexcept { return connection_; }
     [[nodiscard]] std::size_t length_limit() const noexcept { return connection_.length_limit(); }
-    [[nodiscard]] bool creates_schema() const noexcept { return create_schema_; }
     [[nodiscard]] clock::wall_time wall_now() const noexcept { return clock_->wall_now(); }
     [[nodiscard]] bool fair_turns() const noexcept { return fair_turns_; }
 
-    /// Runs `work(statements, now)` atomically, with `now` in epoch seconds, and returns its
+    /// Runs `work(db, now)` atomically, with `now` in epoch seconds, and returns its
     /// result. Calls it again if the tables turn out to have vanished. Throws `skein::error`.
-    template <class Tables, class Work>
-    auto write(Tables& tables, Work work)
+    template <class Work>
+    auto write(outbox_schema& tables, Work work)
     {
         const std::int64_t saved_rowid = connection_.last_insert_rowid();
-        const auto add = [&](auto& statements, std::int64_t now) {
-            auto result = work(statements, now);
+        const auto add = [&](session& db, std::int64_t now) {
+            auto result = work(db, now);
             space_.require_room_to_add();
             return result;
         };
@@ -112,28 +71,29 @@ public:
     }
 
 private:
-    template <class Tables, class Work>
-    auto write_with_retry(Tables& tables, Work& work)
+    template <class Work>
+    auto write_with_retry(outbox_schema& tables, Work& work)
     {
-        if (auto* const statements = tables.opened()) {
+        if (tables.db != nullptr) {
             try {
                 return atomic_.run([&] {
                     // Take the lock before reading the clock, because taking it may block.
                     take_write_lock_.run();
-                    return work(*statements, now());
+                    return work(*tables.db, now());
                 });
             } catch (const sqlite::api_error& failure) {
-                if (!tables.is_schema_change(failure, connection_)) {
+                if (failure.primary_code() != SQLITE_ERROR || file_.is_current(tables.definition)) {
                     throw;
                 }
             }
         }
         return atomic_.run([&] {
-            const std::int64_t started = now();
-            return work(tables.ready(connection_, create_schema_, started), started);
+            session& db = open(tables);
+            return work(db, now());
         });
     }
 
+    [[nodiscard]] session& open(outbox_schema& tables);
     [[nodiscard]] std::int64_t now() const { return runtime::to_seconds(clock_->wall_now()); }
     [[noreturn]] void rethrow(const std::exception_ptr& thrown) const;
 
@@ -144,14 +104,10 @@ private:
     sqlite::atomic_write atomic_;
     sqlite::statement take_write_lock_;
     store::disk_space space_;
+    store::file_tables file_;
 };
 
 namespace {
-
-store::transport_names names_of(std::string_view prefix)
-{
-    return arguments::checked([&] { return store::transport_names(prefix); });
-}
 
 std::string file_of(sqlite::connection connection)
 {
@@ -180,11 +136,23 @@ error to_busy_error(const sqlite::api_error& failure, const std::string& file)
 } // namespace
 
 outbox_state::outbox_state(sqlite::connection connection, const outbox_options& options)
-    : transport(operations::transport_tables{names_of(options.prefix)}), connection_(connection),
-      create_schema_(options.create_schema), fair_turns_(options.fair_turns),
-      clock_(options.clock ? options.clock : system_clock()), atomic_(connection, "skein_outbox"),
-      take_write_lock_(connection, sql::file::take_write_lock), space_(connection)
+    : transport_tables{arguments::checked([&] { return store::transport_schema(options.prefix); })},
+      connection_(connection), create_schema_(options.create_schema),
+      fair_turns_(options.fair_turns), clock_(options.clock ? options.clock : system_clock()),
+      atomic_(connection, "skein_outbox"), take_write_lock_(connection, sql::file::take_write_lock),
+      space_(connection), file_(connection)
 {
+}
+
+/// Creates or upgrades the schema if it is not current and `create_schema` allows that.
+session& outbox_state::open(outbox_schema& tables)
+{
+    tables.db = nullptr;
+    if (create_schema_) {
+        file_.upgrade(tables.definition, now());
+    }
+    tables.db = &file_.to_write(tables.definition);
+    return *tables.db;
 }
 
 void outbox_state::rethrow(const std::exception_ptr& thrown) const
@@ -208,20 +176,6 @@ namespace skein::inline v0_3 {
 
 namespace {
 
-enqueued_job enqueue_one(const sqlite::operations::outbox_state& state,
-                         sqlite::operations::queue_statements& statements,
-                         const backend::job_request& request, std::int64_t now)
-{
-    const core::job_keys keys = request.keys();
-    if (!keys.any()) {
-        return {statements.enqueuer.enqueue(request.job, now)};
-    }
-    if (state.creates_schema()) {
-        statements.keyed.create_tables(keys);
-    }
-    return sqlite::operations::to_public(statements.keyed.enqueue(request.job, keys, now));
-}
-
 /// The result holds views of the arguments.
 backend::job_request checked_request(const sqlite::operations::outbox_state& state,
                                      std::string_view queue, std::string_view payload,
@@ -234,14 +188,14 @@ backend::job_request checked_request(const sqlite::operations::outbox_state& sta
 std::vector<enqueued_job> write_jobs(sqlite::operations::outbox_state& state,
                                      std::span<backend::job_request> checked)
 {
-    return state.write(state.queues, [&](sqlite::operations::queue_statements& statements,
-                                         std::int64_t /*now*/) {
+    return state.write(state.main_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
         const clock::wall_time now = state.wall_now();
         std::vector<enqueued_job> enqueued;
         enqueued.reserve(checked.size());
         for (backend::job_request& request : checked) {
             request.count_from(now);
-            enqueued.push_back(enqueue_one(state, statements, request, runtime::to_seconds(now)));
+            enqueued.push_back(sqlite::operations::to_public(sqlite::store::enqueue_job(
+                db, request.job, request.keys(), runtime::to_seconds(now))));
         }
         return enqueued;
     });
@@ -249,32 +203,30 @@ std::vector<enqueued_job> write_jobs(sqlite::operations::outbox_state& state,
 
 void write_messages(sqlite::operations::outbox_state& state, const backend::new_messages& messages)
 {
-    const bool have_headers = std::ranges::any_of(
-        messages, [](const backend::new_message& message) { return message.headers.has_value(); });
-    state.write(state.transport, [&](sqlite::operations::transport_statements& statements,
-                                     std::int64_t /*now*/) {
-        sqlite::store::transport& transport = statements.messages;
-        if (have_headers && state.creates_schema()) {
-            transport.create_metadata_table();
-        }
+    state.write(state.transport_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
         for (const backend::new_message& message : messages) {
-            transport.publish({message.group, message.payload, message.priority,
-                               message.routing_key, message.takes_last_turn, message.headers});
+            sqlite::store::publish_message(db, {message.group, message.payload, message.priority,
+                                                message.routing_key, message.takes_last_turn,
+                                                message.headers});
         }
         return messages.size();
     });
 }
 
+sqlite::store::new_entry entry_for(std::string_view name, const backend::new_event& event)
+{
+    return {.name = name, .payload = event.payload, .key = event.key, .headers = event.headers};
+}
+
 std::vector<std::int64_t> write_events(sqlite::operations::outbox_state& state,
                                        std::string_view topic, const backend::new_events& checked)
 {
-    return state.write(state.streams, [&](sqlite::store::streams& statements, std::int64_t now) {
+    return state.write(state.main_tables, [&](sqlite::session& db, std::int64_t now) {
         std::vector<std::int64_t> offsets;
         offsets.reserve(checked.size());
         for (const backend::new_event& event : checked) {
-            offsets.push_back(statements.publish(topic, event.key, event.payload, now));
-            sqlite::operations::store_headers(statements.headers(), offsets.back(), event.headers,
-                                              state.creates_schema());
+            offsets.push_back(sqlite::store::append(db, sqlite::store::log_kind::events,
+                                                    entry_for(topic, event), now));
         }
         return offsets;
     });
@@ -346,13 +298,10 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
     std::string encoded;
     const backend::new_event checked = arguments::checked_notification(
         channel, payload.text(encoded), options, state_->length_limit());
-    return state_->write(
-        state_->notifications, [&](sqlite::store::notifications& statements, std::int64_t now) {
-            const std::int64_t id = statements.notify(channel, checked.payload, now);
-            sqlite::operations::store_headers(statements.headers(), id, checked.headers,
-                                              state_->creates_schema());
-            return id;
-        });
+    return state_->write(state_->main_tables, [&](sqlite::session& db, std::int64_t now) {
+        return sqlite::store::append(db, sqlite::store::log_kind::notifications,
+                                     entry_for(channel, checked), now);
+    });
 }
 
 std::int64_t outbox::publish_event(std::string_view topic, const new_payload& payload,

@@ -3,6 +3,8 @@
 #include "runtime/time.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/operations/generic_ops.hpp"
+#include "sqlite/store/rate_limits.hpp"
+
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -21,9 +23,9 @@ public:
     {
     }
 
-    engine::wait_source& origin() const noexcept override { return *limit_->store; }
+    engine::wait_source& origin() const noexcept override { return limit_->source(); }
     const std::string& wait_key() const noexcept override { return limit_->key(); }
-    engine::poll_result poll(sqlite::connection connection, clock::wall_time now) override;
+    engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
     void on_refused(duration pause) noexcept override { result.retry_after = pause; }
     /// Inside a user's transaction, the result has already been returned.
@@ -44,12 +46,12 @@ private:
     std::shared_ptr<const file_rate_limit> limit_;
 };
 
-engine::poll_result permit_waiter::poll(sqlite::connection connection, clock::wall_time now)
+engine::poll_result permit_waiter::poll(store::file_tables& file, clock::wall_time now)
 {
-    rate_limit_statements* const statements = limit_->store->find(connection);
-    // If the tables are missing, report work so that taking the permit creates them.
-    const std::optional<clock::wall_time> next_free =
-        statements == nullptr ? std::nullopt : limit_->next_permit_time(*statements, now);
+    if (!file.is_current()) {
+        return engine::work_if(true); // whoever takes a permit creates the tables
+    }
+    const std::optional<clock::wall_time> next_free = limit_->next_permit_time(file.to_read(), now);
     return {next_free ? engine::poll_result::kind::nothing : engine::poll_result::kind::work,
             next_free};
 }
@@ -68,14 +70,23 @@ engine::serve_result permit_waiter::serve(std::span<waiter* const> waiters, engi
     return outcome;
 }
 
-std::shared_ptr<rate_limit_store> rate_limit_store_of(engine::file_engine& engine)
+namespace {
+
+std::shared_ptr<engine::wait_source> rate_limit_source(engine::file_engine& engine)
 {
-    return engine.registry().get<rate_limit_store>(engine.creates_schema());
+    return engine.registry().share<engine::wait_source>("rate limits");
 }
+
+store::window_limit window_limit_of(const backend::rate_limit_settings& settings)
+{
+    return {.name = settings.name, .permits = settings.permits, .per = settings.per};
+}
+
+} // namespace
 
 file_rate_limit::file_rate_limit(const std::shared_ptr<engine::file_engine>& engine,
                                  backend::rate_limit_settings settings)
-    : rate_limit(engine, std::move(settings)), store(rate_limit_store_of(*engine))
+    : rate_limit(engine, std::move(settings)), source_(rate_limit_source(*engine))
 {
 }
 
@@ -102,20 +113,21 @@ file_rate_limit::read_turn_times(std::string_view ticket, std::string_view line,
                                  std::string_view lifeline) const
 {
     // It runs in a batch, which creates the tables. A write always follows it anyway.
-    return make_write_op([tables = store, ticket_key = turn_key(ticket), line_key = turn_key(line),
+    return make_write_op([ticket_key = turn_key(ticket), line_key = turn_key(line),
                           lifeline_key = turn_key(lifeline)](engine::batch& batch) {
-        store::paced_limits& rows = tables->ready(batch).paced;
+        session& db = batch.tables();
         return backend::turn_times{runtime::to_microseconds(batch.now()),
-                                   rows.stored_arrival(ticket_key), rows.stored_arrival(line_key),
-                                   rows.stored_arrival(lifeline_key)};
+                                   sql::rate_limits::read_arrival(db, {.key = ticket_key}),
+                                   sql::rate_limits::read_arrival(db, {.key = line_key}),
+                                   sql::rate_limits::read_arrival(db, {.key = lifeline_key})};
     });
 }
 
 runtime::request<bool> file_rate_limit::write_turn_time(std::string_view label,
                                                         std::optional<std::int64_t> time) const
 {
-    return make_write_op([tables = store, key = turn_key(label), time](engine::batch& batch) {
-        tables->ready(batch).paced.store_arrival(key, time);
+    return make_write_op([key = turn_key(label), time](engine::batch& batch) {
+        store::store_arrival(batch.tables(), key, time);
         return time.has_value();
     });
 }
@@ -123,77 +135,66 @@ runtime::request<bool> file_rate_limit::write_turn_time(std::string_view label,
 runtime::request<std::optional<std::int64_t>>
 file_rate_limit::book_slot(std::string_view label, backend::slot_range slots) const
 {
-    return make_write_op([tables = store, key = turn_key(label),
-                          slots](engine::batch& batch) -> std::optional<std::int64_t> {
-        store::paced_limits& rows = tables->ready(batch).paced;
-        const std::int64_t slot =
-            std::max(rows.stored_arrival(key).value_or(slots.earliest), slots.earliest);
-        if (slot > slots.latest) {
-            return std::nullopt;
-        }
-        rows.store_arrival(key, slot + slots.spacing);
-        return slot;
-    });
+    return make_write_op(
+        [key = turn_key(label), slots](engine::batch& batch) -> std::optional<std::int64_t> {
+            session& db = batch.tables();
+            const std::int64_t slot =
+                std::max(sql::rate_limits::read_arrival(db, {.key = key}).value_or(slots.earliest),
+                         slots.earliest);
+            if (slot > slots.latest) {
+                return std::nullopt;
+            }
+            store::store_arrival(db, key, slot + slots.spacing);
+            return slot;
+        });
 }
 
-std::optional<clock::wall_time> file_rate_limit::next_permit_time(rate_limit_statements& statements,
+std::optional<clock::wall_time> file_rate_limit::next_permit_time(session& db,
                                                                   clock::wall_time now) const
 {
     const backend::rate_limit_settings& limit = settings();
     if (limit.pace) {
         const std::int64_t now_us = runtime::to_microseconds(now);
         const store::permit_forecast forecast =
-            statements.paced.forecast(limit.name, *limit.pace, now_us);
+            store::next_paced_permit(db, limit.name, *limit.pace, now_us);
         const bool has_work = forecast.free_at <= now_us || forecast.must_pull_back;
         return has_work ? std::nullopt
                         : std::optional(runtime::from_microseconds(forecast.free_at));
     }
     const std::int64_t now_seconds = runtime::to_seconds(now);
-    const std::int64_t free_at =
-        statements.windows.next_free(limit.name, limit.permits, limit.per, now_seconds);
+    const std::int64_t free_at = store::next_window_permit(db, window_limit_of(limit), now_seconds);
     return free_at <= now_seconds ? std::nullopt : std::optional(runtime::from_seconds(free_at));
 }
 
 permit_result file_rate_limit::take_in(engine::batch& batch) const
 {
-    return settings().pace ? take_paced(batch) : take_in_window(batch);
-}
-
-permit_result file_rate_limit::take_paced(engine::batch& batch) const
-{
-    store::paced_limits& limits = store->ready(batch).paced;
-    const store::permit_attempt attempt =
-        limits.try_take(settings().name, *settings().pace, runtime::to_microseconds(batch.now()));
-    return {attempt.is_taken, runtime::from_microseconds(attempt.free_at)};
-}
-
-permit_result file_rate_limit::take_in_window(engine::batch& batch) const
-{
-    store::rate_limits& limits = store->ready(batch).windows;
-    const auto& [name, permits, per, pace] = settings();
-    const std::int64_t now = runtime::to_seconds(batch.now());
-    if (limits.try_take(name, permits, per, now)) {
-        return {true, {}};
+    session& db = batch.tables();
+    const backend::rate_limit_settings& limit = settings();
+    if (limit.pace) {
+        const store::permit_attempt attempt = store::take_paced_permit(
+            db, limit.name, *limit.pace, runtime::to_microseconds(batch.now()));
+        return {attempt.is_taken, runtime::from_microseconds(attempt.free_at)};
     }
-    return {false, runtime::from_seconds(limits.next_free(name, permits, per, now))};
+    const store::permit_attempt attempt =
+        store::take_window_permit(db, window_limit_of(limit), runtime::to_seconds(batch.now()));
+    return {attempt.is_taken, runtime::from_seconds(attempt.free_at)};
 }
 
 backend::bulk_operation prune_rate_limits(engine::file_engine& engine, std::int64_t older_than)
 {
-    const std::shared_ptr<rate_limit_store> tables = rate_limit_store_of(engine);
-    const auto remove_windows = [tables, older_than](engine::batch& batch, std::int64_t limit) {
-        const std::int64_t removed =
-            tables->ready(batch).windows.sweep(older_than, limit, runtime::to_seconds(batch.now()));
+    const auto remove_windows = [source = rate_limit_source(engine),
+                                 older_than](engine::batch& batch, std::int64_t limit) {
+        const std::int64_t removed = store::prune_windows(batch.tables(), older_than, limit,
+                                                          runtime::to_seconds(batch.now()));
         if (removed != 0) {
-            batch.notify_waiters(*tables); // the current window may be among them
+            batch.notify_waiters(*source); // the current window may be among them
         }
         return removed;
     };
     // Removing the row of a limit that has its full burst frees no permit, so no waiter is woken.
-    const auto remove_paced = [tables](engine::batch& batch, std::int64_t limit) {
-        store::paced_limits& paced = tables->ready(batch).paced;
-        return tables->has_additions() ? paced.sweep(limit, runtime::to_microseconds(batch.now()))
-                                       : std::int64_t{0};
+    const auto remove_paced = [](engine::batch& batch, std::int64_t limit) {
+        return sql::rate_limits::prune_paced(
+            batch.tables(), {.now = runtime::to_microseconds(batch.now()), .limit = limit});
     };
     return {make_removal(remove_windows), make_removal(remove_paced)};
 }
@@ -201,7 +202,7 @@ backend::bulk_operation prune_rate_limits(engine::file_engine& engine, std::int6
 runtime::request<std::optional<std::string>> find_ticket(std::string label)
 {
     const auto find = [label = std::move(label)](const engine::read_context& context) {
-        return store::find_ticket(sqlite::connection(context.database.getHandle()), label);
+        return store::find_ticket(context.tables.to_read(), label);
     };
     return make_file_read_op(engine::read_length::scan, find);
 }

@@ -3,8 +3,6 @@
 #include "backend/bulk.hpp"
 #include "backend/rate_limit.hpp"
 #include "sqlite/engine/engine.hpp"
-#include "sqlite/operations/table_store.hpp"
-#include "sqlite/store/rate_limits.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -13,23 +11,6 @@
 #include <string_view>
 
 namespace skein::sqlite::operations {
-
-/// The prepared statements of both kinds of limits.
-struct rate_limit_statements {
-    rate_limit_statements(sqlite::connection connection, store::schema_state /*state*/)
-        : windows(connection), paced(connection)
-    {
-    }
-
-    store::rate_limits windows;
-    store::paced_limits paced;
-};
-
-using rate_limit_store =
-    table_store<module_tables<rate_limit_statements, store::rate_limit_tables>>;
-
-/// Shared by all limits of one file.
-[[nodiscard]] std::shared_ptr<rate_limit_store> rate_limit_store_of(engine::file_engine& engine);
 
 struct permit_result {
     bool is_taken = false;
@@ -54,19 +35,20 @@ public:
 
     // For operations, on the strand.
 
-    const std::shared_ptr<rate_limit_store> store;
+    /// The source of those who wait for any rate limit of the database.
+    [[nodiscard]] engine::wait_source& source() const noexcept { return *source_; }
 
     /// Returns when to try for a permit, or nothing to try now. Reads without the write lock.
-    [[nodiscard]] std::optional<clock::wall_time>
-    next_permit_time(rate_limit_statements& statements, clock::wall_time now) const;
+    [[nodiscard]] std::optional<clock::wall_time> next_permit_time(session& db,
+                                                                   clock::wall_time now) const;
 
     /// Takes a permit if there is one.
     [[nodiscard]] permit_result take_in(engine::batch& batch) const;
 
 private:
     [[nodiscard]] std::string turn_key(std::string_view label) const;
-    [[nodiscard]] permit_result take_paced(engine::batch& batch) const;
-    [[nodiscard]] permit_result take_in_window(engine::batch& batch) const;
+
+    const std::shared_ptr<engine::wait_source> source_;
 };
 
 /// Removes the windows that began more than this many seconds ago, and the paced limits that have

@@ -8,6 +8,10 @@
 #include "sqlite/operations/queue/enqueue.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/results.hpp"
+#include "sqlite/sql/schedule/read.hpp"
+#include "sqlite/store/schedule/last_jobs.hpp"
+#include "sqlite/store/schedule/schedules.hpp"
+#include "sqlite/store/schedule/tick.hpp"
 #include <algorithm>
 #include <exception>
 #include <memory>
@@ -19,6 +23,27 @@
 
 namespace skein::sqlite::operations {
 
+namespace {
+
+std::optional<clock::wall_time> next_occurrence_of_any(session& db)
+{
+    const std::optional<std::int64_t> soonest = sql::schedule::read::soonest(db);
+    return soonest ? std::optional(runtime::from_seconds(*soonest)) : std::nullopt;
+}
+
+/// Notifies the waiters of the job's queue, and the observer if the job is new.
+void announce_scheduled_job(engine::batch& batch, const std::string& queue_name,
+                            const store::enqueued_job& job)
+{
+    const std::shared_ptr<queue_source> queue = queue_source_of(batch.engine(), queue_name);
+    batch.notify_waiters(*queue);
+    if (job.outcome == store::enqueue_outcome::created) {
+        emit_enqueued(batch, *queue, job.id, backend::job_origin::schedule);
+    }
+}
+
+} // namespace
+
 /// Waits until schedules are due, and enqueues their jobs.
 class schedule_ticker final : public engine::waiter {
 public:
@@ -26,19 +51,19 @@ public:
     schedule_ticker(std::shared_ptr<const file_scheduler> owner,
                     const std::optional<backend::tick_backoff>& last, runtime::timeout timeout);
 
-    engine::wait_source& origin() const noexcept override { return *scheduler_->store; }
+    engine::wait_source& origin() const noexcept override { return scheduler_->source(); }
     const std::string& wait_key() const noexcept override { return wait_key_; }
-    engine::poll_result poll(sqlite::connection connection, clock::wall_time now) override;
-    engine::serve_result serve(std::span<waiter* const> text, engine::batch* tx) override;
+    engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
+    engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
     void failed(const std::exception_ptr& failure) noexcept override;
 
     std::optional<backend::tick_backoff> result; ///< passed to the next ticker
 
 private:
     /// Whether the only due schedules are those that the previous tick refused.
-    [[nodiscard]] bool are_only_refused_due(schedule_statements& statements) const;
+    [[nodiscard]] bool are_only_refused_due(session& db) const;
     /// Whether a schedule is due; sets `next_poll_` to the time of the next poll.
-    [[nodiscard]] bool is_due(schedule_statements& statements, clock::wall_time now);
+    [[nodiscard]] bool is_due(session& db, clock::wall_time now);
 
     std::shared_ptr<const file_scheduler> scheduler_;
     const std::string wait_key_ = "tick";
@@ -54,33 +79,32 @@ schedule_ticker::schedule_ticker(std::shared_ptr<const file_scheduler> owner,
 {
 }
 
-engine::poll_result schedule_ticker::poll(sqlite::connection connection, clock::wall_time now)
+engine::poll_result schedule_ticker::poll(store::file_tables& file, clock::wall_time now)
 {
     const std::optional<backend::tick_backoff>& last = failures_.last();
     if (failures_.is_pausing() && !last->tried) {
         return {.next_poll = scheduler_->engine()->to_wall_time(last->until)};
     }
-    schedule_statements* const statements = scheduler_->store->find(connection);
-    // Report work so that the next batch creates the missing tables.
-    const bool has_work = statements == nullptr || is_due(*statements, now);
+    // If the schema is not current, the next batch upgrades it.
+    const bool has_work = !file.is_current() || is_due(file.to_read(), now);
     return has_work ? engine::work_if(true) : engine::poll_result{.next_poll = next_poll_};
 }
 
 /// The due schedules are counted again, because one that was resumed, or added by another program,
 /// may be due in the past.
-bool schedule_ticker::are_only_refused_due(schedule_statements& statements) const
+bool schedule_ticker::are_only_refused_due(session& db) const
 {
     const std::optional<backend::tick_backoff>& last = failures_.last();
     return failures_.is_pausing() && last->tried &&
-           statements.rows.count_due(*last->tried) == last->refused;
+           sql::schedule::read::count_due(db, {.now = *last->tried}) == last->refused;
 }
 
-bool schedule_ticker::is_due(schedule_statements& statements, clock::wall_time now)
+bool schedule_ticker::is_due(session& db, clock::wall_time now)
 {
-    const bool is_backing_off = are_only_refused_due(statements);
+    const bool is_backing_off = are_only_refused_due(db);
     const std::optional<std::int64_t> soonest =
-        is_backing_off ? statements.rows.soonest_after(*failures_.last()->tried)
-                       : statements.rows.soonest();
+        is_backing_off ? sql::schedule::read::soonest_after(db, {.time = *failures_.last()->tried})
+                       : sql::schedule::read::soonest(db);
     next_poll_ = soonest ? std::optional(runtime::from_seconds(*soonest)) : std::nullopt;
     if (is_backing_off) {
         const clock::wall_time retry = scheduler_->engine()->to_wall_time(failures_.last()->until);
@@ -92,28 +116,21 @@ bool schedule_ticker::is_due(schedule_statements& statements, clock::wall_time n
 engine::serve_result schedule_ticker::serve(std::span<waiter* const> /*waiters*/, engine::batch* tx)
 {
     engine::batch& batch = *tx;
-    schedule_statements& statements = scheduler_->ready(batch);
-    if (!is_due(statements, batch.now())) {
+    session& db = batch.tables();
+    if (!is_due(db, batch.now())) {
         return {.served = 0, .next_poll = next_poll_};
     }
-    scheduler_->ready_to_enqueue(batch);
     batch.note_addition();
     const std::int64_t now = runtime::to_seconds(batch.now());
-    const store::tick_outcome outcome = statements.tick.tick(now, now);
+    const store::tick_outcome outcome = store::tick_schedules(db, now, now);
     for (const store::schedule_fire& fire : outcome.fires) {
-        const std::shared_ptr<queue_source> queue = queue_source_of(scheduler_->file(), fire.queue);
-        batch.notify_waiters(*queue);
-        if (fire.outcome == store::enqueue_outcome::created) {
-            emit_enqueued(batch, *queue, fire.job, backend::job_origin::schedule);
-        }
+        announce_scheduled_job(batch, fire.queue, {fire.job, fire.outcome});
     }
     result = failures_.after_refusals(outcome.refusals, now, [&](const std::string& text) {
         batch.after_commit(
             [owner = scheduler_, text] { owner->engine()->log(log_level::warning, text); });
     });
-    const std::optional<std::int64_t> soonest = statements.rows.soonest();
-    return {.served = 1,
-            .next_poll = soonest ? std::optional(runtime::from_seconds(*soonest)) : std::nullopt};
+    return {.served = 1, .next_poll = next_occurrence_of_any(db)};
 }
 
 void schedule_ticker::failed(const std::exception_ptr& failure) noexcept
@@ -127,70 +144,42 @@ namespace {
 
 using scheduler_handle = std::shared_ptr<const file_scheduler>;
 
-/// `work(batch)` returns whether it changed a schedule; if so, waiters are woken.
+/// `work(db, now)` returns whether it changed a schedule; if so, waiters are woken.
 template <class Work>
 auto make_change(scheduler_handle owner, Work work)
 {
     return make_write_op([owner = std::move(owner), work = std::move(work)](engine::batch& batch) {
-        const bool has_changed = work(*owner, batch);
+        const bool has_changed = work(batch.tables(), runtime::to_seconds(batch.now()));
         if (has_changed) {
-            batch.notify_waiters(*owner->store);
+            batch.notify_waiters(owner->source());
         }
         return has_changed;
     });
 }
 
-/// Returns the statements on schedules, after creating the tables that these job options need.
-store::schedules& rows_for(const file_scheduler& owner, engine::batch& batch,
-                           const core::job_options& jobs)
-{
-    return (jobs.any() ? owner.ready_to_enqueue(batch, jobs) : owner.ready(batch)).rows;
-}
-
-std::optional<enqueued_job> run_now_in(const file_scheduler& owner, engine::batch& batch,
-                                       std::string_view name)
+std::optional<enqueued_job> run_now_in(engine::batch& batch, std::string_view name)
 {
     const std::optional<store::started_job> started =
-        owner.ready_to_enqueue(batch).tick.run_now(name, runtime::to_seconds(batch.now()));
+        store::run_schedule_now(batch.tables(), name, runtime::to_seconds(batch.now()));
     if (!started) {
         return std::nullopt;
     }
     batch.note_addition();
-    const auto queue = queue_source_of(owner.file(), started->queue);
-    const enqueued_job job = to_public(started->job);
-    batch.notify_waiters(*queue);
-    if (job.is_created()) {
-        emit_enqueued(batch, *queue, job.id, backend::job_origin::schedule);
-    }
-    return job;
+    announce_scheduled_job(batch, started->queue, started->job);
+    return to_public(started->job);
 }
 
 } // namespace
 
 file_scheduler::file_scheduler(const std::shared_ptr<engine::file_engine>& engine)
-    : scheduler(engine), store(engine->registry().get<schedule_store>(engine->creates_schema())),
-      queues(queue_store_of(*engine))
+    : scheduler(engine), source_(engine->registry().share<engine::wait_source>("schedules"))
 {
-}
-
-schedule_statements& file_scheduler::ready_to_enqueue(engine::batch& batch,
-                                                      const core::job_options& jobs) const
-{
-    schedule_statements& statements = ready(batch);
-    queues->ready(batch);
-    if (store->creates_schema()) {
-        store::create_scheduled_jobs(batch.connection());
-        store::create_tables_of(batch.connection(), jobs.keys());
-    }
-    return statements;
 }
 
 runtime::request<void> file_scheduler::add(backend::new_schedule definition) const
 {
-    return make_change(self(), [definition = std::move(definition)](const file_scheduler& owner,
-                                                                    engine::batch& batch) {
-        const core::new_schedule view = definition.view();
-        rows_for(owner, batch, view.jobs).add(view, runtime::to_seconds(batch.now()));
+    return make_change(self(), [definition = std::move(definition)](session& db, std::int64_t now) {
+        store::add_schedule(db, definition.view(), now);
         return true;
     });
 }
@@ -198,43 +187,37 @@ runtime::request<void> file_scheduler::add(backend::new_schedule definition) con
 runtime::request<bool> file_scheduler::update(std::string name,
                                               backend::schedule_change change) const
 {
-    return make_change(self(), [name = std::move(name), change = std::move(change)](
-                                   const file_scheduler& owner, engine::batch& batch) {
-        const core::schedule_change view = change.view();
-        return rows_for(owner, batch, view.jobs())
-            .update(name, view, runtime::to_seconds(batch.now()));
+    return make_change(self(), [name = std::move(name),
+                                change = std::move(change)](session& db, std::int64_t now) {
+        return store::update_schedule(db, name, change.view(), now);
     });
 }
 
 runtime::request<bool> file_scheduler::remove(std::string name) const
 {
-    return make_change(self(),
-                       [name = std::move(name)](const file_scheduler& owner, engine::batch& batch) {
-                           return owner.ready(batch).rows.unregister(name);
-                       });
+    return make_change(self(), [name = std::move(name)](session& db, std::int64_t /*now*/) {
+        return store::remove_schedule(db, name);
+    });
 }
 
 runtime::request<bool> file_scheduler::pause(std::string name) const
 {
-    return make_change(self(),
-                       [name = std::move(name)](const file_scheduler& owner, engine::batch& batch) {
-                           return owner.ready(batch).rows.pause(name);
-                       });
+    return make_change(self(), [name = std::move(name)](session& db, std::int64_t /*now*/) {
+        return store::pause_schedule(db, name);
+    });
 }
 
 runtime::request<bool> file_scheduler::resume(std::string name) const
 {
-    return make_change(self(),
-                       [name = std::move(name)](const file_scheduler& owner, engine::batch& batch) {
-                           return owner.ready(batch).rows.resume(name);
-                       });
+    return make_change(self(), [name = std::move(name)](session& db, std::int64_t /*now*/) {
+        return store::resume_schedule(db, name);
+    });
 }
 
 runtime::request<std::optional<enqueued_job>> file_scheduler::run_now(std::string name) const
 {
-    return make_write_op([owner = self(), name = std::move(name)](engine::batch& batch) {
-        return run_now_in(*owner, batch, name);
-    });
+    return make_write_op(
+        [name = std::move(name)](engine::batch& batch) { return run_now_in(batch, name); });
 }
 
 runtime::request<std::optional<backend::tick_backoff>>
@@ -258,9 +241,9 @@ void set_last_job(schedule& result, store::last_job last)
     }
 }
 
-schedule with_last_job(schedule_statements& statements, core::schedule stored, std::int64_t now)
+schedule with_last_job(session& db, core::schedule stored, std::int64_t now)
 {
-    std::optional<store::last_job> last = statements.last_jobs.find(stored, now);
+    std::optional<store::last_job> last = store::find_last_job(db, stored, now);
     schedule result = backend::to_public_schedule(std::move(stored));
     if (last) {
         set_last_job(result, *std::move(last));
@@ -272,10 +255,10 @@ schedule with_last_job(schedule_statements& statements, core::schedule stored, s
 
 runtime::request<std::vector<schedule>> file_scheduler::list() const
 {
-    return make_scan_op(engine(), store, [](schedule_statements& statements, std::int64_t now) {
+    return make_scan_op(engine(), [](session& db, std::int64_t now) {
         std::vector<schedule> schedules;
-        for (core::schedule& stored : statements.rows.list()) {
-            schedules.push_back(with_last_job(statements, std::move(stored), now));
+        for (core::schedule& stored : store::list_schedules(db)) {
+            schedules.push_back(with_last_job(db, std::move(stored), now));
         }
         return schedules;
     });
@@ -285,36 +268,31 @@ runtime::request<list_page<schedule>> file_scheduler::list(backend::schedule_fil
                                                            std::int64_t limit,
                                                            std::optional<std::string> after) const
 {
-    const auto read = [filter = std::move(filter), limit, after = std::move(after)](
-                          schedule_statements& statements, std::int64_t now) {
-        store::schedule_page stored_page = statements.rows.page(filter.view(), limit, after);
+    const auto read = [filter = std::move(filter), limit,
+                       after = std::move(after)](session& db, std::int64_t now) {
+        store::schedule_page stored_page = store::list_schedules(db, filter.view(), limit, after);
         list_page<schedule> page;
         for (core::schedule& stored : stored_page.schedules) {
-            page.push_back(with_last_job(statements, std::move(stored), now));
+            page.push_back(with_last_job(db, std::move(stored), now));
         }
         page.next = std::move(stored_page.next);
         return page;
     };
-    return make_scan_op(engine(), store, read);
+    return make_scan_op(engine(), read);
 }
 
 runtime::request<std::optional<schedule>> file_scheduler::find(std::string name) const
 {
-    return make_read_op(
-        engine(), store,
-        [name = std::move(name)](schedule_statements& statements, std::int64_t now) {
-            std::optional<core::schedule> stored = statements.rows.find(name);
-            return stored ? std::optional(with_last_job(statements, *std::move(stored), now))
-                          : std::nullopt;
-        });
+    return make_read_op(engine(), [name = std::move(name)](session& db, std::int64_t now) {
+        std::optional<core::schedule> stored = store::find_schedule(db, name);
+        return stored ? std::optional(with_last_job(db, *std::move(stored), now)) : std::nullopt;
+    });
 }
 
 runtime::request<std::optional<clock::wall_time>> file_scheduler::next_due() const
 {
-    return make_read_op(engine(), store, [](schedule_statements& statements, std::int64_t /*now*/) {
-        const std::optional<std::int64_t> soonest = statements.rows.soonest();
-        return soonest ? std::optional(runtime::from_seconds(*soonest)) : std::nullopt;
-    });
+    return make_read_op(
+        engine(), [](session& db, std::int64_t /*now*/) { return next_occurrence_of_any(db); });
 }
 
 } // namespace skein::sqlite::operations

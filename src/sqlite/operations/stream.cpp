@@ -1,11 +1,11 @@
 #include "sqlite/operations/stream.hpp"
 
-#include "backend/events.hpp"
 #include "core/saturating.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/lock.hpp"
-#include "sqlite/operations/log_entries.hpp"
+#include "sqlite/store/streams.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -13,88 +13,14 @@
 #include <limits>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace skein::sqlite::operations {
 
-/// Appends events to a topic, all or none. The result is their offsets.
-class publish_events_op final : public grouped_write_op {
-public:
-    publish_events_op(std::shared_ptr<const file_topic> owner, backend::new_events events)
-        : topic_(std::move(owner)), events_(std::move(events))
-    {
-        result.reserve(events_.size());
-    }
-
-    void run_together(std::span<engine::write_op* const> group, engine::batch& batch) override;
-
-    std::vector<std::int64_t> result;
-
-private:
-    void after_insert(engine::batch& batch);
-    void emit_published(engine::batch& batch) const;
-
-    std::shared_ptr<const file_topic> topic_;
-    backend::new_events events_;
-};
-
-void publish_events_op::run_together(std::span<engine::write_op* const> group, engine::batch& batch)
-{
-    batch.note_addition();
-    std::vector<store::new_event> rows;
-    rows.reserve(group.size());
-    for (const engine::write_op* op : group) {
-        const auto& publish = static_cast<const publish_events_op&>(*op);
-        for (const backend::new_event& event : publish.events_) {
-            rows.push_back({publish.topic_->name(), event.key, event.payload});
-        }
-    }
-    const std::vector<std::int64_t> offsets =
-        topic_->ready(batch).publish(rows, runtime::to_seconds(batch.now()));
-    auto next = offsets.begin();
-    for (engine::write_op* const op : group) {
-        auto& publish = static_cast<publish_events_op&>(*op);
-        const auto end = next + static_cast<std::ptrdiff_t>(publish.events_.size());
-        publish.result.assign(std::exchange(next, end), end);
-        publish.after_insert(batch);
-    }
-}
-
-void publish_events_op::after_insert(engine::batch& batch)
-{
-    store::entry_headers& headers = topic_->ready(batch).headers();
-    for (std::size_t index = 0; index != result.size(); ++index) {
-        store_headers(headers, result[index], events_[index].headers,
-                      topic_->store->creates_schema());
-    }
-    batch.notify_waiters_by_prefix(topic_->wait_key_prefix);
-    if (batch.is_observed()) {
-        emit_published(batch);
-    }
-}
-
-void publish_events_op::emit_published(engine::batch& batch) const
-{
-    std::vector<std::optional<std::string>> header_texts;
-    header_texts.reserve(events_.size());
-    for (const backend::new_event& event : events_) {
-        header_texts.push_back(event.headers);
-    }
-    batch.record_event([owner = topic_, offsets = result,
-                        header_texts = std::move(header_texts)](runtime::event_sink& sink) {
-        for (std::size_t index = 0; index < offsets.size(); ++index) {
-            backend::emit_event_published(sink, owner->name(), offsets[index], header_texts[index]);
-        }
-    });
-}
-
 file_topic::file_topic(const std::shared_ptr<engine::file_engine>& engine, std::string name)
-    : topic(engine, std::move(name)), store(stream_store_of(*engine)),
-      // The length keeps one topic's prefix from being a prefix of another's.
-      wait_key_prefix("stream " + std::to_string(this->name().size()) + ':' + this->name() + '@')
+    : topic(engine, std::move(name)), log_(*engine, store::log_kind::events, this->name())
 {
 }
 
@@ -109,58 +35,73 @@ runtime::request<file_topic::page_handle> file_topic::next_page(const backend::l
                                                                 std::size_t max_count,
                                                                 runtime::timeout timeout) const
 {
-    return std::make_shared<log_waiter<file_topic>>(self(), cursor, max_count, timeout);
+    return wait_for_page<stream_event>(log(), cursor, max_count, timeout);
 }
 
 runtime::request<std::vector<std::int64_t>> file_topic::publish(backend::new_events events) const
 {
-    return std::make_shared<publish_events_op>(self(), std::move(events));
+    return append_to_log<std::vector<std::int64_t>>(log(), std::move(events));
 }
+
+namespace {
+
+std::vector<stream_event> public_events(std::vector<sql::log::entry_row> rows)
+{
+    std::vector<stream_event> events;
+    events.reserve(rows.size());
+    for (sql::log::entry_row& row : rows) {
+        events.push_back(public_event(std::move(row)));
+    }
+    return events;
+}
+
+} // namespace
 
 runtime::request<list_page<stream_event, std::int64_t>>
 file_topic::read_since(std::int64_t offset, std::int64_t limit) const
 {
-    const auto read = [topic = name(), offset, limit](store::streams& streams,
-                                                      std::int64_t /*now*/) {
-        std::vector<store::stream_event> events =
-            streams.select_since(topic, offset, {}, limit).events;
-        return backend::page_of(public_entries(std::move(events)), limit);
-    };
-    return make_scan_op(engine(), store, read);
+    return make_scan_op(
+        engine(), [topic = name(), offset, limit](session& db, std::int64_t /*now*/) {
+            store::event_page page = store::select_events(
+                db, {.topic = topic, .offset = offset, .key = {}, .created_since = {}}, limit);
+            return backend::page_of(public_events(std::move(page.events)), limit);
+        });
 }
 
 runtime::request<list_page<stream_event, std::int64_t>>
 file_topic::read_since(std::int64_t offset, backend::event_filter filter, std::int64_t limit) const
 {
     const auto select = [topic = name(), offset, filter = std::move(filter),
-                         limit](store::streams& streams, std::int64_t /*now*/) {
-        store::event_page page = streams.select_since(
-            topic, offset, {.key = filter.key, .created_since = filter.created_since}, limit);
-        return list_page<stream_event, std::int64_t>{public_entries(std::move(page.events)),
+                         limit](session& db, std::int64_t /*now*/) {
+        store::event_page page = store::select_events(db,
+                                                      {.topic = topic,
+                                                       .offset = offset,
+                                                       .key = filter.key,
+                                                       .created_since = filter.created_since},
+                                                      limit);
+        return list_page<stream_event, std::int64_t>{public_events(std::move(page.events)),
                                                      page.next};
     };
-    return make_scan_op(engine(), store, select);
+    return make_scan_op(engine(), select);
 }
 
 runtime::request<std::int64_t> file_topic::first_offset() const
 {
-    const auto read = [topic = name()](store::streams& streams, std::int64_t /*now*/) {
-        return streams.first_offset(topic);
+    const auto read = [topic = name()](session& db, std::int64_t /*now*/) {
+        return sql::streams::first_offset(db, {.topic = topic}).value_or(0);
     };
-    return make_read_op(engine(), store, read);
+    return make_read_op(engine(), read);
 }
 
 runtime::request<std::int64_t> file_topic::last_offset() const
 {
-    const auto read = [topic = name()](store::streams& streams, std::int64_t /*now*/) {
-        return streams.last_offset(topic);
+    const auto read = [topic = name()](session& db, std::int64_t /*now*/) {
+        return store::end_of_log(db, {store::log_kind::events, topic});
     };
-    return make_read_op(engine(), store, read);
+    return make_read_op(engine(), read);
 }
 
 namespace {
-
-using topic_handle = std::shared_ptr<const file_topic>;
 
 // The count is limited because other operations wait while it runs.
 constexpr std::int64_t max_backlog_count = 100'000;
@@ -169,15 +110,14 @@ constexpr std::int64_t min_offset = std::numeric_limits<std::int64_t>::min();
 
 /// Returns the cursor before the first remaining event. Events that have already been removed do
 /// not count as missed.
-backend::log_cursor cursor_before_first(store::streams& streams, const std::string& topic)
+backend::log_cursor cursor_before_first(session& db, store::log_id topic)
 {
-    const std::vector<store::stream_event> first = streams.read_since(topic, min_offset, 1);
-    return {first.empty() ? streams.last_offset(topic)
-                          : core::saturating_subtract(first.front().offset, 1),
-            streams.last_removed(topic).value_or(0)};
+    const std::optional<std::int64_t> first = sql::streams::first_offset(db, {.topic = topic.name});
+    return {first ? core::saturating_subtract(*first, 1) : store::end_of_log(db, topic),
+            store::last_removed(db, topic)};
 }
 
-backend::log_cursor start_cursor(store::streams& streams, const std::string& topic,
+backend::log_cursor start_cursor(session& db, store::log_id topic,
                                  const backend::consumer_origin& origin,
                                  std::optional<std::int64_t> saved)
 {
@@ -187,50 +127,48 @@ backend::log_cursor start_cursor(store::streams& streams, const std::string& top
     if (saved && !origin.ignores_saved) {
         return {*saved, 0};
     }
-    return origin.starts_at_end ? backend::log_cursor{streams.last_offset(topic), 0}
-                                : cursor_before_first(streams, topic);
+    return origin.starts_at_end ? backend::log_cursor{store::end_of_log(db, topic), 0}
+                                : cursor_before_first(db, topic);
 }
 
-/// Returns the position of an existing consumer, or nothing if a write is needed first.
-asio::awaitable<std::optional<backend::consumer_position>>
-find_consumer(const topic_handle& topic, const std::string& name,
-              const backend::consumer_origin& origin)
+/// Returns nothing if the consumer is new.
+std::optional<backend::consumer_position> find_consumer(session& db, store::log_id topic,
+                                                        std::string_view name,
+                                                        const backend::consumer_origin& origin)
 {
-    const auto read = [topic, name, origin](store::streams& streams, std::int64_t /*now*/) {
-        std::optional<backend::consumer_position> position;
-        const auto saved = streams.saved_offset(name, topic->name());
-        if (topic->store->is_ready() && saved) {
-            position = {start_cursor(streams, topic->name(), origin, saved), *saved};
-        }
-        return position;
-    };
-    return read_tables(topic->engine(), topic->store, read);
+    const std::optional<std::int64_t> saved = store::saved_offset(db, name, topic.name);
+    if (!saved) {
+        return std::nullopt;
+    }
+    return backend::consumer_position{start_cursor(db, topic, origin, saved), *saved};
 }
 
 /// Registers a new consumer, unless another call has just done so, and returns its position.
-asio::awaitable<backend::consumer_position>
-register_consumer(const topic_handle& topic, const std::string& name,
-                  const backend::consumer_origin& origin)
+backend::consumer_position register_consumer(session& db, store::log_id topic,
+                                             std::string_view name,
+                                             const backend::consumer_origin& origin)
 {
-    const auto work = [topic, name, origin](engine::batch& batch) {
-        store::streams& streams = topic->ready(batch);
-        const auto saved = streams.saved_offset(name, topic->name());
-        const backend::log_cursor start = start_cursor(streams, topic->name(), origin, saved);
-        if (!saved) {
-            streams.save_offset(name, topic->name(), start.read);
-        }
-        return backend::consumer_position{start, saved.value_or(start.read)};
-    };
-    return write(topic->engine(), work);
+    if (const auto position = find_consumer(db, topic, name, origin)) {
+        return *position;
+    }
+    const backend::log_cursor start = start_cursor(db, topic, origin, std::nullopt);
+    sql::streams::save_offset(db, {.consumer = name, .topic = topic.name, .offset = start.read});
+    return {start, start.read};
 }
 
-asio::awaitable<backend::consumer_position> find_or_register(topic_handle topic, std::string name,
-                                                             backend::consumer_origin origin)
+asio::awaitable<backend::consumer_position>
+find_or_register(std::shared_ptr<runtime::engine> engine, log_handle topic, std::string name,
+                 backend::consumer_origin origin)
 {
-    std::optional<backend::consumer_position> position =
-        co_await find_consumer(topic, name, origin);
+    const auto find = [topic, name, origin](session& db) {
+        return find_consumer(db, topic->id, name, origin);
+    };
+    std::optional<backend::consumer_position> position = co_await read_start(engine, find);
     if (!position) {
-        position = co_await register_consumer(topic, name, origin);
+        const auto add = [topic, name, origin](engine::batch& batch) {
+            return register_consumer(batch.tables(), topic->id, name, origin);
+        };
+        position = co_await write(engine, add);
     }
     co_return *position;
 }
@@ -240,91 +178,94 @@ asio::awaitable<backend::consumer_position> find_or_register(topic_handle topic,
 asio::awaitable<backend::consumer_position>
 file_topic::open_consumer(std::string consumer, backend::consumer_origin origin) const
 {
-    return find_or_register(self(), std::move(consumer), origin);
+    return find_or_register(engine(), log(), std::move(consumer), origin);
 }
 
 runtime::request<bool> file_topic::save_offset(std::string consumer,
                                                std::optional<std::int64_t> offset) const
 {
     return make_write_op(
-        [owner = self(), name = std::move(consumer), offset](engine::batch& batch) {
-            return offset && owner->ready(batch).save_offset(name, owner->name(), *offset);
+        [topic = log(), consumer = std::move(consumer), offset](engine::batch& batch) {
+            return offset && sql::streams::save_offset(batch.tables(), {.consumer = consumer,
+                                                                        .topic = topic->id.name,
+                                                                        .offset = *offset}) == 1;
         });
 }
 
 runtime::request<std::map<std::string, std::int64_t>> file_topic::consumers() const
 {
-    const auto list = [topic = name()](store::streams& streams, std::int64_t /*now*/) {
+    const auto list = [topic = name()](session& db, std::int64_t /*now*/) {
         std::map<std::string, std::int64_t> offsets;
-        for (store::stream_consumer& consumer : streams.consumers(topic)) {
+        for (auto& consumer : sql::streams::list_consumers(db, {.topic = topic})) {
             offsets.emplace(std::move(consumer.name), consumer.offset);
         }
         return offsets;
     };
-    return make_scan_op(engine(), store, list);
+    return make_scan_op(engine(), list);
 }
 
 runtime::request<bool> file_topic::forget_consumer(std::string name) const
 {
-    return make_write_op([owner = self(), consumer = std::move(name)](engine::batch& batch) {
-        return owner->ready(batch).forget_consumer(consumer, owner->name());
+    return make_write_op([topic = log(), consumer = std::move(name)](engine::batch& batch) {
+        return sql::streams::delete_consumer(batch.tables(),
+                                             {.consumer = consumer, .topic = topic->id.name}) == 1;
     });
 }
 
 runtime::request<stream_backlog> file_topic::backlog(std::string consumer) const
 {
-    const auto read = [topic = name(), consumer = std::move(consumer)](store::streams& streams,
+    const auto read = [topic = name(), consumer = std::move(consumer)](session& db,
                                                                        std::int64_t now) {
-        const std::int64_t saved = streams.saved_offset(consumer, topic).value_or(min_offset);
-        const store::events_behind unread = streams.behind(topic, saved, max_backlog_count);
+        const std::int64_t saved = store::saved_offset(db, consumer, topic).value_or(min_offset);
+        const sql::streams::backlog_row unread =
+            sql::streams::backlog(db, {.topic = topic, .offset = saved, .limit = max_backlog_count})
+                .value_or(sql::streams::backlog_row());
         const std::int64_t age =
             core::saturating_subtract(now, unread.first_created_at.value_or(now));
         // The clock may have been set back since.
         return stream_backlog{static_cast<std::size_t>(unread.count),
                               std::chrono::seconds{std::max<std::int64_t>(age, 0)}};
     };
-    return make_read_op(engine(), store, read);
+    return make_read_op(engine(), read);
 }
 
 namespace {
 
-using topic_handle = std::shared_ptr<const file_topic>;
-
-backend::bulk_step removal_by_age(topic_handle topic, std::int64_t age)
+backend::bulk_step removal_by_age(log_handle topic, std::int64_t age)
 {
     return make_removal([topic = std::move(topic), age](engine::batch& batch, std::int64_t limit) {
         const std::int64_t before =
             core::saturating_subtract(runtime::to_seconds(batch.now()), age);
-        return topic->ready(batch).trim_older(topic->name(), before, limit);
+        return store::trim_older(batch.tables(), topic->id.name, before, limit);
     });
 }
 
-backend::bulk_step removal_by_count(const topic_handle& topic, std::int64_t kept)
+backend::bulk_step removal_by_count(const log_handle& topic, std::int64_t kept)
 {
     return make_removal(
         [topic, kept](engine::batch& batch) {
-            return topic->ready(batch).last_but(topic->name(), kept);
+            return sql::streams::last_but(batch.tables(), {.topic = topic->id.name, .kept = kept});
         },
         [topic](engine::batch& batch, std::int64_t last, std::int64_t limit) {
-            return topic->ready(batch).trim_through(topic->name(), last, limit);
+            return sql::streams::delete_through(
+                batch.tables(), {.topic = topic->id.name, .offset = last, .limit = limit});
         });
 }
 
-backend::bulk_step removal_through(topic_handle topic, std::int64_t last)
+backend::bulk_step removal_through(log_handle topic, std::int64_t last)
 {
     return make_removal([topic = std::move(topic), last](engine::batch& batch, std::int64_t limit) {
-        return topic->ready(batch).trim_through(topic->name(), last, limit);
+        return sql::streams::delete_through(
+            batch.tables(), {.topic = topic->id.name, .offset = last, .limit = limit});
     });
 }
 
 /// Removes the events that all consumers have passed. The bound is recomputed for each slice,
 /// because a new consumer may need the remaining events.
-backend::bulk_step removal_of_consumed(topic_handle topic)
+backend::bulk_step removal_of_consumed(log_handle topic)
 {
     return make_removal([topic = std::move(topic)](engine::batch& batch, std::int64_t limit) {
-        store::streams& streams = topic->ready(batch);
-        const std::optional<std::int64_t> last = streams.passed_by_all(topic->name());
-        return last ? streams.trim_through(topic->name(), *last, limit) : 0;
+        return store::trim_consumed(batch.tables(), topic->id.name, limit);
     });
 }
 
@@ -334,16 +275,16 @@ backend::bulk_operation file_topic::prune(backend::event_limits limits) const
 {
     backend::bulk_operation removals;
     if (limits.older_than) {
-        removals.push_back(removal_by_age(self(), *limits.older_than));
+        removals.push_back(removal_by_age(log(), *limits.older_than));
     }
     if (limits.keep) {
-        removals.push_back(removal_by_count(self(), *limits.keep));
+        removals.push_back(removal_by_count(log(), *limits.keep));
     }
     if (limits.through) {
-        removals.push_back(removal_through(self(), *limits.through));
+        removals.push_back(removal_through(log(), *limits.through));
     }
     if (limits.passed_by_all) {
-        removals.push_back(removal_of_consumed(self()));
+        removals.push_back(removal_of_consumed(log()));
     }
     return removals;
 }

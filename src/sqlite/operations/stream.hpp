@@ -2,8 +2,7 @@
 
 #include "backend/stream.hpp"
 #include "sqlite/engine/engine.hpp"
-#include "sqlite/operations/table_store.hpp"
-#include "sqlite/store/streams.hpp"
+#include "sqlite/operations/log.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -14,24 +13,9 @@
 
 namespace skein::sqlite::operations {
 
-using stream_store = table_store<module_tables<store::streams, store::stream_tables>>;
-
-/// Shared by all topics of one database.
-[[nodiscard]] inline std::shared_ptr<stream_store> stream_store_of(engine::file_engine& engine)
-{
-    return engine.registry().get<stream_store>(engine.creates_schema());
-}
-
 class file_topic final : public backend::topic {
 public:
     file_topic(const std::shared_ptr<engine::file_engine>& engine, std::string name);
-
-    // For operations, on the strand.
-
-    const std::shared_ptr<stream_store> store;
-    const std::string wait_key_prefix; ///< the prefix of its consumers' wait keys
-
-    [[nodiscard]] store::streams& ready(engine::batch& batch) const { return store->ready(batch); }
 
     std::shared_ptr<const backend::named_lock>
     make_lock(backend::lock_settings settings) const override;
@@ -58,10 +42,9 @@ public:
     backend::bulk_operation prune(backend::event_limits limits) const override;
 
 private:
-    [[nodiscard]] std::shared_ptr<const file_topic> self() const
-    {
-        return std::static_pointer_cast<const file_topic>(shared_from_this());
-    }
+    [[nodiscard]] log_handle log() const { return {shared_from_this(), &log_}; }
+
+    const file_log log_;
 };
 
 } // namespace skein::sqlite::operations

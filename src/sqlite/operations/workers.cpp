@@ -3,7 +3,7 @@
 #include "runtime/await.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
-#include "sqlite/operations/table_store.hpp"
+#include "sqlite/sql/workers.hpp"
 #include "sqlite/store/workers.hpp"
 
 #include <utility>
@@ -12,47 +12,40 @@ namespace skein::sqlite::operations {
 
 namespace {
 
-using worker_store = table_store<module_tables<store::worker_reports, store::worker_tables>>;
-
 class file_worker_registry final : public backend::worker_registry {
 public:
     explicit file_worker_registry(std::shared_ptr<engine::file_engine> engine)
-        : file_(std::move(engine)),
-          store_(file_->registry().get<worker_store>(file_->creates_schema()))
+        : file_(std::move(engine))
     {
     }
 
     runtime::request<void> write(core::worker_report report) const override
     {
-        return make_write_op([tables = store_, report = std::move(report)](engine::batch& batch) {
-            tables->ready(batch).write(report, runtime::to_seconds(batch.now()));
+        return make_write_op([report = std::move(report)](engine::batch& batch) {
+            store::write_report(batch.tables(store::worker_schema()), report,
+                                runtime::to_seconds(batch.now()));
             return true;
         });
     }
 
     asio::awaitable<core::registry_rows> read() const override
     {
-        const auto scan = [file = file_](const engine::read_context& context) {
-            return store::read_registry(sqlite::connection(context.database.getHandle()),
-                                        runtime::to_seconds(file->wall_now()));
-        };
-        return runtime::await_result(file_, make_file_read_op(engine::read_length::scan, scan));
+        return runtime::await_result(
+            file_, make_scan_op(file_, &store::read_registry, store::worker_schema()));
     }
 
     asio::awaitable<std::optional<std::string>> find_error(std::string transport,
                                                            std::int64_t seq) const override
     {
-        const auto find = [transport = std::move(transport),
-                           seq](const engine::read_context& context) {
-            return store::find_message_error(sqlite::connection(context.database.getHandle()),
-                                             transport, seq);
+        const auto find = [transport = std::move(transport), seq](session& db,
+                                                                  std::int64_t /*now*/) {
+            return sql::workers::find_error(db, {.transport = transport, .seq = seq});
         };
-        return runtime::await_result(file_, make_file_read_op(engine::read_length::lookup, find));
+        return runtime::await_result(file_, make_read_op(file_, find, store::worker_schema()));
     }
 
 private:
     const std::shared_ptr<engine::file_engine> file_;
-    const std::shared_ptr<worker_store> store_;
 };
 
 } // namespace

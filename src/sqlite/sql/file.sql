@@ -1,10 +1,6 @@
 -- Statements about a file as a whole, whatever features it uses.
 
--- name: module_versions()
--- columns: name, version
-SELECT name, version FROM _skein_meta;
-
--- name: newest_row_time()
+-- name: newest_row_time() -> one int
 -- When the last row of <table> was written, rounded up to a second. A value that is not a number
 -- counts as the latest possible time.
 SELECT CASE
@@ -13,22 +9,28 @@ SELECT CASE
     WHEN created_at IS NOT NULL THEN :MAX_INTEGER END
 FROM <table> ORDER BY rowid DESC LIMIT 1;
 
--- name: message_tables()
+-- name: has_early_pending_job(now: int) -> exists
+-- Only a program without the state 'scheduled' stores a future job as 'pending'.
+SELECT 1
+FROM (SELECT state, run_at, created_at, attempts FROM _honker_live ORDER BY id DESC LIMIT 1000)
+WHERE state = 'pending' AND run_at > :now AND run_at > created_at AND created_at <= :now
+    AND attempts = 0;
+
+-- name: message_tables() -> many text
 -- The tables that are named like those of a transport.
 SELECT lower(name) FROM sqlite_schema
 WHERE type = 'table' AND lower(name) GLOB '?*_transport_messages';
 
--- name: tables()
--- columns: name, quoted_name
-SELECT name, quote(name) FROM sqlite_schema WHERE type = 'table';
+-- name: tables() -> many (name: text, quoted_name: text)
+SELECT name, quote(name) AS quoted_name FROM sqlite_schema WHERE type = 'table';
 
--- name: find_statistics()
+-- name: find_statistics() -> exists
 SELECT 1 FROM main.sqlite_stat1 WHERE {{is_our_table}};
 
--- name: delete_stat1()
+-- text: delete_stat1
 DELETE FROM main.sqlite_stat1 WHERE {{is_our_table}};
 
--- name: delete_stat4()
+-- text: delete_stat4
 DELETE FROM main.sqlite_stat4 WHERE {{is_our_table}};
 
 -- fragment: is_our_table
@@ -38,11 +40,11 @@ tbl GLOB '_honker_*' OR tbl GLOB '_skein_*' OR tbl IN (
     WHERE name GLOB '*_transport_messages_by_group'
         OR name GLOB '*_transport_groups_by_last_claimed')
 
--- name: take_write_lock()
+-- text: take_write_lock
 -- Changes nothing. SQLite creates this table together with ours.
 DELETE FROM sqlite_sequence WHERE 0;
 
--- name: check_for_interrupt()
+-- text: check_for_interrupt
 -- Runs long enough for SQLite to call the progress handler, which interrupts a cancelled backup.
 WITH RECURSIVE steps (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM steps WHERE i < 2000)
 SELECT count(*) FROM steps;

@@ -1,14 +1,14 @@
 -- The worker registry. Times are epoch seconds.
 
--- name: write_worker(id, description, started_at, now)
+-- name: write_worker(id: text, description: text, started_at: int, now: int)
 INSERT INTO _skein_workers (id, description, started_at, reported_at)
 VALUES (:id, :description, :started_at, :now)
 ON CONFLICT (id) DO UPDATE SET description = excluded.description, reported_at = :now;
 
--- name: remove_worker(id)
+-- name: remove_worker(id: text)
 DELETE FROM _skein_workers WHERE id = :id;
 
--- name: add_totals(is_transport, name, counters, now)
+-- name: add_totals(is_transport: bool, name: text, counters: text, now: int)
 INSERT INTO _skein_work_totals AS stored (is_transport, name, counters, reported_at)
 VALUES (:is_transport, :name, :counters, :now)
 ON CONFLICT (is_transport, name) DO UPDATE SET reported_at = :now,
@@ -16,28 +16,26 @@ ON CONFLICT (is_transport, name) DO UPDATE SET reported_at = :now,
         SELECT json_group_object(key, value + coalesce(json_extract(stored.counters, fullkey), 0))
         FROM json_each(:counters)));
 
--- name: write_error(transport, seq, error, expires_at)
+-- name: write_error(transport: text, seq: int, error: text, expires_at: int)
 REPLACE INTO _skein_message_errors (transport, seq, error, expires_at)
 VALUES (:transport, :seq, :error, :expires_at);
 
--- name: prune_workers(before)
+-- name: prune_workers(before: int)
 DELETE FROM _skein_workers WHERE reported_at < :before;
 
--- name: prune_totals(before)
+-- name: prune_totals(before: int)
 DELETE FROM _skein_work_totals WHERE reported_at < :before;
 
--- name: prune_errors(now)
+-- name: prune_errors(now: int)
 -- The limit keeps a report short. It is more than one report can add.
 DELETE FROM _skein_message_errors WHERE (transport, seq) IN (
     SELECT transport, seq FROM _skein_message_errors WHERE expires_at < :now LIMIT 2000);
 
--- name: list_workers()
--- columns: description, started_at, reported_at
+-- name: list_workers() -> many (description: text, started_at: int, reported_at: int)
 SELECT description, started_at, reported_at FROM _skein_workers;
 
--- name: list_totals()
--- columns: is_transport, name, counters
+-- name: list_totals() -> many (is_transport: bool, name: text, counters: text)
 SELECT is_transport, name, counters FROM _skein_work_totals;
 
--- name: find_error(transport, seq)
+-- name: find_error(transport: text, seq: int) -> one text
 SELECT error FROM _skein_message_errors WHERE transport = :transport AND seq = :seq;

@@ -15,7 +15,7 @@ struct file_facts {
     std::int64_t page_size = 0; ///< in bytes
     std::int64_t pages = 0;
     std::int64_t free_pages = 0;
-    std::map<std::string, std::int64_t> additions; ///< schema module versions, by name
+    std::map<std::string, std::int64_t> additions; ///< the versions in `_skein_meta`, by name
     std::int64_t last_job = 0;
     /// When the newest job, event or notification was written, in epoch seconds.
     std::optional<std::int64_t> newest;
@@ -40,7 +40,11 @@ struct damage_report {
 /// Runs SQLite's integrity check, which reads the whole file.
 [[nodiscard]] damage_report find_damage(sqlite::connection connection);
 
-/// The indexes of all features that exist with another definition than ours.
+/// The indexes of all schemas that exist with another definition than ours.
 [[nodiscard]] std::vector<std::string> find_altered_indexes(sqlite::connection connection);
+
+/// Whether a honker release without the state 'scheduled' has left its indexes in the file, or has
+/// recently enqueued a delayed job. `now` is in epoch seconds.
+[[nodiscard]] bool has_signs_of_older_workers(sqlite::connection connection, std::int64_t now);
 
 } // namespace skein::sqlite::store

@@ -9,8 +9,11 @@ namespace skein::sqlite::store {
 
 bool has_planner_statistics(sqlite::connection connection)
 {
-    return connection.has_table("sqlite_stat1") &&
-           query_integer(connection, sql::file::find_statistics).has_value();
+    if (!connection.has_table("sqlite_stat1")) {
+        return false;
+    }
+    session db(connection);
+    return sql::file::find_statistics(db);
 }
 
 bool remove_planner_statistics(sqlite::connection connection)

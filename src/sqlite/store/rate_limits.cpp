@@ -2,8 +2,7 @@
 
 #include "core/error.hpp"
 #include "core/saturating.hpp"
-#include "sqlite/sql/migrations/rate_limits.hpp"
-#include "sqlite/sql/rate_limits.hpp"
+
 #include <algorithm>
 #include <string>
 
@@ -24,12 +23,14 @@ std::int64_t next_window(std::int64_t now, std::int64_t per)
     return core::saturating_add(window, window < 0 ? 1 : per);
 }
 
-} // namespace
-
-schema_module rate_limit_tables()
+/// Identifies a paced limit. The name may contain anything: the last blank ends it.
+std::string paced_limit_key(std::string_view name, const core::pace& pace)
 {
-    return {.name = "rate_limits", .migrations = sql::migrations::rate_limits::all};
+    return std::string(name) + ' ' + std::to_string(pace.permits) + '/' + std::to_string(pace.per) +
+           '/' + std::to_string(pace.burst);
 }
+
+} // namespace
 
 void require_rate_limit(std::int64_t limit, std::int64_t per)
 {
@@ -39,160 +40,97 @@ void require_rate_limit(std::int64_t limit, std::int64_t per)
     }
 }
 
-rate_limits::rate_limits(sqlite::connection connection)
-    : take_(connection, sql::rate_limits::take_from_window),
-      is_full_(connection, sql::rate_limits::find_full_window),
-      last_windows_(connection, sql::rate_limits::list_last_windows),
-      sweep_(connection, sql::rate_limits::prune_windows)
+permit_attempt take_window_permit(session& db, const window_limit& limit, std::int64_t now)
 {
-}
-
-bool rate_limits::try_take(std::string_view name, std::int64_t limit, std::int64_t per,
-                           std::int64_t now)
-{
-    const bool is_taken = take_.run(name, window_of(now, per), limit) == 1;
-    if (!is_taken && next_free(name, limit, per, now) == now) {
+    const auto [name, permits, per] = limit;
+    if (sql::rate_limits::take_from_window(
+            db, {.name = name, .window_start = window_of(now, per), .permits = permits}) == 1) {
+        return {.is_taken = true};
+    }
+    const std::int64_t free_at = next_window_permit(db, limit, now);
+    if (free_at == now) {
         // A waiter would retry forever.
         throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
                                 "a trigger on _honker_rate_limits ignores the permit");
     }
-    return is_taken;
+    return {.is_taken = false, .free_at = free_at};
 }
 
-std::int64_t rate_limits::next_free(std::string_view name, std::int64_t limit, std::int64_t per,
-                                    std::int64_t now)
+std::int64_t next_window_permit(session& db, const window_limit& limit, std::int64_t now)
 {
-    const bool is_full = is_full_.start(name, window_of(now, per), limit).step();
+    const auto [name, permits, per] = limit;
+    const bool is_full = sql::rate_limits::find_full_window(
+        db, {.name = name, .window_start = window_of(now, per), .permits = permits});
     return is_full ? next_window(now, per) : now;
 }
 
-std::vector<counted_window> rate_limits::last_windows(std::int64_t max_rows)
+std::int64_t prune_windows(session& db, std::int64_t older_than, std::int64_t max_rows,
+                           std::int64_t now)
 {
-    using column = sql::rate_limits::list_last_windows_columns;
-    std::vector<counted_window> windows;
-    for (sqlite::execution row = last_windows_.start(max_rows); row.step();) {
-        windows.push_back({std::string(row.text(column::name)), row.integer(column::window_start),
-                           row.integer(column::count)});
-    }
-    return windows;
+    return sql::rate_limits::prune_windows(
+        db, {.started_before = core::saturating_subtract(now, older_than), .limit = max_rows});
 }
 
-std::int64_t rate_limits::sweep(std::int64_t older_than, std::int64_t max_rows, std::int64_t now)
-{
-    return sweep_.run(core::saturating_subtract(now, older_than), max_rows);
-}
-
-namespace {
-
-/// The state of a paced limit at one time.
-struct paced_state : core::permit_spacing {
-    paced_state(const core::pace& pace, std::int64_t time, std::optional<std::int64_t> stored)
-        : permit_spacing(pace), now(std::clamp(time, -max_time, max_time)),
-          arrival(std::clamp(stored.value_or(now), now, now + tolerance + interval))
-    {
-    }
-
-    [[nodiscard]] std::int64_t free_at() const { return std::max(now, arrival - tolerance); }
-    [[nodiscard]] bool is_free() const { return arrival - now <= tolerance; }
-
-    std::int64_t now;
-    std::int64_t arrival;
-};
-
-/// Identifies a limit. The name may contain anything: the last blank ends it.
-std::string paced_limit_key(std::string_view name, const core::pace& pace)
-{
-    return std::string(name) + ' ' + std::to_string(pace.permits) + '/' + std::to_string(pace.per) +
-           '/' + std::to_string(pace.burst);
-}
-
-} // namespace
-
-paced_limits::paced_limits(sqlite::connection connection)
-    : read_(connection, sql::rate_limits::read_arrival),
-      write_(connection, sql::rate_limits::write_arrival),
-      remove_(connection, sql::rate_limits::remove_arrival),
-      list_(connection, sql::rate_limits::list_paced),
-      sweep_(connection, sql::rate_limits::prune_paced)
-{
-}
-
-permit_attempt paced_limits::try_take(std::string_view name, const core::pace& pace,
-                                      std::int64_t now)
+permit_attempt take_paced_permit(session& db, std::string_view name, const core::pace& pace,
+                                 std::int64_t now)
 {
     const std::string key = paced_limit_key(name, pace);
-    const std::optional<std::int64_t> stored = stored_arrival(key);
-    paced_state state(pace, now, stored);
-    const bool is_taken = state.is_free();
+    const std::optional<std::int64_t> stored = sql::rate_limits::read_arrival(db, {.key = key});
+    core::token_bucket bucket(pace, stored, now);
+    const bool is_taken = bucket.has_permit();
     if (is_taken) {
-        state.arrival += state.interval;
+        bucket.arrival += bucket.interval;
     }
     // Store a clamped arrival even if no permit was taken. Otherwise every attempt would clamp it
     // to a later time, and the permit would never become free.
-    const bool is_clamped = !is_taken && stored > state.arrival;
+    const bool is_clamped = !is_taken && stored > bucket.arrival;
     if (is_taken || is_clamped) {
-        store_arrival(key, state.arrival);
+        store_arrival(db, key, bucket.arrival);
     }
-    return {is_taken, state.free_at()};
+    return {is_taken, bucket.free_at()};
 }
 
-permit_forecast paced_limits::forecast(std::string_view name, const core::pace& pace,
-                                       std::int64_t now)
+permit_forecast next_paced_permit(session& db, std::string_view name, const core::pace& pace,
+                                  std::int64_t now)
 {
-    const std::optional<std::int64_t> stored = stored_arrival(paced_limit_key(name, pace));
-    const paced_state state(pace, now, stored);
-    // Counted from `now`, so that it lies ahead even if the state's own time was clamped.
-    return {core::saturating_add(now, state.free_at() - state.now), stored > state.arrival};
+    const std::optional<std::int64_t> stored =
+        sql::rate_limits::read_arrival(db, {.key = paced_limit_key(name, pace)});
+    const core::token_bucket bucket(pace, stored, now);
+    // Counted from `now`, so that it lies ahead even if the bucket's own time was clamped.
+    return {core::saturating_add(now, bucket.free_at() - bucket.now), stored > bucket.arrival};
 }
 
-std::vector<paced_limit> paced_limits::list(std::int64_t max_rows, std::int64_t now)
+std::vector<paced_limit> list_paced_limits(session& db, std::int64_t max_rows, std::int64_t now)
 {
-    using column = sql::rate_limits::list_paced_columns;
     std::vector<paced_limit> limits;
-    sqlite::execution row = list_.start(max_rows);
-    while (row.step()) {
-        const std::string_view key = row.text(column::key);
+    for (const auto& row : sql::rate_limits::list_paced(db, {.limit = max_rows})) {
+        const std::string_view key = row.key;
         const std::size_t separator = std::min(key.rfind(' '), key.size());
         if (const auto pace = core::read_pace(key.substr(std::min(separator + 1, key.size())))) {
             limits.push_back({std::string(key.substr(0, separator)), *pace,
-                              core::permits_in_use(*pace, row.integer(column::arrival), now)});
+                              core::permits_in_use(*pace, row.arrival, now)});
         }
     }
     return limits;
 }
 
-std::int64_t paced_limits::sweep(std::int64_t max_rows, std::int64_t now)
-{
-    return sweep_.run(now, max_rows);
-}
-
-std::optional<std::int64_t> paced_limits::stored_arrival(std::string_view key)
-{
-    return read_.start(key).single_integer();
-}
-
-void paced_limits::store_arrival(std::string_view key, std::optional<std::int64_t> arrival)
+void store_arrival(session& db, std::string_view key, std::optional<std::int64_t> arrival)
 {
     if (!arrival) {
-        remove_.run(key);
-    } else if (write_.run(key, *arrival) == 0) {
+        sql::rate_limits::remove_arrival(db, {.key = key});
+    } else if (sql::rate_limits::write_arrival(db, {.key = key, .arrival = *arrival}) == 0) {
         throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
                                 "a trigger on _skein_rate_limits ignores the permit");
     }
 }
 
-std::optional<std::string> find_ticket(sqlite::connection connection, std::string_view label)
+std::optional<std::string> find_ticket(session& db, std::string_view label)
 {
-    if (!schema_objects(connection).include("_skein_rate_limits")) {
+    const std::optional<std::string> key = sql::rate_limits::find_ticket(db, {.label = label});
+    if (!key) {
         return std::nullopt;
     }
-    sqlite::statement find(connection, sql::rate_limits::find_ticket);
-    sqlite::execution row = find.start(label);
-    if (!row.step()) {
-        return std::nullopt;
-    }
-    const std::string_view key = row.text(0);
-    return std::string(key.substr(0, key.rfind(' ')));
+    return key->substr(0, key->rfind(' '));
 }
 
 } // namespace skein::sqlite::store

@@ -83,15 +83,4 @@ slice_outcome run_slice(sqlite::connection connection, std::int64_t limit, Step 
     return slice;
 }
 
-// An upgrade holds the write lock. For large tables, most of its work is therefore done beforehand,
-// in slices that commit one by one and leave the file valid for every program. The slices are
-// optional: the upgrade does whatever remains.
-
-/// Whether the table is large enough for slices. False if it does not exist.
-[[nodiscard]] bool is_large(sqlite::connection connection, const std::string& table);
-
-/// The last row of the slice that begins after row `last`; `nullopt` if too few rows are left.
-[[nodiscard]] std::optional<std::int64_t> end_of_slice(sqlite::connection connection,
-                                                       const std::string& table, std::int64_t last);
-
 } // namespace skein::sqlite::store

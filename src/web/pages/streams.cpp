@@ -4,6 +4,8 @@
 #include "web/html/values.hpp"
 #include "web/pages/page.hpp"
 
+#include <skein/error.hpp>
+
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -36,7 +38,18 @@ asio::awaitable<markup> consumer_rows(skein::stream stream)
     for (const auto& entry : ranked) {
         const std::int64_t saved = entry.first;
         const std::string& consumer = entry.second;
-        const stream_backlog backlog = co_await stream.backlog(consumer);
+        stream_backlog backlog;
+        try {
+            backlog = co_await stream.backlog(consumer);
+        } catch (const error& thrown) {
+            if (thrown.code() != errc::invalid_argument) {
+                throw;
+            }
+            // Another program has written a name that is too long.
+            rows += html(R"(<tr><th scope="row">{}</th><td colspan="3">Skipped: {}</td></tr>)",
+                         preview(consumer), std::string(thrown.what()));
+            continue;
+        }
         const markup since = backlog.events == 0 ? markup() : time_element(text::ago(backlog.age));
         rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>{}<td>{}</td></tr>)",
                      preview(consumer), saved, number_cell(backlog.events), since);

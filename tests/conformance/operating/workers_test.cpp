@@ -132,7 +132,7 @@ TEST_F(WorkerRegistry, CanBeSwitchedOff)
 
 TEST_F(WorkerRegistry, KeepsNamesByteForByte)
 {
-    const std::string name = std::string("a\0\xff%41\"", 7) + std::string(3000, 'x');
+    const std::string name = std::string("a\0\xff%41\"", 7) + std::string(900, 'x');
     queue_ = db_.database().queue(name);
     auto run = start_waiting(1, {.worker = name});
     EXPECT_EQ(workers().at(0).name, name);

@@ -74,7 +74,7 @@ TEST_F(StopRequests, OnlyWhatIsClaimedCanBeAsked)
     EXPECT_FALSE(db_.run(db_.database().queue("other").request_stop(id)));
 }
 
-TEST_F(StopRequests, OneThatIsRolledBackWithItsTablesIsNothing)
+TEST_F(StopRequests, RolledBackFirstRequestHasNoEffect)
 {
     const std::int64_t id = enqueue("1");
     job running = claim();

@@ -240,14 +240,18 @@ TEST_P(TransportDelivery, DeliversBytesAsTheyWerePublished)
         "not UTF-8: \xff\xfe\xc3",
         std::string(1'000'000, 'x'),
     };
+    const auto group_of = [](const std::string& payload) {
+        constexpr std::size_t max_group_bytes = 2684;
+        return payload.substr(0, max_group_bytes);
+    };
     for (const std::string& payload : payloads) {
-        harness_.publish(payload, payload);
+        harness_.publish(group_of(payload), payload);
     }
     for (const std::string& payload : payloads) {
         const auto claimed = harness_.claim();
         ASSERT_TRUE(claimed);
         EXPECT_EQ(claimed->payload, payload);
-        EXPECT_EQ(claimed->group, payload);
+        EXPECT_EQ(claimed->group, group_of(payload));
     }
 }
 

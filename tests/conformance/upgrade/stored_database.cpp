@@ -66,10 +66,16 @@ public:
 
     void restore(std::string_view release) override { sql(read_dump(release, "sqlite.sql")); }
 
+    void remove_long_name() override { sql("DELETE FROM _honker_live WHERE queue LIKE 'nnn%'"); }
+
+    /// Leaves out the versions that 0.2 and 0.3 record for parts of the main schema. An upgrade
+    /// keeps those rows for programs of these releases, and a new file does not get them.
     [[nodiscard]] std::vector<std::string> schema() const override
     {
         return normalized(sql("SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL;"
-                              "SELECT * FROM _skein_meta"));
+                              "SELECT * FROM _skein_meta WHERE name NOT IN ('queue',"
+                              " 'finished_jobs', 'streams', 'notifications', 'locks',"
+                              " 'rate_limits', 'schedules', 'scheduled_jobs', 'workers')"));
     }
 
     [[nodiscard]] std::vector<std::string> rows() const override
@@ -139,6 +145,11 @@ public:
         // The name of one function begins with the name of the dump's schema.
         sql(replaced_in(replaced_in(read_dump(release, "postgres.sql"), "skein_stored", name_),
                         name_ + "_name", "skein_stored_name"));
+    }
+
+    void remove_long_name() override
+    {
+        sql("DELETE FROM " + name_ + ".skein_jobs WHERE queue LIKE 'nnn%'");
     }
 
     [[nodiscard]] std::vector<std::string> schema() const override

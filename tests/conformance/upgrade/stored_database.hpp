@@ -22,6 +22,9 @@ public:
     /// Runs the dump that the release has left for this engine, see README.md.
     virtual void restore(std::string_view release) = 0;
 
+    /// Deletes the job whose queue has a name of 1,100 bytes, which prevents an upgrade.
+    virtual void remove_long_name() = 0;
+
     /// One line for each object of the schema and for each recorded version, sorted. Comments and
     /// the layout of definitions are left out.
     [[nodiscard]] virtual std::vector<std::string> schema() const = 0;

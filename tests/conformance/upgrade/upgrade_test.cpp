@@ -3,6 +3,7 @@
 
 #include "conformance/upgrade/stored_database.hpp"
 #include "support/manual_database.hpp"
+#include "support/refusal.hpp"
 #include "support/test_name.hpp"
 #include "support/typed_payloads.hpp"
 
@@ -43,6 +44,7 @@ protected:
     {
         std::unique_ptr<stored_database> stored = make_empty_database();
         stored->restore(GetParam());
+        stored->remove_long_name();
         return stored;
     }
 
@@ -128,6 +130,23 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
 
     EXPECT_EQ(stored_->schema(), schema);
     EXPECT_EQ(stored_->rows(), rows);
+}
+
+TEST_P(StoredDatabase, UpgradeIsRefusedWithoutAChangeWhileALongNameIsInUse)
+{
+    const std::unique_ptr<stored_database> stored = make_empty_database();
+    stored->restore(GetParam());
+    const std::vector<std::string> schema = stored->schema();
+    const std::vector<std::string> rows = stored->rows();
+    support::manual_database db = open(*stored);
+    const auto enqueue = [&] { return db.run(db.database().queue("new").enqueue("1")); };
+
+    support::expect_refused(errc::storage_failure, "queue has a name of 1100 bytes", enqueue);
+    EXPECT_EQ(stored->schema(), schema);
+    EXPECT_EQ(stored->rows(), rows);
+
+    stored->remove_long_name();
+    EXPECT_TRUE(enqueue().is_created());
 }
 
 asio::awaitable<void> do_nothing(job& /*held*/)
@@ -270,10 +289,6 @@ TEST_P(StoredDatabase, KeepsUniqueKeysTaken)
     EXPECT_FALSE(is_created("repeated", "k")) << "the second job with this key still waits";
     db_.advance(24h + 1s);
     EXPECT_TRUE(is_created("unique", "daily"));
-
-    const std::string long_name(1100, 'n');
-    EXPECT_FALSE(is_created(long_name, "k"));
-    EXPECT_THAT(serve(long_name), ElementsAre(R"("long")"));
 }
 
 TEST_P(StoredDatabase, HoldsJobsUntilTheirKeyHasRoom)

@@ -482,9 +482,9 @@ TEST_F(Throttle, ListsItsLimitsInTheInventoryButNotItsTurns)
     EXPECT_EQ(contents.rate_limits[1].name, "hosts/b");
 }
 
-TEST_F(Throttle, TakesKeysOfAnyLengthAndBytes)
+TEST_F(Throttle, TakesLongKeysOfAnyBytes)
 {
-    const std::string key = std::string("\0\xff 1/2 ", 7) + std::string(5000, 'k');
+    const std::string key = std::string("\0\xff 1/2 ", 7) + std::string(950, 'k');
     const auto odd_key = [&key](job& /*held*/) { return key; };
     add("a", 3);
     auto run = start(throttled(db_.database().rate_limit("hosts", paced(1, 2s)), odd_key, fetch()));

@@ -49,7 +49,7 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
             break;
         }
         result.push_back(backend::job_lease::make_job(
-            std::make_shared<backend::job_lease>(queue, *std::move(claimed), length, true)));
+            std::make_shared<backend::job_lease>(queue, *std::move(claimed), length)));
     }
     return true;
 }

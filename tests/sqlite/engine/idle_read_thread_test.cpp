@@ -4,34 +4,28 @@
 #include "support/asio.hpp"
 #include "support/temporary_directory.hpp"
 
+#include <SQLiteCpp/Database.h>
 #include <gtest/gtest.h>
+#include <sqlite3.h>
 
 #include <chrono>
-#include <functional>
 #include <memory>
 
 namespace {
 
 using namespace skein::sqlite::engine;
 
-/// An object kept with a connection; reports when the connection is closed.
-class connected_source final : public statement_cache {
-public:
-    explicit connected_source(int& disconnected) : disconnected_(disconnected) {}
-
-    void disconnect() noexcept override { ++disconnected_; }
-
-private:
-    int& disconnected_;
-};
-
+/// Counts the closing of the connection on which it runs, which destroys a function of SQL.
 class connected_reading final : public read_op {
 public:
     explicit connected_reading(int& disconnected) : disconnected_(disconnected) {}
 
     void run(const read_context& context) override
     {
-        context.own_registry->get<connected_source>(std::ref(disconnected_));
+        const auto do_nothing = [](sqlite3_context*, int, sqlite3_value**) {};
+        const auto count = [](void* counter) { ++*static_cast<int*>(counter); };
+        sqlite3_create_function_v2(context.database.getHandle(), "marker", 0, SQLITE_UTF8,
+                                   &disconnected_, do_nothing, nullptr, nullptr, count);
     }
 
 private:

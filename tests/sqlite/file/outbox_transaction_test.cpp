@@ -1,5 +1,7 @@
 #include "sqlite/file/outbox_fixture.hpp"
 
+#include <skein/schema.hpp>
+
 #include "support/older_queue_program.hpp"
 #include "support/other_process.hpp"
 
@@ -41,6 +43,22 @@ protected:
                      " OR name LIKE 'harel%'");
     }
 };
+
+TEST_F(OutboxTransaction, UpgradeThatDropsBesideAnOpenCursorSaysWhatToDo)
+{
+    own_.exec("CREATE TABLE _skein_throughput (n); INSERT INTO orders VALUES (1), (2)");
+    outbox box = make();
+    begin();
+    {
+        SQLite::Statement cursor(own_, "SELECT id FROM orders");
+        ASSERT_TRUE(cursor.executeStep());
+        expect_refusal(errc::storage_failure, "Finish or reset that statement first",
+                       [&] { box.enqueue("q", "1"); });
+    }
+    box.enqueue("q", "2");
+    commit();
+    EXPECT_EQ(value("SELECT group_concat(payload) FROM _honker_live"), "2");
+}
 
 TEST_F(OutboxTransaction, IsSeenWithTheUsersRowsWhenItCommits)
 {
@@ -158,10 +176,10 @@ TEST_F(OutboxTransaction, TablesOfSomebodyElseAreLeftAlone)
     outbox box = make({.create_schema = false});
     expect_refusal(errc::storage_failure, "_honker_live", [&] { box.enqueue("q", "1"); });
     expect_refusal(errc::storage_failure, "harel_transport", [&] { box.publish("g", "1"); });
-    expect_refusal(errc::storage_failure, "_honker_notifications", [&] { box.notify("c", "1"); });
-    expect_refusal(errc::storage_failure, "_honker_stream", [&] { box.publish_event("t", "1"); });
+    expect_refusal(errc::storage_failure, "FILE upgrade", [&] { box.notify("c", "1"); });
+    expect_refusal(errc::storage_failure, "FILE upgrade", [&] { box.publish_event("t", "1"); });
     EXPECT_EQ(tables(), "0");
-    for (const std::string& statement_text : schema::create(schema::tables::queue)) {
+    for (const std::string& statement_text : schema::create(schema::tables::main)) {
         own_.exec(statement_text);
     }
     EXPECT_EQ(box.enqueue("q", "1").id, 1);
@@ -170,7 +188,7 @@ TEST_F(OutboxTransaction, TablesOfSomebodyElseAreLeftAlone)
 TEST_F(OutboxTransaction, ANewerFileIsRefused)
 {
     outbox(own_).enqueue("q", "1");
-    own_.exec("UPDATE _skein_meta SET version = 99 WHERE name = 'queue'");
+    own_.exec("UPDATE _skein_meta SET version = 99 WHERE name = 'main'");
     expect_refusal(errc::schema_too_new, db_.path().string(),
                    [&] { outbox(own_).enqueue("q", "2"); });
 }

@@ -41,7 +41,7 @@ protected:
     QueueUnderKills()
     {
         file_.sql("PRAGMA journal_mode = WAL; BEGIN IMMEDIATE");
-        support::create(file_, {schema::tables::queue});
+        support::create(file_, {schema::tables::main});
         file_.sql("CREATE TABLE account (job INTEGER NOT NULL, attempt INTEGER NOT NULL);"
                   "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT " +
                   std::to_string(jobs_to_do) +
@@ -84,7 +84,7 @@ TEST(CheckpointsUnderKills, LetTheNextWorkerGoOnWhereTheLastOneWas)
     const support::temporary_directory directory;
     const support::plain_connection file(directory / "test.db");
     file.sql("PRAGMA journal_mode = WAL");
-    support::create(file, {schema::tables::queue, schema::tables::job_notes});
+    support::create(file, {schema::tables::main});
     file.sql("INSERT INTO _honker_live (queue, payload) VALUES ('q', '1')");
 
     int done = 0;

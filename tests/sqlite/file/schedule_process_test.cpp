@@ -40,7 +40,7 @@ protected:
     SchedulersUnderKills()
     {
         file_.sql("PRAGMA journal_mode = WAL");
-        support::create(file_, {schema::tables::queue, schema::tables::schedules});
+        support::create(file_, {schema::tables::main});
         for (int index = 0; index < schedule_count; ++index) {
             add("_honker_scheduler_tasks", "name, queue, cron_expr, payload, next_fire_at",
                 "'shared " + std::to_string(index) + "', 'shared " + std::to_string(index) +

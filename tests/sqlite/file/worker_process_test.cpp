@@ -45,7 +45,7 @@ protected:
     WorkerProcesses()
     {
         file_.sql("PRAGMA journal_mode = WAL; BEGIN IMMEDIATE");
-        support::create(file_, {schema::tables::queue});
+        support::create(file_, {schema::tables::main});
         file_.sql("CREATE TABLE runs (job INTEGER NOT NULL, attempt INTEGER NOT NULL);"
                   "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT " +
                   std::to_string(job_count) +

@@ -29,7 +29,8 @@ protected:
 
     std::string additions()
     {
-        return other_.value("SELECT count(*) FROM sqlite_schema WHERE name GLOB '_skein_*notif*'");
+        return other_.value("SELECT count(*) FROM sqlite_schema WHERE name GLOB '_skein_*notif*'"
+                            " AND name NOT GLOB '*headers'");
     }
 
     void tell_in_sql(std::string_view payload)
@@ -141,36 +142,39 @@ protected:
     channel channel_ = theirs_.database().channel("orders");
 };
 
-TEST_F(ChannelOfAForeignSchema, FailsWhenThereAreNoTables)
+TEST_F(ChannelOfAForeignSchema, WithoutTablesRefusesWritesButNotListeners)
 {
-    auto listening = theirs_.start(channel_.listen());
+    listener inbox = theirs_.run(channel_.listen());
     auto telling = theirs_.start(channel_.notify("1"));
     auto pruning = theirs_.start(theirs_.database().prune_notifications({.keep = 1}));
     theirs_.settle();
-    EXPECT_EQ(listening.error(), errc::storage_failure);
+    EXPECT_THAT(drain(theirs_, inbox), IsEmpty());
     EXPECT_EQ(telling.error(), errc::storage_failure);
     EXPECT_EQ(pruning.error(), errc::storage_failure);
     EXPECT_EQ(other_.value("SELECT count(*) FROM sqlite_schema"), "0");
 }
 
-TEST_F(ChannelOfAForeignSchema, WorksOnTheTablesOfAnotherProgram)
+TEST_F(ChannelOfAForeignSchema, OnSharedTablesAloneCanListenButNotNotify)
 {
     bootstrap();
     listener inbox = theirs_.run(channel_.listen());
     auto wait = theirs_.start(inbox.next());
+    auto refused = theirs_.start(channel_.notify("0"));
     theirs_.settle();
-    theirs_.run(channel_.notify("1"));
+    EXPECT_EQ(refused.error(), errc::storage_failure);
+    tell_in_sql("1");
+    theirs_.advance(1ms);
     EXPECT_EQ(wait.result().payload, "1");
     tell_in_sql("2");
     tell_in_sql("3");
-    EXPECT_EQ(theirs_.run(theirs_.database().prune_notifications({.keep = 1})), 2U);
+    process_.sql("DELETE FROM _honker_notifications WHERE id < 3");
     EXPECT_THAT(drain(theirs_, inbox), ElementsAre("3")) << "nobody is told of 2";
     EXPECT_EQ(additions(), "0");
 }
 
 TEST_F(ChannelOfAForeignSchema, TellsOfLagWhereOthersHaveMadeTheAdditions)
 {
-    support::create(other_, {schema::tables::notifications});
+    support::create(other_, {schema::tables::main});
     listener inbox = theirs_.run(channel_.listen());
     tell_in_sql("1");
     process_.sql("DELETE FROM _honker_notifications");
@@ -191,7 +195,7 @@ TEST_F(ChannelOfAForeignSchema, IsHeardByTheOldAndTheNewWhenTheAdditionsAreMadeM
     EXPECT_EQ(wait.result().payload, "1");
     notify_all(2, 3);
     prune({.keep = 1});
-    EXPECT_THAT(drain(theirs_, old), ElementsAre("3")) << "it was there before the additions";
+    EXPECT_THAT(drain(theirs_, old), ElementsAre("lagged 2-2", "3"));
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 1-2", "3"));
 }
 

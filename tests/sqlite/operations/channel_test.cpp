@@ -163,16 +163,17 @@ TEST_F(NotificationHeaders, GoWithTheNotificationWhoeverRemovesIt)
     EXPECT_EQ(other_.value("SELECT count(*) FROM _skein_notification_headers"), "0");
 }
 
-TEST_F(NotificationHeaders, NeedATableOfTheOwnerWhereHeMakesThem)
+TEST_F(NotificationHeaders, AreRefusedUntilTheOwnerCreatesTheirTable)
 {
-    support::create(other_, {schema::tables::notifications});
+    support::create(other_, {schema::tables::main});
+    other_.sql("DROP TABLE _skein_notification_headers");
     support::manual_database user_managed(db_.path(), support::manual_database::leaving_schema());
     const channel orders = user_managed.database().channel("orders");
     auto refused = user_managed.start(orders.notify("1", {.headers = &about_}));
     user_managed.settle();
     EXPECT_EQ(refused.error(), errc::storage_failure);
     EXPECT_EQ(other_.value("SELECT count(*) FROM _honker_notifications"), "0");
-    support::create(other_, {schema::tables::notification_headers});
+    support::create(other_, {schema::tables::main});
     EXPECT_EQ(user_managed.run(orders.notify("1", {.headers = &about_})), 1);
 }
 

@@ -109,6 +109,23 @@ TEST_F(QueueFinish, OfManyAnswersForEach)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "0");
 }
 
+TEST_F(QueueFinish, AckOfAJobWithProgressWakesNoWaiter)
+{
+    std::vector<job> jobs = claim_many(2);
+    const auto selects_of_ack = [&](job& held) {
+        held.set_progress(0.5);
+        EXPECT_TRUE(db_.run(held.extend(30s)));
+        const support::statement_counter counter(db_.handle());
+        EXPECT_TRUE(db_.run(held.ack()));
+        return counter.count("SELECT");
+    };
+    const std::size_t without_waiter = selects_of_ack(jobs.at(0));
+    const auto other = db_.database().queue("other");
+    auto waiting = db_.launch(other.claim());
+    EXPECT_EQ(selects_of_ack(jobs.at(1)), without_waiter);
+    EXPECT_FALSE(waiting.is_done());
+}
+
 TEST_F(QueueFinish, ThatFailsInsideATransactionLeavesNoHalfOfItself)
 {
     const std::int64_t id = enqueue();

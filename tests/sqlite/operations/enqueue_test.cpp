@@ -63,7 +63,7 @@ TEST_F(QueueEnqueue, OfAJobThatATriggerIgnoresFails)
 {
     other_.sql("CREATE TRIGGER ignore BEFORE INSERT ON _honker_live"
                " BEGIN SELECT RAISE(IGNORE); END");
-    expect_refused(errc::storage_failure, "ignores the job", [&] { enqueue(); });
+    expect_refused(errc::storage_failure, "_honker_live ignores the new row", [&] { enqueue(); });
 }
 
 TEST_F(QueueEnqueue, ThatFailsInsideATransactionLeavesNoHalfOfItself)

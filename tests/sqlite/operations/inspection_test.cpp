@@ -68,7 +68,7 @@ TEST_F(Inventory, HasTheFactsOfTheFile)
     EXPECT_EQ(found.place, db_.path().string());
     EXPECT_EQ(found.log_size, std::filesystem::file_size(db_.path().string() + "-wal"));
     EXPECT_GT(found.size, found.page_size);
-    EXPECT_TRUE(found.additions.contains("queue"));
+    EXPECT_TRUE(found.additions.contains("main"));
 }
 
 TEST_F(Inventory, IsTheSameWhoeverOwnsTheSchema)

@@ -62,10 +62,9 @@ TEST_F(ManyJobs, OfAFileWithoutKeysHaveNone)
     enqueue();
     EXPECT_EQ(db_.run(queue_.cancel_many({.unique_key = "k"})), 0U);
     EXPECT_EQ(db_.run(queue_.cancel_many({.concurrency_key = "k"})), 0U);
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name LIKE '_skein_%_jobs%'"
-                    " AND name NOT LIKE '%removed%'"),
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_meta WHERE name IN ('unique_jobs', 'held_jobs')"),
               "0")
-        << "and none of their tables are made";
+        << "and none of their triggers are installed";
 }
 
 TEST_F(ManyJobs, AreCancelledInSlicesThatLookAtNoMoreThan500)
@@ -127,8 +126,7 @@ TEST_F(Pausing, APauseThatIsCancelledHoldsAllTheSame)
 {
     add(1300);
     auto pausing = db_.start(queue_.pause());
-    while (value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_paused_jobs'") == "0" ||
-           held() == "0") {
+    while (held() == "0") {
         db_.context().restart();
         db_.context().run_one();
     }

@@ -209,24 +209,23 @@ TEST_F(QueueTables, AreMadeByWhatMayWrite)
     EXPECT_NE(objects(), "0");
 }
 
-TEST_F(QueueTables, ThatAreSomebodyElsesAreMissedWhenTheyAreNotThere)
+TEST_F(QueueTables, MissingTablesReadAsEmptyAndRefuseWritesWithoutCreateSchema)
 {
     const skein::queue queue = theirs_.database().queue("q");
     const skein::dead_letters dead = queue.dead_letters();
-    EXPECT_EQ(failure(theirs_, queue.find(1)), errc::storage_failure);
-    EXPECT_EQ(failure(theirs_, queue.list({.state = live_state::pending})), errc::storage_failure);
-    EXPECT_EQ(failure(theirs_, queue.counts()), errc::storage_failure);
-    EXPECT_EQ(failure(theirs_, queue.next_due()), errc::storage_failure);
+    EXPECT_FALSE(theirs_.run(queue.find(1)));
+    EXPECT_THAT(theirs_.run(queue.list({.state = live_state::pending})), IsEmpty());
+    EXPECT_EQ(theirs_.run(queue.counts()).pending, 0U);
+    EXPECT_FALSE(theirs_.run(queue.next_due()));
+    EXPECT_FALSE(theirs_.run(dead.find(1)));
+    EXPECT_THAT(theirs_.run(dead.list()), IsEmpty());
     EXPECT_EQ(failure(theirs_, queue.cancel(1)), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, queue.sweep_expired()), errc::storage_failure);
-    EXPECT_EQ(failure(theirs_, dead.find(1)), errc::storage_failure);
-    EXPECT_EQ(failure(theirs_, dead.list()), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, dead.redrive(1)), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, dead.redrive_many({.all = true})), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, dead.purge_many({.all = true})), errc::storage_failure);
     EXPECT_EQ(failure(theirs_, dead.prune({.keep = 1})), errc::storage_failure);
     EXPECT_EQ(objects(), "0");
-    EXPECT_EQ(db_.run(queue_.counts()).pending, 0U) << "ours are not missed";
 }
 
 TEST_F(QueueTables, WithoutOurAdditionsAreLookedAtAsTheyAre)
@@ -249,9 +248,7 @@ TEST_F(QueueTables, WithoutOurAdditionsAreLookedAtAsTheyAre)
         EXPECT_EQ(db->run(db->database().queues()).size(), 2U);
         EXPECT_TRUE(db->run(db->database().find_job(71)));
     }
-    EXPECT_TRUE(theirs_.run(theirs_.database().cancel_job(1)));
-    EXPECT_EQ(theirs_.run(theirs_.database().queue("q").dead_letters().purge_many({.all = true})),
-              2U);
+    EXPECT_EQ(failure(theirs_, theirs_.database().cancel_job(1)), errc::storage_failure);
     EXPECT_EQ(objects(), before);
     EXPECT_EQ(db_.run(db_.database().queue("r").dead_letters().purge_many({.all = true})), 1U);
     EXPECT_NE(objects(), before);
@@ -260,7 +257,7 @@ TEST_F(QueueTables, WithoutOurAdditionsAreLookedAtAsTheyAre)
 TEST_F(QueueTables, OfANewerSkeinAreRefused)
 {
     db_.run(queue_.enqueue("1"));
-    other_.sql("UPDATE _skein_meta SET version = 99 WHERE name = 'queue'");
+    other_.sql("UPDATE _skein_meta SET version = 99 WHERE name = 'main'");
     db_.reopen();
     queue_ = db_.database().queue("q");
     EXPECT_EQ(failure(db_, queue_.find(1)), errc::schema_too_new);
@@ -291,13 +288,12 @@ TEST_P(OlderQueueTables, AreLookedAtAsTheyAreWhoeverOwnsThem)
     for (support::manual_database* db : {&db_, &theirs_}) {
         const skein::queue queue = db->database().queue("q");
         const queue_counts counts = db->run(queue.counts());
-        EXPECT_EQ(counts.pending, 1U);
-        EXPECT_EQ(counts.scheduled, 1U);
+        EXPECT_EQ(counts.pending, 2U) << "the delayed job is stored as pending";
+        EXPECT_EQ(counts.scheduled, 0U);
         EXPECT_EQ(db->run(queue.find(1))->state, job_state::pending);
-        EXPECT_EQ(db->run(queue.find(2))->state, job_state::scheduled);
-        for (const live_state state : {live_state::pending, live_state::scheduled}) {
-            EXPECT_EQ(db->run(queue.list({.state = state})).size(), 1U);
-        }
+        EXPECT_EQ(db->run(queue.find(2))->state, job_state::pending);
+        EXPECT_EQ(db->run(queue.list({.state = live_state::pending})).size(), 2U);
+        EXPECT_THAT(db->run(queue.list({.state = live_state::scheduled})), IsEmpty());
         EXPECT_THAT(db->run(queue.list({.state = live_state::processing})), IsEmpty());
         EXPECT_TRUE(db->run(queue.next_due()));
         EXPECT_FALSE(db->run(queue.is_paused()));
@@ -313,13 +309,13 @@ TEST_P(OlderQueueTables, AreLookedAtAsTheyAreWhoeverOwnsThem)
 TEST_P(OlderQueueTables, AreLookedAtWhileAnotherHoldsTheLock)
 {
     other_.sql("BEGIN IMMEDIATE");
-    EXPECT_EQ(db_.run(queue_.counts()).pending, 1U);
+    EXPECT_EQ(db_.run(queue_.counts()).pending, 2U);
     other_.sql("COMMIT");
 }
 
 TEST_P(OlderQueueTables, AreUpgradedByTheFirstUseThatWrites)
 {
-    EXPECT_EQ(db_.run(queue_.counts()).pending, 1U);
+    EXPECT_EQ(db_.run(queue_.counts()).scheduled, 0U);
     db_.run(queue_.enqueue("1"));
     EXPECT_EQ(other_.value("SELECT state FROM _honker_live WHERE id = 2"), "scheduled");
     EXPECT_EQ(db_.run(queue_.counts()).pending, 2U);

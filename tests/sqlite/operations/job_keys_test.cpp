@@ -1,5 +1,4 @@
 #include "sqlite/operations/fixtures.hpp"
-#include "support/statement_cost.hpp"
 #include "support/statement_counter.hpp"
 
 #include <chrono>
@@ -9,9 +8,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace skein;
-using ::testing::Each;
-using ::testing::HasSubstr;
-using ::testing::Not;
 
 class UniqueJobs : public on_file::queue_fixture {
 protected:
@@ -84,11 +80,11 @@ TEST_F(UniqueJobs, KeysWhosePeriodIsOverDoNotPileUp)
     EXPECT_LE(std::stoi(keys()), 2);
 }
 
-TEST_F(UniqueJobs, NothingIsMadeInTheFileBeforeAKeyIsUsed)
+TEST_F(UniqueJobs, TriggersAreInstalledWhenTheFirstKeyIsUsed)
 {
     enqueue();
     const std::string count =
-        "SELECT count(*) FROM sqlite_schema WHERE name LIKE '_skein_%unique%'";
+        "SELECT count(*) FROM sqlite_schema WHERE type = 'trigger' AND name LIKE '%unique%'";
     EXPECT_EQ(value(count), "0");
 
     add("1", {.key = "k"});
@@ -261,23 +257,16 @@ protected:
     }
 };
 
-TEST_F(UnusedFeatures, HaveNoStatementAndNoTable)
+TEST_F(UnusedFeatures, InstallNoTrigger)
 {
     work();
-    const std::vector<std::string> plans = support::query_plans(db_.handle());
-    EXPECT_GT(plans.size(), 10U);
-    for (const char* table :
-         {"_skein_paused_", "_skein_job_limits ", "_skein_limited_jobs ", "_skein_unique_jobs ",
-          "_skein_stop_requests ", "_skein_finished_jobs ", "_skein_job_notes "}) {
-        EXPECT_THAT(plans, Each(Not(HasSubstr(table))));
-    }
     EXPECT_EQ(value("SELECT name FROM sqlite_schema WHERE type = 'trigger'"
                     " AND tbl_name = '_honker_live'"),
               "_skein_count_uncounted")
         << "it runs when a job is given back uncounted";
 }
 
-TEST_F(UnusedFeatures, CostAHeartbeatNoStatement)
+TEST_F(UnusedFeatures, CostAHeartbeatOnlyTheLookForAStopRequest)
 {
     enqueue("1");
     job running = claim({.visibility = 30s});
@@ -285,7 +274,8 @@ TEST_F(UnusedFeatures, CostAHeartbeatNoStatement)
     const support::statement_counter statements(db_.handle());
     EXPECT_TRUE(db_.run(running.extend(60s)));
     EXPECT_EQ(statements.count("sqlite_schema"), 0U);
-    EXPECT_EQ(statements.count("_skein_"), 0U);
+    EXPECT_EQ(statements.count("_skein_stop_requests"), 1U);
+    EXPECT_EQ(statements.count("_skein_"), 1U);
 }
 
 class RedrivenJobs : public on_file::with_queue_tables<conformance::redrive_fixture> {};

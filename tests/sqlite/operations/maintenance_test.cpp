@@ -5,6 +5,8 @@
 #include "support/statement_counter.hpp"
 #include "support/temporary_directory.hpp"
 
+#include <skein/schema.hpp>
+
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -74,7 +76,7 @@ TEST_F(Maintenance, OfAnEmptyFileMakesNoTables)
     }
 }
 
-TEST_F(Maintenance, LeavesTheSchemaToItsOwnerWhereItIsTold)
+TEST_F(Maintenance, IsRefusedForAnOutdatedSchemaWithoutCreateSchema)
 {
     const support::temporary_directory directory;
     const plain_connection file(directory / "theirs.db");
@@ -83,12 +85,16 @@ TEST_F(Maintenance, LeavesTheSchemaToItsOwnerWhereItIsTold)
     manual_database user_managed(directory / "theirs.db", manual_database::leaving_schema());
     const std::string before = file.value("PRAGMA schema_version");
     const maintenance_options options{.dead_letters = {.keep = 0}};
+    auto once = user_managed.launch(user_managed.database().maintain_once(options));
+    EXPECT_EQ(once.error(), errc::storage_failure);
+    auto run = user_managed.launch(user_managed.database().maintain(options));
+    EXPECT_EQ(file.value("PRAGMA schema_version"), before);
+    EXPECT_FALSE(run.is_done()) << "the owner may still upgrade the schema";
+
+    for (const std::string& statement : schema::upgrade(file.handle(), schema::tables::main)) {
+        file.sql(statement);
+    }
     EXPECT_EQ(user_managed.run(user_managed.database().maintain_once(options)).results, 1U);
-    EXPECT_EQ(file.value("PRAGMA schema_version"), before);
-    auto run = user_managed.start(user_managed.database().maintain(options));
-    user_managed.settle();
-    EXPECT_EQ(file.value("PRAGMA schema_version"), before);
-    EXPECT_FALSE(run.is_done()) << "the table of locks may still come";
 }
 
 TEST_F(Maintenance, IsDoneByOneAtATimeAndGoesOnWithTheNext)

@@ -73,22 +73,22 @@ TEST_F(MessageHeaders, GoWithTheMessageWhoeverRemovesIt)
     EXPECT_EQ(older.value("SELECT count(*) FROM _skein_harel_message_notes"), "0");
 }
 
-constexpr const char* has_table =
-    "SELECT count(*) FROM sqlite_schema WHERE name LIKE '%message_notes'";
+constexpr const char* count_triggers =
+    "SELECT count(*) FROM sqlite_schema WHERE name LIKE '%forget_message_notes'";
 
-TEST_F(MessageHeaders, CostNothingWhereNobodyHasAny)
+TEST_F(MessageHeaders, NeedNoTriggerAndNoWriteWhereNobodyHasAny)
 {
     const skein::headers empty;
     db_.run(transport_.publish("g", "m", {.headers = &empty}));
     EXPECT_THAT(claim_headers(transport_), IsEmpty());
-    EXPECT_EQ(value(has_table), "0");
+    EXPECT_EQ(value(count_triggers), "0");
     support::statement_counter counter(db_.handle());
     db_.run(transport_.publish("g", "m"));
     EXPECT_THAT(claim_headers(transport_), IsEmpty());
-    EXPECT_THAT(counter.statements(), Each(Not(HasSubstr("notes"))));
+    EXPECT_THAT(counter.statements(), Each(Not(HasSubstr("INTO _skein_harel_message_notes"))));
 }
 
-TEST_F(MessageHeaders, NeedTheirTableWhereSomebodyElseOwnsTheSchema)
+TEST_F(MessageHeaders, WorkWhereTheUserHasCreatedTheSchema)
 {
     const plain_connection owner(db_.path());
     for (const std::string& statement_text : schema::create(schema::tables::transport, "own")) {
@@ -96,12 +96,6 @@ TEST_F(MessageHeaders, NeedTheirTableWhereSomebodyElseOwnsTheSchema)
     }
     manual_database user_managed(db_.path(), manual_database::leaving_schema());
     const auto own = user_managed.database().transport({.prefix = "own"});
-    auto publish = user_managed.start(own.publish("g", "m", {.headers = &about_}));
-    user_managed.settle();
-    EXPECT_EQ(publish.error(), make_error_code(errc::storage_failure));
-    for (const std::string& statement_text : schema::create(schema::tables::message_notes, "own")) {
-        owner.sql(statement_text);
-    }
     user_managed.run(own.publish("g", "m", {.headers = &about_}));
     EXPECT_EQ(user_managed.run(own.claim()).headers(), about_);
 }

@@ -353,7 +353,7 @@ TEST(ObservedUpgrade, IsToldOfTablesThatWereThere)
     db.run(jobs.enqueue("1"));
     db.run(db.database().stream("s").publish("1"));
     EXPECT_THAT(watched.observer_->take_deeds(),
-                ElementsAre("upgraded queue in 0 ms", "enqueued q#1 by program", "event s@1"));
+                ElementsAre("upgraded main in 0 ms", "enqueued q#1 by program", "event s@1"));
 }
 
 } // namespace

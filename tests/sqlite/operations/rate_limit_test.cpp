@@ -169,7 +169,7 @@ TEST_P(RateLimitOptions, LeaveTheSchemaToSomebodyElseWhereThatIsWanted)
     EXPECT_EQ(take.error(), errc::storage_failure);
     EXPECT_EQ(attempt.error(), errc::storage_failure);
     EXPECT_EQ(pruning.error(), errc::storage_failure);
-    support::create(other_, {schema::tables::rate_limits});
+    support::create(other_, {schema::tables::main});
     EXPECT_TRUE(user_managed.run(limit.try_take()));
     EXPECT_FALSE(user_managed.run(limit.try_take()));
 }
@@ -189,16 +189,12 @@ protected:
     manual_database theirs_{db_.path(), manual_database::leaving_schema()};
 };
 
-TEST_F(RateLimitTables, OfAnotherProgramAreGoodEnoughForWindows)
+TEST_F(RateLimitTables, WindowPermitIsRefusedUntilTheFileIsUpgraded)
 {
     const rate_limit limit = theirs_.database().rate_limit("r", fixed_window(1, 10s));
-    EXPECT_TRUE(theirs_.run(limit.try_take()));
-    const auto take = theirs_.start(limit.take());
+    auto attempt = theirs_.start(limit.try_take());
     theirs_.settle();
-    theirs_.advance(10s);
-    EXPECT_TRUE(take.is_done());
-    theirs_.advance(100s);
-    EXPECT_EQ(theirs_.run(theirs_.database().prune_rate_limits(10s)), 2U);
+    EXPECT_EQ(attempt.error(), errc::storage_failure);
     EXPECT_EQ(other_.value("SELECT count(*) FROM sqlite_schema WHERE name LIKE '_skein%'"), "0");
 }
 

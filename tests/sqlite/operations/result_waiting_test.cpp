@@ -221,17 +221,18 @@ TEST_P(ResultWaitingOnOlderTables, DoesNotUpgradeThem)
     EXPECT_EQ(file_.sql("SELECT name FROM sqlite_schema"), before);
 }
 
-TEST_P(ResultWaitingOnOlderTables, EndsByTimeAloneWithoutAnUpgrade)
+TEST_P(ResultWaitingOnOlderTables, UpgradesOnlyWhenItSweepsTheExpiredJob)
 {
     const auto before = file_.sql("SELECT name FROM sqlite_schema");
     file_.sql("UPDATE _honker_live SET expires_at = 110");
     auto wait = db_.launch(results_.wait(1));
     db_.advance(9s);
     EXPECT_EQ(outcome(wait), "waits");
+    EXPECT_EQ(file_.sql("SELECT name FROM sqlite_schema"), before);
     db_.advance(1s);
     EXPECT_EQ(outcome(wait), "dead: expired");
     EXPECT_EQ(file_.value("SELECT last_error FROM _honker_dead"), "expired");
-    EXPECT_EQ(file_.sql("SELECT name FROM sqlite_schema"), before);
+    EXPECT_NE(file_.sql("SELECT name FROM sqlite_schema"), before);
 }
 
 TEST_P(ResultWaitingOnOlderTables, MayMissThoseOfResults)

@@ -194,12 +194,12 @@ TEST_F(ResultsWithoutTables, AreMadeAndUndoneWithATransaction)
     EXPECT_EQ(get(), "1");
 }
 
-TEST_F(ResultsWithoutTables, FailWhereTheSchemaIsSomebodyElses)
+TEST_F(ResultsWithoutTables, ReadAsEmptyAndRefuseWritesWithoutCreateSchema)
 {
     manual_database database(db_.path(), manual_database::leaving_schema());
     const skein::results other_results = database.database().results();
-    EXPECT_THROW(database.run(other_results.get(7)), error);
-    EXPECT_THROW(database.run(other_results.wait(7)), error);
+    EXPECT_FALSE(database.run(other_results.get(7)));
+    EXPECT_EQ(database.run(other_results.wait(7)).state, job_outcome::unknown);
     EXPECT_THROW(database.run(other_results.save(7, "1")), error);
     EXPECT_THROW(database.run(other_results.prune()), error);
     EXPECT_THAT(schema(), IsEmpty());
@@ -229,7 +229,7 @@ TEST_F(ResultsWithoutTables, OfAnOlderShapeMayBeMissing)
 TEST_F(ResultsWithoutTables, OfANewerSkeinAreRefused)
 {
     db_.run(results_.save(7, "1"));
-    other_.sql("UPDATE _skein_meta SET version = version + 1 WHERE name = 'queue'");
+    other_.sql("UPDATE _skein_meta SET version = version + 1 WHERE name = 'main'");
     db_.reopen();
     const auto results = db_.database().results();
     const auto code = [&](auto operation) {

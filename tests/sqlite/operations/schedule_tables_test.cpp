@@ -1,6 +1,5 @@
 #include "sqlite/operations/fixtures.hpp"
 #include "support/plain_connection.hpp"
-#include "support/refusal.hpp"
 #include "support/tables.hpp"
 
 #include <skein/json.hpp>
@@ -146,44 +145,25 @@ TEST_F(ScheduledKeys, GoWhenAnotherProgramTakesTheScheduleOver)
     EXPECT_EQ(jobs(), 2);
 }
 
-TEST_F(ScheduledKeys, LeaveTheOtherSchedulesAloneWhenTheirTablesAreGone)
-{
-    add("keyed", "@every 10s", {.overlap = report});
-    add("plain", "@every 10s");
-    other_.sql("DROP TABLE _skein_unique_jobs; DROP TRIGGER _skein_forget_unique_keys");
-    const auto running = serve();
-    db_.advance(10s);
-    EXPECT_EQ(jobs(), 1);
-    add("keyed", "@every 10s", {.overlap = report});
-    db_.advance(1s);
-    EXPECT_EQ(jobs(), 2) << "to add it again makes the tables again";
-}
-
 TEST_F(ScheduledKeys, WorkInTablesOfTheOwner)
 {
     support::manual_database owned(support::manual_database::leaving_schema());
     const support::plain_connection file(owned.path());
-    support::create(file, {schema::tables::queue, schema::tables::schedules,
-                           schema::tables::unique_jobs, schema::tables::scheduled_jobs});
+    support::create(file, {schema::tables::main});
     const scheduler other_scheduler = owned.database().scheduler();
     owned.run(other_scheduler.add("s", "q", "@every 10s", "null", {.overlap = report}));
     EXPECT_TRUE(owned.run(other_scheduler.run_now("s"))->is_created());
     EXPECT_FALSE(owned.run(other_scheduler.run_now("s"))->is_created());
-    auto limited = owned.start(
-        other_scheduler.add("t", "q", "@every 10s", "null", {.concurrency = {.key = "c"}}));
-    owned.settle();
-    EXPECT_FALSE(limited.has_failed());
-    auto refused = owned.start(other_scheduler.run_now("t"));
-    owned.settle();
-    EXPECT_EQ(refused.error(), errc::invalid_argument) << "the owner has no table for limits";
+    owned.run(other_scheduler.add("t", "q", "@every 10s", "null", {.concurrency = {.key = "c"}}));
+    EXPECT_TRUE(owned.run(other_scheduler.run_now("t"))->is_created());
 }
 
-TEST_F(ScheduledKeys, CostNothingWithoutThem)
+TEST_F(ScheduledKeys, InstallNoTriggersUnlessAScheduleHasThem)
 {
     add("s", "@every 10s", {.runs = 5});
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name LIKE '_skein_scheduled_jobs'"
-                    " OR name LIKE '_skein_unique%' OR name LIKE '_skein_limited%'"),
-              "0");
+    const std::string before = value("PRAGMA schema_version");
+    EXPECT_TRUE(db_.run(scheduler_.run_now("s"))->is_created());
+    EXPECT_EQ(value("PRAGMA schema_version"), before);
 }
 
 class LastJob : public on_file::with_schedule_tables<conformance::last_job_fixture> {};
@@ -267,26 +247,6 @@ TEST_F(RunningNow, RefusesWhatAnotherProgramHasStoredWrongly)
     EXPECT_EQ(jobs(), 0);
 }
 
-TEST_F(RunningNow, NeedsNoAdditionsOfOurs)
-{
-    support::manual_database plain(support::manual_database::leaving_schema());
-    const support::plain_connection file(plain.path());
-    file.sql(
-        "CREATE TABLE _honker_scheduler_tasks (name TEXT PRIMARY KEY, queue TEXT NOT NULL,"
-        " cron_expr TEXT NOT NULL, payload TEXT NOT NULL, priority INTEGER NOT NULL DEFAULT 0,"
-        " expires_s INTEGER, next_fire_at INTEGER NOT NULL, enabled INTEGER NOT NULL DEFAULT 1,"
-        " max_attempts INTEGER NOT NULL DEFAULT 3);"
-        "INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
-        " VALUES ('s', 'q', '@every10s', 'null', 110)");
-    support::create(file, {schema::tables::queue});
-    const std::string tables = file.value("SELECT count(*) FROM sqlite_schema");
-    const scheduler other_scheduler = plain.database().scheduler();
-    EXPECT_TRUE(plain.run(other_scheduler.run_now("s")));
-    EXPECT_EQ(file.value("SELECT count(*) FROM _honker_live"), "1");
-    EXPECT_EQ(file.value("SELECT count(*) FROM sqlite_schema"), tables);
-    EXPECT_FALSE(plain.run(other_scheduler.find("s"))->last_job_id) << "nobody keeps it there";
-}
-
 /// The contents of a file, as SQL.
 std::vector<std::string> schema_of(const support::plain_connection& file)
 {
@@ -303,6 +263,13 @@ protected:
         " expires_s INTEGER, next_fire_at INTEGER NOT NULL);"
         "INSERT INTO _honker_scheduler_tasks VALUES ('s', 'q', '@every10s', 'null', 0, NULL, 110)";
 
+    void upgrade_as_owner()
+    {
+        for (const std::string& statement : schema::upgrade(file_.handle(), schema::tables::main)) {
+            file_.sql(statement);
+        }
+    }
+
     support::manual_database empty_;
     support::plain_connection file_{empty_.path()};
     scheduler there_ = empty_.database().scheduler();
@@ -311,7 +278,7 @@ protected:
 
 TEST_F(ScheduleSchema, IsWhatTheFirstUseMakes)
 {
-    support::create(file_, {schema::tables::schedules});
+    support::create(file_, {schema::tables::main});
     EXPECT_EQ(schema_of(file_), schema_of(other_));
 }
 
@@ -326,7 +293,7 @@ TEST_F(ScheduleSchema, IsUpgradedByTheFirstUse)
     EXPECT_EQ(file_.value("SELECT count(*) FROM _honker_live"), "1");
 }
 
-TEST_F(ScheduleSchema, OfAnOlderShapeIsReadAsItIs)
+TEST_F(ScheduleSchema, OlderTableIsReadWithoutAnUpgrade)
 {
     file_.sql(oldest);
     const auto before = schema_of(file_);
@@ -343,10 +310,7 @@ TEST_F(ScheduleSchema, OfAnOlderShapeIsReadAsItIs)
 TEST_F(ScheduleSchema, IsUpgradedByItsOwner)
 {
     file_.sql(oldest);
-    for (const std::string& statement_text :
-         schema::upgrade(schema::older_tables::schedules_without_enabled)) {
-        file_.sql(statement_text);
-    }
+    upgrade_as_owner();
     const scheduler other_scheduler = owned_.database().scheduler();
     owned_.run(other_scheduler.add("t", "q", "CRON_TZ=UTC * * * * *", "null"));
     EXPECT_EQ(owned_.run(other_scheduler.list()).size(), 2U);
@@ -357,33 +321,22 @@ TEST_F(ScheduleSchema, IsUpgradedFromEachShape)
 {
     file_.sql(oldest);
     file_.sql("ALTER TABLE _honker_scheduler_tasks ADD COLUMN enabled INTEGER NOT NULL DEFAULT 1");
-    for (const std::string& statement_text :
-         schema::upgrade(schema::older_tables::schedules_without_max_attempts)) {
-        file_.sql(statement_text);
-    }
-    for (const std::string& statement_text :
-         schema::upgrade(schema::older_tables::schedules_without_additions)) {
-        file_.sql(statement_text); // harmless if everything exists
-    }
+    upgrade_as_owner();
+    EXPECT_THAT(schema::upgrade(file_.handle(), schema::tables::main), IsEmpty());
     EXPECT_EQ(empty_.run(there_.find("s"))->max_attempts, 3);
 }
 
-TEST_F(ScheduleSchema, ServesThePlainTableWithoutAdditions)
+TEST_F(ScheduleSchema, RefusesWritesUntilItsOwnerHasUpgradedIt)
 {
     file_.sql(oldest);
-    file_.sql("ALTER TABLE _honker_scheduler_tasks ADD COLUMN enabled INTEGER NOT NULL DEFAULT 1;"
-              "ALTER TABLE _honker_scheduler_tasks"
-              " ADD COLUMN max_attempts INTEGER NOT NULL DEFAULT 3");
-    support::create(file_, {schema::tables::queue});
-    const scheduler other_scheduler = owned_.database().scheduler();
-    const auto running = owned_.start(other_scheduler.run());
+    const auto before = schema_of(file_);
+    auto refused = owned_.start(owned_.database().scheduler().run_now("s"));
     owned_.settle();
-    owned_.advance(10s);
-    EXPECT_EQ(file_.value("SELECT count(*) FROM _honker_live"), "1");
-    EXPECT_THAT(support::refusal_of([&] {
-                    owned_.run(other_scheduler.add("t", "q", "CRON_TZ=UTC * * * * *", "null"));
-                }),
-                ::testing::HasSubstr("_skein_schedules"));
+    EXPECT_EQ(refused.error(), errc::storage_failure);
+    EXPECT_EQ(schema_of(file_), before);
+
+    upgrade_as_owner();
+    EXPECT_TRUE(owned_.run(owned_.database().scheduler().run_now("s")));
 }
 
 } // namespace

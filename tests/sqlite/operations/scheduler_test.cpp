@@ -192,10 +192,10 @@ TEST_F(Failing, WaitsForTablesThatAreSomebodyElsesToMake)
     empty.settle();
     EXPECT_FALSE(running.is_done());
     ASSERT_EQ(empty.warnings().size(), 1U);
-    EXPECT_THAT(empty.warnings().back(), HasSubstr("_honker_scheduler_tasks"));
+    EXPECT_THAT(empty.warnings().back(), HasSubstr("no such table"));
 
     const support::plain_connection file(empty.path());
-    support::create(file, {schema::tables::queue, schema::tables::schedules});
+    support::create(file, {schema::tables::main});
     file.sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
              " VALUES ('a', 'q', '@every1s', 'null', 100)");
     empty.advance(1s);
@@ -288,7 +288,10 @@ TEST_F(RefusedSchedule, IsToldInOneShortLineWhateverItsName)
 {
     using namespace std::string_view_literals;
     add("new\nline\0and\xFF"sv, "@every 1s");
-    add(std::string(5'000'000, 'n'), "@every 1s");
+    add("z", "@every 1s");
+    // Other programs can store names that skein does not accept.
+    other_.sql("UPDATE _honker_scheduler_tasks"
+               " SET name = name || hex(zeroblob(2500000)) WHERE name = 'z'");
     other_.sql(
         "UPDATE _honker_scheduler_tasks SET cron_expr = '@every a' || char(10, 13, 9) || 'b'");
     const auto running = serve();

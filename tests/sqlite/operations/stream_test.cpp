@@ -82,53 +82,49 @@ TEST_F(StreamPublishing, IsNotNeededToLook)
     EXPECT_THAT(plain_connection(db_.path()).sql("SELECT name FROM sqlite_schema"), IsEmpty());
 }
 
-TEST_F(StreamPublishing, FailsClearlyWithoutTablesThatAreSomebodyElses)
+TEST_F(StreamPublishing, WithoutTablesOrCreateSchemaWritesFailAndReadsAreEmpty)
 {
     manual_database user_managed(db_.path(), manual_database::leaving_schema());
     const stream owned = user_managed.database().stream("orders");
-    for (int verb = 0; verb < 4; ++verb) {
-        const auto call = [&]() -> void {
-            switch (verb) {
-            case 0:
-                static_cast<void>(user_managed.run(owned.publish("1")));
-                break;
-            case 1:
-                static_cast<void>(user_managed.run(owned.read_since(0)));
-                break;
-            case 2:
-                static_cast<void>(user_managed.run(owned.consumer("c")));
-                break;
-            default:
-                static_cast<void>(user_managed.run(owned.prune({.keep = 1})));
-            }
-        };
-        expect_refused(errc::storage_failure, "no such table: _honker_stream", [&] { call(); });
-    }
+    const auto expect_missing_table = [&](const auto& start) {
+        expect_refused(errc::storage_failure, "no such table",
+                       [&] { static_cast<void>(user_managed.run(start())); });
+    };
+    expect_missing_table([&] { return owned.publish("1"); });
+    expect_missing_table([&] { return owned.consumer("c"); });
+    expect_missing_table([&] { return owned.prune({.keep = 1}); });
+    EXPECT_EQ(user_managed.run(owned.read_since(0)).size(), 0U);
     EXPECT_THAT(plain_connection(db_.path()).sql("SELECT name FROM sqlite_schema"), IsEmpty());
 }
 
-TEST_F(StreamPublishing, WorksOnTablesOfTheFormatAlone)
+/// Creates the tables of streams as a program does that knows only the shared format.
+void create_shared_stream_tables(const plain_connection& file)
 {
-    const plain_connection other(db_.path());
-    for (const std::string& statement_text : schema::create(schema::tables::streams)) {
-        if (statement_text.find("_skein_") == std::string::npos) {
-            other.sql(statement_text);
+    for (const std::string& statement_text : schema::create(schema::tables::main)) {
+        if (statement_text.starts_with("CREATE") &&
+            statement_text.find("_honker_stream") != std::string::npos &&
+            statement_text.find("_skein_") == std::string::npos) {
+            file.sql(statement_text);
         }
     }
+}
+
+TEST_F(StreamPublishing, SharedTablesAloneAreReadButNotWrittenWithoutCreateSchema)
+{
+    const plain_connection other(db_.path());
+    create_shared_stream_tables(other);
+    other.sql("INSERT INTO _honker_stream (topic, payload) VALUES ('orders', '1')");
     const auto before = other.sql("SELECT name FROM sqlite_schema");
     manual_database user_managed(db_.path(), manual_database::leaving_schema());
     const stream owned = user_managed.database().stream("orders");
-    EXPECT_EQ(user_managed.run(owned.publish("1")), 1);
-    EXPECT_EQ(user_managed.run(owned.publish("2")), 2);
-    consumer who = user_managed.run(owned.consumer("c", {.saves_itself = true}));
-    EXPECT_EQ(user_managed.run(owned.prune({.keep = 1})), 1U);
-    EXPECT_EQ(user_managed.run(who.next()).offset, 2) << "nobody knows that it has lagged";
-    EXPECT_FALSE(user_managed.run(who.try_next()));
-    EXPECT_EQ(user_managed.run(owned.consumers()), (std::map<std::string, std::int64_t>{{"c", 2}}));
+    EXPECT_EQ(user_managed.run(owned.read_since(0)).size(), 1U);
+    EXPECT_EQ(user_managed.run(owned.last_offset()), 1);
+    expect_refused(errc::storage_failure, "upgrade",
+                   [&] { static_cast<void>(user_managed.run(owned.publish("2"))); });
     EXPECT_EQ(other.sql("SELECT name FROM sqlite_schema"), before);
     consumer another = consume("another");
     EXPECT_GT(other.sql("SELECT name FROM sqlite_schema").size(), before.size());
-    EXPECT_THAT(drain(another), ElementsAre(2));
+    EXPECT_THAT(drain(another), ElementsAre(1));
 }
 
 class StreamHeaders : public support::topic_fixture {
@@ -188,32 +184,36 @@ TEST_F(StreamHeaders, OfAnyProgramAreReadAsWellAsTheyCanBe)
     EXPECT_THAT(read().at(0).headers, IsEmpty());
 }
 
-TEST_F(StreamHeaders, NeedATableOfTheOwnerWhereHeMakesThem)
+TEST_F(StreamHeaders, AreRefusedUntilTheOwnerCreatesTheirTable)
 {
     const support::plain_connection file(db_.path());
-    support::create(file, {schema::tables::streams});
+    support::create(file, {schema::tables::main});
+    file.sql("DROP TABLE _skein_event_headers");
     manual_database owned(db_.path(), manual_database::leaving_schema());
     const skein::stream other_stream = owned.database().stream("orders");
     auto refused = owned.start(other_stream.publish("1", {.headers = &about_}));
     owned.settle();
     EXPECT_EQ(refused.error(), errc::storage_failure);
     EXPECT_THAT(left(), IsEmpty()) << "nothing is half done";
-    support::create(file, {schema::tables::event_headers});
+    support::create(file, {schema::tables::main});
     owned.run(other_stream.publish("1", {.headers = &about_}));
     EXPECT_EQ(read().at(0).headers, about_);
 }
 
-TEST_F(StreamHeaders, CostNoStatementWithoutTheirTable)
+TEST_F(StreamHeaders, CostNoTriggerAndNoStatementUntilTheyAreUsed)
 {
     const headers none;
     db_.run(stream_.publish("1", {.headers = &none}));
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name LIKE '%headers%'"), "0");
+    EXPECT_EQ(
+        value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_forget_event_headers'"),
+        "0");
     publish_many(3);
     consumer who = consume();
     const support::statement_counter statements(db_.handle());
     EXPECT_TRUE(db_.run(who.try_next()));
     publish();
-    EXPECT_EQ(statements.count("headers"), 0U);
+    EXPECT_EQ(statements.count("headers"), statements.count("FROM _honker_stream entry"))
+        << "only the query that reads the events looks for headers";
 }
 
 class StreamConsumer : public support::topic_fixture {};
@@ -229,11 +229,7 @@ TEST_F(StreamConsumer, ThatIsNewMissesNothingWhereAnotherProgramHasRemovedFromTh
 TEST_F(StreamConsumer, LeavesTheSavedOffsetAloneAlsoWhereItCompletesTheTables)
 {
     const support::plain_connection other(db_.path());
-    for (const std::string& statement_text : schema::create(schema::tables::streams)) {
-        if (statement_text.find("_skein_") == std::string::npos) {
-            other.sql(statement_text);
-        }
-    }
+    create_shared_stream_tables(other);
     other.sql("INSERT INTO _honker_stream (topic, payload) VALUES ('orders', '1'), ('orders', '2');"
               "INSERT INTO _honker_stream_consumers VALUES ('c', 'orders', 1)");
     consumer end = consume("c", {.start = consumer_start::end});

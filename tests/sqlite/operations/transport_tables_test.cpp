@@ -84,19 +84,16 @@ TEST_F(TransportTables, NoCreateSchema)
     database.settle();
     EXPECT_EQ(publish.error(), refused);
     EXPECT_EQ(claim.error(), refused);
-    EXPECT_EQ(attach.error(), refused);
+    EXPECT_FALSE(attach.result());
     EXPECT_THAT(file.sql("SELECT name FROM sqlite_schema"), IsEmpty());
 }
 
-TEST_F(TransportTables, NoCreateSchemaCannotBeLookedInto)
+TEST_F(TransportTables, LookEmptyIfMissingAndCreateSchemaIsOff)
 {
     manual_database database(manual_database::leaving_schema());
     const auto transport = database.database().transport();
-    auto counts = database.start(transport.counts());
-    auto groups = database.start(transport.groups());
-    database.settle();
-    EXPECT_EQ(counts.error(), make_error_code(errc::storage_failure));
-    EXPECT_EQ(groups.error(), make_error_code(errc::storage_failure));
+    EXPECT_EQ(database.run(transport.counts()).messages, 0U);
+    EXPECT_THAT(database.run(transport.groups()), IsEmpty());
 }
 
 TEST_F(TransportTables, AreNotMadeByLooking)

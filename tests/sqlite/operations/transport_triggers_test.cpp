@@ -2,6 +2,8 @@
 #include "support/paths.hpp"
 #include "support/plain_connection.hpp"
 
+#include <skein/error.hpp>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sqlite3.h>
@@ -94,15 +96,14 @@ TEST_F(OutdatedTriggers, AreReplacedByTheBootstrapOfTheExtension)
     EXPECT_EQ(schema(), current_schema_);
 }
 
-TEST_F(OutdatedTriggers, StayAndWorkWhereAnotherProgramOwnsTheSchema)
+TEST_F(OutdatedTriggers, MakeWritesFailIfCreateSchemaIsOff)
 {
     manual_database guest(db_.path(), manual_database::leaving_schema());
     const transport messages = guest.database().transport();
-    message first = guest.run(messages.claim());
-    EXPECT_THAT(other_.sql("SELECT blocked_until FROM harel_transport_groups"),
-                ElementsAre("130.0"));
-    EXPECT_TRUE(guest.run(first.ack()));
-    EXPECT_EQ(guest.run(messages.claim()).payload(), "2");
+    auto claim = guest.start(messages.try_claim());
+    guest.settle();
+    EXPECT_EQ(claim.error(), make_error_code(errc::storage_failure));
+    EXPECT_EQ(guest.run(messages.counts()).waiting, 2U);
     EXPECT_EQ(schema(), outdated_schema_);
 }
 

@@ -363,7 +363,7 @@ TEST_F(Drain, ThrowsWhatTheDatabaseFailsWith)
     EXPECT_THROW(drain(queue_, act), error);
 }
 
-TEST_F(WorkerFailure, OfAMessageWithoutALimitNeedsNoTableToCountAttempts)
+TEST_F(WorkerFailure, OfAMessageWithoutALimitDoesNotCountAttempts)
 {
     const transport mails = db_.database().transport();
     db_.run(mails.publish("a", "not a number"));
@@ -371,7 +371,7 @@ TEST_F(WorkerFailure, OfAMessageWithoutALimitNeedsNoTableToCountAttempts)
     auto run =
         db_.launch(skein::run(mails, handler, {.failures = {.destination = to_dead_letters{"q"}}}));
     EXPECT_EQ(counts().dead, 1U);
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name LIKE '%message_notes'"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_meta WHERE name LIKE 'message notes%'"), "0");
     stop(run);
 }
 

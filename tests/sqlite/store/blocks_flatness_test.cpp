@@ -1,6 +1,6 @@
+#include "sqlite/sql/notifications.hpp"
 #include "sqlite/store/family_file.hpp"
 #include "sqlite/store/locks.hpp"
-#include "sqlite/store/notifications.hpp"
 #include "sqlite/store/rate_limits.hpp"
 #include "sqlite/store/streams.hpp"
 #include "support/common_values.hpp"
@@ -20,6 +20,8 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+namespace sql = skein::sqlite::sql;
+using skein::sqlite::session;
 using skein::support::steps_of;
 using ::testing::HasSubstr;
 using ::testing::Not;
@@ -41,8 +43,7 @@ void insert(const skein::support::plain_connection& file, const crowd& backlog, 
 /// Runs every operation of one block beside a crowd, and counts the cost.
 class measurement {
 public:
-    measurement(const schema_module& family, const crowd& backlog, int count)
-        : tables(directory_ / "test.db", family)
+    measurement(const crowd& backlog, int count) : tables(directory_ / "test.db")
     {
         insert(tables.file(), backlog, count);
     }
@@ -76,10 +77,10 @@ public:
 
 /// Expects that the same work costs the same beside few rows and beside many.
 template <class Work>
-void expect_flat(const schema_module& family, const crowd& backlog, Work&& work)
+void expect_flat(const crowd& backlog, Work&& work)
 {
-    measurement few(family, backlog, 1'000);
-    measurement many(family, backlog, 100'000);
+    measurement few(backlog, 1'000);
+    measurement many(backlog, 100'000);
     work(few);
     work(many);
     for (const auto& [name, steps] : few.costs()) {
@@ -117,21 +118,33 @@ class NotificationFlatness : public ::testing::TestWithParam<crowd> {};
 
 TEST_P(NotificationFlatness, DoesNotGrowWithWhatIsThere)
 {
-    expect_flat(notification_tables(), GetParam(), [](measurement& all) {
-        notifications block(all.tables.connection(), schema_state::complete);
+    expect_flat(GetParam(), [](measurement& all) {
+        session db(all.tables.connection());
         std::int64_t id = 0;
-        all.count("notify", [&] { id = block.notify("c", "1", now); });
-        all.count("newest", [&] { return block.newest("c"); });
-        all.count("oldest", [&] { return block.oldest("c"); });
-        all.count("last_id", [&] { return block.last_id(); });
-        all.count("read_since", [&] { return block.read_since("c", id - 5, 10); });
-        all.count("read_since all", [&] { return block.read_since("c", id - 2, -1); });
-        all.count("read_since nothing", [&] { return block.read_since("c", id, -1); });
-        all.count("newest_removed", [&] { return block.newest_removed("c"); });
-        all.count("newest_but", [&] { return block.newest_but(10); });
-        all.count("remove_through", [&] { return block.remove_through(id, 10); });
-        all.count("purge nothing", [&] { return block.purge(-300'000, 10); });
-        all.count("purge", [&] { return block.purge(now + 1, 10); });
+        all.count("notify", [&] {
+            id = append(db, log_kind::notifications, {.name = "c", .payload = "1"}, now);
+        });
+        all.count("newest", [&] { return end_of_log(db, {log_kind::notifications, "c"}); });
+        all.count("read_since", [&] {
+            return sql::log::read_notifications(db, {.name = "c", .after = id - 5, .limit = 10});
+        });
+        all.count("read_since all", [&] {
+            return sql::log::read_notifications(db, {.name = "c", .after = id - 2, .limit = -1});
+        });
+        all.count("read_since nothing", [&] {
+            return sql::log::read_notifications(db, {.name = "c", .after = id, .limit = -1});
+        });
+        all.count("newest_removed",
+                  [&] { return last_removed(db, {log_kind::notifications, "c"}); });
+        all.count("newest_but", [&] { return sql::notifications::newest_but(db, {.kept = 10}); });
+        all.count("remove_through",
+                  [&] { return sql::notifications::delete_through(db, {.id = id, .limit = 10}); });
+        all.count("purge nothing", [&] {
+            return sql::notifications::delete_older(db, {.created_before = -300'000, .limit = 10});
+        });
+        all.count("purge", [&] {
+            return sql::notifications::delete_older(db, {.created_before = now + 1, .limit = 10});
+        });
     });
 }
 
@@ -156,28 +169,47 @@ class StreamFlatness : public ::testing::TestWithParam<crowd> {};
 
 TEST_P(StreamFlatness, DoesNotGrowWithWhatIsThere)
 {
-    expect_flat(stream_tables(), GetParam(), [](measurement& all) {
-        streams block(all.tables.connection(), schema_state::complete);
+    expect_flat(GetParam(), [](measurement& all) {
+        session db(all.tables.connection());
         std::int64_t offset = 0;
-        all.count("publish", [&] { offset = block.publish("t", "k", "1", now); });
-        all.count("read_since", [&] { return block.read_since("t", offset - 5, 10); });
-        all.count("read_since nothing", [&] { return block.read_since("t", offset, -1); });
-        all.count("look_since",
-                  [&] { return block.read_page_since("t", offset - 5, 10, [](auto&&) {}); });
-        all.count("first_offset", [&] { return block.first_offset("t"); });
-        all.count("last_offset", [&] { return block.last_offset("t"); });
-        all.count("last_removed", [&] { return block.last_removed("t"); });
+        all.count("publish", [&] {
+            offset = append(db, log_kind::events, {.name = "t", .payload = "1", .key = "k"}, now);
+        });
+        all.count("read_since", [&] {
+            return sql::log::read_events(db, {.name = "t", .after = offset - 5, .limit = 10});
+        });
+        all.count("read_since nothing", [&] {
+            return sql::log::read_events(db, {.name = "t", .after = offset, .limit = -1});
+        });
+        all.count("look_since", [&] {
+            return read_page(db, {log_kind::events, "t"}, offset - 5, 10, [](auto&&) {});
+        });
+        all.count("first_offset",
+                  [&] { return sql::streams::first_offset(db, {.topic = "t"}).value_or(0); });
+        all.count("last_offset", [&] { return end_of_log(db, {log_kind::events, "t"}); });
+        all.count("last_removed", [&] { return last_removed(db, {log_kind::events, "t"}); });
         std::int64_t read = 0;
-        all.count("save_offset", [&] { return block.save_offset("c", "t", ++read); });
-        all.count("save_offset too late", [&] { return block.save_offset("c", "t", 0); });
-        all.count("offset", [&] { return block.offset("c", "t"); });
-        all.count("consumers", [&] { return block.consumers("none"); });
-        all.count("passed_by_all", [&] { return block.passed_by_all("t"); });
-        all.count("forget_consumer", [&] { return block.forget_consumer("c", "t"); });
-        all.count("last_but", [&] { return block.last_but("t", 10); });
-        all.count("trim_older nothing", [&] { return block.trim_older("t", -300'000, 10); });
-        all.count("trim_older", [&] { return block.trim_older("t", now, 10); });
-        all.count("trim_through", [&] { return block.trim_through("t", offset, 10); });
+        all.count("save_offset", [&] {
+            return sql::streams::save_offset(
+                       db, {.consumer = "c", .topic = "t", .offset = ++read}) == 1;
+        });
+        all.count("save_offset too late", [&] {
+            return sql::streams::save_offset(db, {.consumer = "c", .topic = "t", .offset = 0}) == 1;
+        });
+        all.count("offset", [&] { return saved_offset(db, "c", "t").value_or(0); });
+        all.count("consumers", [&] { return sql::streams::list_consumers(db, {.topic = "none"}); });
+        all.count("passed_by_all",
+                  [&] { return sql::streams::slowest_offset(db, {.topic = "t"}); });
+        all.count("forget_consumer", [&] {
+            return sql::streams::delete_consumer(db, {.consumer = "c", .topic = "t"}) == 1;
+        });
+        all.count("last_but",
+                  [&] { return sql::streams::last_but(db, {.topic = "t", .kept = 10}); });
+        all.count("trim_older nothing", [&] { return trim_older(db, "t", -300'000, 10); });
+        all.count("trim_older", [&] { return trim_older(db, "t", now, 10); });
+        all.count("trim_through", [&] {
+            return sql::streams::delete_through(db, {.topic = "t", .offset = offset, .limit = 10});
+        });
     });
 }
 
@@ -194,16 +226,17 @@ class LockFlatness : public ::testing::TestWithParam<crowd> {};
 
 TEST_P(LockFlatness, DoesNotGrowWithWhatIsThere)
 {
-    expect_flat(lock_tables(), GetParam(), [](measurement& all) {
-        named_locks block(all.tables.connection(), schema_state::complete);
-        all.count("acquire", [&] { return block.acquire("a", "w", 10, now).is_held; });
-        all.count("acquire in vain", [&] { return block.acquire("a", "v", 10, now).is_held; });
-        all.count("renew", [&] { return block.renew("a", "w", 10, now); });
-        all.count("find", [&] { return block.find("a").has_value(); });
-        all.count("next_expiry", [&] { return block.next_expiry("a", now).has_value(); });
+    expect_flat(GetParam(), [](measurement& all) {
+        session db(all.tables.connection());
+        all.count("acquire", [&] { return acquire_lock(db, {"a", "w", 10}, now).is_held; });
+        all.count("acquire in vain", [&] { return acquire_lock(db, {"a", "v", 10}, now).is_held; });
+        all.count("renew", [&] { return renew_lock(db, {"a", "w", 10}, now); });
+        all.count("find", [&] { return sql::locks::find(db, {.name = "a"}).has_value(); });
+        all.count("next_expiry", [&] { return next_lock_expiry(db, "a", now).has_value(); });
         all.count("acquire what has expired",
-                  [&] { return block.acquire("a", "w", 0, now + 10).is_held; });
-        all.count("release", [&] { return block.release("a", "w"); });
+                  [&] { return acquire_lock(db, {"a", "w", 0}, now + 10).is_held; });
+        all.count("release",
+                  [&] { return sql::locks::release(db, {.name = "a", .owner = "w"}) == 1; });
     });
 }
 
@@ -224,21 +257,24 @@ class RateLimitFlatness : public ::testing::TestWithParam<crowd> {};
 
 TEST_P(RateLimitFlatness, DoesNotGrowWithWhatIsThere)
 {
-    expect_flat(rate_limit_tables(), GetParam(), [](measurement& all) {
-        rate_limits windowed(all.tables.connection());
-        paced_limits paced(all.tables.connection());
+    expect_flat(GetParam(), [](measurement& all) {
+        session db(all.tables.connection());
         const pace rate{.permits = 1, .per = 10, .burst = 2};
-        all.count("try_take", [&] { return windowed.try_take("r", 2, 10, now); });
-        all.count("try_take in vain", [&] { return windowed.try_take("r", 2, 10, now); });
-        all.count("next_free", [&] { return windowed.next_free("r", 2, 10, now); });
-        all.count("sweep nothing", [&] { return windowed.sweep(300'000, 10, now); });
-        all.count("sweep", [&] { return windowed.sweep(-1, 10, now); });
-        all.count("paced try_take", [&] { return paced.try_take("r", rate, now).is_taken; });
+        all.count("try_take", [&] { return take_window_permit(db, {"r", 2, 10}, now).is_taken; });
+        all.count("try_take in vain",
+                  [&] { return take_window_permit(db, {"r", 2, 10}, now).is_taken; });
+        all.count("next_free", [&] { return next_window_permit(db, {"r", 2, 10}, now); });
+        all.count("sweep nothing", [&] { return prune_windows(db, 300'000, 10, now); });
+        all.count("sweep", [&] { return prune_windows(db, -1, 10, now); });
+        all.count("paced try_take", [&] { return take_paced_permit(db, "r", rate, now).is_taken; });
         all.count("paced try_take in vain",
-                  [&] { return paced.try_take("r", rate, now).is_taken; });
-        all.count("paced look", [&] { return paced.forecast("r", rate, now).free_at; });
-        all.count("paced sweep nothing", [&] { return paced.sweep(10, -300'000); });
-        all.count("paced sweep", [&] { return paced.sweep(10, now); });
+                  [&] { return take_paced_permit(db, "r", rate, now).is_taken; });
+        all.count("paced look", [&] { return next_paced_permit(db, "r", rate, now).free_at; });
+        all.count("paced sweep nothing", [&] {
+            return sql::rate_limits::prune_paced(db, {.now = -300'000, .limit = 10});
+        });
+        all.count("paced sweep",
+                  [&] { return sql::rate_limits::prune_paced(db, {.now = now, .limit = 10}); });
     });
 }
 

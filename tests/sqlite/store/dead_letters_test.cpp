@@ -43,7 +43,7 @@ protected:
     {
         std::vector<std::vector<std::int64_t>> parts;
         for (bool goes_on = true; goes_on && parts.size() < 100;) {
-            dead_letter_slice slice = letters_.next_slice(walk, max_count);
+            dead_letter_slice slice = next_dead_job_slice(client_.db(), walk, max_count);
             parts.push_back(std::move(slice.ids));
             walk.after = slice.end;
             goes_on = !slice.is_last;
@@ -58,7 +58,8 @@ protected:
         std::vector<std::int64_t> seen;
         std::optional<time_cursor> next;
         do {
-            const dead_letter_page page = letters_.list(filter, direction, next, page_size);
+            const dead_letter_page page =
+                list_dead_jobs(client_.db(), filter, direction, next, page_size);
             EXPECT_LE(page.jobs.size(), static_cast<std::size_t>(page_size));
             for (const dead_job& letter : page.jobs) {
                 seen.push_back(letter.id);
@@ -70,18 +71,17 @@ protected:
 
     std::optional<std::int64_t> redrive(std::string_view queue, std::int64_t id)
     {
-        return client_.write([&] { return letters_.redrive(queue, id, now); });
+        return client_.write([&] { return redrive_job(client_.db(), queue, id, now); });
     }
 
     skein::support::temporary_directory directory_;
     queue_client client_{directory_ / "test.db"};
-    dead_letters letters_{client_.connection()};
 };
 
 TEST_F(DeadLetters, TellWhatHasBecomeOfTheJob)
 {
     const std::int64_t id = die(now, "rejected");
-    const dead_job letter = letters_.find(id).value();
+    const dead_job letter = find_dead_job(client_.db(), id).value();
     EXPECT_EQ(letter.id, id);
     EXPECT_EQ(letter.queue, "q");
     EXPECT_EQ(letter.payload, "[1]");
@@ -91,14 +91,14 @@ TEST_F(DeadLetters, TellWhatHasBecomeOfTheJob)
     EXPECT_EQ(letter.max_attempts, 5);
     EXPECT_EQ(letter.last_error, "rejected");
     EXPECT_EQ(letter.created_at, 900);
-    EXPECT_EQ(letter.died_at, now);
-    EXPECT_FALSE(letters_.find(id + 1));
+    EXPECT_EQ(letter.died_at.second, now);
+    EXPECT_FALSE(find_dead_job(client_.db(), id + 1));
 }
 
 TEST_F(DeadLetters, MayHaveNoError)
 {
     client_.file().sql("INSERT INTO _honker_dead (id, queue, payload) VALUES (7, 'q', '1')");
-    EXPECT_EQ(letters_.find(7).value().last_error, std::nullopt);
+    EXPECT_EQ(find_dead_job(client_.db(), 7).value().last_error, std::nullopt);
 }
 
 TEST_F(DeadLetters, AreListedInTheOrderOfTheirDeaths)
@@ -142,9 +142,10 @@ TEST_F(DeadLetters, OfOddMomentsAreListedOnceEach)
                   4U);
     }
     for (std::int64_t kept = 0; kept != 10; ++kept) {
-        EXPECT_EQ(letters_.newest_but("q", kept)->id, reversed[static_cast<std::size_t>(kept)]);
+        EXPECT_EQ(newest_dead_job_but(client_.db(), "q", kept)->id,
+                  reversed[static_cast<std::size_t>(kept)]);
     }
-    EXPECT_FALSE(letters_.newest_but("q", 10));
+    EXPECT_FALSE(newest_dead_job_but(client_.db(), "q", 10));
     EXPECT_EQ(slices({{"q"}, {}, time_cursor::end()}, 3).size(), 4U);
 }
 
@@ -154,7 +155,8 @@ TEST_F(DeadLetters, ThatAPageLeavesOutEndItToo)
                        " INSERT INTO _honker_dead (queue, payload, last_error, died_at)"
                        " SELECT 'q', '1', iif(i = 2200, 'rare', 'often'), 900 FROM n");
     const dead_letter_filter rare{.queue = "q", .error_part = "ra"};
-    const dead_letter_page first = letters_.list(rare, time_direction::ascending, {}, 10);
+    const dead_letter_page first =
+        list_dead_jobs(client_.db(), rare, time_direction::ascending, {}, 10);
     EXPECT_THAT(first.jobs, IsEmpty());
     EXPECT_EQ(first.next, (time_cursor{900, 0, 1000}));
     EXPECT_THAT(listed(rare), ElementsAre(2200));
@@ -200,7 +202,7 @@ TEST_F(DeadLetters, OfAnotherQueueAreNotRedriven)
 {
     const std::int64_t id = die(now);
     EXPECT_FALSE(redrive("another", id));
-    EXPECT_TRUE(letters_.find(id));
+    EXPECT_TRUE(find_dead_job(client_.db(), id));
     EXPECT_EQ(client_.claim_payload(now), "none");
 }
 
@@ -209,12 +211,13 @@ TEST_F(DeadLetters, AreRemoved)
     const auto first = die(now);
     const auto second = die(now);
     client_.write([&] {
-        letters_.remove(first);
-        letters_.remove(first);
+        EXPECT_TRUE(remove_dead_job(client_.db(), "q", first));
+        EXPECT_FALSE(remove_dead_job(client_.db(), "q", first));
+        EXPECT_FALSE(remove_dead_job(client_.db(), "another", second));
         return true;
     });
-    EXPECT_FALSE(letters_.find(first));
-    EXPECT_TRUE(letters_.find(second));
+    EXPECT_FALSE(find_dead_job(client_.db(), first));
+    EXPECT_TRUE(find_dead_job(client_.db(), second));
 }
 
 TEST_F(DeadLetters, AreWalkedThroughInParts)
@@ -224,7 +227,7 @@ TEST_F(DeadLetters, AreWalkedThroughInParts)
         all.push_back(die(now + index / 3));
     }
     die(now, "e", "another");
-    const dead_letter_walk walk{{"q"}, {}, letters_.newest_but("q", 0).value()};
+    const dead_letter_walk walk{{"q"}, {}, newest_dead_job_but(client_.db(), "q", 0).value()};
     EXPECT_THAT(slices(walk, 3),
                 ElementsAre(ElementsAre(all[0], all[1], all[2]),
                             ElementsAre(all[3], all[4], all[5]), ElementsAre(all[6])));
@@ -270,17 +273,19 @@ TEST_F(DeadLetters, OfAnotherErrorAreWalkedPast)
 
 TEST_F(DeadLetters, AreTheNewestButSomeThatAreNewer)
 {
-    EXPECT_FALSE(letters_.newest_but("q", 0));
+    EXPECT_FALSE(newest_dead_job_but(client_.db(), "q", 0));
     const auto oldest = die(now);
     const auto middle = die(now);
     const auto newest = die(now + 1);
     die(now + 2, "e", "another");
-    const auto id_but = [&](std::int64_t kept) { return letters_.newest_but("q", kept)->id; };
+    const auto id_but = [&](std::int64_t kept) {
+        return newest_dead_job_but(client_.db(), "q", kept)->id;
+    };
     EXPECT_EQ(id_but(0), newest);
     EXPECT_EQ(id_but(1), middle);
     EXPECT_EQ(id_but(2), oldest);
-    EXPECT_FALSE(letters_.newest_but("q", 3));
-    EXPECT_FALSE(letters_.newest_but("q", std::numeric_limits<std::int64_t>::max()));
+    EXPECT_FALSE(newest_dead_job_but(client_.db(), "q", 3));
+    EXPECT_FALSE(newest_dead_job_but(client_.db(), "q", std::numeric_limits<std::int64_t>::max()));
 }
 
 } // namespace

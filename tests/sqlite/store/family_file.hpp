@@ -1,6 +1,6 @@
 #pragma once
 
-#include "sqlite/store/schema_module.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
 #include "support/plain_connection.hpp"
 #include "support/write_transaction.hpp"
 
@@ -10,13 +10,13 @@
 
 namespace skein::sqlite::store {
 
-/// One connection to a file with the tables of one family.
+/// One connection to a file with the main schema.
 class family_file {
 public:
-    family_file(const std::filesystem::path& path, const schema_module& family) : file_(path)
+    explicit family_file(const std::filesystem::path& path) : file_(path)
     {
         file_.sql("PRAGMA journal_mode = wal");
-        create(family);
+        upgrade();
     }
 
     /// Runs `function` in a write transaction, as the runtime would run it.
@@ -33,9 +33,10 @@ public:
         }
     }
 
-    void create(const schema_module& family)
+    /// Creates or repairs the tables.
+    void upgrade()
     {
-        write([&] { migrate_module(connection(), family); });
+        write([&] { file_tables(connection()).upgrade(main_schema(), 0); });
     }
 
     [[nodiscard]] const support::plain_connection& file() const noexcept { return file_; }

@@ -1,5 +1,4 @@
 #include "sqlite/store/queue/results.hpp"
-#include "sqlite/store/queue/schema.hpp"
 #include "sqlite/store/queue_client.hpp"
 #include "support/common_values.hpp"
 #include "support/temporary_directory.hpp"
@@ -18,7 +17,7 @@ class JobEnds : public ::testing::Test {
 protected:
     std::string find(std::int64_t id, std::int64_t time = now)
     {
-        const std::optional<job_end> end = ends_.find(id, time);
+        const std::optional<job_end> end = find_job_end(client_.db(), id, time);
         if (!end) {
             return "live";
         }
@@ -42,15 +41,13 @@ protected:
     void save(std::int64_t id, std::string_view value, std::int64_t ttl)
     {
         client_.write([&] {
-            results_.save(id, value, ttl, now);
+            save_job_result(client_.db(), id, value, ttl, now);
             return true;
         });
     }
 
     skein::support::temporary_directory directory_;
     queue_client client_{directory_ / "test.db"};
-    job_results results_{client_.connection()};
-    job_ends ends_{client_.connection()};
 };
 
 TEST_F(JobEnds, AreNotThereWhileTheJobIsLiveInWhateverState)
@@ -106,7 +103,7 @@ TEST_F(RemovedJobs, AreTheCancelledAndThoseWhoseDeadLetterWasRemoved)
     client_.file().sql("DELETE FROM _honker_dead"); // by any program
     EXPECT_EQ(find(cancelled), "cancelled");
     EXPECT_EQ(find(buried), "dead: ") << "the text is removed with the letter";
-    EXPECT_EQ(ends_.find(buried, now)->death->died_at, now);
+    EXPECT_EQ(find_job_end(client_.db(), buried, now)->death->died_at.second, now);
     EXPECT_EQ(find(done), "done");
 }
 
@@ -141,11 +138,7 @@ TEST_F(RemovedJobs, MayBeAllOfThoseFromBeforeTheTable)
     client_.file().sql("DROP TABLE _skein_removed_jobs");
     const std::int64_t id = client_.enqueue("1", now);
     EXPECT_TRUE(client_.ack(client_.claim(now)->fence, now));
-    EXPECT_EQ(find(id), "gone") << "without the table";
-    client_.write([&] {
-        create_queue(client_.connection(), now);
-        return true;
-    });
+    create_queue_tables(client_.file());
     EXPECT_EQ(find(id), "gone");
     const std::int64_t later = client_.enqueue("1", now);
     EXPECT_TRUE(client_.ack(client_.claim(now)->fence, now));

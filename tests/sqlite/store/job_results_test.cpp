@@ -11,6 +11,8 @@
 
 namespace {
 
+namespace results_sql = skein::sqlite::sql::queue::results;
+
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
 using ::testing::ElementsAre;
@@ -20,14 +22,14 @@ protected:
     void save(std::int64_t job, std::string_view value, std::int64_t ttl, std::int64_t time = now)
     {
         client_.write([&] {
-            results_.save(job, value, ttl, time);
+            save_job_result(client_.db(), job, value, ttl, time);
             return true;
         });
     }
 
     std::string get(std::int64_t job, std::int64_t time = now)
     {
-        return results_.get(job, time).value_or("none");
+        return find_job_result(client_.db(), job, time).value_or("none");
     }
 
     [[nodiscard]] std::vector<std::string> left() const
@@ -37,7 +39,6 @@ protected:
 
     skein::support::temporary_directory directory_;
     queue_client client_{directory_ / "test.db"};
-    job_results results_{client_.connection()};
 };
 
 TEST_F(JobResults, AreKeptByteForByte)
@@ -87,7 +88,10 @@ TEST_F(JobResults, AreSweptWhenTheirTimeIsOver)
     save(3, "3", 15);
     save(4, "4", 0);
     const auto sweep = [&](std::int64_t max_count, std::int64_t time) {
-        return client_.write([&] { return results_.prune_expired(max_count, time); });
+        return client_.write([&] {
+            return results_sql::prune_expired_results(client_.db(),
+                                                      {.now = time, .limit = max_count});
+        });
     };
     EXPECT_EQ(sweep(all, now + 9), 0);
     EXPECT_EQ(sweep(1, now + 15), 1);
@@ -102,7 +106,10 @@ TEST_F(JobResults, ArePurgedByAgeInSlices)
         save(index, "1", 0, now + index);
     }
     const auto purge = [&](std::int64_t before, std::int64_t max_count) {
-        return client_.write([&] { return results_.prune_before(before, max_count); });
+        return client_.write([&] {
+            return results_sql::prune_results_before(client_.db(),
+                                                     {.saved_before = before, .limit = max_count});
+        });
     };
     EXPECT_EQ(purge(now + 3, 2), 2);
     EXPECT_EQ(purge(now + 3, 2), 1);
@@ -116,7 +123,10 @@ TEST_F(JobResults, AreKeptUpToANumber)
         save(index, "1", 0, now - index / 2);
     }
     const auto keep = [&](std::int64_t kept, std::int64_t max_count) {
-        return client_.write([&] { return results_.keep_newest(kept, max_count); });
+        return client_.write([&] {
+            return results_sql::prune_results_beyond(client_.db(),
+                                                     {.keep = kept, .limit = max_count});
+        });
     };
     EXPECT_EQ(keep(10, all), 0);
     EXPECT_EQ(keep(3, 5), 5);

@@ -3,7 +3,7 @@
 #include "sqlite/store/queue/claim.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
-#include "sqlite/store/queue/schema.hpp"
+#include "sqlite/store/queue_client.hpp"
 #include "support/write_transaction.hpp"
 
 #include <algorithm>
@@ -188,64 +188,34 @@ void shared_tables_program::cancel_all(std::string_view queue, std::int64_t prio
         " AND priority = " + std::to_string(priority));
 }
 
-struct keyed_jobs_program::statements {
-    explicit statements(sqlite::connection connection)
-        : enqueuer(connection), plain_enqueuer(connection), claimer(connection),
-          next_due(connection), finisher(connection), control(connection), sweeper(connection),
-          pauses(connection), stops(connection)
-    {
-    }
-
-    keyed_enqueuer enqueuer;
-    job_enqueuer plain_enqueuer;
-    job_claimer claimer;
-    next_due_finder next_due;
-    job_finisher finisher;
-    job_control control;
-    job_sweeper sweeper;
-    queue_pauses pauses;
-    stop_requests stops;
-};
-
 template <class Function>
 auto keyed_jobs_program::write(Function&& function)
 {
     return support::in_write_transaction(file_, std::forward<Function>(function));
 }
 
-keyed_jobs_program::keyed_jobs_program(const std::filesystem::path& path) : jobs_program(path)
+keyed_jobs_program::keyed_jobs_program(const std::filesystem::path& path)
+    : jobs_program(path), db_(sqlite::connection(file_.handle()))
 {
-    file_.sql("PRAGMA journal_mode = wal");
-    const sqlite::connection connection(file_.handle());
-    write([&] {
-        create_queue(connection, 0);
-        for (const schema_module& module_tables :
-             {held_job_tables(), unique_job_tables(), stop_request_tables()}) {
-            migrate_module(connection, module_tables);
-        }
-        return true;
-    });
-    with_ = std::make_unique<statements>(connection);
+    create_queue_tables(file_);
 }
-
-keyed_jobs_program::~keyed_jobs_program() = default;
 
 std::int64_t keyed_jobs_program::enqueue(const core::new_job& job, std::int64_t now)
 {
-    return write([&] { return with_->plain_enqueuer.enqueue(job, now); });
+    return write([&] { return enqueue_job(db_, job, now); });
 }
 
 enqueued_job keyed_jobs_program::enqueue(const core::new_job& job, const core::job_keys& keys,
                                          std::int64_t now)
 {
     core::require_keys(keys);
-    return write([&] { return with_->enqueuer.enqueue(job, keys, now); });
+    return write([&] { return enqueue_job(db_, job, keys, now); });
 }
 
 bool keyed_jobs_program::change(std::string_view queue, std::int64_t id,
                                 const core::job_change& requested, std::int64_t now)
 {
-    return write([&] { return with_->control.change(queue, id, requested, now); });
+    return write([&] { return change_job(db_, queue, id, requested, now); });
 }
 
 std::vector<core::job_fence> keyed_jobs_program::claim(std::string_view queue,
@@ -253,8 +223,8 @@ std::vector<core::job_fence> keyed_jobs_program::claim(std::string_view queue,
                                                        std::int64_t visibility,
                                                        std::int64_t max_count, std::int64_t now)
 {
-    const job_claimer::claim_result claim = write(
-        [&] { return with_->claimer.claim_some({queue, worker, visibility}, max_count, now); });
+    const job_claim_result claim =
+        write([&] { return claim_some_jobs(db_, {queue, worker, visibility}, max_count, now); });
     std::vector<core::job_fence> claimed;
     for (const core::claimed_job& job : claim.jobs) {
         claimed.push_back(job.fence);
@@ -264,86 +234,86 @@ std::vector<core::job_fence> keyed_jobs_program::claim(std::string_view queue,
 
 std::int64_t keyed_jobs_program::sweep_expired(std::string_view queue, std::int64_t now)
 {
-    return write([&] { return with_->sweeper.sweep_expired(queue, now); });
+    return write([&] { return std::ssize(sweep_expired_jobs(db_, queue, now)); });
 }
 
 bool keyed_jobs_program::ack(const core::job_fence& fence, std::int64_t now)
 {
-    return write([&] { return with_->finisher.ack(fence, now); });
+    return write([&] { return ack_job(db_, fence, now); });
 }
 
 retry_outcome keyed_jobs_program::retry(const core::job_fence& fence, std::int64_t delay,
                                         std::int64_t now)
 {
-    return write([&] { return with_->finisher.retry(fence, delay, "late", now); });
+    return write([&] { return retry_job(db_, fence, delay, "late", now); });
 }
 
 bool keyed_jobs_program::fail(const core::job_fence& fence, std::int64_t now)
 {
-    return write([&] { return with_->finisher.fail(fence, "bad", now); });
+    return write([&] { return fail_job(db_, fence, "bad", now); });
 }
 
 bool keyed_jobs_program::extend(const core::job_fence& fence, std::int64_t seconds,
                                 std::int64_t now)
 {
-    return write([&] { return with_->finisher.extend(fence, seconds, now); });
+    return write([&] { return extend_job(db_, fence, seconds, now); });
 }
 
 bool keyed_jobs_program::release(const core::job_fence& fence, std::int64_t now)
 {
-    return write([&] { return with_->finisher.release(fence, now); });
+    return write([&] { return release_job(db_, fence, now); });
 }
 
 bool keyed_jobs_program::snooze(const core::job_fence& fence, std::int64_t delay, std::int64_t now)
 {
-    return write([&] { return with_->finisher.snooze(fence, delay, now); });
+    return write([&] { return snooze_job(db_, fence, delay, now); });
 }
 
 bool keyed_jobs_program::cancel(std::string_view queue, std::int64_t id)
 {
-    return write([&] { return with_->control.cancel(queue, id); });
+    return write([&] { return cancel_job(db_, queue, id); });
 }
 
 bool keyed_jobs_program::pause(std::string_view queue)
 {
-    return write([&] { return with_->pauses.pause(queue); });
+    return write([&] { return set_queue_paused(db_, queue, true); });
 }
 
 bool keyed_jobs_program::resume(std::string_view queue)
 {
-    return write([&] { return with_->pauses.resume(queue); });
+    return write([&] { return set_queue_paused(db_, queue, false); });
 }
 
 std::int64_t keyed_jobs_program::move_slice(std::string_view queue, std::int64_t max_count)
 {
-    return write([&] { return with_->pauses.move_slice(queue, max_count); }).rows;
+    return write([&] { return move_paused_jobs(db_, queue, max_count); }).rows;
 }
 
 bool keyed_jobs_program::request_stop(std::string_view queue, std::int64_t id, std::int64_t now)
 {
-    return write([&] { return with_->stops.request(queue, id, now); });
+    return write([&] { return request_job_stop(db_, queue, id, now); });
 }
 
 bool keyed_jobs_program::is_stop_requested(std::int64_t id, std::int64_t attempt)
 {
-    return with_->stops.is_requested(id, attempt);
+    return is_job_stop_requested(db_, {id, "", attempt});
 }
 
 bool keyed_jobs_program::has_work(std::string_view queue, std::int64_t now)
 {
-    return with_->claimer.has_work(queue, now);
+    return has_claim_work(db_, queue, now);
 }
 
 std::optional<std::int64_t> keyed_jobs_program::next_claim_at(std::string_view queue,
                                                               std::int64_t now)
 {
-    return with_->next_due.next_claim_at(queue, now);
+    return next_job_claim_at(db_, queue, now);
 }
 
 std::optional<std::int64_t> keyed_jobs_program::next_change_at(std::string_view queue,
                                                                std::int64_t now)
 {
-    return with_->next_due.next_change_at(queue, now);
+    return next_queue_change_at(db_, queue, now);
 }
 
 } // namespace skein::sqlite::store

@@ -1,13 +1,14 @@
 #pragma once
 
 #include "core/job.hpp"
+#include "sqlite/c_api/session.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/queue/finish.hpp"
 #include "support/plain_connection.hpp"
 
 #include <cstdint>
 #include <filesystem>
-#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -78,12 +79,11 @@ private:
                      std::int64_t now) const;
 };
 
-/// A program that uses skein's classes.
+/// A program that uses skein's store.
 class keyed_jobs_program final : public jobs_program {
 public:
     /// Creates the tables unless they exist.
     explicit keyed_jobs_program(const std::filesystem::path& path);
-    ~keyed_jobs_program() override;
 
     enqueued_job enqueue(const core::new_job& job, const core::job_keys& keys, std::int64_t now);
     bool change(std::string_view queue, std::int64_t id, const core::job_change& requested,
@@ -114,12 +114,10 @@ public:
     bool cancel(std::string_view queue, std::int64_t id) override;
 
 private:
-    struct statements;
-
     template <class Function>
     auto write(Function&& function);
 
-    std::unique_ptr<statements> with_;
+    session db_;
 };
 
 } // namespace skein::sqlite::store

@@ -19,6 +19,8 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+namespace sql = skein::sqlite::sql;
+using skein::sqlite::session;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -28,7 +30,7 @@ protected:
                  std::int64_t time = now)
     {
         const lock_attempt attempt =
-            tables_.write([&] { return locks_.acquire(name, owner, ttl, time); });
+            tables_.write([&] { return acquire_lock(db_, {name, owner, ttl}, time); });
         if (attempt.is_held) {
             EXPECT_EQ(attempt.fence, fence(name));
         }
@@ -38,16 +40,20 @@ protected:
     bool renew(std::string_view name, std::string_view owner, std::int64_t ttl,
                std::int64_t time = now)
     {
-        return tables_.write([&] { return locks_.renew(name, owner, ttl, time); });
+        return tables_.write([&] { return renew_lock(db_, {name, owner, ttl}, time); });
     }
 
     bool release(std::string_view name, std::string_view owner)
     {
-        return tables_.write([&] { return locks_.release(name, owner); });
+        return tables_.write(
+            [&] { return sql::locks::release(db_, {.name = name, .owner = owner}) == 1; });
     }
 
     /// The fence of the existing lock.
-    std::int64_t fence(std::string_view name) { return locks_.find(name).value().fence.value(); }
+    std::int64_t fence(std::string_view name)
+    {
+        return sql::locks::find(db_, {.name = name}).value().fence.value();
+    }
 
     /// Expects that a change of the file gives the lock a higher fence than any before.
     void expect_next_fence(const std::string& sql, const std::string& name = "l")
@@ -61,8 +67,8 @@ protected:
     [[nodiscard]] const skein::support::plain_connection& file() const { return tables_.file(); }
 
     skein::support::temporary_directory directory_;
-    family_file tables_{directory_ / "test.db", lock_tables()};
-    named_locks locks_{tables_.connection(), schema_state::complete};
+    family_file tables_{directory_ / "test.db"};
+    session db_{tables_.connection()};
     std::int64_t highest_fence_ = 0;
 };
 
@@ -71,9 +77,9 @@ TEST_F(NamedLocks, AreHeldByOneOwnerAtATime)
     EXPECT_TRUE(acquire("l", "a"));
     EXPECT_FALSE(acquire("l", "b"));
     EXPECT_TRUE(acquire("another", "b"));
-    EXPECT_EQ(locks_.find("l").value().owner, "a");
-    EXPECT_EQ(locks_.find("l").value().expires_at, now + 10);
-    EXPECT_FALSE(locks_.find("none"));
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().owner, "a");
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, now + 10);
+    EXPECT_FALSE(sql::locks::find(db_, {.name = "none"}));
 }
 
 TEST_F(NamedLocks, AreNotHeldLongerByTakingThemAgain)
@@ -81,7 +87,7 @@ TEST_F(NamedLocks, AreNotHeldLongerByTakingThemAgain)
     EXPECT_TRUE(acquire("l", "a", 10));
     const std::int64_t first = fence("l");
     EXPECT_TRUE(acquire("l", "a", 50, now + 5));
-    EXPECT_EQ(locks_.find("l").value().expires_at, now + 10);
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, now + 10);
     EXPECT_EQ(fence("l"), first);
 }
 
@@ -91,15 +97,15 @@ TEST_F(NamedLocks, AreFreeFromTheSecondOfTheirEnd)
     acquire("another", "a", 10);
     EXPECT_FALSE(acquire("l", "b", 10, now + 9));
     EXPECT_TRUE(acquire("l", "b", 10, now + 10));
-    EXPECT_EQ(locks_.find("l").value().expires_at, now + 20);
-    EXPECT_EQ(locks_.find("another").value().owner, "a");
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, now + 20);
+    EXPECT_EQ(sql::locks::find(db_, {.name = "another"}).value().owner, "a");
 }
 
-TEST_F(NamedLocks, TellWhoAsksInVainWhenToComeAgain)
+TEST_F(NamedLocks, FailedAcquireReturnsRetryTime)
 {
     acquire("l", "a", 10);
     const lock_attempt attempt =
-        tables_.write([&] { return locks_.acquire("l", "b", 10, now + 3); });
+        tables_.write([&] { return acquire_lock(db_, {"l", "b", 10}, now + 3); });
     EXPECT_FALSE(attempt.is_held);
     EXPECT_EQ(attempt.expires_at, now + 10);
     EXPECT_EQ(attempt.fence, fence("l"));
@@ -108,20 +114,20 @@ TEST_F(NamedLocks, TellWhoAsksInVainWhenToComeAgain)
 TEST_F(NamedLocks, MayHaveExpiredWhenTheyAreTaken)
 {
     EXPECT_TRUE(acquire("l", "a", 0));
-    EXPECT_EQ(locks_.find("l").value().expires_at, now);
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, now);
     EXPECT_TRUE(acquire("l", "b", -5));
-    EXPECT_EQ(locks_.find("l").value().expires_at, now - 5);
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, now - 5);
     EXPECT_TRUE(acquire("l", "c", 1));
 }
 
 TEST_F(NamedLocks, LastForEverWhenTheTimeIsLongEnough)
 {
     EXPECT_TRUE(acquire("l", "a", most_positive));
-    EXPECT_EQ(locks_.find("l").value().expires_at, most_positive);
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, most_positive);
     EXPECT_FALSE(acquire("l", "b", 1, most_positive - 1));
     EXPECT_TRUE(acquire("l", "b", most_negative, most_positive));
     EXPECT_TRUE(acquire("low", "a", most_negative, -5));
-    EXPECT_EQ(locks_.find("low").value().expires_at, most_negative);
+    EXPECT_EQ(sql::locks::find(db_, {.name = "low"}).value().expires_at, most_negative);
     EXPECT_TRUE(acquire("low", "b", 1, most_negative));
 }
 
@@ -131,10 +137,10 @@ TEST_F(NamedLocks, AreRenewedByTheirOwnerUntilAnotherTakesThem)
     acquire("l", "a", 10);
     const std::int64_t first = fence("l");
     EXPECT_TRUE(renew("l", "a", 5, now + 1));
-    EXPECT_EQ(locks_.find("l").value().expires_at, now + 6);
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, now + 6);
     EXPECT_FALSE(renew("l", "b", 10));
     EXPECT_TRUE(renew("l", "a", most_positive, now + 100));
-    EXPECT_EQ(locks_.find("l").value().expires_at, most_positive);
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, most_positive);
     EXPECT_EQ(fence("l"), first);
     EXPECT_TRUE(renew("l", "a", 1, now));
     EXPECT_TRUE(acquire("l", "b", 10, now + 1));
@@ -143,11 +149,11 @@ TEST_F(NamedLocks, AreRenewedByTheirOwnerUntilAnotherTakesThem)
 
 TEST_F(NamedLocks, AreNotRenewedForNoTime)
 {
-    EXPECT_THROW(require_lock_ttl(0), invalid_argument);
-    EXPECT_THROW(require_lock_ttl(most_negative), invalid_argument);
-    EXPECT_NO_THROW(require_lock_ttl(1));
+    EXPECT_THROW(renew("l", "a", 0), invalid_argument);
+    EXPECT_THROW(renew("l", "a", most_negative), invalid_argument);
+    EXPECT_NO_THROW(renew("l", "a", 1));
     try {
-        require_lock_ttl(-1);
+        renew("l", "a", -1);
     } catch (const invalid_argument& error) {
         EXPECT_STREQ(error.what(), "ttl_s must be positive, got -1");
     }
@@ -160,17 +166,17 @@ TEST_F(NamedLocks, AreReleasedByTheirOwnerOnlyAlsoAfterTheirTime)
     EXPECT_FALSE(release("l", "b"));
     EXPECT_TRUE(release("l", "a"));
     EXPECT_FALSE(release("l", "a"));
-    EXPECT_FALSE(locks_.find("l"));
+    EXPECT_FALSE(sql::locks::find(db_, {.name = "l"}));
 }
 
 TEST_F(NamedLocks, TellWhenTheyWillBeFree)
 {
-    EXPECT_EQ(locks_.next_expiry("l", now), std::nullopt);
+    EXPECT_EQ(next_lock_expiry(db_, "l", now), std::nullopt);
     acquire("l", "a", 10);
-    EXPECT_EQ(locks_.next_expiry("l", now), now + 10);
-    EXPECT_EQ(locks_.next_expiry("l", now + 9), now + 10);
-    EXPECT_EQ(locks_.next_expiry("l", now + 10), std::nullopt);
-    EXPECT_EQ(locks_.next_expiry("l", most_negative), now + 10);
+    EXPECT_EQ(next_lock_expiry(db_, "l", now), now + 10);
+    EXPECT_EQ(next_lock_expiry(db_, "l", now + 9), now + 10);
+    EXPECT_EQ(next_lock_expiry(db_, "l", now + 10), std::nullopt);
+    EXPECT_EQ(next_lock_expiry(db_, "l", most_negative), now + 10);
 }
 
 TEST_F(NamedLocks, MayHaveEmptyNamesAndOwners)
@@ -185,9 +191,9 @@ TEST_F(NamedLocks, OfAnotherProgramMayEndAtNoTimeOrInBetween)
     file().sql("INSERT INTO _honker_locks VALUES ('text', 'a', 'never'), ('real', 'a', 1000.5),"
                " (x'6c', 'a', 5000), (NULL, 'a', 5000), ('blob', x'61', 5000)");
     EXPECT_FALSE(acquire("text", "b", 10, most_positive));
-    EXPECT_EQ(locks_.next_expiry("text", now), most_positive);
+    EXPECT_EQ(next_lock_expiry(db_, "text", now), most_positive);
     EXPECT_FALSE(acquire("real", "b", 10, now));
-    EXPECT_EQ(locks_.next_expiry("real", now), now + 1);
+    EXPECT_EQ(next_lock_expiry(db_, "real", now), now + 1);
     EXPECT_TRUE(acquire("real", "b", 10, now + 1));
     EXPECT_TRUE(acquire("l", "b"));
     EXPECT_FALSE(acquire("blob", "a"));
@@ -244,7 +250,7 @@ TEST_F(NamedLocks, KeepTheirFencesWhileTheirHoldersStay)
     file().sql("INSERT INTO _honker_locks VALUES ('l', 'b', 5000) ON CONFLICT DO NOTHING");
     file().sql("BEGIN; REPLACE INTO _honker_locks VALUES ('l', 'b', 5000); ROLLBACK");
     EXPECT_EQ(fence("l"), first);
-    EXPECT_EQ(locks_.find("l").value().owner, "a");
+    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().owner, "a");
 }
 
 TEST_F(NamedLocks, LeaveNoFencesBehind)
@@ -266,39 +272,35 @@ TEST_F(NamedLocks, OfAnotherProgramGetFencesWhenTheFileIsCompleted)
     file().sql("DROP TRIGGER _skein_lock_taken; DROP TRIGGER _skein_lock_released;"
                "INSERT INTO _honker_locks VALUES ('m', 'b', 5000);"
                "REPLACE INTO _honker_locks VALUES ('l', 'b', 5000)");
-    tables_.create(lock_tables());
+    tables_.upgrade();
     EXPECT_GT(fence("l"), first);
     EXPECT_GT(fence("m"), first);
     const std::int64_t second = fence("l");
     file().sql("DROP TABLE _honker_locks");
-    tables_.create(lock_tables());
+    tables_.upgrade();
     acquire("l", "a");
     EXPECT_GT(fence("l"), second);
 }
 
-TEST_F(NamedLocks, KeepTheirFencesWhenTheirStatementsRunAgain)
+TEST_F(NamedLocks, UpgradeOfOtherTablesKeepsFences)
 {
     acquire("l", "a");
     const std::int64_t first = fence("l");
-    for (const std::string& statement_text : migration_statements(lock_tables())) {
-        file().sql(statement_text);
-    }
+    file().sql("DROP TABLE _honker_stream");
+    tables_.upgrade();
     EXPECT_EQ(fence("l"), first);
 }
 
-TEST_F(NamedLocks, OfAPlainFileHaveNoFences)
+TEST_F(NamedLocks, LockInAFileThatWasNotUpgradedHasNoFence)
 {
-    const skein::support::plain_connection plain_file(directory_ / "plain.db");
-    plain_file.sql(migration_statements(lock_tables())[0]);
-    const skein::sqlite::connection connection(plain_file.handle());
-    named_locks plain(connection, inspect_module(connection, lock_tables()));
-    const lock_attempt attempt = plain.acquire("l", "a", 10, now);
-    EXPECT_TRUE(attempt.is_held);
-    EXPECT_EQ(attempt.fence, std::nullopt);
-    EXPECT_FALSE(plain.acquire("l", "b", 10, now).is_held);
-    EXPECT_TRUE(plain.renew("l", "a", 20, now));
-    EXPECT_EQ(plain.next_expiry("l", now), now + 20);
-    EXPECT_TRUE(plain.release("l", "a"));
+    const skein::support::plain_connection shared(directory_ / "shared.db");
+    shared.sql("CREATE TABLE _honker_locks (name TEXT PRIMARY KEY, owner, expires_at);"
+               "INSERT INTO _honker_locks VALUES ('l', 'a', 5000)");
+    file_tables tables{skein::sqlite::connection(shared.handle())};
+    const auto holder = find_lock_holder(tables.to_read(), "l", now);
+    ASSERT_TRUE(holder);
+    EXPECT_EQ(holder->owner, "a");
+    EXPECT_EQ(holder->fence, std::nullopt);
 }
 
 class LockModel : public NamedLocks, public ::testing::WithParamInterface<unsigned> {
@@ -368,17 +370,17 @@ protected:
     void compare()
     {
         for (const std::string name : {"l0", "l1"}) {
-            const auto state = locks_.find(name);
+            const auto state = sql::locks::find(db_, {.name = name});
             const auto expected = rows_.find(name);
             ASSERT_EQ(state.has_value(), expected != rows_.end());
             if (!state) {
-                ASSERT_EQ(locks_.next_expiry(name, time_), std::nullopt);
+                ASSERT_EQ(next_lock_expiry(db_, name, time_), std::nullopt);
                 continue;
             }
             row& lock = expected->second;
             ASSERT_EQ(std::tie(state->owner, state->expires_at),
                       std::tie(lock.owner, lock.expires_at));
-            ASSERT_EQ(locks_.next_expiry(name, time_),
+            ASSERT_EQ(next_lock_expiry(db_, name, time_),
                       lock.expires_at > time_ ? std::optional(lock.expires_at) : std::nullopt);
             std::int64_t& last = fences_[name];
             ASSERT_TRUE(lock.is_taken_anew ? state->fence > last : state->fence == last);

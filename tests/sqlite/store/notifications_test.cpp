@@ -1,5 +1,6 @@
+#include "sqlite/sql/notifications.hpp"
 #include "sqlite/store/family_file.hpp"
-#include "sqlite/store/notifications.hpp"
+#include "sqlite/store/log.hpp"
 #include "support/common_values.hpp"
 #include "support/temporary_directory.hpp"
 
@@ -17,6 +18,8 @@ namespace {
 
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+namespace sql = skein::sqlite::sql;
+using skein::sqlite::session;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -25,32 +28,41 @@ protected:
     std::int64_t notify(std::string_view channel, std::string_view payload = "1",
                         std::int64_t time = now)
     {
-        return tables_.write([&] { return notifications_.notify(channel, payload, time); });
+        return tables_.write([&] {
+            return append(db_, log_kind::notifications, {.name = channel, .payload = payload},
+                          time);
+        });
     }
 
     std::vector<std::int64_t> ids_since(std::string_view channel, std::int64_t id,
                                         std::int64_t limit = all)
     {
         std::vector<std::int64_t> ids;
-        for (const notification& received : notifications_.read_since(channel, id, limit)) {
-            ids.push_back(received.id);
+        for (const auto& received :
+             sql::log::read_notifications(db_, {.name = channel, .after = id, .limit = limit})) {
+            ids.push_back(received.number);
         }
         return ids;
     }
 
     std::int64_t newest_removed(std::string_view channel)
     {
-        return notifications_.newest_removed(channel).value();
+        return last_removed(db_, {log_kind::notifications, channel});
     }
 
     std::int64_t purge(std::int64_t before, std::int64_t max_count)
     {
-        return tables_.write([&] { return notifications_.purge(before, max_count); });
+        return tables_.write([&] {
+            return sql::notifications::delete_older(db_,
+                                                    {.created_before = before, .limit = max_count});
+        });
     }
 
     std::int64_t remove_through(std::int64_t id, std::int64_t max_count)
     {
-        return tables_.write([&] { return notifications_.remove_through(id, max_count); });
+        return tables_.write([&] {
+            return sql::notifications::delete_through(db_, {.id = id, .limit = max_count});
+        });
     }
 
     [[nodiscard]] std::vector<std::string> left() const
@@ -61,8 +73,8 @@ protected:
     [[nodiscard]] const skein::support::plain_connection& file() const { return tables_.file(); }
 
     skein::support::temporary_directory directory_;
-    family_file tables_{directory_ / "test.db", notification_tables()};
-    notifications notifications_{tables_.connection(), schema_state::complete};
+    family_file tables_{directory_ / "test.db"};
+    session db_{tables_.connection()};
 };
 
 TEST_F(Notifications, AreReadByteForByteInTheirOrder)
@@ -70,12 +82,12 @@ TEST_F(Notifications, AreReadByteForByteInTheirOrder)
     notify("c", " {\"a\":  1}\n", 5);
     notify("another", "2");
     notify("c", "\"\\u0000\"", 6);
-    const auto read = notifications_.read_since("c", 0, all);
+    const auto read = sql::log::read_notifications(db_, {.name = "c", .after = 0, .limit = all});
     ASSERT_EQ(read.size(), 2U);
-    EXPECT_EQ(read[0].id, 1);
+    EXPECT_EQ(read[0].number, 1);
     EXPECT_EQ(read[0].payload, " {\"a\":  1}\n");
     EXPECT_EQ(read[0].created_at, 5);
-    EXPECT_EQ(read[1].id, 3);
+    EXPECT_EQ(read[1].number, 3);
     EXPECT_EQ(read[1].payload, "\"\\u0000\"");
     EXPECT_EQ(read[1].created_at, 6);
 }
@@ -98,40 +110,35 @@ TEST_F(Notifications, OfAnEmptyNameAreOnAChannelOfTheirOwn)
 {
     notify("");
     EXPECT_THAT(ids_since("", 0), ElementsAre(1));
-    EXPECT_EQ(notifications_.newest(""), 1);
+    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, ""}), 1);
 }
 
-TEST_F(Notifications, KnowTheNewestAndTheOldestOfAChannel)
+TEST_F(Notifications, EachChannelEndsAtItsOwnLastNotification)
 {
-    EXPECT_EQ(notifications_.newest("c"), 0);
-    EXPECT_EQ(notifications_.oldest("c"), 0);
+    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "c"}), 0);
     notify("c");
     notify("c");
     notify("another");
-    EXPECT_EQ(notifications_.newest("c"), 2);
-    EXPECT_EQ(notifications_.oldest("c"), 1);
-    EXPECT_EQ(notifications_.newest("none"), 0);
+    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "c"}), 2);
+    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "none"}), 0);
 }
 
-TEST_F(Notifications, KnowTheLastNumberAlsoWhenItIsGone)
+TEST_F(Notifications, EndOfChannelCountsRemovedNotifications)
 {
-    EXPECT_EQ(notifications_.last_id(), 0);
-    notify("c");
     notify("another");
-    EXPECT_EQ(notifications_.last_id(), 2);
+    notify("c");
     EXPECT_EQ(remove_through(2, all), 2);
-    EXPECT_EQ(notifications_.last_id(), 2);
+    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "c"}), 2);
     EXPECT_EQ(notify("c"), 3);
-    file().sql("DELETE FROM sqlite_sequence");
-    EXPECT_EQ(notifications_.last_id(), 3);
+    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "c"}), 3);
 }
 
 TEST_F(Notifications, ThatWereRolledBackWereNever)
 {
     file().sql("BEGIN");
-    notifications_.notify("c", "1", now);
+    append(db_, log_kind::notifications, {.name = "c", .payload = "1"}, now);
     file().sql("ROLLBACK");
-    EXPECT_EQ(notifications_.last_id(), 0);
+    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "c"}), 0);
     EXPECT_EQ(newest_removed("c"), 0);
     EXPECT_EQ(notify("c"), 1);
 }
@@ -192,30 +199,6 @@ TEST_F(Notifications, ThatMoveAreGoneFromWhereTheyWere)
     EXPECT_THAT(ids_since("d", 0), ElementsAre(2, 9));
 }
 
-TEST_F(Notifications, DoNotTellWhatIsGoneWhereNobodyHasNotedIt)
-{
-    notifications plain(tables_.connection(), schema_state::plain);
-    EXPECT_EQ(plain.newest_removed("c"), std::nullopt);
-}
-
-TEST_F(Notifications, OfAPlainFileDoAllTheRest)
-{
-    const skein::support::plain_connection plain_file(directory_ / "plain.db");
-    const auto family = notification_tables();
-    plain_file.sql(migration_statements(family)[0] + ";" + migration_statements(family)[1]);
-    const skein::sqlite::connection connection(plain_file.handle());
-    notifications plain(connection, inspect_module(connection, family));
-    for (int index = 0; index < 6; ++index) {
-        plain.notify("c", "1", now + index);
-    }
-    EXPECT_EQ(plain.purge(now + 2, all), 2);
-    EXPECT_EQ(plain.remove_through(plain.newest_but(2).value(), all), 2);
-    EXPECT_EQ(plain.oldest("c"), 5);
-    EXPECT_EQ(plain.newest("c"), 6);
-    EXPECT_EQ(plain.last_id(), 6);
-    EXPECT_EQ(plain.read_since("c", 0, all).size(), 2U);
-}
-
 TEST_F(Notifications, ArePurgedByAgeInSlices)
 {
     for (int index = 0; index < 6; ++index) {
@@ -235,7 +218,9 @@ TEST_F(Notifications, WithATimeThatIsNoneAreNotPurgedByAge)
 {
     file().sql("INSERT INTO _honker_notifications (channel, payload, created_at) VALUES"
                " ('c', '1', 'yesterday'), ('c', x'3132', 2.5), ('c', '1', -9223372036854775808)");
-    EXPECT_EQ(notifications_.read_since("c", 1, all).front().payload, "12");
+    EXPECT_EQ(
+        sql::log::read_notifications(db_, {.name = "c", .after = 1, .limit = all}).front().payload,
+        "12");
     EXPECT_EQ(purge(3, all), 2);
     EXPECT_THAT(left(), ElementsAre("1"));
 }
@@ -246,10 +231,10 @@ TEST_F(Notifications, AreKeptUpToANumberOnAllChannelsWhateverTheGaps)
         notify(index % 2 == 0 ? "c" : "another");
     }
     file().sql("DELETE FROM _honker_notifications WHERE id IN (2, 3, 8, 9)");
-    EXPECT_EQ(notifications_.newest_but(6), std::nullopt);
-    EXPECT_EQ(notifications_.newest_but(most_positive), std::nullopt);
-    EXPECT_EQ(notifications_.newest_but(0), 10);
-    EXPECT_EQ(notifications_.newest_but(2), 6);
+    EXPECT_EQ(sql::notifications::newest_but(db_, {.kept = 6}), std::nullopt);
+    EXPECT_EQ(sql::notifications::newest_but(db_, {.kept = most_positive}), std::nullopt);
+    EXPECT_EQ(sql::notifications::newest_but(db_, {.kept = 0}), 10);
+    EXPECT_EQ(sql::notifications::newest_but(db_, {.kept = 2}), 6);
     EXPECT_EQ(remove_through(6, 3), 3);
     EXPECT_THAT(left(), ElementsAre("6", "7", "10"));
     EXPECT_EQ(remove_through(6, 3), 1);
@@ -262,8 +247,9 @@ TEST_F(Notifications, EndWithTheNumbers)
 {
     file().sql("INSERT INTO _honker_notifications (id, channel, payload)"
                " VALUES (9223372036854775807, 'c', '1')");
-    EXPECT_EQ(notifications_.last_id(), most_positive);
-    EXPECT_THROW(notifications_.notify("c", "1", now), skein::sqlite::api_error);
+    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "c"}), most_positive);
+    EXPECT_THROW(append(db_, log_kind::notifications, {.name = "c", .payload = "1"}, now),
+                 skein::sqlite::api_error);
     EXPECT_EQ(remove_through(most_positive, all), 1);
     EXPECT_EQ(newest_removed("c"), most_positive);
 }
@@ -365,13 +351,12 @@ protected:
         for (const std::string channel : {"c0", "c1", "c2"}) {
             const auto kept = model_.since(channel, 0);
             ASSERT_EQ(ids_since(channel, position), model_.since(channel, position));
-            ASSERT_EQ(notifications_.newest(channel), kept.empty() ? 0 : kept.back());
-            ASSERT_EQ(notifications_.oldest(channel), kept.empty() ? 0 : kept.front());
+            ASSERT_EQ(end_of_log(db_, {log_kind::notifications, channel}),
+                      std::max(kept.empty() ? 0 : kept.back(), model_.removed[channel]));
             ASSERT_EQ(newest_removed(channel), model_.removed[channel]);
         }
-        ASSERT_EQ(notifications_.last_id(), model_.last_id);
         const std::int64_t kept = pick(10);
-        ASSERT_EQ(notifications_.newest_but(kept), model_.newest_but(kept));
+        ASSERT_EQ(sql::notifications::newest_but(db_, {.kept = kept}), model_.newest_but(kept));
     }
 
     std::mt19937 chance_{GetParam()};

@@ -17,6 +17,8 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+namespace sql = skein::sqlite::sql;
+using skein::sqlite::session;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -28,9 +30,9 @@ class PacedLimits : public ::testing::Test {
 protected:
     bool try_take(const pace& rate, std::int64_t time = now_in_us, std::string_view name = "r")
     {
-        const std::int64_t forecast = limits_.forecast(name, rate, time).free_at;
+        const std::int64_t forecast = next_paced_permit(db_, name, rate, time).free_at;
         const permit_attempt attempt =
-            tables_.write([&] { return limits_.try_take(name, rate, time); });
+            tables_.write([&] { return take_paced_permit(db_, name, rate, time); });
         if (!attempt.is_taken) {
             EXPECT_EQ(attempt.free_at, forecast);
         }
@@ -51,7 +53,8 @@ protected:
 
     std::int64_t sweep(std::int64_t max_count, std::int64_t time = now_in_us)
     {
-        return tables_.write([&] { return limits_.sweep(max_count, time); });
+        return tables_.write(
+            [&] { return sql::rate_limits::prune_paced(db_, {.now = time, .limit = max_count}); });
     }
 
     /// One permit a second.
@@ -67,8 +70,8 @@ protected:
     }
 
     skein::support::temporary_directory directory_;
-    family_file tables_{directory_ / "test.db", rate_limit_tables()};
-    paced_limits limits_{tables_.connection()};
+    family_file tables_{directory_ / "test.db"};
+    session db_{tables_.connection()};
     std::int64_t next_ = 0;
 };
 
@@ -159,7 +162,7 @@ TEST_F(PacedLimits, PullBackWhatNoPaceOfTheirsCouldHaveStored)
 {
     for (const char* const far : {"9223372036854775807", "5000000000000", "1e300"}) {
         store(far);
-        const permit_forecast before = limits_.forecast("r", {}, now_in_us);
+        const permit_forecast before = next_paced_permit(db_, "r", {}, now_in_us);
         EXPECT_EQ(before.free_at, now_in_us + one_second);
         EXPECT_TRUE(before.must_pull_back);
         EXPECT_FALSE(try_take({}));
@@ -170,13 +173,13 @@ TEST_F(PacedLimits, PullBackWhatNoPaceOfTheirsCouldHaveStored)
 
 TEST_F(PacedLimits, TellByALookThatSomethingHasToBePulledBackUntilItIs)
 {
-    EXPECT_FALSE(limits_.forecast("r", {}, now_in_us).must_pull_back) << "nobody has used it";
+    EXPECT_FALSE(next_paced_permit(db_, "r", {}, now_in_us).must_pull_back) << "nobody has used it";
     EXPECT_TRUE(try_take({}));
-    EXPECT_FALSE(limits_.forecast("r", {}, now_in_us).must_pull_back);
-    EXPECT_TRUE(limits_.forecast("r", {}, now_in_us - 1).must_pull_back);
-    EXPECT_EQ(limits_.forecast("r", {}, now_in_us - 1).free_at, now_in_us - 1 + one_second);
+    EXPECT_FALSE(next_paced_permit(db_, "r", {}, now_in_us).must_pull_back);
+    EXPECT_TRUE(next_paced_permit(db_, "r", {}, now_in_us - 1).must_pull_back);
+    EXPECT_EQ(next_paced_permit(db_, "r", {}, now_in_us - 1).free_at, now_in_us - 1 + one_second);
     EXPECT_FALSE(try_take({}, now_in_us - 1));
-    EXPECT_FALSE(limits_.forecast("r", {}, now_in_us - 1).must_pull_back);
+    EXPECT_FALSE(next_paced_permit(db_, "r", {}, now_in_us - 1).must_pull_back);
 }
 
 TEST_F(PacedLimits, TellOfATriggerThatIgnoresAPermit)
@@ -214,8 +217,8 @@ TEST_F(PacedLimits, StayInTheRangeOfTimes)
              {now_in_us, std::int64_t{0}, -now_in_us, most_negative, most_positive}) {
             const std::string name = std::to_string(per) + " " + std::to_string(time);
             const pace rate{.permits = 1, .per = per};
-            EXPECT_TRUE(limits_.try_take(name, rate, time).is_taken);
-            const permit_attempt again = limits_.try_take(name, rate, time);
+            EXPECT_TRUE(take_paced_permit(db_, name, rate, time).is_taken);
+            const permit_attempt again = take_paced_permit(db_, name, rate, time);
             EXPECT_FALSE(again.is_taken);
             EXPECT_GE(again.free_at, std::min(time, 100'000 * (year / 2)));
         }
@@ -264,8 +267,8 @@ TEST(PacedLimitModel, AndABucketDoTheSame)
 {
     for (unsigned seed = 1; seed <= 4; ++seed) {
         const skein::support::temporary_directory directory;
-        family_file tables(directory / "test.db", rate_limit_tables());
-        paced_limits limits(tables.connection());
+        family_file tables(directory / "test.db");
+        session db(tables.connection());
         std::mt19937 chance(seed);
         const auto pick = [&](std::int64_t count) {
             return static_cast<std::int64_t>(chance()) % count;
@@ -275,12 +278,12 @@ TEST(PacedLimitModel, AndABucketDoTheSame)
         std::int64_t time = now_in_us;
         for (int turn = 0; turn < 2000; ++turn) {
             if (pick(50) == 0) {
-                limits.sweep(all, time);
+                sql::rate_limits::prune_paced(db, {.now = time, .limit = all});
             }
             const bool has_permit = fill >= rate.per;
             const std::int64_t next = has_permit ? time : time + rate.per - fill;
-            ASSERT_EQ(limits.forecast("r", rate, time).free_at, next) << "in step " << turn;
-            ASSERT_EQ(limits.try_take("r", rate, time).is_taken, has_permit);
+            ASSERT_EQ(next_paced_permit(db, "r", rate, time).free_at, next) << "in step " << turn;
+            ASSERT_EQ(take_paced_permit(db, "r", rate, time).is_taken, has_permit);
             fill -= has_permit ? rate.per : 0;
             const std::int64_t passed = pick(rate.per * (pick(9) == 0 ? 9 : 2));
             time += passed;
@@ -294,18 +297,18 @@ TEST(PacedLimitModel, GivesAPermitAtTheTimeItHasTold)
 {
     for (unsigned seed = 1; seed <= 4; ++seed) {
         const skein::support::temporary_directory directory;
-        family_file tables(directory / "test.db", rate_limit_tables());
-        paced_limits limits(tables.connection());
+        family_file tables(directory / "test.db");
+        session db(tables.connection());
         std::mt19937_64 chance(seed);
         for (int turn = 0; turn < 1000; ++turn) {
             const auto any = [&] { return static_cast<std::int64_t>(chance()) >> (chance() % 63); };
             const auto positive = [&] { return std::max<std::int64_t>(1, any()); };
             const pace rate{.permits = positive(), .per = positive(), .burst = positive()};
             const std::int64_t time = any();
-            const permit_attempt attempt = limits.try_take("r", rate, time);
+            const permit_attempt attempt = take_paced_permit(db, "r", rate, time);
             if (!attempt.is_taken && time < most_positive / 2) {
                 ASSERT_GT(attempt.free_at, time);
-                ASSERT_TRUE(limits.try_take("r", rate, attempt.free_at).is_taken) << turn;
+                ASSERT_TRUE(take_paced_permit(db, "r", rate, attempt.free_at).is_taken) << turn;
             }
         }
     }

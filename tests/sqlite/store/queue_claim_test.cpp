@@ -254,7 +254,7 @@ TEST_F(QueueClaim, IsNotFinishedWhileMoreMayBeDue)
     insert(", state, attempts", ", 'scheduled', 3", 1000);
     client_.enqueue({.queue = "q", .payload = "2", .delay = 10}, now - 20);
     EXPECT_FALSE(client_.claim_some(1, now).is_finished);
-    const job_claimer::claim_result found = client_.claim_some(1, now);
+    const job_claim_result found = client_.claim_some(1, now);
     EXPECT_EQ(payloads(found.jobs), std::vector<std::string>{"2"});
     EXPECT_TRUE(found.is_finished);
 }

@@ -1,28 +1,28 @@
 #include "sqlite/store/queue_client.hpp"
 
-#include "sqlite/store/queue/schema.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
 
 namespace skein::sqlite::store {
 
-queue_client::queue_client(const std::filesystem::path& path)
-    : file_(path), enqueuer_(sqlite::connection(prepared(file_).handle())), claimer_(connection()),
-      next_due_(connection()), finisher_(connection()), control_(connection()),
-      sweeper_(connection())
+void create_queue_tables(const support::plain_connection& file)
 {
+    file.sql("PRAGMA journal_mode = wal");
+    support::in_write_transaction(file, [&] {
+        file_tables(sqlite::connection(file.handle())).upgrade(main_schema(), 0);
+        return true;
+    });
 }
 
-support::plain_connection& queue_client::prepared(support::plain_connection& file)
+queue_client::queue_client(const std::filesystem::path& path)
+    : file_(path), db_(sqlite::connection(file_.handle()))
 {
-    file.sql("PRAGMA journal_mode = wal; BEGIN IMMEDIATE");
-    create_queue(sqlite::connection(file.handle()), 0);
-    file.sql("COMMIT");
-    return file;
+    create_queue_tables(file_);
 }
 
 std::int64_t queue_client::enqueue(const core::new_job& job, std::int64_t now)
 {
     core::require_job(job);
-    return write([&] { return enqueuer_.enqueue(job, now); });
+    return write([&] { return enqueue_job(db_, job, now); });
 }
 
 std::int64_t queue_client::enqueue(std::string_view payload, std::int64_t now)
@@ -41,12 +41,12 @@ std::vector<core::claimed_job> queue_client::claim_many(std::int64_t max_count, 
                                                         std::int64_t visibility,
                                                         std::string_view worker)
 {
-    return write([&] { return claimer_.claim({"q", worker, visibility}, max_count, now); });
+    return write([&] { return claim_jobs(db_, {"q", worker, visibility}, max_count, now); });
 }
 
-job_claimer::claim_result queue_client::claim_some(std::int64_t max_count, std::int64_t now)
+job_claim_result queue_client::claim_some(std::int64_t max_count, std::int64_t now)
 {
-    return write([&] { return claimer_.claim_some({"q", "w", 30}, max_count, now); });
+    return write([&] { return claim_some_jobs(db_, {"q", "w", 30}, max_count, now); });
 }
 
 std::string queue_client::claim_payload(std::int64_t now, std::int64_t visibility)
@@ -57,48 +57,48 @@ std::string queue_client::claim_payload(std::int64_t now, std::int64_t visibilit
 
 std::int64_t queue_client::sweep_expired(std::int64_t now)
 {
-    return write([&] { return sweeper_.sweep_expired("q", now); });
+    return write([&] { return std::ssize(sweep_expired_jobs(db_, "q", now)); });
 }
 
 bool queue_client::ack(const core::job_fence& fence, std::int64_t now)
 {
-    return write([&] { return finisher_.ack(fence, now); });
+    return write([&] { return ack_job(db_, fence, now); });
 }
 
 retry_outcome queue_client::retry(const core::job_fence& fence, std::int64_t delay,
                                   std::string_view error, std::int64_t now)
 {
-    return write([&] { return finisher_.retry(fence, delay, error, now); });
+    return write([&] { return retry_job(db_, fence, delay, error, now); });
 }
 
 bool queue_client::fail(const core::job_fence& fence, std::string_view error, std::int64_t now)
 {
-    return write([&] { return finisher_.fail(fence, error, now); });
+    return write([&] { return fail_job(db_, fence, error, now); });
 }
 
 bool queue_client::extend(const core::job_fence& fence, std::int64_t seconds, std::int64_t now)
 {
-    return write([&] { return finisher_.extend(fence, seconds, now); });
+    return write([&] { return extend_job(db_, fence, seconds, now); });
 }
 
 bool queue_client::release(const core::job_fence& fence, std::int64_t now)
 {
-    return write([&] { return finisher_.release(fence, now); });
+    return write([&] { return release_job(db_, fence, now); });
 }
 
 bool queue_client::snooze(const core::job_fence& fence, std::int64_t delay, std::int64_t now)
 {
-    return write([&] { return finisher_.snooze(fence, delay, now); });
+    return write([&] { return snooze_job(db_, fence, delay, now); });
 }
 
 bool queue_client::cancel(std::int64_t id)
 {
-    return write([&] { return control_.cancel(id); });
+    return write([&] { return cancel_job(db_, id); });
 }
 
 bool queue_client::cancel(std::string_view queue, std::int64_t id)
 {
-    return write([&] { return control_.cancel(queue, id); });
+    return write([&] { return cancel_job(db_, queue, id); });
 }
 
 std::string queue_client::live(std::int64_t id, const std::string& columns) const

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "sqlite/c_api/session.hpp"
 #include "sqlite/store/queue/claim.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
@@ -17,6 +18,9 @@
 
 namespace skein::sqlite::store {
 
+/// Creates or repairs the main schema in a transaction of its own.
+void create_queue_tables(const support::plain_connection& file);
+
 /// One connection to a file with queues; each call is a transaction of its own, as the runtime
 /// would run it. The queue is "q" unless another is named.
 class queue_client {
@@ -32,19 +36,19 @@ public:
                                               std::int64_t visibility = 30,
                                               std::string_view worker = "w");
 
-    job_claimer::claim_result claim_some(std::int64_t max_count, std::int64_t now);
+    job_claim_result claim_some(std::int64_t max_count, std::int64_t now);
 
     /// The payload of a claim, or "none".
     std::string claim_payload(std::int64_t now, std::int64_t visibility = 30);
 
-    bool has_work(std::int64_t now) { return claimer_.has_work("q", now); }
+    bool has_work(std::int64_t now) { return has_claim_work(db_, "q", now); }
     std::optional<std::int64_t> next_claim_at(std::int64_t now)
     {
-        return next_due_.next_claim_at("q", now);
+        return next_job_claim_at(db_, "q", now);
     }
     std::optional<std::int64_t> next_change_at(std::int64_t now)
     {
-        return next_due_.next_change_at("q", now);
+        return next_queue_change_at(db_, "q", now);
     }
     std::int64_t sweep_expired(std::int64_t now);
 
@@ -59,10 +63,7 @@ public:
     bool cancel(std::string_view queue, std::int64_t id);
 
     [[nodiscard]] const support::plain_connection& file() const noexcept { return file_; }
-    [[nodiscard]] sqlite::connection connection() const noexcept
-    {
-        return sqlite::connection(file_.handle());
-    }
+    [[nodiscard]] session& db() noexcept { return db_; }
 
     /// Runs `function` in a write transaction.
     template <class Function>
@@ -76,15 +77,8 @@ public:
     [[nodiscard]] std::string dead(std::int64_t id, const std::string& columns) const;
 
 private:
-    static support::plain_connection& prepared(support::plain_connection& file);
-
     support::plain_connection file_;
-    job_enqueuer enqueuer_;
-    job_claimer claimer_;
-    next_due_finder next_due_;
-    job_finisher finisher_;
-    job_control control_;
-    job_sweeper sweeper_;
+    session db_;
 };
 
 /// The fence as programs have it that know only their worker's name.

@@ -88,8 +88,7 @@ TEST_F(QueueEnqueue, WritesManyTogetherAsEachAlone)
         all.push_back(&jobs[index]);
     }
 
-    job_enqueuer enqueuer(client_.connection());
-    const auto ids = client_.write([&] { return enqueuer.enqueue(all, now); });
+    const auto ids = client_.write([&] { return enqueue_jobs(client_.db(), all, now); });
 
     const std::string columns =
         "queue, payload, state, priority, run_at, max_attempts, created_at, expires_at";
@@ -153,9 +152,8 @@ TEST_F(QueueEnqueue, TakesAnyTextAsTheNameOfAQueue)
     using namespace std::string_literals;
     for (const std::string& sample : {""s, "a'b\"%_"s, "a\0b"s, std::string(10'000, 'x')}) {
         const std::int64_t id = client_.enqueue({.queue = sample, .payload = "1"}, now);
-        job_claimer claimer(client_.connection());
         const auto claimed =
-            client_.write([&] { return claimer.claim({sample, "w", 30}, 1, now); });
+            client_.write([&] { return claim_jobs(client_.db(), {sample, "w", 30}, 1, now); });
         ASSERT_EQ(claimed.size(), 1U);
         EXPECT_EQ(claimed[0].fence.id, id);
     }

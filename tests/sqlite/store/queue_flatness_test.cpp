@@ -17,6 +17,8 @@
 
 namespace {
 
+namespace results_sql = skein::sqlite::sql::queue::results;
+
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
@@ -155,22 +157,22 @@ private:
                                           std::pair("processing", job_state::processing)}) {
             const job_filter filter{.state = state};
             count(std::string("first page of ") + name,
-                  [&] { return lists_.page("q", filter, {}, 10); });
+                  [&] { return list_jobs(client_.db(), "q", filter, {}, 10); });
             const auto middle =
                 client_.file().sql("SELECT id FROM _honker_live WHERE queue = 'q' AND state = '" +
                                    std::string(name) + "'" + half_);
             // Only a crowd has such a job, in both sizes.
             if (!middle.empty()) {
-                const live_job job = inspection_.find_live(std::stoll(middle[0])).value();
+                const live_job job = find_live_job(client_.db(), std::stoll(middle[0])).value();
                 const job_position after{
                     state, job.priority, {job.claim_expires_at.value_or(job.run_at), 0, job.id}};
                 count(std::string("page of ") + name,
-                      [&] { return lists_.page("q", filter, after, 10); });
+                      [&] { return list_jobs(client_.db(), "q", filter, after, 10); });
             }
         }
         const std::int64_t id = client_.enqueue("1", now);
-        count("find", [&] { return inspection_.find(id).index(); });
-        count("next name", [&] { return inspection_.next_name("another"); });
+        count("find", [&] { return find_job(client_.db(), id).index(); });
+        count("next name", [&] { return next_queue_name(client_.db(), "another"); });
     }
 
     void measure_dead_letters()
@@ -179,7 +181,7 @@ private:
             client_.fail(claim("to die"), "mine", 5);
         }
         const auto list = [&](time_direction direction, const std::optional<time_cursor>& after) {
-            return letters_.list({.queue = "q"}, direction, after, 10);
+            return list_dead_jobs(client_.db(), {.queue = "q"}, direction, after, 10);
         };
         count("first page of dead", [&] { return list(time_direction::ascending, {}); });
         count("last page of dead", [&] { return list(time_direction::descending, {}); });
@@ -197,22 +199,23 @@ private:
         }
         const auto oldest = list(time_direction::ascending, {}).jobs;
         count("redrive", [&] {
-            return client_.write([&] { return letters_.redrive("q", oldest.at(0).id, now); });
+            return client_.write(
+                [&] { return redrive_job(client_.db(), "q", oldest.at(0).id, now); });
         });
-        const time_cursor last = letters_.newest_but("q", 0).value();
-        count("slice of dead", [&] { return letters_.next_slice({{"q"}, {}, last}, 10); });
+        const time_cursor last = newest_dead_job_but(client_.db(), "q", 0).value();
+        count("slice of dead",
+              [&] { return next_dead_job_slice(client_.db(), {{"q"}, {}, last}, 10); });
         count("slice of dead with another error", [&] {
-            return letters_.next_slice({{.queue = "q", .last_error = "none"}, {}, last}, 10);
+            return next_dead_job_slice(client_.db(),
+                                       {{.queue = "q", .last_error = "none"}, {}, last}, 10);
         });
-        count("slice of no dead", [&] { return letters_.next_slice({{"q"}, {}, {}}, 10); });
-        count("newest dead", [&] { return letters_.newest_but("q", 2); });
+        count("slice of no dead",
+              [&] { return next_dead_job_slice(client_.db(), {{"q"}, {}, {}}, 10); });
+        count("newest dead", [&] { return newest_dead_job_but(client_.db(), "q", 2); });
         const job_fence removed = claim("to be removed");
         client_.fail(removed, "mine", now);
         count("remove dead", [&] {
-            return client_.write([&] {
-                letters_.remove(removed.id);
-                return true;
-            });
+            return client_.write([&] { return remove_dead_job(client_.db(), "q", removed.id); });
         });
     }
 
@@ -220,30 +223,36 @@ private:
     {
         const auto save = [&](std::int64_t id, std::int64_t ttl) {
             return client_.write([&] {
-                results_.save(id, "1", ttl, 800);
+                save_job_result(client_.db(), id, "1", ttl, 800);
                 return true;
             });
         };
         count("save", [&] { return save(1, 60); });
         count("save again", [&] { return save(1, 60); });
-        count("get", [&] { return results_.get(1, 800); });
-        count("sweep",
-              [&] { return client_.write([&] { return results_.prune_expired(100, now); }); });
+        count("get", [&] { return find_job_result(client_.db(), 1, 800); });
+        count("sweep", [&] {
+            return client_.write([&] {
+                return results_sql::prune_expired_results(client_.db(), {.now = now, .limit = 100});
+            });
+        });
         save(2, 0);
-        count("purge results",
-              [&] { return client_.write([&] { return results_.prune_before(801, 100); }); });
+        count("purge results", [&] {
+            return client_.write([&] {
+                return results_sql::prune_results_before(client_.db(),
+                                                         {.saved_before = 801, .limit = 100});
+            });
+        });
         save(3, 0);
         save(4, 0);
-        count("keep newest results",
-              [&] { return client_.write([&] { return results_.keep_newest(1, 1); }); });
+        count("keep newest results", [&] {
+            return client_.write([&] {
+                return results_sql::prune_results_beyond(client_.db(), {.keep = 1, .limit = 1});
+            });
+        });
     }
 
     queue_client client_;
     std::string half_;
-    queue_inspection inspection_{client_.connection()};
-    job_lists lists_{client_.connection()};
-    dead_letters letters_{client_.connection()};
-    job_results results_{client_.connection()};
     std::string turn_;
     std::map<std::string, long> costs_;
 };
@@ -338,10 +347,10 @@ TEST(QueueCost, OfAllNamesGrowsWithTheQueuesOnly)
         insert(client.file(), {"", live, "", queue + ", '0', 1, 0"}, jobs);
         insert(client.file(), {"", live, ", state", queue + ", '0', 1, 0, 'scheduled'"}, jobs);
         insert(client.file(), {"", dead, "", "i, " + queue + ", '0', 0"}, jobs);
-        queue_inspection inspection(client.connection());
         std::size_t queues = 0;
         const auto count = [&] {
-            for (auto name = inspection.first_name(); name; name = inspection.next_name(*name)) {
+            for (auto name = first_queue_name(client.db()); name;
+                 name = next_queue_name(client.db(), *name)) {
                 ++queues;
             }
         };

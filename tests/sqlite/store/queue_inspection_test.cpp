@@ -26,10 +26,10 @@ protected:
         std::vector<std::string> payloads;
         std::optional<job_position> next = job_position();
         while (next) {
-            const job_positions page = lists_.page("q", filter, *next, page_size);
+            const job_positions page = list_jobs(client_.db(), "q", filter, *next, page_size);
             EXPECT_LE(page.jobs.size(), static_cast<std::size_t>(page_size));
             for (const job_position& job : page.jobs) {
-                payloads.push_back(there_.find_live(job.at.id).value().payload);
+                payloads.push_back(find_live_job(client_.db(), job.at.id).value().payload);
             }
             next = page.next;
         }
@@ -42,15 +42,13 @@ protected:
 
     skein::support::temporary_directory directory_;
     queue_client client_{directory_ / "test.db"};
-    queue_inspection there_{client_.connection()};
-    job_lists lists_{client_.connection()};
 };
 
 TEST_F(QueueInspection, FindsALiveJob)
 {
     const std::int64_t id = client_.enqueue(
         {.queue = "q", .payload = "[1]", .priority = 4, .max_attempts = 7, .expires_in = 60}, now);
-    live_job job = there_.find_live(id).value();
+    live_job job = find_live_job(client_.db(), id).value();
     EXPECT_EQ(job.id, id);
     EXPECT_EQ(job.queue, "q");
     EXPECT_EQ(job.payload, "[1]");
@@ -66,7 +64,7 @@ TEST_F(QueueInspection, FindsALiveJob)
     EXPECT_EQ(job.expires_at, now + 60);
 
     client_.claim(now + 1, 30, "me");
-    job = there_.find_live(id).value();
+    job = find_live_job(client_.db(), id).value();
     EXPECT_EQ(job.state, "processing");
     EXPECT_EQ(job.worker_id, "me");
     EXPECT_EQ(job.claim_expires_at, now + 31);
@@ -77,11 +75,11 @@ TEST_F(QueueInspection, FindsALiveJob)
 TEST_F(QueueInspection, FindsAJobWhereverItIs)
 {
     const std::int64_t id = client_.enqueue("[1]", now);
-    EXPECT_EQ(std::get<live_job>(there_.find(id)).payload, "[1]");
+    EXPECT_EQ(std::get<live_job>(find_job(client_.db(), id)).payload, "[1]");
     client_.fail(client_.claim(now).value().fence, "rejected", now);
-    EXPECT_FALSE(there_.find_live(id));
-    EXPECT_EQ(std::get<dead_job>(there_.find(id)).last_error, "rejected");
-    EXPECT_TRUE(std::holds_alternative<std::monostate>(there_.find(id + 1)));
+    EXPECT_FALSE(find_live_job(client_.db(), id));
+    EXPECT_EQ(std::get<dead_job>(find_job(client_.db(), id)).last_error, "rejected");
+    EXPECT_TRUE(std::holds_alternative<std::monostate>(find_job(client_.db(), id + 1)));
 }
 
 TEST_F(QueueInspection, ListsPendingJobsInTheOrderOfTheirClaim)
@@ -174,11 +172,12 @@ TEST_F(QueueInspection, EndsAPageThatLeavesOutTooManyJobs)
                        " INSERT INTO _honker_live (queue, payload, run_at)"
                        " SELECT 'q', iif(i = 2200, 'rare', 'often'), 1 FROM n");
     const job_filter rare{.payload_part = "rare"};
-    const job_positions first = lists_.page("q", rare, {}, 10);
+    const job_positions first = list_jobs(client_.db(), "q", rare, {}, 10);
     EXPECT_TRUE(first.jobs.empty());
     EXPECT_EQ(first.next.value().at.id, 1000);
-    const job_positions third = lists_.page(
-        "q", rare, {.state = job_state::pending, .priority = 0, .at = {1, 0, 2000}}, 10);
+    const job_positions third =
+        list_jobs(client_.db(), "q", rare,
+                  {.state = job_state::pending, .priority = 0, .at = {1, 0, 2000}}, 10);
     ASSERT_EQ(third.jobs.size(), 1U);
     EXPECT_EQ(third.jobs[0].at.id, 2200);
     EXPECT_FALSE(third.next);
@@ -188,7 +187,7 @@ TEST_F(QueueInspection, EndsAPageThatLeavesOutTooManyJobs)
 TEST_F(QueueInspection, CountsNothingInAnEmptyQueue)
 {
     client_.enqueue({.queue = "another", .payload = "1"}, now);
-    const queue_counts counts = there_.counts("q", now);
+    const queue_counts counts = count_jobs(client_.db(), "q", now);
     EXPECT_EQ(counts.pending + counts.scheduled + counts.processing + counts.lapsed + counts.dead,
               0);
     EXPECT_EQ(counts.oldest_ready, std::nullopt);
@@ -208,7 +207,7 @@ TEST_F(QueueInspection, CountsByStateAndTellsOfTheFirstInEach)
     client_.enqueue({.queue = "q", .payload = "1", .delay = 10}, now);
     client_.file().sql("INSERT INTO _honker_live (queue, payload, run_at, priority)"
                        " VALUES ('q', '1', 2000, 9)");
-    const queue_counts counts = there_.counts("q", now);
+    const queue_counts counts = count_jobs(client_.db(), "q", now);
     EXPECT_EQ(counts.pending, 3);
     EXPECT_EQ(counts.scheduled, 2);
     EXPECT_EQ(counts.processing, 1);
@@ -216,15 +215,15 @@ TEST_F(QueueInspection, CountsByStateAndTellsOfTheFirstInEach)
     EXPECT_EQ(counts.dead, 1);
     EXPECT_EQ(counts.oldest_ready, now - 3);
     EXPECT_EQ(counts.next_due, now + 10);
-    EXPECT_EQ(there_.counts("q", now + 6).lapsed, 1);
+    EXPECT_EQ(count_jobs(client_.db(), "q", now + 6).lapsed, 1);
 }
 
 TEST_F(QueueInspection, TellsTheNamesOfAllQueues)
 {
     const auto names = [&] {
         std::vector<std::string> all;
-        for (auto name = there_.first_name(); name && all.size() < 100;
-             name = there_.next_name(*name)) {
+        for (auto name = first_queue_name(client_.db()); name && all.size() < 100;
+             name = next_queue_name(client_.db(), *name)) {
             all.push_back(*name);
         }
         return all;

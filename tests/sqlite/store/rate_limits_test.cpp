@@ -18,6 +18,7 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+using skein::sqlite::session;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -28,13 +29,14 @@ protected:
     bool try_take(std::int64_t limit, std::int64_t per, std::int64_t time = start,
                   std::string_view name = "r")
     {
-        return tables_.write([&] { return limits_.try_take(name, limit, per, time); });
+        return tables_.write(
+            [&] { return take_window_permit(db_, {name, limit, per}, time).is_taken; });
     }
 
     std::int64_t sweep(std::int64_t older_than, std::int64_t max_count = all,
                        std::int64_t time = start)
     {
-        return tables_.write([&] { return limits_.sweep(older_than, max_count, time); });
+        return tables_.write([&] { return prune_windows(db_, older_than, max_count, time); });
     }
 
     [[nodiscard]] std::vector<std::string> rows() const
@@ -44,8 +46,8 @@ protected:
     }
 
     skein::support::temporary_directory directory_;
-    family_file tables_{directory_ / "test.db", rate_limit_tables()};
-    rate_limits limits_{tables_.connection()};
+    family_file tables_{directory_ / "test.db"};
+    session db_{tables_.connection()};
 };
 
 TEST_F(RateLimits, TellOfATriggerThatIgnoresAPermit)
@@ -85,11 +87,11 @@ TEST_F(RateLimits, OfOneNameShareTheirCountWhereTheirWindowsBeginTogether)
 
 TEST_F(RateLimits, TellWhenTheNextPermitIsFree)
 {
-    EXPECT_EQ(limits_.next_free("r", 1, 10, start), start);
+    EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, start), start);
     try_take(1, 10);
-    EXPECT_EQ(limits_.next_free("r", 1, 10, start), 1010);
-    EXPECT_EQ(limits_.next_free("r", 2, 10, start), start);
-    EXPECT_EQ(limits_.next_free("r", 1, 10, 1010), 1010);
+    EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, start), 1010);
+    EXPECT_EQ(next_window_permit(db_, {"r", 2, 10}, start), start);
+    EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, 1010), 1010);
     EXPECT_TRUE(try_take(1, 10, 1010));
 }
 
@@ -97,13 +99,13 @@ TEST_F(RateLimits, CountBeforeTheEpochAsOthersDo)
 {
     for (const std::int64_t time : {-1, -9, -10, -11, -20}) {
         try_take(1, 10, time);
-        const std::int64_t next = limits_.next_free("r", 1, 10, time);
+        const std::int64_t next = next_window_permit(db_, {"r", 1, 10}, time);
         EXPECT_FALSE(try_take(1, 10, next - 1)) << time;
-        EXPECT_EQ(limits_.next_free("r", 9, 10, next), next);
+        EXPECT_EQ(next_window_permit(db_, {"r", 9, 10}, next), next);
     }
     EXPECT_THAT(rows(), ElementsAre("r|-20|1", "r|-10|1", "r|0|1"));
-    EXPECT_EQ(limits_.next_free("r", 1, 10, -20), -19);
-    EXPECT_EQ(limits_.next_free("r", 1, 10, -5), 10);
+    EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, -20), -19);
+    EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, -5), 10);
 }
 
 TEST_F(RateLimits, StayInTheRangeOfTimes)
@@ -112,9 +114,9 @@ TEST_F(RateLimits, StayInTheRangeOfTimes)
     EXPECT_TRUE(try_take(1, most_positive, most_negative + 1));
     EXPECT_TRUE(try_take(1, 1, most_negative));
     EXPECT_TRUE(try_take(1, 10, most_positive));
-    EXPECT_EQ(limits_.next_free("r", 1, 10, most_positive), most_positive);
-    EXPECT_EQ(limits_.next_free("r", 1, most_positive, most_positive), most_positive);
-    EXPECT_EQ(limits_.next_free("r", 1, 1, most_negative), most_negative + 1);
+    EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, most_positive), most_positive);
+    EXPECT_EQ(next_window_permit(db_, {"r", 1, most_positive}, most_positive), most_positive);
+    EXPECT_EQ(next_window_permit(db_, {"r", 1, 1}, most_negative), most_negative + 1);
 }
 
 TEST_F(RateLimits, AreRefusedUnlessPositive)
@@ -144,7 +146,7 @@ TEST_F(RateLimits, OfAnotherProgramMayHaveCountedAnything)
     tables_.file().sql("INSERT INTO _honker_rate_limits VALUES ('r', 1000, 'many'),"
                        " ('r', 1010, -1), ('r', 1020, 9223372036854775807), ('r', 1030, 0.5)");
     EXPECT_FALSE(try_take(most_positive, 10, 1000));
-    EXPECT_EQ(limits_.next_free("r", most_positive, 10, 1000), 1010);
+    EXPECT_EQ(next_window_permit(db_, {"r", most_positive, 10}, 1000), 1010);
     EXPECT_TRUE(try_take(1, 10, 1010));
     EXPECT_TRUE(try_take(1, 10, 1010));
     EXPECT_FALSE(try_take(most_positive, 10, 1020));
@@ -201,7 +203,7 @@ protected:
                       }));
         }
         std::int64_t& count = counts_[{name, time_ / per * per}];
-        ASSERT_EQ(limits_.next_free(name, limit, per, time_),
+        ASSERT_EQ(next_window_permit(db_, {name, limit, per}, time_),
                   count < limit ? time_ : (time_ / per + 1) * per);
         ASSERT_EQ(try_take(limit, per, time_, name), count < limit);
         count += count < limit ? 1 : 0;

@@ -1,10 +1,9 @@
 #pragma once
 
 #include "sqlite/c_api/transaction.hpp"
+#include "sqlite/sql/schedule/read.hpp"
 #include "sqlite/store/family_file.hpp"
-#include "sqlite/store/queue/schema.hpp"
 #include "sqlite/store/schedule/schedules.hpp"
-#include "sqlite/store/schedule/schema.hpp"
 #include "sqlite/store/schedule/tick.hpp"
 #include "support/process_zone.hpp"
 #include "support/temporary_directory.hpp"
@@ -19,14 +18,9 @@ namespace skein::sqlite::store {
 /// Schedules and the queues that they enqueue into, in a process whose zone is UTC.
 class schedule_file : public ::testing::Test {
 protected:
-    schedule_file()
-    {
-        tables_.write([&] { create_queue(tables_.connection(), 0); });
-    }
-
     void add(const core::new_schedule& added, std::int64_t now)
     {
-        tables_.write([&] { schedules_.register_schedule(added, now); });
+        tables_.write([&] { register_schedule(db_, added, now); });
     }
 
     /// A schedule that fires every `seconds`, added at 1000.
@@ -39,7 +33,7 @@ protected:
     tick_outcome serve(std::int64_t due)
     {
         return tables_.write(
-            [&] { return savepoint_.run([&] { return ticker_.tick(due, due); }); });
+            [&] { return savepoint_.run([&] { return tick_schedules(db_, due, due); }); });
     }
 
     std::vector<schedule_fire> tick(std::int64_t due) { return tick(due, due); }
@@ -48,7 +42,7 @@ protected:
     std::vector<schedule_fire> tick(std::int64_t due, std::int64_t now)
     {
         const auto all = [&] {
-            tick_outcome outcome = ticker_.tick(due, now);
+            tick_outcome outcome = tick_schedules(db_, due, now);
             require_no_refusal(outcome);
             return outcome.fires;
         };
@@ -67,17 +61,31 @@ protected:
 
     [[nodiscard]] std::optional<std::int64_t> next_of(std::string_view name)
     {
-        const std::optional<core::schedule> found = schedules_.find(name);
+        const std::optional<core::schedule> found = find_schedule(db_, name);
         return found ? found->next_fire_at : std::nullopt;
+    }
+
+    [[nodiscard]] std::optional<std::int64_t> soonest()
+    {
+        return sql::schedule::read::soonest(db_);
+    }
+
+    [[nodiscard]] std::optional<std::int64_t> soonest_after(std::int64_t time)
+    {
+        return sql::schedule::read::soonest_after(db_, {.time = time});
+    }
+
+    [[nodiscard]] std::int64_t count_due(std::int64_t time)
+    {
+        return sql::schedule::read::count_due(db_, {.now = time}).value();
     }
 
     [[nodiscard]] const support::plain_connection& file() const { return tables_.file(); }
 
     support::process_zone zone_{"UTC"};
     support::temporary_directory directory_;
-    family_file tables_{directory_ / "test.db", schedule_tables()};
-    schedules schedules_{tables_.connection(), schema_state::complete};
-    schedule_tick ticker_{tables_.connection(), schema_state::complete};
+    family_file tables_{directory_ / "test.db"};
+    session db_{tables_.connection()};
     sqlite::savepoint savepoint_{tables_.connection(), "t"};
 };
 

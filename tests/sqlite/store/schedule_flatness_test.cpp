@@ -59,39 +59,41 @@ public:
 
     void run()
     {
-        count("soonest", [&] { EXPECT_EQ(schedules_.soonest(), 900); });
-        count("soonest after", [&] { EXPECT_EQ(schedules_.soonest_after(900), 100011); });
-        count("tick", [&] { EXPECT_EQ(ticker_.tick(now, now).fires.size(), 20U); });
-        count("tick of nothing", [&] { EXPECT_EQ(ticker_.tick(now, now).fires.size(), 0U); });
-        count("find", [&] { EXPECT_TRUE(schedules_.find("owns50")); });
+        count("soonest", [&] { EXPECT_EQ(soonest(), 900); });
+        count("soonest after", [&] { EXPECT_EQ(soonest_after(900), 100011); });
+        count("tick", [&] { EXPECT_EQ(tick_schedules(db_, now, now).fires.size(), 20U); });
+        count("tick of nothing",
+              [&] { EXPECT_EQ(tick_schedules(db_, now, now).fires.size(), 0U); });
+        count("find", [&] { EXPECT_TRUE(find_schedule(db_, "owns50")); });
         count("page", [&] {
-            EXPECT_EQ(schedules_.page({.queue = "q"}, 10, "owns50").schedules.size(), 10U);
+            EXPECT_EQ(list_schedules(db_, {.queue = "q"}, 10, "owns50").schedules.size(), 10U);
         });
         count("register", [&] {
-            schedules_.register_schedule(
-                {.name = "s50", .queue = "q", .expression = "@hourly", .payload = "1"}, now);
+            register_schedule(
+                db_, {.name = "s50", .queue = "q", .expression = "@hourly", .payload = "1"}, now);
         });
         count("register ours", [&] {
-            schedules_.register_schedule(
+            register_schedule(
+                db_,
                 {.name = "n", .queue = "q", .expression = "@hourly", .payload = "1", .runs = 2},
                 now);
         });
-        count("update", [&] { schedules_.update("s50", {.priority = 4}, now); });
+        count("update", [&] { update_schedule(db_, "s50", {.priority = 4}, now); });
         count("move", [&] {
-            EXPECT_TRUE(schedules_.update("s50", {.runs = std::optional<std::int64_t>(4)}, now));
+            EXPECT_TRUE(update_schedule(db_, "s50", {.runs = std::optional<std::int64_t>(4)}, now));
         });
         count("move back", [&] {
-            EXPECT_TRUE(schedules_.update("s50", {.runs = std::optional<std::int64_t>()}, now));
+            EXPECT_TRUE(update_schedule(db_, "s50", {.runs = std::optional<std::int64_t>()}, now));
         });
-        count("pause", [&] { schedules_.pause("s50"); });
-        count("resume", [&] { schedules_.resume("s50"); });
-        count("unregister", [&] { schedules_.unregister("s50"); });
+        count("pause", [&] { pause_schedule(db_, "s50"); });
+        count("resume", [&] { resume_schedule(db_, "s50"); });
+        count("unregister", [&] { remove_schedule(db_, "s50"); });
         plans_ = skein::support::query_plans(file().handle());
     }
 
     std::size_t list_all()
     {
-        const std::size_t count = schedules_.list().size();
+        const std::size_t count = list_schedules(db_).size();
         plans_ = skein::support::query_plans(file().handle());
         return count;
     }

@@ -49,11 +49,11 @@ TEST_F(ScheduleForeignWriter, StoresHalfASecondWhichIsOverAtTheNextOne)
 {
     store("a", "1010.5");
     EXPECT_EQ(next_of("a"), 1011);
-    EXPECT_EQ(schedules_.soonest(), 1011);
-    EXPECT_EQ(schedules_.soonest_after(1010), 1011);
-    EXPECT_EQ(schedules_.soonest_after(1011), std::nullopt);
-    EXPECT_EQ(schedules_.count_due(1010), 0);
-    EXPECT_EQ(schedules_.count_due(1011), 1);
+    EXPECT_EQ(soonest(), 1011);
+    EXPECT_EQ(soonest_after(1010), 1011);
+    EXPECT_EQ(soonest_after(1011), std::nullopt);
+    EXPECT_EQ(count_due(1010), 0);
+    EXPECT_EQ(count_due(1011), 1);
     EXPECT_THAT(fired(1010), IsEmpty());
     EXPECT_THAT(fired(1011), ElementsAre(1011)) << "else a loop that waits for it would spin";
     EXPECT_EQ(next_of("a"), 1021);
@@ -63,16 +63,16 @@ TEST_F(ScheduleForeignWriter, StoresMomentsThatNeverCome)
 {
     for (const std::string stored_value : {"'never'", "x'00'", "9e999", "9.3e18"}) {
         store("a", stored_value);
-        EXPECT_EQ(schedules_.soonest(), std::nullopt) << stored_value;
-        EXPECT_EQ(schedules_.soonest_after(0), std::nullopt) << stored_value;
-        EXPECT_EQ(schedules_.count_due(9'000'000'000'000'000'000), 0) << stored_value;
+        EXPECT_EQ(soonest(), std::nullopt) << stored_value;
+        EXPECT_EQ(soonest_after(0), std::nullopt) << stored_value;
+        EXPECT_EQ(count_due(9'000'000'000'000'000'000), 0) << stored_value;
         EXPECT_EQ(next_of("a"), std::nullopt) << stored_value;
         EXPECT_THAT(fired(9'000'000'000'000'000'000), IsEmpty()) << stored_value;
-        tables_.write([&] { schedules_.update("a", {.payload = "2"}, 1000); });
+        tables_.write([&] { update_schedule(db_, "a", {.payload = "2"}, 1000); });
         EXPECT_EQ(next_of("a"), std::nullopt) << stored_value << ", still";
-        tables_.write([&] { schedules_.update("a", {.expression = "@every 5s"}, 1000); });
+        tables_.write([&] { update_schedule(db_, "a", {.expression = "@every 5s"}, 1000); });
         EXPECT_EQ(next_of("a"), 1005) << stored_value;
-        tables_.write([&] { schedules_.unregister("a"); });
+        tables_.write([&] { remove_schedule(db_, "a"); });
     }
 }
 
@@ -82,7 +82,7 @@ TEST_F(ScheduleForeignWriter, StoresMomentsOfLongAgo)
         store("a", stored_value);
         EXPECT_EQ(tick(1'000'000'000).size(), 64U) << stored_value;
         EXPECT_EQ(next_of("a"), 1'000'000'010) << stored_value;
-        tables_.write([&] { schedules_.unregister("a"); });
+        tables_.write([&] { remove_schedule(db_, "a"); });
     }
     for (const auto missed : {missed_moments::all, missed_moments::skip, missed_moments::once}) {
         for (const std::string stored_value : {"-62135596800", "-9223372036854775808"}) {
@@ -106,9 +106,9 @@ TEST_F(ScheduleForeignWriter, StoresMomentsOfLongAgo)
 TEST_F(ScheduleForeignWriter, StoresTheLastMomentOfAll)
 {
     store("a", "9223372036854775807");
-    EXPECT_EQ(schedules_.soonest(), 9223372036854775807);
-    EXPECT_EQ(schedules_.soonest_after(9223372036854775806), 9223372036854775807);
-    EXPECT_EQ(schedules_.soonest_after(9223372036854775807), std::nullopt);
+    EXPECT_EQ(soonest(), 9223372036854775807);
+    EXPECT_EQ(soonest_after(9223372036854775806), 9223372036854775807);
+    EXPECT_EQ(soonest_after(9223372036854775807), std::nullopt);
     EXPECT_EQ(serve(9223372036854775807).refusals.size(), 1U) << "it has no further one";
 }
 
@@ -121,7 +121,7 @@ TEST_F(ScheduleForeignWriter, ReplacesOursWithEveryFormOfInsert)
                    " next_fire_at) VALUES ('a', 'other', '@every 10s', '2', 60)" +
                    (verb == "INSERT" ? " ON CONFLICT (name) DO UPDATE SET queue = 'third'" : ""));
         EXPECT_THAT(own(), IsEmpty()) << verb;
-        EXPECT_EQ(schedules_.find("a")->queue, "other") << verb;
+        EXPECT_EQ(find_schedule(db_, "a")->queue, "other") << verb;
     }
 }
 
@@ -133,14 +133,14 @@ TEST_F(ScheduleForeignWriter, LeavesANameInBothTablesUntilItIsRegisteredAgain)
                " VALUES ('a', 'r', '@every 10s', '2', 0, 1010, 1, 3, 'once', 60, 'allow')");
     EXPECT_THAT(tick(1010),
                 ElementsAre(schedule_fire{"a", "q", 1010, 1}, schedule_fire{"a", "r", 1010, 2}));
-    EXPECT_EQ(schedules_.list().size(), 2U);
-    ASSERT_EQ(schedules_.page({}, 10, std::nullopt).schedules.size(), 1U);
-    EXPECT_EQ(schedules_.page({}, 10, std::nullopt).schedules.front().queue, "r");
-    EXPECT_EQ(schedules_.page({.queue = "q"}, 10, std::nullopt).schedules.size(), 0U);
-    EXPECT_EQ(schedules_.find("a")->queue, "r");
-    EXPECT_TRUE(tables_.write([&] { return schedules_.pause("a"); }));
+    EXPECT_EQ(list_schedules(db_).size(), 2U);
+    ASSERT_EQ(list_schedules(db_, {}, 10, std::nullopt).schedules.size(), 1U);
+    EXPECT_EQ(list_schedules(db_, {}, 10, std::nullopt).schedules.front().queue, "r");
+    EXPECT_EQ(list_schedules(db_, {.queue = "q"}, 10, std::nullopt).schedules.size(), 0U);
+    EXPECT_EQ(find_schedule(db_, "a")->queue, "r");
+    EXPECT_TRUE(tables_.write([&] { return pause_schedule(db_, "a"); }));
     EXPECT_THAT(tick(1020), IsEmpty()) << "both are paused";
-    EXPECT_TRUE(tables_.write([&] { return schedules_.update("a", {.priority = 1}, 1020); }));
+    EXPECT_TRUE(tables_.write([&] { return update_schedule(db_, "a", {.priority = 1}, 1020); }));
     EXPECT_THAT(shared(), IsEmpty());
     add_every("a", "10s");
     EXPECT_THAT(own(), IsEmpty());
@@ -161,7 +161,7 @@ TEST_F(ScheduleForeignWriter, CannotMakeUsBelieveInWhatATriggerIgnores)
     EXPECT_THROW(move_back(), skein::sqlite::api_error);
     ignore("DELETE", "_honker_scheduler_tasks");
     EXPECT_THROW(move(), skein::sqlite::api_error) << "it would fire twice";
-    EXPECT_THROW(tables_.write([&] { schedules_.unregister("a"); }), skein::sqlite::api_error);
+    EXPECT_THROW(tables_.write([&] { remove_schedule(db_, "a"); }), skein::sqlite::api_error);
     EXPECT_THAT(own(), IsEmpty());
     file().sql("DROP TRIGGER t");
     move();
@@ -188,12 +188,12 @@ TEST_F(ScheduleForeignWriter, StoresNamesAndQueuesOfEveryKind)
             EXPECT_EQ(fires.front().name, name);
             EXPECT_EQ(fires.front().queue, "");
             EXPECT_EQ(next_of(name), 1020);
-            EXPECT_EQ(schedules_.list().size(), 1U);
-            EXPECT_TRUE(tables_.write([&] { return schedules_.pause(name); }));
-            EXPECT_TRUE(tables_.write([&] { return schedules_.resume(name); }));
+            EXPECT_EQ(list_schedules(db_).size(), 1U);
+            EXPECT_TRUE(tables_.write([&] { return pause_schedule(db_, name); }));
+            EXPECT_TRUE(tables_.write([&] { return resume_schedule(db_, name); }));
         }
         EXPECT_EQ(next_of("a"), std::nullopt) << "another name";
-        EXPECT_TRUE(tables_.write([&] { return schedules_.unregister(name); }));
+        EXPECT_TRUE(tables_.write([&] { return remove_schedule(db_, name); }));
     }
 }
 

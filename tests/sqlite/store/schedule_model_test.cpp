@@ -156,7 +156,7 @@ protected:
         const std::string& name = any_name();
         const schedule_change change = any_change();
         const auto update = [&] {
-            return tables_.write([&] { return schedules_.update(name, change, now_); });
+            return tables_.write([&] { return update_schedule(db_, name, change, now_); });
         };
         const auto present = model_.find(name);
         if (present == model_.end() || change.is_empty()) {
@@ -206,7 +206,7 @@ protected:
 
     void remove(const std::string& name)
     {
-        ASSERT_EQ(tables_.write([&] { return schedules_.unregister(name); }),
+        ASSERT_EQ(tables_.write([&] { return remove_schedule(db_, name); }),
                   model_.erase(name) == 1);
     }
 
@@ -215,7 +215,7 @@ protected:
         const auto present = model_.find(name);
         const bool is_other = present != model_.end() && present->second.is_enabled != is_enabled;
         ASSERT_EQ(tables_.write([&] {
-            return is_enabled ? schedules_.resume(name) : schedules_.pause(name);
+            return is_enabled ? resume_schedule(db_, name) : pause_schedule(db_, name);
         }),
                   is_other);
         if (is_other) {
@@ -260,7 +260,7 @@ protected:
     {
         std::optional<std::int64_t> soonest;
         for (const auto& [name, modelled] : model_) {
-            const std::optional<schedule> found = schedules_.find(name);
+            const std::optional<schedule> found = find_schedule(db_, name);
             ASSERT_TRUE(found) << name;
             ASSERT_EQ(found->next_fire_at, modelled.next) << name;
             ASSERT_EQ(found->runs_left, modelled.runs_left) << name;
@@ -272,9 +272,9 @@ protected:
                 soonest = std::min(soonest.value_or(*modelled.next), *modelled.next);
             }
         }
-        ASSERT_EQ(schedules_.list().size(), model_.size());
-        ASSERT_EQ(schedules_.soonest(), soonest);
-        ASSERT_EQ(schedules_.soonest_after(now_), soonest_after(now_));
+        ASSERT_EQ(list_schedules(db_).size(), model_.size());
+        ASSERT_EQ(schedule_file::soonest(), soonest);
+        ASSERT_EQ(schedule_file::soonest_after(now_), soonest_after(now_));
     }
 
     const std::vector<std::string> names_{"a", "b", "c", "d"};

@@ -100,9 +100,9 @@ TEST_F(SchedulePolicies, EndsAfterItsLastMoment)
     EXPECT_THAT(fired(1015), ElementsAre(1010));
     EXPECT_THAT(fired(5000), ElementsAre(1020, 1030)) << "what came due before the end";
     EXPECT_EQ(next_of("a"), std::nullopt);
-    EXPECT_EQ(schedules_.soonest(), std::nullopt);
+    EXPECT_EQ(soonest(), std::nullopt);
     EXPECT_THAT(fired(9000), IsEmpty());
-    EXPECT_EQ(schedules_.list().size(), 1U);
+    EXPECT_EQ(list_schedules(db_).size(), 1U);
 }
 
 TEST_F(SchedulePolicies, EndsAfterSoManyRuns)
@@ -111,12 +111,12 @@ TEST_F(SchedulePolicies, EndsAfterSoManyRuns)
     added.runs = 3;
     add(added, 1000);
     EXPECT_THAT(fired(1020), ElementsAre(1010, 1020));
-    EXPECT_EQ(schedules_.find("a")->runs_left, 1);
+    EXPECT_EQ(find_schedule(db_, "a")->runs_left, 1);
     EXPECT_THAT(fired(1060), ElementsAre(1030));
-    EXPECT_EQ(schedules_.find("a")->runs_left, 0);
+    EXPECT_EQ(find_schedule(db_, "a")->runs_left, 0);
     EXPECT_EQ(next_of("a"), std::nullopt);
-    EXPECT_TRUE(
-        tables_.write([&] { return schedules_.update("a", {.expression = "@every 5s"}, 2000); }));
+    EXPECT_TRUE(tables_.write(
+        [&] { return update_schedule(db_, "a", {.expression = "@every 5s"}, 2000); }));
     EXPECT_EQ(next_of("a"), std::nullopt) << "it has run as often as it was to";
     add(added, 2000);
     EXPECT_EQ(next_of("a"), 2010);
@@ -129,7 +129,7 @@ TEST_F(SchedulePolicies, DoNotCountARunThatIsSkipped)
     added.overlap = overlap_policy::skip;
     add(added, 1000);
     EXPECT_THAT(fired(1050), ElementsAre(1010));
-    EXPECT_EQ(schedules_.find("a")->runs_left, 1);
+    EXPECT_EQ(find_schedule(db_, "a")->runs_left, 1);
     file().sql("DELETE FROM _honker_live");
     EXPECT_THAT(fired(1060), ElementsAre(1060));
     EXPECT_EQ(next_of("a"), std::nullopt);

@@ -86,9 +86,9 @@ TEST_F(ScheduleRefusals, ServeAllOthers)
     EXPECT_EQ(found.refusals.back().name, "d");
     EXPECT_THAT(found.refusals.back().reason, HasSubstr("no zone \"No/Where\""));
     EXPECT_EQ(file().sql(of_bad), before);
-    EXPECT_EQ(schedules_.soonest(), 960) << "they stay due";
-    EXPECT_EQ(schedules_.soonest_after(1010), 1020);
-    EXPECT_EQ(schedules_.count_due(1010), 2) << "and nothing else does";
+    EXPECT_EQ(soonest(), 960) << "they stay due";
+    EXPECT_EQ(soonest_after(1010), 1020);
+    EXPECT_EQ(count_due(1010), 2) << "and nothing else does";
 }
 
 TEST_F(ScheduleRefusals, WriteNothing)
@@ -105,7 +105,7 @@ TEST_F(ScheduleRefusals, ConcernOnlySchedulesThatAreDue)
 {
     store("'later'", "'nonsense', 1011, 3");
     store("'paused'", "'nonsense', 1000, 3");
-    tables_.write([&] { schedules_.pause("paused"); });
+    tables_.write([&] { pause_schedule(db_, "paused"); });
     EXPECT_THAT(serve(1010).refusals, IsEmpty());
 }
 
@@ -113,7 +113,7 @@ TEST_F(ScheduleRefusals, EndWhenTheScheduleIsMended)
 {
     store("'a'", "'nonsense', 1000, 3");
     EXPECT_EQ(serve(1010).refusals.size(), 1U);
-    tables_.write([&] { schedules_.update("a", {.expression = "@every 5s"}, 1010); });
+    tables_.write([&] { update_schedule(db_, "a", {.expression = "@every 5s"}, 1010); });
     const tick_outcome found = serve(1015);
     EXPECT_THAT(found.refusals, IsEmpty());
     EXPECT_THAT(found.fires, ElementsAre(schedule_fire{"a", "q", 1015, 1}));

@@ -1,6 +1,7 @@
-#include "core/error.hpp"
-#include "sqlite/store/schedule_file.hpp"
-#include "sqlite/store/schema_module.hpp"
+#include "sqlite/store/schema/file_tables.hpp"
+#include "support/plain_connection.hpp"
+#include "support/temporary_directory.hpp"
+#include "support/write_transaction.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,12 +16,12 @@ protected:
     void create()
     {
         skein::support::in_write_transaction(file_, [&] {
-            create_schedules(connection_);
+            file_tables(connection_).upgrade(main_schema(), 0);
             return true;
         });
     }
 
-    [[nodiscard]] schema_state shape() const { return inspect_schedules(connection_); }
+    [[nodiscard]] bool is_current() const { return file_tables(connection_).is_current(); }
 
     skein::support::temporary_directory directory_;
     skein::support::plain_connection file_{directory_ / "test.db"};
@@ -34,9 +35,9 @@ constexpr const char* oldest = "CREATE TABLE _honker_scheduler_tasks (name TEXT 
 
 TEST_F(ScheduleSchema, IsMadeInAnEmptyFile)
 {
-    EXPECT_EQ(shape(), schema_state::missing);
+    EXPECT_FALSE(is_current());
     create();
-    EXPECT_EQ(shape(), schema_state::complete);
+    EXPECT_TRUE(is_current());
     const std::string version = file_.value("PRAGMA schema_version");
     create();
     EXPECT_EQ(file_.value("PRAGMA schema_version"), version);
@@ -47,9 +48,9 @@ TEST_F(ScheduleSchema, UpgradesATableThatKnewNeitherPausesNorAttempts)
     file_.sql(oldest);
     file_.sql(
         "INSERT INTO _honker_scheduler_tasks VALUES ('a', 'q', '* * * * *', '1', 0, NULL, 60)");
-    EXPECT_EQ(shape(), schema_state::missing);
+    EXPECT_FALSE(is_current());
     create();
-    EXPECT_EQ(shape(), schema_state::complete);
+    EXPECT_TRUE(is_current());
     EXPECT_THAT(file_.sql("SELECT name, enabled, max_attempts FROM _honker_scheduler_tasks"),
                 ElementsAre("a|1|3"));
 }
@@ -58,16 +59,16 @@ TEST_F(ScheduleSchema, UpgradesATableThatKnewNoAttempts)
 {
     file_.sql(oldest);
     file_.sql("ALTER TABLE _honker_scheduler_tasks ADD COLUMN enabled INTEGER NOT NULL DEFAULT 1");
-    EXPECT_EQ(shape(), schema_state::missing);
+    EXPECT_FALSE(is_current());
     create();
-    EXPECT_EQ(shape(), schema_state::complete);
+    EXPECT_TRUE(is_current());
 }
 
-TEST_F(ScheduleSchema, OfANewerSkeinIsRefused)
+TEST_F(ScheduleSchema, RefusesTheVersionOfANewerSkein)
 {
     create();
     file_.sql("UPDATE _skein_meta SET version = 2");
-    EXPECT_THROW(static_cast<void>(shape()), schema_too_new);
+    EXPECT_THROW(static_cast<void>(is_current()), schema_too_new);
     EXPECT_THROW(create(), schema_too_new);
 }
 

@@ -73,16 +73,16 @@ TEST_F(ScheduleTick, LeavesOutWhatIsMoreThanSixtyFourMomentsBehind)
 TEST_F(ScheduleTick, LeavesPausedSchedulesAndCatchesUpWhenTheyAreResumed)
 {
     add_every("a", "10s");
-    tables_.write([&] { schedules_.pause("a"); });
+    tables_.write([&] { pause_schedule(db_, "a"); });
     EXPECT_THAT(tick(1035), IsEmpty());
-    tables_.write([&] { schedules_.resume("a"); });
+    tables_.write([&] { resume_schedule(db_, "a"); });
     EXPECT_THAT(fired(1035), ElementsAre(1010, 1020, 1030));
 }
 
-TEST_F(ScheduleTick, OfTwoEachMomentIsEnqueuedOnce)
+TEST_F(ScheduleTick, TwoConnectionsEnqueueEachOccurrenceOnce)
 {
     const skein::support::plain_connection file(directory_ / "test.db");
-    schedule_tick other(skein::sqlite::connection(file.handle()), schema_state::complete);
+    skein::sqlite::session other{skein::sqlite::connection(file.handle())};
     add_every("a", "1s");
     std::vector<std::int64_t> moments;
     for (std::int64_t due = 1001; due <= 1040; ++due) {
@@ -90,7 +90,7 @@ TEST_F(ScheduleTick, OfTwoEachMomentIsEnqueuedOnce)
             moments.push_back(occurrence);
         }
         for (const schedule_fire& fired_job : skein::support::in_write_transaction(
-                 file, [&] { return other.tick(due + due % 3, due).fires; })) {
+                 file, [&] { return tick_schedules(other, due + due % 3, due).fires; })) {
             moments.push_back(fired_job.fire_at);
         }
     }
@@ -110,7 +110,7 @@ TEST_F(ScheduleTick, TakesTheWriteLockFirstAndWritesNothingWhenNothingIsDue)
     EXPECT_EQ(other.value("PRAGMA data_version"), before);
     other.sql("PRAGMA busy_timeout = 0");
     file().sql("BEGIN");
-    EXPECT_THAT(ticker_.tick(1009, 1009).fires, IsEmpty());
+    EXPECT_THAT(tick_schedules(db_, 1009, 1009).fires, IsEmpty());
     EXPECT_THROW(other.sql("BEGIN IMMEDIATE"), std::runtime_error);
     file().sql("ROLLBACK");
 }
@@ -191,15 +191,6 @@ TEST_F(ScheduleTick, ToleratesWhatAnotherProgramHasStored)
     EXPECT_EQ(tick(1000).size(), 65U);
     EXPECT_THAT(file().sql("SELECT next_fire_at FROM _honker_scheduler_tasks"),
                 ElementsAre("3900", "never", "0", "87400"));
-}
-
-TEST_F(ScheduleTick, OfAPlainFileTicksTheSharedTable)
-{
-    add_every("a", "10s");
-    file().sql("DROP TABLE _skein_schedules");
-    file().sql("DROP TRIGGER _skein_schedule_replaced");
-    schedule_tick plain(tables_.connection(), inspect_schedules(tables_.connection()));
-    EXPECT_EQ(tables_.write([&] { return plain.tick(1010, 1010).fires.size(); }), 1U);
 }
 
 } // namespace

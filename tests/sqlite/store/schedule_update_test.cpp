@@ -30,17 +30,17 @@ protected:
 
     bool update(const schedule_change& change, std::int64_t now = 1000)
     {
-        return tables_.write([&] { return schedules_.update("a", change, now); });
+        return tables_.write([&] { return update_schedule(db_, "a", change, now); });
     }
 
     std::string refusal(const schedule_change& change, std::int64_t now = 1000)
     {
-        const std::optional<schedule> before = schedules_.find("a");
+        const std::optional<schedule> before = find_schedule(db_, "a");
         try {
             update(change, now);
             return "accepted";
         } catch (const invalid_argument& error) {
-            EXPECT_EQ(schedules_.find("a"), before);
+            EXPECT_EQ(find_schedule(db_, "a"), before);
             return error.what();
         }
     }
@@ -57,11 +57,11 @@ protected:
 TEST_F(ScheduleUpdate, MovesItToTheTableThatCanHoldIt)
 {
     add_every("a", "10s");
-    tables_.write([&] { schedules_.pause("a"); });
-    schedule expected = schedules_.find("a").value();
+    tables_.write([&] { pause_schedule(db_, "a"); });
+    schedule expected = find_schedule(db_, "a").value();
     const auto expect_in = [&](const std::string& wanted) {
         EXPECT_EQ(table(), wanted);
-        EXPECT_EQ(schedules_.find("a"), expected);
+        EXPECT_EQ(find_schedule(db_, "a"), expected);
     };
     EXPECT_TRUE(update({.ends_at = seconds(2000)}, 1500));
     expected.ends_at = 2000;
@@ -91,7 +91,7 @@ TEST_F(ScheduleUpdate, KeepsTheNextMomentAndTheLastJobOfOneOfOurs)
 {
     add_ending("a", 5000, 9);
     EXPECT_EQ(tick(1010).size(), 1U);
-    schedule expected = schedules_.find("a").value();
+    schedule expected = find_schedule(db_, "a").value();
     EXPECT_EQ(expected.last_job, 1);
     EXPECT_TRUE(update({.payload = "2", .priority = 3, .max_attempts = 5}, 4000));
     EXPECT_TRUE(update({.grace = 9, .overlap = overlap_policy::skip}, 4000));
@@ -103,7 +103,7 @@ TEST_F(ScheduleUpdate, KeepsTheNextMomentAndTheLastJobOfOneOfOurs)
     expected.overlap = overlap_policy::skip;
     expected.ends_at = 1020;
     expected.runs_left = 2;
-    EXPECT_EQ(schedules_.find("a"), expected);
+    EXPECT_EQ(find_schedule(db_, "a"), expected);
     EXPECT_THAT(fired(1020), IsEmpty()) << "the job of 1010 lives";
 }
 
@@ -151,11 +151,11 @@ TEST_F(ScheduleUpdate, StartsOneAgainThatHadFiredAsOftenAsItWasTo)
     EXPECT_EQ(tick(1015).size(), 1U);
     EXPECT_TRUE(update({.ends_at = seconds(9000)}, 1500));
     EXPECT_EQ(next_of("a"), std::nullopt) << "no runs are left";
-    tables_.write([&] { schedules_.pause("a"); });
+    tables_.write([&] { pause_schedule(db_, "a"); });
     EXPECT_TRUE(update({.runs = seconds(2)}, 1500));
     EXPECT_EQ(next_of("a"), 1510);
-    EXPECT_FALSE(schedules_.find("a")->is_enabled);
-    tables_.write([&] { schedules_.resume("a"); });
+    EXPECT_FALSE(find_schedule(db_, "a")->is_enabled);
+    tables_.write([&] { resume_schedule(db_, "a"); });
     EXPECT_THAT(fired(1555), ElementsAre(1510, 1520));
     EXPECT_TRUE(update({.ends_at = seconds(), .runs = seconds()}, 2000));
     EXPECT_EQ(table(), "shared");
@@ -178,22 +178,6 @@ TEST_F(ScheduleUpdate, ChecksTheNumberOfRunsBeforeWhetherThereIsSuchASchedule)
     EXPECT_THROW(update({.runs = seconds(0)}), invalid_argument);
     EXPECT_THROW(update({.payload = "{", .runs = seconds(0)}), invalid_payload);
     EXPECT_FALSE(update({.ends_at = seconds(1)}));
-}
-
-TEST_F(ScheduleUpdate, OfAPlainFileCannotGiveItWhatItHasNoTableFor)
-{
-    const skein::support::plain_connection plain_file(directory_ / "plain.db");
-    plain_file.sql(migration_statements(schedule_tables()).front());
-    const skein::sqlite::connection connection(plain_file.handle());
-    schedules plain(connection, inspect_schedules(connection));
-    plain.register_schedule({.name = "a", .queue = "q", .expression = "@hourly", .payload = "1"},
-                            1000);
-    EXPECT_THROW(plain.update("a", {.runs = seconds(2)}, 1000), invalid_argument);
-    EXPECT_EQ(plain.find("a")->runs_left, std::nullopt);
-    EXPECT_EQ(plain.soonest_after(3599), 3600);
-    EXPECT_EQ(plain.soonest_after(3600), std::nullopt);
-    EXPECT_EQ(plain.count_due(3599), 0);
-    EXPECT_EQ(plain.count_due(3600), 1);
 }
 
 } // namespace

@@ -31,7 +31,7 @@ protected:
 
     bool update(std::string_view name, const schedule_change& change, std::int64_t time = now)
     {
-        return tables_.write([&] { return schedules_.update(name, change, time); });
+        return tables_.write([&] { return update_schedule(db_, name, change, time); });
     }
 
     std::string refusal(const new_schedule& added)
@@ -92,12 +92,12 @@ TEST_F(Schedules, ThatOnlySkeinUnderstandsStandInItsTable)
     EXPECT_THAT(own(), ElementsAre("end|0 * * * *", "once|0 * * * *", "overlap|0 * * * *",
                                    "runs|0 * * * *", "skip|0 * * * *",
                                    "zone|CRON_TZ=Europe/Berlin 0 8 * * 1-5"));
-    EXPECT_EQ(schedules_.find("end")->ends_at, 1'000'000);
-    EXPECT_EQ(schedules_.find("runs")->runs_left, 3);
-    EXPECT_EQ(schedules_.find("once")->missed, missed_moments::once);
-    EXPECT_EQ(schedules_.find("skip")->missed, missed_moments::skip);
-    EXPECT_EQ(schedules_.find("skip")->grace, 5);
-    EXPECT_EQ(schedules_.find("overlap")->overlap, overlap_policy::skip);
+    EXPECT_EQ(find_schedule(db_, "end")->ends_at, 1'000'000);
+    EXPECT_EQ(find_schedule(db_, "runs")->runs_left, 3);
+    EXPECT_EQ(find_schedule(db_, "once")->missed, missed_moments::once);
+    EXPECT_EQ(find_schedule(db_, "skip")->missed, missed_moments::skip);
+    EXPECT_EQ(find_schedule(db_, "skip")->grace, 5);
+    EXPECT_EQ(find_schedule(db_, "overlap")->overlap, overlap_policy::skip);
 }
 
 TEST_F(Schedules, AreListedTogetherByName)
@@ -106,13 +106,13 @@ TEST_F(Schedules, AreListedTogetherByName)
     add(berlin("b"), now);
     add(hourly("a"), now);
     std::vector<std::string> names;
-    for (const schedule& listed : schedules_.list()) {
+    for (const schedule& listed : list_schedules(db_)) {
         names.push_back(listed.name);
-        EXPECT_EQ(listed, schedules_.find(listed.name));
+        EXPECT_EQ(listed, find_schedule(db_, listed.name));
     }
     EXPECT_THAT(names, ElementsAre("a", "b", "c"));
-    EXPECT_EQ(schedules_.find("d"), std::nullopt);
-    const schedule found = schedules_.find("b").value();
+    EXPECT_EQ(find_schedule(db_, "d"), std::nullopt);
+    const schedule found = find_schedule(db_, "b").value();
     EXPECT_EQ(found.queue, "q");
     EXPECT_EQ(found.payload, "[1]");
     EXPECT_EQ(found.next_fire_at, 25200) << "08:00 in Berlin was 07:00 UTC, on a Thursday";
@@ -121,21 +121,21 @@ TEST_F(Schedules, AreListedTogetherByName)
 TEST_F(Schedules, AreReplacedButForWhetherTheyAreEnabled)
 {
     add(hourly("a"), now);
-    EXPECT_TRUE(tables_.write([&] { return schedules_.pause("a"); }));
+    EXPECT_TRUE(tables_.write([&] { return pause_schedule(db_, "a"); }));
     new_schedule changed = hourly("a");
     changed.queue = "another";
     changed.expression = "@every 5s";
     add(changed, 2000);
-    EXPECT_EQ(schedules_.find("a")->queue, "another");
-    EXPECT_EQ(schedules_.find("a")->next_fire_at, 2005);
-    EXPECT_FALSE(schedules_.find("a")->is_enabled);
+    EXPECT_EQ(find_schedule(db_, "a")->queue, "another");
+    EXPECT_EQ(find_schedule(db_, "a")->next_fire_at, 2005);
+    EXPECT_FALSE(find_schedule(db_, "a")->is_enabled);
     add(berlin("a"), now);
-    EXPECT_FALSE(schedules_.find("a")->is_enabled) << "in the other table";
+    EXPECT_FALSE(find_schedule(db_, "a")->is_enabled) << "in the other table";
     EXPECT_THAT(shared(), IsEmpty());
     EXPECT_EQ(own().size(), 1U);
-    EXPECT_TRUE(tables_.write([&] { return schedules_.resume("a"); }));
+    EXPECT_TRUE(tables_.write([&] { return resume_schedule(db_, "a"); }));
     add(hourly("a"), now);
-    EXPECT_TRUE(schedules_.find("a")->is_enabled);
+    EXPECT_TRUE(find_schedule(db_, "a")->is_enabled);
     EXPECT_THAT(own(), IsEmpty());
 }
 
@@ -145,7 +145,7 @@ TEST_F(Schedules, OfAnotherProgramReplaceOursOfThatName)
     file().sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
                " VALUES ('a', 'other', '* * * * *', '2', 60)");
     EXPECT_THAT(own(), IsEmpty());
-    EXPECT_EQ(schedules_.find("a")->queue, "other");
+    EXPECT_EQ(find_schedule(db_, "a")->queue, "other");
 }
 
 TEST_F(Schedules, ArePausedAndResumedOnce)
@@ -154,15 +154,15 @@ TEST_F(Schedules, ArePausedAndResumedOnce)
     add(berlin("own"), now);
     for (const std::string_view name : {"shared", "own"}) {
         const auto next = next_of(name);
-        EXPECT_FALSE(tables_.write([&] { return schedules_.resume(name); }));
-        EXPECT_TRUE(tables_.write([&] { return schedules_.pause(name); }));
-        EXPECT_FALSE(tables_.write([&] { return schedules_.pause(name); }));
+        EXPECT_FALSE(tables_.write([&] { return resume_schedule(db_, name); }));
+        EXPECT_TRUE(tables_.write([&] { return pause_schedule(db_, name); }));
+        EXPECT_FALSE(tables_.write([&] { return pause_schedule(db_, name); }));
         EXPECT_EQ(next_of(name), next);
-        EXPECT_TRUE(tables_.write([&] { return schedules_.resume(name); }));
+        EXPECT_TRUE(tables_.write([&] { return resume_schedule(db_, name); }));
         EXPECT_EQ(next_of(name), next);
     }
-    EXPECT_FALSE(tables_.write([&] { return schedules_.pause("none"); }));
-    EXPECT_FALSE(tables_.write([&] { return schedules_.resume("none"); }));
+    EXPECT_FALSE(tables_.write([&] { return pause_schedule(db_, "none"); }));
+    EXPECT_FALSE(tables_.write([&] { return resume_schedule(db_, "none"); }));
 }
 
 TEST_F(Schedules, AreUnregistered)
@@ -170,23 +170,23 @@ TEST_F(Schedules, AreUnregistered)
     add(hourly("shared"), now);
     add(berlin("own"), now);
     for (const std::string_view name : {"shared", "own"}) {
-        EXPECT_TRUE(tables_.write([&] { return schedules_.unregister(name); }));
-        EXPECT_FALSE(tables_.write([&] { return schedules_.unregister(name); }));
+        EXPECT_TRUE(tables_.write([&] { return remove_schedule(db_, name); }));
+        EXPECT_FALSE(tables_.write([&] { return remove_schedule(db_, name); }));
     }
-    EXPECT_THAT(schedules_.list(), IsEmpty());
+    EXPECT_THAT(list_schedules(db_), IsEmpty());
 }
 
 TEST_F(Schedules, KnowTheSoonestMomentOfThoseThatAreEnabled)
 {
-    EXPECT_EQ(schedules_.soonest(), std::nullopt);
+    EXPECT_EQ(soonest(), std::nullopt);
     add(berlin("own"), now);
-    EXPECT_EQ(schedules_.soonest(), 25200);
+    EXPECT_EQ(soonest(), 25200);
     add(hourly("shared"), now);
-    EXPECT_EQ(schedules_.soonest(), 3600);
-    tables_.write([&] { schedules_.pause("shared"); });
-    EXPECT_EQ(schedules_.soonest(), 25200);
-    tables_.write([&] { schedules_.pause("own"); });
-    EXPECT_EQ(schedules_.soonest(), std::nullopt);
+    EXPECT_EQ(soonest(), 3600);
+    tables_.write([&] { pause_schedule(db_, "shared"); });
+    EXPECT_EQ(soonest(), 25200);
+    tables_.write([&] { pause_schedule(db_, "own"); });
+    EXPECT_EQ(soonest(), std::nullopt);
 }
 
 TEST_F(Schedules, ThatAreRefusedAreNotWritten)
@@ -215,40 +215,40 @@ TEST_F(Schedules, ThatAreRefusedAreNotWritten)
     EXPECT_THAT(refusal(bad), HasSubstr("has no moment before the schedule ends"));
     bad.ends_at = 3600;
     EXPECT_EQ(refusal(bad), "accepted");
-    EXPECT_EQ(schedules_.list().size(), 1U);
+    EXPECT_EQ(list_schedules(db_).size(), 1U);
 }
 
 TEST_F(Schedules, ChangeOnlyWhatIsGiven)
 {
     add(hourly("a"), now);
-    const schedule before = schedules_.find("a").value();
+    const schedule before = find_schedule(db_, "a").value();
     EXPECT_FALSE(update("a", {}));
     EXPECT_TRUE(update("a", {.payload = "2"}, 9999));
     schedule expected = before;
     expected.payload = "2";
-    EXPECT_EQ(schedules_.find("a"), expected);
+    EXPECT_EQ(find_schedule(db_, "a"), expected);
     EXPECT_TRUE(update("a", {.priority = 7, .expires_in = std::optional<std::int64_t>(8)}));
     expected.priority = 7;
     expected.expires_in = 8;
-    EXPECT_EQ(schedules_.find("a"), expected);
+    EXPECT_EQ(find_schedule(db_, "a"), expected);
     EXPECT_TRUE(update("a", {.expires_in = std::optional<std::int64_t>(), .max_attempts = 1}));
     expected.expires_in = std::nullopt;
     expected.max_attempts = 1;
-    EXPECT_EQ(schedules_.find("a"), expected);
+    EXPECT_EQ(find_schedule(db_, "a"), expected);
     EXPECT_TRUE(update("a", {.expression = "*/10 * * * *"}, 9999));
     expected.expression = "*/10 * * * *";
     expected.next_fire_at = 10200;
-    EXPECT_EQ(schedules_.find("a"), expected);
+    EXPECT_EQ(find_schedule(db_, "a"), expected);
 }
 
 TEST_F(Schedules, MoveToTheOtherTableWithTheirExpression)
 {
     add(hourly("a"), now);
-    tables_.write([&] { schedules_.pause("a"); });
+    tables_.write([&] { pause_schedule(db_, "a"); });
     EXPECT_TRUE(update("a", {.expression = "CRON_TZ=UTC 0 9 * * *"}));
     EXPECT_THAT(shared(), IsEmpty());
     EXPECT_THAT(own(), ElementsAre("a|CRON_TZ=UTC 0 9 * * *"));
-    EXPECT_FALSE(schedules_.find("a")->is_enabled);
+    EXPECT_FALSE(find_schedule(db_, "a")->is_enabled);
     EXPECT_TRUE(update("a", {.expression = "0 9 * * *"}));
     EXPECT_THAT(shared(), ElementsAre("a|0 9 * * *"));
     EXPECT_THAT(own(), IsEmpty());
@@ -261,7 +261,7 @@ TEST_F(Schedules, CheckAChangeInTheOrderOfTheFormat)
     EXPECT_FALSE(update("none", {.expression = "bad"}));
     add(hourly("a"), now);
     EXPECT_THROW(update("a", {.expression = "bad", .payload = "2"}), invalid_argument);
-    EXPECT_EQ(schedules_.find("a")->payload, "[1]");
+    EXPECT_EQ(find_schedule(db_, "a")->payload, "[1]");
 }
 
 TEST_F(Schedules, WhoseStoredExpressionIsBadCanBeMended)
@@ -269,26 +269,9 @@ TEST_F(Schedules, WhoseStoredExpressionIsBadCanBeMended)
     file().sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
                " VALUES ('a', 'q', 'nonsense', 'no json', 60)");
     EXPECT_TRUE(update("a", {.payload = "1"}));
-    EXPECT_EQ(schedules_.find("a")->expression, "nonsense");
+    EXPECT_EQ(find_schedule(db_, "a")->expression, "nonsense");
     EXPECT_TRUE(update("a", {.expression = "@daily"}));
-    EXPECT_EQ(schedules_.find("a")->next_fire_at, 86400);
-}
-
-TEST_F(Schedules, OfAPlainFileAreThoseThatAllUnderstand)
-{
-    const skein::support::plain_connection plain_file(directory_ / "plain.db");
-    plain_file.sql(migration_statements(schedule_tables()).front());
-    const skein::sqlite::connection connection(plain_file.handle());
-    schedules plain(connection, inspect_schedules(connection));
-    plain.register_schedule(hourly("a"), now);
-    EXPECT_THROW(plain.register_schedule(berlin("b"), now), invalid_argument);
-    EXPECT_TRUE(plain.update("a", {.priority = 2}, now));
-    EXPECT_EQ(plain.soonest(), 3600);
-    EXPECT_EQ(plain.list().size(), 1U);
-    EXPECT_TRUE(plain.pause("a"));
-    EXPECT_TRUE(plain.resume("a"));
-    EXPECT_TRUE(plain.unregister("a"));
-    EXPECT_EQ(plain.find("a"), std::nullopt);
+    EXPECT_EQ(find_schedule(db_, "a")->next_fire_at, 86400);
 }
 
 } // namespace

@@ -1,5 +1,7 @@
 #include "sqlite/store/store_client.hpp"
 
+#include "sqlite/sql/transport/groups.hpp"
+#include "sqlite/store/transport/groups.hpp"
 #include "support/write_transaction.hpp"
 
 #include <utility>
@@ -8,26 +10,15 @@ namespace skein::sqlite::store {
 
 store_client::store_client(const std::filesystem::path& path, schema_owner owner,
                            std::string_view prefix)
-    : file_(path), names_(prefix),
-      shape_(prepare(sqlite::connection(file_.handle()), names_, owner)),
-      transport_(sqlite::connection(file_.handle()), names_, shape_)
-{
-}
-
-schema_state store_client::prepare(sqlite::connection connection, const transport_names& names,
-                                   schema_owner owner)
+    : file_(path), schema_(transport_schema(prefix)), tables_(sqlite::connection(file_.handle()))
 {
     if (owner == schema_owner::skein) {
-        connection.execute("BEGIN IMMEDIATE");
-        try {
-            create_transport(connection, names);
-            connection.execute("COMMIT");
-        } catch (...) {
-            connection.execute("ROLLBACK");
-            throw;
-        }
+        support::in_write_transaction(file_, [this] {
+            tables_.upgrade(schema_, 0);
+            return true;
+        });
     }
-    return inspect_transport(connection, names);
+    is_current_ = tables_.is_current(schema_);
 }
 
 template <class Function>
@@ -40,7 +31,7 @@ void store_client::publish(std::string_view group, std::string_view payload, int
                            std::optional<std::string_view> routing_key)
 {
     write([&] {
-        transport_.publish({group, payload, priority, routing_key});
+        publish_message(db(), {group, payload, priority, routing_key});
         return true;
     });
 }
@@ -59,7 +50,7 @@ std::vector<core::claimed_message> store_client::claim_many(std::size_t max_coun
     const std::vector<claim_request> requests(max_count, {"worker", visibility});
     claim_result result;
     do {
-        result = write([&] { return transport_.claim(filter, requests, now); });
+        result = write([&] { return claim_messages(db(), filter, requests, now); });
     } while (!result.is_finished && result.messages.empty());
     return std::move(result.messages);
 }
@@ -73,32 +64,38 @@ std::string store_client::claim_payload(double now, const core::claim_filter& fi
 
 bool store_client::has_work(double now, const core::claim_filter& filter)
 {
-    return transport_.has_work(filter, now);
+    return has_claimable_group(db(), filter, now);
 }
 
 bool store_client::ack(const core::message_fence& fence)
 {
-    return write([&] { return transport_.ack(fence); });
+    return write([&] { return ack_message(db(), fence); });
 }
 
 bool store_client::release(const core::message_fence& fence)
 {
-    return write([&] { return transport_.release(fence); });
+    return write([&] { return nack_message(db(), fence, 0, 0); });
 }
 
 bool store_client::park(const core::message_fence& fence, double end)
 {
-    return write([&] { return transport_.park(fence, end); });
+    return write([&] { return nack_message(db(), fence, end, 0); });
 }
 
 bool store_client::extend(const core::message_fence& fence, double end)
 {
-    return write([&] { return transport_.extend(fence, end); });
+    return write([&] { return extend_message(db(), fence, end); });
+}
+
+std::optional<double> store_client::next_lapse(double now)
+{
+    return sql::transport::groups::next_lapse(db(), {.now = now});
 }
 
 std::string store_client::blocked_until(std::string_view group) const
 {
-    return file_.value("SELECT blocked_until FROM " + names_.groups + " WHERE group_id = '" +
+    return file_.value("SELECT blocked_until FROM " +
+                       schema_.with_prefix("harel_transport_groups") + " WHERE group_id = '" +
                        std::string(group) + "'");
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "sqlite/store/schema/file_tables.hpp"
+#include "sqlite/store/transport/claim.hpp"
 #include "sqlite/store/transport/messages.hpp"
 #include "support/plain_connection.hpp"
 
@@ -44,12 +46,12 @@ public:
     bool release(const core::message_fence& fence);
     bool park(const core::message_fence& fence, double end);
     bool extend(const core::message_fence& fence, double end);
-    std::optional<double> next_lapse(double now) { return transport_.next_lapse(now); }
+    std::optional<double> next_lapse(double now);
 
-    [[nodiscard]] const transport_names& names() const noexcept { return names_; }
-    [[nodiscard]] schema_state shape() const noexcept { return shape_; }
+    /// Whether the transport's schema was current when the client was constructed.
+    [[nodiscard]] bool is_current() const noexcept { return is_current_; }
     [[nodiscard]] const support::plain_connection& file() const noexcept { return file_; }
-    [[nodiscard]] transport& get() noexcept { return transport_; }
+    [[nodiscard]] session& db() { return tables_.to_write(schema_); }
 
     /// `blocked_until` of a group; "NULL" if it is free.
     [[nodiscard]] std::string blocked_until(std::string_view group) const;
@@ -58,13 +60,10 @@ private:
     template <class Function>
     auto write(Function&& function);
 
-    static schema_state prepare(sqlite::connection connection, const transport_names& names,
-                                schema_owner owner);
-
     support::plain_connection file_;
-    transport_names names_;
-    schema_state shape_;
-    transport transport_;
+    schema schema_;
+    file_tables tables_;
+    bool is_current_ = false;
 };
 
 [[nodiscard]] inline core::claim_filter at_least(int priority)

@@ -16,6 +16,8 @@ namespace {
 
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+namespace sql = skein::sqlite::sql;
+using skein::sqlite::session;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -23,7 +25,10 @@ class Streams : public ::testing::Test {
 protected:
     std::int64_t publish(std::string_view topic, std::int64_t time = now)
     {
-        return tables_.write([&] { return streams_.publish(topic, std::nullopt, "1", time); });
+        return tables_.write([&] {
+            return append(db_, log_kind::events,
+                          {.name = topic, .payload = "1", .key = std::nullopt}, time);
+        });
     }
 
     void publish_many(std::string_view topic, int count)
@@ -35,27 +40,35 @@ protected:
 
     bool save(std::string_view consumer, std::string_view topic, std::int64_t offset)
     {
-        return tables_.write([&] { return streams_.save_offset(consumer, topic, offset); });
+        return tables_.write([&] {
+            return sql::streams::save_offset(
+                       db_, {.consumer = consumer, .topic = topic, .offset = offset}) == 1;
+        });
     }
 
     std::int64_t trim_through(std::string_view topic, std::int64_t offset,
                               std::int64_t max_count = all)
     {
-        return tables_.write([&] { return streams_.trim_through(topic, offset, max_count); });
+        return tables_.write([&] {
+            return sql::streams::delete_through(
+                db_, {.topic = topic, .offset = offset, .limit = max_count});
+        });
     }
 
     std::int64_t trim_older(std::string_view topic, std::int64_t before,
                             std::int64_t max_count = all)
     {
-        return tables_.write([&] { return streams_.trim_older(topic, before, max_count); });
+        return tables_.write(
+            [&] { return skein::sqlite::store::trim_older(db_, topic, before, max_count); });
     }
 
     std::vector<std::int64_t> offsets(std::string_view topic, std::int64_t since = 0,
                                       std::int64_t limit = all)
     {
         std::vector<std::int64_t> numbers;
-        for (const stream_event& event : streams_.read_since(topic, since, limit)) {
-            numbers.push_back(event.offset);
+        for (const auto& event :
+             sql::log::read_events(db_, {.name = topic, .after = since, .limit = limit})) {
+            numbers.push_back(event.number);
         }
         return numbers;
     }
@@ -63,7 +76,7 @@ protected:
     std::vector<std::string> consumers(std::string_view topic)
     {
         std::vector<std::string> texts;
-        for (const stream_consumer& listed : streams_.consumers(topic)) {
+        for (const auto& listed : sql::streams::list_consumers(db_, {.topic = topic})) {
             texts.push_back(listed.name + "|" + std::to_string(listed.offset));
         }
         return texts;
@@ -72,25 +85,25 @@ protected:
     [[nodiscard]] const skein::support::plain_connection& file() const { return tables_.file(); }
 
     skein::support::temporary_directory directory_;
-    family_file tables_{directory_ / "test.db", stream_tables()};
-    streams streams_{tables_.connection(), schema_state::complete};
+    family_file tables_{directory_ / "test.db"};
+    session db_{tables_.connection()};
 };
 
 TEST_F(Streams, AreReadByteForByteInTheirOrder)
 {
     tables_.write([&] {
-        streams_.publish("t", "k", " [1,  2]\n", 5);
-        streams_.publish("another", "", "2", 6);
-        streams_.publish("t", std::nullopt, "3", 4);
-        streams_.publish("t", "", "4", 7);
+        append(db_, log_kind::events, {.name = "t", .payload = " [1,  2]\n", .key = "k"}, 5);
+        append(db_, log_kind::events, {.name = "another", .payload = "2", .key = ""}, 6);
+        append(db_, log_kind::events, {.name = "t", .payload = "3", .key = std::nullopt}, 4);
+        append(db_, log_kind::events, {.name = "t", .payload = "4", .key = ""}, 7);
     });
-    const auto events = streams_.read_since("t", 0, all);
+    const auto events = sql::log::read_events(db_, {.name = "t", .after = 0, .limit = all});
     ASSERT_EQ(events.size(), 3U);
-    EXPECT_EQ(events[0].offset, 1);
+    EXPECT_EQ(events[0].number, 1);
     EXPECT_EQ(events[0].key, "k");
     EXPECT_EQ(events[0].payload, " [1,  2]\n");
     EXPECT_EQ(events[0].created_at, 5);
-    EXPECT_EQ(events[1].offset, 3);
+    EXPECT_EQ(events[1].number, 3);
     EXPECT_EQ(events[1].key, std::nullopt);
     EXPECT_EQ(events[2].key, "");
 }
@@ -111,20 +124,21 @@ TEST_F(Streams, OfAnotherProgramAreReadWhateverItHasStored)
 {
     file().sql("INSERT INTO _honker_stream (offset, topic, key, payload, created_at) VALUES"
                " (-5, 't', 7, 'no json', 'yesterday'), (0, 't', x'6b', x'3132', 2.5)");
-    const auto events = streams_.read_since("t", most_negative, all);
+    const auto events =
+        sql::log::read_events(db_, {.name = "t", .after = most_negative, .limit = all});
     ASSERT_EQ(events.size(), 2U);
     EXPECT_EQ(events[0].key, "7");
     EXPECT_EQ(events[0].payload, "no json");
     EXPECT_EQ(events[1].key, "k");
     EXPECT_EQ(events[1].payload, "12");
-    EXPECT_EQ(streams_.first_offset("t"), -5);
-    EXPECT_EQ(streams_.last_offset("t"), 0);
+    EXPECT_EQ(sql::streams::first_offset(db_, {.topic = "t"}).value_or(0), -5);
+    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 0);
     EXPECT_EQ(trim_through("t", -1), 1);
-    EXPECT_EQ(streams_.last_removed("t"), -5);
+    EXPECT_EQ(last_removed(db_, {log_kind::events, "t"}), -5);
     file().sql("UPDATE _honker_stream SET offset = -7 WHERE offset = 0");
     file().sql("INSERT INTO _honker_stream (offset, topic, payload) VALUES (-3, 'u', '1')");
-    EXPECT_EQ(streams_.last_offset("t"), 0);
-    EXPECT_EQ(streams_.last_offset("u"), -3);
+    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 0);
+    EXPECT_EQ(end_of_log(db_, {log_kind::events, "u"}), -3);
 }
 
 TEST_F(Streams, AreRefusedWhereATriggerIgnoresTheEvent)
@@ -137,33 +151,35 @@ TEST_F(Streams, EndWithTheOffsets)
 {
     file().sql("INSERT INTO _honker_stream (offset, topic, payload)"
                " VALUES (9223372036854775807, 't', '1')");
-    EXPECT_EQ(streams_.last_offset("t"), most_positive);
-    EXPECT_THROW(streams_.publish("t", std::nullopt, "1", now), skein::sqlite::api_error);
+    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), most_positive);
+    EXPECT_THROW(
+        append(db_, log_kind::events, {.name = "t", .payload = "1", .key = std::nullopt}, now),
+        skein::sqlite::api_error);
 }
 
 TEST_F(Streams, KnowTheFirstAndTheLastOffsetOfATopic)
 {
-    EXPECT_EQ(streams_.first_offset("t"), 0);
-    EXPECT_EQ(streams_.last_offset("t"), 0);
+    EXPECT_EQ(sql::streams::first_offset(db_, {.topic = "t"}).value_or(0), 0);
+    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 0);
     publish("another");
     publish("t");
     publish("t");
     publish("another");
-    EXPECT_EQ(streams_.first_offset("t"), 2);
-    EXPECT_EQ(streams_.last_offset("t"), 3);
+    EXPECT_EQ(sql::streams::first_offset(db_, {.topic = "t"}).value_or(0), 2);
+    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 3);
 }
 
 TEST_F(Streams, KeepTheMeaningOfOffsetsWhenAllEventsAreGone)
 {
     publish_many("t", 3);
     EXPECT_EQ(trim_through("t", most_positive), 3);
-    EXPECT_EQ(streams_.first_offset("t"), 0);
-    EXPECT_EQ(streams_.last_offset("t"), 3);
-    EXPECT_EQ(streams_.last_removed("t"), 3);
+    EXPECT_EQ(sql::streams::first_offset(db_, {.topic = "t"}).value_or(0), 0);
+    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 3);
+    EXPECT_EQ(last_removed(db_, {log_kind::events, "t"}), 3);
     EXPECT_EQ(publish("t"), 4);
-    EXPECT_EQ(streams_.last_offset("t"), 4);
-    EXPECT_EQ(streams_.last_removed("t"), 3);
-    EXPECT_EQ(streams_.last_removed("another"), 0);
+    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 4);
+    EXPECT_EQ(last_removed(db_, {log_kind::events, "t"}), 3);
+    EXPECT_EQ(last_removed(db_, {log_kind::events, "another"}), 0);
 }
 
 TEST_F(Streams, KnowWhatIsGoneWhoeverHasRemovedIt)
@@ -171,39 +187,39 @@ TEST_F(Streams, KnowWhatIsGoneWhoeverHasRemovedIt)
     publish_many("t", 4);
     const skein::support::plain_connection other(directory_ / "test.db");
     other.sql("DELETE FROM _honker_stream WHERE offset = 2");
-    EXPECT_EQ(streams_.last_removed("t"), 2);
+    EXPECT_EQ(last_removed(db_, {log_kind::events, "t"}), 2);
     other.sql("UPDATE OR REPLACE _honker_stream SET topic = 'another' WHERE offset = 3");
-    EXPECT_EQ(streams_.last_removed("t"), 3);
+    EXPECT_EQ(last_removed(db_, {log_kind::events, "t"}), 3);
     other.sql("DELETE FROM _honker_stream");
-    EXPECT_EQ(streams_.last_removed("t"), 4);
-    EXPECT_EQ(streams_.last_removed("another"), 3);
+    EXPECT_EQ(last_removed(db_, {log_kind::events, "t"}), 4);
+    EXPECT_EQ(last_removed(db_, {log_kind::events, "another"}), 3);
 }
 
 TEST_F(Streams, KnowHowFarConsumersHaveCome)
 {
-    EXPECT_EQ(streams_.saved_offset("a", "t"), std::nullopt);
-    EXPECT_EQ(streams_.offset("a", "t"), 0);
+    EXPECT_EQ(saved_offset(db_, "a", "t"), std::nullopt);
+    EXPECT_EQ(saved_offset(db_, "a", "t").value_or(0), 0);
     EXPECT_TRUE(save("a", "t", 5));
     EXPECT_FALSE(save("a", "t", 5));
     EXPECT_FALSE(save("a", "t", 4));
-    EXPECT_EQ(streams_.offset("a", "t"), 5);
+    EXPECT_EQ(saved_offset(db_, "a", "t").value_or(0), 5);
     EXPECT_TRUE(save("a", "t", 6));
-    EXPECT_EQ(streams_.offset("a", "t"), 6);
-    EXPECT_EQ(streams_.offset("a", "another"), 0);
-    EXPECT_EQ(streams_.offset("b", "t"), 0);
+    EXPECT_EQ(saved_offset(db_, "a", "t").value_or(0), 6);
+    EXPECT_EQ(saved_offset(db_, "a", "another").value_or(0), 0);
+    EXPECT_EQ(saved_offset(db_, "b", "t").value_or(0), 0);
 }
 
 TEST_F(Streams, TakeAnyFirstOffsetOfAConsumer)
 {
     EXPECT_TRUE(save("a", "t", 0));
-    EXPECT_EQ(streams_.saved_offset("a", "t"), 0) << "which is not the same as none";
-    EXPECT_EQ(streams_.saved_offset("a", "another"), std::nullopt);
+    EXPECT_EQ(saved_offset(db_, "a", "t"), 0) << "which is not the same as none";
+    EXPECT_EQ(saved_offset(db_, "a", "another"), std::nullopt);
     EXPECT_FALSE(save("a", "t", -1));
     EXPECT_TRUE(save("b", "t", most_negative));
-    EXPECT_EQ(streams_.offset("b", "t"), most_negative);
+    EXPECT_EQ(saved_offset(db_, "b", "t").value_or(0), most_negative);
     EXPECT_TRUE(save("b", "t", most_positive));
     EXPECT_FALSE(save("b", "t", most_positive));
-    EXPECT_EQ(streams_.offset("b", "t"), most_positive);
+    EXPECT_EQ(saved_offset(db_, "b", "t").value_or(0), most_positive);
 }
 
 TEST_F(Streams, ListTheSlowestConsumerFirst)
@@ -220,8 +236,10 @@ TEST_F(Streams, ForgetConsumers)
 {
     save("a", "t", 9);
     save("a", "another", 9);
-    EXPECT_TRUE(tables_.write([&] { return streams_.forget_consumer("a", "t"); }));
-    EXPECT_FALSE(tables_.write([&] { return streams_.forget_consumer("a", "t"); }));
+    EXPECT_TRUE(tables_.write(
+        [&] { return sql::streams::delete_consumer(db_, {.consumer = "a", .topic = "t"}) == 1; }));
+    EXPECT_FALSE(tables_.write(
+        [&] { return sql::streams::delete_consumer(db_, {.consumer = "a", .topic = "t"}) == 1; }));
     EXPECT_THAT(consumers("t"), IsEmpty());
     EXPECT_THAT(consumers("another"), ElementsAre("a|9"));
 }
@@ -229,11 +247,11 @@ TEST_F(Streams, ForgetConsumers)
 TEST_F(Streams, AreTrimmedUpToTheSlowestConsumer)
 {
     publish_many("t", 6);
-    EXPECT_EQ(streams_.passed_by_all("t"), std::nullopt);
+    EXPECT_EQ(sql::streams::slowest_offset(db_, {.topic = "t"}), std::nullopt);
     save("a", "t", 4);
     save("b", "t", 3);
     save("c", "another", 1);
-    EXPECT_EQ(streams_.passed_by_all("t"), 3);
+    EXPECT_EQ(sql::streams::slowest_offset(db_, {.topic = "t"}), 3);
     EXPECT_EQ(trim_through("t", 3, 2), 2);
     EXPECT_EQ(trim_through("t", 3, 2), 1);
     EXPECT_EQ(trim_through("t", 3, 2), 0);
@@ -246,10 +264,10 @@ TEST_F(Streams, AreTrimmedToANumberOfEventsWhateverTheGaps)
         publish("t");
         publish("another");
     }
-    EXPECT_EQ(streams_.last_but("t", 5), std::nullopt);
-    EXPECT_EQ(streams_.last_but("t", most_positive), std::nullopt);
-    EXPECT_EQ(streams_.last_but("t", 0), 9);
-    EXPECT_EQ(streams_.last_but("t", 2), 5);
+    EXPECT_EQ(sql::streams::last_but(db_, {.topic = "t", .kept = 5}), std::nullopt);
+    EXPECT_EQ(sql::streams::last_but(db_, {.topic = "t", .kept = most_positive}), std::nullopt);
+    EXPECT_EQ(sql::streams::last_but(db_, {.topic = "t", .kept = 0}), 9);
+    EXPECT_EQ(sql::streams::last_but(db_, {.topic = "t", .kept = 2}), 5);
     EXPECT_EQ(trim_through("t", 5), 3);
     EXPECT_THAT(offsets("t"), ElementsAre(7, 9));
     EXPECT_THAT(offsets("another"), ElementsAre(2, 4, 6, 8, 10));
@@ -280,28 +298,37 @@ TEST_F(Streams, AreTrimmedByAgeOnlyUpToTheFirstThatStays)
     EXPECT_THAT(offsets("t"), ElementsAre(2, 3));
 }
 
-TEST_F(Streams, OfAPlainFileDoTheSameButForWhatIsGone)
+TEST_F(Streams, EventsOfAFileWithOnlySharedTablesAreReadable)
 {
-    const skein::support::plain_connection plain_file(directory_ / "plain.db");
-    for (const std::string& statement_text : migration_statements(stream_tables())) {
-        if (statement_text.find("_skein_") == std::string::npos) {
-            plain_file.sql(statement_text);
-        }
-    }
-    const skein::sqlite::connection connection(plain_file.handle());
-    streams plain(connection, inspect_module(connection, stream_tables()));
-    for (int index = 0; index < 3; ++index) {
-        plain.publish("t", std::nullopt, "1", now + index);
-    }
-    EXPECT_TRUE(plain.save_offset("a", "t", 1));
-    EXPECT_EQ(plain.trim_through("t", plain.passed_by_all("t").value(), all), 1);
-    EXPECT_EQ(plain.trim_older("t", now + 2, all), 1);
-    EXPECT_EQ(plain.consumers("t").size(), 1U);
-    EXPECT_EQ(plain.first_offset("t"), 3);
-    EXPECT_EQ(plain.last_offset("t"), 3);
-    EXPECT_EQ(plain.last_removed("t"), std::nullopt);
-    plain_file.sql("UPDATE _honker_stream SET offset = -7");
-    EXPECT_EQ(plain.last_offset("t"), -7);
+    const skein::support::plain_connection shared(directory_ / "shared.db");
+    shared.sql(
+        "CREATE TABLE _honker_stream (offset INTEGER PRIMARY KEY, topic, key, payload, created_at);"
+        "INSERT INTO _honker_stream VALUES (3, 't', 'k', '1', 5)");
+    file_tables tables{skein::sqlite::connection(shared.handle())};
+    session& db = tables.to_read();
+    std::vector<std::int64_t> numbers;
+    const auto collect = [&](sql::log::entry_row&& event) { numbers.push_back(event.number); };
+    EXPECT_EQ(read_page(db, {log_kind::events, "t"}, 0, all, collect), 0);
+    EXPECT_THAT(numbers, ElementsAre(3));
+    EXPECT_EQ(end_of_log(db, {log_kind::events, "t"}), 3);
+    EXPECT_EQ(saved_offset(db, "a", "t"), std::nullopt);
+    EXPECT_THAT(shared.sql("SELECT name FROM sqlite_schema"), ElementsAre("_honker_stream"));
+}
+
+TEST_F(Streams, HeadersBelongOnlyToTheirOwnEventInASet)
+{
+    const std::vector<new_entry> set{{.name = "t", .payload = "1"},
+                                     {.name = "t", .payload = "2", .headers = "{}"},
+                                     {.name = "t", .payload = "3"}};
+    EXPECT_THAT(tables_.write([&] { return append(db_, log_kind::events, set, now); }),
+                ElementsAre(1, 2, 3));
+    const auto events = sql::log::read_events(db_, {.name = "t", .after = 0, .limit = all});
+    ASSERT_EQ(events.size(), 3U);
+    EXPECT_EQ(events[0].headers, std::nullopt);
+    EXPECT_EQ(events[1].headers, "{}");
+    EXPECT_EQ(events[2].headers, std::nullopt);
+    EXPECT_EQ(trim_through("t", 2), 2);
+    EXPECT_THAT(file().sql("SELECT id FROM _skein_event_headers"), IsEmpty());
 }
 
 /// The same with only vectors and maps.
@@ -368,7 +395,10 @@ protected:
         }
         case 2: {
             const std::string consumer = any("c");
-            ASSERT_EQ(tables_.write([&] { return streams_.forget_consumer(consumer, topic); }),
+            ASSERT_EQ(tables_.write([&] {
+                return sql::streams::delete_consumer(db_, {.consumer = consumer, .topic = topic}) ==
+                       1;
+            }),
                       model_.positions[topic].erase(consumer) == 1);
             break;
         }
@@ -382,7 +412,7 @@ protected:
     void trim(const std::string& topic)
     {
         const std::int64_t max_count = pick(8) - 1;
-        std::optional<std::int64_t> end = streams_.passed_by_all(topic);
+        std::optional<std::int64_t> end = sql::streams::slowest_offset(db_, {.topic = topic});
         if (pick(3) == 0) {
             const std::int64_t before = time_ - pick(20);
             ASSERT_EQ(trim_older(topic, before, max_count),
@@ -391,7 +421,7 @@ protected:
             return;
         }
         if (pick(2) == 0) {
-            end = streams_.last_but(topic, pick(10));
+            end = sql::streams::last_but(db_, {.topic = topic, .kept = pick(10)});
         }
         if (end) {
             ASSERT_EQ(trim_through(topic, *end, max_count),
@@ -409,18 +439,21 @@ protected:
         }
         ASSERT_EQ(offsets(topic), expected);
         const std::int64_t removed = model_.removed[topic];
-        ASSERT_EQ(streams_.last_removed(topic), removed);
-        ASSERT_EQ(streams_.first_offset(topic), expected.empty() ? 0 : expected.front());
-        ASSERT_EQ(streams_.last_offset(topic), expected.empty() ? removed : expected.back());
-        ASSERT_EQ(streams_.passed_by_all(topic), model_.passed_by_all(topic));
+        ASSERT_EQ(last_removed(db_, {log_kind::events, topic}), removed);
+        ASSERT_EQ(sql::streams::first_offset(db_, {.topic = topic}).value_or(0),
+                  expected.empty() ? 0 : expected.front());
+        ASSERT_EQ(end_of_log(db_, {log_kind::events, topic}),
+                  expected.empty() ? removed : expected.back());
+        ASSERT_EQ(sql::streams::slowest_offset(db_, {.topic = topic}), model_.passed_by_all(topic));
         ASSERT_EQ(consumers(topic).size(), model_.positions[topic].size());
         for (const auto& [name, offset] : model_.positions[topic]) {
-            ASSERT_EQ(streams_.offset(name, topic), offset);
+            ASSERT_EQ(saved_offset(db_, name, topic).value_or(0), offset);
         }
         const auto kept = static_cast<std::size_t>(pick(10));
-        ASSERT_EQ(streams_.last_but(topic, static_cast<std::int64_t>(kept)),
-                  kept < expected.size() ? std::optional(expected[expected.size() - 1 - kept])
-                                         : std::nullopt);
+        ASSERT_EQ(
+            sql::streams::last_but(db_, {.topic = topic, .kept = static_cast<std::int64_t>(kept)}),
+            kept < expected.size() ? std::optional(expected[expected.size() - 1 - kept])
+                                   : std::nullopt);
     }
 
     std::mt19937 chance_{GetParam()};

@@ -155,8 +155,8 @@ protected:
         result["publish again, " + turn] =
             steps_of(file, [&] { client.publish("fresh" + turn, "m"); });
         result["publish last, " + turn] = steps_of(file, [&] {
-            client.get().publish(
-                {.group_id = "last" + turn, .payload = "m", .takes_last_turn = true});
+            publish_message(client.db(),
+                            {.group_id = "last" + turn, .payload = "m", .takes_last_turn = true});
         });
     }
 };

@@ -226,9 +226,7 @@ TEST_F(TransportForeignWriter, IsRepairedWithTheLeasesOfWhatItLeft)
     client_.file().sql("UPDATE harel_transport_messages SET locked_by = 'other', lock_expiry = 110"
                        " WHERE seq = 2");
     older_.publish_group("ghost");
-    transport_repair repair(skein::sqlite::connection(client_.file().handle()), client_.names(),
-                            client_.shape());
-    const repaired_groups repaired = repair.run();
+    const repaired_groups repaired = repair_transport(client_.db());
     EXPECT_EQ(repaired.orphans, 2);
     EXPECT_EQ(repaired.ghosts, 1);
     EXPECT_EQ(client_.blocked_until("left"), "NULL");

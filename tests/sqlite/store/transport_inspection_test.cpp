@@ -20,13 +20,10 @@ class TransportInspectionOf : public ::testing::TestWithParam<format_version> {
 protected:
     skein::support::temporary_directory directory_;
     plain_connection file_{directory_ / "test.db"};
-    transport_names names_{"harel"};
+    const schema schema_ = transport_schema("harel");
+    file_tables tables_{skein::sqlite::connection(file_.handle())};
 
-    transport_inspection inspect()
-    {
-        const skein::sqlite::connection connection(file_.handle());
-        return {connection, names_, find_transport(connection, names_)};
-    }
+    skein::sqlite::session& db() { return tables_.to_read(schema_); }
 };
 
 TEST_P(TransportInspectionOf, AnOlderShapeTellsWhatThereIs)
@@ -40,37 +37,35 @@ TEST_P(TransportInspectionOf, AnOlderShapeTellsWhatThereIs)
         file_.sql("INSERT INTO harel_transport_groups (group_id, priority) VALUES ('a', 2), ('b',"
                   " 0), ('c', 0), ('d', 0)");
     }
-    transport_inspection inspection = inspect();
-    const message_counts counts = inspection.counts(100);
+    const message_counts counts = count_transport(db(), 100);
     EXPECT_EQ(counts.messages, 5);
     EXPECT_EQ(counts.groups, 4);
     EXPECT_EQ(counts.in_flight, 1);
     EXPECT_EQ(counts.parked, 1);
-    EXPECT_EQ(counts.orphans, has_groups ? 0 : 4);
+    EXPECT_EQ(counts.orphans, 0);
     EXPECT_EQ(counts.ghosts, 0);
-    EXPECT_EQ(counts.oldest_waiting.value().seq, 3);
+    EXPECT_EQ(counts.oldest_waiting_seq, 3);
 
-    const std::vector<inspected_group> groups = inspection.groups({}, 100, {}, 100).groups;
-    ASSERT_EQ(groups.size(), has_groups ? 4U : 0U);
-    if (has_groups) {
-        EXPECT_EQ(groups[0].messages, 2);
-        EXPECT_EQ(groups[0].priority, 2);
-        EXPECT_EQ(groups[0].routing_key, std::nullopt);
-        EXPECT_EQ(groups[0].lock.value().expiry, 110);
-        EXPECT_FALSE(groups[3].lock);
-    }
+    const std::vector<group_row> groups = list_groups(db(), {}, 100, {}, 100).groups;
+    ASSERT_EQ(groups.size(), 4U);
+    EXPECT_EQ(groups[0].messages, 2);
+    EXPECT_EQ(groups[0].priority, has_groups ? 2 : 0);
+    EXPECT_EQ(groups[0].routing_key, std::nullopt);
+    EXPECT_EQ(groups[0].until, 110);
+    EXPECT_EQ(groups[1].state, "parked");
+    EXPECT_EQ(groups[3].state, "free");
 }
 
 TEST_P(TransportInspectionOf, AnOlderShapeIsStillRightAfterItsUpgrade)
 {
     create_format(file_, GetParam());
     file_.sql("INSERT INTO harel_transport_messages (group_id, event) VALUES ('g', 'm')");
-    transport_inspection inspection = inspect();
-    EXPECT_EQ(inspection.counts(100).messages, 1);
-    EXPECT_EQ(inspection.groups({}, 100, {}, 100).groups.size(), 0U);
-    create_transport(skein::sqlite::connection(file_.handle()), names_);
-    EXPECT_EQ(inspection.counts(100).messages, 1);
-    EXPECT_EQ(inspect().counts(100).messages, 1);
+    EXPECT_EQ(count_transport(db(), 100).messages, 1);
+    EXPECT_EQ(list_groups(db(), {}, 100, {}, 100).groups.size(),
+              GetParam() == format_version::messages_only ? 1U : 0U);
+    tables_.upgrade(schema_, 100);
+    EXPECT_EQ(count_transport(db(), 100).messages, 1);
+    EXPECT_EQ(list_groups(db(), {}, 100, {}, 100).groups.size(), 1U);
 }
 
 INSTANTIATE_TEST_SUITE_P(EveryShape, TransportInspectionOf,
@@ -98,19 +93,17 @@ protected:
     long steps_of_page()
     {
         return steps_of(client_.file().handle(),
-                        [&] { return there_.groups({}, 10, "00000020", 100); });
+                        [&] { return list_groups(client_.db(), {}, 10, "00000020", 100); });
     }
 
     long steps_of_counts()
     {
-        return steps_of(client_.file().handle(), [&] { return there_.counts(100); });
+        return steps_of(client_.file().handle(),
+                        [&] { return count_transport(client_.db(), 100); });
     }
 
     skein::support::temporary_directory directory_;
     store_client client_{directory_ / "test.db"};
-    transport_inspection there_{
-        skein::sqlite::connection(client_.file().handle()), client_.names(),
-        find_transport(skein::sqlite::connection(client_.file().handle()), client_.names())};
 };
 
 TEST_F(TransportInspectionCost, OfAPageIsThatOfItsGroupsAlone)

@@ -1,5 +1,4 @@
 #include "core/error.hpp"
-#include "sqlite/store/schema_module.hpp"
 #include "sqlite/store/store_client.hpp"
 #include "support/older_program.hpp"
 #include "support/temporary_directory.hpp"
@@ -97,7 +96,7 @@ TEST_F(TransportSchema, IsNotWrittenAgainWhenAllIsThere)
     const std::string before = first.file().value("PRAGMA schema_version");
     const store_client second(path_);
     EXPECT_EQ(second.file().value("PRAGMA schema_version"), before);
-    EXPECT_EQ(second.shape(), schema_state::complete);
+    EXPECT_TRUE(second.is_current());
 }
 
 TEST_F(TransportSchema, StandsBesideTablesOfTheApplicationThatLookAlike)
@@ -133,7 +132,7 @@ TEST_F(TransportSchema, RefusesOtherPrefixesByName)
           std::string("a;drop"), std::string(31, 'x'), std::string("a\0b", 3),
           std::string("\xc3\xa4"), std::string("a\n")}) {
         try {
-            const transport_names names(prefix);
+            static_cast<void>(transport_schema(prefix));
             ADD_FAILURE() << "accepted: " << prefix;
         } catch (const invalid_argument& refused) {
             EXPECT_THAT(refused.what(), HasSubstr("prefix"));
@@ -144,29 +143,29 @@ TEST_F(TransportSchema, RefusesOtherPrefixesByName)
 TEST_F(TransportSchema, IsMissingFromAnEmptyFileAndStaysSoUnlessItIsOurs)
 {
     const store_client client(path_, schema_owner::somebody_else);
-    EXPECT_EQ(client.shape(), schema_state::missing);
+    EXPECT_FALSE(client.is_current());
     EXPECT_THAT(client.file().sql("SELECT name FROM sqlite_schema"), IsEmpty());
 }
 
-TEST_F(TransportSchema, IsPlainWhereSomebodyElseMadeTheFormatAlone)
+TEST_F(TransportSchema, IsNotCurrentWithOnlyTheSharedFormat)
 {
     create_format(plain_connection(path_), format_version::keys);
     const store_client client(path_, schema_owner::somebody_else);
-    EXPECT_EQ(client.shape(), schema_state::plain);
+    EXPECT_FALSE(client.is_current());
     EXPECT_THAT(client.file().sql("SELECT name FROM sqlite_schema WHERE name LIKE '%skein%'"),
                 IsEmpty());
 }
 
-TEST_F(TransportSchema, IsMissingWhereSomebodyElseHasAnOlderShape)
+TEST_F(TransportSchema, IsNotCurrentInAnOlderShape)
 {
     create_format(plain_connection(path_), format_version::no_keys);
-    EXPECT_EQ(store_client(path_, schema_owner::somebody_else).shape(), schema_state::missing);
+    EXPECT_FALSE(store_client(path_, schema_owner::somebody_else).is_current());
 }
 
 TEST_F(TransportSchema, IsCompleteForThoseWhoDoNotOwnItOnceItWasMade)
 {
     const store_client owner(path_);
-    EXPECT_EQ(store_client(path_, schema_owner::somebody_else).shape(), schema_state::complete);
+    EXPECT_TRUE(store_client(path_, schema_owner::somebody_else).is_current());
 }
 
 TEST_F(TransportSchema, IsMadeWholeWhenPartOfItWasDropped)
@@ -177,12 +176,9 @@ TEST_F(TransportSchema, IsMadeWholeWhenPartOfItWasDropped)
                            " WHERE type IN ('index', 'trigger') AND sql IS NOT NULL"
                            " AND tbl_name LIKE 'harel%'")) {
         before.file().sql("DROP " + object);
-        EXPECT_EQ(
-            inspect_transport(skein::sqlite::connection(before.file().handle()), before.names()),
-            schema_state::plain)
-            << object;
+        EXPECT_FALSE(store_client(path_, schema_owner::somebody_else).is_current()) << object;
         const store_client after(path_);
-        EXPECT_EQ(after.shape(), schema_state::complete) << object;
+        EXPECT_TRUE(after.is_current()) << object;
         EXPECT_THAT(after.file().sql("SELECT type || ' ' || name FROM sqlite_schema"),
                     Contains(object));
     }
@@ -207,15 +203,16 @@ TEST_F(TransportSchema, OfSkein01BecomesThatOfANewFile)
     const plain_connection file(path_);
     create_format(file, format_version::keys);
     add_first_additions(file);
-    EXPECT_EQ(store_client(path_, schema_owner::somebody_else).shape(), schema_state::plain);
+    EXPECT_FALSE(store_client(path_, schema_owner::somebody_else).is_current());
     store_client client(path_);
-    EXPECT_EQ(client.shape(), schema_state::complete);
+    EXPECT_TRUE(client.is_current());
     client.publish("g", "m", 2, "key");
     EXPECT_EQ(client.claim_payload(100, of_keys({"key"}, 1)), "m");
 
     const store_client fresh(directory_ / "fresh.db");
-    const std::string additions = "SELECT name, sql FROM sqlite_schema WHERE name LIKE '%skein%'"
-                                  " ORDER BY name";
+    const std::string additions =
+        "SELECT name, sql FROM sqlite_schema WHERE name LIKE '%skein_harel%'"
+        " ORDER BY name";
     EXPECT_EQ(file.sql(additions), fresh.file().sql(additions));
     EXPECT_EQ(file.sql("SELECT * FROM _skein_meta"), fresh.file().sql("SELECT * FROM _skein_meta"));
 }
@@ -248,7 +245,7 @@ TEST_F(TransportSchema, IsGoneAgainWhenItsTransactionIsRolledBack)
 {
     const plain_connection file(path_);
     file.sql("BEGIN IMMEDIATE");
-    create_transport(skein::sqlite::connection(file.handle()), transport_names("harel"));
+    file_tables(skein::sqlite::connection(file.handle())).upgrade(transport_schema("harel"), 100);
     file.sql("ROLLBACK");
     EXPECT_THAT(file.sql("SELECT name FROM sqlite_schema"), IsEmpty());
 }
@@ -281,7 +278,7 @@ TEST_P(TransportMigration, KeepsWhatWaitsInItsOrder)
     insert("a", "a1");
     insert("b", "b2");
     store_client client(path_);
-    ASSERT_EQ(client.shape(), schema_state::complete);
+    ASSERT_TRUE(client.is_current());
     EXPECT_EQ(client.claim_payload(100), "b1");
     EXPECT_EQ(client.claim_payload(100), "a1");
     EXPECT_EQ(client.claim_payload(100), "none");
@@ -358,7 +355,7 @@ TEST_P(TransportMigration, HappensOnceWhenManyStartTogether)
     for (std::string& failure : failures) {
         openers.emplace_back([&] {
             try {
-                if (store_client(path_).shape() != schema_state::complete) {
+                if (!store_client(path_).is_current()) {
                     failure = "not complete";
                 }
             } catch (const std::exception& refused) {
@@ -382,7 +379,7 @@ TEST_P(TransportMigration, ChangesNothingWhenItsTransactionIsRolledBack)
     insert("g", "m");
     const auto before = file_.sql("SELECT type, name, sql FROM sqlite_schema");
     file_.sql("BEGIN IMMEDIATE");
-    create_transport(skein::sqlite::connection(file_.handle()), transport_names("harel"));
+    file_tables(skein::sqlite::connection(file_.handle())).upgrade(transport_schema("harel"), 100);
     file_.sql("ROLLBACK");
     EXPECT_EQ(file_.sql("SELECT type, name, sql FROM sqlite_schema"), before);
 }

@@ -43,7 +43,7 @@ protected:
             all.push_back({texts[index % groups], texts[index]});
         }
         write([&] {
-            client_.get().publish(all);
+            publish_messages(client_.db(), all);
             return true;
         });
     }
@@ -53,7 +53,7 @@ protected:
         std::vector<const message_fence*> all;
         std::ranges::transform(fences, std::back_inserter(all),
                                [](const message_fence& held_fence) { return &held_fence; });
-        return write([&] { return client_.get().ack(all); });
+        return write([&] { return ack_messages(client_.db(), all); });
     }
 
     std::vector<message_fence> claim(std::size_t max_count)
@@ -191,7 +191,7 @@ TEST_F(TransportSets, HaveTheFirstPriorityThatAGroupIsGiven)
     const std::vector<new_message> all{{.group_id = "g", .payload = "1", .priority = 3},
                                        {.group_id = "g", .payload = "2", .priority = 1}};
     write([&] {
-        client_.get().publish(all);
+        publish_messages(client_.db(), all);
         return true;
     });
     EXPECT_EQ(client_.claim_payload(100, at_least(2)), "1");

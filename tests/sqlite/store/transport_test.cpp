@@ -1,4 +1,5 @@
 #include "sqlite/store/store_client.hpp"
+#include "sqlite/store/transport/lease_tokens.hpp"
 #include "support/older_program.hpp"
 #include "support/temporary_directory.hpp"
 
@@ -13,7 +14,6 @@ namespace {
 
 using namespace skein::core;
 using namespace skein::sqlite::store;
-using skein::support::plain_connection;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
@@ -27,23 +27,8 @@ std::vector<std::string> payloads(const std::vector<claimed_message>& claimed)
     return all;
 }
 
-/// Every test runs on a file with skein's additions, and on one whose schema another program owns.
-class TransportStore : public ::testing::TestWithParam<schema_state> {
+class TransportStore : public ::testing::Test {
 protected:
-    static schema_owner prepare(const std::filesystem::path& path)
-    {
-        if (GetParam() == schema_state::complete) {
-            return schema_owner::skein;
-        }
-        create_format(plain_connection(path), format_version::keys);
-        return schema_owner::somebody_else;
-    }
-
-    TransportStore() : client_(path_, prepare(path_)), other_(path_, schema_owner::somebody_else)
-    {
-        EXPECT_EQ(client_.shape(), GetParam());
-    }
-
     std::vector<std::string> messages() const
     {
         return client_.file().sql("SELECT group_id, event, locked_by, lock_expiry"
@@ -71,11 +56,11 @@ protected:
 
     skein::support::temporary_directory directory_;
     std::filesystem::path path_ = directory_ / "test.db";
-    store_client client_;
-    store_client other_;
+    store_client client_{path_};
+    store_client other_{path_, schema_owner::somebody_else};
 };
 
-TEST_P(TransportStore, DeliversAGroupInTheOrderOfPublishing)
+TEST_F(TransportStore, DeliversAGroupInTheOrderOfPublishing)
 {
     client_.publish("g", "1");
     client_.publish("g", "2");
@@ -83,7 +68,7 @@ TEST_P(TransportStore, DeliversAGroupInTheOrderOfPublishing)
     EXPECT_THAT(serve(4, 100), ElementsAre("1", "2", "3", "none"));
 }
 
-TEST_P(TransportStore, HasOneMessageOfAGroupInFlight)
+TEST_F(TransportStore, HasOneMessageOfAGroupInFlight)
 {
     client_.publish("g", "g1");
     client_.publish("g", "g2");
@@ -96,7 +81,7 @@ TEST_P(TransportStore, HasOneMessageOfAGroupInFlight)
     EXPECT_EQ(other_.claim_payload(100), "g2");
 }
 
-TEST_P(TransportStore, TellsTheLeaseOfAClaim)
+TEST_F(TransportStore, TellsTheLeaseOfAClaim)
 {
     client_.publish("g", "m");
     const auto claimed = client_.claim(100.25, {}, 7.5).value();
@@ -106,7 +91,7 @@ TEST_P(TransportStore, TellsTheLeaseOfAClaim)
     EXPECT_THAT(messages(), ElementsAre("g|m|" + claimed.fence.locked_by + "|107.75"));
 }
 
-TEST_P(TransportStore, HoldsALeaseUpToAndWithItsLastMoment)
+TEST_F(TransportStore, HoldsALeaseUpToAndWithItsLastMoment)
 {
     client_.publish("g", "m");
     client_.claim(100, {}, 10);
@@ -116,7 +101,7 @@ TEST_P(TransportStore, HoldsALeaseUpToAndWithItsLastMoment)
     EXPECT_EQ(other_.claim_payload(110.000001), "m");
 }
 
-TEST_P(TransportStore, LetsALeaseOfNoLengthLapseAtTheNextMoment)
+TEST_F(TransportStore, LetsALeaseOfNoLengthLapseAtTheNextMoment)
 {
     client_.publish("g", "m");
     client_.claim(100, {}, 0);
@@ -124,7 +109,7 @@ TEST_P(TransportStore, LetsALeaseOfNoLengthLapseAtTheNextMoment)
     EXPECT_EQ(other_.claim_payload(100.001), "m");
 }
 
-TEST_P(TransportStore, DropsTheRowOfADrainedGroup)
+TEST_F(TransportStore, DropsTheRowOfADrainedGroup)
 {
     client_.publish("g", "1");
     client_.publish("g", "2");
@@ -135,7 +120,7 @@ TEST_P(TransportStore, DropsTheRowOfADrainedGroup)
     EXPECT_THAT(messages(), IsEmpty());
 }
 
-TEST_P(TransportStore, GivesAReleasedMessageOutAgain)
+TEST_F(TransportStore, GivesAReleasedMessageOutAgain)
 {
     client_.publish("g", "1");
     client_.publish("g", "2");
@@ -145,7 +130,7 @@ TEST_P(TransportStore, GivesAReleasedMessageOutAgain)
     EXPECT_EQ(other_.claim_payload(100), "1");
 }
 
-TEST_P(TransportStore, PutsAReleasedGroupBehindThoseNotServedSince)
+TEST_F(TransportStore, PutsAReleasedGroupBehindThoseNotServedSince)
 {
     client_.publish("g", "g1");
     const auto claimed = client_.claim(100).value();
@@ -154,7 +139,7 @@ TEST_P(TransportStore, PutsAReleasedGroupBehindThoseNotServedSince)
     EXPECT_EQ(client_.claim_payload(101), "h1");
 }
 
-TEST_P(TransportStore, BlocksTheWholeGroupOfAParkedMessage)
+TEST_F(TransportStore, BlocksTheWholeGroupOfAParkedMessage)
 {
     client_.publish("g", "1");
     client_.publish("h", "h1");
@@ -167,7 +152,7 @@ TEST_P(TransportStore, BlocksTheWholeGroupOfAParkedMessage)
     EXPECT_EQ(other_.claim_payload(150.5), "1");
 }
 
-TEST_P(TransportStore, MovesTheEndOfALeaseAndKeepsItsFence)
+TEST_F(TransportStore, MovesTheEndOfALeaseAndKeepsItsFence)
 {
     client_.publish("g", "m");
     const auto claimed = client_.claim(100, {}, 10).value();
@@ -179,7 +164,7 @@ TEST_P(TransportStore, MovesTheEndOfALeaseAndKeepsItsFence)
     EXPECT_EQ(other_.claim_payload(200), "none");
 }
 
-TEST_P(TransportStore, RevivesALapsedLeaseThatNobodyTook)
+TEST_F(TransportStore, RevivesALapsedLeaseThatNobodyTook)
 {
     client_.publish("g", "m");
     client_.publish("h", "h1");
@@ -190,7 +175,7 @@ TEST_P(TransportStore, RevivesALapsedLeaseThatNobodyTook)
     EXPECT_EQ(other_.claim_payload(130.5), "m");
 }
 
-TEST_P(TransportStore, TakesALateAckWhenNobodyTookTheMessage)
+TEST_F(TransportStore, TakesALateAckWhenNobodyTookTheMessage)
 {
     client_.publish("g", "m");
     const auto claimed = client_.claim(100, {}, 10).value();
@@ -198,7 +183,7 @@ TEST_P(TransportStore, TakesALateAckWhenNobodyTookTheMessage)
     EXPECT_THAT(messages(), IsEmpty());
 }
 
-TEST_P(TransportStore, RefusesEveryUseOfALeaseThatWasTakenOver)
+TEST_F(TransportStore, RefusesEveryUseOfALeaseThatWasTakenOver)
 {
     client_.publish("g", "1");
     client_.publish("g", "2");
@@ -219,7 +204,7 @@ TEST_P(TransportStore, RefusesEveryUseOfALeaseThatWasTakenOver)
     EXPECT_TRUE(other_.ack(second.fence));
 }
 
-TEST_P(TransportStore, TellsTwoClaimsOfOneWorkerApart)
+TEST_F(TransportStore, TellsTwoClaimsOfOneWorkerApart)
 {
     client_.publish("g", "m");
     const auto first = client_.claim(100, {}, 10).value();
@@ -228,7 +213,7 @@ TEST_P(TransportStore, TellsTwoClaimsOfOneWorkerApart)
     EXPECT_TRUE(client_.ack(second.fence));
 }
 
-TEST_P(TransportStore, EndsALeaseWithItsFirstSettlement)
+TEST_F(TransportStore, EndsALeaseWithItsFirstSettlement)
 {
     client_.publish("g", "1");
     const auto acked = client_.claim(100).value();
@@ -249,7 +234,7 @@ TEST_P(TransportStore, EndsALeaseWithItsFirstSettlement)
     EXPECT_THAT(messages(), ElementsAre("g|2|__parked__|110.0"));
 }
 
-TEST_P(TransportStore, RefusesAFenceWithOneWrongPart)
+TEST_F(TransportStore, RefusesAFenceWithOneWrongPart)
 {
     client_.publish("g", "m");
     client_.publish("h", "m");
@@ -268,7 +253,7 @@ TEST_P(TransportStore, RefusesAFenceWithOneWrongPart)
     EXPECT_THAT(groups(), ElementsAre("g", "h"));
 }
 
-TEST_P(TransportStore, ServesTheLeastRecentlyClaimedGroupFirst)
+TEST_F(TransportStore, ServesTheLeastRecentlyClaimedGroupFirst)
 {
     for (const char* character : {"a1", "a2", "a3"}) {
         client_.publish("a", character);
@@ -280,7 +265,7 @@ TEST_P(TransportStore, ServesTheLeastRecentlyClaimedGroupFirst)
     EXPECT_THAT(serve(3, 104), ElementsAre("c1", "a2", "a3"));
 }
 
-TEST_P(TransportStore, ServesGroupsThatWereNeverClaimedInTheOrderOfArrival)
+TEST_F(TransportStore, ServesGroupsThatWereNeverClaimedInTheOrderOfArrival)
 {
     for (const char* character : {"c", "a", "b"}) {
         client_.publish(character, character);
@@ -288,7 +273,7 @@ TEST_P(TransportStore, ServesGroupsThatWereNeverClaimedInTheOrderOfArrival)
     EXPECT_THAT(serve(3, 100), ElementsAre("c", "a", "b"));
 }
 
-TEST_P(TransportStore, AlternatesWhileTheClockStandsStill)
+TEST_F(TransportStore, AlternatesWhileTheClockStandsStill)
 {
     for (const char* character : {"0", "1", "2", "3"}) {
         client_.publish("a", "a" + std::string(character));
@@ -297,7 +282,7 @@ TEST_P(TransportStore, AlternatesWhileTheClockStandsStill)
     EXPECT_THAT(serve(8, 100), ElementsAre("a0", "b0", "a1", "b1", "a2", "b2", "a3", "b3"));
 }
 
-TEST_P(TransportStore, AlternatesAfterTheClockHasSteppedBack)
+TEST_F(TransportStore, AlternatesAfterTheClockHasSteppedBack)
 {
     for (const char* character : {"0", "1", "2"}) {
         client_.publish("a", "a" + std::string(character));
@@ -307,7 +292,7 @@ TEST_P(TransportStore, AlternatesAfterTheClockHasSteppedBack)
     EXPECT_THAT(serve(5, 6'400), ElementsAre("b0", "a1", "b1", "a2", "b2"));
 }
 
-TEST_P(TransportStore, DoesNotLetStampsRunAheadOfTheClock)
+TEST_F(TransportStore, DoesNotLetStampsRunAheadOfTheClock)
 {
     for (int iteration = 0; iteration < 50; ++iteration) {
         client_.publish("a", "a");
@@ -322,7 +307,7 @@ TEST_P(TransportStore, DoesNotLetStampsRunAheadOfTheClock)
               "100.5");
 }
 
-TEST_P(TransportStore, DoesNotMoveLeaseEndsWithTheStamps)
+TEST_F(TransportStore, DoesNotMoveLeaseEndsWithTheStamps)
 {
     client_.publish("a", "a1");
     client_.publish("b", "b1");
@@ -332,7 +317,7 @@ TEST_P(TransportStore, DoesNotMoveLeaseEndsWithTheStamps)
     EXPECT_EQ(other_.claim_payload(6'410.5), "b1");
 }
 
-TEST_P(TransportStore, LeavesGroupsUnderTheFloorAlone)
+TEST_F(TransportStore, LeavesGroupsUnderTheFloorAlone)
 {
     client_.publish("low", "low");
     client_.publish("high", "high", 2);
@@ -342,7 +327,7 @@ TEST_P(TransportStore, LeavesGroupsUnderTheFloorAlone)
     EXPECT_THAT(serve(1, 100), ElementsAre("low"));
 }
 
-TEST_P(TransportStore, TakesThePriorityAsAFloorAndNotAsAnOrder)
+TEST_F(TransportStore, TakesThePriorityAsAFloorAndNotAsAnOrder)
 {
     client_.publish("low", "low", 0);
     client_.publish("high", "high", 4);
@@ -350,7 +335,7 @@ TEST_P(TransportStore, TakesThePriorityAsAFloorAndNotAsAnOrder)
     EXPECT_THAT(serve(3, 100), ElementsAre("low", "high", "middle"));
 }
 
-TEST_P(TransportStore, KeepsThePriorityAndTheKeyOfAGroupUntilItDrains)
+TEST_F(TransportStore, KeepsThePriorityAndTheKeyOfAGroupUntilItDrains)
 {
     client_.publish("g", "1", 0, "a");
     client_.publish("g", "2", 4, "b");
@@ -363,7 +348,7 @@ TEST_P(TransportStore, KeepsThePriorityAndTheKeyOfAGroupUntilItDrains)
     EXPECT_EQ(client_.claim_payload(100, of_keys({"b"}, 2)), "3");
 }
 
-TEST_P(TransportStore, ClaimsEveryPriorityThatOtherProgramsWriteButNegativeOnes)
+TEST_F(TransportStore, ClaimsEveryPriorityThatOtherProgramsWriteButNegativeOnes)
 {
     older_program older(path_);
     older.publish("above", "above", 99);
@@ -375,7 +360,7 @@ TEST_P(TransportStore, ClaimsEveryPriorityThatOtherProgramsWriteButNegativeOnes)
     EXPECT_EQ(client_.claim_payload(131), "above");
 }
 
-TEST_P(TransportStore, ClaimsOnlyGroupsOfTheKeysAskedFor)
+TEST_F(TransportStore, ClaimsOnlyGroupsOfTheKeysAskedFor)
 {
     client_.publish("g", "g1", 0, "a");
     client_.publish("h", "h1", 0, "b");
@@ -388,7 +373,7 @@ TEST_P(TransportStore, ClaimsOnlyGroupsOfTheKeysAskedFor)
     EXPECT_EQ(client_.claim_payload(100), "n1");
 }
 
-TEST_P(TransportStore, MatchesNothingWithAnEmptyListOfKeys)
+TEST_F(TransportStore, MatchesNothingWithAnEmptyListOfKeys)
 {
     client_.publish("g", "g1", 0, "a");
     client_.publish("h", "h1");
@@ -396,7 +381,7 @@ TEST_P(TransportStore, MatchesNothingWithAnEmptyListOfKeys)
     EXPECT_EQ(client_.claim_payload(100, of_keys({})), "none");
 }
 
-TEST_P(TransportStore, IsFairAcrossTheKeysAskedFor)
+TEST_F(TransportStore, IsFairAcrossTheKeysAskedFor)
 {
     for (const char* character : {"1", "2", "3"}) {
         client_.publish("a", "a" + std::string(character), 0, "x");
@@ -407,7 +392,7 @@ TEST_P(TransportStore, IsFairAcrossTheKeysAskedFor)
                 ElementsAre("a1", "b1", "a2", "b2", "a3", "b3", "none"));
 }
 
-TEST_P(TransportStore, AppliesFloorAndKeysTogether)
+TEST_F(TransportStore, AppliesFloorAndKeysTogether)
 {
     client_.publish("a", "a", 0, "x");
     client_.publish("b", "b", 3, "y");
@@ -417,7 +402,7 @@ TEST_P(TransportStore, AppliesFloorAndKeysTogether)
     EXPECT_THAT(serve(2, 100, of_keys({"x", "y"}, 3)), ElementsAre("b", "none"));
 }
 
-TEST_P(TransportStore, TellsAnEmptyKeyFromNoKey)
+TEST_F(TransportStore, TellsAnEmptyKeyFromNoKey)
 {
     client_.publish("empty", "empty", 0, "");
     client_.publish("none", "none");
@@ -425,7 +410,7 @@ TEST_P(TransportStore, TellsAnEmptyKeyFromNoKey)
     EXPECT_THAT(groups(), ElementsAre("none"));
 }
 
-TEST_P(TransportStore, RemovesTheRowOfAGroupWithoutMessages)
+TEST_F(TransportStore, RemovesTheRowOfAGroupWithoutMessages)
 {
     older_program older(path_);
     older.publish_group("ghost", 4);
@@ -434,7 +419,7 @@ TEST_P(TransportStore, RemovesTheRowOfAGroupWithoutMessages)
     EXPECT_THAT(groups(), ElementsAre("g"));
 }
 
-TEST_P(TransportStore, RemovesManyGhostsInOneClaim)
+TEST_F(TransportStore, RemovesManyGhostsInOneClaim)
 {
     client_.file().sql("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1000)"
                        " INSERT INTO harel_transport_groups (group_id) SELECT 'ghost' || i FROM n");
@@ -444,7 +429,7 @@ TEST_P(TransportStore, RemovesManyGhostsInOneClaim)
     EXPECT_THAT(groups(), ElementsAre("g"));
 }
 
-TEST_P(TransportStore, DeliversToAGroupWhoseGhostWasRemoved)
+TEST_F(TransportStore, DeliversToAGroupWhoseGhostWasRemoved)
 {
     older_program older(path_);
     older.publish_group("g", 0);
@@ -453,7 +438,7 @@ TEST_P(TransportStore, DeliversToAGroupWhoseGhostWasRemoved)
     EXPECT_EQ(client_.claim_payload(100, at_least(3)), "m");
 }
 
-TEST_P(TransportStore, LeavesAMessageWithoutItsGroupAloneUntilTheGroupIsThere)
+TEST_F(TransportStore, LeavesAMessageWithoutItsGroupAloneUntilTheGroupIsThere)
 {
     older_program older(path_);
     older.publish_message("g", "m");
@@ -463,7 +448,7 @@ TEST_P(TransportStore, LeavesAMessageWithoutItsGroupAloneUntilTheGroupIsThere)
     EXPECT_EQ(client_.claim_payload(100), "m");
 }
 
-TEST_P(TransportStore, DeliversThePayloadByteForByte)
+TEST_F(TransportStore, DeliversThePayloadByteForByte)
 {
     const std::vector<std::string> payloads{
         "",
@@ -485,7 +470,7 @@ TEST_P(TransportStore, DeliversThePayloadByteForByte)
     }
 }
 
-TEST_P(TransportStore, TakesAnyTextAsGroupAndKey)
+TEST_F(TransportStore, TakesAnyTextAsGroupAndKey)
 {
     const std::vector<std::string> names{"",
                                          std::string("a\0b", 3),
@@ -511,7 +496,7 @@ TEST_P(TransportStore, TakesAnyTextAsGroupAndKey)
     }
 }
 
-TEST_P(TransportStore, KnowsWhenTheNextLeaseOrParkEnds)
+TEST_F(TransportStore, KnowsWhenTheNextLeaseOrParkEnds)
 {
     EXPECT_EQ(client_.next_lapse(100), std::nullopt);
     client_.publish("a", "a");
@@ -531,7 +516,7 @@ TEST_P(TransportStore, KnowsWhenTheNextLeaseOrParkEnds)
     EXPECT_EQ(client_.next_lapse(100), 105);
 }
 
-TEST_P(TransportStore, ReadsOnlyWhenItLooksForWork)
+TEST_F(TransportStore, ReadsOnlyWhenItLooksForWork)
 {
     client_.publish("g", "m");
     client_.claim(100, {}, 10);
@@ -542,7 +527,7 @@ TEST_P(TransportStore, ReadsOnlyWhenItLooksForWork)
     EXPECT_ANY_THROW(client_.claim(111));
 }
 
-TEST_P(TransportStore, FindsAGroupBehindAnyNumberOfOthersWhoseLeasesLapsed)
+TEST_F(TransportStore, FindsAGroupBehindAnyNumberOfOthersWhoseLeasesLapsed)
 {
     constexpr int others = 500;
     for (int index = 0; index < others; ++index) {
@@ -555,7 +540,7 @@ TEST_P(TransportStore, FindsAGroupBehindAnyNumberOfOthersWhoseLeasesLapsed)
     EXPECT_EQ(client_.claim_payload(120, of_keys({"y"})), "mine");
 }
 
-TEST_P(TransportStore, FindsAGroupAboveTheFloorBehindOthersWhoseLeasesLapsed)
+TEST_F(TransportStore, FindsAGroupAboveTheFloorBehindOthersWhoseLeasesLapsed)
 {
     constexpr int others = 500;
     for (int index = 0; index < others; ++index) {
@@ -567,7 +552,7 @@ TEST_P(TransportStore, FindsAGroupAboveTheFloorBehindOthersWhoseLeasesLapsed)
     EXPECT_EQ(client_.claim_payload(120, at_least(3)), "mine");
 }
 
-TEST_P(TransportStore, ClaimsTheHeadsOfAsManyGroupsAsAreWanted)
+TEST_F(TransportStore, ClaimsTheHeadsOfAsManyGroupsAsAreWanted)
 {
     for (const char* const group : {"a", "b", "c"}) {
         client_.publish(group, group + std::string("1"));
@@ -578,7 +563,7 @@ TEST_P(TransportStore, ClaimsTheHeadsOfAsManyGroupsAsAreWanted)
     EXPECT_THAT(client_.claim_many(5, 100), IsEmpty());
 }
 
-TEST_P(TransportStore, ClaimsOfOneCallRotateLikeClaimsOfMany)
+TEST_F(TransportStore, ClaimsOfOneCallRotateLikeClaimsOfMany)
 {
     for (const char* const group : {"a", "b", "c"}) {
         client_.publish(group, group + std::string("1"));
@@ -591,13 +576,13 @@ TEST_P(TransportStore, ClaimsOfOneCallRotateLikeClaimsOfMany)
     EXPECT_THAT(payloads(client_.claim_many(2, 100)), ElementsAre("b1", "c1"));
 }
 
-TEST_P(TransportStore, ClaimsOfOneCallHaveFencesAndLeasesOfTheirOwn)
+TEST_F(TransportStore, ClaimsOfOneCallHaveFencesAndLeasesOfTheirOwn)
 {
     client_.publish("a", "a");
     client_.publish("b", "b");
     const std::vector<claim_request> requests{{"w", 10}, {"v", 20}};
     client_.file().sql("BEGIN IMMEDIATE");
-    const auto claimed = client_.get().claim({}, requests, 100).messages;
+    const auto claimed = claim_messages(client_.db(), {}, requests, 100).messages;
     client_.file().sql("COMMIT");
     ASSERT_THAT(claimed, SizeIs(2));
     EXPECT_EQ(claimed[0].expires_at, 110);
@@ -610,7 +595,7 @@ TEST_P(TransportStore, ClaimsOfOneCallHaveFencesAndLeasesOfTheirOwn)
     EXPECT_TRUE(client_.ack(claimed[0].fence));
 }
 
-TEST_P(TransportStore, ClaimOfManyGoesByPriorityAndKeys)
+TEST_F(TransportStore, ClaimOfManyGoesByPriorityAndKeys)
 {
     client_.publish("low", "low", 0, "red");
     client_.publish("high", "high", 3, "red");
@@ -621,7 +606,7 @@ TEST_P(TransportStore, ClaimOfManyGoesByPriorityAndKeys)
     EXPECT_THAT(payloads(client_.claim_many(9, 100)), ElementsAre("low", "other"));
 }
 
-TEST_P(TransportStore, ClaimOfManyPassesGhostsAndTakesWhatHasLapsed)
+TEST_F(TransportStore, ClaimOfManyPassesGhostsAndTakesWhatHasLapsed)
 {
     client_.publish("ghost", "ghost");
     client_.file().sql("DELETE FROM harel_transport_messages");
@@ -632,7 +617,7 @@ TEST_P(TransportStore, ClaimOfManyPassesGhostsAndTakesWhatHasLapsed)
     EXPECT_EQ(client_.file().value("SELECT count(*) FROM harel_transport_groups"), "2");
 }
 
-TEST_P(TransportStore, ClaimRemovesABoundedNumberOfGhostsAtATime)
+TEST_F(TransportStore, ClaimRemovesABoundedNumberOfGhostsAtATime)
 {
     client_.file().sql("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 2000)"
                        " INSERT INTO harel_transport_groups (group_id) SELECT 'ghost' || i FROM n");
@@ -643,7 +628,7 @@ TEST_P(TransportStore, ClaimRemovesABoundedNumberOfGhostsAtATime)
     do {
         const std::size_t before = groups().size();
         client_.file().sql("BEGIN IMMEDIATE");
-        result = client_.get().claim({}, {&request, 1}, 100);
+        result = claim_messages(client_.db(), {}, {&request, 1}, 100);
         client_.file().sql("COMMIT");
         EXPECT_LT(before - groups().size(), 1'000U);
         EXPECT_EQ(result.messages.size(), calls == 0 ? 1U : 0U) << "the message does not wait";
@@ -653,7 +638,7 @@ TEST_P(TransportStore, ClaimRemovesABoundedNumberOfGhostsAtATime)
     EXPECT_THAT(groups(), ElementsAre("g"));
 }
 
-TEST_P(TransportStore, KeysCanBeAskedForTogetherWithGroupsThatHaveNone)
+TEST_F(TransportStore, KeysCanBeAskedForTogetherWithGroupsThatHaveNone)
 {
     client_.publish("plain", "plain");
     client_.publish("red", "red", 0, "red");
@@ -669,7 +654,7 @@ TEST_P(TransportStore, KeysCanBeAskedForTogetherWithGroupsThatHaveNone)
     EXPECT_FALSE(client_.has_work(100, filter));
 }
 
-TEST_P(TransportStore, OnlyGroupsWithoutKeyCanBeAskedFor)
+TEST_F(TransportStore, OnlyGroupsWithoutKeyCanBeAskedFor)
 {
     client_.publish("red", "red", 0, "red");
     client_.publish("plain", "plain");
@@ -679,13 +664,14 @@ TEST_P(TransportStore, OnlyGroupsWithoutKeyCanBeAskedFor)
     EXPECT_EQ(client_.claim_payload(100, filter), "none");
 }
 
-TEST_P(TransportStore, ARefilledGroupComesFirstUnlessItIsToTakeTheLastTurn)
+TEST_F(TransportStore, ARefilledGroupComesFirstUnlessItIsToTakeTheLastTurn)
 {
     for (const bool takes_last_turn : {false, true}) {
         client_.publish("old", "old");
         client_.publish("old", "old");
         client_.release(client_.claim(100).value().fence);
-        client_.get().publish(
+        publish_message(
+            client_.db(),
             {.group_id = "chat", .payload = "chat", .takes_last_turn = takes_last_turn});
         EXPECT_EQ(client_.claim_payload(101), takes_last_turn ? "old" : "chat");
         EXPECT_EQ(client_.claim_payload(101), takes_last_turn ? "chat" : "old");
@@ -694,31 +680,24 @@ TEST_P(TransportStore, ARefilledGroupComesFirstUnlessItIsToTakeTheLastTurn)
     }
 }
 
-TEST_P(TransportStore, TheLastTurnOfNobodyIsTheFirst)
+TEST_F(TransportStore, FairTurnsGroupIsFirstInEmptyTransport)
 {
-    client_.get().publish({.group_id = "g", .payload = "m", .takes_last_turn = true});
+    publish_message(client_.db(), {.group_id = "g", .payload = "m", .takes_last_turn = true});
     EXPECT_EQ(client_.file().value("SELECT last_claimed_at FROM harel_transport_groups"), "0.0");
     EXPECT_EQ(client_.claim_payload(100), "m");
 }
 
-TEST_P(TransportStore, RollsBackWithTheCallersTransaction)
+TEST_F(TransportStore, RollsBackWithTheCallersTransaction)
 {
     client_.publish("g", "m");
     client_.file().sql("BEGIN IMMEDIATE");
     const claim_request request{"w", 30};
-    EXPECT_THAT(client_.get().claim({}, {&request, 1}, 100).messages, SizeIs(1));
-    client_.get().publish({"h", "h"});
+    EXPECT_THAT(claim_messages(client_.db(), {}, {&request, 1}, 100).messages, SizeIs(1));
+    publish_message(client_.db(), {"h", "h"});
     client_.file().sql("ROLLBACK");
     EXPECT_THAT(messages(), ElementsAre("g|m|NULL|NULL"));
     EXPECT_EQ(client_.claim_payload(100), "m");
 }
-
-INSTANTIATE_TEST_SUITE_P(OnEveryShape, TransportStore,
-                         ::testing::Values(schema_state::complete, schema_state::plain),
-                         [](const auto& shape) {
-                             return shape.param == schema_state::complete ? "WithOurAdditions"
-                                                                          : "OfTheFormatAlone";
-                         });
 
 TEST(Priority, IsAcceptedFromZeroToFour)
 {

@@ -52,43 +52,25 @@ public:
 
     call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
     {
-        static const auto prepared =
-            make_statement("skein_queue_claim", sql::queue::claim::claim, with_names({2}));
-        static const auto observed = make_statement(
-            "skein_queue_claim_observed", sql::queue::claim::claim_observed, with_names({2}));
-        array<std::string_view> queues;
-        array<std::int64_t> visibilities;
-        for (const server_queue* const queue : targets_.queues) {
-            queues.add(queue->name());
-            visibilities.add(queue->settings().visibility);
+        if (owner_->engine()->has_observer()) {
+            return sql::queue::claim::claim_observed(
+                arguments_for<sql::queue::claim::claim_observed_parameters>(waiters));
         }
-        array<std::string_view> workers;
-        array<std::int64_t> lease_lengths;
-        for (const std::shared_ptr<waiter>& claim : waiters) {
-            const auto& request = static_cast<const job_claim&>(*claim).request_;
-            for (std::size_t count = 0; count != request.max_count; ++count) {
-                workers.add(request.worker);
-                lease_lengths.add_optional(request.visibility);
-            }
-        }
-        return {owner_->engine()->has_observer() ? observed : prepared,
-                {targets_.queues.front()->now_parameter(), queues.take(), visibilities.take(),
-                 workers.take(), lease_lengths.take(), value_of(request_.is_prefetch)}};
+        return sql::queue::claim::claim(
+            arguments_for<sql::queue::claim::claim_parameters>(waiters));
     }
 
-    bool decode(rows row) override
+    bool decode(rows answer) override
     {
         swept_.clear();
-        while (row.next()) {
-            const server_queue& queue = *targets_.queues[row.count(column::queue_index) - 1];
-            if (row.integer(column::number) != 0) {
-                add_job(queue, row);
+        for (auto& row : sql::queue::claim::claim.read(std::move(answer))) {
+            const server_queue& queue =
+                *targets_.queues[static_cast<std::size_t>(row.queue_index) - 1];
+            if (row.number != 0) {
+                add_job(queue, std::move(row));
             } else { // a new dead letter, with its error in place of the payload
-                const std::string_view payload =
-                    row.columns() > column::dead_payload ? row.text(column::dead_payload) : "";
-                swept_.add({queue.name(), row.integer(column::id), payload},
-                           row.integer(column::attempts),
-                           row.text(column::payload) == core::expired_error);
+                swept_.add({queue.name(), row.id, row.dead_payload.value_or("")}, row.attempts,
+                           row.payload == core::expired_error);
             }
         }
         return !result.empty();
@@ -113,23 +95,38 @@ public:
     std::vector<job> result;
 
 private:
-    using column = sql::queue::claim::claim_observed_columns;
-
-    void add_job(const server_queue& queue, const rows& row)
+    template <class Parameters>
+    Parameters arguments_for(std::span<const std::shared_ptr<waiter>> waiters) const
     {
-        core::claimed_job claimed{
-            .fence = {row.integer(column::id), request_.worker, row.integer(column::attempts)},
-            .payload = std::string(row.text(column::payload)),
-            .max_attempts = row.integer(column::max_attempts),
-            .claimed_at = row.integer(column::claimed_at),
-            .claim_expires_at = row.integer(column::leased_until),
-            .run_at = row.integer(column::run_at),
-            .had_lapsed = row.flag(column::had_lapsed),
-            .metadata = {row.optional_text(column::headers), row.optional_text(column::checkpoint)},
-            .has_metadata = true};
+        Parameters arguments{};
+        arguments.clock = targets_.queues.front()->clock_argument();
+        for (const server_queue* const queue : targets_.queues) {
+            arguments.queues.add(queue->name());
+            arguments.visibilities.add(queue->settings().visibility);
+        }
+        for (const std::shared_ptr<waiter>& claim : waiters) {
+            const auto& request = static_cast<const job_claim&>(*claim).request_;
+            for (std::size_t count = 0; count != request.max_count; ++count) {
+                arguments.workers.add(request.worker);
+                arguments.lease_lengths.add_optional(request.visibility);
+            }
+        }
+        arguments.is_prefetch = request_.is_prefetch;
+        return arguments;
+    }
+
+    void add_job(const server_queue& queue, sql::queue::claim::claim_row&& row)
+    {
+        core::claimed_job claimed{.fence = {row.id, request_.worker, row.attempts},
+                                  .payload = std::move(row.payload),
+                                  .max_attempts = row.max_attempts,
+                                  .claimed_at = row.claimed_at,
+                                  .claim_expires_at = row.leased_until,
+                                  .run_at = row.run_at,
+                                  .had_lapsed = row.had_lapsed,
+                                  .metadata = {std::move(row.headers), std::move(row.checkpoint)}};
         const std::int64_t length = request_.visibility.value_or(queue.settings().visibility);
-        auto lease =
-            std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length, true);
+        auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
         lease->held_since = queue.engine()->observed_now();
         result.push_back(backend::job_lease::make_job(std::move(lease)));
     }
@@ -207,29 +204,25 @@ server_queue::choice(std::vector<std::shared_ptr<const backend::queue>> queues) 
 runtime::request<std::shared_ptr<backend::job_lease>>
 server_queue::attach(core::job_fence fence) const
 {
-    using column = sql::queue::claim::attach_columns;
-    static const auto prepared =
-        make_statement("skein_queue_attach", sql::queue::claim::attach, with_names({1}));
-    call lookup{prepared,
-                {name_parameter(), value_of(fence.id), value_of(std::string_view(fence.worker_id)),
-                 value_of(fence.attempts)}};
-    const auto read_lease = [owner = self(), job_fence = std::move(fence)](rows row) {
-        if (!row.next()) {
+    auto lookup = sql::queue::claim::attach(
+        {.queue = name_, .id = fence.id, .worker = fence.worker_id, .attempt = fence.attempts});
+    const auto to_lease = [owner = self(), job_fence = std::move(fence)](
+                              std::optional<sql::queue::claim::attach_row> row) {
+        if (!row) {
             return std::shared_ptr<backend::job_lease>();
         }
         core::claimed_job claimed{
             .fence = job_fence,
-            .payload = std::string(row.text(column::payload)),
-            .max_attempts = row.integer(column::max_attempts),
-            .claimed_at = row.integer(column::claimed_at),
-            .claim_expires_at = row.integer(column::leased_until),
-            .run_at = row.integer(column::run_at),
-            .metadata = {row.optional_text(column::headers), row.optional_text(column::checkpoint)},
-            .has_metadata = true};
+            .payload = std::move(row->payload),
+            .max_attempts = row->max_attempts,
+            .claimed_at = row->claimed_at,
+            .claim_expires_at = row->leased_until,
+            .run_at = row->run_at,
+            .metadata = {std::move(row->headers), std::move(row->checkpoint)}};
         return std::make_shared<backend::job_lease>(owner, std::move(claimed),
-                                                    owner->settings().visibility, true);
+                                                    owner->settings().visibility);
     };
-    return make_query(queue_schema(), std::move(lookup), read_lease);
+    return make_query(queue_schema(), std::move(lookup), to_lease);
 }
 
 } // namespace skein::postgres

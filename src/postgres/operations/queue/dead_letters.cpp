@@ -37,20 +37,18 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
     {
-        static const auto prepared =
-            make_statement("skein_queue_sweep", sql::queue::dead_letters::sweep, with_names({1}));
-        return {prepared,
-                {queue_->name_parameter(), queue_->now_parameter(), value_of(max_jobs_),
-                 observed_parameter(*queue_->engine())}};
+        return sql::queue::dead_letters::sweep({.queue = queue_->name(),
+                                                .clock = queue_->clock_argument(),
+                                                .max_jobs = max_jobs_,
+                                                .is_observed = queue_->engine()->has_observer()});
     }
 
-    void decode(rows row) override
+    void decode(rows answer) override
     {
-        using column = sql::queue::dead_letters::sweep_columns;
-        while (row.next()) {
+        for (const auto& row : sql::queue::dead_letters::sweep.read(std::move(answer))) {
             ++result.count;
-            swept_.add({queue_->name(), row.integer(column::id), row.text(column::payload)},
-                       row.integer(column::lapsed_attempt), row.flag(column::has_expired));
+            swept_.add({queue_->name(), row.id, optional_view(row.payload).value_or("")},
+                       row.lapsed_attempt, row.has_expired);
         }
         result.has_more = std::cmp_greater_equal(result.count, max_jobs_);
     }
@@ -79,20 +77,18 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
     {
-        static const auto prepared = make_statement(
-            "skein_queue_redrive", sql::queue::dead_letters::redrive, with_names({2}));
-        return {prepared,
-                {queue_->now_parameter(), queue_->name_parameter(), value_of(dead_id_),
-                 observed_parameter(*queue_->engine())}};
+        return sql::queue::dead_letters::redrive({.clock = queue_->clock_argument(),
+                                                  .queue = queue_->name(),
+                                                  .id = dead_id_,
+                                                  .is_observed = queue_->engine()->has_observer()});
     }
 
-    void decode(rows row) override
+    void decode(rows answer) override
     {
-        using column = sql::queue::dead_letters::redrive_columns;
-        if (row.next()) {
-            result = row.optional_integer(column::new_id);
-            headers_ = row.optional_text(column::new_headers);
-            payload_ = row.text(column::payload);
+        if (auto row = sql::queue::dead_letters::redrive.read(std::move(answer))) {
+            result = row->new_id;
+            headers_ = std::move(row->new_headers);
+            payload_ = std::move(row->payload).value_or("");
         }
     }
 
@@ -116,35 +112,34 @@ private:
 runtime::request<backend::row_position> find_last_dead_letter(const server_queue& queue,
                                                               const core::retention_limits& limits)
 {
-    static const auto prepared =
-        make_statement("skein_queue_last_dead_letter", sql::queue::dead_letters::last_dead_letter,
-                       with_names({1}));
-    return make_bound(queue_schema(), {prepared,
-                                       {queue.name_parameter(), queue.now_parameter(),
-                                        value_of(limits.older_than), value_of(limits.keep)}});
+    return make_bound(queue_schema(),
+                      sql::queue::dead_letters::last_dead_letter({.queue = queue.name(),
+                                                                  .clock = queue.clock_argument(),
+                                                                  .older_than = limits.older_than,
+                                                                  .keep = limits.keep}));
 }
 
-/// The parameters that `find_candidates`, `redrive_slice` and `remove_slice` have in common.
-std::vector<parameter> dead_slice_parameters(const server_queue& queue,
-                                             const core::dead_letter_filter& filter,
-                                             const slice_scope& scope)
+/// The arguments that `find_candidates`, `redrive_slice` and `remove_slice` have in common.
+template <class Parameters>
+Parameters dead_slice_arguments(const server_queue& queue, const core::dead_letter_filter& filter,
+                                const slice_scope& scope)
 {
-    const backend::slice_range& range = scope.range;
-    std::vector<parameter> parameters =
-        ended_filter_parameters(queue, sql::constants::dead, filter);
-    parameters.insert(parameters.end(), {scope.ids, value_of(range.after.time),
-                                         value_of(range.after.id), value_of(range.last.time),
-                                         value_of(range.last.id), value_of(backend::slice_size)});
-    return parameters;
+    auto arguments = ended_filter_arguments<Parameters>(queue.name(), sql::constants::dead, filter);
+    arguments.ids = scope.ids;
+    arguments.after_time = scope.range.after.time;
+    arguments.after_id = scope.range.after.id;
+    arguments.last_time = scope.range.last.time;
+    arguments.last_id = scope.range.last.id;
+    arguments.limit = backend::slice_size;
+    return arguments;
 }
 
-candidate_finder dead_candidates(std::shared_ptr<const server_queue> queue,
-                                 core::dead_letter_filter filter)
+auto dead_candidates(std::shared_ptr<const server_queue> queue, core::dead_letter_filter filter)
 {
-    static const auto prepared = make_statement(
-        "skein_queue_dead_candidates", sql::queue::dead_letters::find_candidates, with_names({1}));
     return [queue = std::move(queue), filter = std::move(filter)](const slice_scope& scope) {
-        return call{prepared, dead_slice_parameters(*queue, filter, scope)};
+        return sql::queue::dead_letters::find_candidates(
+            dead_slice_arguments<sql::queue::dead_letters::find_candidates_parameters>(
+                *queue, filter, scope));
     };
 }
 
@@ -158,17 +153,15 @@ struct redriven_slice {
     std::vector<redriven_job> jobs;
 };
 
-redriven_slice read_redriven_slice(rows row, std::string_view queue)
+redriven_slice to_redriven_slice(std::vector<sql::queue::dead_letters::redrive_slice_row> letters,
+                                 std::string_view queue)
 {
-    using column = sql::queue::dead_letters::redrive_slice_columns;
     redriven_slice redriven;
-    while (row.next()) {
-        const std::int64_t dead_id = row.integer(column::dead_id);
-        const std::int64_t new_id = row.integer(column::new_id);
-        redriven.slice.end = {.time = row.integer(column::died_at), .id = dead_id};
-        redriven.slice.new_ids.emplace_back(dead_id, new_id);
-        redriven.jobs.push_back(
-            {{queue, new_id, row.text(column::payload)}, row.optional_text(column::new_headers)});
+    for (auto& row : letters) {
+        redriven.slice.end = {.time = row.died_at, .id = row.dead_id};
+        redriven.slice.new_ids.emplace_back(row.dead_id, row.new_id);
+        redriven.jobs.push_back({{queue, row.new_id, optional_view(row.payload).value_or("")},
+                                 std::move(row.new_headers)});
     }
     redriven.slice.count = redriven.jobs.size();
     redriven.slice.has_more = std::ssize(redriven.jobs) == backend::slice_size;
@@ -220,18 +213,18 @@ runtime::request<std::optional<std::int64_t>> server_queue::redrive(std::int64_t
 
 backend::bulk_operation server_queue::redrive_many(core::dead_letter_filter filter) const
 {
-    static const auto prepared = make_statement(
-        "skein_queue_redrive_slice", sql::queue::dead_letters::redrive_slice, with_names({1}));
     const auto run_slice = [queue = self(), filter](const slice_scope& scope) {
-        std::vector<parameter> parameters = dead_slice_parameters(*queue, filter, scope);
-        parameters.push_back(queue->now_parameter());
-        parameters.push_back(observed_parameter(*queue->engine()));
-        const auto read = [queue, continuation = scope.continuation()](rows row) {
-            redriven_slice redriven = read_redriven_slice(std::move(row), queue->name());
+        auto arguments = dead_slice_arguments<sql::queue::dead_letters::redrive_slice_parameters>(
+            *queue, filter, scope);
+        arguments.clock = queue->clock_argument();
+        arguments.is_observed = queue->engine()->has_observer();
+        const auto to_slice = [queue, continuation = scope.continuation()](auto letters) {
+            redriven_slice redriven = to_redriven_slice(std::move(letters), queue->name());
             continuation(redriven.slice);
             return redriven;
         };
-        const auto redrives = make_query(queue_schema(), {prepared, std::move(parameters)}, read);
+        const auto redrives = make_query(
+            queue_schema(), sql::queue::dead_letters::redrive_slice(arguments), to_slice);
         redrives->on_report = [](runtime::event_sink& sink, const redriven_slice& redriven) {
             for (const auto& [job, headers] : redriven.jobs) {
                 backend::emit_enqueued(sink, job, backend::job_origin::redrive, headers);
@@ -245,25 +238,24 @@ backend::bulk_operation server_queue::redrive_many(core::dead_letter_filter filt
 
 runtime::request<bool> server_queue::remove_dead_letter(std::int64_t id) const
 {
-    static const auto prepared = make_statement("skein_queue_remove_dead_letter",
-                                                sql::queue::dead_letters::remove, with_names({1}));
-    return make_query(queue_schema(), {prepared, {name_parameter(), value_of(id)}},
-                      [](rows row) { return row.next() && row.integer(0) != 0; });
+    return make_query(queue_schema(), sql::queue::dead_letters::remove({.queue = name_, .id = id}),
+                      [](std::optional<std::int64_t> count) { return count.value_or(0) != 0; });
 }
 
 backend::bulk_operation server_queue::remove_dead_letters(core::dead_letter_filter filter,
                                                           core::retention_limits limits) const
 {
-    static const auto prepared = make_statement(
-        "skein_queue_remove_slice", sql::queue::dead_letters::remove_slice, with_names({1}));
     const auto run_slice = [queue = self(), filter](const slice_scope& scope) {
-        const auto read = [continuation = scope.continuation()](rows row) {
-            backend::slice_result slice = read_slice(std::move(row));
+        const auto arguments =
+            dead_slice_arguments<sql::queue::dead_letters::remove_slice_parameters>(*queue, filter,
+                                                                                    scope);
+        const auto to_slice = [continuation = scope.continuation()](const auto& row) {
+            backend::slice_result slice = to_slice_result(row.value());
             continuation(slice);
             return slice;
         };
-        return make_query(queue_schema(), {prepared, dead_slice_parameters(*queue, filter, scope)},
-                          read);
+        return make_query(queue_schema(), sql::queue::dead_letters::remove_slice(arguments),
+                          to_slice);
     };
     return {{[queue = self(), limits] { return find_last_dead_letter(*queue, limits); },
              matching_slices(test_of(filter), dead_candidates(self(), filter), run_slice)}};

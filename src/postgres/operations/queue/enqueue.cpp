@@ -27,14 +27,26 @@ bool is_plain(const backend::job_request& request) noexcept
            !request.plain_keys.unique && !request.plain_keys.limit;
 }
 
-call plain_enqueue_call(parameter now, const backend::job_request& request)
+call plain_enqueue_call(std::optional<double> now, const backend::job_request& request)
 {
-    static const auto prepared = make_statement(
-        "skein_queue_enqueue_plain", sql::queue::enqueue::enqueue_plain, stores_names({2}));
     const core::new_job& job = request.job;
-    return {prepared,
-            {std::move(now), value_of(job.queue), value_of(job.payload), value_of(job.priority),
-             value_of(job.max_attempts), value_of(optional_view(request.headers))}};
+    return sql::queue::enqueue::enqueue_plain({.clock = now,
+                                               .queue = job.queue,
+                                               .payload = job.payload,
+                                               .priority = job.priority,
+                                               .max_attempts = job.max_attempts,
+                                               .headers = optional_view(request.headers)});
+}
+
+void add_keys(sql::queue::enqueue::enqueue_parameters& arguments, const core::job_keys& keys)
+{
+    arguments.unique_keys.add_optional(keys.unique ? std::optional(keys.unique->key)
+                                                   : std::nullopt);
+    arguments.are_unique_running.add_if(keys.unique && keys.unique->while_running, true);
+    arguments.on_conflicts.add_if(keys.unique.has_value(), core::text_of(keys.on_conflict));
+    arguments.limit_keys.add_optional(keys.limit ? std::optional(keys.limit->key) : std::nullopt);
+    arguments.limits.add_optional(keys.limit ? std::optional(keys.limit->max_concurrent)
+                                             : std::nullopt);
 }
 
 /// Adds jobs to a queue. Enqueues share a call even if their queues differ.
@@ -62,16 +74,17 @@ public:
         // The session of a user's transaction lacks the planner settings that the plain form needs.
         if (commands.size() == 1 && size() == 1 && !is_in_transaction_ &&
             is_plain(requests_.jobs.front())) {
-            return plain_enqueue_call(queue_->now_parameter(), requests_.jobs.front());
+            return plain_enqueue_call(queue_->clock_argument(), requests_.jobs.front());
         }
-        enqueue_parameters parameters;
+        sql::queue::enqueue::enqueue_parameters arguments{};
+        arguments.clock = queue_->clock_argument();
         for (const std::shared_ptr<command>& enqueue : commands) {
             for (const backend::job_request& request :
                  static_cast<const job_enqueue&>(*enqueue).requests_.jobs) {
-                parameters.add(request);
+                add_new_job(arguments, request);
             }
         }
-        return parameters.take_call(queue_->now_parameter());
+        return sql::queue::enqueue::enqueue(arguments);
     }
 
     void set_in_transaction(bool is_inside) noexcept override { is_in_transaction_ = is_inside; }
@@ -99,42 +112,20 @@ private:
 
 } // namespace
 
-void enqueue_parameters::add(const backend::job_request& request)
+void add_new_job(sql::queue::enqueue::enqueue_parameters& arguments,
+                 const backend::job_request& request)
 {
     const core::new_job& job = request.job;
-    queues_.add(job.queue);
-    payloads_.add(job.payload);
-    priorities_.add(job.priority);
-    run_ats_.add_optional(job.run_at);
-    max_attempts_.add(job.max_attempts);
-    headers_.add_optional(optional_view(request.headers));
-    add_keys(request.plain_keys);
-    delays_.add_optional(in_seconds(request.delay));
-    lifetimes_.add_optional(in_seconds(request.expires_in));
-    unique_periods_.add_optional(in_seconds(request.unique_period));
-}
-
-void enqueue_parameters::add_keys(const core::job_keys& keys)
-{
-    unique_keys_.add_optional(keys.unique ? std::optional(keys.unique->key) : std::nullopt);
-    are_unique_running_.add_if(keys.unique && keys.unique->while_running, true);
-    on_conflicts_.add_if(keys.unique.has_value(), core::text_of(keys.on_conflict));
-    limit_keys_.add_optional(keys.limit ? std::optional(keys.limit->key) : std::nullopt);
-    limits_.add_optional(keys.limit ? std::optional(keys.limit->max_concurrent) : std::nullopt);
-}
-
-call enqueue_parameters::take_call(parameter now)
-{
-    static const auto prepared = make_statement("skein_queue_enqueue", sql::queue::enqueue::enqueue,
-                                                stores_names({2, 10, 14}));
-    // Only schedules pass lengths of time in whole seconds. The last three pass them exactly.
-    const parameter no_whole_seconds;
-    return {prepared,
-            {std::move(now), queues_.take(), payloads_.take(), priorities_.take(), run_ats_.take(),
-             no_whole_seconds, max_attempts_.take(), no_whole_seconds, headers_.take(),
-             unique_keys_.take(), are_unique_running_.take(), no_whole_seconds,
-             on_conflicts_.take(), limit_keys_.take(), limits_.take(), delays_.take(),
-             lifetimes_.take(), unique_periods_.take()}};
+    arguments.queues.add(job.queue);
+    arguments.payloads.add(job.payload);
+    arguments.priorities.add(job.priority);
+    arguments.run_ats.add_optional(job.run_at);
+    arguments.max_attempts.add(job.max_attempts);
+    arguments.headers.add_optional(optional_view(request.headers));
+    add_keys(arguments, request.plain_keys);
+    arguments.exact_delays.add_optional(in_seconds(request.delay));
+    arguments.exact_lifetimes.add_optional(in_seconds(request.expires_in));
+    arguments.exact_unique_periods.add_optional(in_seconds(request.unique_period));
 }
 
 enqueued_job to_enqueued_job(std::int64_t id, std::string_view outcome) noexcept
@@ -145,12 +136,11 @@ enqueued_job to_enqueued_job(std::int64_t id, std::string_view outcome) noexcept
     return {id, outcome == "changed" ? enqueue_outcome::changed : enqueue_outcome::skipped};
 }
 
-std::vector<enqueued_job> read_enqueued(rows row)
+std::vector<enqueued_job> read_enqueued(rows result)
 {
-    using column = sql::queue::enqueue::enqueue_columns;
     std::vector<enqueued_job> jobs;
-    while (row.next()) {
-        jobs.push_back(to_enqueued_job(row.integer(column::id), row.text(column::outcome)));
+    for (const auto& row : sql::queue::enqueue::enqueue.read(std::move(result))) {
+        jobs.push_back(to_enqueued_job(row.id, row.outcome));
     }
     return jobs;
 }

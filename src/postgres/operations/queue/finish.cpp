@@ -23,57 +23,32 @@ namespace {
 
 using action_kind = backend::job_action::kind;
 
-/// Collects updates as the parameters of `skein_finish`.
-class finish_parameters {
-public:
-    void add(const backend::job_update& update, const backend::pending_progress::value& progress)
-    {
-        const backend::job_action& action = update.action;
-        const core::job_fence& fence = update.lease->fence;
-        const bool is_ack = action.what == action_kind::ack;
-        ids_.add(fence.id);
-        workers_.add(fence.worker_id);
-        attempts_.add(*fence.attempts);
-        actions_.add(action.stays_lapsed ? "lapse" : backend::name_of(action.what));
-        seconds_.add_if(!is_ack, action.seconds);
-        reasons_.add_if(!is_ack, core::storable_error_text(action.error));
-        const backend::retry_backoff backoff = action.backoff.value_or(backend::retry_backoff());
-        delays_.add_if(!is_ack, (action.backoff ? backoff.policy.initial : action.delay).count());
-        max_delays_.add_if(action.backoff.has_value(), backoff.policy.max.count());
-        randoms_.add_if(action.backoff.has_value(), backoff.random);
-        retentions_.add_optional(is_ack ? update.lease->queue->settings().keep_finished
-                                        : std::nullopt);
-        results_.add_optional(optional_view(action.result));
-        result_ttls_.add_if(action.result.has_value(), action.result_ttl);
-        progresses_.add_optional(progress ? std::optional(progress->fraction) : std::nullopt);
-        progress_texts_.add_optional(progress ? std::optional<std::string_view>(progress->text)
-                                              : std::nullopt);
-    }
-
-    [[nodiscard]] std::vector<parameter> take(parameter now)
-    {
-        return {std::move(now),      ids_.take(),        workers_.take(),       attempts_.take(),
-                actions_.take(),     seconds_.take(),    reasons_.take(),       delays_.take(),
-                max_delays_.take(),  randoms_.take(),    retentions_.take(),    results_.take(),
-                result_ttls_.take(), progresses_.take(), progress_texts_.take()};
-    }
-
-private:
-    array<std::int64_t> ids_;
-    array<std::string_view> workers_;
-    array<std::int64_t> attempts_;
-    array<std::string_view> actions_;
-    array<std::int64_t> seconds_;
-    array<std::string_view> reasons_;
-    array<double> delays_;
-    array<double> max_delays_;
-    array<double> randoms_;
-    array<std::int64_t> retentions_;
-    array<std::string_view> results_;
-    array<std::int64_t> result_ttls_;
-    array<double> progresses_;
-    array<std::string_view> progress_texts_;
-};
+/// Adds an update to the arrays of a call.
+void add_update(sql::queue::finish::finish_parameters& arguments, const backend::job_update& update,
+                const backend::pending_progress::value& progress)
+{
+    const backend::job_action& action = update.action;
+    const core::job_fence& fence = update.lease->fence;
+    const bool is_ack = action.what == action_kind::ack;
+    arguments.ids.add(fence.id);
+    arguments.workers.add(fence.worker_id);
+    arguments.attempts.add(*fence.attempts);
+    arguments.actions.add(action.stays_lapsed ? "lapse" : backend::name_of(action.what));
+    arguments.seconds.add_if(!is_ack, action.seconds);
+    arguments.reasons.add_if(!is_ack, core::storable_error_text(action.error));
+    const backend::retry_backoff backoff = action.backoff.value_or(backend::retry_backoff());
+    arguments.delays.add_if(!is_ack,
+                            (action.backoff ? backoff.policy.initial : action.delay).count());
+    arguments.max_delays.add_if(action.backoff.has_value(), backoff.policy.max.count());
+    arguments.randoms.add_if(action.backoff.has_value(), backoff.random);
+    arguments.retentions.add_optional(is_ack ? update.lease->queue->settings().keep_finished
+                                             : std::nullopt);
+    arguments.results.add_optional(optional_view(action.result));
+    arguments.result_ttls.add_if(action.result.has_value(), action.result_ttl);
+    arguments.progresses.add_optional(progress ? std::optional(progress->fraction) : std::nullopt);
+    arguments.progress_texts.add_optional(progress ? std::optional<std::string_view>(progress->text)
+                                                   : std::nullopt);
+}
 
 /// Ends jobs or extends their leases. The jobs may belong to different queues.
 class job_finish final : public backend::finish_operation<lease_command, backend::job_update> {
@@ -112,26 +87,22 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        static const auto prepared =
-            make_statement("skein_queue_finish", sql::queue::finish::finish);
-        finish_parameters parameters;
+        sql::queue::finish::finish_parameters arguments{};
+        arguments.clock = engine_.clock_argument();
         for (const std::shared_ptr<command>& member : commands) {
             const auto& finish = static_cast<const job_finish&>(*member);
             for (std::size_t index = 0; index != finish.updates_.size(); ++index) {
-                parameters.add(finish.updates_[index], finish.progress_[index]);
+                add_update(arguments, finish.updates_[index], finish.progress_[index]);
             }
         }
-        return {prepared, parameters.take(engine_.now_parameter())};
+        return sql::queue::finish::finish(arguments);
     }
 
-    void decode(rows row) override
+    void decode(rows answer) override
     {
-        using column = sql::queue::finish::finish_columns;
-        while (row.next()) {
-            const std::size_t index = row.array_index();
-            result[index] =
-                row.flag(column::is_dead) ? retry_outcome::dead : retry_outcome::waiting;
-            extensions_[index] = {row.integer(column::lease_end), row.flag(column::is_stopping)};
+        for (const auto& row : sql::queue::finish::finish.read(std::move(answer))) {
+            result[row.number] = row.is_dead ? retry_outcome::dead : retry_outcome::waiting;
+            extensions_[row.number] = {row.lease_end, row.is_stopping};
         }
     }
 
@@ -199,28 +170,23 @@ runtime::request<std::vector<retry_outcome>> server_queue::finish(backend::job_u
 runtime::request<std::vector<backend::lease_status>>
 server_queue::check(std::vector<std::shared_ptr<backend::job_lease>> leases) const
 {
-    using column = sql::queue::finish::check_leases_columns;
-    static const auto prepared =
-        make_statement("skein_queue_check_leases", sql::queue::finish::check_leases);
-    array<std::int64_t> ids;
-    array<std::string_view> workers;
-    array<std::int64_t> attempts;
+    sql::queue::finish::check_leases_parameters arguments{};
     for (const std::shared_ptr<backend::job_lease>& lease : leases) {
-        ids.add(lease->fence.id);
-        workers.add(lease->fence.worker_id);
-        attempts.add(*lease->fence.attempts);
+        arguments.ids.add(lease->fence.id);
+        arguments.workers.add(lease->fence.worker_id);
+        arguments.attempts.add(*lease->fence.attempts);
     }
-    const auto read_statuses = [count = leases.size()](rows row) {
-        std::vector statuses(count, backend::lease_status::lost);
-        while (row.next()) {
-            statuses[row.array_index()] = row.flag(column::is_stopping)
-                                              ? backend::lease_status::stop_requested
-                                              : backend::lease_status::held;
-        }
-        return statuses;
-    };
-    const auto checking = make_query(
-        queue_schema(), {prepared, {ids.take(), workers.take(), attempts.take()}}, read_statuses);
+    const auto to_statuses =
+        [count = leases.size()](const std::vector<sql::queue::finish::check_leases_row>& held) {
+            std::vector statuses(count, backend::lease_status::lost);
+            for (const auto& row : held) {
+                statuses[row.number] = row.is_stopping ? backend::lease_status::stop_requested
+                                                       : backend::lease_status::held;
+            }
+            return statuses;
+        };
+    const auto checking =
+        make_query(queue_schema(), sql::queue::finish::check_leases(arguments), to_statuses);
     checking->checks_leases = true;
     return checking;
 }
@@ -228,17 +194,18 @@ server_queue::check(std::vector<std::shared_ptr<backend::job_lease>> leases) con
 runtime::request<bool> server_queue::save_checkpoint(std::shared_ptr<backend::job_lease> lease,
                                                      std::string state) const
 {
-    static const auto prepared =
-        make_statement("skein_queue_save_checkpoint", sql::queue::finish::save_checkpoint);
     const core::job_fence& fence = lease->fence;
     const backend::pending_progress::value progress = lease->progress.get();
-    const auto save = make_query(
-        queue_schema(),
-        {prepared,
-         {value_of(fence.id), value_of(std::string_view(fence.worker_id)), value_of(fence.attempts),
-          value_of(std::string_view(state)), progress ? value_of(progress->fraction) : std::nullopt,
-          progress ? value_of(std::string_view(progress->text)) : std::nullopt}},
-        read_has_row);
+    const auto save =
+        make_query(queue_schema(),
+                   sql::queue::finish::save_checkpoint(
+                       {.id = fence.id,
+                        .worker = fence.worker_id,
+                        .attempt = fence.attempts,
+                        .checkpoint = state,
+                        .progress = progress ? std::optional(progress->fraction) : std::nullopt,
+                        .progress_text = progress ? std::optional<std::string_view>(progress->text)
+                                                  : std::nullopt}));
     save->on_report = [lease](runtime::event_sink& sink, bool is_saved) {
         if (!is_saved) {
             backend::emit_lease_lost(sink, backend::reported_claim(*lease), "save_checkpoint");

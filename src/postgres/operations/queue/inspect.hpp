@@ -3,7 +3,6 @@
 #include "backend/queue.hpp"
 #include "postgres/engine/engine.hpp"
 #include "postgres/wire/call.hpp"
-#include "postgres/wire/rows.hpp"
 #include "runtime/operation.hpp"
 
 #include <skein/job_info.hpp>
@@ -13,11 +12,9 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
+#include <string_view>
 
 namespace skein::postgres {
-
-class server_queue;
 
 /// Finds a job in whichever queue it is.
 [[nodiscard]] runtime::request<std::optional<job_info>> find_job(const server_engine& engine,
@@ -27,33 +24,50 @@ class server_queue;
 [[nodiscard]] runtime::request<std::map<std::string, queue_counts>>
 count_queues(const server_engine& engine);
 
-/// The first parameters of each statement that filters live jobs, from `queue` to `kind`.
-[[nodiscard]] std::vector<parameter> live_filter_parameters(const server_queue& queue,
-                                                            const core::job_filter& filter);
-
-/// Those of them that hold names: the queue, the unique key and the concurrency key.
-[[nodiscard]] inline name_parameters live_filter_names()
+/// The arguments of a query that filters live jobs. The caller sets those that follow the filter.
+/// The result holds views of `queue` and `filter`.
+template <class Parameters>
+[[nodiscard]] Parameters live_filter_arguments(std::string_view queue,
+                                               const core::job_filter& filter)
 {
-    return with_names({1, 3, 4});
+    Parameters arguments{};
+    arguments.queue = queue;
+    if (filter.state) {
+        arguments.state = static_cast<std::int64_t>(*filter.state);
+    }
+    arguments.unique_key = optional_view(filter.unique_key);
+    arguments.limit_key = optional_view(filter.concurrency_key);
+    arguments.min_priority = filter.min_priority;
+    arguments.created_before = filter.created_before;
+    arguments.due_before = filter.due_before;
+    arguments.payload_part = optional_view(filter.payload_part);
+    arguments.kind = optional_view(filter.kind);
+    arguments.is_retrying = filter.is_retrying;
+    return arguments;
 }
 
-/// The first parameters of each statement that filters ended jobs, from `queue` to `kind`.
-/// `state` is the stored state: finished or dead.
-[[nodiscard]] std::vector<parameter>
-ended_filter_parameters(const server_queue& queue, std::int64_t state,
-                        const core::dead_letter_filter& filter);
-
-/// The parameter `is_observed`. If it is true, a statement also returns the payloads of the jobs
-/// that it adds or removes, since their events name their kinds.
-[[nodiscard]] inline parameter observed_parameter(const runtime::engine& engine)
+/// The same for ended jobs. `state` is the stored state: finished or dead.
+template <class Parameters>
+[[nodiscard]] Parameters ended_filter_arguments(std::string_view queue, std::int64_t state,
+                                                const core::dead_letter_filter& filter)
 {
-    return value_of(engine.has_observer());
+    Parameters arguments{};
+    arguments.queue = queue;
+    arguments.state = state;
+    arguments.ended_before = filter.died_before;
+    arguments.ended_since = filter.died_since;
+    arguments.last_error = optional_view(filter.last_error);
+    arguments.error_part = optional_view(filter.error_part);
+    arguments.payload_part = optional_view(filter.payload_part);
+    arguments.kind = optional_view(filter.kind);
+    return arguments;
 }
 
-/// Reads a column of epoch seconds.
-[[nodiscard]] std::optional<clock::wall_time> read_time(const rows& row, int column);
+/// Converts a column of epoch seconds.
+[[nodiscard]] std::optional<clock::wall_time> to_wall_time(std::optional<std::int64_t> seconds);
 
-[[nodiscard]] std::optional<job_progress> read_progress(const rows& row, int fraction_column,
-                                                        int text_column);
+/// Converts the columns `progress` and `progress_text`.
+[[nodiscard]] std::optional<job_progress> to_job_progress(std::optional<double> fraction,
+                                                          std::optional<std::string> text);
 
 } // namespace skein::postgres

@@ -47,12 +47,10 @@ public:
         return std::static_pointer_cast<const server_queue>(shared_from_this());
     }
 
-    [[nodiscard]] parameter name_parameter() const { return value_of(std::string_view(name_)); }
-
-    /// See `server_engine::now_parameter`.
-    [[nodiscard]] parameter now_parameter() const
+    /// See `server_engine::clock_argument`.
+    [[nodiscard]] std::optional<double> clock_argument() const
     {
-        return static_cast<const server_engine&>(*engine()).now_parameter();
+        return static_cast<const server_engine&>(*engine()).clock_argument();
     }
 
     bool is_same_as(const backend::queue& other) const noexcept override

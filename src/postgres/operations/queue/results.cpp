@@ -6,7 +6,6 @@
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/queue/results.hpp"
-#include "runtime/time.hpp"
 
 #include <span>
 #include <utility>
@@ -18,22 +17,6 @@ namespace {
 
 /// The source that is notified when any result is saved.
 constexpr const char* results_source = "results";
-
-job_outcome state_of_outcome(std::int64_t outcome)
-{
-    switch (outcome) {
-    case sql::constants::outcome_finished:
-        return job_outcome::finished;
-    case sql::constants::outcome_dead:
-        return job_outcome::dead;
-    case sql::constants::outcome_cancelled:
-        return job_outcome::cancelled;
-    case sql::constants::outcome_gone:
-        return job_outcome::gone;
-    default:
-        return job_outcome::unknown;
-    }
-}
 
 /// Waits until a job has ended or, optionally, until it has new progress.
 class job_wait final : public waiter {
@@ -62,22 +45,19 @@ public:
 
     call encode(std::span<const std::shared_ptr<waiter>> /*waiters*/) const override
     {
-        static const auto prepared =
-            make_statement("skein_results_find_end", sql::queue::results::find_end);
-        return {prepared, {engine_->now_parameter(), value_of(job_id_)}};
+        return sql::queue::results::find_end({.clock = engine_->clock_argument(), .id = job_id_});
     }
 
-    bool decode(rows row) override
+    bool decode(rows answer) override
     {
-        using column = sql::queue::results::find_end_columns;
-        row.next();
-        result = read_job_end(row, column::outcome);
-        if (result) {
+        auto row = sql::queue::results::find_end.read(std::move(answer)).value();
+        if (row.outcome) {
+            result = to_job_end(std::move(row));
             return true;
         }
-        queue_ = row.text(column::queue);
+        queue_ = std::move(row.queue).value_or("");
         const std::optional<job_progress> current =
-            read_progress(row, column::progress, column::progress_text);
+            to_job_progress(row.progress, std::move(row.progress_text));
         if (wants_progress_ && current != known_progress_) {
             progress = current;
         }
@@ -99,39 +79,35 @@ private:
 
 } // namespace
 
-std::optional<job_end> read_job_end(const rows& row, int outcome_column)
+job_outcome state_of_outcome(std::int64_t outcome)
 {
-    using column = sql::queue::results::find_end_columns;
-    const int offset = outcome_column - column::outcome;
-    if (row.is_null(outcome_column)) {
-        return std::nullopt;
+    switch (outcome) {
+    case sql::constants::outcome_finished:
+        return job_outcome::finished;
+    case sql::constants::outcome_dead:
+        return job_outcome::dead;
+    case sql::constants::outcome_cancelled:
+        return job_outcome::cancelled;
+    case sql::constants::outcome_gone:
+        return job_outcome::gone;
+    default:
+        return job_outcome::unknown;
     }
-    job_end end;
-    end.state = state_of_outcome(row.integer(outcome_column));
-    end.result = row.optional_text(offset + column::result);
-    if (end.state == job_outcome::dead) {
-        end.last_error = row.optional_text(offset + column::last_error);
-        end.died_at = runtime::from_seconds(row.integer(offset + column::died_at));
-    }
-    return end;
 }
 
 runtime::request<void> server_results::save(std::int64_t job_id, std::string text,
                                             std::int64_t ttl) const
 {
-    static const auto prepared = make_statement("skein_results_save", sql::queue::results::save);
-    return make_query(queue_schema(),
-                      {prepared,
-                       {server()->now_parameter(), value_of(job_id),
-                        value_of(std::string_view(text)), value_of(ttl)}},
-                      read_has_row);
+    return make_query(
+        queue_schema(),
+        sql::queue::results::save(
+            {.clock = server()->clock_argument(), .id = job_id, .result = text, .ttl = ttl}));
 }
 
 runtime::request<std::optional<std::string>> server_results::get(std::int64_t job_id) const
 {
-    static const auto prepared = make_statement("skein_results_get", sql::queue::results::get);
-    return make_read(queue_schema(), {prepared, {value_of(job_id), server()->now_parameter()}},
-                     [](rows row) { return row.next() ? row.optional_text(0) : std::nullopt; });
+    return make_read(queue_schema(),
+                     sql::queue::results::get({.id = job_id, .clock = server()->clock_argument()}));
 }
 
 runtime::request<std::optional<job_end>> server_results::wait(std::int64_t job_id,
@@ -142,12 +118,10 @@ runtime::request<std::optional<job_end>> server_results::wait(std::int64_t job_i
 
 runtime::request<std::optional<job_end>> server_results::find_end(std::int64_t job_id) const
 {
-    call request =
-        make_call(sql::queue::results::find_end, {server()->now_parameter(), value_of(job_id)});
-    return make_read(queue_schema(), std::move(request), [](rows row) {
-        row.next();
-        return read_job_end(row, sql::queue::results::find_end_columns::outcome);
-    });
+    auto lookup = sql::queue::results::find_end.unprepared(
+        {.clock = server()->clock_argument(), .id = job_id});
+    return make_read(queue_schema(), std::move(lookup),
+                     [](auto row) { return to_job_end(std::move(row).value()); });
 }
 
 runtime::request<std::optional<job_progress>>
@@ -160,14 +134,15 @@ server_results::next_progress(std::int64_t job_id, std::optional<job_progress> l
 backend::bulk_operation server_results::prune(std::optional<std::int64_t> older_than,
                                               std::optional<std::int64_t> keep) const
 {
-    static const auto prepared =
-        make_statement("skein_results_prune_slice", sql::queue::results::prune_slice);
-    return {
-        {.run_slice = [engine = server(), older_than, keep](const backend::slice_range& /*range*/) {
-            return make_slice(queue_schema(), {prepared,
-                                               {engine->now_parameter(), value_of(older_than),
-                                                value_of(keep), value_of(backend::slice_size)}});
-        }}};
+    const auto run_slice = [engine = server(), older_than,
+                            keep](const backend::slice_range& /*range*/) {
+        return make_slice(queue_schema(),
+                          sql::queue::results::prune_slice({.clock = engine->clock_argument(),
+                                                            .older_than = older_than,
+                                                            .keep = keep,
+                                                            .limit = backend::slice_size}));
+    };
+    return {{.run_slice = run_slice}};
 }
 
 } // namespace skein::postgres

@@ -2,7 +2,7 @@
 
 #include "backend/results.hpp"
 #include "postgres/engine/engine.hpp"
-#include "postgres/wire/rows.hpp"
+#include "runtime/time.hpp"
 
 #include <skein/results.hpp>
 
@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace skein::postgres {
 
@@ -36,8 +37,25 @@ private:
     }
 };
 
-/// Reads how a job has ended, or nothing if it is live. The first four results of `skein_find_end`
-/// begin at `outcome_column`.
-[[nodiscard]] std::optional<job_end> read_job_end(const rows& row, int outcome_column);
+/// Converts the result `outcome` of `skein_find_end`.
+[[nodiscard]] job_outcome state_of_outcome(std::int64_t outcome);
+
+/// How a job has ended, or nothing if it is live. `row` has the first four results of
+/// `skein_find_end`.
+template <class Row>
+[[nodiscard]] std::optional<job_end> to_job_end(Row row)
+{
+    if (!row.outcome) {
+        return std::nullopt;
+    }
+    job_end end;
+    end.state = state_of_outcome(*row.outcome);
+    end.result = std::move(row.result);
+    if (end.state == job_outcome::dead) {
+        end.last_error = std::move(row.last_error);
+        end.died_at = runtime::from_seconds(row.died_at.value_or(0));
+    }
+    return end;
+}
 
 } // namespace skein::postgres

@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,7 +37,7 @@ std::string new_token(const std::string& worker, const runtime::engine& engine)
     return absl::StrCat(worker, "#", engine.instance_id(), "-", ++last);
 }
 
-parameter routing_keys_of(const core::claim_filter& filter)
+std::optional<array<std::string_view>> routing_keys_of(const core::claim_filter& filter)
 {
     if (!filter.routing_keys) {
         return std::nullopt;
@@ -45,7 +46,7 @@ parameter routing_keys_of(const core::claim_filter& filter)
     for (const std::string& routing_key : *filter.routing_keys) {
         keys.add(routing_key);
     }
-    return keys.take();
+    return keys;
 }
 
 /// Waits until it can claim at least one message.
@@ -89,35 +90,32 @@ private:
 
 call message_claim::encode(std::span<const std::shared_ptr<waiter>> waiters) const
 {
-    array<std::string_view> tokens;
-    array<double> lease_lengths;
-    array<bool> count_attempt;
+    const core::claim_filter& filter = request_.filter;
+    sql::transport::claim_parameters arguments{};
+    arguments.min_priority = filter.min_priority;
+    arguments.routing_keys = routing_keys_of(filter);
+    arguments.or_without_key = filter.or_without_key;
+    arguments.clock = transport_->clock_argument();
     for (const std::shared_ptr<waiter>& member : waiters) {
         const auto& claim = static_cast<const message_claim&>(*member);
         for (const std::string& token : claim.tokens_) {
-            tokens.add(token);
-            lease_lengths.add(claim.request_.visibility);
-            count_attempt.add(claim.request_.counts_attempt);
+            arguments.tokens.add(token);
+            arguments.lease_lengths.add(claim.request_.visibility);
+            arguments.count_attempt.add(claim.request_.counts_attempt);
         }
     }
-    const core::claim_filter& filter = request_.filter;
-    return {transport_->statements->claim,
-            {value_of(std::int64_t{filter.min_priority}), routing_keys_of(filter),
-             value_of(filter.or_without_key), transport_->now_parameter(), tokens.take(),
-             lease_lengths.take(), count_attempt.take()}};
+    return sql::transport::claim.with(transport_->statements->claim, arguments);
 }
 
 bool message_claim::decode(rows row)
 {
-    using column = sql::transport::claim_columns;
-    while (row.next()) {
+    for (sql::transport::claim_row& found : sql::transport::claim.read(std::move(row))) {
         core::claimed_message claimed{
-            .fence = {row.integer(column::seq), std::string(row.text(column::group_id)),
-                      tokens_[row.array_index()]},
-            .payload = std::string(row.text(column::payload)),
-            .expires_at = row.real(column::lease_end),
-            .had_lapsed = row.flag(column::had_lapsed),
-            .metadata = {row.optional_text(column::headers), row.integer(column::attempts)}};
+            .fence = {found.seq, std::move(found.group_id), tokens_[found.number]},
+            .payload = std::move(found.event),
+            .expires_at = found.lease_end,
+            .had_lapsed = found.had_lapsed,
+            .metadata = {std::move(found.headers), found.attempts}};
         had_lapsed_.push_back(claimed.had_lapsed);
         auto lease = std::make_shared<backend::message_lease>(
             transport_, std::move(claimed), request_.visibility, request_.counts_attempt);

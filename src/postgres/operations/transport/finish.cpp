@@ -57,68 +57,44 @@ core::moved_message to_moved(const backend::message_lease& failed, const message
                : core::as_message(claimed, core::storable_error_text(action.error));
 }
 
-/// Collects updates as the parameters of `sql::transport::finish`.
-class finish_parameters {
-public:
-    void add(const backend::message_update& update)
-    {
-        const auto& [lease, action] = update;
-        seqs_.add(lease->fence.seq);
-        groups_.add(lease->fence.group_id);
-        tokens_.add(lease->fence.locked_by);
-        verbs_.add(verb_of(action));
-        lengths_.add_if(action.what != action_kind::ack, action.seconds);
-        unattempted_.add(is_unattempted(update));
-        const bool has_failed = action.what == action_kind::fail;
-        errors_.add_if(has_failed, core::storable_error_text(action.error));
-        if (has_failed) {
-            add_destination(*action.destination, to_moved(*lease, action));
-            return;
-        }
-        for (array<std::string_view>* unused :
-             {&new_groups_, &new_keys_, &new_payloads_, &new_headers_, &dead_letter_queues_}) {
-            unused->add_null();
-        }
+void add_destination(sql::transport::finish_parameters& arguments,
+                     const backend::failure_destination& destination,
+                     const core::moved_message& moved)
+{
+    arguments.new_groups.add(destination.group);
+    arguments.new_keys.add_optional(optional_view(destination.routing_key));
+    arguments.new_payloads.add(moved.payload);
+    arguments.new_headers.add(moved.headers);
+    if (destination.dead_letter_queue != nullptr) {
+        arguments.dead_letter_queues.add(destination.dead_letter_queue->name());
+    } else {
+        arguments.dead_letter_queues.add_null();
     }
+}
 
-    [[nodiscard]] std::vector<parameter> take(parameter now)
-    {
-        return {std::move(now),       seqs_.take(),        groups_.take(),
-                tokens_.take(),       verbs_.take(),       lengths_.take(),
-                unattempted_.take(),  new_groups_.take(),  new_keys_.take(),
-                new_payloads_.take(), new_headers_.take(), dead_letter_queues_.take(),
-                errors_.take()};
+void add_message_update(sql::transport::finish_parameters& arguments,
+                        const backend::message_update& update)
+{
+    const auto& [lease, action] = update;
+    arguments.seqs.add(lease->fence.seq);
+    arguments.groups.add(lease->fence.group_id);
+    arguments.tokens.add(lease->fence.locked_by);
+    arguments.actions.add(verb_of(action));
+    arguments.lengths.add_if(action.what != action_kind::ack, action.seconds);
+    arguments.unattempted.add(is_unattempted(update));
+    const bool has_failed = action.what == action_kind::fail;
+    arguments.errors.add_if(has_failed, core::storable_error_text(action.error));
+    if (has_failed) {
+        add_destination(arguments, *action.destination, to_moved(*lease, action));
+        return;
     }
-
-private:
-    void add_destination(const backend::failure_destination& destination,
-                         const core::moved_message& moved)
-    {
-        new_groups_.add(destination.group);
-        new_keys_.add_optional(optional_view(destination.routing_key));
-        new_payloads_.add(moved.payload);
-        new_headers_.add(moved.headers);
-        if (destination.dead_letter_queue != nullptr) {
-            dead_letter_queues_.add(destination.dead_letter_queue->name());
-        } else {
-            dead_letter_queues_.add_null();
-        }
+    // Only a message that has failed for good has a destination.
+    for (array<std::string_view>* unused :
+         {&arguments.new_groups, &arguments.new_keys, &arguments.new_payloads,
+          &arguments.new_headers, &arguments.dead_letter_queues}) {
+        unused->add_null();
     }
-
-    array<std::int64_t> seqs_;
-    array<std::string_view> groups_;
-    array<std::string_view> tokens_;
-    array<std::string_view> verbs_;
-    array<double> lengths_;
-    array<bool> unattempted_;
-    // For messages that have failed for good.
-    array<std::string_view> new_groups_;
-    array<std::string_view> new_keys_;
-    array<std::string_view> new_payloads_;
-    array<std::string_view> new_headers_;
-    array<std::string_view> dead_letter_queues_;
-    array<std::string_view> errors_;
-};
+}
 
 /// A dead letter needs the tables of queues. Those of the transport exist, since there was a claim.
 shared_module schema_for(const server_transport& transport, const backend::message_updates& updates)
@@ -170,20 +146,21 @@ const void* message_finish::kind() const noexcept
 
 call message_finish::encode(std::span<const std::shared_ptr<command>> commands) const
 {
-    finish_parameters parameters;
+    sql::transport::finish_parameters arguments{};
+    arguments.clock = transport_->clock_argument();
     for (const std::shared_ptr<command>& member : commands) {
         for (const auto& update : static_cast<const message_finish&>(*member).updates_) {
-            parameters.add(update);
+            add_message_update(arguments, update);
         }
     }
-    return {transport_->statements->finish, parameters.take(transport_->now_parameter())};
+    return sql::transport::finish.with(transport_->statements->finish, arguments);
 }
 
 void message_finish::decode(rows row)
 {
-    while (row.next()) {
-        result[row.array_index()] = true;
-        lease_ends_[row.array_index()] = row.real(sql::transport::finish_columns::lease_end);
+    for (const auto& finished : sql::transport::finish.read(std::move(row))) {
+        result[finished.number] = true;
+        lease_ends_[finished.number] = finished.lease_end;
     }
 }
 

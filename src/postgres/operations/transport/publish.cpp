@@ -28,11 +28,11 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        message_parameters parameters;
+        sql::transport::publish_parameters arguments{};
         for (const std::shared_ptr<command>& member : commands) {
-            parameters.add(static_cast<const message_publish&>(*member).messages_);
+            add_messages(arguments, static_cast<const message_publish&>(*member).messages_);
         }
-        return {statements_->publish, parameters.take()};
+        return sql::transport::publish.with(statements_->publish, arguments);
     }
 
     void decode(rows /*row*/) override {}
@@ -64,22 +64,17 @@ void require_room_for_escapes(const backend::new_messages& messages)
     }
 }
 
-void message_parameters::add(const backend::new_messages& messages)
+void add_messages(sql::transport::publish_parameters& arguments,
+                  const backend::new_messages& messages)
 {
     for (const backend::new_message& message : messages) {
-        groups_.add(message.group);
-        payloads_.add(message.payload);
-        priorities_.add(message.priority);
-        routing_keys_.add_optional(optional_view(message.routing_key));
-        take_last_turn_.add(message.takes_last_turn);
-        headers_.add_optional(optional_view(message.headers));
+        arguments.groups.add(message.group);
+        arguments.payloads.add(message.payload);
+        arguments.priorities.add(message.priority);
+        arguments.routing_keys.add_optional(optional_view(message.routing_key));
+        arguments.take_last_turn.add(message.takes_last_turn);
+        arguments.headers.add_optional(optional_view(message.headers));
     }
-}
-
-std::vector<parameter> message_parameters::take()
-{
-    return {groups_.take(),       payloads_.take(),       priorities_.take(),
-            routing_keys_.take(), take_last_turn_.take(), headers_.take()};
 }
 
 runtime::request<void> server_transport::publish(backend::new_messages messages) const

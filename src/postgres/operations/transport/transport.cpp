@@ -21,38 +21,32 @@ static_assert(static_cast<int>(group_state::free) == sql::constants::group_free 
               static_cast<int>(group_state::in_flight) == sql::constants::group_in_flight &&
               static_cast<int>(group_state::parked) == sql::constants::group_parked);
 
-std::shared_ptr<const statement> prefixed(const std::string& prefix, const char* name,
-                                          std::string_view text, name_parameters names = {})
+std::size_t count_repaired(const std::optional<sql::transport::repair_row>& found)
 {
-    return make_statement("skein_" + prefix + '_' + name, with_prefix(text, prefix),
-                          std::move(names));
+    const sql::transport::repair_row& row = found.value();
+    return static_cast<std::size_t>(row.created + row.removed);
 }
 
-std::size_t read_repaired(rows row)
+backend::slice_result
+to_orphans_slice(const std::optional<sql::transport::repair_orphans_row>& found)
 {
-    using column = sql::transport::repair_columns;
-    row.next();
-    return row.count(column::created) + row.count(column::removed);
+    const sql::transport::repair_orphans_row& row = found.value();
+    return {.count = static_cast<std::size_t>(row.created),
+            .has_more = row.checked == backend::slice_size,
+            .end = {.id = row.last_seq.value_or(0)}};
 }
 
 backend::bulk_step repair_orphans_step(const std::shared_ptr<const transport_statements>& shared)
 {
     const auto find_last = [shared] {
         return make_bound(shared->schema,
-                          make_call(with_prefix(sql::transport::last_message, shared->prefix)));
+                          prefixed_call(sql::transport::last_message, shared->prefix));
     };
     const auto run_slice = [shared](const backend::slice_range& range) {
-        call request = make_call(
-            with_prefix(sql::transport::repair_orphans, shared->prefix),
-            {value_of(range.after.id), value_of(range.last.id), value_of(backend::slice_size)});
-        return make_query(shared->schema, std::move(request), [](rows row) {
-            using column = sql::transport::repair_orphans_columns;
-            row.next();
-            return backend::slice_result{.count = row.count(column::created),
-                                         .has_more =
-                                             row.integer(column::checked) == backend::slice_size,
-                                         .end = {.id = row.integer(column::last_seq)}};
-        });
+        auto request = prefixed_call(
+            sql::transport::repair_orphans, shared->prefix,
+            {.after = range.after.id, .last = range.last.id, .limit = backend::slice_size});
+        return make_query(shared->schema, std::move(request), to_orphans_slice);
     };
     return {.find_last = find_last, .run_slice = run_slice};
 }
@@ -61,38 +55,36 @@ backend::bulk_step repair_ghosts_step(const std::shared_ptr<const transport_stat
 {
     // A `row_position` cannot hold a name. The slices run one after the other.
     const auto last_name = std::make_shared<std::string>();
-    return {.run_slice = [shared, last_name](const backend::slice_range& /*range*/) {
-        call request =
-            make_call(with_prefix(sql::transport::repair_ghosts, shared->prefix),
-                      {value_of(std::string_view(*last_name)), value_of(backend::slice_size)});
-        return make_query(shared->schema, std::move(request), [last_name](rows row) {
-            using column = sql::transport::repair_ghosts_columns;
-            row.next();
-            *last_name = row.text(column::last_stored);
-            return backend::slice_result{.count = row.count(column::removed),
-                                         .has_more =
-                                             row.integer(column::checked) == backend::slice_size};
-        });
+    const auto to_slice =
+        [last_name](const std::optional<sql::transport::repair_ghosts_row>& found) {
+            const sql::transport::repair_ghosts_row& row = found.value();
+            *last_name = row.last_stored.value_or("");
+            return backend::slice_result{.count = static_cast<std::size_t>(row.removed),
+                                         .has_more = row.checked == backend::slice_size};
+        };
+    return {.run_slice = [shared, last_name, to_slice](const backend::slice_range& /*range*/) {
+        auto request = prefixed_call(sql::transport::repair_ghosts, shared->prefix,
+                                     {.first = *last_name, .limit = backend::slice_size});
+        return make_query(shared->schema, std::move(request), to_slice);
     }};
 }
 
-transport_group read_group(const rows& row)
+transport_group to_transport_group(sql::transport::groups_row row)
 {
-    using column = sql::transport::groups_columns;
     transport_group group;
-    group.name = row.text(column::name);
-    group.messages = row.count(column::messages);
-    group.priority = static_cast<int>(row.integer(column::priority));
-    group.routing_key = row.optional_text(column::routing_key);
-    if (!row.is_null(column::claimed_at)) {
-        group.last_claimed_at = runtime::from_epoch(row.real(column::claimed_at));
+    group.name = std::move(row.group_id);
+    group.messages = static_cast<std::size_t>(row.messages);
+    group.priority = static_cast<int>(row.priority);
+    group.routing_key = std::move(row.routing_key);
+    if (row.claimed_at) {
+        group.last_claimed_at = runtime::from_epoch(*row.claimed_at);
     }
-    group.state = static_cast<group_state>(row.integer(column::state));
+    group.state = static_cast<group_state>(row.state);
     if (group.state != group_state::free) {
-        group.until = runtime::from_epoch(row.real(column::lock_expiry));
+        group.until = runtime::from_epoch(row.lock_expiry.value_or(0));
     }
     if (group.state == group_state::in_flight) {
-        const std::string_view token = row.text(column::locked_by);
+        const std::string token = std::move(row.locked_by).value_or("");
         group.worker = token.substr(0, token.rfind('#')); // see `new_token`
     }
     return group;
@@ -100,39 +92,33 @@ transport_group read_group(const rows& row)
 
 } // namespace
 
-std::shared_ptr<const statement> make_publish_statement(const std::string& prefix)
-{
-    return prefixed(prefix, "publish", sql::transport::publish, stores_names({4}, {1}));
-}
-
 transport_statements::transport_statements(std::string table_prefix)
     : prefix(std::move(table_prefix)), schema(transport_schema(prefix)),
-      source("transport " + prefix + '_'), publish(make_publish_statement(prefix)),
-      claim(prefixed(prefix, "claim", sql::transport::claim, with_names({2}))),
-      finish(prefixed(prefix, "finish", sql::transport::finish, stores_names({9, 12}, {3, 8}))),
-      attach(prefixed(prefix, "attach", sql::transport::attach, with_names({}, {2}))),
-      unpark(prefixed(prefix, "unpark", sql::transport::unpark, with_names({}, {1}))),
-      counts(prefixed(prefix, "counts", sql::transport::counts)),
-      groups(prefixed(prefix, "groups", sql::transport::groups, with_names({7}, {3}))),
-      repair(prefixed(prefix, "repair", sql::transport::repair))
+      source("transport " + prefix + '_'), publish(prefixed(sql::transport::publish, prefix)),
+      claim(prefixed(sql::transport::claim, prefix)),
+      finish(prefixed(sql::transport::finish, prefix)),
+      attach(prefixed(sql::transport::attach, prefix)),
+      unpark(prefixed(sql::transport::unpark, prefix)),
+      counts(prefixed(sql::transport::counts, prefix)),
+      groups(prefixed(sql::transport::groups, prefix)),
+      repair(prefixed(sql::transport::repair, prefix))
 {
 }
 
-transport_counts read_transport_counts(rows row)
+transport_counts to_transport_counts(std::optional<sql::transport::counts_row> row)
 {
-    using column = sql::transport::counts_columns;
     transport_counts counts;
-    if (row.next()) {
-        counts.messages = row.count(column::messages);
-        counts.groups = row.count(column::groups);
-        counts.in_flight = row.count(column::in_flight);
-        counts.parked = row.count(column::parked);
+    if (row) {
+        counts.messages = static_cast<std::size_t>(row->messages);
+        counts.groups = static_cast<std::size_t>(row->groups);
+        counts.in_flight = static_cast<std::size_t>(row->in_flight);
+        counts.parked = static_cast<std::size_t>(row->parked);
         counts.waiting = counts.messages - counts.in_flight - counts.parked;
-        counts.ghosts = row.count(column::ghosts);
-        counts.orphans = row.count(column::orphans);
-        if (!row.is_null(column::oldest_seq)) {
-            counts.oldest_waiting_seq = row.integer(column::oldest_seq);
-            counts.oldest_waiting_group = row.text(column::oldest_group);
+        counts.ghosts = static_cast<std::size_t>(row->ghosts);
+        counts.orphans = static_cast<std::size_t>(row->orphans);
+        if (row->oldest_seq) {
+            counts.oldest_waiting_seq = *row->oldest_seq;
+            counts.oldest_waiting_group = std::move(row->group_id).value_or("");
         }
     }
     return counts;
@@ -147,19 +133,18 @@ bool server_transport::is_same_as(const backend::transport& other) const noexcep
 runtime::request<std::shared_ptr<backend::message_lease>>
 server_transport::attach(core::message_fence fence) const
 {
-    call request{statements->attach,
-                 {value_of(fence.seq), value_of(std::string_view(fence.group_id)),
-                  value_of(std::string_view(fence.locked_by))}};
-    const auto read = [owner = self(), held = std::move(fence)](rows row) {
-        using column = sql::transport::attach_columns;
-        if (!row.next()) {
+    auto request = sql::transport::attach.with(
+        statements->attach,
+        {.seq = fence.seq, .group_id = fence.group_id, .token = fence.locked_by});
+    const auto read = [owner = self(),
+                       held = std::move(fence)](std::optional<sql::transport::attach_row> row) {
+        if (!row) {
             return std::shared_ptr<backend::message_lease>();
         }
-        core::claimed_message claimed{
-            .fence = held,
-            .payload = std::string(row.text(column::payload)),
-            .expires_at = row.real(column::lease_end),
-            .metadata = {row.optional_text(column::headers), row.integer(column::attempts)}};
+        core::claimed_message claimed{.fence = held,
+                                      .payload = std::move(row->payload),
+                                      .expires_at = row->lease_end,
+                                      .metadata = {std::move(row->headers), row->attempts}};
         const bool is_counted = claimed.metadata.attempts != 0;
         return std::make_shared<backend::message_lease>(owner, std::move(claimed),
                                                         owner->visibility(), is_counted);
@@ -169,30 +154,32 @@ server_transport::attach(core::message_fence fence) const
 
 runtime::request<transport_counts> server_transport::counts() const
 {
-    return make_read(statements->schema, {statements->counts, {now_parameter()}},
-                     read_transport_counts);
+    return make_read(statements->schema,
+                     sql::transport::counts.with(statements->counts, {.clock = clock_argument()}),
+                     to_transport_counts);
 }
 
 runtime::request<list_page<transport_group>>
 server_transport::groups(backend::group_query filter) const
 {
     const std::int64_t limit = filter.limit;
-    call request{statements->groups,
-                 {now_parameter(), value_of(limit), value_of(optional_view(filter.after)),
-                  value_of(std::string_view(filter.name_prefix)),
-                  filter.state ? value_of(static_cast<std::int64_t>(*filter.state)) : std::nullopt,
-                  value_of(filter.min_priority), value_of(optional_view(filter.routing_key)),
-                  value_of(optional_view(filter.after))}};
-    const auto read = [limit, name_prefix = std::move(filter.name_prefix)](rows row) {
+    const auto state =
+        filter.state ? std::optional(static_cast<std::int64_t>(*filter.state)) : std::nullopt;
+    auto request = sql::transport::groups.with(statements->groups,
+                                               {.clock = clock_argument(),
+                                                .max_count = limit,
+                                                .after = optional_view(filter.after),
+                                                .name_prefix = filter.name_prefix,
+                                                .state = state,
+                                                .min_priority = filter.min_priority,
+                                                .routing_key = optional_view(filter.routing_key)});
+    const auto read = [limit](std::vector<sql::transport::groups_row> found) {
         list_page<transport_group> page;
-        for (std::int64_t count = 1; row.next(); ++count) {
-            const std::string_view name = row.text(sql::transport::groups_columns::name);
-            if (name.starts_with(name_prefix)) {
-                page.push_back(read_group(row));
-            }
-            if (count == limit) {
-                page.next = name;
-            }
+        if (!found.empty() && std::cmp_equal(found.size(), limit)) {
+            page.next = found.back().group_id;
+        }
+        for (sql::transport::groups_row& row : found) {
+            page.push_back(to_transport_group(std::move(row)));
         }
         return page;
     };
@@ -202,18 +189,17 @@ server_transport::groups(backend::group_query filter) const
 runtime::request<std::optional<core::claimed_message>>
 server_transport::peek(std::string group) const
 {
-    const parameter name = value_of(std::string_view(group));
-    call request =
-        make_call(with_prefix(sql::transport::peek, prefix()), {name, name}, with_names({}, {1}));
-    const auto read = [group = std::move(group)](rows row) -> std::optional<core::claimed_message> {
-        using column = sql::transport::peek_columns;
-        if (!row.next()) {
+    auto request = prefixed_call(sql::transport::peek, prefix(), {.group_id = group});
+    const auto read =
+        [group = std::move(group)](
+            std::optional<sql::transport::peek_row> row) -> std::optional<core::claimed_message> {
+        if (!row) {
             return std::nullopt;
         }
         return core::claimed_message{
-            .fence = {row.integer(column::seq), group, {}},
-            .payload = std::string(row.text(column::payload)),
-            .metadata = {row.optional_text(column::headers), row.integer(column::attempts)}};
+            .fence = {row->seq, group, {}},
+            .payload = std::move(row->payload),
+            .metadata = {std::move(row->headers), row->attempts.value_or(0)}};
     };
     return make_read(statements->schema, std::move(request), read);
 }
@@ -221,8 +207,8 @@ server_transport::peek(std::string group) const
 runtime::request<bool> server_transport::unpark(std::string group) const
 {
     return make_query(statements->schema,
-                      {statements->unpark, {value_of(std::string_view(group)), now_parameter()}},
-                      read_has_row);
+                      sql::transport::unpark.with(statements->unpark,
+                                                  {.group_id = group, .clock = clock_argument()}));
 }
 
 backend::bulk_operation server_transport::repair() const
@@ -232,7 +218,8 @@ backend::bulk_operation server_transport::repair() const
 
 runtime::request<std::size_t> server_transport::repair_at_once() const
 {
-    return make_query(statements->schema, {statements->repair, {}}, read_repaired);
+    return make_query(statements->schema, sql::transport::repair.with(statements->repair, {}),
+                      count_repaired);
 }
 
 runtime::request<bool> server_transport::adopt_unprefixed_tables() const

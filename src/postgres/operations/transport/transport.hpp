@@ -3,15 +3,35 @@
 #include "backend/transport.hpp"
 #include "postgres/engine/engine.hpp"
 #include "postgres/engine/schema_module.hpp"
-#include "postgres/wire/call.hpp"
+#include "postgres/sql/transport.hpp"
+#include "postgres/wire/query.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 namespace skein::postgres {
+
+/// The statement of a query for one prefix, which each connection prepares once.
+template <class Parameters, class Result>
+[[nodiscard]] std::shared_ptr<const statement> prefixed(const query<Parameters, Result>& original,
+                                                        const std::string& prefix)
+{
+    return make_statement(statement_name(original) + '_' + prefix,
+                          with_prefix(original.text, prefix));
+}
+
+/// The call of a query for one prefix, if it runs too seldom to stay prepared.
+template <class Parameters, class Result>
+[[nodiscard]] typed_call<Result> prefixed_call(const query<Parameters, Result>& original,
+                                               const std::string& prefix,
+                                               const Parameters& arguments = {})
+{
+    return original.with(make_statement({}, with_prefix(original.text, prefix)), arguments);
+}
 
 /// The statements of `sql/transport.sql` for one prefix.
 struct transport_statements {
@@ -32,11 +52,8 @@ struct transport_statements {
     const std::shared_ptr<const statement> repair;
 };
 
-/// The statement `publish` alone, for the outbox.
-[[nodiscard]] std::shared_ptr<const statement> make_publish_statement(const std::string& prefix);
-
-/// Reads the result of `sql::transport::counts`.
-[[nodiscard]] transport_counts read_transport_counts(rows row);
+/// Converts the result of `sql::transport::counts`.
+[[nodiscard]] transport_counts to_transport_counts(std::optional<sql::transport::counts_row> row);
 
 /// A transport on PostgreSQL. `publish`, `claim` and `finish` are in files of their own.
 class server_transport final : public backend::transport {
@@ -50,10 +67,10 @@ public:
 
     const std::shared_ptr<const transport_statements> statements;
 
-    /// See `server_engine::now_parameter`.
-    [[nodiscard]] parameter now_parameter() const
+    /// See `server_engine::clock_argument`.
+    [[nodiscard]] std::optional<double> clock_argument() const
     {
-        return static_cast<const server_engine&>(*engine()).now_parameter();
+        return static_cast<const server_engine&>(*engine()).clock_argument();
     }
 
     bool is_same_as(const backend::transport& other) const noexcept override;

@@ -1,19 +1,26 @@
 -- Gives workers their leases. `:clock` is the user's time in epoch seconds, or NULL for the
 -- server's.
 
--- name: claim(clock, queues, visibilities, workers, lease_lengths, is_prefetch)
+-- row: claim_row(number: int, pause: real?, queue_index: int, id: int, payload: text,
+--     attempts: int, max_attempts: int, leased_until: int, run_at: int, claimed_at: int,
+--     headers: text?, checkpoint: text?, had_lapsed: bool, dead_payload: text?)
 -- `functions/queues/claim.sql` describes the rows.
-SELECT * FROM skein_claim_batch(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch);
 
--- name: claim_observed(clock, queues, visibilities, workers, lease_lengths, is_prefetch)
--- columns: number, pause, queue_index, id, payload, attempts, max_attempts, leased_until, run_at,
---     claimed_at, headers, checkpoint, had_lapsed, dead_payload
--- The same with one more column: the payload of a new dead letter, whose kind an observer gets.
-SELECT c.*, CASE WHEN c.number = 0 THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = c.id) END
+-- name: claim(clock: real?, queues: text[], visibilities: int[], workers: text[],
+--     lease_lengths: int[], is_prefetch: bool) -> many claim_row
+SELECT c.*, NULL::text AS dead_payload
 FROM skein_claim_batch(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch) AS c;
 
--- name: attach(queue, id, worker, attempt)
--- columns: payload, max_attempts, leased_until, run_at, claimed_at, headers, checkpoint
+-- name: claim_observed(clock: real?, queues: text[], visibilities: int[], workers: text[],
+--     lease_lengths: int[], is_prefetch: bool) -> many claim_row
+-- The same with the payload of a new dead letter, whose kind an observer gets.
+SELECT c.*, CASE WHEN c.number = 0 THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = c.id) END
+    AS dead_payload
+FROM skein_claim_batch(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch) AS c;
+
+-- name: attach(queue: text, id: int, worker: text, attempt: int?)
+--     -> one (payload: text, max_attempts: int, leased_until: int, run_at: int, claimed_at: int,
+--     headers: text?, checkpoint: text?)
 -- Reads a job that was claimed earlier, if its fence still holds.
 SELECT payload, max_attempts, leased_until, run_at, claimed_at, headers, checkpoint
 FROM skein_shown_jobs

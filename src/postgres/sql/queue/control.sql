@@ -5,37 +5,38 @@
 
 -- fragment: cancelled_payload
 CASE WHEN :is_observed::bool THEN (SELECT old.payload FROM skein_jobs old WHERE old.id = c.id) END
+    AS payload
 
--- name: cancel(queue, id, is_observed)
+-- name: cancel(queue: text, id: int, is_observed: bool) -> one (payload: text?)
 SELECT {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY[:id::bigint]) AS c (id);
 
--- name: cancel_in_any_queue(id, is_observed)
--- columns: queue, payload
-SELECT j.queue, CASE WHEN :is_observed::bool THEN j.payload END
+-- name: cancel_in_any_queue(id: int, is_observed: bool) -> one (queue: text, payload: text?)
+SELECT j.queue, CASE WHEN :is_observed::bool THEN j.payload END AS payload
 FROM skein_jobs j, skein_cancel(j.queue, ARRAY[j.id]) WHERE j.id = :id;
 
--- name: change(queue, id, clock, payload, priority, run_at, delay)
+-- name: change(queue: text, id: int, clock: real?, payload: text?, priority: int?, run_at: int?,
+--     delay: real?) -> one bool
 -- Always returns a row, which says whether the job could be changed.
 SELECT skein_change(:queue, :id, floor(now)::bigint, :payload, :priority,
     coalesce(skein_end_of(now, :delay), :run_at), NULL)
 FROM skein_instant(:clock) AS now;
 
--- name: request_stop(queue, id, clock)
+-- name: request_stop(queue: text, id: int, clock: real?) -> exists
 UPDATE skein_jobs SET stopping_attempt = attempts
 WHERE id = :id AND (queue = :queue AND state = skein_processing()
     AND skein_is_leased(id, attempts, leased_until, skein_now(:clock))) IS TRUE
 RETURNING 1;
 
--- name: pause(queue)
+-- name: pause(queue: text) -> exists
 INSERT INTO skein_paused_queues (queue) VALUES (:queue) ON CONFLICT DO NOTHING RETURNING 1;
 
--- name: resume(queue)
+-- name: resume(queue: text) -> exists
 DELETE FROM skein_paused_queues WHERE queue = :queue
 RETURNING skein_wake('queue ' || :queue);
 
--- name: last_job()
+-- name: last_job() -> one (time: int, id: int?)
 -- Returns the upper bound of a bulk operation, as a time and an id.
-SELECT 0, max(id) FROM skein_jobs;
+SELECT 0 AS time, max(id) AS id FROM skein_jobs;
 
 -- fragment: may_be_of_kind
 -- As in `inspect.sql`.
@@ -60,29 +61,31 @@ WHERE j.queue = :queue AND j.state < skein_finished()
     AND (NOT :is_retrying::bool OR j.attempts - j.is_claimed::int > j.uncounted)
     AND j.id > :after_id::bigint AND j.id <= :last_id::bigint
 
--- name: find_candidates(queue, state, unique_key, limit_key, min_priority, created_before,
---     due_before, payload_part, kind, is_retrying, payloads, ids, after_id, last_id, limit,
---     clock)
+-- name: find_candidates(queue: text, state: int?, unique_key: text?, limit_key: text?,
+--     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
+--     is_retrying: bool, payloads: text[]?, ids: int[]?, after_id: int, last_id: int, limit: int,
+--     clock: real?) -> many (time: int, id: int, payload: text, last_error: text?)
 -- Returns the next jobs that may match, no more than a page of a list holds.
-SELECT page.time, page.id, page.payload, NULL FROM (
+SELECT page.time, page.id, page.payload, NULL AS last_error FROM (
     SELECT job.*, sum(octet_length(job.payload))
         OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
     FROM (SELECT 0 AS time, j.id, j.payload FROM {{jobs_in_slice}} ORDER BY j.id LIMIT :limit) AS job
 ) AS page
 WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
 
--- name: cancel_slice(queue, state, unique_key, limit_key, min_priority, created_before, due_before,
---     payload_part, kind, is_retrying, payloads, ids, after_id, last_id, limit, clock,
---     is_observed)
--- columns: id, payload
+-- name: cancel_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
+--     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
+--     is_retrying: bool, payloads: text[]?, ids: int[]?, after_id: int, last_id: int, limit: int,
+--     clock: real?, is_observed: bool) -> many (id: int, payload: text?)
 -- Returns the cancelled jobs. The lock keeps them matching the filter until the commit.
 SELECT c.id, {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY(
     SELECT j.id FROM {{jobs_in_slice}} ORDER BY j.id LIMIT :limit FOR UPDATE OF j)) AS c (id);
 
--- name: change_slice(queue, state, unique_key, limit_key, min_priority, created_before, due_before,
---     payload_part, kind, is_retrying, payloads, ids, after_id, last_id, limit, clock, payload,
---     priority, run_at, delay)
--- columns: id, is_changed
+-- name: change_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
+--     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
+--     is_retrying: bool, payloads: text[]?, ids: int[]?, after_id: int, last_id: int, limit: int,
+--     clock: real?, payload: text?, priority: int?, run_at: int?, delay: real?)
+--     -> many (id: int, is_changed: bool)
 -- A worker that ends a job locks its concurrency key, and then the next job of that key. To avoid
 -- a deadlock, this also locks the keys first; counting them forces that order. It leaves out jobs
 -- with a valid lease, which cannot be changed and whose heartbeats a lock would delay.

@@ -1,27 +1,28 @@
 -- Makes, redrives and removes dead letters. `:clock` is the user's time in epoch seconds, or NULL
 -- for the server's. With `:is_observed`, statements also return the payloads of their jobs.
 
--- name: sweep(queue, clock, max_jobs, is_observed)
--- columns: id, lapsed_attempt, has_expired, payload
+-- name: sweep(queue: text, clock: real?, max_jobs: int, is_observed: bool)
+--     -> many (id: int, lapsed_attempt: int, has_expired: bool, payload: text?)
 SELECT d.*, CASE WHEN :is_observed::bool
-    THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = d.id) END
+    THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = d.id) END AS payload
 FROM skein_dead_letter_all_expired(:queue, :clock, :max_jobs) AS d;
 
--- name: redrive(clock, queue, id, is_observed)
--- columns: new_id, new_headers, payload
+-- name: redrive(clock: real?, queue: text, id: int, is_observed: bool)
+--     -> one (new_id: int?, new_headers: text?, payload: text?)
 -- The statement still sees the dead letter that the function removes.
 SELECT r.*, CASE WHEN :is_observed::bool
-    THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = :id::bigint) END
+    THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = :id::bigint) END AS payload
 FROM skein_redrive(:clock, :queue, :id) AS r;
 
--- name: remove(queue, id)
+-- name: remove(queue: text, id: int) -> one int
 SELECT skein_remove_dead_letters(ARRAY(
     SELECT id FROM skein_jobs WHERE queue = :queue AND id = :id));
 
--- name: last_dead_letter(queue, clock, older_than, keep)
+-- name: last_dead_letter(queue: text, clock: real?, older_than: int?, keep: int?)
+--     -> one (time: int, id: int?)
 -- Returns the upper bound of a bulk operation, as a time and an id. It covers the dead letters that
 -- are older than `:older_than` seconds or not among the newest `:keep`; without either, all.
-SELECT bound.key[1], bound.key[2] FROM (SELECT greatest(
+SELECT bound.key[1] AS time, bound.key[2] AS id FROM (SELECT greatest(
     CASE WHEN :older_than::bigint IS NOT NULL
         THEN ARRAY[skein_add(skein_now(:clock), -:older_than), 0] END,
     CASE WHEN :older_than IS NULL OR :keep::bigint IS NOT NULL THEN (
@@ -53,8 +54,10 @@ ORDER BY j.ended_at, j.id LIMIT :limit
 -- fragment: lock_slice
 SELECT j.ended_at, j.id, j.limit_key FROM {{letters_in_slice}} FOR UPDATE
 
--- name: find_candidates(queue, state, ended_before, ended_since, last_error, error_part,
---     payload_part, kind, ids, after_time, after_id, last_time, last_id, limit)
+-- name: find_candidates(queue: text, state: int, ended_before: int?, ended_since: int?,
+--     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
+--     after_time: int, after_id: int, last_time: int, last_id: int, limit: int)
+--     -> many (time: int, id: int, payload: text, last_error: text?)
 -- Returns the next dead letters that may match, no more than a page of a list holds.
 SELECT page.time, page.id, page.payload, page.last_error FROM (
     SELECT job.*, sum(octet_length(job.payload))
@@ -63,10 +66,11 @@ SELECT page.time, page.id, page.payload, page.last_error FROM (
 ) AS page
 WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
 
--- name: redrive_slice(queue, state, ended_before, ended_since, last_error, error_part,
---     payload_part, kind, ids, after_time, after_id, last_time, last_id, limit, clock,
---     is_observed)
--- columns: died_at, dead_id, new_id, new_headers, payload
+-- name: redrive_slice(queue: text, state: int, ended_before: int?, ended_since: int?,
+--     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
+--     after_time: int, after_id: int, last_time: int, last_id: int, limit: int, clock: real?,
+--     is_observed: bool)
+--     -> many (died_at: int, dead_id: int, new_id: int, new_headers: text?, payload: text?)
 -- The redrives would lock their concurrency keys in the order of the dead letters, and could
 -- deadlock. So this locks all keys first, in the order of their names; counting them forces that.
 WITH slice AS MATERIALIZED ({{lock_slice}}), keys AS MATERIALIZED (
@@ -74,15 +78,17 @@ WITH slice AS MATERIALIZED ({{lock_slice}}), keys AS MATERIALIZED (
     WHERE l.queue = :queue AND l.key = ANY (ARRAY(SELECT limit_key FROM slice))
     ORDER BY l.key COLLATE "default" FOR NO KEY UPDATE
 )
-SELECT s.ended_at, s.id, r.new_id, r.new_headers, CASE WHEN :is_observed::bool
-    THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = s.id) END
+SELECT s.ended_at AS died_at, s.id AS dead_id, r.new_id, r.new_headers, CASE WHEN :is_observed::bool
+    THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = s.id) END AS payload
 FROM slice s, skein_redrive(:clock, :queue, s.id) AS r
 WHERE (SELECT count(*) FROM keys) >= 0;
 
--- name: remove_slice(queue, state, ended_before, ended_since, last_error, error_part, payload_part,
---     kind, ids, after_time, after_id, last_time, last_id, limit)
+-- name: remove_slice(queue: text, state: int, ended_before: int?, ended_since: int?,
+--     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
+--     after_time: int, after_id: int, last_time: int, last_id: int, limit: int)
+--     -> one (count: int, time: int, id: int)
 -- Returns how many dead letters it has removed, and the time and the id of the last.
 WITH slice AS MATERIALIZED ({{lock_slice}})
-SELECT skein_remove_dead_letters(array_agg(id)), (max(ARRAY[ended_at, id]))[1],
-    (max(ARRAY[ended_at, id]))[2]
+SELECT skein_remove_dead_letters(array_agg(id)) AS count, (max(ARRAY[ended_at, id]))[1] AS time,
+    (max(ARRAY[ended_at, id]))[2] AS id
 FROM slice;

@@ -1,14 +1,19 @@
 -- Adds jobs. `functions/queues/enqueue.sql` describes the parameters.
 
--- name: enqueue(clock, queues, payloads, priorities, run_ats, delays, max_attempts, lifetimes,
---     headers, unique_keys, are_unique_running, unique_periods, on_conflicts, limit_keys, limits,
---     exact_delays, exact_lifetimes, exact_unique_periods)
--- columns: number, id, outcome
-SELECT * FROM skein_enqueue_batch(:clock, :queues, :payloads, :priorities, :run_ats, :delays,
-    :max_attempts, :lifetimes, :headers, :unique_keys, :are_unique_running, :unique_periods,
+-- row: enqueued_row(number: int, id: int, outcome: text)
+
+-- name: enqueue(clock: real?, queues: text[], payloads: text[], priorities: int[],
+--     run_ats: int[], max_attempts: int[], headers: text[], unique_keys: text[],
+--     are_unique_running: bool[], on_conflicts: text[], limit_keys: text[], limits: int[],
+--     exact_delays: real[], exact_lifetimes: real[], exact_unique_periods: real[])
+--     -> many enqueued_row
+-- The NULLs are lengths of time in whole seconds, which only schedules pass.
+SELECT * FROM skein_enqueue_batch(:clock, :queues, :payloads, :priorities, :run_ats, NULL,
+    :max_attempts, NULL, :headers, :unique_keys, :are_unique_running, NULL,
     :on_conflicts, :limit_keys, :limits, :exact_delays, :exact_lifetimes, :exact_unique_periods);
 
--- name: enqueue_plain(clock, queue, payload, priority, max_attempts, headers)
--- It has the same columns.
-SELECT 1::bigint, skein_enqueue_plain(:clock, :queue, :payload, :priority, :max_attempts, :headers),
-    'created';
+-- name: enqueue_plain(clock: real?, queue: text, payload: text, priority: int,
+--     max_attempts: int, headers: text?) -> many enqueued_row
+SELECT 1::bigint AS number,
+    skein_enqueue_plain(:clock, :queue, :payload, :priority, :max_attempts, :headers) AS id,
+    'created' AS outcome;

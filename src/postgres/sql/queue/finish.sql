@@ -2,15 +2,17 @@
 -- job's id, worker and attempt. A pending job passes that check if its lease has lapsed and no
 -- other worker has claimed it since.
 
--- name: finish(clock, ids, workers, attempts, actions, seconds, reasons, delays, max_delays,
---     randoms, retentions, results, result_ttls, progresses, progress_texts)
--- columns: number, is_dead, lease_end, is_stopping
+-- name: finish(clock: real?, ids: int[], workers: text[], attempts: int[], actions: text[],
+--     seconds: int[], reasons: text[], delays: real[], max_delays: real[], randoms: real[],
+--     retentions: int[], results: text[], result_ttls: int[], progresses: real[],
+--     progress_texts: text[])
+--     -> many (number: index, is_dead: bool, lease_end: int, is_stopping: bool)
 -- `functions/queues/finish.sql` describes the actions.
 SELECT * FROM skein_finish(:clock, :ids, :workers, :attempts, :actions, :seconds, :reasons, :delays,
     :max_delays, :randoms, :retentions, :results, :result_ttls, :progresses, :progress_texts);
 
--- name: check_leases(ids, workers, attempts)
--- columns: number, is_stopping
+-- name: check_leases(ids: int[], workers: text[], attempts: int[])
+--     -> many (number: index, is_stopping: bool)
 -- Returns a row for each fence that holds.
 SELECT fence.number, j.stopping_attempt = j.attempts AS is_stopping
 FROM unnest(:ids::bigint[], :workers::text[], :attempts::bigint[]) WITH ORDINALITY
@@ -19,7 +21,8 @@ JOIN skein_jobs j ON j.id = fence.id
     AND (j.worker = fence.worker AND j.attempts = fence.attempt
         AND j.state IN (skein_pending(), skein_processing())) IS TRUE;
 
--- name: save_checkpoint(id, worker, attempt, checkpoint, progress, progress_text)
+-- name: save_checkpoint(id: int, worker: text, attempt: int?, checkpoint: text, progress: real?,
+--     progress_text: text?) -> exists
 -- Returns a row if the fence holds. New progress wakes those who wait for it.
 UPDATE skein_jobs SET
     checkpoint = :checkpoint,

@@ -5,6 +5,12 @@
 -- A job that has fallen due counts as pending, although only the next claim stores that state.
 (j.shown = skein_shown_scheduled() AND NOT j.is_held AND j.run_at <= (SELECT skein_now(:clock)))
 
+-- row: job_row(id: int, queue: text, payload: text, shown: int, priority: int, run_at: int,
+--     is_held: bool, worker: text?, leased_until: int?, claimed_at: int?, attempts: int,
+--     max_attempts: int, created_at: int, expires_at: int?, ended_at: int?, headers: text?,
+--     errors: text, progress: real?, progress_text: text?, last_error: text?, turn_priority: int,
+--     turn_time: int, is_due: bool)
+
 -- fragment: select_job_info
 SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.worker, j.leased_until,
     CASE WHEN j.leased_until >= (SELECT skein_now(:clock)) THEN j.claimed_at END AS claimed_at,
@@ -12,15 +18,16 @@ SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.wor
     j.progress, j.progress_text, j.last_error, j.turn_priority, j.turn_time, {{is_due}} AS is_due
 FROM skein_shown_jobs j
 
--- name: find(queue, id, clock)
--- columns: id, queue, payload, shown, priority, run_at, is_held, worker, leased_until, claimed_at,
---     attempts, max_attempts, created_at, expires_at, ended_at, headers, errors, progress,
---     progress_text, last_error, turn_priority, turn_time, is_due
--- The lists return the same columns.
+-- name: find(queue: text, id: int, clock: real?) -> one job_row
 {{select_job_info}} WHERE j.queue = :queue AND j.id = :id;
 
--- name: find_in_any_queue(id, clock)
+-- name: find_in_any_queue(id: int, clock: real?) -> one job_row
 {{select_job_info}} WHERE j.id = :id;
+
+-- fragment: job_columns
+id, queue, payload, shown, priority, run_at, is_held, worker, leased_until, claimed_at, attempts,
+    max_attempts, created_at, expires_at, ended_at, headers, errors, progress, progress_text,
+    last_error, turn_priority, turn_time, is_due
 
 -- fragment: bytes_before
 -- A page ends with the job whose payload makes it long enough. PostgreSQL knows the length of a
@@ -33,11 +40,12 @@ sum(octet_length(job.payload)) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PREC
 (:kind::text IS NULL OR strpos(j.payload, '"' || :kind || '"') > 0
     OR j.payload ~ E'(d|0064)"\\s*:\\s*"[^"]*\\\\')
 
--- name: list_live(queue, state, unique_key, limit_key, min_priority, created_before, due_before,
---     payload_part, kind, is_retrying, after_turn, after_priority, after_time, after_id, limit,
---     clock)
+-- name: list_live(queue: text, state: int?, unique_key: text?, limit_key: text?,
+--     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
+--     is_retrying: bool, after_turn: int?, after_priority: int?, after_time: int?, after_id: int?,
+--     limit: int, clock: real?) -> many job_row
 -- `control.sql` has the same filter.
-SELECT * FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
+SELECT {{job_columns}} FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
     {{select_job_info}}
     WHERE j.queue = :queue AND j.state < skein_finished()
         AND (:state::bigint IS NULL
@@ -68,9 +76,10 @@ j.queue = :queue AND j.state = :state::bigint AND j.state >= skein_finished()
     AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
     AND {{may_be_of_kind}}
 
--- name: list_ended(queue, state, ended_before, ended_since, last_error, error_part, payload_part,
---     kind, after_time, after_id, limit, clock)
-SELECT * FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
+-- name: list_ended(queue: text, state: int, ended_before: int?, ended_since: int?,
+--     last_error: text?, error_part: text?, payload_part: text?, kind: text?, after_time: int?,
+--     after_id: int?, limit: int, clock: real?) -> many job_row
+SELECT {{job_columns}} FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
     {{select_job_info}}
     WHERE {{matches_ended_filter}}
         AND (:after_time::bigint IS NULL OR (j.ended_at, j.id) > (:after_time, :after_id::bigint))
@@ -78,9 +87,10 @@ SELECT * FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
 ) AS job) AS page
 WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
 
--- name: list_ended_newest_first(queue, state, ended_before, ended_since, last_error, error_part,
---     payload_part, kind, after_time, after_id, limit, clock)
-SELECT * FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
+-- name: list_ended_newest_first(queue: text, state: int, ended_before: int?, ended_since: int?,
+--     last_error: text?, error_part: text?, payload_part: text?, kind: text?, after_time: int?,
+--     after_id: int?, limit: int, clock: real?) -> many job_row
+SELECT {{job_columns}} FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
     {{select_job_info}}
     WHERE {{matches_ended_filter}}
         AND (:after_time::bigint IS NULL OR (j.ended_at, j.id) < (:after_time, :after_id::bigint))
@@ -88,39 +98,40 @@ SELECT * FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM (
 ) AS job) AS page
 WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
 
+-- row: counts_row(queue: text, pending: int, scheduled: int, held: int, processing: int,
+--     lapsed: int, finished: int, dead: int, oldest_pending: int?, next_due: int?)
+
 -- fragment: select_counts
 SELECT j.queue,
-    count(*) FILTER (WHERE j.shown = skein_shown_pending() OR {{is_due}}),
-    count(*) FILTER (WHERE j.shown = skein_shown_scheduled() AND NOT {{is_due}}),
-    count(*) FILTER (WHERE j.is_held),
-    count(*) FILTER (WHERE j.shown = skein_shown_processing()),
+    count(*) FILTER (WHERE j.shown = skein_shown_pending() OR {{is_due}}) AS pending,
+    count(*) FILTER (WHERE j.shown = skein_shown_scheduled() AND NOT {{is_due}}) AS scheduled,
+    count(*) FILTER (WHERE j.is_held) AS held,
+    count(*) FILTER (WHERE j.shown = skein_shown_processing()) AS processing,
     count(*) FILTER (WHERE j.shown = skein_shown_processing()
-        AND j.leased_until < skein_now(:clock)),
-    count(*) FILTER (WHERE j.shown = skein_shown_finished()),
-    count(*) FILTER (WHERE j.shown = skein_shown_dead()),
-    min(j.run_at) FILTER (WHERE j.shown = skein_shown_pending() OR {{is_due}}),
+        AND j.leased_until < skein_now(:clock)) AS lapsed,
+    count(*) FILTER (WHERE j.shown = skein_shown_finished()) AS finished,
+    count(*) FILTER (WHERE j.shown = skein_shown_dead()) AS dead,
+    min(j.run_at) FILTER (WHERE j.shown = skein_shown_pending() OR {{is_due}}) AS oldest_pending,
     min(j.run_at) FILTER (WHERE j.shown = skein_shown_scheduled() AND NOT j.is_held
-        AND NOT {{is_due}})
+        AND NOT {{is_due}}) AS next_due
 FROM skein_shown_jobs j
 
--- name: count_queue(clock, queue)
--- columns: queue, pending, scheduled, held, processing, lapsed, finished, dead, oldest_pending,
---     next_due
+-- name: count_queue(clock: real?, queue: text) -> one counts_row
 {{select_counts}} WHERE j.queue = :queue GROUP BY j.queue;
 
--- name: count_all_queues(clock)
+-- name: count_all_queues(clock: real?) -> many counts_row
 {{select_counts}} GROUP BY j.queue;
 
--- name: standing(id, clock)
--- columns: jobs_ahead, limit_key, slots
+-- name: standing(id: int, clock: real?) -> one (jobs_ahead: int, limit_key: text?, slots: int?)
 SELECT (SELECT count(*) FROM skein_shown_jobs j
         WHERE j.queue = own.queue AND (j.shown = skein_shown_pending() OR {{is_due}})
-            AND (own.priority, j.run_at, j.id) < (j.priority, own.run_at, own.id)),
+            AND (own.priority, j.run_at, j.id) < (j.priority, own.run_at, own.id)) AS jobs_ahead,
     own.limit_key,
     (SELECT l.most FROM skein_job_limits l WHERE l.queue = own.queue AND l.key = own.limit_key)
+        AS slots
 FROM skein_jobs own WHERE own.id = :id;
 
--- name: next_due(queue, clock)
+-- name: next_due(queue: text, clock: real?) -> one int
 -- Returns the earliest time at which a claim may get a job, or no row. If jobs are held, that
 -- includes each lapse of a lease and each expiry, since either may free a slot.
 SELECT greatest(earliest.due_at, earliest.now) FROM (
@@ -137,8 +148,8 @@ SELECT greatest(earliest.due_at, earliest.now) FROM (
 ) AS earliest
 WHERE earliest.due_at IS NOT NULL;
 
--- name: uncounted_attempts(id)
+-- name: uncounted_attempts(id: int) -> one int
 SELECT uncounted FROM skein_jobs WHERE id = :id;
 
--- name: is_paused(queue)
+-- name: is_paused(queue: text) -> exists
 SELECT 1 FROM skein_paused_queues WHERE queue = :queue;

@@ -1,16 +1,17 @@
 -- Saves, reads and prunes the results of jobs. `:clock` is the user's time in epoch seconds, or
 -- NULL for the server's.
 
--- name: save(clock, id, result, ttl)
+-- name: save(clock: real?, id: int, result: text, ttl: int) -> exists
 SELECT skein_save_results(skein_now(:clock), ARRAY[:id::bigint], ARRAY[:result::text],
     ARRAY[:ttl::bigint]), skein_wake('results');
 
--- name: get(id, clock)
+-- name: get(id: int, clock: real?) -> one text
 SELECT result FROM skein_job_results
 WHERE id = :id AND (expires_at IS NULL OR expires_at > skein_now(:clock));
 
--- name: find_end(clock, id)
--- columns: number, pause, outcome, result, last_error, died_at, progress, progress_text, queue
+-- name: find_end(clock: real?, id: int)
+--     -> one (number: int, pause: real?, outcome: int?, result: text?, last_error: text?,
+--     died_at: int?, progress: real?, progress_text: text?, queue: text?)
 -- Returns a row about the job, and then one with the seconds until asking again may help. It names
 -- the function's results itself, because read-only clients also run it on older schemas.
 WITH job_end (outcome, result, last_error, died_at, progress, progress_text, pause, queue)
@@ -22,7 +23,7 @@ UNION ALL
 SELECT 0, pause, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM job_end
 ORDER BY number DESC;
 
--- name: prune_slice(clock, older_than, keep, limit)
+-- name: prune_slice(clock: real?, older_than: int?, keep: int?, limit: int) -> one int
 -- Removes results that have expired, are older than `:older_than` seconds, or are not among the
 -- newest `:keep`. Returns how many it has removed.
 WITH removed AS (

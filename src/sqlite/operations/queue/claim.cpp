@@ -1,5 +1,6 @@
 // Claims from one queue or from several, and attaching to a claim that already exists.
 
+#include "sqlite/store/queue/claim.hpp"
 #include "backend/events.hpp"
 #include "runtime/event_sink.hpp"
 #include "runtime/time.hpp"
@@ -9,6 +10,9 @@
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/operations/scheduler.hpp"
 #include "sqlite/operations/workers.hpp"
+#include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/inspect.hpp"
+#include "sqlite/store/queue/metadata.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -41,7 +45,7 @@ public:
     {
         return request_.is_prefetch ? prefetch_key_ : target_.wait_key;
     }
-    engine::poll_result poll(sqlite::connection connection, clock::wall_time now) override;
+    engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
     void committed() noexcept override;
 
@@ -79,15 +83,15 @@ private:
     runtime::small_vector<std::shared_ptr<backend::job_lease>> leases_;
 };
 
-engine::poll_result job_claim_waiter::poll(sqlite::connection connection, clock::wall_time now)
+engine::poll_result job_claim_waiter::poll(store::file_tables& file, clock::wall_time now)
 {
-    const bool has_work = std::ranges::any_of(target_.queues, [&](const file_queue* queue) {
-        queue_statements* const statements = queue->store->find(connection);
-        // Report work if the tables are missing, so that the next batch creates them.
-        return statements == nullptr ||
-               statements->claimer.has_work(queue->name(), runtime::to_seconds(now));
-    });
-    return engine::work_if(has_work);
+    if (!file.is_current()) {
+        return engine::work_if(true);
+    }
+    session& db = file.to_read();
+    return engine::work_if(std::ranges::any_of(target_.queues, [&](const file_queue* queue) {
+        return store::has_claim_work(db, queue->name(), runtime::to_seconds(now));
+    }));
 }
 
 engine::serve_result job_claim_waiter::serve(std::span<waiter* const> waiters, engine::batch* tx)
@@ -152,17 +156,22 @@ std::int64_t job_claim_waiter::visibility_in(const file_queue& queue) const noex
 job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std::size_t limit) const
 {
     group_claim total;
+    session& db = batch.tables();
     const std::int64_t now = runtime::to_seconds(batch.now());
     for (std::size_t index = 0; index != target_.queues.size() && total.is_finished; ++index) {
         const file_queue& queue = *target_.queues[index];
-        store::job_claimer& claimer = queue.ready(batch).claimer;
-        store::job_claimer::claim_result claimed = claimer.claim_some(
-            {queue.name(), request_.worker, visibility_in(queue), request_.is_prefetch},
-            static_cast<std::int64_t>(limit - total.jobs.size()), now);
-        if (claimer.may_have_swept()) {
-            batch.notify_waiters(*queue.store); // those that wait for the end of a job
+        store::job_claim_result claimed =
+            store::claim_some_jobs(db,
+                                   {.queue = queue.name(),
+                                    .worker_id = request_.worker,
+                                    .visibility = visibility_in(queue),
+                                    .is_prefetch = request_.is_prefetch,
+                                    .lapse_error = core::lapsed_error},
+                                   static_cast<std::int64_t>(limit - total.jobs.size()), now);
+        if (claimed.sweep.had_expired_jobs || claimed.sweep.had_lapsed_leases) {
+            batch.notify_waiters(*queue.source->ends); // those that wait for the end of a job
         }
-        emit_swept(batch, *queue.source, claimer.swept());
+        emit_swept(batch, *queue.source, claimed.sweep.jobs);
         emit_lapsed(batch, *queue.source, claimed.jobs);
 
         total.jobs.reserve(total.jobs.size() + claimed.jobs.size());
@@ -183,9 +192,7 @@ void job_claim_waiter::make_leases(std::span<sourced_job> jobs)
     leases_.clear();
     for (auto& [queue_index, job] : jobs) {
         const file_queue& queue = *target_.queues[queue_index];
-        const bool can_have_metadata = job.has_metadata || queue.store->creates_schema();
-        leases_.push_back(
-            allocator_.make(queue.self(), std::move(job), visibility_in(queue), can_have_metadata));
+        leases_.push_back(allocator_.make(queue.self(), std::move(job), visibility_in(queue)));
     }
     result.reserve(leases_.size());
 }
@@ -226,12 +233,12 @@ public:
                });
     }
 
-    std::optional<clock::wall_time> next_due(sqlite::connection connection,
+    std::optional<clock::wall_time> next_due(store::file_tables& file,
                                              clock::wall_time since) override
     {
         std::optional<clock::wall_time> earliest;
         for (const std::shared_ptr<queue_source>& queue : queues_) {
-            const std::optional<clock::wall_time> due = queue->next_due(connection, since);
+            const std::optional<clock::wall_time> due = queue->next_due(file, since);
             if (due && (!earliest || *due < *earliest)) {
                 earliest = due;
             }
@@ -277,13 +284,12 @@ private:
 };
 
 /// Null if the fence does not hold, or if the job is in another queue.
-std::shared_ptr<backend::job_lease> read_lease(queue_statements& statements,
-                                               const file_queue& queue,
+std::shared_ptr<backend::job_lease> read_lease(session& db, const file_queue& queue,
                                                const core::job_fence& fence, std::int64_t now)
 {
-    const std::optional<std::int64_t> leased_until = statements.finisher.leased_until(fence);
+    const std::optional<std::int64_t> leased_until = store::job_leased_until(db, fence);
     std::optional<store::live_job> live =
-        leased_until ? statements.inspection.find_live(fence.id) : std::nullopt;
+        leased_until ? store::find_live_job(db, fence.id) : std::nullopt;
     if (!live || live->queue != queue.name()) {
         return nullptr;
     }
@@ -294,13 +300,9 @@ std::shared_ptr<backend::job_lease> read_lease(queue_statements& statements,
     claimed.claimed_at = live->claimed_at.value_or(now); // not every program writes it
     claimed.claim_expires_at = *leased_until;
     claimed.run_at = live->run_at;
-    claimed.has_metadata = statements.metadata.has_table();
-    if (claimed.has_metadata) {
-        claimed.metadata = statements.metadata.find_for_claim(fence.id);
-    }
-    const bool can_have_metadata = claimed.has_metadata || queue.store->creates_schema();
+    claimed.metadata = store::find_claim_metadata(db, fence.id);
     return std::make_shared<backend::job_lease>(queue.self(), std::move(claimed),
-                                                queue.settings().visibility, can_have_metadata);
+                                                queue.settings().visibility);
 }
 
 } // namespace
@@ -332,11 +334,10 @@ file_queue::choice(std::vector<std::shared_ptr<const backend::queue>> queues) co
 runtime::request<std::shared_ptr<backend::job_lease>>
 file_queue::attach(core::job_fence fence) const
 {
-    auto read = [queue = self(), fence = std::move(fence)](queue_statements& statements,
-                                                           std::int64_t now) {
-        return read_lease(statements, *queue, fence, now);
+    auto read = [queue = self(), fence = std::move(fence)](session& db, std::int64_t now) {
+        return read_lease(db, *queue, fence, now);
     };
-    return make_read_op(engine(), store, std::move(read));
+    return make_read_op(engine(), std::move(read));
 }
 
 } // namespace skein::sqlite::operations

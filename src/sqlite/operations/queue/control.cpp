@@ -1,9 +1,13 @@
 // What can be done to jobs without holding them: cancel, change, ask to stop, pause and sweep.
 
+#include "sqlite/store/queue/control.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/queue.hpp"
+#include "sqlite/store/queue/held_jobs.hpp"
+#include "sqlite/store/queue/list.hpp"
+#include "sqlite/store/queue/sweep.hpp"
 
 #include <utility>
 
@@ -18,16 +22,16 @@ backend::bulk_step for_live_jobs(const std::shared_ptr<const file_queue>& queue,
                                  core::job_filter filter, Action action)
 {
     const auto find_last = [queue](engine::batch& batch) {
-        return backend::row_position{.id = queue->ready(batch).selection.last_id()};
+        return backend::row_position{.id = store::last_live_job_id(batch.tables())};
     };
     const auto run_slice = [queue, filter = std::move(filter),
                             action](engine::batch& batch, const backend::slice_range& range) {
-        store::job_selection& selection = queue->ready(batch).selection;
+        session& db = batch.tables();
         const std::int64_t now = runtime::to_seconds(batch.now());
         backend::slice_result slice{.end = range.after};
         store::run_slice(batch.connection(), range.max_rows, [&](std::int64_t limit) {
-            const store::job_slice jobs = selection.next_slice(queue->name(), filter, slice.end.id,
-                                                               range.last.id, limit, now);
+            const store::job_slice jobs = store::next_job_slice(
+                db, queue->name(), filter, slice.end.id, range.last.id, limit, now);
             for (const std::int64_t id : jobs.ids) {
                 slice.count += action(*queue, batch, id) ? 1U : 0U;
             }
@@ -42,24 +46,22 @@ backend::bulk_step for_live_jobs(const std::shared_ptr<const file_queue>& queue,
 
 bool cancel_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
 {
-    queue_statements& statements = queue.ready(batch);
-    const auto job = find_reported_job(batch, statements, id);
-    const bool is_cancelled = statements.control.cancel(queue.name(), id);
+    const auto job = find_reported_job(batch, id);
+    const bool is_cancelled = store::cancel_job(batch.tables(), queue.name(), id);
     if (is_cancelled) {
-        queue_store::notify_end(batch, id);
+        job_end_source::notify_end(batch, id);
         batch.notify_waiters(*queue.source); // another job may have got its concurrency slot
         emit_cancelled(batch, job);
     }
     return is_cancelled;
 }
 
-bool cancel_in_any_queue(queue_store& store, engine::batch& batch, std::int64_t id)
+bool cancel_in_any_queue(engine::batch& batch, std::int64_t id)
 {
-    queue_statements& statements = store.ready(batch);
-    const auto job = find_reported_job(batch, statements, id);
-    const bool is_cancelled = statements.control.cancel(id);
+    const auto job = find_reported_job(batch, id);
+    const bool is_cancelled = store::cancel_job(batch.tables(), id);
     if (is_cancelled) {
-        queue_store::notify_end(batch, id);
+        job_end_source::notify_end(batch, id);
         batch.notify_all_waiters(); // as in `cancel_in`, but the queue is unknown
         emit_cancelled(batch, job);
     }
@@ -69,9 +71,9 @@ bool cancel_in_any_queue(queue_store& store, engine::batch& batch, std::int64_t 
 bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
                const core::job_change& changes)
 {
-    const bool is_changed = queue.ready(batch).control.change(
-        queue.name(), id, backend::counted_from(changes, batch.now()),
-        runtime::to_seconds(batch.now()));
+    const bool is_changed = store::change_job(batch.tables(), queue.name(), id,
+                                              backend::counted_from(changes, batch.now()),
+                                              runtime::to_seconds(batch.now()));
     if (is_changed) {
         batch.notify_waiters(*queue.source);
     }
@@ -81,14 +83,15 @@ bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
 /// Dead-letters at most `limit` jobs, or all if it is negative.
 std::int64_t sweep_in(const file_queue& queue, engine::batch& batch, std::int64_t limit)
 {
-    store::job_sweeper& sweeper = queue.ready(batch).sweeper;
-    const std::int64_t count = sweeper.sweep(queue.name(), runtime::to_seconds(batch.now()), limit);
-    if (count != 0) {
-        batch.notify_waiters(*queue.store);
+    const std::vector<store::swept_job> swept =
+        store::sweep_jobs(batch.tables(), {queue.name(), core::lapsed_error},
+                          runtime::to_seconds(batch.now()), limit);
+    if (!swept.empty()) {
+        batch.notify_waiters(*queue.source->ends);
         batch.notify_waiters(*queue.source);
     }
-    emit_swept(batch, *queue.source, sweeper.swept());
-    return count;
+    emit_swept(batch, *queue.source, swept);
+    return std::ssize(swept);
 }
 
 } // namespace
@@ -125,24 +128,24 @@ backend::bulk_operation file_queue::change_many(core::job_filter filter,
 runtime::request<bool> file_queue::request_stop(std::int64_t id) const
 {
     return make_write_op([queue = self(), id](engine::batch& batch) {
-        store::stop_requests& stops = queue->ready_features(batch).stops.ready(batch);
-        return stops.request(queue->name(), id, runtime::to_seconds(batch.now()));
+        return store::request_job_stop(batch.tables(), queue->name(), id,
+                                       runtime::to_seconds(batch.now()));
     });
 }
 
 // The first slice also changes the state of the queue, in the same commit.
 backend::bulk_operation file_queue::set_paused(bool is_paused) const
 {
-    return {make_bulk_step(
-        [queue = self(), is_paused](engine::batch& batch, const backend::slice_range& range) {
-            store::queue_pauses& pauses = queue->ready_features(batch).held.ready(batch);
-            const bool is_changed = range.is_first && (is_paused ? pauses.pause(queue->name())
-                                                                 : pauses.resume(queue->name()));
-            batch.notify_waiters(*queue->source);
-            return backend::slice_result{
-                .count = is_changed ? 1U : 0U,
-                .has_more = pauses.move_slice(queue->name(), range.max_rows).may_have_more};
-        })};
+    return {make_bulk_step([queue = self(), is_paused](engine::batch& batch,
+                                                       const backend::slice_range& range) {
+        session& db = batch.tables();
+        const bool is_changed =
+            range.is_first && store::set_queue_paused(db, queue->name(), is_paused);
+        batch.notify_waiters(*queue->source);
+        return backend::slice_result{
+            .count = is_changed ? 1U : 0U,
+            .has_more = store::move_paused_jobs(db, queue->name(), range.max_rows).may_have_more};
+    })};
 }
 
 backend::bulk_operation file_queue::sweep() const
@@ -159,11 +162,9 @@ runtime::request<std::size_t> file_queue::sweep_at_once() const
     });
 }
 
-runtime::request<bool> cancel_job(engine::file_engine& engine, std::int64_t id)
+runtime::request<bool> cancel_job(engine::file_engine& /*engine*/, std::int64_t id)
 {
-    return make_write_op([store = queue_store_of(engine), id](engine::batch& batch) {
-        return cancel_in_any_queue(*store, batch, id);
-    });
+    return make_write_op([id](engine::batch& batch) { return cancel_in_any_queue(batch, id); });
 }
 
 } // namespace skein::sqlite::operations

@@ -1,5 +1,6 @@
 // Reading, redriving and removing the dead letters of a queue.
 
+#include "sqlite/store/queue/dead_letters.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
@@ -22,11 +23,11 @@ store::time_cursor to_time_cursor(const backend::row_position& position) noexcep
     return {position.time, position.fraction, position.id};
 }
 
-list_page<job_info> make_page(store::dead_letter_page stored, store::job_metadata_table& metadata)
+list_page<job_info> make_page(session& db, store::dead_letter_page stored)
 {
     list_page<job_info> page;
     for (store::dead_job& job : stored.jobs) {
-        page.push_back(make_info(std::move(job), metadata));
+        page.push_back(make_info(db, std::move(job)));
     }
     if (stored.next) {
         const backend::job_cursor next{.time = stored.next->second,
@@ -42,22 +43,24 @@ list_page<job_info> make_page(store::dead_letter_page stored, store::job_metadat
 std::optional<std::int64_t> redrive_in(const file_queue& queue, engine::batch& batch,
                                        std::int64_t id)
 {
-    // Create the table in which the new job keeps the error of the dead one.
-    static_cast<void>(queue.metadata_if_possible(batch));
     const std::optional<std::int64_t> new_id =
-        queue.ready(batch).dead.redrive(queue.name(), id, runtime::to_seconds(batch.now()));
+        store::redrive_job(batch.tables(), queue.name(), id, runtime::to_seconds(batch.now()));
     if (new_id) {
         batch.notify_waiters(*queue.source);
-        queue_store::notify_end(batch, id);
+        job_end_source::notify_end(batch, id);
         emit_enqueued(batch, *queue.source, *new_id, backend::job_origin::redrive);
     }
     return new_id;
 }
 
-void remove_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
+/// Returns false if the queue has no such dead letter.
+bool remove_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
 {
-    queue.ready(batch).dead.remove(id);
-    queue_store::notify_end(batch, id);
+    const bool is_removed = store::remove_dead_job(batch.tables(), queue.name(), id);
+    if (is_removed) {
+        job_end_source::notify_end(batch, id);
+    }
+    return is_removed;
 }
 
 /// A bulk step that calls `action(queue, batch, id, slice)` for the dead jobs that the filter
@@ -69,22 +72,18 @@ backend::bulk_step for_dead_jobs(const std::shared_ptr<const file_queue>& queue,
 {
     filter.queue = queue->name();
     const auto find_last = [queue, limits](engine::batch& batch) {
-        return to_row_position(queue->ready(batch).dead.last_to_prune(
-            queue->name(), limits, runtime::to_seconds(batch.now())));
+        return to_row_position(store::last_dead_job_to_prune(batch.tables(), queue->name(), limits,
+                                                             runtime::to_seconds(batch.now())));
     };
     const auto run_slice = [queue, filter = std::move(filter),
                             action](engine::batch& batch, const backend::slice_range& range) {
-        backend::slice_result slice{.end = range.after};
-        store::run_slice(batch.connection(), range.max_rows, [&](std::int64_t limit) {
-            const store::dead_letter_slice jobs = queue->ready(batch).dead.next_slice(
-                {filter, to_time_cursor(slice.end), to_time_cursor(range.last)}, limit);
-            for (const std::int64_t id : jobs.ids) {
-                action(*queue, batch, id, slice);
-            }
-            slice.end = to_row_position(jobs.end);
-            slice.has_more = !jobs.is_last;
-            return jobs.is_last ? 0 : limit;
-        });
+        store::dead_letter_walk walk{filter, to_time_cursor(range.after),
+                                     to_time_cursor(range.last)};
+        backend::slice_result slice;
+        slice.has_more = store::advance_dead_job_walk(
+            batch.tables(), walk, range.max_rows,
+            [&](std::int64_t id) { action(*queue, batch, id, slice); });
+        slice.end = to_row_position(walk.after);
         return slice;
     };
     return make_bulk_step(find_last, run_slice);
@@ -94,13 +93,12 @@ backend::bulk_step for_dead_jobs(const std::shared_ptr<const file_queue>& queue,
 
 runtime::request<std::optional<job_info>> file_queue::find_dead_letter(std::int64_t id) const
 {
-    const auto read = [queue = self(), id](queue_statements& statements, std::int64_t /*now*/) {
-        std::optional<store::dead_job> job = statements.dead.find(id);
-        return job && job->queue == queue->name()
-                   ? std::optional(make_info(*std::move(job), statements.metadata))
-                   : std::nullopt;
+    const auto read = [queue = self(), id](session& db, std::int64_t /*now*/) {
+        std::optional<store::dead_job> job = store::find_dead_job(db, id);
+        return job && job->queue == queue->name() ? std::optional(make_info(db, *std::move(job)))
+                                                  : std::nullopt;
     };
-    return make_read_op(engine(), store, read);
+    return make_read_op(engine(), read);
 }
 
 runtime::request<list_page<job_info>>
@@ -115,19 +113,17 @@ file_queue::list_dead_letters(core::dead_letter_filter filter,
     if (after) {
         cursor = {after->time, after->fraction, after->id};
     }
-    const auto read = [filter = std::move(filter), direction, cursor,
-                       limit](queue_statements& statements, std::int64_t /*now*/) {
-        return make_page(statements.dead.list(filter, direction, cursor, limit),
-                         statements.metadata);
+    const auto read = [filter = std::move(filter), direction, cursor, limit](session& db,
+                                                                             std::int64_t /*now*/) {
+        return make_page(db, store::list_dead_jobs(db, filter, direction, cursor, limit));
     };
-    return make_scan_op(engine(), store, read);
+    return make_scan_op(engine(), read);
 }
 
 runtime::request<std::optional<std::int64_t>> file_queue::redrive(std::int64_t id) const
 {
-    return make_write_op([queue = self(), id](engine::batch& batch) {
-        return queue->ready(batch).dead.find(id) ? redrive_in(*queue, batch, id) : std::nullopt;
-    });
+    return make_write_op(
+        [queue = self(), id](engine::batch& batch) { return redrive_in(*queue, batch, id); });
 }
 
 backend::bulk_operation file_queue::redrive_many(core::dead_letter_filter filter) const
@@ -144,14 +140,8 @@ backend::bulk_operation file_queue::redrive_many(core::dead_letter_filter filter
 
 runtime::request<bool> file_queue::remove_dead_letter(std::int64_t id) const
 {
-    return make_write_op([queue = self(), id](engine::batch& batch) {
-        const std::optional<store::dead_job> job = queue->ready(batch).dead.find(id);
-        const bool is_in_queue = job && job->queue == queue->name();
-        if (is_in_queue) {
-            remove_in(*queue, batch, id);
-        }
-        return is_in_queue;
-    });
+    return make_write_op(
+        [queue = self(), id](engine::batch& batch) { return remove_in(*queue, batch, id); });
 }
 
 backend::bulk_operation file_queue::remove_dead_letters(core::dead_letter_filter filter,

@@ -27,9 +27,9 @@ public:
     }
 
     /// Enqueues the collected jobs, and sets their results.
-    void flush(store::job_enqueuer& enqueuer, std::int64_t now)
+    void flush(session& db, std::int64_t now)
     {
-        const std::vector<std::int64_t> ids = enqueuer.enqueue(jobs_, now);
+        const std::vector<std::int64_t> ids = store::enqueue_jobs(db, jobs_, now);
         for (std::size_t index = 0; index != ids.size(); ++index) {
             *results_[index] = {ids[index]};
         }
@@ -56,8 +56,6 @@ public:
     std::vector<enqueued_job> result;
 
 private:
-    [[nodiscard]] enqueued_job enqueue_keyed(engine::batch& batch,
-                                             const backend::job_request& request) const;
     void emit_created(engine::batch& batch) const;
 
     std::shared_ptr<const file_queue> queue_;
@@ -67,7 +65,7 @@ private:
 void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::batch& batch)
 {
     batch.note_addition();
-    store::job_enqueuer& enqueuer = queue_->ready(batch).enqueuer;
+    session& db = batch.tables();
     const std::int64_t now = runtime::to_seconds(batch.now());
     plain_jobs plain;
     for (engine::write_op* const member : group) {
@@ -77,14 +75,15 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
             backend::job_request& request = op.request_.jobs[index];
             request.count_from(batch.now());
             if (request.has_keys()) {
-                plain.flush(enqueuer, now); // keeps the ids in the order of the calls
-                op.result[index] = op.enqueue_keyed(batch, request);
+                plain.flush(db, now); // keeps the ids in the order of the calls
+                op.result[index] =
+                    to_public(store::enqueue_job(db, request.job, request.keys(), now));
             } else {
                 plain.add(request.job, op.result[index]);
             }
         }
     }
-    plain.flush(enqueuer, now);
+    plain.flush(db, now);
 
     const queue_source* last_notified = nullptr;
     for (engine::write_op* const member : group) {
@@ -97,23 +96,6 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
             op.emit_created(batch);
         }
     }
-}
-
-enqueued_job enqueue_op::enqueue_keyed(engine::batch& batch,
-                                       const backend::job_request& request) const
-{
-    const core::job_keys keys = request.keys();
-    if (keys.unique) {
-        queue_->features->unique.ready(batch);
-    }
-    if (keys.limit) {
-        queue_->features->held.ready(batch);
-    }
-    if (keys.headers) {
-        queue_->features->metadata.ready(batch);
-    }
-    return to_public(
-        queue_->ready(batch).keyed.enqueue(request.job, keys, runtime::to_seconds(batch.now())));
 }
 
 void enqueue_op::emit_created(engine::batch& batch) const

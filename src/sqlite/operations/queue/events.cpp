@@ -1,4 +1,7 @@
 #include "sqlite/operations/queue/events.hpp"
+#include "sqlite/store/queue/dead_letters.hpp"
+#include "sqlite/store/queue/inspect.hpp"
+#include "sqlite/store/queue/metadata.hpp"
 
 #include "core/error.hpp"
 
@@ -19,12 +22,6 @@ void record_enqueued(engine::batch& batch, backend::reported_job job, backend::j
         });
 }
 
-/// The tables exist, because the batch has just written to them.
-queue_statements& statements_of(engine::batch& batch, const queue_source& queue)
-{
-    return queue.store->open_as_is(batch);
-}
-
 } // namespace
 
 void emit_enqueued(engine::batch& batch, const queue_source& queue, std::int64_t id,
@@ -42,16 +39,15 @@ void emit_enqueued(engine::batch& batch, const queue_source& queue, std::int64_t
     if (!batch.is_observed()) {
         return;
     }
-    queue_statements& statements = statements_of(batch, queue);
-    const std::optional<store::live_job> job = statements.inspection.find_live(id);
+    session& db = batch.tables();
+    const std::optional<store::live_job> job = store::find_live_job(db, id);
     record_enqueued(batch, {queue.name, id, job ? job->payload : std::string_view()}, origin,
-                    statements.metadata.headers(id));
+                    store::find_job_metadata(db, id).headers);
 }
 
-std::optional<backend::reported_job>
-find_reported_job(engine::batch& batch, queue_statements& statements, std::int64_t id)
+std::optional<backend::reported_job> find_reported_job(engine::batch& batch, std::int64_t id)
 {
-    const auto job = batch.is_observed() ? statements.inspection.find_live(id) : std::nullopt;
+    const auto job = batch.is_observed() ? store::find_live_job(batch.tables(), id) : std::nullopt;
     return job ? std::optional(backend::reported_job(job->queue, id, job->payload)) : std::nullopt;
 }
 
@@ -87,7 +83,7 @@ void emit_swept(engine::batch& batch, const queue_source& queue,
         }
         if (batch.is_observed()) {
             const std::optional<store::dead_job> letter =
-                statements_of(batch, queue).dead.find(job.id);
+                store::find_dead_job(batch.tables(), job.id);
             const std::string_view payload = letter ? letter->payload : std::string_view();
             batch.record_event([dead = backend::reported_job(queue.name, job.id, payload),
                                 job](runtime::event_sink& sink) {

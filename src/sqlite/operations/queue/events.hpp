@@ -3,7 +3,8 @@
 #include "backend/events.hpp"
 #include "backend/queue.hpp"
 #include "sqlite/engine/batch.hpp"
-#include "sqlite/operations/queue/tables.hpp"
+#include "sqlite/operations/queue/sources.hpp"
+#include "sqlite/store/queue/sweep.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -24,8 +25,8 @@ void emit_enqueued(engine::batch& batch, const queue_source& queue, std::int64_t
                    backend::job_origin origin);
 
 /// Reads a live job for its event. Returns nothing if there is no observer, or no such job.
-[[nodiscard]] std::optional<backend::reported_job>
-find_reported_job(engine::batch& batch, queue_statements& statements, std::int64_t id);
+[[nodiscard]] std::optional<backend::reported_job> find_reported_job(engine::batch& batch,
+                                                                     std::int64_t id);
 
 /// `job` is the result of `find_reported_job` from before the cancellation.
 void emit_cancelled(engine::batch& batch, const std::optional<backend::reported_job>& job);

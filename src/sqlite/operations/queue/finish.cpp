@@ -1,5 +1,6 @@
 // What the holder of a lease does: finish the job, extend or check the lease, save a checkpoint.
 
+#include "sqlite/store/queue/finish.hpp"
 #include "backend/queue.hpp"
 #include "core/saturating.hpp"
 #include "runtime/time.hpp"
@@ -7,6 +8,9 @@
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/queue.hpp"
+#include "sqlite/store/queue/control.hpp"
+#include "sqlite/store/queue/metadata.hpp"
+#include "sqlite/store/queue/results.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -48,44 +52,45 @@ retry_outcome outcome_of(store::retry_outcome outcome) noexcept
     return retry_outcome::stale;
 }
 
-retry_outcome apply_action(store::job_finisher& finisher, const core::job_fence& fence,
-                           const job_action& action, clock::wall_time time)
+retry_outcome apply_action(session& db, const core::job_fence& fence, const job_action& action,
+                           clock::wall_time time)
 {
     const std::int64_t now = runtime::to_seconds(time);
     switch (action.what) {
     case action_kind::ack:
-        return outcome_of(finisher.ack(fence, now));
+        return outcome_of(store::ack_job(db, fence, now));
     case action_kind::retry:
-        return outcome_of(finisher.retry(fence, runtime::seconds_until(time, action.delay),
-                                         backend::last_attempt_error(action), now));
+        return outcome_of(store::retry_job(db, fence, runtime::seconds_until(time, action.delay),
+                                           action.error, now));
     case action_kind::fail:
-        return outcome_of(finisher.fail(fence, action.error, now));
+        return outcome_of(store::fail_job(db, fence, action.error, now));
     case action_kind::extend:
-        return outcome_of(finisher.extend(fence, action.seconds, now));
+        return outcome_of(store::extend_job(db, fence, action.seconds, now));
     case action_kind::release:
-        return outcome_of(action.stays_lapsed ? finisher.release_as_lapsed(fence, now)
-                                              : finisher.release(fence, now));
+        return outcome_of(action.stays_lapsed ? store::release_job_as_lapsed(db, fence, now)
+                                              : store::release_job(db, fence, now));
     case action_kind::snooze:
-        return outcome_of(finisher.snooze(fence, runtime::seconds_until(time, action.delay), now));
+        return outcome_of(
+            store::snooze_job(db, fence, runtime::seconds_until(time, action.delay), now));
     }
     return retry_outcome::stale;
 }
 
 /// Returns false, having changed nothing, if the jobs must be finished one by one.
-bool apply_action_to_set(store::job_set_finisher& finisher,
-                         store::job_set_finisher::fence_set fences, const job_action& action,
+bool apply_action_to_set(session& db, store::job_fence_set fences, const job_action& action,
                          clock::wall_time time)
 {
     const std::int64_t now = runtime::to_seconds(time);
     switch (action.what) {
     case action_kind::ack:
-        return finisher.ack(fences);
+        return store::ack_jobs(db, fences);
     case action_kind::retry:
-        return finisher.requeue(fences, runtime::seconds_until(time, action.delay), now);
+        return store::requeue_jobs(db, fences, runtime::seconds_until(time, action.delay),
+                                   action.error, now);
     case action_kind::fail:
-        return finisher.fail(fences, action.error, now);
+        return store::fail_jobs(db, fences, action.error, now);
     case action_kind::extend:
-        return finisher.extend(fences, action.seconds, now);
+        return store::extend_jobs(db, fences, action.seconds, now);
     case action_kind::release:
     case action_kind::snooze:
         break;
@@ -102,10 +107,11 @@ void write_progress(engine::batch& batch, const std::shared_ptr<job_lease>& leas
     if (latest == nullptr) {
         return;
     }
-    queue_of(*lease).metadata(batch).set_progress(lease->fence.id, latest->fraction, latest->text);
-    queue_store::notify_progress(batch, lease->fence.id);
+    store::set_job_progress(batch.tables(), lease->fence.id, latest->fraction, latest->text);
+    lease->has_stored_metadata = true;
+    job_end_source::notify_progress(batch, lease->fence.id);
     // Inside a user's transaction a savepoint may undo the write, so the next heartbeat repeats it.
-    if (batch.can_postpone()) {
+    if (batch.engine().running_callback() == runtime::callback_mode::off) {
         batch.after_commit([lease, latest] { lease->progress.mark_written(latest); });
     }
 }
@@ -113,7 +119,7 @@ void write_progress(engine::batch& batch, const std::shared_ptr<job_lease>& leas
 /// Turns the backoff of a retry into a delay, from the number of attempts that count.
 job_action resolve_backoff(engine::batch& batch, const job_lease& lease, job_action action)
 {
-    const std::int64_t uncounted = queue_of(lease).ready(batch).uncounted.of(lease.fence.id);
+    const std::int64_t uncounted = store::uncounted_attempts_of(batch.tables(), lease.fence.id);
     action.delay = action.backoff->after(*lease.fence.attempts - uncounted);
     action.backoff.reset();
     return action;
@@ -129,30 +135,14 @@ void notify_affected_waiters(engine::batch& batch, const job_lease& lease, actio
                              retry_outcome outcome)
 {
     if (kind == action_kind::ack) {
-        if (batch.has_waiters(*queue_of(lease).store)) {
-            queue_store::notify_end(batch, lease.fence.id);
+        if (batch.has_waiters(*queue_of(lease).source->ends)) {
+            job_end_source::notify_end(batch, lease.fence.id);
         }
     } else if (kind == action_kind::fail || outcome == retry_outcome::dead) {
-        queue_store::notify_end(batch, lease.fence.id);
+        job_end_source::notify_end(batch, lease.fence.id);
         batch.notify_all_waiters(); // another job may have got the slot of its concurrency key
     } else {
         batch.notify_waiters(*queue_of(lease).source);
-    }
-}
-
-/// Stores the error of a retry, and the result. A dead letter has its error in its own row.
-void store_error_and_result(engine::batch& batch, const job_lease& lease, const job_action& action,
-                            retry_outcome outcome)
-{
-    const file_queue& queue = queue_of(lease);
-    if (action.what == action_kind::retry && outcome == retry_outcome::waiting &&
-        !action.error.empty()) {
-        if (store::job_metadata_table* const metadata = queue.metadata_if_possible(batch)) {
-            metadata->add_error(lease.fence.id, action.error, runtime::to_seconds(batch.now()));
-        }
-    }
-    if (action.result) {
-        queue.store->save_result(batch, lease.fence.id, *action.result, action.result_ttl);
     }
 }
 
@@ -162,7 +152,10 @@ void follow_up(engine::batch& batch, const job_lease& lease, const job_action& a
 {
     if (outcome != retry_outcome::stale) {
         notify_affected_waiters(batch, lease, action.what, outcome);
-        store_error_and_result(batch, lease, action, outcome);
+        if (action.result) {
+            store::save_job_result_and_prune(batch.tables(), lease.fence.id, *action.result,
+                                             action.result_ttl, runtime::to_seconds(batch.now()));
+        }
     }
     if (batch.is_observed()) {
         emit_outcome(batch, lease, action, outcome);
@@ -198,33 +191,41 @@ finish_items leading_set(finish_items items)
 void apply_set(engine::batch& batch, finish_items set)
 {
     const backend::job_update& first = *set.front().update;
-    queue_statements& statements = queue_of(*first.lease).ready(batch);
+    session& db = batch.tables();
     const clock::wall_time now = batch.now();
     std::vector<const core::job_fence*> fences;
     fences.reserve(set.size());
     for (const finish_item& item : set) {
         fences.push_back(&item.update->lease->fence);
     }
-    const bool is_applied =
-        set.size() > 1 && apply_action_to_set(statements.set_finisher, fences, first.action, now);
+    const bool is_applied = set.size() > 1 && apply_action_to_set(db, fences, first.action, now);
     for (const auto& [update, outcome] : set) {
         *outcome = is_applied ? outcome_of(true)
-                              : apply_action(statements.finisher, update->lease->fence,
-                                             update->action, now);
+                              : apply_action(db, update->lease->fence, update->action, now);
     }
+}
+
+/// How many of the jobs have metadata. To spare plain jobs a statement, it looks only for those
+/// whose lease suggests some. A count that is too low merely wakes waiters needlessly.
+std::int64_t count_metadata_rows(session& db, finish_items set)
+{
+    std::vector<std::int64_t> ids;
+    for (const finish_item& item : set) {
+        const job_lease& lease = *item.update->lease;
+        if (!lease.headers.empty() || lease.checkpoint || lease.has_stored_metadata ||
+            *lease.fence.attempts > 1) {
+            ids.push_back(lease.fence.id);
+        }
+    }
+    std::ranges::sort(ids);
+    return ids.empty() ? 0 : std::ssize(sql::queue::metadata::select_ids(db, {.ids = ids}));
 }
 
 /// Like `apply_set`, for acks. An ack gives claims nothing to do, unless a trigger releases a held
 /// job in its place. That shows as more changed rows than the jobs and their metadata account for.
 void ack_set(engine::batch& batch, finish_items set)
 {
-    std::vector<std::int64_t> ids;
-    ids.reserve(set.size());
-    for (const finish_item& item : set) {
-        ids.push_back(item.update->lease->fence.id);
-    }
-    std::ranges::sort(ids);
-    const int metadata_rows = queue_of(*set.front().update->lease).ready(batch).metadata.count(ids);
+    const std::int64_t metadata_rows = count_metadata_rows(batch.tables(), set);
 
     const std::int64_t changes_before = batch.connection().total_changes();
     apply_set(batch, set);
@@ -240,18 +241,16 @@ void ack_set(engine::batch& batch, finish_items set)
 /// Like `ack_set`, but first copies the jobs to the finished jobs.
 void ack_and_keep_set(engine::batch& batch, finish_items set)
 {
-    const file_queue& queue = queue_of(*set.front().update->lease);
-    queue_statements& statements = queue.ready(batch);
-    store::finished_jobs& finished = queue.features->finished.ready(batch);
+    session& db = batch.tables();
     const std::int64_t now = runtime::to_seconds(batch.now());
     // Prune two for each one added, so that expired copies do not pile up.
-    finished.prune_expired(2 * std::ssize(set), now);
+    sql::queue::results::prune_finished(db, {.now = now, .limit = 2 * std::ssize(set)});
 
     std::set<std::int64_t> unacked_copies;
     for (const finish_item& item : set) {
         const job_lease& lease = *item.update->lease;
-        if (statements.finisher.keep_finished(lease.fence, statements.metadata.find(lease.fence.id),
-                                              *queue_of(lease).settings().keep_finished, now)) {
+        if (store::keep_finished_job(db, lease.fence, *queue_of(lease).settings().keep_finished,
+                                     now)) {
             unacked_copies.insert(lease.fence.id);
         }
     }
@@ -262,7 +261,7 @@ void ack_and_keep_set(engine::batch& batch, finish_items set)
         }
     }
     for (const std::int64_t id : unacked_copies) { // a user's trigger has kept the job
-        finished.remove(id);
+        sql::queue::results::remove_finished(db, {.id = id});
     }
 }
 
@@ -273,8 +272,7 @@ void finish_set(engine::batch& batch, finish_items set)
     const job_lease& lease = *first->lease;
     if (first->action.backoff) {
         const job_action retry = resolve_backoff(batch, lease, first->action);
-        *first_outcome =
-            apply_action(queue_of(lease).ready(batch).finisher, lease.fence, retry, batch.now());
+        *first_outcome = apply_action(batch.tables(), lease.fence, retry, batch.now());
         follow_up(batch, lease, retry, *first_outcome);
         return;
     }
@@ -351,11 +349,8 @@ void finish_jobs_op::find_stop_requests(engine::batch& batch)
     asked_to_stop_.clear();
     for (std::size_t index = 0; index != updates_.size(); ++index) {
         const auto& [lease, action] = updates_[index];
-        if (action.what != action_kind::extend) {
-            continue;
-        }
-        store::stop_requests* const stops = queue_of(*lease).features->stop_requests(batch);
-        if (stops != nullptr && stops->is_requested(lease->fence.id, *lease->fence.attempts)) {
+        if (action.what == action_kind::extend &&
+            store::is_job_stop_requested(batch.tables(), lease->fence)) {
             asked_to_stop_.push_back(index);
         }
     }
@@ -365,8 +360,7 @@ void finish_jobs_op::find_stop_requests(engine::batch& batch)
 void finish_jobs_op::write_last_progress(engine::batch& batch) const
 {
     for (const auto& [lease, action] : updates_) {
-        if (lease->progress_for(action) &&
-            queue_of(*lease).ready(batch).finisher.leased_until(lease->fence)) {
+        if (lease->progress_for(action) && store::job_leased_until(batch.tables(), lease->fence)) {
             write_progress(batch, lease);
         }
     }
@@ -375,10 +369,7 @@ void finish_jobs_op::write_last_progress(engine::batch& batch) const
 void finish_jobs_op::transaction_ends(engine::batch& tx)
 {
     for (const backend::job_update& update : updates_) {
-        queue_statements* const statements = queue_of(*update.lease).store->find_after_write(tx);
-        still_leased_.push_back(statements == nullptr
-                                    ? std::nullopt
-                                    : statements->finisher.leased_until(update.lease->fence));
+        still_leased_.push_back(store::job_leased_until(tx.tables_to_read(), update.lease->fence));
     }
 }
 
@@ -404,23 +395,20 @@ void finish_jobs_op::committed() noexcept
 /// Reads whether leases still hold, and whether their workers were asked to stop.
 class check_leases_op final : public engine::read_op {
 public:
-    check_leases_op(std::shared_ptr<const file_queue> queue,
-                    std::vector<std::shared_ptr<job_lease>> leases)
-        : read_op(engine::read_length::lookup), queue_(std::move(queue)), leases_(std::move(leases))
+    explicit check_leases_op(std::vector<std::shared_ptr<job_lease>> leases)
+        : read_op(engine::read_length::lookup), leases_(std::move(leases))
     {
     }
 
     void run(const engine::read_context& context) override
     {
-        const sqlite::connection connection(context.database.getHandle());
-        store::job_finisher& finisher = queue_->store->open_as_is(connection).finisher;
-        store::stop_requests* const stops = queue_->features->stop_requests(connection);
+        session& db = context.tables.to_read();
         result.clear();
         for (const std::shared_ptr<job_lease>& lease : leases_) {
             const core::job_fence& fence = lease->fence;
-            if (!finisher.leased_until(fence)) {
+            if (!store::job_leased_until(db, fence)) {
                 result.push_back(backend::lease_status::lost);
-            } else if (stops != nullptr && stops->is_requested(fence.id, *fence.attempts)) {
+            } else if (store::is_job_stop_requested(db, fence)) {
                 result.push_back(backend::lease_status::stop_requested);
             } else {
                 result.push_back(backend::lease_status::held);
@@ -431,7 +419,6 @@ public:
     std::vector<backend::lease_status> result;
 
 private:
-    const std::shared_ptr<const file_queue> queue_;
     const std::vector<std::shared_ptr<job_lease>> leases_;
 };
 
@@ -447,18 +434,18 @@ runtime::request<std::vector<retry_outcome>> file_queue::finish(backend::job_upd
 runtime::request<std::vector<backend::lease_status>>
 file_queue::check(std::vector<std::shared_ptr<backend::job_lease>> leases) const
 {
-    return std::make_shared<check_leases_op>(self(), std::move(leases));
+    return std::make_shared<check_leases_op>(std::move(leases));
 }
 
 runtime::request<bool> file_queue::save_checkpoint(std::shared_ptr<backend::job_lease> lease,
                                                    std::string state) const
 {
     return make_write_op(
-        [queue = self(), lease = std::move(lease), state = std::move(state)](engine::batch& batch) {
-            queue->ready_features(batch).metadata.ready(batch);
-            const bool is_saved = queue->ready(batch).finisher.save_checkpoint(
-                lease->fence, state, runtime::to_seconds(batch.now()));
+        [lease = std::move(lease), state = std::move(state)](engine::batch& batch) {
+            const bool is_saved = store::save_job_checkpoint(batch.tables(), lease->fence, state,
+                                                             runtime::to_seconds(batch.now()));
             if (is_saved) {
+                lease->has_stored_metadata = true;
                 write_progress(batch, lease);
             } else {
                 emit_lease_lost(batch, *lease, "save_checkpoint");

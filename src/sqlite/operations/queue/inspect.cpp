@@ -6,6 +6,10 @@
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/job_info.hpp"
 #include "sqlite/operations/queue/queue.hpp"
+#include "sqlite/sql/queue/held_jobs.hpp"
+#include "sqlite/store/queue/claim.hpp"
+#include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/list.hpp"
 
 #include <cstddef>
 #include <utility>
@@ -57,8 +61,7 @@ backend::job_cursor to_job_cursor(const store::job_position& position)
 }
 
 /// Reads the listed jobs, and ends the page early if their payloads are large.
-list_page<job_info> read_page(queue_statements& statements, const store::job_positions& positions,
-                              std::int64_t now)
+list_page<job_info> read_page(session& db, const store::job_positions& positions, std::int64_t now)
 {
     list_page<job_info> page;
     std::size_t bytes = 0;
@@ -67,9 +70,9 @@ list_page<job_info> read_page(queue_statements& statements, const store::job_pos
             page.next = page.back().cursor;
             return page;
         }
-        if (std::optional<store::live_job> job = statements.inspection.find_live(position.at.id)) {
+        if (std::optional<store::live_job> job = store::find_live_job(db, position.at.id)) {
             bytes += job->payload.size();
-            job_info info = make_info(*std::move(job), statements.metadata, now);
+            job_info info = make_info(db, *std::move(job), now);
             info.cursor = to_job_cursor(position).text();
             page.push_back(std::move(info));
         }
@@ -99,28 +102,15 @@ queue_counts to_public_counts(const store::queue_counts& stored)
     return counts;
 }
 
-std::optional<std::int64_t> next_claim_at(queue_statements& statements, std::string_view queue,
-                                          std::int64_t now)
-{
-    if (!statements.inspection.is_legacy()) {
-        return statements.next_due.next_claim_at(queue, now);
-    }
-    // If there are any jobs, report work now, so that a claim upgrades the tables.
-    const store::queue_counts counts = statements.inspection.counts(queue, now);
-    const bool is_empty = counts.pending + counts.scheduled + counts.processing == 0;
-    return is_empty ? std::nullopt : std::optional(now);
-}
-
 } // namespace
 
 runtime::request<std::optional<job_info>> file_queue::find(std::int64_t id) const
 {
-    const auto read = [queue = self(), id](queue_statements& statements, std::int64_t now) {
-        std::optional<job_info> job =
-            make_info(statements.inspection.find(id), statements.metadata, now);
+    const auto read = [queue = self(), id](session& db, std::int64_t now) {
+        std::optional<job_info> job = make_info(db, store::find_job(db, id), now);
         return job && job->queue == queue->name() ? std::move(job) : std::nullopt;
     };
-    return make_read_op(engine(), store, read);
+    return make_read_op(engine(), read);
 }
 
 runtime::request<list_page<job_info>>
@@ -128,12 +118,11 @@ file_queue::list(core::job_filter filter, const std::optional<backend::job_curso
                  std::int64_t limit) const
 {
     const auto start = after ? to_job_position(*after, filter.state) : store::job_position();
-    const auto read = [queue = self(), filter = std::move(filter), start,
-                       limit](queue_statements& statements, std::int64_t now) {
-        return read_page(statements,
-                         statements.lists.page(queue->name(), filter, start, limit, now), now);
+    const auto read = [queue = self(), filter = std::move(filter), start, limit](session& db,
+                                                                                 std::int64_t now) {
+        return read_page(db, store::list_jobs(db, queue->name(), filter, start, limit, now), now);
     };
-    return make_scan_op(engine(), store, read);
+    return make_scan_op(engine(), read);
 }
 
 runtime::request<list_page<job_info>>
@@ -143,10 +132,10 @@ file_queue::list_finished(const std::optional<backend::job_cursor>& after, std::
     if (after) {
         start = {after->time, after->id};
     }
-    const auto read = [queue = self(), start, limit](queue_statements& statements,
-                                                     std::int64_t /*now*/) {
+    const auto read = [queue = self(), start, limit](session& db, std::int64_t /*now*/) {
         list_page<job_info> page;
-        for (store::finished_job& job : statements.finished.list(queue->name(), start, limit)) {
+        for (store::finished_job& job :
+             store::list_finished_jobs(db, queue->name(), start, limit)) {
             page.push_back(make_info(std::move(job)));
         }
         if (std::cmp_equal(page.size(), limit) || core::fills_a_page(page)) {
@@ -154,72 +143,69 @@ file_queue::list_finished(const std::optional<backend::job_cursor>& after, std::
         }
         return page;
     };
-    return make_scan_op(engine(), store, read);
+    return make_scan_op(engine(), read);
 }
 
 runtime::request<queue_counts> file_queue::counts() const
 {
-    const auto read = [queue = self()](queue_statements& statements, std::int64_t now) {
-        return to_public_counts(statements.inspection.counts(queue->name(), now));
+    const auto read = [queue = self()](session& db, std::int64_t now) {
+        return to_public_counts(store::count_jobs(db, queue->name(), now));
     };
-    return make_scan_op(engine(), store, read);
+    return make_scan_op(engine(), read);
 }
 
 runtime::request<core::job_standing> file_queue::standing(std::int64_t id) const
 {
-    const auto read = [id](queue_statements& statements, std::int64_t now) {
-        return statements.inspection.standing(id, now);
+    const auto read = [id](session& db, std::int64_t now) {
+        return store::find_job_standing(db, id, now);
     };
-    return make_scan_op(engine(), store, read);
+    return make_scan_op(engine(), read);
 }
 
 runtime::request<std::int64_t> file_queue::uncounted_attempts(std::int64_t id) const
 {
-    const auto read = [id](queue_statements& statements, std::int64_t /*now*/) {
-        return statements.uncounted.of(id);
+    const auto read = [id](session& db, std::int64_t /*now*/) {
+        return store::uncounted_attempts_of(db, id);
     };
-    return make_read_op(engine(), store, read);
+    return make_read_op(engine(), read);
 }
 
 runtime::request<bool> file_queue::is_paused() const
 {
-    const auto read = [queue = self()](queue_statements& statements, std::int64_t /*now*/) {
-        return statements.held.is_paused(queue->name());
+    const auto read = [queue = self()](session& db, std::int64_t /*now*/) {
+        return sql::queue::held_jobs::is_paused(db, {.queue = queue->name()});
     };
-    return make_read_op(engine(), store, read);
+    return make_read_op(engine(), read);
 }
 
 runtime::request<std::optional<clock::wall_time>> file_queue::next_due() const
 {
-    const auto read = [queue = self()](queue_statements& statements, std::int64_t now) {
-        const std::optional<std::int64_t> next = next_claim_at(statements, queue->name(), now);
+    const auto read = [queue = self()](session& db, std::int64_t now) {
+        const std::optional<std::int64_t> next = store::next_job_claim_at(db, queue->name(), now);
         return next ? std::optional(runtime::from_seconds(*next)) : std::nullopt;
     };
-    return make_read_op(engine(), store, read);
+    return make_read_op(engine(), read);
 }
 
 runtime::request<std::optional<job_info>> find_job(engine::file_engine& engine, std::int64_t id)
 {
-    const auto read = [id](queue_statements& statements, std::int64_t now) {
-        return make_info(statements.inspection.find(id), statements.metadata, now);
+    const auto read = [id](session& db, std::int64_t now) {
+        return make_info(db, store::find_job(db, id), now);
     };
-    return make_read_op(engine.shared_from_this(), queue_store_of(engine), read);
+    return make_read_op(engine.shared_from_this(), read);
 }
 
 runtime::request<std::map<std::string, queue_counts>> count_queues(engine::file_engine& engine)
 {
-    const auto read = [](queue_statements& statements, std::int64_t now) {
-        return count_queues(statements.inspection, now);
-    };
-    return make_scan_op(engine.shared_from_this(), queue_store_of(engine), read);
+    const auto read = [](session& db, std::int64_t now) { return count_queues(db, now); };
+    return make_scan_op(engine.shared_from_this(), read);
 }
 
-std::map<std::string, queue_counts> count_queues(store::queue_inspection& inspection,
-                                                 std::int64_t now)
+std::map<std::string, queue_counts> count_queues(session& db, std::int64_t now)
 {
     std::map<std::string, queue_counts> counts;
-    for (auto name = inspection.first_name(); name; name = inspection.next_name(*name)) {
-        counts.emplace(*name, to_public_counts(inspection.counts(*name, now)));
+    for (auto name = store::first_queue_name(db); name; name = store::next_queue_name(db, *name)) {
+        counts.emplace(*name, to_public_counts(store::count_jobs(db, *name, now)));
     }
     return counts;
 }

@@ -3,7 +3,6 @@
 #include "backend/headers.hpp"
 #include "backend/job.hpp"
 #include "core/envelope.hpp"
-#include "core/error.hpp"
 #include "runtime/time.hpp"
 
 #include <nlohmann/json.hpp>
@@ -29,6 +28,16 @@ job_state parse_state(std::string_view stored) noexcept
 std::optional<clock::wall_time> optional_wall_time(const std::optional<std::int64_t>& seconds)
 {
     return seconds ? std::optional(runtime::from_seconds(*seconds)) : std::nullopt;
+}
+
+clock::wall_time shown_time(std::int64_t seconds)
+{
+    return runtime::from_seconds(seconds);
+}
+
+clock::wall_time shown_time(const stored_time& time)
+{
+    return runtime::from_seconds(time.rounded_up());
 }
 
 /// Skips malformed entries, since any program may have written the text.
@@ -59,10 +68,10 @@ job_info common_info(StoredJob& job, job_state state, store::stored_metadata met
     info.kind = core::kind_of(info.payload);
     info.state = state;
     info.priority = job.priority;
-    info.run_at = runtime::from_seconds(job.run_at);
+    info.run_at = shown_time(job.run_at);
     info.attempts = job.attempts;
     info.max_attempts = job.max_attempts;
-    info.created_at = runtime::from_seconds(job.created_at);
+    info.created_at = shown_time(job.created_at);
     if (metadata.headers) {
         info.headers = backend::read_headers(*metadata.headers);
     }
@@ -73,33 +82,17 @@ job_info common_info(StoredJob& job, job_state state, store::stored_metadata met
     return info;
 }
 
-/// Adds the error of the last attempt, which a dead letter stores in its own row.
-void add_fatal_error(job_info& info)
-{
-    const bool is_from_attempt =
-        info.attempts > 0 && info.last_error && *info.last_error != core::expired_error;
-    if (!is_from_attempt) {
-        return;
-    }
-    if (info.errors.size() >= core::max_attempt_errors) {
-        info.errors.erase(info.errors.begin());
-    }
-    info.errors.push_back(
-        {info.attempts, *info.died_at,
-         core::storable_error_text(*info.last_error, core::max_attempt_error_bytes)});
-}
-
 } // namespace
 
-job_info make_info(store::live_job job, store::job_metadata_table& metadata, std::int64_t now)
+job_info make_info(session& db, store::live_job job, std::int64_t now)
 {
     const job_state stored_state = parse_state(job.state);
     const bool is_processing = stored_state == job_state::processing;
     // A job that is due counts as pending, although only a claim changes its stored state.
     const bool is_due = stored_state == job_state::scheduled && job.run_at <= now;
 
-    job_info info =
-        common_info(job, is_due ? job_state::pending : stored_state, metadata.find(job.id));
+    job_info info = common_info(job, is_due ? job_state::pending : stored_state,
+                                store::find_job_metadata(db, job.id));
     if (job.held_run_at) {
         info.is_held = true;
         info.run_at = runtime::from_seconds(*job.held_run_at);
@@ -124,7 +117,11 @@ job_info make_info(store::live_job job, store::job_metadata_table& metadata, std
 
 job_info make_info(store::finished_job job)
 {
-    job_info info = common_info(job, job_state::finished, std::move(job.metadata));
+    job_info info = common_info(job, job_state::finished,
+                                {.headers = std::move(job.headers),
+                                 .errors = std::move(job.errors),
+                                 .progress = job.progress,
+                                 .progress_text = std::move(job.progress_text)});
     info.finished_at = runtime::from_seconds(job.finished_at);
     const backend::job_cursor cursor{.priority = job.priority,
                                      .time = job.finished_at,
@@ -134,32 +131,30 @@ job_info make_info(store::finished_job job)
     return info;
 }
 
-job_info make_info(store::dead_job job, store::job_metadata_table& metadata)
+job_info make_info(session& db, store::dead_job job)
 {
-    job_info info = common_info(job, job_state::dead, metadata.find(job.id));
+    job_info info = common_info(job, job_state::dead, store::find_dead_job_metadata(db, job));
     info.last_error = std::move(job.last_error);
-    info.died_at = runtime::from_seconds(job.died_at);
-    add_fatal_error(info);
+    info.died_at = runtime::from_seconds(job.died_at.second);
     const backend::job_cursor cursor{.priority = job.priority,
-                                     .time = job.died_at,
+                                     .time = job.died_at.second,
                                      .id = job.id,
-                                     .fraction = job.died_at_fraction,
+                                     .fraction = job.died_at.fraction,
                                      .state = job_state::dead};
     info.cursor = cursor.text();
     return info;
 }
 
-std::optional<job_info> make_info(store::found_job job, store::job_metadata_table& metadata,
-                                  std::int64_t now)
+std::optional<job_info> make_info(session& db, store::found_job job, std::int64_t now)
 {
     if (auto* const live = std::get_if<store::live_job>(&job)) {
-        return make_info(std::move(*live), metadata, now);
+        return make_info(db, std::move(*live), now);
     }
     if (auto* const finished = std::get_if<store::finished_job>(&job)) {
         return make_info(std::move(*finished));
     }
     if (auto* const dead = std::get_if<store::dead_job>(&job)) {
-        return make_info(std::move(*dead), metadata);
+        return make_info(db, std::move(*dead));
     }
     return std::nullopt;
 }

@@ -3,7 +3,7 @@
 #include "backend/queue.hpp"
 #include "runtime/operation.hpp"
 #include "sqlite/engine/engine.hpp"
-#include "sqlite/operations/queue/tables.hpp"
+#include "sqlite/operations/queue/sources.hpp"
 
 #include <skein/job_info.hpp>
 
@@ -96,8 +96,6 @@ public:
     // For the operations, on the strand.
 
     const std::shared_ptr<queue_source> source;
-    const std::shared_ptr<queue_store> store;
-    const std::shared_ptr<queue_features> features;
 
     [[nodiscard]] engine::file_engine& file() const noexcept
     {
@@ -108,21 +106,6 @@ public:
     {
         return std::static_pointer_cast<const file_queue>(shared_from_this());
     }
-
-    /// The statements for writing. Creates or upgrades the tables if necessary.
-    [[nodiscard]] queue_statements& ready(engine::batch& batch) const
-    {
-        return store->ready(batch);
-    }
-
-    /// The optional features, after making sure of the tables that their triggers refer to.
-    [[nodiscard]] queue_features& ready_features(engine::batch& batch) const;
-
-    /// The metadata of jobs, for writing. Creates its table if necessary.
-    [[nodiscard]] store::job_metadata_table& metadata(engine::batch& batch) const;
-
-    /// The same, but null if the user manages the schema and it lacks the table.
-    [[nodiscard]] store::job_metadata_table* metadata_if_possible(engine::batch& batch) const;
 
 private:
     claim_target target_; ///< this queue alone
@@ -139,7 +122,6 @@ private:
 count_queues(engine::file_engine& engine);
 
 /// The same inside a read operation.
-[[nodiscard]] std::map<std::string, queue_counts> count_queues(store::queue_inspection& inspection,
-                                                               std::int64_t now);
+[[nodiscard]] std::map<std::string, queue_counts> count_queues(session& db, std::int64_t now);
 
 } // namespace skein::sqlite::operations

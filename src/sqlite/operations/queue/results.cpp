@@ -1,70 +1,29 @@
 #include "sqlite/operations/queue/results.hpp"
 
-#include "core/saturating.hpp"
+#include "core/error.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/job_info.hpp"
+#include "sqlite/store/queue/results.hpp"
+#include "sqlite/store/queue/sweep.hpp"
 
 #include <skein/job_progress.hpp>
-
-#include <SQLiteCpp/Database.h>
 
 #include <bit>
 #include <span>
 #include <utility>
 
-// Reading a result and waiting for a job work on tables of any layout, so they never upgrade them.
-
 namespace skein::sqlite::operations {
 
 namespace {
-
-/// Whether tables may be missing without that being an error: skein would create them, and has not
-/// seen them yet.
-bool may_lack_tables(const queue_store& store)
-{
-    return store.creates_schema() && store.opened() == nullptr;
-}
-
-class get_result_op final : public engine::read_op {
-public:
-    get_result_op(std::shared_ptr<const file_results> owner, std::int64_t job_id)
-        : owner_(std::move(owner)), job_id_(job_id)
-    {
-    }
-
-    void run(const engine::read_context& context) override
-    {
-        const sqlite::connection connection(context.database.getHandle());
-        queue_statements& statements = owner_->store->open_as_is(connection);
-        if (may_lack_tables(*owner_->store) && !store::find_queue(connection).has_results) {
-            return;
-        }
-        result = statements.results.get(job_id_, runtime::to_seconds(owner_->engine()->wall_now()));
-    }
-
-    void run_inside(engine::batch& tx) override
-    {
-        std::unique_ptr<queue_statements> legacy_statements;
-        if (auto* const statements = owner_->store->find_any_to_read(tx, legacy_statements)) {
-            result = statements->results.get(job_id_, runtime::to_seconds(tx.now()));
-        }
-    }
-
-    std::optional<std::string> result;
-
-private:
-    const std::shared_ptr<const file_results> owner_;
-    const std::int64_t job_id_;
-};
 
 /// Waits for the end of a job. It only reads, unless the job has expired or its last lease has
 /// lapsed and no claim has swept it. Then the waiter dead-letters the job itself.
 class job_end_waiter : public engine::waiter {
 public:
-    /// `key` must begin with `queue_store::end_key(job_id)`.
+    /// `key` must begin with `job_end_source::end_key(job_id)`.
     job_end_waiter(std::shared_ptr<const file_results> owner, std::int64_t job_id,
                    runtime::timeout timeout, std::string key)
         : waiter(kind::reader, timeout), owner_(std::move(owner)), job_id_(job_id),
@@ -72,22 +31,23 @@ public:
     {
     }
 
-    engine::wait_source& origin() const noexcept override { return *owner_->store; }
+    engine::wait_source& origin() const noexcept override { return *owner_->ends; }
     const std::string& wait_key() const noexcept override { return wait_key_; }
-    engine::poll_result poll(sqlite::connection connection, clock::wall_time now) override;
+    engine::poll_result poll(store::file_tables& file, clock::wall_time now) final
+    {
+        return look(file.to_read(), now);
+    }
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
 
     std::optional<job_end> result;
 
 protected:
-    [[nodiscard]] store::stored_metadata read_metadata(sqlite::connection connection) const
-    {
-        return owner_->store->open_as_is(connection).metadata.find(job_id_);
-    }
+    /// What `poll` does, in any session.
+    [[nodiscard]] virtual engine::poll_result look(session& db, clock::wall_time now);
+
+    [[nodiscard]] std::int64_t job_id() const noexcept { return job_id_; }
 
 private:
-    [[nodiscard]] std::optional<job_end> find_end(sqlite::connection connection,
-                                                  store::job_ends& ends, std::int64_t now) const;
     void sweep(engine::batch& batch) const;
 
     std::shared_ptr<const file_results> owner_;
@@ -95,16 +55,17 @@ private:
     std::string wait_key_;
 };
 
-engine::poll_result job_end_waiter::poll(sqlite::connection connection, clock::wall_time now)
+engine::poll_result job_end_waiter::look(session& db, clock::wall_time now)
 {
     using poll_kind = engine::poll_result::kind;
     const std::int64_t second = runtime::to_seconds(now);
-    store::job_ends& ends = owner_->store->open_as_is(connection).ends;
-    result = find_end(connection, ends, second);
-    if (result) {
+    result.reset();
+    if (std::optional<store::job_end> end = store::find_job_end(db, job_id_, second)) {
+        result = public_end(*std::move(end));
         return {poll_kind::answer};
     }
-    const std::optional<std::int64_t> dies_at = ends.dies_at(job_id_, second);
+    const std::optional<std::int64_t> dies_at =
+        sql::queue::results::find_time_of_death(db, {.id = job_id_, .now = second});
     if (!dies_at) {
         return {};
     }
@@ -113,28 +74,13 @@ engine::poll_result job_end_waiter::poll(sqlite::connection connection, clock::w
                : engine::poll_result{poll_kind::nothing, runtime::from_seconds(*dies_at)};
 }
 
-std::optional<job_end> job_end_waiter::find_end(sqlite::connection connection,
-                                                store::job_ends& ends, std::int64_t now) const
-{
-    bool has_results = true;
-    if (may_lack_tables(*owner_->store)) {
-        const store::queue_layout layout = store::find_queue(connection);
-        if (!layout.has_live) {
-            return job_end(); // the job is unknown
-        }
-        has_results = layout.has_results;
-    }
-    std::optional<store::job_end> end = ends.find(job_id_, now, has_results);
-    return end ? std::optional(public_end(*std::move(end))) : std::nullopt;
-}
-
 engine::serve_result job_end_waiter::serve(std::span<waiter* const> waiters, engine::batch* tx)
 {
     if (tx != nullptr) {
         sweep(*tx);
         // Since the last poll, the job may have ended in another way or been given more time. A
         // user's trigger may also have prevented the sweep.
-        const engine::poll_result polled = poll(tx->connection(), tx->now());
+        const engine::poll_result polled = look(tx->tables(), tx->now());
         if (polled.what != engine::poll_result::kind::answer) {
             return {.served = 0, .next_poll = polled.next_poll};
         }
@@ -147,12 +93,12 @@ engine::serve_result job_end_waiter::serve(std::span<waiter* const> waiters, eng
 
 void job_end_waiter::sweep(engine::batch& batch) const
 {
-    store::job_sweeper& sweeper = owner_->store->open_as_is(batch).sweeper;
-    if (const auto queue = sweeper.sweep_job(job_id_, runtime::to_seconds(batch.now()))) {
-        const std::shared_ptr<queue_source> source = queue_source_of(owner_->file(), *queue);
-        queue_store::notify_end(batch, job_id_);
+    if (const auto swept = store::sweep_job(batch.tables(), job_id_, core::lapsed_error,
+                                            runtime::to_seconds(batch.now()))) {
+        const std::shared_ptr<queue_source> source = queue_source_of(owner_->file(), swept->queue);
+        job_end_source::notify_end(batch, job_id_);
         batch.notify_waiters(*source);
-        emit_swept(batch, *source, sweeper.swept());
+        emit_swept(batch, *source, {swept->job});
     }
 }
 
@@ -167,12 +113,13 @@ public:
     {
     }
 
-    engine::poll_result poll(sqlite::connection connection, clock::wall_time now) override
+    engine::poll_result look(session& db, clock::wall_time now) override
     {
-        const engine::poll_result polled = job_end_waiter::poll(connection, now);
+        const engine::poll_result polled = job_end_waiter::look(db, now);
         progress.reset();
         if (!result) {
-            std::optional<job_progress> latest = progress_of(read_metadata(connection));
+            std::optional<job_progress> latest =
+                progress_of(store::find_job_metadata(db, job_id()));
             if (latest && latest != last_) {
                 progress = std::move(latest);
                 return {engine::poll_result::kind::answer};
@@ -196,7 +143,7 @@ private:
     /// Waiters that know the same progress share a wait queue.
     static std::string make_key(std::int64_t job_id, const std::optional<job_progress>& last)
     {
-        std::string key = queue_store::progress_key(job_id);
+        std::string key = job_end_source::progress_key(job_id);
         if (last) {
             key += std::to_string(std::bit_cast<std::uint64_t>(last->fraction)) + ' ' + last->text;
         }
@@ -232,36 +179,39 @@ job_end public_end(store::job_end stored)
     end.result = std::move(stored.result);
     if (stored.death) {
         end.last_error = std::move(stored.death->last_error);
-        end.died_at = runtime::from_seconds(stored.death->died_at);
+        end.died_at = runtime::from_seconds(stored.death->died_at.second);
     }
     return end;
 }
 
 file_results::file_results(const std::shared_ptr<engine::file_engine>& engine)
-    : results(engine), store(queue_store_of(*engine))
+    : results(engine), ends(job_end_source_of(*engine))
 {
 }
 
 runtime::request<void> file_results::save(std::int64_t job_id, std::string text,
                                           std::int64_t ttl) const
 {
-    return make_write_op(
-        [owner = self(), job_id, text = std::move(text), ttl](engine::batch& batch) {
-            owner->store->save_result(batch, job_id, text, ttl);
-            queue_store::notify_end(batch, job_id);
-            return true; // a write operation must have a result
-        });
+    return make_write_op([job_id, text = std::move(text), ttl](engine::batch& batch) {
+        store::save_job_result_and_prune(batch.tables(), job_id, text, ttl,
+                                         runtime::to_seconds(batch.now()));
+        job_end_source::notify_end(batch, job_id);
+        return true; // a write operation must have a result
+    });
 }
 
 runtime::request<std::optional<std::string>> file_results::get(std::int64_t job_id) const
 {
-    return std::make_shared<get_result_op>(self(), job_id);
+    return make_read_op(engine(), [job_id](session& db, std::int64_t now) {
+        return store::find_job_result(db, job_id, now);
+    });
 }
 
 runtime::request<std::optional<job_end>> file_results::wait(std::int64_t job_id,
                                                             runtime::timeout timeout) const
 {
-    return std::make_shared<job_end_waiter>(self(), job_id, timeout, queue_store::end_key(job_id));
+    return std::make_shared<job_end_waiter>(self(), job_id, timeout,
+                                            job_end_source::end_key(job_id));
 }
 
 runtime::request<std::optional<job_progress>>
@@ -276,21 +226,20 @@ backend::bulk_operation file_results::prune(std::optional<std::int64_t> older_th
 {
     backend::bulk_operation steps;
     if (older_than) {
-        steps.push_back(make_removal(
-            [tables = store, age = *older_than](engine::batch& batch, std::int64_t limit) {
-                const std::int64_t cutoff =
-                    core::saturating_subtract(runtime::to_seconds(batch.now()), age);
-                return tables->ready(batch).results.prune_before(cutoff, limit);
-            }));
+        steps.push_back(make_removal([age = *older_than](engine::batch& batch, std::int64_t limit) {
+            return store::prune_old_job_results(batch.tables(), age, limit,
+                                                runtime::to_seconds(batch.now()));
+        }));
     }
     if (keep) {
-        steps.push_back(
-            make_removal([tables = store, kept = *keep](engine::batch& batch, std::int64_t limit) {
-                return tables->ready(batch).results.keep_newest(kept, limit);
-            }));
+        steps.push_back(make_removal([kept = *keep](engine::batch& batch, std::int64_t limit) {
+            return sql::queue::results::prune_results_beyond(batch.tables(),
+                                                             {.keep = kept, .limit = limit});
+        }));
     }
-    steps.push_back(make_removal([tables = store](engine::batch& batch, std::int64_t limit) {
-        return tables->ready(batch).results.prune_expired(limit, runtime::to_seconds(batch.now()));
+    steps.push_back(make_removal([](engine::batch& batch, std::int64_t limit) {
+        return sql::queue::results::prune_expired_results(
+            batch.tables(), {.now = runtime::to_seconds(batch.now()), .limit = limit});
     }));
     return steps;
 }

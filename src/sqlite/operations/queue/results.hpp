@@ -2,7 +2,8 @@
 
 #include "backend/results.hpp"
 #include "sqlite/engine/engine.hpp"
-#include "sqlite/operations/queue/tables.hpp"
+#include "sqlite/operations/queue/sources.hpp"
+#include "sqlite/store/queue/results.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -28,7 +29,7 @@ public:
 
     // For the operations, on the strand.
 
-    const std::shared_ptr<queue_store> store;
+    const std::shared_ptr<job_end_source> ends;
 
     [[nodiscard]] engine::file_engine& file() const noexcept
     {

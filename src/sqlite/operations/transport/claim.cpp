@@ -3,6 +3,7 @@
 #include "backend/events.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/transport/events.hpp"
+#include "sqlite/store/transport/groups.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -41,10 +42,14 @@ claim_waiter::claim_waiter(std::shared_ptr<const file_transport> transport,
     result.reserve(1);
 }
 
-engine::poll_result claim_waiter::poll(sqlite::connection connection, clock::wall_time now)
+engine::poll_result claim_waiter::poll(store::file_tables& file, clock::wall_time now)
 {
+    const store::schema& schema = transport_->source->schema;
+    if (!file.is_current(schema)) {
+        return engine::work_if(true); // the claim creates or upgrades the tables
+    }
     return engine::work_if(
-        transport_->store->has_work(connection, request_.filter, runtime::to_epoch(now)));
+        store::has_claimable_group(file.to_read(schema), request_.filter, runtime::to_epoch(now)));
 }
 
 engine::serve_result claim_waiter::serve(std::span<waiter* const> waiters, engine::batch* tx)
@@ -57,15 +62,12 @@ engine::serve_result claim_waiter::serve(std::span<waiter* const> waiters, engin
     for (const waiter* member : waiters) {
         static_cast<const claim_waiter*>(member)->add_requests(share, requests);
     }
-    const bool has_counted = std::ranges::any_of(requests, &store::claim_request::counts_attempt);
-    store::transport& messages =
-        has_counted ? transport_->ready_with_metadata(batch) : transport_->ready(batch);
-    store::claim_result claimed =
-        messages.claim(request_.filter, requests, runtime::to_epoch(batch.now()));
+    store::claim_result claimed = store::claim_messages(transport_->tables(batch), request_.filter,
+                                                        requests, runtime::to_epoch(batch.now()));
     if (claimed.has_freed) {
-        batch.notify_waiters(*transport_->store);
+        batch.notify_waiters(*transport_->source);
     }
-    emit_lapsed(batch, *transport_->store, claimed.messages);
+    emit_lapsed(batch, *transport_, claimed.messages);
     std::span<core::claimed_message> remaining(claimed.messages);
     std::size_t served = 0;
     while (!remaining.empty()) {

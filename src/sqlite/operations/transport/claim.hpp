@@ -6,6 +6,7 @@
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/transport/transport.hpp"
+#include "sqlite/store/transport/claim.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -21,9 +22,9 @@ public:
     claim_waiter(std::shared_ptr<const file_transport> transport,
                  backend::message_claim_request&& request, runtime::timeout timeout);
 
-    engine::wait_source& origin() const noexcept override { return *transport_->store; }
+    engine::wait_source& origin() const noexcept override { return *transport_->source; }
     const std::string& wait_key() const noexcept override { return wait_key_; }
-    engine::poll_result poll(sqlite::connection connection, clock::wall_time now) override;
+    engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
     void committed() noexcept override;
 

@@ -21,15 +21,14 @@ struct held_message {
     bool is_counted = false;                   ///< whether the claim counted as an attempt
 };
 
-// These functions report the batch's message events to the observer, if there is one. The engine
-// keeps the transport's store alive, so the events can refer to its name.
+// These functions report the batch's message events to the observer, if there is one.
 
 /// `headers` is the text stored in the file.
-void emit_published(engine::batch& batch, const transport_store& transport, std::string_view group,
+void emit_published(engine::batch& batch, const file_transport& transport, std::string_view group,
                     std::optional<std::string_view> headers);
 
 /// Reports the claimed messages whose previous lease had lapsed.
-void emit_lapsed(engine::batch& batch, const transport_store& transport,
+void emit_lapsed(engine::batch& batch, const file_transport& transport,
                  const std::vector<core::claimed_message>& claimed);
 
 /// Reports what the holder of a claim has done. `is_ours` is false if its fence was stale.

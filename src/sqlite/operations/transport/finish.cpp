@@ -3,6 +3,8 @@
 #include "runtime/time.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/operations/transport/events.hpp"
+#include "sqlite/store/transport/failed_messages.hpp"
+#include "sqlite/store/transport/messages.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -26,39 +28,22 @@ held_message claim_of(const backend::message_lease& lease)
     return {transport_of(lease), lease.fence, lease.held_since, lease.attempt.has_value()};
 }
 
-/// Creates the queue's tables and the job metadata table, unless the schema is managed externally.
-void create_tables_of_queue(const file_queue& queue, engine::batch& batch)
-{
-    static_cast<void>(queue.ready(batch));
-    if (queue.store->creates_schema()) {
-        queue.features->metadata.ready(batch);
-    }
-}
-
-bool release_or_park(store::transport& messages, const core::message_fence& fence, double delay,
-                     double now)
-{
-    return delay > 0 ? messages.park(fence, now + delay) : messages.release(fence);
-}
-
 bool move(engine::batch& batch, const held_message& claim, const message_action& action)
 {
     const file_transport& transport = claim.transport;
     const backend::failure_destination& destination = *action.destination;
     if (destination.dead_letter_queue != nullptr) {
         const auto& queue = static_cast<const file_queue&>(*destination.dead_letter_queue);
-        create_tables_of_queue(queue, batch);
-        transport_statements& statements = transport.store->ready(batch);
-        return statements.failed
-            .dead_letter(statements.messages, claim.fence, queue.name(), action.error,
-                         runtime::to_seconds(batch.now()))
+        static_cast<void>(batch.tables()); // dead letters belong to the main schema
+        return store::dead_letter_message(transport.tables(batch), claim.fence, queue.name(),
+                                          action.error, runtime::to_seconds(batch.now()))
             .has_value();
     }
     const std::optional<core::moved_message> moved =
-        store::failed_messages::move(transport.ready_with_metadata(batch), claim.fence,
-                                     {destination.group, destination.routing_key}, action.error);
+        store::move_message(transport.tables(batch), claim.fence,
+                            {destination.group, destination.routing_key}, action.error);
     if (moved) {
-        emit_published(batch, *transport.store, destination.group, moved->headers);
+        emit_published(batch, transport, destination.group, moved->headers);
     }
     return moved.has_value();
 }
@@ -66,18 +51,18 @@ bool move(engine::batch& batch, const held_message& claim, const message_action&
 /// Returns false if the fence is stale; then nothing has changed.
 bool run(engine::batch& batch, const held_message& claim, const message_action& action, double now)
 {
-    store::transport& messages = claim.transport.ready(batch);
+    session& db = claim.transport.tables(batch);
     if (claim.is_counted && (action.what == action_kind::snooze || action.is_unattempted)) {
-        messages.forget_attempt(claim.fence);
+        store::forget_message_attempt(db, claim.fence);
     }
     switch (action.what) {
     case action_kind::ack:
-        return messages.ack(claim.fence);
+        return store::ack_message(db, claim.fence);
     case action_kind::nack:
     case action_kind::snooze:
-        return release_or_park(messages, claim.fence, action.seconds, now);
+        return store::nack_message(db, claim.fence, action.seconds, now);
     case action_kind::extend:
-        return messages.extend(claim.fence, now + action.seconds);
+        return store::extend_message(db, claim.fence, now + action.seconds);
     case action_kind::fail:
         break;
     }
@@ -89,7 +74,7 @@ bool finish(engine::batch& batch, const held_message& claim, const message_actio
             double now)
 {
     const bool is_ours = run(batch, claim, action, now);
-    batch.notify_waiters(*claim.transport.store);
+    batch.notify_waiters(*claim.transport.source);
     if (batch.is_observed()) {
         emit_finished(batch, claim, action, is_ours);
     }
@@ -103,7 +88,7 @@ update_span leading_acks(update_span updates)
 {
     const auto run_end = std::ranges::find_if(updates, [&](const backend::message_update* update) {
         return update->action.what != action_kind::ack ||
-               transport_of(*update->lease).store != transport_of(*updates.front()->lease).store;
+               transport_of(*update->lease).source != transport_of(*updates.front()->lease).source;
     });
     return {updates.begin(), run_end};
 }
@@ -117,8 +102,8 @@ std::vector<bool> ack_all(engine::batch& batch, update_span updates)
         fences.push_back(&update->lease->fence);
     }
     const file_transport& transport = transport_of(*updates.front()->lease);
-    std::vector<bool> are_ours = transport.ready(batch).ack(fences);
-    batch.notify_waiters(*transport.store);
+    std::vector<bool> are_ours = store::ack_messages(transport.tables(batch), fences);
+    batch.notify_waiters(*transport.source);
     for (std::size_t index = 0; batch.is_observed() && index < updates.size(); ++index) {
         emit_finished(batch, claim_of(*updates[index]->lease), updates[index]->action,
                       are_ours[index]);
@@ -163,11 +148,10 @@ void finish_messages_op::run_together(std::span<write_op* const> group, engine::
 void finish_messages_op::transaction_ends(engine::batch& tx)
 {
     for (const backend::message_update& update : updates_) {
-        transport_statements* const statements =
-            transport_of(*update.lease).store->find_after_write(tx);
-        still_leased_.push_back(statements == nullptr
-                                    ? std::nullopt
-                                    : statements->messages.leased_until(update.lease->fence));
+        session& db = tx.tables_to_read(transport_of(*update.lease).source->schema);
+        const std::optional<core::claimed_message> leased =
+            store::find_message(db, update.lease->fence);
+        still_leased_.push_back(leased ? std::optional(leased->expires_at) : std::nullopt);
     }
 }
 

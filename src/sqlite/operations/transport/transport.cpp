@@ -8,9 +8,12 @@
 #include "sqlite/operations/transport/events.hpp"
 #include "sqlite/operations/transport/finish.hpp"
 #include "sqlite/operations/workers.hpp"
+#include "sqlite/sql/transport/groups.hpp"
+#include "sqlite/store/transport/inspect.hpp"
 #include "sqlite/store/transport/lease_tokens.hpp"
-#include "sqlite/store/transport/schema.hpp"
-#include <algorithm>
+#include "sqlite/store/transport/messages.hpp"
+#include "sqlite/store/transport/repair.hpp"
+#include "sqlite/store/transport/unprefixed.hpp"
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -31,7 +34,7 @@ public:
     {
     }
 
-    const void* kind() const noexcept override { return transport_->store.get(); }
+    const void* kind() const noexcept override { return transport_->source.get(); }
     void run_together(std::span<engine::write_op* const> group, engine::batch& batch) override;
 
 private:
@@ -39,21 +42,11 @@ private:
     backend::new_messages messages_;
 };
 
-bool transport_store::has_work(sqlite::connection connection, const core::claim_filter& filter,
-                               double now)
+std::optional<clock::wall_time> transport_source::next_due(store::file_tables& file,
+                                                           clock::wall_time since)
 {
-    transport_statements* const prepared = find(connection);
-    // If the tables are missing, report work so that the claim creates them.
-    return prepared == nullptr || prepared->messages.has_work(filter, now);
-}
-
-std::optional<clock::wall_time> transport_store::next_due(sqlite::connection /*connection*/,
-                                                          clock::wall_time since)
-{
-    transport_statements* const prepared = opened();
-    const std::optional<double> end = prepared != nullptr
-                                          ? prepared->messages.next_lapse(runtime::to_epoch(since))
-                                          : std::nullopt;
+    const std::optional<double> end =
+        sql::transport::groups::next_lapse(file.to_read(schema), {.now = runtime::to_epoch(since)});
     if (!end) {
         return std::nullopt;
     }
@@ -74,15 +67,11 @@ void publish_op::run_together(std::span<write_op* const> group, engine::batch& b
                             message.takes_last_turn, message.headers});
         }
     }
-    const bool have_headers = std::ranges::any_of(
-        rows, [](const store::new_message& message) { return message.headers.has_value(); });
-    store::transport& statements =
-        have_headers ? transport_->ready_with_metadata(batch) : transport_->ready(batch);
-    statements.publish(rows);
+    store::publish_messages(transport_->tables(batch), rows);
     for (const store::new_message& message : rows) {
-        emit_published(batch, *transport_->store, message.group_id, message.headers);
+        emit_published(batch, *transport_, message.group_id, message.headers);
     }
-    batch.notify_waiters(*transport_->store);
+    batch.notify_waiters(*transport_->source);
 }
 
 namespace {
@@ -96,7 +85,7 @@ auto make_maintenance_op(transport_handle owner, Work work)
 {
     return make_write_op([owner = std::move(owner), work = std::move(work)](engine::batch& batch) {
         auto result = work(*owner, batch);
-        batch.notify_waiters(*owner->store);
+        batch.notify_waiters(*owner->source);
         return result;
     });
 }
@@ -108,18 +97,16 @@ std::size_t total_of(const store::repaired_groups& repaired)
 
 } // namespace
 
-store::transport& file_transport::ready_with_metadata(engine::batch& batch) const
+file_transport::file_transport(const std::shared_ptr<engine::file_engine>& engine,
+                               const backend::transport_settings& settings)
+    : transport(engine, settings),
+      source(engine->registry().share<transport_source>(settings.folded_prefix, settings.prefix))
 {
-    store::transport& statements = ready(batch);
-    if (store->creates_schema()) {
-        statements.create_metadata_table();
-    }
-    return statements;
 }
 
 bool file_transport::is_same_as(const backend::transport& other) const noexcept
 {
-    return engine() == other.engine() && store == static_cast<const file_transport&>(other).store;
+    return engine() == other.engine() && source == static_cast<const file_transport&>(other).source;
 }
 
 runtime::request<void> file_transport::publish(backend::new_messages messages) const
@@ -143,32 +130,31 @@ runtime::request<std::vector<bool>> file_transport::finish(backend::message_upda
 runtime::request<std::shared_ptr<backend::message_lease>>
 file_transport::attach(core::message_fence fence) const
 {
-    return make_read_op(
-        engine(), store,
-        [owner = self(), fence = std::move(fence)](transport_statements& statements,
-                                                   std::int64_t /*now*/) {
-            std::optional<core::claimed_message> stored = statements.messages.find(fence);
-            const bool is_counted = stored && stored->metadata.attempts != 0;
-            return stored ? std::make_shared<backend::message_lease>(
-                                owner, *std::move(stored), owner->visibility(), is_counted)
-                          : nullptr;
-        });
+    const auto read = [owner = self(), fence = std::move(fence)](session& db,
+                                                                 std::int64_t /*now*/) {
+        std::optional<core::claimed_message> stored = store::find_message(db, fence);
+        const bool is_counted = stored && stored->metadata.attempts != 0;
+        return stored ? std::make_shared<backend::message_lease>(owner, *std::move(stored),
+                                                                 owner->visibility(), is_counted)
+                      : nullptr;
+    };
+    return make_read_op(engine(), read, source->schema);
 }
 
 runtime::request<std::optional<core::claimed_message>> file_transport::peek(std::string group) const
 {
-    const auto read = [group = std::move(group)](transport_statements& statements,
-                                                 std::int64_t /*now*/) {
-        return statements.messages.peek(group);
+    const auto read = [owner = self(), group = std::move(group)](session& db,
+                                                                 std::int64_t /*now*/) {
+        return store::peek_message(db, group);
     };
-    return make_read_op(engine(), store, read);
+    return make_read_op(engine(), read, source->schema);
 }
 
 runtime::request<bool> file_transport::unpark(std::string group) const
 {
     return make_maintenance_op(
         self(), [name = std::move(group)](const file_transport& owner, engine::batch& batch) {
-            return owner.store->ready(batch).messages.unpark(name, runtime::to_epoch(batch.now()));
+            return store::unpark_group(owner.tables(batch), name, runtime::to_epoch(batch.now()));
         });
 }
 
@@ -178,10 +164,10 @@ backend::bulk_operation file_transport::repair() const
 {
     const auto committed = std::make_shared<store::repair_progress>();
     return {make_bulk_step(
-        [tables = store, committed](engine::batch& batch, const backend::slice_range& /*range*/) {
+        [owner = self(), committed](engine::batch& batch, const backend::slice_range& /*range*/) {
             const store::repair_progress progress =
-                tables->ready(batch).repair.next_slice(*committed, backend::slice_size);
-            batch.notify_waiters(*tables);
+                store::repair_next_slice(owner->tables(batch), *committed, backend::slice_size);
+            batch.notify_waiters(*owner->source);
             batch.after_commit([committed, progress] { *committed = progress; });
             return backend::slice_result{.count = total_of(progress.repaired) -
                                                   total_of(committed->repaired),
@@ -192,19 +178,20 @@ backend::bulk_operation file_transport::repair() const
 runtime::request<std::size_t> file_transport::repair_at_once() const
 {
     return make_maintenance_op(self(), [](const file_transport& owner, engine::batch& batch) {
-        return total_of(owner.store->ready(batch).repair.run());
+        return total_of(store::repair_transport(owner.tables(batch)));
     });
 }
 
 runtime::request<bool> file_transport::adopt_unprefixed_tables() const
 {
-    if (!store->creates_schema()) {
+    if (!std::static_pointer_cast<engine::file_engine>(engine())->options().create_schema) {
         throw error(errc::invalid_argument,
                     "create_schema: false leaves the tables to somebody else; a database that "
                     "makes its own is accepted");
     }
     return make_maintenance_op(self(), [](const file_transport& owner, engine::batch& batch) {
-        return store::adopt_unprefixed(batch.connection(), owner.store->names());
+        return store::adopt_unprefixed(batch.connection(), owner.source->schema,
+                                       runtime::to_seconds(batch.now()));
     });
 }
 
@@ -221,18 +208,17 @@ std::shared_ptr<const backend::queue> file_transport::make_queue(std::string_vie
 
 namespace {
 
-/// Makes a scan that calls `read(inspection, now)`, with `now` in epoch seconds.
+/// Makes a scan that calls `read(db, now)`, where `now` is in epoch seconds with their fraction.
 template <class Read>
-auto make_inspection(const file_transport& owner, Read read)
+auto make_inspection(const transport_handle& owner, Read read)
 {
-    const auto inspect = [engine = owner.engine(), read](transport_statements& statements,
-                                                         std::int64_t /*now*/) {
-        return read(statements.inspection, runtime::to_epoch(engine->wall_now()));
+    const auto inspect = [owner, read](session& db, std::int64_t /*now*/) {
+        return read(db, runtime::to_epoch(owner->engine()->wall_now()));
     };
-    return make_scan_op(owner.engine(), owner.store, inspect);
+    return make_scan_op(owner->engine(), inspect, owner->source->schema);
 }
 
-transport_group public_group(store::inspected_group stored)
+transport_group public_group(store::group_row stored)
 {
     transport_group group;
     group.name = std::move(stored.group_id);
@@ -242,16 +228,16 @@ transport_group public_group(store::inspected_group stored)
     if (stored.last_claimed_at != 0) {
         group.last_claimed_at = runtime::from_epoch(stored.last_claimed_at);
     }
-    if (stored.lock) {
-        const bool is_parked = stored.lock->locked_by == core::parked_marker;
+    if (stored.until) {
+        const bool is_parked = stored.state == "parked";
         group.state = is_parked ? group_state::parked : group_state::in_flight;
-        group.until = runtime::from_epoch(stored.lock->expiry);
-        group.worker = is_parked ? std::string() : store::worker_of(stored.lock->locked_by);
+        group.until = runtime::from_epoch(*stored.until);
+        group.worker = is_parked ? std::string() : store::worker_of(stored.locked_by);
     }
     return group;
 }
 
-std::optional<store::head_state> stored_state(const std::optional<group_state>& state) noexcept
+std::optional<std::string_view> stored_state(const std::optional<group_state>& state) noexcept
 {
     if (!state) {
         return std::nullopt;
@@ -260,23 +246,22 @@ std::optional<store::head_state> stored_state(const std::optional<group_state>& 
     case group_state::free:
         break;
     case group_state::in_flight:
-        return store::head_state::leased;
+        return "in_flight";
     case group_state::parked:
-        return store::head_state::parked;
+        return "parked";
     }
-    return store::head_state::free;
+    return "free";
 }
 
-list_page<transport_group> read_page(store::transport_inspection& inspection,
-                                     const backend::group_query& query, double now)
+list_page<transport_group> read_page(session& db, const backend::group_query& query, double now)
 {
     const store::group_filter filter{.name_prefix = query.name_prefix,
                                      .state = stored_state(query.state),
                                      .min_priority = query.min_priority,
                                      .routing_key = query.routing_key};
-    store::group_page stored = inspection.groups(filter, query.limit, query.after, now);
+    store::group_page stored = store::list_groups(db, filter, query.limit, query.after, now);
     list_page<transport_group> page;
-    for (store::inspected_group& group : stored.groups) {
+    for (store::group_row& group : stored.groups) {
         page.push_back(public_group(std::move(group)));
     }
     page.next = std::move(stored.next);
@@ -285,36 +270,33 @@ list_page<transport_group> read_page(store::transport_inspection& inspection,
 
 } // namespace
 
-transport_counts count_messages(store::transport_inspection& inspection, double now)
+transport_counts count_messages(session& db, double now)
 {
-    const store::message_counts stored = inspection.counts(now);
+    const store::message_counts stored = store::count_transport(db, now);
     transport_counts counts;
     counts.messages = to_size(stored.messages);
     counts.groups = to_size(stored.groups);
-    counts.waiting = to_size(stored.messages - stored.in_flight - stored.parked);
+    counts.waiting = to_size(stored.waiting);
     counts.in_flight = to_size(stored.in_flight);
     counts.parked = to_size(stored.parked);
     counts.orphans = to_size(stored.orphans);
     counts.ghosts = to_size(stored.ghosts);
-    if (stored.oldest_waiting) {
-        counts.oldest_waiting_seq = stored.oldest_waiting->seq;
-        counts.oldest_waiting_group = stored.oldest_waiting->group_id;
-    }
+    counts.oldest_waiting_seq = stored.oldest_waiting_seq;
+    counts.oldest_waiting_group = stored.oldest_waiting_group;
     return counts;
 }
 
 runtime::request<transport_counts> file_transport::counts() const
 {
-    return make_inspection(*this, count_messages);
+    return make_inspection(self(), count_messages);
 }
 
 runtime::request<list_page<transport_group>>
 file_transport::groups(backend::group_query query) const
 {
-    return make_inspection(
-        *this, [query = std::move(query)](store::transport_inspection& inspection, double now) {
-            return read_page(inspection, query, now);
-        });
+    return make_inspection(self(), [query = std::move(query)](session& db, double now) {
+        return read_page(db, query, now);
+    });
 }
 
 } // namespace skein::sqlite::operations

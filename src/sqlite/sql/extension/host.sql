@@ -1,31 +1,30 @@
 -- What the extension runs on the connection of the program that has loaded it.
 
--- name: take_write_lock()
+-- text: take_write_lock
 -- Deletes nothing. Loading the extension has created this table.
 DELETE FROM _honker_notifications WHERE 0;
 
--- name: begin_read()
+-- text: begin_read
 -- Keeps a read transaction open from its first step until it is reset.
 SELECT EXISTS (SELECT 1 FROM sqlite_schema);
 
--- name: read_clock()
+-- name: read_clock() -> one int
 -- Programs may replace this function, for example in their tests.
 SELECT unixepoch();
 
--- name: read_exact_clock()
--- columns: seconds, system_seconds, milliseconds
+-- name: read_exact_clock() -> one (seconds: int, system_seconds: int, milliseconds: real)
 -- 'now' stands still during a statement, so the first two differ only if `unixepoch` was replaced.
-SELECT unixepoch(), CAST(strftime('%s', 'now') AS INTEGER),
-    CAST(substr(strftime('%f', 'now'), 4) AS INTEGER);
+SELECT unixepoch() AS seconds, CAST(strftime('%s', 'now') AS INTEGER) AS system_seconds,
+    CAST(substr(strftime('%f', 'now'), 4) AS INTEGER) AS milliseconds;
 
--- name: check_interrupt()
+-- text: check_interrupt
 -- Fails if the connection was interrupted while another statement runs.
 SELECT 1;
 
--- name: declare_close_hook()
+-- text: declare_close_hook
 -- The columns of the virtual table `skein_at_close`.
 CREATE TABLE t (unused);
 
--- name: connect_close_hook()
+-- text: connect_close_hook
 -- SQLite connects a virtual table when a statement first names it.
 SELECT 1 FROM skein_at_close;

@@ -2,7 +2,7 @@
 -- function is about to return. Each query returns a text such as "text of run_at in _honker_live" for
 -- the first one, or no row.
 
--- name: job(id)
+-- name: job(id: int) -> one text
 SELECT mismatch FROM (
     SELECT CASE
         WHEN typeof(priority) NOT IN ('integer', 'null')
@@ -33,7 +33,7 @@ SELECT mismatch FROM (
     FROM _honker_live WHERE id = :id)
 WHERE mismatch IS NOT NULL LIMIT 1;
 
--- name: due_times(queue)
+-- name: due_times(queue: text) -> one text
 -- Times that never come: SQLite sorts every TEXT and BLOB after all numbers.
 SELECT typeof(run_at) || ' of run_at in _honker_live'
 FROM _honker_live INDEXED BY _honker_live_scheduled
@@ -48,7 +48,7 @@ FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue AND claim_expires_at > :MAX_INTEGER
 LIMIT 1;
 
--- name: dead_letters(queue, limit)
+-- name: dead_letters(queue: text, limit: int) -> one text
 SELECT mismatch FROM (
     SELECT CASE
         WHEN typeof(priority) NOT IN ('integer', 'null')
@@ -71,7 +71,7 @@ SELECT mismatch FROM (
     FROM _honker_dead WHERE queue = :queue ORDER BY died_at, id LIMIT :limit)
 WHERE mismatch IS NOT NULL LIMIT 1;
 
--- name: events(topic, after, limit)
+-- name: events(topic: text, after: int, limit: int) -> one text
 SELECT mismatch FROM (
     SELECT CASE
         WHEN typeof(created_at) NOT IN ('integer', 'null')
@@ -84,7 +84,7 @@ SELECT mismatch FROM (
     FROM _honker_stream WHERE topic = :topic AND offset > :after ORDER BY offset LIMIT :limit)
 WHERE mismatch IS NOT NULL LIMIT 1;
 
--- name: consumers(topic)
+-- name: consumers(topic: text) -> one text
 SELECT mismatch FROM (
     SELECT CASE
         WHEN typeof(offset) NOT IN ('integer', 'null')
@@ -95,7 +95,7 @@ SELECT mismatch FROM (
     FROM _honker_stream_consumers WHERE topic = :topic)
 WHERE mismatch IS NOT NULL LIMIT 1;
 
--- name: lock(name)
+-- name: lock(name: text) -> one text
 SELECT mismatch FROM (
     SELECT CASE
         WHEN typeof(expires_at) NOT IN ('integer', 'null')
@@ -128,17 +128,17 @@ CASE
         THEN typeof(payload) || ' of payload in _honker_scheduler_tasks'
     END AS mismatch
 
--- name: schedule(name)
+-- name: schedule(name: text) -> one text
 SELECT mismatch FROM (
     SELECT {{schedule_mismatch}} FROM _honker_scheduler_tasks WHERE name = :name)
 WHERE mismatch IS NOT NULL LIMIT 1;
 
--- name: schedules()
+-- name: schedules() -> one text
 SELECT mismatch FROM (
     SELECT {{schedule_mismatch}} FROM _honker_scheduler_tasks)
 WHERE mismatch IS NOT NULL LIMIT 1;
 
--- name: enabled_schedules()
+-- name: enabled_schedules() -> one text
 SELECT mismatch FROM (
     SELECT {{schedule_mismatch}} FROM _honker_scheduler_tasks WHERE enabled IS NOT 0)
 WHERE mismatch IS NOT NULL LIMIT 1;

@@ -54,7 +54,7 @@ iif(
 
 -- ---- Probes ------------------------------------------------------------------------------------
 
--- name: has_work(queue, now)
+-- name: has_work(queue: text, now: int) -> exists
 -- Returns a row if a claim would change anything. The first test is the usual case and the
 -- cheapest. The last one may walk past many expired jobs.
 SELECT 1
@@ -66,48 +66,55 @@ WHERE EXISTS (
     OR {{has_expired_jobs}}
     OR EXISTS (SELECT 1 FROM {{pending_jobs}} AND {{is_runnable}});
 
--- name: has_pending_job(queue, now)
+-- name: has_pending_job(queue: text, now: int) -> exists
 SELECT 1 FROM {{pending_jobs}} AND {{is_runnable}} LIMIT 1;
 
--- name: has_expired_job(queue, now)
+-- name: has_expired_job(queue: text, now: int) -> exists
 SELECT 1 WHERE {{has_expired_jobs}};
 
 -- ---- Before a claim: the effects of time -------------------------------------------------------
 
--- name: find_sweep_work(queue, now)
--- columns: has_due, has_expired, has_lapsed
+-- name: find_sweep_work(queue: text, now: int)
+--     -> one (has_due: bool, has_expired: bool, has_lapsed: bool)
 SELECT
-    EXISTS (SELECT 1 FROM {{due_scheduled_jobs}}),
-    {{has_expired_jobs}},
-    EXISTS (SELECT 1 FROM {{lapsed_jobs}});
+    EXISTS (SELECT 1 FROM {{due_scheduled_jobs}}) AS has_due,
+    {{has_expired_jobs}} AS has_expired,
+    EXISTS (SELECT 1 FROM {{lapsed_jobs}}) AS has_lapsed;
 
--- name: promote_due(queue, now, limit)
+-- name: promote_due(queue: text, now: int, limit: int)
 UPDATE _honker_live SET state = 'pending'
 WHERE id IN (SELECT id FROM {{due_scheduled_jobs}} ORDER BY run_at, id LIMIT :limit);
 
--- name: select_expired(queue, now, limit)
--- columns: id, lapsed_attempt, has_expired, queue
--- This statement and the next three select jobs that must become dead letters. All four begin
--- with the same three columns; only select_if_dead returns the queue.
-SELECT id, 0, 1 FROM {{expired_jobs}} LIMIT :limit;
+-- name: select_expired(queue: text, now: int, limit: int)
+--     -> many (id: int, lapsed_attempt: int, has_expired: bool)
+-- This statement and the next three select jobs that must become dead letters.
+SELECT id, 0 AS lapsed_attempt, 1 AS has_expired FROM {{expired_jobs}} LIMIT :limit;
 
--- name: select_lapsed_expired(queue, now, limit)
-SELECT id, attempts, expires_at <= :now FROM {{lapsed_jobs}} AND expires_at <= :now
+-- name: select_lapsed_expired like select_expired
+SELECT id, attempts AS lapsed_attempt, expires_at <= :now AS has_expired
+FROM {{lapsed_jobs}} AND expires_at <= :now
 ORDER BY claim_expires_at, id LIMIT :limit;
 
--- name: select_lapsed_dead(queue, now, limit)
+-- name: select_lapsed_dead like select_expired
 -- Finds expired and exhausted jobs in one pass over the lapsed leases.
-SELECT id, attempts, expires_at <= :now FROM {{lapsed_jobs}} AND NOT {{is_runnable}}
+SELECT id, attempts AS lapsed_attempt, expires_at <= :now AS has_expired
+FROM {{lapsed_jobs}} AND NOT {{is_runnable}}
 ORDER BY claim_expires_at, id LIMIT :limit;
 
--- name: select_if_dead(id, now)
+-- name: select_if_dead(id: int, now: int)
+--     -> one (id: int, lapsed_attempt: int, has_expired: bool, queue: text)
 -- The job, if it is neither leased nor runnable. A claim without claim_expires_at, as some
 -- programs write it, never lapses.
-SELECT id, iif(state = 'processing', attempts, 0), expires_at <= :now, queue FROM _honker_live
+SELECT id, iif(state = 'processing', attempts, 0) AS lapsed_attempt,
+    expires_at <= :now AS has_expired, queue
+FROM _honker_live
 WHERE id = :id
     AND NOT ((state = 'processing' AND (claim_expires_at < :now) IS NOT TRUE) OR {{is_runnable}});
 
--- name: release_overtaken(queue, now)
+-- name: has_limited_jobs() -> exists
+SELECT 1 FROM _skein_limited_jobs LIMIT 1;
+
+-- name: release_overtaken(queue: text, now: int)
 -- A job whose lease has lapsed keeps the slot of its concurrency key, and its worker may still
 -- finish it, until a blocked job precedes it in claim order. Then it becomes pending, and the
 -- triggers of held jobs assign the slots again.
@@ -125,18 +132,22 @@ WHERE id IN (
 -- ---- The claim: select the jobs, then lease them by id -----------------------------------------
 -- The two steps cost half as much as one UPDATE ... RETURNING.
 
--- name: select_pending(queue, now, limit)
--- columns: id, payload, attempt, max_attempts, run_at, had_lapsed
--- The usual case: no lease has lapsed, so the index has the jobs in claim order. The next two
--- statements return the same columns.
-SELECT id, payload, attempts + 1, max_attempts, run_at, state = 'processing'
+-- fragment: claimable_job
+id, payload, attempts + 1 AS attempt, max_attempts, run_at, state = 'processing' AS had_lapsed,
+    EXISTS (SELECT 1 FROM _skein_job_notes AS notes WHERE notes.id = _honker_live.id) AS has_metadata
+
+-- name: select_pending(queue: text, now: int, limit: int)
+--     -> many (id: int, payload: text, attempt: int, max_attempts: int, run_at: int,
+--     had_lapsed: bool, has_metadata: bool)
+-- The usual case: no lease has lapsed, so the index has the jobs in claim order.
+SELECT {{claimable_job}}
 FROM {{pending_jobs}} AND {{is_runnable}}
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 
--- name: select_pending_or_lapsed(queue, now, limit)
+-- name: select_pending_or_lapsed like select_pending
 -- No index orders lapsed jobs by priority, so they are sorted. Only the selected jobs have their
 -- payloads read.
-SELECT id, payload, attempts + 1, max_attempts, run_at, state = 'processing' FROM _honker_live
+SELECT {{claimable_job}} FROM _honker_live
 WHERE id IN (
     SELECT id FROM (
         SELECT * FROM (
@@ -147,7 +158,7 @@ WHERE id IN (
     ORDER BY priority DESC, run_at, id LIMIT :limit)
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 
--- name: select_bounded(queue, now, limit)
+-- name: select_bounded like select_pending
 -- For a queue with more dead jobs than one sweep removes. Reads only the first pending and the
 -- first lapsed jobs, so that the claim does not walk past all the dead ones. So that fresh jobs need
 -- not wait for the sweeps, it also reads the pending jobs behind the one that has expired last. That
@@ -155,7 +166,7 @@ ORDER BY priority DESC, run_at, id LIMIT :limit;
 WITH last_expired AS (
     SELECT priority, run_at, id FROM _honker_live INDEXED BY _honker_live_expiry
     WHERE queue = :queue AND expires_at <= :now ORDER BY expires_at DESC LIMIT 1)
-SELECT id, payload, attempts + 1, max_attempts, run_at, state = 'processing' FROM _honker_live
+SELECT {{claimable_job}} FROM _honker_live
 WHERE id IN (
     SELECT id FROM (
         SELECT DISTINCT id, priority, run_at FROM (
@@ -187,9 +198,8 @@ WHERE id IN (
     ORDER BY priority DESC, run_at, id LIMIT :limit)
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 
--- name: lease(worker, lease_end, now)
--- <ids> is filled in by rows_statement.
+-- name: lease(worker: text, lease_end: int, now: int, ids: int[])
 UPDATE _honker_live
 SET state = 'processing', worker_id = :worker, claim_expires_at = :lease_end, claimed_at = :now,
     attempts = attempts + 1
-WHERE id <ids>;
+WHERE id IN :ids;

@@ -5,19 +5,19 @@
 -- fragment: is_leased
 (state = 'processing' AND (claim_expires_at < :now) IS NOT TRUE)
 
--- name: cancel(id)
+-- name: cancel(id: int)
 DELETE FROM _honker_live WHERE id = :id AND state IN ('pending', 'scheduled', 'processing');
 
--- name: cancel_in_queue(id, queue)
+-- name: cancel_in_queue(id: int, queue: text)
 DELETE FROM _honker_live
 WHERE id = :id AND state IN ('pending', 'scheduled', 'processing') AND queue = :queue;
 
--- name: record_cancelled(id)
+-- name: record_cancelled(id: int)
 -- The table does not cover ids below its smallest.
 INSERT OR REPLACE INTO _skein_removed_jobs (id, outcome)
 SELECT :id, 'cancelled' WHERE :id >= (SELECT min(id) FROM _skein_removed_jobs);
 
--- name: change(id, queue, payload, priority, now)
+-- name: change(id: int, queue: text, payload: text?, priority: int?, now: int)
 -- Changes a job that a claim could still take. A job whose lease has lapsed is taken from its
 -- worker, which would otherwise finish the old version.
 UPDATE _honker_live
@@ -28,29 +28,28 @@ WHERE id = :id AND queue = :queue
     AND state IN ('pending', 'scheduled', 'processing') AND NOT {{is_leased}}
     AND attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now);
 
--- name: reschedule(id, run_at, now)
+-- name: reschedule(id: int, run_at: int, now: int)
 -- Separate from change: run_at also marks a held job, and writing it makes the triggers of held
 -- jobs decide again.
 UPDATE _honker_live SET run_at = :run_at, state = iif(:run_at > :now, 'scheduled', 'pending')
 WHERE id = :id;
 
--- name: has_other_payload(id, payload)
+-- name: has_other_payload(id: int, payload: text) -> exists
 SELECT 1 FROM _honker_live WHERE id = :id AND payload <> :payload;
 
--- name: find_attempts(id)
--- columns: attempts, max_attempts
+-- name: find_attempts(id: int) -> one (attempts: int, max_attempts: int)
 SELECT attempts, max_attempts FROM _honker_live WHERE id = :id;
 
--- name: set_max_attempts(id, max_attempts)
+-- name: set_max_attempts(id: int, max_attempts: int)
 UPDATE _honker_live SET max_attempts = :max_attempts WHERE id = :id;
 
--- name: set_expiry(id, expires_at)
+-- name: set_expiry(id: int, expires_at: int?)
 UPDATE _honker_live SET expires_at = :expires_at WHERE id = :id;
 
--- name: request_stop(id, queue, now)
+-- name: request_stop(id: int, queue: text, now: int)
 INSERT INTO _skein_stop_requests (id, attempts)
 SELECT id, attempts FROM _honker_live WHERE id = :id AND queue = :queue AND {{is_leased}}
 ON CONFLICT (id) DO UPDATE SET attempts = excluded.attempts;
 
--- name: is_stop_requested(id, attempt)
+-- name: is_stop_requested(id: int, attempt: int) -> exists
 SELECT 1 FROM _skein_stop_requests WHERE id = :id AND attempts = :attempt;

@@ -1,26 +1,26 @@
 -- Dead letters: moving jobs there, reading, redriving and removing them. A worker dead-letters its
--- own job in finish.sql. Times are epoch seconds. <ids> is filled in by rows_statement.
+-- own job in finish.sql. Times are epoch seconds.
 
 -- ---- Dead-lettering ----------------------------------------------------------------------------
 
--- name: copy_from_live(error, now)
+-- name: copy_from_live(error: text, now: int, ids: int[])
 INSERT INTO _honker_dead (
     id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at)
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, :error, created_at, :now
-FROM _honker_live WHERE id <ids>;
+FROM _honker_live WHERE id IN :ids;
 
--- name: delete_live()
-DELETE FROM _honker_live WHERE id <ids>;
+-- name: delete_live(ids: int[])
+DELETE FROM _honker_live WHERE id IN :ids;
 
--- name: select_used_ids()
+-- name: select_used_ids(ids: int[]) -> many int
 -- Other programs requeue dead jobs without removing them, or restore them from elsewhere, so a live
 -- job and a dead one can share an id. The dead one is renumbered before the live one dies.
-SELECT id FROM _honker_dead WHERE id <ids>;
+SELECT id FROM _honker_dead WHERE id IN :ids;
 
--- name: has_id_collision(id)
+-- name: has_id_collision(id: int) -> exists
 SELECT 1 FROM _honker_dead WHERE id = :id AND EXISTS (SELECT 1 FROM _honker_live WHERE id = :id);
 
--- name: renumber(id)
+-- name: renumber(id: int)
 UPDATE _honker_dead
 SET id = 1 + max(
     (SELECT max(id) FROM _honker_dead),
@@ -34,39 +34,41 @@ WHERE name = '_honker_live';
 
 -- ---- Reading -----------------------------------------------------------------------------------
 
--- name: find(id)
--- columns: id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at,
---     died_at
+-- row: dead_job_row(id: int, queue: text, payload: text, priority: int, run_at: int,
+--     attempts: int, max_attempts: int, last_error: text?, created_at: int, died_at: time)
+
+-- name: find(id: int) -> one dead_job_row
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at
 FROM _honker_dead WHERE id = :id;
 
--- name: matches_texts(id, last_error, error_part, payload_part)
+-- name: matches_texts(id: int, last_error: text?, error_part: text?, payload_part: text?)
+--     -> exists
 SELECT 1 FROM _honker_dead
 WHERE id = :id
     AND (:last_error IS NULL OR last_error = :last_error)
     AND (:error_part IS NULL OR instr(last_error, :error_part))
     AND (:payload_part IS NULL OR instr(payload, :payload_part));
 
--- name: rows_of_queue(queue)
+-- name: rows_of_queue(queue: text) -> many (id: int, time: time)
 -- The <rows> of time_order.sql.
 SELECT id, died_at AS time FROM _honker_dead WHERE queue = :queue;
 
--- name: count_undated(queue)
+-- name: count_undated(queue: text) -> one int
 -- Dead jobs whose time of death is infinite or not a number. They count as the newest.
 SELECT count(*) FROM _honker_dead WHERE queue = :queue AND died_at >= :MAX_INTEGER;
 
--- name: find_nth_newest(queue, offset)
--- columns: id, time
+-- name: find_nth_newest(queue: text, offset: int) -> one (id: int, died_at: time)
 SELECT id, died_at FROM _honker_dead WHERE queue = :queue AND died_at < :MAX_INTEGER
 ORDER BY died_at DESC, id DESC LIMIT 1 OFFSET :offset;
 
 -- ---- Redriving and removing --------------------------------------------------------------------
 
--- name: copy_to_live(id, queue, now)
+-- name: copy_to_live(id: int, queue: text, now: int) -> many int
+-- Adds at most one job. It is declared as `many` so that the statement runs to its end.
 INSERT INTO _honker_live (queue, payload, priority, run_at, max_attempts, created_at)
 SELECT queue, payload, priority, :now, max(max_attempts, 1), :now
 FROM _honker_dead WHERE id = :id AND queue = :queue
 RETURNING id;
 
--- name: remove(id)
-DELETE FROM _honker_dead WHERE id = :id;
+-- name: remove(id: int, queue: text)
+DELETE FROM _honker_dead WHERE id = :id AND queue = :queue;

@@ -24,62 +24,64 @@ max_attempts = min(max_attempts, :MAX_INTEGER - 1) + 1
 
 -- ---- One job -----------------------------------------------------------------------------------
 
--- name: ack(id, worker, attempt, now)
+-- name: ack(id: int, worker: text, attempt: int?, now: int)
 DELETE FROM _honker_live WHERE {{fence_may_end_job}};
 
--- name: requeue(id, worker, attempt, now, delay, run_at)
+-- name: requeue(id: int, worker: text, attempt: int?, now: int, delay: int, run_at: int)
 UPDATE _honker_live
 SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL,
     run_at = :run_at, state = iif(:delay > 0, 'scheduled', 'pending')
 WHERE {{fence_holds}} AND attempts < max_attempts;
 
--- name: is_exhausted(id, worker, attempt, now)
+-- name: is_exhausted(id: int, worker: text, attempt: int?, now: int) -> exists
 SELECT 1 FROM _honker_live WHERE {{fence_holds}} AND attempts >= max_attempts;
 
--- name: copy_exhausted_to_dead(id, worker, attempt, now, error)
+-- name: copy_exhausted_to_dead(id: int, worker: text, attempt: int?, now: int, error: text)
 INSERT INTO _honker_dead (
     id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at)
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, :error, created_at, :now
 FROM _honker_live WHERE {{fence_holds}} AND attempts >= max_attempts;
 
--- name: copy_to_dead(id, worker, attempt, now, error)
+-- name: copy_to_dead like copy_exhausted_to_dead
 INSERT INTO _honker_dead (
     id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at)
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, :error, created_at, :now
 FROM _honker_live WHERE {{fence_may_end_job}};
 
--- name: delete_copied(id)
+-- name: delete_copied(id: int)
 DELETE FROM _honker_live WHERE id = :id;
 
--- name: extend(id, worker, attempt, now, lease_end)
+-- name: extend(id: int, worker: text, attempt: int?, now: int, lease_end: int)
 UPDATE _honker_live SET claim_expires_at = :lease_end WHERE {{fence_holds}};
 
--- name: release(id, worker, attempt, now)
+-- name: release(id: int, worker: text, attempt: int?, now: int)
 UPDATE _honker_live
 SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL, state = 'pending',
     {{allow_one_more_attempt}}
 WHERE {{fence_holds}};
 
--- name: release_as_lapsed(id, worker, attempt, now, lease_end)
+-- name: release_as_lapsed(id: int, worker: text, attempt: int?, now: int, lease_end: int)
 UPDATE _honker_live SET claim_expires_at = :lease_end, {{allow_one_more_attempt}}
 WHERE {{fence_holds}};
 
--- name: snooze(id, worker, attempt, now, delay, run_at)
+-- name: snooze(id: int, worker: text, attempt: int?, now: int, delay: int, run_at: int)
 UPDATE _honker_live
 SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL,
     run_at = :run_at, state = iif(:delay > 0, 'scheduled', 'pending'), {{allow_one_more_attempt}}
 WHERE {{fence_holds}};
 
--- name: find_lease_end(id, worker, attempt)
-SELECT claim_expires_at FROM _honker_live
+-- name: find_lease_end(id: int, worker: text, attempt: int?) -> one (lease_end: int)
+-- Returns a row even for a claim without claim_expires_at, as some programs write it.
+SELECT claim_expires_at AS lease_end FROM _honker_live
 WHERE id = :id AND worker_id = :worker AND attempts = :attempt AND state = 'processing';
 
--- name: save_checkpoint(id, worker, attempt, now, checkpoint)
+-- name: save_checkpoint(id: int, worker: text, attempt: int?, now: int, checkpoint: text)
 INSERT INTO _skein_job_notes (id, checkpoint)
 SELECT id, :checkpoint FROM _honker_live WHERE {{fence_holds}}
 ON CONFLICT (id) DO UPDATE SET checkpoint = excluded.checkpoint;
 
--- name: copy_to_finished(id, worker, attempt, now, kept_until, headers, errors, progress, text)
+-- name: copy_to_finished(id: int, worker: text, attempt: int?, now: int, kept_until: int,
+--     headers: text?, errors: text?, progress: real?, text: text)
 -- Runs before the ack, in a queue that keeps finished jobs.
 INSERT OR REPLACE INTO _skein_finished_jobs (
     id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
@@ -89,27 +91,26 @@ SELECT id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
 FROM _honker_live WHERE {{fence_may_end_job}};
 
 -- ---- Several jobs of one worker ----------------------------------------------------------------
--- <ids> is filled in by rows_statement.
 
--- name: select_set(worker, attempt)
+-- name: select_set(worker: text, attempt: int?, ids: int[]) -> many int
 SELECT 1 FROM _honker_live
-WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing' AND id <ids>;
+WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing' AND id IN :ids;
 
--- name: ack_set(worker, attempt)
+-- name: ack_set(worker: text, attempt: int?, ids: int[])
 DELETE FROM _honker_live
-WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing' AND id <ids>;
+WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing' AND id IN :ids;
 
--- name: requeue_set(worker, attempt, run_at, state)
+-- name: requeue_set(worker: text, attempt: int?, run_at: int, state: text, ids: int[])
 UPDATE _honker_live
 SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL, run_at = :run_at, state = :state
 WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing'
-    AND attempts < max_attempts AND id <ids>;
+    AND attempts < max_attempts AND id IN :ids;
 
--- name: extend_set(worker, attempt, lease_end)
+-- name: extend_set(worker: text, attempt: int?, lease_end: int, ids: int[])
 UPDATE _honker_live SET claim_expires_at = :lease_end
-WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing' AND id <ids>;
+WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing' AND id IN :ids;
 
--- name: ack_json_list(list, worker, now)
+-- name: ack_json_list(list: text, worker: text, now: int)
 -- Each element of :list is an id, or an array of an id and an attempt. The list is materialized so
 -- that each job is found by its id. json_valid rejects JSON5, which SQLite 3.42 would accept.
 WITH listed (id, attempt) AS MATERIALIZED (
@@ -127,12 +128,9 @@ WHERE id IN (SELECT id FROM listed) AND worker_id = :worker
 
 -- ---- Attempts that do not count ----------------------------------------------------------------
 
--- name: find_uncounted(id)
+-- name: find_uncounted(id: int) -> one int
 SELECT attempts FROM _skein_uncounted_attempts WHERE id = :id;
 
--- name: set_uncounted(id, attempts)
+-- name: set_uncounted(id: int, attempts: int)
 INSERT INTO _skein_uncounted_attempts VALUES (:id, :attempts)
 ON CONFLICT (id) DO UPDATE SET attempts = excluded.attempts;
-
--- name: has_uncounted_table()
-SELECT 1 FROM sqlite_schema WHERE name = '_skein_uncounted_attempts';

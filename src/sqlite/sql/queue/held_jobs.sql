@@ -1,10 +1,7 @@
--- Pauses and concurrency limits. The triggers in migrations/held_jobs, which explains the design,
+-- Pauses and concurrency limits. The triggers in tables/held_jobs.sql, which explains the design,
 -- hold and release the jobs.
 
--- name: has_tables()
-SELECT 1 FROM sqlite_schema WHERE name = '_skein_limited_jobs';
-
--- name: find_due_time(id)
+-- name: find_due_time(id: int) -> one int
 -- The real due time of a held job.
 SELECT run_at FROM _skein_paused_jobs WHERE id = :id
 UNION ALL
@@ -12,50 +9,50 @@ SELECT run_at FROM _skein_limited_jobs WHERE id = :id AND place = :SLOT_BLOCKED;
 
 -- ---- Pauses ------------------------------------------------------------------------------------
 
--- name: is_paused(queue)
+-- name: is_paused(queue: text) -> exists
 SELECT 1 FROM _skein_paused_queues WHERE queue = :queue;
 
--- name: list_paused()
+-- name: list_paused() -> many text
 -- The comparison with the empty BLOB excludes names that are not text.
 SELECT queue FROM _skein_paused_queues WHERE queue < x'';
 
--- name: pause(queue)
+-- name: pause(queue: text)
 INSERT INTO _skein_paused_queues (queue) VALUES (:queue) ON CONFLICT DO NOTHING;
 
--- name: resume(queue)
+-- name: resume(queue: text)
 DELETE FROM _skein_paused_queues WHERE queue = :queue;
 
--- name: hold_pending(queue, limit)
+-- name: hold_pending(queue: text, limit: int)
 INSERT INTO _skein_paused_jobs (id, queue, state, run_at)
 SELECT id, queue, state, run_at FROM _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue AND run_at < :HELD_UNTIL
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 
--- name: hold_scheduled(queue, limit)
+-- name: hold_scheduled(queue: text, limit: int)
 INSERT INTO _skein_paused_jobs (id, queue, state, run_at)
 SELECT id, queue, state, run_at FROM _honker_live INDEXED BY _honker_live_scheduled
 WHERE state = 'scheduled' AND queue = :queue AND run_at < :HELD_UNTIL
 ORDER BY run_at, id LIMIT :limit;
 
--- name: release_paused(queue, limit)
+-- name: release_paused(queue: text, limit: int)
 DELETE FROM _skein_paused_jobs
 WHERE id IN (
     SELECT id FROM _skein_paused_jobs WHERE queue = :queue ORDER BY run_at, id LIMIT :limit);
 
 -- ---- Concurrency limits ------------------------------------------------------------------------
 
--- name: set_limit(queue, key, slots)
+-- name: set_limit(queue: text, key: text, slots: int)
 INSERT INTO _skein_job_limits (queue, key, most) VALUES (:queue, :key, :slots)
 ON CONFLICT (queue, key) DO UPDATE SET most = excluded.most WHERE most <> excluded.most;
 
--- name: set_limit_if_missing(queue, key, slots)
+-- name: set_limit_if_missing(queue: text, key: text, slots: int)
 INSERT INTO _skein_job_limits (queue, key, most) VALUES (:queue, :key, :slots)
 ON CONFLICT (queue, key) DO NOTHING;
 
 -- fragment: jobs_of_key
 _skein_limited_jobs WHERE queue = :queue AND key = :key
 
--- name: find_slot(queue, key, slots, priority, run_at)
+-- name: find_slot(queue: text, key: text, slots: int, priority: int, run_at: int) -> one int
 -- Where a new job that is due belongs, so that it can be inserted there. That costs a fraction of
 -- what the triggers need to move it. It stays a candidate for them if a pause would hold it, or if
 -- it may displace another job. There is no row unless the key has this limit.
@@ -75,11 +72,11 @@ SELECT CASE
     ELSE :SLOT_CANDIDATE END
 FROM _skein_job_limits WHERE queue = :queue AND key = :key AND most = :slots;
 
--- name: add_new_job(id, queue, key, place, priority, run_at)
+-- name: add_new_job(id: int, queue: text, key: text, place: int, priority: int, run_at: int)
 INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)
 VALUES (:id, :queue, :key, :place, :priority, :run_at);
 
--- name: add_redriven_job(id, key)
+-- name: add_redriven_job(id: int, key: text)
 -- If a pause already holds the job, the state and due time that it had before apply.
 INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)
 SELECT live.id, live.queue, :key,
@@ -88,6 +85,5 @@ SELECT live.id, live.queue, :key,
 FROM _honker_live AS live LEFT JOIN _skein_paused_jobs AS paused ON paused.id = live.id
 WHERE live.id = :id;
 
--- name: find_dead_job_limit(id)
--- columns: key, slots
-SELECT key, most FROM _skein_limited_letters WHERE id = :id;
+-- name: find_dead_job_limit(id: int) -> one (key: text, slots: int)
+SELECT key, most AS slots FROM _skein_limited_letters WHERE id = :id;

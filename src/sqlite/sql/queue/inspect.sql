@@ -1,35 +1,34 @@
--- Finding and counting jobs. Times are epoch seconds. These statements only read, and also serve
--- files that have not been upgraded: see legacy_view in upgrade.sql.
+-- Finding and counting jobs. Times are epoch seconds. These statements only read.
 
--- name: find_live(id)
--- columns: id, queue, payload, state, priority, run_at, worker_id, claim_expires_at, claimed_at,
---     attempts, max_attempts, created_at, expires_at
+-- name: find_live(id: int)
+--     -> many (id: int, queue: text, payload: text, state: text, priority: int, run_at: time?,
+--     worker_id: text?, claim_expires_at: time?, claimed_at: time?, attempts: int,
+--     max_attempts: int, created_at: time?, expires_at: time?)
 SELECT id, queue, payload, state, priority, run_at, worker_id, claim_expires_at, claimed_at,
     attempts, max_attempts, created_at, expires_at
 FROM _honker_live WHERE id = :id;
 
--- name: count_pending(queue, now)
--- columns: count, oldest_due
-SELECT count(*), min(run_at) FILTER (WHERE run_at <= :now)
+-- name: count_pending(queue: text, now: int) -> one (count: int, oldest_due: int?)
+SELECT count(*) AS count, min(run_at) FILTER (WHERE run_at <= :now) AS oldest_due
 FROM _honker_live INDEXED BY _honker_live_ready WHERE state = 'pending' AND queue = :queue;
 
--- name: count_scheduled(queue, now)
--- columns: not_due, next_due, held, due, oldest_due
+-- name: count_scheduled(queue: text, now: int)
+--     -> one (not_due: int, next_due: int?, held: int, due: int, oldest_due: int?)
 SELECT
-    count(*) FILTER (WHERE run_at > :now),
-    min(run_at) FILTER (WHERE run_at <> :HELD_UNTIL AND run_at > :now AND run_at <= :MAX_INTEGER),
-    count(*) FILTER (WHERE run_at = :HELD_UNTIL),
-    count(*) FILTER (WHERE run_at <= :now),
-    min(run_at) FILTER (WHERE run_at <= :now)
+    count(*) FILTER (WHERE run_at > :now) AS not_due,
+    min(run_at) FILTER (WHERE run_at <> :HELD_UNTIL AND run_at > :now AND run_at <= :MAX_INTEGER)
+        AS next_due,
+    count(*) FILTER (WHERE run_at = :HELD_UNTIL) AS held,
+    count(*) FILTER (WHERE run_at <= :now) AS due,
+    min(run_at) FILTER (WHERE run_at <= :now) AS oldest_due
 FROM _honker_live INDEXED BY _honker_live_scheduled WHERE state = 'scheduled' AND queue = :queue;
 
--- name: count_processing(queue, now)
--- columns: count, lapsed
-SELECT count(*), count(*) FILTER (WHERE claim_expires_at < :now)
+-- name: count_processing(queue: text, now: int) -> one (count: int, lapsed: int)
+SELECT count(*) AS count, count(*) FILTER (WHERE claim_expires_at < :now) AS lapsed
 FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue;
 
--- name: count_ahead(queue, priority, run_at, id, now)
+-- name: count_ahead(queue: text, priority: int, run_at: int, id: int, now: int) -> one int
 -- For a job that is due. Three ranges of the index keep it from reading the jobs behind.
 SELECT ({{count_ready}} AND priority > :priority AND run_at <= :now)
     + ({{count_ready}} AND priority = :priority AND run_at < :run_at)
@@ -42,14 +41,14 @@ SELECT ({{count_ready}} AND priority > :priority AND run_at <= :now)
 SELECT count(*) FROM _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue
 
--- name: find_concurrency_key(id)
--- columns: key, slots
-SELECT key, most FROM _skein_limited_jobs JOIN _skein_job_limits USING (queue, key) WHERE id = :id;
+-- name: find_concurrency_key(id: int) -> one (key: text, slots: int)
+SELECT key, most AS slots FROM _skein_limited_jobs JOIN _skein_job_limits USING (queue, key)
+WHERE id = :id;
 
--- name: count_dead(queue)
+-- name: count_dead(queue: text) -> one int
 SELECT count(*) FROM _honker_dead WHERE queue = :queue;
 
--- name: first_queue(name)
+-- name: first_queue(name: text) -> one text
 -- This statement and the next take one step into each index. The comparison with the empty BLOB
 -- excludes names that are not text: no caller can name them, so a walk would never get past them.
 SELECT min(name) FROM (
@@ -64,7 +63,7 @@ SELECT min(name) FROM (
     UNION ALL
     SELECT min(queue) FROM _honker_dead WHERE queue >= :name AND queue < x'');
 
--- name: next_queue(name)
+-- name: next_queue(name: text) -> one text
 SELECT min(name) FROM (
     SELECT min(queue) AS name FROM _honker_live INDEXED BY _honker_live_ready
     WHERE state = 'pending' AND queue > :name AND queue < x''

@@ -1,47 +1,45 @@
 -- The metadata of jobs: headers, errors of earlier attempts, progress and checkpoint. See
--- migrations/job_notes for the table. The checkpoint is saved in finish.sql, under the fence.
+-- tables/job_notes.sql for the table. The checkpoint is saved in finish.sql, under the fence.
 
--- name: find(id)
--- columns: headers, errors, progress, progress_text
+-- name: find(id: int) -> one (headers: text?, errors: text?, progress: real?, progress_text: text)
 SELECT headers, errors, progress, progress_text FROM _skein_job_notes WHERE id = :id;
 
--- name: select_for_claim()
--- columns: id, headers, checkpoint
--- <ids> is filled in by rows_statement.
-SELECT id, headers, checkpoint FROM _skein_job_notes WHERE id <ids>;
+-- name: select_for_claim(ids: int[]) -> many (id: int, headers: text?, checkpoint: text?)
+SELECT id, headers, checkpoint FROM _skein_job_notes WHERE id IN :ids;
 
--- name: set_headers(id, headers)
+-- name: select_ids(ids: int[]) -> many int
+SELECT id FROM _skein_job_notes WHERE id IN :ids;
+
+-- name: set_headers(id: int, headers: text?)
 INSERT INTO _skein_job_notes (id, headers) VALUES (:id, :headers)
 ON CONFLICT (id) DO UPDATE SET headers = excluded.headers;
 
--- name: find_attempt(id)
-SELECT attempts FROM _honker_live WHERE id = :id;
+-- name: clear_headers(id: int)
+UPDATE _skein_job_notes SET headers = NULL WHERE id = :id;
 
--- name: add_error(id, attempt, time, text, max_errors)
--- Appends an error, and drops the oldest one if the job already has :max_errors.
-INSERT INTO _skein_job_notes (id, errors)
-VALUES (:id, json_array(json_object('attempt', :attempt, 'at', :time, 'text', :text)))
-ON CONFLICT (id) DO UPDATE SET errors = iif(
-    json_valid(errors),
-    json_insert(
-        iif(json_array_length(errors) >= :max_errors, json_remove(errors, '$[0]'), errors),
-        '$[#]', json_extract(excluded.errors, '$[0]')),
-    excluded.errors);
+-- name: append_error(errors: text?, attempt: int, time: int, text: text, max_errors: int) -> one text
+-- Returns :errors with one more error, and without the oldest one if it already has :max_errors.
+SELECT json_insert(
+    iif(json_array_length(errors) >= :max_errors, json_remove(errors, '$[0]'), errors),
+    '$[#]', json_object('attempt', :attempt, 'at', :time, 'text', :text))
+FROM (SELECT iif(iif(json_valid(:errors), json_type(:errors), '') = 'array', :errors, '[]') AS errors);
 
--- name: set_progress(id, fraction, text)
+-- name: find_errors(id: int) -> one (attempt: int, errors: text?)
+SELECT attempts AS attempt, errors FROM _honker_live LEFT JOIN _skein_job_notes USING (id)
+WHERE id = :id;
+
+-- name: set_errors(id: int, errors: text)
+INSERT INTO _skein_job_notes (id, errors) VALUES (:id, :errors)
+ON CONFLICT (id) DO UPDATE SET errors = excluded.errors;
+
+-- name: set_progress(id: int, fraction: real, text: text)
 INSERT INTO _skein_job_notes (id, progress, progress_text) VALUES (:id, :fraction, :text)
 ON CONFLICT (id) DO UPDATE
 SET progress = excluded.progress, progress_text = excluded.progress_text;
 
--- name: clear_progress(id)
+-- name: clear_progress(id: int)
 UPDATE _skein_job_notes SET progress = NULL, progress_text = NULL, checkpoint = NULL WHERE id = :id;
 
--- name: copy_from_dead_job(dead_id, id)
-INSERT INTO _skein_job_notes (id, headers, errors, checkpoint)
-SELECT :id, headers, errors, checkpoint FROM _skein_job_notes WHERE id = :dead_id;
-
--- name: find_fatal_error(dead_id, expired_error)
--- columns: attempt, text, time
--- The error of a dead job's last attempt. An expiry is not the error of an attempt.
-SELECT attempts, last_error, died_at FROM _honker_dead
-WHERE id = :dead_id AND attempts > 0 AND last_error <> :expired_error;
+-- name: copy_from_dead_job(dead_id: int, id: int)
+INSERT INTO _skein_job_notes (id, headers, checkpoint)
+SELECT :id, headers, checkpoint FROM _skein_job_notes WHERE id = :dead_id;

@@ -3,28 +3,27 @@
 
 -- ---- Results -----------------------------------------------------------------------------------
 
--- name: save_result(id, value, now, expires_at)
+-- name: save_result(id: int, value: text, now: int, expires_at: int?)
 INSERT INTO _honker_results (job_id, value, created_at, expires_at)
 VALUES (:id, :value, :now, :expires_at)
 ON CONFLICT (job_id) DO UPDATE SET value = excluded.value, expires_at = excluded.expires_at;
 
--- name: find_result(id, now)
--- columns: value, type
-SELECT value, typeof(value) FROM _honker_results
+-- name: find_result(id: int, now: int) -> one (value: text?, type: text)
+SELECT value, typeof(value) AS type FROM _honker_results
 WHERE job_id = :id AND (expires_at IS NULL OR expires_at > :now);
 
--- name: prune_expired_results(limit, now)
+-- name: prune_expired_results(now: int, limit: int)
 DELETE FROM _honker_results
 WHERE job_id IN (
     SELECT job_id FROM _honker_results WHERE expires_at <= :now ORDER BY expires_at LIMIT :limit);
 
--- name: prune_results_before(limit, saved_before)
+-- name: prune_results_before(saved_before: int, limit: int)
 DELETE FROM _honker_results
 WHERE job_id IN (
     SELECT job_id FROM _honker_results WHERE created_at < :saved_before
     ORDER BY created_at LIMIT :limit);
 
--- name: prune_results_beyond(limit, keep)
+-- name: prune_results_beyond(keep: int, limit: int)
 DELETE FROM _honker_results
 WHERE job_id IN (
     SELECT job_id FROM _honker_results
@@ -33,42 +32,40 @@ WHERE job_id IN (
 -- ---- Finished jobs -----------------------------------------------------------------------------
 -- finish.sql copies them here.
 
+-- row: finished_job_row(id: int, queue: text, payload: text, priority: int, run_at: time,
+--     attempts: int, max_attempts: int, created_at: time, finished_at: int,
+--     headers: text?, errors: text?, progress: real?, progress_text: text)
+
 -- fragment: finished_job_columns
-headers, errors, progress, progress_text,
-    id, queue, payload, priority, run_at, attempts, max_attempts, created_at, finished_at
+id, queue, payload, priority, run_at, attempts, max_attempts, created_at, finished_at,
+    headers, errors, progress, progress_text
 
--- name: has_finished_table()
-SELECT 1 FROM sqlite_schema WHERE name = '_skein_finished_jobs';
-
--- name: find_finished(id)
--- columns: headers, errors, progress, progress_text, id, queue, payload, priority, run_at,
---     attempts, max_attempts, created_at, finished_at
--- The first four columns are those of find in metadata.sql.
+-- name: find_finished(id: int) -> one finished_job_row
 SELECT {{finished_job_columns}} FROM _skein_finished_jobs WHERE id = :id;
 
--- name: list_finished_at(queue, limit, time, id)
+-- name: list_finished_at(queue: text, time: int, id: int, limit: int) -> many finished_job_row
 -- A page takes this statement and the next, for the reason given in time_order.sql.
 SELECT {{finished_job_columns}} FROM _skein_finished_jobs
 WHERE queue = :queue AND finished_at = :time AND id > :id ORDER BY id LIMIT :limit;
 
--- name: list_finished_after(queue, limit, time)
+-- name: list_finished_after(queue: text, time: int, limit: int) -> many finished_job_row
 SELECT {{finished_job_columns}} FROM _skein_finished_jobs
 WHERE queue = :queue AND finished_at > :time ORDER BY finished_at, id LIMIT :limit;
 
--- name: count_finished(queue)
+-- name: count_finished(queue: text) -> one int
 SELECT count(*) FROM _skein_finished_jobs WHERE queue = :queue;
 
--- name: first_finished_queue(name)
+-- name: first_finished_queue(name: text) -> one text
 -- The comparison with the empty BLOB excludes names that are not text.
 SELECT min(queue) FROM _skein_finished_jobs WHERE queue >= :name AND queue < x'';
 
--- name: next_finished_queue(name)
+-- name: next_finished_queue(name: text) -> one text
 SELECT min(queue) FROM _skein_finished_jobs WHERE queue > :name AND queue < x'';
 
--- name: remove_finished(id)
+-- name: remove_finished(id: int)
 DELETE FROM _skein_finished_jobs WHERE id = :id;
 
--- name: prune_finished(limit, now)
+-- name: prune_finished(now: int, limit: int)
 DELETE FROM _skein_finished_jobs
 WHERE id IN (
     SELECT id FROM _skein_finished_jobs WHERE kept_until <= :now ORDER BY kept_until LIMIT :limit);
@@ -76,8 +73,7 @@ WHERE id IN (
 -- ---- Removed jobs ------------------------------------------------------------------------------
 -- _skein_removed_jobs says nothing about ids below its smallest.
 
--- name: find_removed(id)
--- columns: outcome, died_at
+-- name: find_removed(id: int) -> one (outcome: text, died_at: int?)
 SELECT outcome, died_at FROM _skein_removed_jobs WHERE id = :id
 UNION ALL
 SELECT 'not removed', NULL WHERE :id > (SELECT min(id) FROM _skein_removed_jobs)
@@ -85,13 +81,13 @@ LIMIT 1;
 
 -- ---- Jobs that may not have ended --------------------------------------------------------------
 
--- name: was_enqueued(id)
+-- name: was_enqueued(id: int) -> exists
 SELECT 1 FROM sqlite_sequence WHERE name = '_honker_live' AND :id BETWEEN 1 AND seq;
 
--- name: is_live(id)
+-- name: is_live(id: int) -> exists
 SELECT 1 FROM _honker_live WHERE id = :id;
 
--- name: find_time_of_death(id, now)
+-- name: find_time_of_death(id: int, now: int) -> one int
 -- The second from which a live job is dead if nobody acts: the later of when no worker holds it and
 -- when it can no longer run. NULL if either never comes.
 SELECT max(

@@ -1,4 +1,4 @@
--- Unique keys: which job holds a key. See migrations/unique_jobs for the tables. Times are epoch
+-- Unique keys: which job holds a key. See tables/unique_jobs.sql for the tables. Times are epoch
 -- seconds.
 
 -- The job has attempts left and has not expired.
@@ -13,7 +13,7 @@
 -- fragment: has_live_job
 EXISTS (SELECT 1 FROM _honker_live WHERE id = _skein_unique_jobs.id)
 
--- name: find_holder(queue, key, now)
+-- name: find_holder(queue: text, key: text, now: int) -> one int
 -- The latest job of a key holds it during the key's period and while it is unclaimed. With
 -- while_running, it also holds the key while it is leased or can be claimed again.
 SELECT id FROM _skein_unique_jobs
@@ -25,41 +25,40 @@ WHERE queue = :queue AND key = :key
                 (state = 'processing' AND (claim_expires_at < :now) IS NOT TRUE)
                 OR {{is_runnable}})))));
 
--- name: find_earlier_holder(queue, key, now)
+-- name: find_earlier_holder(queue: text, key: text, now: int) -> one int
 SELECT earlier.id FROM _skein_earlier_unique_jobs AS earlier
 CROSS JOIN _honker_live AS live ON live.id = earlier.id
 WHERE earlier.queue = :queue AND earlier.key = :key AND live.queue = :queue AND {{is_unclaimed}}
 ORDER BY earlier.id LIMIT 1;
 
--- name: remember_earlier_holder(queue, key)
+-- name: remember_earlier_holder(queue: text, key: text)
 INSERT INTO _skein_earlier_unique_jobs (id, queue, key)
 SELECT id, queue, key FROM _skein_unique_jobs
 WHERE queue = :queue AND key = :key AND {{has_live_job}}
 ON CONFLICT DO NOTHING;
 
--- name: acquire(queue, key, id, while_running, ends_at)
+-- name: acquire(queue: text, key: text, id: int, while_running: bool, ends_at: int?)
 INSERT INTO _skein_unique_jobs (queue, key, id, while_running, ends_at)
 VALUES (:queue, :key, :id, :while_running, :ends_at)
 ON CONFLICT (queue, key) DO UPDATE
 SET id = excluded.id, while_running = excluded.while_running, ends_at = excluded.ends_at;
 
--- name: find_dead_job_key(id)
--- columns: key, while_running
+-- name: find_dead_job_key(id: int) -> one (key: text, while_running: bool)
 SELECT key, while_running FROM _skein_unique_letters WHERE id = :id;
 
--- name: hand_over(queue, key, dead_id, id)
+-- name: hand_over(queue: text, key: text, dead_id: int, id: int)
 -- Passes a key, with the rest of its period, from a dead job to the job that redrives it.
 UPDATE _skein_unique_jobs SET id = :id
 WHERE queue = :queue AND key = :key AND id = :dead_id AND NOT {{has_live_job}};
 
--- name: delete_ended(now, limit)
+-- name: delete_ended(now: int, limit: int)
 DELETE FROM _skein_unique_jobs
 WHERE (queue, key) IN (
         SELECT queue, key FROM _skein_unique_jobs WHERE ends_at <= :now
         ORDER BY ends_at LIMIT :limit)
     AND NOT {{has_live_job}};
 
--- name: clear_ended_periods(now, limit)
+-- name: clear_ended_periods(now: int, limit: int)
 -- The job is still live, so only the period ends. A trigger removes the row together with the job.
 UPDATE _skein_unique_jobs SET ends_at = NULL
 WHERE (queue, key) IN (

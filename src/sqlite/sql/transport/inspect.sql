@@ -2,16 +2,10 @@
 -- holds at the instant of its expiry. `:parked` is the `locked_by` of a parked message.
 --
 -- Written for the default prefix `harel`; C++ substitutes the prefix of the transport.
--- In an older file, it replaces the table of groups with a stand-in from the end of this file.
 
--- name: count_messages()
-SELECT count(*) FROM harel_transport_messages;
-
--- name: count_group_rows()
-SELECT count(*) FROM harel_transport_groups;
-
--- name: count_groups(now, parked)
--- columns: groups, in_flight, parked, orphans
+-- name: count_all(now: real, parked: text)
+--     -> one (messages: int, groups: int, waiting: int, in_flight: int, parked: int, orphans: int,
+--     ghosts: int, oldest_waiting_seq: int?, oldest_waiting_group: text)
 -- Finds the oldest message of each group with one index lookup, however many it has.
 WITH RECURSIVE heads (seq) AS (
     SELECT (SELECT seq FROM harel_transport_messages ORDER BY group_id, seq LIMIT 1)
@@ -19,22 +13,22 @@ WITH RECURSIVE heads (seq) AS (
     SELECT (SELECT seq FROM harel_transport_messages WHERE group_id > h.group_id
         ORDER BY group_id, seq LIMIT 1)
     FROM heads JOIN harel_transport_messages h ON h.seq = heads.seq
+), totals AS MATERIALIZED (
+    SELECT (SELECT count(*) FROM harel_transport_messages) AS messages, count(*) AS groups,
+        count(*) FILTER (WHERE m.lock_expiry >= :now AND m.locked_by <> :parked) AS in_flight,
+        count(*) FILTER (WHERE m.lock_expiry >= :now AND m.locked_by = :parked) AS parked,
+        count(*) FILTER (WHERE NOT EXISTS (
+            SELECT 1 FROM harel_transport_groups g WHERE g.group_id = m.group_id)) AS orphans
+    FROM heads JOIN harel_transport_messages m ON m.seq = heads.seq
 )
-SELECT count(*),
-    count(*) FILTER (WHERE m.lock_expiry >= :now AND m.locked_by <> :parked),
-    count(*) FILTER (WHERE m.lock_expiry >= :now AND m.locked_by = :parked),
-    count(*) FILTER (WHERE NOT EXISTS (
-        SELECT 1 FROM harel_transport_groups g WHERE g.group_id = m.group_id))
-FROM heads JOIN harel_transport_messages m ON m.seq = heads.seq;
+SELECT messages, groups, messages - in_flight - parked AS waiting, in_flight, parked, orphans,
+    (SELECT count(*) FROM harel_transport_groups) - (groups - orphans) AS ghosts,
+    oldest.seq AS oldest_waiting_seq, oldest.group_id AS oldest_waiting_group
+FROM totals LEFT JOIN harel_transport_messages oldest ON oldest.seq = (
+    SELECT seq FROM harel_transport_messages
+    WHERE locked_by IS NULL OR lock_expiry IS NULL OR lock_expiry < :now ORDER BY seq LIMIT 1);
 
--- name: oldest_waiting(now)
--- columns: seq, group_id
-SELECT seq, group_id FROM harel_transport_messages
-WHERE locked_by IS NULL OR lock_expiry IS NULL OR lock_expiry < :now
-ORDER BY seq LIMIT 1;
-
--- name: list_names(limit, first, excluded)
--- columns: rowid, group_id
+-- name: list_names(first: text, excluded: text?, limit: int) -> many (number: int, group_id: text)
 -- Another program may have stored names as BLOBs, which the index sorts after all texts. Both kinds
 -- are merged, so that the last name of a page marks the start of the next.
 SELECT number, group_id FROM (
@@ -50,25 +44,25 @@ SELECT number, group_id FROM (
 )
 ORDER BY CAST(group_id AS TEXT) LIMIT :limit;
 
--- name: read_group(rowid, now, parked, state, min_priority, routing_key)
--- columns: priority, routing_key, last_claimed_at, messages, is_locked, locked_by, lock_expiry
+-- row: group_row(group_id: text, priority: int, routing_key: text?, last_claimed_at: real,
+--     messages: int, state: text, locked_by: text, until: real?)
+-- `state` is that of the group's oldest message: 'free', 'in_flight' or 'parked'. `until` is the
+-- end of its lease or park, and NULL if it is free.
+
+-- name: read_group(rowid: int, now: real, parked: text, state: text?, min_priority: int?,
+--     routing_key: text?) -> one group_row
 -- Returns no row if the group does not match the filter, whose parts may be NULL.
-SELECT g.priority, g.routing_key, g.last_claimed_at,
-    (SELECT count(*) FROM harel_transport_messages WHERE group_id = g.group_id),
-    m.locked_by IS NOT NULL AND m.lock_expiry >= :now, m.locked_by,
-    iif(m.lock_expiry < 9e999, m.lock_expiry, 9e999)
+SELECT g.group_id, g.priority, g.routing_key, g.last_claimed_at,
+    (SELECT count(*) FROM harel_transport_messages WHERE group_id = g.group_id) AS messages,
+    {{state}} AS state, m.locked_by,
+    CASE WHEN m.seq IS NOT NULL THEN iif(m.lock_expiry < 9e999, m.lock_expiry, 9e999) END AS until
 FROM harel_transport_groups g LEFT JOIN harel_transport_messages m
     ON m.seq = (SELECT min(seq) FROM harel_transport_messages WHERE group_id = g.group_id)
+        AND m.locked_by IS NOT NULL AND m.lock_expiry >= :now
 WHERE g.rowid = :rowid
-    AND (:state IS NULL OR :state = iif(m.locked_by IS NOT NULL AND m.lock_expiry >= :now,
-        iif(m.locked_by = :parked, 'parked', 'leased'), 'free'))
+    AND (:state IS NULL OR :state = {{state}})
     AND (:min_priority IS NULL OR g.priority >= :min_priority)
     AND (:routing_key IS NULL OR g.routing_key = :routing_key);
 
--- name: no_groups()
-(SELECT 0 AS rowid, NULL AS group_id, 0.0 AS last_claimed_at, 0 AS priority, NULL AS routing_key
-WHERE 0);
-
--- name: groups_with_routing_key()
-(SELECT rowid, group_id, last_claimed_at, priority, NULL AS routing_key
-FROM harel_transport_groups);
+-- fragment: state
+CASE WHEN m.seq IS NULL THEN 'free' WHEN m.locked_by = :parked THEN 'parked' ELSE 'in_flight' END

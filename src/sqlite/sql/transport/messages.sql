@@ -1,17 +1,16 @@
 -- Publishes, leases and finishes the messages of a transport. Times are epoch seconds.
 --
 -- Written for the default prefix `harel`; C++ substitutes the prefix of the transport.
--- The classes in store/multi_row.hpp fill in <rows> and <ids>.
 
--- name: insert_groups()
+-- name: insert_groups(group_id: text, priority: int, routing_key: text?, last_claimed_at: real)
 INSERT INTO harel_transport_groups (group_id, priority, routing_key, last_claimed_at)
-VALUES <rows> ON CONFLICT (group_id) DO NOTHING;
+VALUES (:group_id, :priority, :routing_key, :last_claimed_at) ON CONFLICT (group_id) DO NOTHING;
 
--- name: insert_messages()
-INSERT INTO harel_transport_messages (group_id, event) VALUES <rows>;
+-- name: insert_messages(group_id: text, payload: text)
+INSERT INTO harel_transport_messages (group_id, event) VALUES (:group_id, :payload);
 
--- name: free_groups_by_message(min_priority, now, limit)
--- columns: last_claimed_at, rowid, routing_key
+-- name: free_groups_by_message(min_priority: int, now: real, limit: int)
+--     -> many (last_claimed_at: real, rowid: int, routing_key: text?)
 -- Finds groups through the index of messages, so it meets no ghosts. Reads the first :limit there.
 WITH RECURSIVE names (name) AS (
     SELECT min(group_id) FROM harel_transport_messages
@@ -25,78 +24,59 @@ WHERE g.priority >= :min_priority AND NOT EXISTS (
     WHERE m.seq = (SELECT min(seq) FROM harel_transport_messages WHERE group_id = name)
         AND m.locked_by IS NOT NULL AND m.lock_expiry >= :now);
 
--- name: largest_stamp()
+-- name: largest_stamp() -> one real
 SELECT max(last_claimed_at) FROM harel_transport_groups WHERE last_claimed_at < 9e999;
 
--- name: read_heads(now)
--- columns: group_id, seq, payload, locked_by, group_rowid, blocked_until
--- The oldest message of each listed group, in the order of the list. `blocked_until` is the end of
--- its lease or park, if that has not passed. A value that is not a number counts as infinity.
-SELECT g.group_id, m.seq, m.event, m.locked_by, g.number,
-    CASE WHEN m.locked_by IS NOT NULL AND m.lock_expiry >= :now
-        THEN iif(m.lock_expiry < 9e999, m.lock_expiry, 9e999) END
-FROM <rows> g LEFT JOIN harel_transport_messages m ON m.seq = (
-    SELECT seq FROM harel_transport_messages WHERE group_id = g.group_id ORDER BY seq LIMIT 1);
-
--- name: lease(token_prefix, expires_at)
+-- name: lease(token_prefix: text, expires_at: real, ids: int[])
 -- Must compute the same token as `lease_tokens::of`. Its numeric part always has 10 digits.
 UPDATE harel_transport_messages
 SET locked_by = :token_prefix || (1000000000 + (seq & 0xffffffff)), lock_expiry = :expires_at
-WHERE seq <ids>;
+WHERE seq IN :ids;
 
--- name: read_for_ack()
--- columns: position, group_id, locked_by, group_rowid, has_more_messages
-SELECT m.position, m.group_id, m.locked_by, g.rowid,
-    EXISTS (SELECT 1 FROM harel_transport_messages WHERE group_id = m.group_id AND seq <> m.seq)
-FROM <rows> m LEFT JOIN harel_transport_groups g ON g.group_id = m.group_id
-WHERE m.locked_by IS NOT NULL;
+-- name: delete_groups(ids: int[])
+DELETE FROM harel_transport_groups WHERE rowid IN :ids;
 
--- name: delete_groups()
-DELETE FROM harel_transport_groups WHERE rowid <ids>;
+-- name: delete_messages(ids: int[])
+DELETE FROM harel_transport_messages WHERE seq IN :ids;
 
--- name: delete_messages()
-DELETE FROM harel_transport_messages WHERE seq <ids>;
+-- name: read_leased(seq: int, group_id: text, locked_by: text)
+--     -> one (payload: text, expires_at: real, headers: text?, attempts: int)
+SELECT event AS payload, lock_expiry AS expires_at, headers, attempts FROM {{messages_with_notes}}
+WHERE {{fence_matches}};
 
--- name: read_leased(seq, group_id, locked_by)
--- columns: payload, expires_at
-SELECT event, lock_expiry FROM harel_transport_messages WHERE {{fence_matches}};
+-- name: peek(group_id: text) -> one (seq: int, payload: text, headers: text?, attempts: int)
+SELECT seq, event AS payload, headers, attempts FROM {{messages_with_notes}}
+WHERE group_id = :group_id ORDER BY seq LIMIT 1;
 
--- name: peek(group_id)
--- columns: seq, payload
-SELECT seq, event FROM harel_transport_messages WHERE group_id = :group_id ORDER BY seq LIMIT 1;
+-- fragment: messages_with_notes
+harel_transport_messages LEFT JOIN _skein_harel_message_notes USING (seq)
 
--- name: release(seq, group_id, locked_by)
+-- name: release(seq: int, group_id: text, locked_by: text)
 UPDATE harel_transport_messages SET locked_by = NULL, lock_expiry = NULL WHERE {{fence_matches}};
 
--- name: relock(seq, group_id, locked_by, new_locked_by, expires_at)
+-- name: relock(seq: int, group_id: text, locked_by: text, new_locked_by: text, expires_at: real)
 -- Extends a lease, or turns it into a park.
 UPDATE harel_transport_messages SET locked_by = :new_locked_by, lock_expiry = :expires_at
 WHERE {{fence_matches}};
 
--- name: unpark(group_id, parked, now)
+-- name: unpark(group_id: text, parked: text, now: real)
 UPDATE harel_transport_messages SET locked_by = NULL, lock_expiry = NULL
 WHERE seq = (SELECT min(seq) FROM harel_transport_messages WHERE group_id = :group_id)
     AND locked_by = :parked AND lock_expiry >= :now;
 
--- name: read_metadata(seq)
--- columns: headers, attempts
-SELECT headers, attempts FROM _skein_harel_message_notes WHERE seq = :seq;
-
--- name: set_headers(seq, headers)
+-- name: set_headers(seq: int, headers: text)
 REPLACE INTO _skein_harel_message_notes (seq, headers) VALUES (:seq, :headers);
 
--- name: count_attempt(seq)
--- Has the columns of `read_metadata`.
+-- name: count_attempt(seq: int)
 INSERT INTO _skein_harel_message_notes (seq, attempts) VALUES (:seq, 1)
-ON CONFLICT (seq) DO UPDATE SET attempts = attempts + 1
-RETURNING headers, attempts;
+ON CONFLICT (seq) DO UPDATE SET attempts = attempts + 1;
 
--- name: uncount_attempt(seq, group_id, locked_by)
+-- name: uncount_attempt(seq: int, group_id: text, locked_by: text)
 UPDATE _skein_harel_message_notes SET attempts = attempts - 1
 WHERE seq = :seq AND attempts > 0
     AND EXISTS (SELECT 1 FROM harel_transport_messages WHERE {{fence_matches}});
 
--- name: set_job_attempts(job, attempts)
+-- name: set_job_attempts(job: int, attempts: int)
 -- Gives the job that a failed message becomes the attempts of that message.
 UPDATE _honker_live SET attempts = :attempts WHERE id = :job;
 

@@ -3,11 +3,11 @@
 #include "core/saturating.hpp"
 #include "sqlite/sql/queue/claim.hpp"
 #include "sqlite/sql/queue/finish.hpp"
+#include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/sql/queue/next_due.hpp"
+#include "sqlite/store/queue/held_jobs.hpp"
 
 #include <algorithm>
-#include <map>
-#include <string>
 #include <utility>
 
 namespace skein::sqlite::store {
@@ -17,12 +17,13 @@ namespace next_due_sql = sql::queue::next_due;
 
 namespace {
 
+using claim_query = decltype(claim_sql::select_pending);
 using optional_time = std::optional<std::int64_t>;
 
 /// How many jobs of a paused queue one claim holds, so that it does not keep the write lock long.
 constexpr std::int64_t max_held_per_claim = 500;
 
-/// How many jobs that cannot run `next_claim_at` skips in each index.
+/// How many jobs that cannot run `next_job_claim_at` skips in each index.
 constexpr int max_skipped_jobs = 64;
 
 optional_time earlier(optional_time a, optional_time b)
@@ -36,114 +37,37 @@ optional_time not_before(std::int64_t now, optional_time time)
 }
 
 /// The time of the first runnable job of a scan, or of the job at which the scan gives up.
-optional_time first_runnable(sqlite::execution row)
+optional_time first_runnable(cursor<next_due_sql::scan_leases_row> scan)
 {
-    using column = next_due_sql::scan_leases_columns;
-    for (int skipped = 0; row.step(); ++skipped) {
-        if (skipped == max_skipped_jobs || row.integer(column::is_runnable) != 0) {
-            return row.integer(column::time);
+    for (int skipped = 0; const auto row = scan.next(); ++skipped) {
+        if (skipped == max_skipped_jobs || row->is_runnable) {
+            return row->time;
         }
     }
     return std::nullopt;
 }
 
-} // namespace
-
-job_claimer::job_claimer(sqlite::connection connection, std::string_view lapse_error)
-    : sweeper_(connection, lapse_error), held_(connection), pauses_(connection),
-      metadata_(connection), has_work_(connection, claim_sql::has_work),
-      has_pending_job_(connection, claim_sql::has_pending_job),
-      select_pending_(connection, claim_sql::select_pending),
-      select_pending_or_lapsed_(connection, claim_sql::select_pending_or_lapsed),
-      select_bounded_(connection, claim_sql::select_bounded), lease_(connection, claim_sql::lease),
-      find_lease_end_(connection, sql::queue::finish::find_lease_end)
+/// When a sweep may next find a dead job. Every lapse counts, even of a job with attempts left, and
+/// so does every expiry, even of a leased job: a needless check costs less than telling them apart.
+optional_time next_sweep_at(session& db, std::string_view queue, std::int64_t now)
 {
-}
-
-bool job_claimer::has_work(std::string_view queue, std::int64_t now)
-{
-    return has_work_.start(queue, now).step();
-}
-
-std::vector<core::claimed_job> job_claimer::claim(const job_claim& claim, std::int64_t limit,
-                                                  std::int64_t now)
-{
-    return select_and_lease(full_select(sweep(claim.queue, now)), claim, limit, now).jobs;
-}
-
-job_claimer::claim_result job_claimer::claim_some(const job_claim& claim, std::int64_t limit,
-                                                  std::int64_t now)
-{
-    const sweep_result swept = sweep(claim.queue, now);
-    sqlite::statement& select = swept.may_have_more_dead ? select_bounded_ : full_select(swept);
-    claim_result result = select_and_lease(select, claim, limit, now);
-    if (result.has_stopped) {
-        return result;
+    if (claim_sql::has_expired_job(db, {.queue = queue, .now = now})) {
+        return now;
     }
-
-    // Even a dead job that the sweep has left matters: removing it may free a concurrency key.
-    result.is_finished = std::cmp_equal(result.jobs.size(), limit) ||
-                         (!swept.may_have_more_dead && !swept.may_have_more_due);
-    if (result.jobs.empty() && result.is_finished &&
-        has_pending_job_.start(claim.queue, now).step()) {
-        continue_pause(claim.queue);
-        result.is_finished = false;
-    }
-    return result;
-}
-
-sweep_result job_claimer::sweep(std::string_view queue, std::int64_t now)
-{
-    const sweep_result result = sweeper_.sweep_before_claim(queue, now);
-    may_have_swept_ = result.had_expired_jobs || result.had_lapsed_leases;
-    return result;
+    return earlier(next_due_sql::first_lapse(db, {.queue = queue}),
+                   next_due_sql::first_expiry(db, {.queue = queue, .now = now}));
 }
 
 /// The cheapest statement that considers every job that can be claimed.
-sqlite::statement& job_claimer::full_select(const sweep_result& sweep) noexcept
+claim_query& full_select(const sweep_result& sweep) noexcept
 {
-    return sweep.had_lapsed_leases ? select_pending_or_lapsed_ : select_pending_;
+    return sweep.had_lapsed_leases ? claim_sql::select_pending_or_lapsed
+                                   : claim_sql::select_pending;
 }
 
-job_claimer::claim_result job_claimer::select_and_lease(sqlite::statement& select,
-                                                        const job_claim& claim, std::int64_t limit,
-                                                        std::int64_t now)
-{
-    using column = claim_sql::select_pending_columns;
-    std::vector<core::claimed_job> jobs;
-    bool has_stopped = false;
-    {
-        const std::int64_t lease_end = core::saturating_add(now, claim.visibility);
-        sqlite::execution row = select.start(claim.queue, now, limit);
-        while (row.step()) {
-            if (claim.is_prefetch &&
-                !core::can_be_prefetched(row.integer(column::attempt),
-                                         row.integer(column::max_attempts),
-                                         row.integer(column::had_lapsed) != 0)) {
-                has_stopped = true;
-                break;
-            }
-            core::claimed_job& job = jobs.emplace_back();
-            job.fence.id = row.integer(column::id);
-            job.fence.worker_id = claim.worker_id;
-            job.fence.attempts = row.integer(column::attempt);
-            job.payload = std::string(row.text(column::payload));
-            job.max_attempts = row.integer(column::max_attempts);
-            job.claimed_at = now;
-            job.claim_expires_at = lease_end;
-            job.run_at = row.integer(column::run_at);
-            job.had_lapsed = row.integer(column::had_lapsed) != 0;
-        }
-    }
-    if (!jobs.empty()) {
-        lease(jobs, claim, now);
-    }
-    return {std::move(jobs), true, has_stopped};
-}
-
-/// Writes the leases, drops the jobs that did not get one, and adds the metadata of the others.
-void job_claimer::lease(std::vector<core::claimed_job>& jobs, const job_claim& claim,
-                        std::int64_t now)
+/// Writes the leases, and drops the jobs that did not get one.
+void lease_jobs(session& db, std::vector<core::claimed_job>& jobs, const job_claim& claim,
+                std::int64_t now)
 {
     std::vector<std::int64_t> ids;
     ids.reserve(jobs.size());
@@ -152,97 +76,158 @@ void job_claimer::lease(std::vector<core::claimed_job>& jobs, const job_claim& c
     }
     std::ranges::sort(ids);
 
-    const int leased = lease_.run(ids, claim.worker_id, jobs.front().claim_expires_at, now);
+    const int leased = claim_sql::lease(db, {.worker = claim.worker_id,
+                                             .lease_end = jobs.front().claim_expires_at,
+                                             .now = now,
+                                             .ids = ids});
     if (std::cmp_not_equal(leased, jobs.size())) {
         // A trigger has refused some leases, as it does in a paused queue.
         std::erase_if(jobs, [&](const core::claimed_job& job) {
-            return !find_lease_end_.start(job.fence.id, job.fence.worker_id, job.fence.attempts)
-                        .step();
+            const core::job_fence& fence = job.fence;
+            return !sql::queue::finish::find_lease_end(
+                db, {.id = fence.id, .worker = fence.worker_id, .attempt = fence.attempts});
         });
     }
+}
 
-    if (!metadata_.has_table()) {
-        return;
-    }
-    std::map<std::int64_t, core::claim_metadata> metadata = metadata_.find_for_claim(ids);
+/// `ids` are those of the jobs that have metadata.
+void add_metadata(session& db, std::vector<core::claimed_job>& jobs, std::vector<std::int64_t> ids)
+{
+    std::ranges::sort(ids);
+    auto rows = sql::queue::metadata::select_for_claim(db, {.ids = ids});
+    using row_type = sql::queue::metadata::select_for_claim_row;
+    std::ranges::sort(rows, {}, &row_type::id);
     for (core::claimed_job& job : jobs) {
-        job.has_metadata = true;
-        if (const auto entry = metadata.find(job.fence.id); entry != metadata.end()) {
-            job.metadata = std::move(entry->second);
+        const auto row = std::ranges::lower_bound(rows, job.fence.id, {}, &row_type::id);
+        if (row != rows.end() && row->id == job.fence.id) {
+            job.metadata = {.headers = std::move(row->headers),
+                            .checkpoint = std::move(row->checkpoint)};
         }
     }
+}
+
+job_claim_result select_and_lease(session& db, claim_query& select, const job_claim& claim,
+                                  std::int64_t limit, std::int64_t now)
+{
+    std::vector<core::claimed_job> jobs;
+    std::vector<std::int64_t> ids_with_metadata;
+    bool has_stopped = false;
+    {
+        const std::int64_t lease_end = core::saturating_add(now, claim.visibility);
+        auto rows = select.open(db, {.queue = claim.queue, .now = now, .limit = limit});
+        while (auto row = rows.next()) {
+            if (claim.is_prefetch &&
+                !core::can_be_prefetched(row->attempt, row->max_attempts, row->had_lapsed)) {
+                has_stopped = true;
+                break;
+            }
+            core::claimed_job& job = jobs.emplace_back();
+            job.fence.id = row->id;
+            job.fence.worker_id = claim.worker_id;
+            job.fence.attempts = row->attempt;
+            job.payload = std::move(row->payload);
+            job.max_attempts = row->max_attempts;
+            job.claimed_at = now;
+            job.claim_expires_at = lease_end;
+            job.run_at = row->run_at;
+            job.had_lapsed = row->had_lapsed;
+            if (row->has_metadata) {
+                ids_with_metadata.push_back(row->id);
+            }
+        }
+    }
+    if (!jobs.empty()) {
+        lease_jobs(db, jobs, claim, now);
+    }
+    if (!ids_with_metadata.empty()) {
+        add_metadata(db, jobs, std::move(ids_with_metadata));
+    }
+    return {std::move(jobs), true, has_stopped};
 }
 
 /// Called when jobs are pending but none could be leased. In a paused queue, this holds the next
 /// slice of them. Otherwise a user's trigger is the cause, and this throws so that a waiter does
 /// not retry forever.
-void job_claimer::continue_pause(std::string_view queue)
+void continue_pause(session& db, std::string_view queue)
 {
-    if (!held_.is_paused(queue)) {
+    if (!sql::queue::held_jobs::is_paused(db, {.queue = queue})) {
         throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
                                 "a trigger on _honker_live ignores the claim");
     }
-    pauses_.move_slice(queue, max_held_per_claim);
+    move_paused_jobs(db, queue, max_held_per_claim);
 }
 
-next_due_finder::next_due_finder(sqlite::connection connection)
-    : has_pending_job_(connection, claim_sql::has_pending_job),
-      has_expired_job_(connection, claim_sql::has_expired_job),
-      has_held_job_(connection, next_due_sql::has_held_job),
-      first_expiry_(connection, next_due_sql::first_expiry),
-      first_lapse_(connection, next_due_sql::first_lapse),
-      first_scheduled_(connection, next_due_sql::first_scheduled),
-      first_scheduled_after_held_(connection, next_due_sql::first_scheduled_after_held),
-      first_pending_(connection, next_due_sql::first_pending),
-      scan_leases_(connection, next_due_sql::scan_leases),
-      scan_scheduled_(connection, next_due_sql::scan_scheduled),
-      scan_scheduled_after_held_(connection, next_due_sql::scan_scheduled_after_held)
+} // namespace
+
+bool has_claim_work(session& db, std::string_view queue, std::int64_t now)
 {
+    return claim_sql::has_work(db, {.queue = queue, .now = now});
 }
 
-optional_time next_due_finder::next_claim_at(std::string_view queue, std::int64_t now)
+std::vector<core::claimed_job> claim_jobs(session& db, const job_claim& claim, std::int64_t limit,
+                                          std::int64_t now)
 {
-    if (has_pending_job_.start(queue, now).step()) {
+    const sweep_result swept = sweep_before_claim(db, {claim.queue, claim.lapse_error}, now);
+    return select_and_lease(db, full_select(swept), claim, limit, now).jobs;
+}
+
+job_claim_result claim_some_jobs(session& db, const job_claim& claim, std::int64_t limit,
+                                 std::int64_t now)
+{
+    sweep_result swept = sweep_before_claim(db, {claim.queue, claim.lapse_error}, now);
+    claim_query& select = swept.may_have_more_dead ? claim_sql::select_bounded : full_select(swept);
+    job_claim_result result = select_and_lease(db, select, claim, limit, now);
+    result.sweep = std::move(swept);
+    if (result.has_stopped) {
+        return result;
+    }
+
+    // Even a dead job that the sweep has left matters: removing it may free a concurrency key.
+    result.is_finished = std::cmp_equal(result.jobs.size(), limit) ||
+                         (!result.sweep.may_have_more_dead && !result.sweep.may_have_more_due);
+    if (result.jobs.empty() && result.is_finished &&
+        claim_sql::has_pending_job(db, {.queue = claim.queue, .now = now})) {
+        continue_pause(db, claim.queue);
+        result.is_finished = false;
+    }
+    return result;
+}
+
+optional_time next_job_claim_at(session& db, std::string_view queue, std::int64_t now)
+{
+    if (claim_sql::has_pending_job(db, {.queue = queue, .now = now})) {
         return now;
     }
-    optional_time next = first_runnable(scan_scheduled_.start(queue, now));
+    optional_time next =
+        first_runnable(next_due_sql::scan_scheduled.open(db, {.queue = queue, .now = now}));
     if (!next) {
-        next = first_runnable(scan_scheduled_after_held_.start(queue, now));
+        next = first_runnable(
+            next_due_sql::scan_scheduled_after_held.open(db, {.queue = queue, .now = now}));
     }
-    if (const optional_time lease_end = first_runnable(scan_leases_.start(queue, now))) {
+    if (const optional_time lease_end =
+            first_runnable(next_due_sql::scan_leases.open(db, {.queue = queue, .now = now}))) {
         next = earlier(next, core::saturating_add(*lease_end, 1));
     }
-    next = earlier(next, first_pending_.start(queue, now).single_integer());
-    if (has_held_job_.start(queue).step()) {
-        next = earlier(next, next_sweep_at(queue, now));
+    next = earlier(next, next_due_sql::first_pending(db, {.queue = queue, .now = now}));
+    if (next_due_sql::has_held_job(db, {.queue = queue})) {
+        next = earlier(next, next_sweep_at(db, queue, now));
     }
     return not_before(now, next);
 }
 
-optional_time next_due_finder::next_change_at(std::string_view queue, std::int64_t now)
+optional_time next_queue_change_at(session& db, std::string_view queue, std::int64_t now)
 {
     // This comes first, because the search for a pending job walks past every expired one.
-    const optional_time next_sweep = not_before(now, next_sweep_at(queue, now));
-    if (next_sweep == now || has_pending_job_.start(queue, now).step()) {
+    const optional_time next_sweep = not_before(now, next_sweep_at(db, queue, now));
+    if (next_sweep == now || claim_sql::has_pending_job(db, {.queue = queue, .now = now})) {
         return now;
     }
-    optional_time next = first_scheduled_.start(queue).single_integer();
+    optional_time next = next_due_sql::first_scheduled(db, {.queue = queue});
     if (!next) {
-        next = first_scheduled_after_held_.start(queue).single_integer();
+        next = next_due_sql::first_scheduled_after_held(db, {.queue = queue});
     }
-    next = earlier(next, first_pending_.start(queue, now).single_integer());
+    next = earlier(next, next_due_sql::first_pending(db, {.queue = queue, .now = now}));
     return not_before(now, earlier(next, next_sweep));
-}
-
-/// When a sweep may next find a dead job. Every lapse counts, even of a job with attempts left, and
-/// so does every expiry, even of a leased job: a needless check costs less than telling them apart.
-optional_time next_due_finder::next_sweep_at(std::string_view queue, std::int64_t now)
-{
-    if (has_expired_job_.start(queue, now).step()) {
-        return now;
-    }
-    return earlier(first_lapse_.start(queue).single_integer(),
-                   first_expiry_.start(queue, now).single_integer());
 }
 
 } // namespace skein::sqlite::store

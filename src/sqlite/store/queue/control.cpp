@@ -2,106 +2,90 @@
 
 #include "core/saturating.hpp"
 #include "sqlite/sql/queue/control.hpp"
+#include "sqlite/sql/queue/finish.hpp"
+#include "sqlite/sql/queue/metadata.hpp"
+#include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
+#include "sqlite/store/schema/upgrade.hpp"
 
 namespace skein::sqlite::store {
 
 namespace control_sql = sql::queue::control;
 
-job_control::job_control(sqlite::connection connection)
-    : connection_(connection), metadata_(connection), uncounted_(connection),
-      cancel_(connection, control_sql::cancel),
-      cancel_in_queue_(connection, control_sql::cancel_in_queue),
-      record_cancelled_(connection, control_sql::record_cancelled),
-      change_(connection, control_sql::change), reschedule_(connection, control_sql::reschedule),
-      has_other_payload_(connection, control_sql::has_other_payload),
-      find_attempts_(connection, control_sql::find_attempts),
-      set_max_attempts_(connection, control_sql::set_max_attempts),
-      set_expiry_(connection, control_sql::set_expiry)
-{
-}
-
-bool job_control::cancel(std::int64_t id)
-{
-    return record_if_cancelled(id, cancel_.run(id));
-}
-
-bool job_control::cancel(std::string_view queue, std::int64_t id)
-{
-    return record_if_cancelled(id, cancel_in_queue_.run(id, queue));
-}
+namespace {
 
 /// Without the record, a caller that waits for the job would take it for finished.
-bool job_control::record_if_cancelled(std::int64_t id, int deleted_rows)
+bool record_if_cancelled(session& db, std::int64_t id, int deleted_rows)
 {
     const bool is_cancelled = deleted_rows == 1;
-    if (is_cancelled && connection_.has_table("_skein_removed_jobs")) {
-        record_cancelled_.run(id);
+    if (is_cancelled) {
+        control_sql::record_cancelled(db, {.id = id});
     }
     return is_cancelled;
 }
 
-bool job_control::change(std::string_view queue, std::int64_t id, const core::job_change& change,
-                         std::int64_t now)
+} // namespace
+
+bool cancel_job(session& db, std::int64_t id)
 {
-    const bool is_new_payload =
-        change.payload && has_other_payload_.start(id, *change.payload).step();
-    if (change_.run(id, queue, change.payload, change.priority, now) != 1) {
+    return record_if_cancelled(db, id, control_sql::cancel(db, {.id = id}));
+}
+
+bool cancel_job(session& db, std::string_view queue, std::int64_t id)
+{
+    return record_if_cancelled(db, id,
+                               control_sql::cancel_in_queue(db, {.id = id, .queue = queue}));
+}
+
+bool change_job(session& db, std::string_view queue, std::int64_t id,
+                const core::job_change& change, std::int64_t now)
+{
+    const bool is_new_payload = change.payload && control_sql::has_other_payload(
+                                                      db, {.id = id, .payload = *change.payload});
+    const int changed = control_sql::change(db, {.id = id,
+                                                 .queue = queue,
+                                                 .payload = change.payload,
+                                                 .priority = change.priority,
+                                                 .now = now});
+    if (changed != 1) {
         return false;
     }
     if (change.run_at || change.delay) {
         const std::int64_t run_at =
             change.delay ? core::saturating_add(now, *change.delay) : *change.run_at;
-        reschedule_.run(id, avoid_held_marker(run_at), now);
+        control_sql::reschedule(db, {.id = id, .run_at = avoid_held_marker(run_at), .now = now});
     }
     if (is_new_payload) {
-        metadata_.clear_progress(id);
-        renew_attempts(id, std::nullopt);
+        sql::queue::metadata::clear_progress(db, {.id = id});
+        renew_job_attempts(db, id, std::nullopt);
     }
     return true;
 }
 
 // `attempts` is part of the fence and never decreases, so this raises `max_attempts` instead.
-void job_control::renew_attempts(std::int64_t id, std::optional<std::int64_t> allowed)
+void renew_job_attempts(session& db, std::int64_t id, std::optional<std::int64_t> allowed)
 {
-    using column = control_sql::find_attempts_columns;
-    std::int64_t attempts = 0;
-    std::int64_t max_attempts = 0;
-    {
-        sqlite::execution row = find_attempts_.start(id);
-        row.step();
-        attempts = row.integer(column::attempts);
-        max_attempts = row.integer(column::max_attempts);
-    }
-    const std::int64_t new_max_attempts =
-        core::saturating_add(attempts, allowed ? *allowed : max_attempts - uncounted_.of(id));
+    const auto [attempts, max_attempts] =
+        control_sql::find_attempts(db, {.id = id}).value_or(control_sql::find_attempts_row());
+    const std::int64_t new_max_attempts = core::saturating_add(
+        attempts, allowed ? *allowed : max_attempts - uncounted_attempts_of(db, id));
     if (new_max_attempts != max_attempts) {
-        set_max_attempts_.run(id, new_max_attempts);
+        control_sql::set_max_attempts(db, {.id = id, .max_attempts = new_max_attempts});
     }
     if (attempts != 0) {
-        uncounted_.set(id, attempts);
+        sql::queue::finish::set_uncounted(db, {.id = id, .attempts = attempts});
     }
 }
 
-void job_control::set_expiry(std::int64_t id, std::optional<std::int64_t> expires_at)
+bool request_job_stop(session& db, std::string_view queue, std::int64_t id, std::int64_t now)
 {
-    set_expiry_.run(id, expires_at);
+    install_triggers(db, optional_triggers::stop_requests);
+    return control_sql::request_stop(db, {.id = id, .queue = queue, .now = now}) == 1;
 }
 
-stop_requests::stop_requests(sqlite::connection connection)
-    : request_stop_(connection, control_sql::request_stop),
-      is_stop_requested_(connection, control_sql::is_stop_requested)
+bool is_job_stop_requested(session& db, const core::job_fence& fence)
 {
-}
-
-bool stop_requests::request(std::string_view queue, std::int64_t id, std::int64_t now)
-{
-    return request_stop_.run(id, queue, now) == 1;
-}
-
-bool stop_requests::is_requested(std::int64_t id, std::int64_t attempt)
-{
-    return is_stop_requested_.start(id, attempt).step();
+    return control_sql::is_stop_requested(db, {.id = fence.id, .attempt = *fence.attempts});
 }
 
 } // namespace skein::sqlite::store

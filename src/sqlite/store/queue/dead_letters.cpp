@@ -2,11 +2,15 @@
 
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
-#include "sqlite/sql/queue/dead_letters.hpp"
+#include "sqlite/store/queue/held_jobs.hpp"
+#include "sqlite/store/queue/metadata.hpp"
+#include "sqlite/store/queue/unique_keys.hpp"
 #include "sqlite/store/slices.hpp"
 
 #include <algorithm>
 #include <cstddef>
+#include <limits>
+#include <string>
 #include <utility>
 
 namespace skein::sqlite::store {
@@ -14,25 +18,6 @@ namespace skein::sqlite::store {
 namespace dead_letters_sql = sql::queue::dead_letters;
 
 namespace {
-
-dead_job read_dead_job(const sqlite::execution& row)
-{
-    using column = dead_letters_sql::find_columns;
-    const time_cursor death = read_cursor(row, column::died_at, column::id);
-    dead_job job;
-    job.id = death.id;
-    job.queue = row.text(column::queue);
-    job.payload = row.text(column::payload);
-    job.priority = row.integer(column::priority);
-    job.run_at = row.integer(column::run_at);
-    job.attempts = row.integer(column::attempts);
-    job.max_attempts = row.integer(column::max_attempts);
-    job.last_error = row.optional_text(column::last_error);
-    job.created_at = row.integer(column::created_at);
-    job.died_at = death.second;
-    job.died_at_fraction = death.fraction;
-    return job;
-}
 
 /// The position between the jobs that died before this second and those that died in it.
 time_cursor start_of(std::int64_t second)
@@ -52,65 +37,73 @@ struct death_range {
     time_cursor end;
 };
 
+bool matches_dead_job(session& db, std::int64_t id, const core::dead_letter_filter& filter)
+{
+    if (!filter.ids.accepts(id)) {
+        return false;
+    }
+    if (filter.needs_contents()) {
+        const std::optional<dead_job> job = find_dead_job(db, id);
+        if (!job || !filter.accepts(job->payload, job->last_error.value_or(""))) {
+            return false;
+        }
+    }
+    if (!filter.last_error && !filter.error_part && !filter.payload_part) {
+        return true;
+    }
+    return dead_letters_sql::matches_texts(db, {.id = id,
+                                                .last_error = filter.last_error,
+                                                .error_part = filter.error_part,
+                                                .payload_part = filter.payload_part});
+}
+
+/// Calls `action` for all dead jobs that `limits` do not keep. Returns how many there were.
+std::int64_t for_each_dead_job(session& db, std::string_view queue,
+                               const core::retention_limits& limits, std::int64_t now,
+                               const std::function<void(std::int64_t)>& action)
+{
+    dead_letter_walk walk{.filter = {.queue = std::string(queue)},
+                          .after = {},
+                          .last = last_dead_job_to_prune(db, queue, limits, now)};
+    std::int64_t count = 0;
+    for (bool has_more = true; has_more;) {
+        has_more = advance_dead_job_walk(db, walk, std::numeric_limits<std::int64_t>::max(),
+                                         [&](std::int64_t id) {
+                                             action(id);
+                                             ++count;
+                                         });
+    }
+    return count;
+}
+
 } // namespace
 
-dead_letter_writer::dead_letter_writer(sqlite::connection connection)
-    : select_used_ids_(connection, dead_letters_sql::select_used_ids),
-      copy_from_live_(connection, dead_letters_sql::copy_from_live),
-      delete_live_(connection, dead_letters_sql::delete_live),
-      has_id_collision_(connection, dead_letters_sql::has_id_collision),
-      renumber_(connection, dead_letters_sql::renumber),
-      reserve_dead_ids_(connection, dead_letters_sql::reserve_dead_ids)
+void dead_letter_jobs(session& db, std::span<const std::int64_t> ids, std::string_view error,
+                      std::int64_t now)
 {
-}
-
-void dead_letter_writer::dead_letter(std::span<const std::int64_t> ids, std::string_view error,
-                                     std::int64_t now)
-{
-    std::vector<std::int64_t> used_ids;
-    select_used_ids_.visit(
-        ids, [&](const sqlite::execution& row) { used_ids.push_back(row.integer(0)); });
-    for (const std::int64_t id : used_ids) {
-        resolve_id_collision(id);
+    for (const std::int64_t id : dead_letters_sql::select_used_ids(db, {.ids = ids})) {
+        resolve_id_collision(db, id);
     }
-    copy_from_live_.run(ids, error, now);
-    delete_live_.run(ids);
+    dead_letters_sql::copy_from_live(db, {.error = error, .now = now, .ids = ids});
+    dead_letters_sql::delete_live(db, {.ids = ids});
 }
 
-void dead_letter_writer::resolve_id_collision(std::int64_t id)
+void resolve_id_collision(session& db, std::int64_t id)
 {
-    const bool has_collision = has_id_collision_.start(id).step();
-    if (has_collision) {
-        renumber_.run(id);
-        reserve_dead_ids_.run();
+    if (dead_letters_sql::has_id_collision(db, {.id = id})) {
+        dead_letters_sql::renumber(db, {.id = id});
+        dead_letters_sql::reserve_dead_ids(db);
     }
 }
 
-dead_letters::dead_letters(sqlite::connection connection)
-    : held_(connection), limits_(connection), unique_keys_(connection), metadata_(connection),
-      oldest_first_(connection, dead_letters_sql::rows_of_queue),
-      newest_first_(connection, dead_letters_sql::rows_of_queue, time_direction::descending),
-      find_(connection, dead_letters_sql::find),
-      matches_texts_(connection, dead_letters_sql::matches_texts),
-      count_undated_(connection, dead_letters_sql::count_undated),
-      find_nth_newest_(connection, dead_letters_sql::find_nth_newest),
-      copy_to_live_(connection, dead_letters_sql::copy_to_live),
-      remove_(connection, dead_letters_sql::remove)
+std::optional<dead_job> find_dead_job(session& db, std::int64_t id)
 {
+    return dead_letters_sql::find(db, {.id = id});
 }
 
-std::optional<dead_job> dead_letters::find(std::int64_t id)
-{
-    sqlite::execution row = find_.start(id);
-    if (!row.step()) {
-        return std::nullopt;
-    }
-    return read_dead_job(row);
-}
-
-dead_letter_page dead_letters::list(const core::dead_letter_filter& filter,
-                                    time_direction direction,
-                                    const std::optional<time_cursor>& after, std::int64_t limit)
+dead_letter_page list_dead_jobs(session& db, const core::dead_letter_filter& filter,
+                                time_direction direction, const std::optional<time_cursor>& after,
+                                std::int64_t limit)
 {
     const bool is_ascending = direction == time_direction::ascending;
     const death_range range(filter);
@@ -123,8 +116,9 @@ dead_letter_page dead_letters::list(const core::dead_letter_filter& filter,
             return false;
         }
         page.next = cursor;
-        // In a damaged file, the index may list a row that `find` cannot read.
-        if (auto job = matches(cursor.id, filter) ? find(cursor.id) : std::nullopt) {
+        // In a damaged file, the index may list a row that `find_dead_job` cannot read.
+        if (auto job = matches_dead_job(db, cursor.id, filter) ? find_dead_job(db, cursor.id)
+                                                               : std::nullopt) {
             bytes += job->payload.size();
             page.jobs.push_back(*std::move(job));
         } else {
@@ -134,40 +128,44 @@ dead_letter_page dead_letters::list(const core::dead_letter_filter& filter,
                bytes < core::max_page_bytes;
     };
 
-    time_order& order = is_ascending ? oldest_first_ : newest_first_;
+    const time_order order{.rows = timed_rows::dead, .queue = filter.queue, .direction = direction};
     const time_cursor requested = after.value_or(order.begin());
     const time_cursor start =
         is_ascending ? std::max(requested, range.begin) : std::min(requested, range.end);
-    if (limit > 0 && order.walk(filter.queue, 0, start, add_to_page)) {
+    if (limit > 0 && walk_in_time_order(db, order, start, add_to_page)) {
         page.next.reset();
     }
     return page;
 }
 
-std::optional<time_cursor> dead_letters::newest_but(std::string_view queue, std::int64_t kept)
+std::optional<time_cursor> newest_dead_job_but(session& db, std::string_view queue,
+                                               std::int64_t kept)
 {
-    using column = dead_letters_sql::find_nth_newest_columns;
     // The index does not order undated jobs by id, so only a walk can count among them.
-    const std::int64_t undated = count_undated_.start(queue).single_integer().value_or(0);
+    const std::int64_t undated = dead_letters_sql::count_undated(db, {.queue = queue}).value_or(0);
     std::optional<time_cursor> newest;
     if (kept < undated) {
-        newest_first_.walk(queue, 0, newest_first_.begin(), [&](const time_cursor& cursor) {
+        const time_order newest_first{
+            .rows = timed_rows::dead, .queue = queue, .direction = time_direction::descending};
+        walk_in_time_order(db, newest_first, newest_first.begin(), [&](const time_cursor& cursor) {
             newest = cursor;
             return kept-- > 0;
         });
         return newest;
     }
-    sqlite::execution row = find_nth_newest_.start(queue, kept - undated);
-    if (row.step()) {
-        newest = read_cursor(row, column::time, column::id);
+    const auto row =
+        dead_letters_sql::find_nth_newest(db, {.queue = queue, .offset = kept - undated});
+    if (row) {
+        newest = cursor_at(row->died_at, row->id);
     }
     return newest;
 }
 
-time_cursor dead_letters::last_to_prune(std::string_view queue,
-                                        const core::retention_limits& limits, std::int64_t now)
+time_cursor last_dead_job_to_prune(session& db, std::string_view queue,
+                                   const core::retention_limits& limits, std::int64_t now)
 {
-    const time_cursor by_count = newest_but(queue, limits.keep.value_or(0)).value_or(time_cursor());
+    const time_cursor by_count =
+        newest_dead_job_but(db, queue, limits.keep.value_or(0)).value_or(time_cursor());
     if (!limits.older_than) {
         return by_count;
     }
@@ -175,7 +173,7 @@ time_cursor dead_letters::last_to_prune(std::string_view queue,
     return limits.keep ? std::max(by_count, by_age) : std::min(by_count, by_age);
 }
 
-dead_letter_slice dead_letters::next_slice(const dead_letter_walk& walk, std::int64_t limit)
+dead_letter_slice next_dead_job_slice(session& db, const dead_letter_walk& walk, std::int64_t limit)
 {
     const death_range range(walk.filter);
     const time_cursor last = std::min(walk.last, range.end);
@@ -187,59 +185,66 @@ dead_letter_slice dead_letters::next_slice(const dead_letter_walk& walk, std::in
             return false;
         }
         slice.end = cursor;
-        if (matches(cursor.id, walk.filter)) {
+        if (matches_dead_job(db, cursor.id, walk.filter)) {
             slice.ids.push_back(cursor.id);
         }
         return !slice.is_last && --remaining > 0;
     };
-    if (oldest_first_.walk(walk.filter.queue, 0, std::max(walk.after, range.begin), add_to_slice)) {
+    const time_order oldest_first{.rows = timed_rows::dead, .queue = walk.filter.queue};
+    if (walk_in_time_order(db, oldest_first, std::max(walk.after, range.begin), add_to_slice)) {
         slice.is_last = true;
     }
     return slice;
 }
 
-bool dead_letters::matches(std::int64_t id, const core::dead_letter_filter& filter)
+bool advance_dead_job_walk(session& db, dead_letter_walk& walk, std::int64_t limit,
+                           const std::function<void(std::int64_t)>& action)
 {
-    if (!filter.ids.accepts(id)) {
-        return false;
-    }
-    if (filter.needs_contents()) {
-        const std::optional<dead_job> job = find(id);
-        if (!job || !filter.accepts(job->payload, job->last_error.value_or(""))) {
-            return false;
-        }
-    }
-    if (!filter.last_error && !filter.error_part && !filter.payload_part) {
-        return true;
-    }
-    return matches_texts_.start(id, filter.last_error, filter.error_part, filter.payload_part)
-        .step();
+    const auto step = [&](std::int64_t step_size) {
+        const dead_letter_slice slice = next_dead_job_slice(db, walk, step_size);
+        std::ranges::for_each(slice.ids, std::cref(action));
+        walk.after = slice.end;
+        return slice.is_last ? 0 : step_size;
+    };
+    return run_slice(db.connection(), limit, step).may_have_more;
 }
 
-std::optional<std::int64_t> dead_letters::redrive(std::string_view queue, std::int64_t id,
-                                                  std::int64_t now)
+std::optional<std::int64_t> redrive_job(session& db, std::string_view queue, std::int64_t id,
+                                        std::int64_t now)
 {
-    std::optional<std::int64_t> new_id;
-    {
-        sqlite::execution row = copy_to_live_.start(id, queue, now);
-        while (row.step()) {
-            new_id = row.integer(0);
-        }
+    const std::optional<dead_job> dead = find_dead_job(db, id);
+    if (!dead) {
+        return std::nullopt;
     }
-    if (new_id) {
-        if (held_.has_tables()) {
-            limits_.restore(queue, *new_id, id);
-        }
-        unique_keys_.restore(queue, *new_id, id, now);
-        metadata_.restore(*new_id, id);
-        remove(id);
+    const std::vector<std::int64_t> new_ids =
+        dead_letters_sql::copy_to_live(db, {.id = id, .queue = queue, .now = now});
+    if (new_ids.empty()) {
+        return std::nullopt;
     }
+    const std::int64_t new_id = new_ids.back();
+    restore_concurrency_key(db, queue, new_id, id);
+    restore_unique_key(db, queue, new_id, id, now);
+    restore_job_metadata(db, new_id, *dead);
+    remove_dead_job(db, queue, id);
     return new_id;
 }
 
-void dead_letters::remove(std::int64_t id)
+bool remove_dead_job(session& db, std::string_view queue, std::int64_t id)
 {
-    remove_.run(id);
+    return dead_letters_sql::remove(db, {.id = id, .queue = queue}) == 1;
+}
+
+std::int64_t redrive_all_jobs(session& db, std::string_view queue, std::int64_t now)
+{
+    return for_each_dead_job(db, queue, {}, now,
+                             [&](std::int64_t id) { redrive_job(db, queue, id, now); });
+}
+
+std::int64_t prune_dead_jobs(session& db, std::string_view queue,
+                             const core::retention_limits& limits, std::int64_t now)
+{
+    return for_each_dead_job(db, queue, limits, now,
+                             [&](std::int64_t id) { remove_dead_job(db, queue, id); });
 }
 
 } // namespace skein::sqlite::store

@@ -1,19 +1,17 @@
 #pragma once
 
 #include "core/job.hpp"
-#include "sqlite/c_api/connection.hpp"
-#include "sqlite/c_api/statement.hpp"
+#include "sqlite/c_api/session.hpp"
 #include "sqlite/sql/constants.hpp"
+#include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/store/slices.hpp"
 
 #include <cstdint>
-#include <optional>
-#include <string>
 #include <string_view>
-#include <vector>
 
 // A held job is a scheduled job that a pause or a concurrency key keeps back. Triggers in the file
-// hold and release jobs; sql/migrations/held_jobs explains how, with state diagrams.
+// hold and release jobs; sql/tables/held_jobs.sql explains how, with state diagrams. Changes need a
+// write transaction with a savepoint.
 
 namespace skein::sqlite::store {
 
@@ -27,55 +25,18 @@ inline constexpr std::int64_t held_until = sql::constants::held_until;
     return run_at == held_until ? run_at - 1 : run_at;
 }
 
-/// Reads what is held. Works without the tables, but each call checks the schema for them, so keep
-/// it out of hot paths.
-class held_jobs {
-public:
-    explicit held_jobs(sqlite::connection connection);
-
-    [[nodiscard]] bool has_tables();
-
-    /// The real due time of a held job, in epoch seconds; `nullopt` if the job is not held.
-    [[nodiscard]] std::optional<std::int64_t> due_time(std::int64_t id);
-
-    [[nodiscard]] bool is_paused(std::string_view queue);
-    [[nodiscard]] std::vector<std::string> paused_queues();
-
-private:
-    sqlite::statement has_tables_;
-    sqlite::statement find_due_time_;
-    sqlite::statement is_paused_;
-    sqlite::statement list_paused_;
-};
-
-/// Pauses and resumes queues, for every program that uses the file. Needs the tables and a write
-/// transaction.
+/// Pauses or resumes a queue, for every program that uses the file. Returns whether that changed
+/// anything. Call `move_paused_jobs` afterwards.
 ///
 /// A pause stops claims at once. The queue's jobs are then held in slices, so that no claim has to
 /// walk past them, and a resume releases them in slices. If the process is killed between two
 /// slices, a paused queue stays paused, and a resumed one gets its jobs back as others are claimed
 /// or end.
-class queue_pauses {
-public:
-    explicit queue_pauses(sqlite::connection connection);
+bool set_queue_paused(session& db, std::string_view queue, bool is_paused);
 
-    /// Each returns whether it changed anything.
-    bool pause(std::string_view queue);
-    bool resume(std::string_view queue);
-
-    /// Holds at most `limit` jobs if the queue is paused. Otherwise releases as many, earliest due
-    /// first. Needs a savepoint.
-    slice_outcome move_slice(std::string_view queue, std::int64_t limit);
-
-private:
-    sqlite::connection connection_;
-    sqlite::statement pause_;
-    sqlite::statement resume_;
-    sqlite::statement is_paused_;
-    sqlite::statement hold_pending_;
-    sqlite::statement hold_scheduled_;
-    sqlite::statement release_paused_;
-};
+/// Holds at most `limit` jobs if the queue is paused. Otherwise releases as many, earliest due
+/// first.
+slice_outcome move_paused_jobs(session& db, std::string_view queue, std::int64_t limit);
 
 /// Where a job stands in its concurrency key.
 enum class slot_state {
@@ -93,30 +54,16 @@ struct limited_job {
     std::int64_t run_at = 0;
 };
 
-/// Limits how many jobs with the same concurrency key are processed at once. The latest limit of a
-/// key applies to all its jobs. Needs the tables and a write transaction with a savepoint.
-class concurrency_limits {
-public:
-    explicit concurrency_limits(sqlite::connection connection);
+/// Stores the limit, which then applies to all jobs of its key, and returns where the job belongs.
+/// Call it before the job is inserted, and insert it as a held job if it is blocked.
+[[nodiscard]] slot_state admit_limited_job(session& db, const limited_job& job, std::int64_t now);
 
-    /// Stores the limit, and returns where the job belongs. Call it before the job is inserted,
-    /// and insert it as a held job if it is blocked.
-    [[nodiscard]] slot_state admit(const limited_job& job, std::int64_t now);
+/// Records the job once it is inserted.
+void add_limited_job(session& db, std::int64_t id, const limited_job& job, slot_state slot);
 
-    /// Records the job once it is inserted.
-    void add(std::int64_t id, const limited_job& job, slot_state slot);
-
-    /// Gives the key of a dead job, if it had one, to the job that redrives it. If the key has a
-    /// limit at present, that limit stays.
-    void restore(std::string_view queue, std::int64_t id, std::int64_t dead_id);
-
-private:
-    sqlite::statement set_limit_;
-    sqlite::statement set_limit_if_missing_;
-    sqlite::statement find_slot_;
-    sqlite::statement add_new_job_;
-    sqlite::statement add_redriven_job_;
-    sqlite::statement find_dead_job_limit_;
-};
+/// Gives the key of a dead job, if it had one, to the job that redrives it. If the key has a
+/// limit at present, that limit stays.
+void restore_concurrency_key(session& db, std::string_view queue, std::int64_t id,
+                             std::int64_t dead_id);
 
 } // namespace skein::sqlite::store

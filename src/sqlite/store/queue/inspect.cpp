@@ -1,158 +1,124 @@
 #include "sqlite/store/queue/inspect.hpp"
 
 #include "sqlite/sql/queue/inspect.hpp"
-#include "sqlite/store/queue/time_order.hpp"
+#include "sqlite/store/queue/held_jobs.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace skein::sqlite::store {
 
 namespace inspect_sql = sql::queue::inspect;
+namespace results_sql = sql::queue::results;
 
 namespace {
 
-live_job read_live_job(const sqlite::execution& row)
+std::optional<std::int64_t> whole_second(const std::optional<stored_time>& time)
 {
-    using column = inspect_sql::find_live_columns;
-    live_job job;
-    job.id = row.integer(column::id);
-    job.queue = row.text(column::queue);
-    job.payload = row.text(column::payload);
-    job.state = row.text(column::state);
-    job.priority = row.integer(column::priority);
-    job.run_at = read_second(row, column::run_at).value_or(0);
-    job.worker_id = row.optional_text(column::worker_id);
-    job.claim_expires_at = read_second(row, column::claim_expires_at);
-    job.claimed_at = read_second(row, column::claimed_at);
-    job.attempts = row.integer(column::attempts);
-    job.max_attempts = row.integer(column::max_attempts);
-    job.created_at = read_second(row, column::created_at).value_or(0);
-    job.expires_at = read_second(row, column::expires_at);
-    return job;
+    return time ? std::optional(time->rounded_up()) : std::nullopt;
 }
 
-void add_pending(queue_counts& counts, sqlite::execution row)
+live_job live_job_of(inspect_sql::find_live_row&& row)
 {
-    using column = inspect_sql::count_pending_columns;
-    row.step();
-    counts.pending = row.integer(column::count);
-    counts.oldest_ready = row.optional_integer(column::oldest_due);
+    return {.id = row.id,
+            .queue = std::move(row.queue),
+            .payload = std::move(row.payload),
+            .state = std::move(row.state),
+            .priority = row.priority,
+            .run_at = whole_second(row.run_at).value_or(0),
+            .held_run_at = std::nullopt,
+            .worker_id = std::move(row.worker_id),
+            .claim_expires_at = whole_second(row.claim_expires_at),
+            .claimed_at = whole_second(row.claimed_at),
+            .attempts = row.attempts,
+            .max_attempts = row.max_attempts,
+            .created_at = whole_second(row.created_at).value_or(0),
+            .expires_at = whole_second(row.expires_at)};
 }
 
-void add_scheduled(queue_counts& counts, sqlite::execution row)
-{
-    using column = inspect_sql::count_scheduled_columns;
-    row.step();
-    counts.scheduled = row.integer(column::not_due);
-    counts.next_due = row.optional_integer(column::next_due);
-    counts.held = row.integer(column::held);
-    // A job that is due counts as pending, although only a claim changes its stored state.
-    counts.pending += row.integer(column::due);
-    if (const std::optional<std::int64_t> oldest = row.optional_integer(column::oldest_due)) {
-        counts.oldest_ready = std::min(*oldest, counts.oldest_ready.value_or(*oldest));
-    }
-}
-
-void add_processing(queue_counts& counts, sqlite::execution row)
-{
-    using column = inspect_sql::count_processing_columns;
-    row.step();
-    counts.processing = row.integer(column::count);
-    counts.lapsed = row.integer(column::lapsed);
-}
-
-std::optional<std::string> read_name(sqlite::execution row)
-{
-    return row.step() ? row.optional_text(0) : std::nullopt;
-}
-
-std::optional<std::string> first_of(std::optional<std::string> a, std::optional<std::string> b)
+template <class Value>
+std::optional<Value> first_of(std::optional<Value> a, std::optional<Value> b)
 {
     return !a || (b && *b < *a) ? std::move(b) : std::move(a);
 }
 
 } // namespace
 
-queue_inspection::queue_inspection(sqlite::connection connection, const live_rows& rows)
-    : is_legacy_(rows.is_legacy()), dead_letters_(connection), finished_(connection),
-      held_(connection), find_live_(connection, rows.adapt(inspect_sql::find_live)),
-      count_pending_(connection, rows.adapt(inspect_sql::count_pending)),
-      count_scheduled_(connection, rows.adapt(inspect_sql::count_scheduled)),
-      count_processing_(connection, rows.adapt(inspect_sql::count_processing)),
-      count_ahead_(connection, rows.adapt(inspect_sql::count_ahead)),
-      find_concurrency_key_(connection, inspect_sql::find_concurrency_key),
-      count_dead_(connection, inspect_sql::count_dead),
-      first_queue_(connection, rows.adapt(inspect_sql::first_queue)),
-      next_queue_(connection, rows.adapt(inspect_sql::next_queue))
+std::optional<live_job> find_live_job(session& db, std::int64_t id)
 {
-}
-
-std::optional<live_job> queue_inspection::find_live(std::int64_t id)
-{
-    sqlite::execution row = find_live_.start(id);
-    if (!row.step()) {
+    // The open cursor keeps the due time of a held job in the same snapshot.
+    auto rows = inspect_sql::find_live.open(db, {.id = id});
+    std::optional<inspect_sql::find_live_row> row = rows.next();
+    if (!row) {
         return std::nullopt;
     }
-    live_job job = read_live_job(row);
+    live_job job = live_job_of(*std::move(row));
     if (job.state == "scheduled" && job.run_at == held_until) {
-        job.held_run_at = held_.due_time(job.id);
+        job.held_run_at = sql::queue::held_jobs::find_due_time(db, {.id = id});
     }
     return job;
 }
 
-found_job queue_inspection::find(std::int64_t id)
+found_job find_job(session& db, std::int64_t id)
 {
-    if (std::optional<live_job> live = find_live(id)) {
+    if (std::optional<live_job> live = find_live_job(db, id)) {
         return *std::move(live);
     }
-    if (std::optional<dead_job> dead = dead_letters_.find(id)) {
+    if (std::optional<dead_job> dead = find_dead_job(db, id)) {
         return *std::move(dead);
     }
-    if (std::optional<finished_job> finished = finished_.find(id)) {
+    if (std::optional<finished_job> finished = results_sql::find_finished(db, {.id = id})) {
         return *std::move(finished);
     }
     return {};
 }
 
-queue_counts queue_inspection::counts(std::string_view queue, std::int64_t now)
+queue_counts count_jobs(session& db, std::string_view queue, std::int64_t now)
 {
-    queue_counts counts;
-    add_pending(counts, count_pending_.start(queue, now));
-    add_scheduled(counts, count_scheduled_.start(queue, now));
-    add_processing(counts, count_processing_.start(queue, now));
-    counts.finished = finished_.count(queue);
-    counts.dead = count_dead_.start(queue).single_integer().value_or(0);
-    return counts;
+    // An aggregate query always returns a row.
+    const auto pending = inspect_sql::count_pending(db, {.queue = queue, .now = now}).value();
+    const auto scheduled = inspect_sql::count_scheduled(db, {.queue = queue, .now = now}).value();
+    const auto processing = inspect_sql::count_processing(db, {.queue = queue, .now = now}).value();
+    // A job that is due counts as pending, although only a claim changes its stored state.
+    return {.pending = pending.count + scheduled.due,
+            .scheduled = scheduled.not_due,
+            .held = scheduled.held,
+            .processing = processing.count,
+            .lapsed = processing.lapsed,
+            .finished = results_sql::count_finished(db, {.queue = queue}).value_or(0),
+            .dead = inspect_sql::count_dead(db, {.queue = queue}).value_or(0),
+            .oldest_ready = first_of(pending.oldest_due, scheduled.oldest_due),
+            .next_due = scheduled.next_due};
 }
 
-core::job_standing queue_inspection::standing(std::int64_t id, std::int64_t now)
+core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t now)
 {
-    using column = inspect_sql::find_concurrency_key_columns;
     core::job_standing result;
-    if (const std::optional<live_job> job = find_live(id)) {
+    if (const std::optional<live_job> job = find_live_job(db, id)) {
         const std::int64_t run_at = job->held_run_at.value_or(job->run_at);
-        result.jobs_ahead = count_ahead_.start(job->queue, job->priority, run_at, id, now)
-                                .single_integer()
+        result.jobs_ahead = inspect_sql::count_ahead(db, {.queue = job->queue,
+                                                          .priority = job->priority,
+                                                          .run_at = run_at,
+                                                          .id = id,
+                                                          .now = now})
                                 .value_or(0);
     }
-    if (held_.has_tables()) {
-        if (sqlite::execution row = find_concurrency_key_.start(id); row.step()) {
-            result.concurrency_key = row.text(column::key);
-            result.key_slots = row.integer(column::slots);
-        }
+    if (auto limit = inspect_sql::find_concurrency_key(db, {.id = id})) {
+        result.concurrency_key = std::move(limit->key);
+        result.key_slots = limit->slots;
     }
     return result;
 }
 
-std::optional<std::string> queue_inspection::first_name()
+std::optional<std::string> first_queue_name(session& db)
 {
-    return first_of(read_name(first_queue_.start(std::string_view())), finished_.first_name());
+    return first_of(inspect_sql::first_queue(db, {.name = ""}),
+                    results_sql::first_finished_queue(db, {.name = ""}));
 }
 
-std::optional<std::string> queue_inspection::next_name(std::string_view after)
+std::optional<std::string> next_queue_name(session& db, std::string_view after)
 {
-    return first_of(read_name(next_queue_.start(after)), finished_.next_name(after));
+    return first_of(inspect_sql::next_queue(db, {.name = after}),
+                    results_sql::next_finished_queue(db, {.name = after}));
 }
 
 } // namespace skein::sqlite::store

@@ -1,20 +1,18 @@
 #pragma once
 
-#include "sqlite/c_api/connection.hpp"
-#include "sqlite/c_api/statement.hpp"
+#include "core/job.hpp"
+#include "sqlite/c_api/session.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
-#include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/results.hpp"
-#include "sqlite/store/queue/schema.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
-#include <vector>
 
-// Finding and counting jobs. Times are epoch seconds.
+// Finding and counting jobs. Times are epoch seconds. Everything here only reads; use one
+// transaction if several answers must be consistent.
 
 namespace skein::sqlite::store {
 
@@ -51,45 +49,21 @@ struct queue_counts {
         next_due; ///< the earliest due time of a scheduled job that is not held
 };
 
-/// Only reads. Use one transaction if several answers must be consistent.
-class queue_inspection {
-public:
-    explicit queue_inspection(sqlite::connection connection, const live_rows& rows = {});
+[[nodiscard]] std::optional<live_job> find_live_job(session& db, std::int64_t id);
 
-    /// Whether the tables have an older layout; see `live_rows`.
-    [[nodiscard]] bool is_legacy() const noexcept { return is_legacy_; }
+/// The job, whether live, dead or finished.
+[[nodiscard]] found_job find_job(session& db, std::int64_t id);
 
-    [[nodiscard]] std::optional<live_job> find_live(std::int64_t id);
+/// Reads one index entry for each live, finished and dead job of the queue.
+[[nodiscard]] queue_counts count_jobs(session& db, std::string_view queue, std::int64_t now);
 
-    /// The job, whether live, dead or finished.
-    [[nodiscard]] found_job find(std::int64_t id);
+/// Reads one index entry for each job that is due. Empty if there is no such live job.
+[[nodiscard]] core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t now);
 
-    /// Reads one index entry for each live, finished and dead job of the queue.
-    [[nodiscard]] queue_counts counts(std::string_view queue, std::int64_t now);
-
-    /// Reads one index entry for each job that is due. Empty if there is no such live job.
-    [[nodiscard]] core::job_standing standing(std::int64_t id, std::int64_t now);
-
-    /// The first queue that has live, finished or dead jobs, in byte order of the names; `nullopt`
-    /// if there is none. Ignores jobs in states that another program invented. Reads a few index
-    /// entries, however many jobs there are.
-    [[nodiscard]] std::optional<std::string> first_name();
-    [[nodiscard]] std::optional<std::string> next_name(std::string_view after);
-
-private:
-    bool is_legacy_;
-    dead_letters dead_letters_;
-    finished_jobs finished_;
-    held_jobs held_;
-    sqlite::statement find_live_;
-    sqlite::statement count_pending_;
-    sqlite::statement count_scheduled_;
-    sqlite::statement count_processing_;
-    sqlite::statement count_ahead_;
-    sqlite::statement find_concurrency_key_;
-    sqlite::statement count_dead_;
-    sqlite::statement first_queue_;
-    sqlite::statement next_queue_;
-};
+/// The first queue that has live, finished or dead jobs, in byte order of the names; `nullopt`
+/// if there is none. Ignores jobs in states that another program invented. Reads a few index
+/// entries, however many jobs there are.
+[[nodiscard]] std::optional<std::string> first_queue_name(session& db);
+[[nodiscard]] std::optional<std::string> next_queue_name(session& db, std::string_view after);
 
 } // namespace skein::sqlite::store

@@ -2,11 +2,15 @@
 
 #include "core/envelope.hpp"
 #include "sqlite/sql/queue/list.hpp"
+#include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/slices.hpp"
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <span>
+#include <string>
 #include <utility>
 
 namespace skein::sqlite::store {
@@ -34,77 +38,160 @@ std::optional<std::string_view> stored_name(const std::optional<core::job_state>
     return "processing";
 }
 
-/// Steps `row` to the next job with an irregular priority that comes after `after`.
-std::optional<time_cursor> next_irregular(sqlite::execution& row, const time_cursor& after)
+/// Reads on to the next job with an irregular priority that comes after `after`.
+std::optional<time_cursor> next_irregular(cursor<list_sql::position_row>& rows,
+                                          const time_cursor& after)
 {
-    using column = list_sql::select_irregular_priorities_columns;
-    while (row.step()) {
-        const time_cursor cursor = read_cursor(row, column::time, column::id);
-        if (cursor > after) {
-            return cursor;
+    while (const std::optional<list_sql::position_row> row = rows.next()) {
+        const time_cursor position = cursor_at(row->time, row->id);
+        if (position > after) {
+            return position;
         }
     }
     return std::nullopt;
 }
 
-} // namespace
-
-job_selection::job_selection(sqlite::connection connection, const live_rows& rows)
-    : connection_(connection), held_(connection), uncounted_(connection),
-      match_filter_(connection, rows.adapt(list_sql::match_filter)),
-      select_payload_(connection, list_sql::select_payload),
-      has_unique_key_(connection, list_sql::has_unique_key),
-      had_unique_key_(connection, list_sql::had_unique_key),
-      has_concurrency_key_(connection, list_sql::has_concurrency_key),
-      last_id_(connection, list_sql::last_id), scan_ids_(connection, list_sql::scan_ids)
+/// SQLite's JSON functions would not agree with a handler on every payload.
+bool is_of_kind(session& db, std::int64_t id, std::string_view kind)
 {
+    const std::optional<std::string> payload = list_sql::select_payload(db, {.id = id});
+    return payload && core::kind_of(*payload) == kind;
 }
 
-bool job_selection::includes(std::string_view queue, std::int64_t id,
-                             const core::job_filter& filter, std::optional<std::int64_t> now)
+bool has_unique_key(session& db, std::string_view queue, std::int64_t id, std::string_view key)
 {
-    using column = list_sql::match_filter_columns;
+    return list_sql::has_unique_key(db, {.id = id, .queue = queue, .key = key}) ||
+           list_sql::had_unique_key(db, {.id = id, .queue = queue, .key = key});
+}
+
+// Each walk returns false if its visitor ended it.
+
+using position_visitor = std::function<bool(const job_position&)>;
+
+/// Merges in the jobs whose priority is not an integer, so that a position can hold an integer.
+bool walk_priority(session& db, std::string_view queue, std::int64_t priority,
+                   const time_cursor& after, const time_visitor& visit)
+{
+    auto irregular_rows =
+        list_sql::select_irregular_priorities.open(db, {.queue = queue, .priority = priority});
+    std::optional<time_cursor> irregular = next_irregular(irregular_rows, after);
+    const auto visit_irregular_before = [&](const time_cursor& end) {
+        while (irregular && *irregular < end) {
+            if (!visit(*irregular)) {
+                return false;
+            }
+            irregular = next_irregular(irregular_rows, after);
+        }
+        return true;
+    };
+    const time_order order{.rows = timed_rows::pending, .queue = queue, .priority = priority};
+    const bool continues = walk_in_time_order(db, order, after, [&](const time_cursor& cursor) {
+        return visit_irregular_before(cursor) && visit(cursor);
+    });
+    return continues && visit_irregular_before(time_cursor::end());
+}
+
+bool walk_pending(session& db, std::string_view queue, const job_position& after,
+                  const position_visitor& visit)
+{
+    std::optional<std::int64_t> priority = after.priority;
+    time_cursor start = after.at;
+    while (priority) {
+        const bool continues =
+            walk_priority(db, queue, *priority, start, [&](const time_cursor& cursor) {
+                return visit({after.state, *priority, cursor});
+            });
+        if (!continues) {
+            return false;
+        }
+        priority = list_sql::next_priority(db, {.queue = queue, .priority = *priority});
+        start = time_cursor();
+    }
+    return true;
+}
+
+/// Walks the jobs that are stored with the state of `after`.
+bool walk_state(session& db, std::string_view queue, const job_position& after,
+                const position_visitor& visit)
+{
+    if (after.state == core::job_state::pending) {
+        return walk_pending(db, queue, after, visit);
+    }
+    const timed_rows rows =
+        after.state == core::job_state::scheduled ? timed_rows::scheduled : timed_rows::processing;
+    return walk_in_time_order(
+        db, {.rows = rows, .queue = queue}, after.at,
+        [&](const time_cursor& cursor) { return visit({after.state, 0, cursor}); });
+}
+
+/// Of the jobs stored as scheduled, walks the due ones for a list of pending jobs, and the others
+/// for a list of scheduled jobs.
+bool walk_scheduled(session& db, std::string_view queue, const job_position& after,
+                    core::job_state listed_state, std::int64_t now, const position_visitor& visit)
+{
+    const time_cursor last_due{now, 0, std::numeric_limits<std::int64_t>::max()};
+    if (listed_state == core::job_state::scheduled) {
+        return walk_state(db, queue, {after.state, 0, std::max(after.at, last_due)}, visit);
+    }
+    bool is_beyond_due = false;
+    const bool continues = walk_state(db, queue, after, [&](const job_position& position) {
+        is_beyond_due = position.at > last_due;
+        return !is_beyond_due && visit(position);
+    });
+    return continues || is_beyond_due;
+}
+
+} // namespace
+
+bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
+                     const core::job_filter& filter, std::optional<std::int64_t> now)
+{
     if (!filter.ids.accepts(id)) {
         return false;
     }
-    bool is_held = false;
-    {
-        sqlite::execution row =
-            match_filter_.start(id, queue, stored_name(filter.state), filter.min_priority,
-                                filter.created_before, filter.due_before, filter.payload_part, now);
-        if (!row.step()) {
-            return false;
-        }
-        const std::int64_t attempts = row.integer(column::ended_attempts);
-        if (filter.is_retrying && (attempts <= 0 || attempts <= uncounted_.of(id))) {
-            return false;
-        }
-        is_held = row.integer(column::is_held) != 0;
+    const std::optional<list_sql::match_filter_row> job =
+        list_sql::match_filter(db, {.id = id,
+                                    .queue = queue,
+                                    .state = stored_name(filter.state),
+                                    .min_priority = filter.min_priority,
+                                    .created_before = filter.created_before,
+                                    .due_before = filter.due_before,
+                                    .payload_part = filter.payload_part,
+                                    .now = now});
+    if (!job) {
+        return false;
     }
-    const bool is_due = !filter.due_before || !is_held ||
-                        held_.due_time(id).value_or(held_until) < *filter.due_before;
-    return is_due && (!filter.unique_key || has_unique_key(queue, id, *filter.unique_key)) &&
-           (!filter.concurrency_key || has_concurrency_key(queue, id, *filter.concurrency_key)) &&
-           (!filter.kind || is_of_kind(id, *filter.kind));
+    const std::int64_t attempts = job->ended_attempts;
+    if (filter.is_retrying && (attempts <= 0 || attempts <= uncounted_attempts_of(db, id))) {
+        return false;
+    }
+    const bool is_due = !filter.due_before || !job->is_held ||
+                        sql::queue::held_jobs::find_due_time(db, {.id = id}).value_or(held_until) <
+                            *filter.due_before;
+    return is_due && (!filter.unique_key || has_unique_key(db, queue, id, *filter.unique_key)) &&
+           (!filter.concurrency_key ||
+            list_sql::has_concurrency_key(
+                db, {.id = id, .queue = queue, .key = *filter.concurrency_key})) &&
+           (!filter.kind || is_of_kind(db, id, *filter.kind));
 }
 
-std::int64_t job_selection::last_id()
+std::int64_t last_live_job_id(session& db)
 {
-    return last_id_.start().single_integer().value_or(std::numeric_limits<std::int64_t>::min());
+    return list_sql::last_id(db).value_or(std::numeric_limits<std::int64_t>::min());
 }
 
-job_slice job_selection::next_slice(std::string_view queue, const core::job_filter& filter,
-                                    std::int64_t after, std::int64_t last, std::int64_t limit,
-                                    std::optional<std::int64_t> now)
+job_slice next_job_slice(session& db, std::string_view queue, const core::job_filter& filter,
+                         std::int64_t after, std::int64_t last, std::int64_t limit,
+                         std::optional<std::int64_t> now)
 {
-    using column = list_sql::scan_ids_columns;
     job_slice slice{{}, after, true};
     std::int64_t scanned = 0;
-    sqlite::execution row = scan_ids_.start(queue, after, last, limit);
-    while (row.step()) {
+    auto rows = list_sql::scan_ids.open(
+        db, {.queue = queue, .after_id = after, .last_id = last, .limit = limit});
+    while (const std::optional<list_sql::scan_ids_row> row = rows.next()) {
         ++scanned;
-        slice.end = row.integer(column::id);
-        if (row.integer(column::is_in_queue) != 0 && includes(queue, slice.end, filter, now)) {
+        slice.end = row->id;
+        if (row->is_in_queue && is_job_selected(db, queue, slice.end, filter, now)) {
             slice.ids.push_back(slice.end);
         }
     }
@@ -112,48 +199,16 @@ job_slice job_selection::next_slice(std::string_view queue, const core::job_filt
     return slice;
 }
 
-/// SQLite's JSON functions would not agree with a handler on every payload.
-bool job_selection::is_of_kind(std::int64_t id, std::string_view kind)
-{
-    sqlite::execution row = select_payload_.start(id);
-    return row.step() && core::kind_of(row.text(0)) == kind;
-}
-
-/// Checks for each table separately, because files of skein 0.1.0 have only the first.
-bool job_selection::has_unique_key(std::string_view queue, std::int64_t id, std::string_view key)
-{
-    return (connection_.has_table("_skein_unique_jobs") &&
-            has_unique_key_.start(id, queue, key).step()) ||
-           (connection_.has_table("_skein_earlier_unique_jobs") &&
-            had_unique_key_.start(id, queue, key).step());
-}
-
-bool job_selection::has_concurrency_key(std::string_view queue, std::int64_t id,
-                                        std::string_view key)
-{
-    return connection_.has_table("_skein_limited_jobs") &&
-           has_concurrency_key_.start(id, queue, key).step();
-}
-
-job_lists::job_lists(sqlite::connection connection, const live_rows& rows)
-    : selection_(connection, rows), scheduled_(connection, rows.adapt(list_sql::scheduled_rows)),
-      pending_(connection, rows.adapt(list_sql::pending_rows)),
-      processing_(connection, rows.adapt(list_sql::processing_rows)),
-      select_irregular_priorities_(connection, rows.adapt(list_sql::select_irregular_priorities)),
-      next_priority_(connection, rows.adapt(list_sql::next_priority))
-{
-}
-
-job_positions job_lists::page(std::string_view queue, const core::job_filter& filter,
-                              const job_position& after, std::int64_t limit,
-                              std::optional<std::int64_t> now)
+job_positions list_jobs(session& db, std::string_view queue, const core::job_filter& filter,
+                        const job_position& after, std::int64_t limit,
+                        std::optional<std::int64_t> now)
 {
     const bool filters_only_state = filter == core::job_filter{.state = filter.state};
     job_positions page;
     std::int64_t skipped = 0;
     const auto add_to_page = [&](const job_position& position) {
         page.next = position;
-        if (filters_only_state || selection_.includes(queue, position.at.id, filter, now)) {
+        if (filters_only_state || is_job_selected(db, queue, position.at.id, filter, now)) {
             page.jobs.push_back(position);
         } else {
             ++skipped;
@@ -168,9 +223,9 @@ job_positions job_lists::page(std::string_view queue, const core::job_filter& fi
         const job_position start = state == after.state ? after : job_position{.state = state};
         bool continues = true;
         if (state == core::job_state::scheduled && splits_scheduled) {
-            continues = walk_scheduled(queue, start, *filter.state, *now, add_to_page);
+            continues = walk_scheduled(db, queue, start, *filter.state, *now, add_to_page);
         } else if (!filter.state || *filter.state == state) {
-            continues = walk_state(queue, start, add_to_page);
+            continues = walk_state(db, queue, start, add_to_page);
         }
         if (!continues) {
             return page;
@@ -178,79 +233,6 @@ job_positions job_lists::page(std::string_view queue, const core::job_filter& fi
     }
     page.next.reset();
     return page;
-}
-
-/// Walks the jobs that are stored with the state of `after`.
-bool job_lists::walk_state(std::string_view queue, const job_position& after, const visitor& visit)
-{
-    if (after.state == core::job_state::pending) {
-        return walk_pending(queue, after, visit);
-    }
-    time_order& order = after.state == core::job_state::scheduled ? scheduled_ : processing_;
-    return order.walk(queue, 0, after.at,
-                      [&](const time_cursor& cursor) { return visit({after.state, 0, cursor}); });
-}
-
-/// Of the jobs stored as scheduled, walks the due ones for a list of pending jobs, and the others
-/// for a list of scheduled jobs.
-bool job_lists::walk_scheduled(std::string_view queue, const job_position& after,
-                               core::job_state listed_state, std::int64_t now, const visitor& visit)
-{
-    const time_cursor last_due{now, 0, std::numeric_limits<std::int64_t>::max()};
-    if (listed_state == core::job_state::scheduled) {
-        return walk_state(queue, {after.state, 0, std::max(after.at, last_due)}, visit);
-    }
-    bool is_beyond_due = false;
-    const bool continues = walk_state(queue, after, [&](const job_position& position) {
-        is_beyond_due = position.at > last_due;
-        return !is_beyond_due && visit(position);
-    });
-    return continues || is_beyond_due;
-}
-
-bool job_lists::walk_pending(std::string_view queue, const job_position& after,
-                             const visitor& visit)
-{
-    std::optional<std::int64_t> priority = after.priority;
-    time_cursor start = after.at;
-    while (priority) {
-        const bool continues =
-            walk_priority(queue, *priority, start, [&](const time_cursor& cursor) {
-                return visit({after.state, *priority, cursor});
-            });
-        if (!continues) {
-            return false;
-        }
-        priority = next_priority(queue, *priority);
-        start = pending_.begin();
-    }
-    return true;
-}
-
-/// Merges in the jobs whose priority is not an integer, so that a position can hold an integer.
-bool job_lists::walk_priority(std::string_view queue, std::int64_t priority,
-                              const time_cursor& after, const time_order::visitor& visit)
-{
-    sqlite::execution irregular_rows = select_irregular_priorities_.start(queue, priority);
-    std::optional<time_cursor> irregular = next_irregular(irregular_rows, after);
-    const auto visit_irregular_before = [&](const time_cursor& end) {
-        while (irregular && *irregular < end) {
-            if (!visit(*irregular)) {
-                return false;
-            }
-            irregular = next_irregular(irregular_rows, after);
-        }
-        return true;
-    };
-    const bool continues = pending_.walk(queue, priority, after, [&](const time_cursor& cursor) {
-        return visit_irregular_before(cursor) && visit(cursor);
-    });
-    return continues && visit_irregular_before(time_cursor::end());
-}
-
-std::optional<std::int64_t> job_lists::next_priority(std::string_view queue, std::int64_t after)
-{
-    return next_priority_.start(queue, after).single_integer();
 }
 
 } // namespace skein::sqlite::store

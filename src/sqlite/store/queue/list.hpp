@@ -1,15 +1,10 @@
 #pragma once
 
 #include "core/job.hpp"
-#include "sqlite/c_api/connection.hpp"
-#include "sqlite/c_api/statement.hpp"
-#include "sqlite/store/queue/finish.hpp"
-#include "sqlite/store/queue/held_jobs.hpp"
-#include "sqlite/store/queue/schema.hpp"
+#include "sqlite/c_api/session.hpp"
 #include "sqlite/store/queue/time_order.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <limits>
 #include <optional>
 #include <string_view>
@@ -27,43 +22,20 @@ struct job_slice {
     bool is_last = true;
 };
 
-/// Finds the jobs that a filter selects.
-class job_selection {
-public:
-    explicit job_selection(sqlite::connection connection, const live_rows& rows = {});
+/// Whether the queue has this live job and the filter selects it.
+[[nodiscard]] bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
+                                   const core::job_filter& filter,
+                                   std::optional<std::int64_t> now = std::nullopt);
 
-    /// Whether the queue has this live job and the filter selects it.
-    [[nodiscard]] bool includes(std::string_view queue, std::int64_t id,
-                                const core::job_filter& filter,
-                                std::optional<std::int64_t> now = std::nullopt);
+/// The highest id of a live job; the smallest integer if there is none.
+[[nodiscard]] std::int64_t last_live_job_id(session& db);
 
-    /// The highest id of a live job; the smallest integer if there is none.
-    [[nodiscard]] std::int64_t last_id();
-
-    /// Reads the next `limit` live jobs of all queues with ids in (`after`, `last`]. Ids never
-    /// change, so a walk meets each job exactly once.
-    [[nodiscard]] job_slice next_slice(std::string_view queue, const core::job_filter& filter,
-                                       std::int64_t after, std::int64_t last, std::int64_t limit,
+/// Reads the next `limit` live jobs of all queues with ids in (`after`, `last`]. Ids never
+/// change, so a walk meets each job exactly once.
+[[nodiscard]] job_slice next_job_slice(session& db, std::string_view queue,
+                                       const core::job_filter& filter, std::int64_t after,
+                                       std::int64_t last, std::int64_t limit,
                                        std::optional<std::int64_t> now = std::nullopt);
-
-private:
-    [[nodiscard]] bool is_of_kind(std::int64_t id, std::string_view kind);
-    [[nodiscard]] bool has_unique_key(std::string_view queue, std::int64_t id,
-                                      std::string_view key);
-    [[nodiscard]] bool has_concurrency_key(std::string_view queue, std::int64_t id,
-                                           std::string_view key);
-
-    sqlite::connection connection_;
-    held_jobs held_;
-    uncounted_attempts uncounted_;
-    sqlite::statement match_filter_;
-    sqlite::statement select_payload_;
-    sqlite::statement has_unique_key_;
-    sqlite::statement had_unique_key_;
-    sqlite::statement has_concurrency_key_;
-    sqlite::statement last_id_;
-    sqlite::statement scan_ids_;
-};
 
 /// A position in the list of a queue's live jobs: after this job, as it was when it was listed.
 struct job_position {
@@ -80,37 +52,13 @@ struct job_positions {
 /// Lists the live jobs of a queue: scheduled ones by due time, pending ones in claim order, then
 /// processing ones by the end of their lease. Jobs advance in that order, so a reader of all pages
 /// misses none.
-class job_lists {
-public:
-    explicit job_lists(sqlite::connection connection, const live_rows& rows = {});
-
-    /// At most `limit` selected jobs after `after`. The cost grows with the jobs on the page and
-    /// those that the filter skips. In a list of pending jobs, the scheduled ones that are due come
-    /// first.
-    [[nodiscard]] job_positions page(std::string_view queue, const core::job_filter& filter,
-                                     const job_position& after, std::int64_t limit,
-                                     std::optional<std::int64_t> now = std::nullopt);
-
-private:
-    using visitor = std::function<bool(const job_position&)>;
-
-    // Each returns false if the visitor ended the walk.
-    bool walk_state(std::string_view queue, const job_position& after, const visitor& visit);
-    bool walk_scheduled(std::string_view queue, const job_position& after,
-                        core::job_state listed_state, std::int64_t now, const visitor& visit);
-    bool walk_pending(std::string_view queue, const job_position& after, const visitor& visit);
-    bool walk_priority(std::string_view queue, std::int64_t priority, const time_cursor& after,
-                       const time_order::visitor& visit);
-
-    [[nodiscard]] std::optional<std::int64_t> next_priority(std::string_view queue,
-                                                            std::int64_t after);
-
-    job_selection selection_;
-    time_order scheduled_;
-    time_order pending_; ///< of one priority
-    time_order processing_;
-    sqlite::statement select_irregular_priorities_;
-    sqlite::statement next_priority_;
-};
+///
+/// At most `limit` selected jobs after `after`. The cost grows with the jobs on the page and
+/// those that the filter skips. In a list of pending jobs, the scheduled ones that are due come
+/// first.
+[[nodiscard]] job_positions list_jobs(session& db, std::string_view queue,
+                                      const core::job_filter& filter, const job_position& after,
+                                      std::int64_t limit,
+                                      std::optional<std::int64_t> now = std::nullopt);
 
 } // namespace skein::sqlite::store

@@ -1,125 +1,96 @@
 #include "sqlite/store/queue/metadata.hpp"
 
 #include "core/error.hpp"
-#include "sqlite/sql/queue/metadata.hpp"
+#include "sqlite/store/schema/upgrade.hpp"
 
+#include <span>
+#include <string>
 #include <utility>
 
 namespace skein::sqlite::store {
 
 namespace metadata_sql = sql::queue::metadata;
 
-stored_metadata read_metadata(const sqlite::execution& row)
+namespace {
+
+std::string with_error(session& db, const std::optional<std::string>& errors, std::int64_t attempt,
+                       std::string_view text, std::int64_t time)
 {
-    using column = metadata_sql::find_columns;
-    stored_metadata metadata;
-    metadata.headers = row.optional_text(column::headers);
-    metadata.errors = row.optional_text(column::errors);
-    if (!row.is_null(column::progress)) {
-        metadata.progress = row.real(column::progress);
-        metadata.progress_text = row.text(column::progress_text);
+    return metadata_sql::append_error(
+               db, {.errors = errors,
+                    .attempt = attempt,
+                    .time = time,
+                    .text = core::storable_error_text(text, core::max_attempt_error_bytes),
+                    .max_errors = static_cast<std::int64_t>(core::max_attempt_errors)})
+        .value();
+}
+
+void set_errors(session& db, std::int64_t id, std::string_view errors)
+{
+    install_triggers(db, optional_triggers::job_notes);
+    metadata_sql::set_errors(db, {.id = id, .errors = errors});
+}
+
+} // namespace
+
+stored_metadata find_job_metadata(session& db, std::int64_t id)
+{
+    return metadata_sql::find(db, {.id = id}).value_or(stored_metadata());
+}
+
+stored_metadata find_dead_job_metadata(session& db,
+                                       const sql::queue::dead_letters::dead_job_row& job)
+{
+    stored_metadata metadata = find_job_metadata(db, job.id);
+    if (job.attempts > 0 && job.last_error && *job.last_error != core::expired_error) {
+        metadata.errors =
+            with_error(db, metadata.errors, job.attempts, *job.last_error, job.died_at.second);
     }
     return metadata;
 }
 
-job_metadata_table::job_metadata_table(sqlite::connection connection)
-    : connection_(connection), find_(connection, metadata_sql::find),
-      select_for_claim_(connection, metadata_sql::select_for_claim),
-      set_headers_(connection, metadata_sql::set_headers),
-      find_attempt_(connection, metadata_sql::find_attempt),
-      add_error_(connection, metadata_sql::add_error),
-      set_progress_(connection, metadata_sql::set_progress),
-      clear_progress_(connection, metadata_sql::clear_progress),
-      copy_from_dead_job_(connection, metadata_sql::copy_from_dead_job),
-      find_fatal_error_(connection, metadata_sql::find_fatal_error)
+core::claim_metadata find_claim_metadata(session& db, std::int64_t id)
 {
-}
-
-stored_metadata job_metadata_table::find(std::int64_t id)
-{
-    if (!has_table()) {
+    auto rows = metadata_sql::select_for_claim(db, {.ids = std::span(&id, 1)});
+    if (rows.empty()) {
         return {};
     }
-    sqlite::execution row = find_.start(id);
-    return row.step() ? read_metadata(row) : stored_metadata();
+    return {.headers = std::move(rows.front().headers),
+            .checkpoint = std::move(rows.front().checkpoint)};
 }
 
-core::claim_metadata job_metadata_table::find_for_claim(std::int64_t id)
+void set_job_headers(session& db, std::int64_t id, std::optional<std::string_view> headers)
 {
-    std::map<std::int64_t, core::claim_metadata> by_id = find_for_claim(std::span(&id, 1));
-    return by_id.empty() ? core::claim_metadata() : std::move(by_id.begin()->second);
-}
-
-std::map<std::int64_t, core::claim_metadata>
-job_metadata_table::find_for_claim(std::span<const std::int64_t> ids)
-{
-    using column = metadata_sql::select_for_claim_columns;
-    std::map<std::int64_t, core::claim_metadata> by_id;
-    select_for_claim_.visit(ids, [&](const sqlite::execution& row) {
-        by_id.insert({row.integer(column::id),
-                      {row.optional_text(column::headers), row.optional_text(column::checkpoint)}});
-    });
-    return by_id;
-}
-
-int job_metadata_table::count(std::span<const std::int64_t> ids)
-{
-    int count = 0;
-    if (has_table()) {
-        select_for_claim_.visit(ids, [&](const sqlite::execution& /*row*/) { ++count; });
-    }
-    return count;
-}
-
-std::optional<std::string> job_metadata_table::headers(std::int64_t id)
-{
-    return has_table() ? find_for_claim(id).headers : std::nullopt;
-}
-
-void job_metadata_table::set_headers(std::int64_t id, std::optional<std::string_view> headers)
-{
-    set_headers_.run(id, headers);
-}
-
-void job_metadata_table::add_error(std::int64_t id, std::string_view text, std::int64_t now)
-{
-    const std::optional<std::int64_t> attempt = find_attempt_.start(id).single_integer();
-    if (attempt) {
-        add_error(id, *attempt, text, now);
-    }
-}
-
-void job_metadata_table::add_error(std::int64_t id, std::int64_t attempt, std::string_view text,
-                                   std::int64_t time)
-{
-    add_error_.run(id, attempt, time,
-                   core::storable_error_text(text, core::max_attempt_error_bytes),
-                   static_cast<std::int64_t>(core::max_attempt_errors));
-}
-
-void job_metadata_table::set_progress(std::int64_t id, double fraction, std::string_view text)
-{
-    set_progress_.run(id, fraction, text);
-}
-
-void job_metadata_table::clear_progress(std::int64_t id)
-{
-    if (has_table()) {
-        clear_progress_.run(id);
-    }
-}
-
-void job_metadata_table::restore(std::int64_t id, std::int64_t dead_id)
-{
-    using column = metadata_sql::find_fatal_error_columns;
-    if (!has_table()) {
+    if (!headers) {
+        metadata_sql::clear_headers(db, {.id = id});
         return;
     }
-    copy_from_dead_job_.run(dead_id, id);
-    sqlite::execution error = find_fatal_error_.start(dead_id, core::expired_error);
-    if (error.step()) {
-        add_error(id, error.integer(column::attempt), error.text(column::text),
-                  error.integer(column::time));
+    install_triggers(db, optional_triggers::job_notes);
+    metadata_sql::set_headers(db, {.id = id, .headers = headers});
+}
+
+void add_job_error(session& db, std::int64_t id, std::string_view text, std::int64_t now)
+{
+    if (text.empty()) {
+        return;
+    }
+    if (const auto job = metadata_sql::find_errors(db, {.id = id})) {
+        set_errors(db, id, with_error(db, job->errors, job->attempt, text, now));
+    }
+}
+
+void set_job_progress(session& db, std::int64_t id, double fraction, std::string_view text)
+{
+    install_triggers(db, optional_triggers::job_notes);
+    metadata_sql::set_progress(db, {.id = id, .fraction = fraction, .text = text});
+}
+
+void restore_job_metadata(session& db, std::int64_t id,
+                          const sql::queue::dead_letters::dead_job_row& dead)
+{
+    metadata_sql::copy_from_dead_job(db, {.dead_id = dead.id, .id = id});
+    if (const std::optional<std::string> errors = find_dead_job_metadata(db, dead).errors) {
+        set_errors(db, id, *errors);
     }
 }
 

@@ -1,89 +1,45 @@
 #pragma once
 
 #include "core/job.hpp"
-#include "sqlite/c_api/connection.hpp"
-#include "sqlite/c_api/statement.hpp"
-#include "sqlite/store/multi_row.hpp"
+#include "sqlite/c_api/session.hpp"
+#include "sqlite/sql/queue/dead_letters.hpp"
+#include "sqlite/sql/queue/metadata.hpp"
 
 #include <cstdint>
-#include <map>
 #include <optional>
-#include <span>
-#include <string>
 #include <string_view>
+
+// What is stored beside the rows of live jobs and dead letters: headers, the errors of earlier
+// attempts, progress and a checkpoint. Times are epoch seconds. Changes need a write transaction.
 
 namespace skein::sqlite::store {
 
-/// The metadata of a job that inspection shows, as stored. It excludes the checkpoint.
-struct stored_metadata {
-    std::optional<std::string> headers; ///< a JSON object
-    std::optional<std::string> errors;  ///< a JSON array
-    std::optional<double> progress;
-    std::string progress_text;
-};
+/// The metadata of a job that inspection shows, as stored: `headers` is a JSON object, and `errors`
+/// is a JSON array. It excludes the checkpoint.
+using stored_metadata = sql::queue::metadata::find_row;
 
-/// Maps a row that begins with the columns of `find` in metadata.sql.
-[[nodiscard]] stored_metadata read_metadata(const sqlite::execution& row);
+/// Empty if the job has none.
+[[nodiscard]] stored_metadata find_job_metadata(session& db, std::int64_t id);
 
-/// What is stored beside the rows of live jobs and dead letters: headers, the errors of earlier
-/// attempts, progress and a checkpoint. Needs the table unless stated otherwise. Changes need a
-/// write transaction.
-class job_metadata_table {
-public:
-    explicit job_metadata_table(sqlite::connection connection);
+/// The same for a dead job. The error that killed it is its latest, unless it merely expired.
+[[nodiscard]] stored_metadata
+find_dead_job_metadata(session& db, const sql::queue::dead_letters::dead_job_row& job);
 
-    /// See `connection::has_table`.
-    [[nodiscard]] bool has_table() const noexcept
-    {
-        return connection_.has_table("_skein_job_notes");
-    }
+/// What a worker receives with a job.
+[[nodiscard]] core::claim_metadata find_claim_metadata(session& db, std::int64_t id);
 
-    /// Empty if the job has none, or if there is no table.
-    [[nodiscard]] stored_metadata find(std::int64_t id);
+/// `nullopt` removes the headers.
+void set_job_headers(session& db, std::int64_t id, std::optional<std::string_view> headers);
 
-    /// What a worker receives with a job.
-    [[nodiscard]] core::claim_metadata find_for_claim(std::int64_t id);
+/// Records why the current attempt of a live job failed, cutting `text` to
+/// `core::max_attempt_error_bytes`. A job keeps its last `core::max_attempt_errors` errors. An
+/// empty text is not recorded.
+void add_job_error(session& db, std::int64_t id, std::string_view text, std::int64_t now);
 
-    /// The same for several jobs, by id. `ids` must be sorted.
-    [[nodiscard]] std::map<std::int64_t, core::claim_metadata>
-    find_for_claim(std::span<const std::int64_t> ids);
+void set_job_progress(session& db, std::int64_t id, double fraction, std::string_view text);
 
-    /// How many of these jobs have metadata; 0 if there is no table. `ids` must be sorted.
-    [[nodiscard]] int count(std::span<const std::int64_t> ids);
-
-    /// `nullopt` if the job has none, or if there is no table.
-    [[nodiscard]] std::optional<std::string> headers(std::int64_t id);
-
-    /// `nullopt` removes the headers.
-    void set_headers(std::int64_t id, std::optional<std::string_view> headers);
-
-    /// Records why the current attempt of a live job failed, cutting `text` to
-    /// `core::max_attempt_error_bytes`. A job keeps its last `core::max_attempt_errors` errors.
-    /// `now` is in epoch seconds.
-    void add_error(std::int64_t id, std::string_view text, std::int64_t now);
-
-    void set_progress(std::int64_t id, double fraction, std::string_view text);
-
-    /// Removes the progress and the checkpoint. Needs no table.
-    void clear_progress(std::int64_t id);
-
-    /// Copies the metadata of a dead job, without its progress, to the job that redrives it. The
-    /// error that killed it becomes the new job's latest, unless it merely expired. Needs no table.
-    void restore(std::int64_t id, std::int64_t dead_id);
-
-private:
-    void add_error(std::int64_t id, std::int64_t attempt, std::string_view text, std::int64_t time);
-
-    sqlite::connection connection_;
-    sqlite::statement find_;
-    rows_statement select_for_claim_;
-    sqlite::statement set_headers_;
-    sqlite::statement find_attempt_;
-    sqlite::statement add_error_;
-    sqlite::statement set_progress_;
-    sqlite::statement clear_progress_;
-    sqlite::statement copy_from_dead_job_;
-    sqlite::statement find_fatal_error_;
-};
+/// Copies the metadata of a dead job, without its progress, to the job that redrives it.
+void restore_job_metadata(session& db, std::int64_t id,
+                          const sql::queue::dead_letters::dead_job_row& dead);
 
 } // namespace skein::sqlite::store

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "sqlite/c_api/connection.hpp"
-#include "sqlite/c_api/statement.hpp"
+#include "core/job.hpp"
+#include "sqlite/c_api/session.hpp"
+#include "sqlite/sql/queue/results.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
-#include "sqlite/store/queue/metadata.hpp"
 
 #include <cstdint>
 #include <limits>
@@ -12,55 +12,32 @@
 #include <string_view>
 #include <vector>
 
-// What remains of a job after it has ended. Times are epoch seconds.
+// What remains of a job after it has ended. Times are epoch seconds. Changes need a write
+// transaction.
 
 namespace skein::sqlite::store {
 
-/// The results of jobs, by id. Changes need a write transaction.
-///
-/// The functions that prune remove at most `limit` results, or all if it is negative, and return
-/// how many. Call them again until they return fewer than `limit`.
-class job_results {
-public:
-    explicit job_results(sqlite::connection connection);
+/// Saves a result that `require_json` accepts, replacing an earlier one. It expires after `ttl`
+/// seconds, or never if that is not positive. The job need not exist.
+void save_job_result(session& db, std::int64_t job_id, std::string_view value, std::int64_t ttl,
+                     std::int64_t now);
 
-    /// Saves a result that `require_json` accepts, replacing an earlier one. It expires after `ttl`
-    /// seconds, or never if that is not positive. The job need not exist.
-    void save(std::int64_t job_id, std::string_view value, std::int64_t ttl, std::int64_t now);
+/// The same, and also prunes up to two expired results, for programs that never sweep. The shared
+/// format does not allow that in `honker_result_save`, because `honker_result_sweep` counts them.
+void save_job_result_and_prune(session& db, std::int64_t job_id, std::string_view value,
+                               std::int64_t ttl, std::int64_t now);
 
-    /// `nullopt` if there is no result, or if it has expired.
-    [[nodiscard]] std::optional<std::string> get(std::int64_t job_id, std::int64_t now);
+/// `nullopt` if there is no result, or if it has expired.
+[[nodiscard]] std::optional<std::string> find_job_result(session& db, std::int64_t job_id,
+                                                         std::int64_t now);
 
-    std::int64_t prune_expired(std::int64_t limit, std::int64_t now);
+/// Removes results that were first saved more than `age` seconds ago, even if they have not
+/// expired. Removes at most `limit`, or all if it is negative, and returns how many.
+std::int64_t prune_old_job_results(session& db, std::int64_t age, std::int64_t limit,
+                                   std::int64_t now);
 
-    /// Removes results that were first saved before this time, even if they have not expired.
-    std::int64_t prune_before(std::int64_t saved_before, std::int64_t limit);
-
-    /// Removes all but the `kept` newest results. The cost grows with `kept`, which must not be
-    /// negative.
-    std::int64_t keep_newest(std::int64_t kept, std::int64_t limit);
-
-private:
-    sqlite::statement save_result_;
-    sqlite::statement find_result_;
-    sqlite::statement prune_expired_results_;
-    sqlite::statement prune_results_before_;
-    sqlite::statement prune_results_beyond_;
-};
-
-/// The copy of an acknowledged job.
-struct finished_job {
-    std::int64_t id = 0;
-    std::string queue;
-    std::string payload;
-    std::int64_t priority = 0;
-    std::int64_t run_at = 0;
-    std::int64_t attempts = 0;
-    std::int64_t max_attempts = 0;
-    std::int64_t created_at = 0;
-    std::int64_t finished_at = 0;
-    stored_metadata metadata;
-};
+/// The copy of an acknowledged job, which `keep_finished_job` makes.
+using finished_job = sql::queue::results::finished_job_row;
 
 /// A position in a list of finished jobs: after the job with this time and id. By default, it is
 /// before the first job.
@@ -69,41 +46,10 @@ struct finished_job_position {
     std::int64_t id = std::numeric_limits<std::int64_t>::min();
 };
 
-/// The copies that `job_finisher::keep_finished` makes, in the order in which the jobs finished.
-/// Changes need the table and a write transaction. Without the table, reads find nothing.
-class finished_jobs {
-public:
-    explicit finished_jobs(sqlite::connection connection);
-
-    [[nodiscard]] std::optional<finished_job> find(std::int64_t id);
-    [[nodiscard]] std::vector<finished_job>
-    list(std::string_view queue, const finished_job_position& after, std::int64_t limit);
-    [[nodiscard]] std::int64_t count(std::string_view queue);
-
-    /// The first queue that has finished jobs, in byte order of the names.
-    [[nodiscard]] std::optional<std::string> first_name();
-    [[nodiscard]] std::optional<std::string> next_name(std::string_view after);
-
-    void remove(std::int64_t id);
-
-    /// Removes at most `limit` copies whose retention has ended, and returns how many.
-    std::int64_t prune_expired(std::int64_t limit, std::int64_t now);
-
-private:
-    [[nodiscard]] bool has_table();
-    [[nodiscard]] std::optional<std::string> find_name(sqlite::statement& find,
-                                                       std::string_view bound);
-
-    sqlite::statement has_finished_table_;
-    sqlite::statement find_finished_;
-    sqlite::statement list_finished_at_;
-    sqlite::statement list_finished_after_;
-    sqlite::statement count_finished_;
-    sqlite::statement first_finished_queue_;
-    sqlite::statement next_finished_queue_;
-    sqlite::statement remove_finished_;
-    sqlite::statement prune_finished_;
-};
+/// At most `limit` copies, in the order in which the jobs finished.
+[[nodiscard]] std::vector<finished_job> list_finished_jobs(session& db, std::string_view queue,
+                                                           const finished_job_position& after,
+                                                           std::int64_t limit);
 
 /// How a job ended.
 struct job_end {
@@ -121,36 +67,12 @@ struct job_end {
     std::optional<dead_job> death = std::nullopt;
 };
 
-/// Finds out how jobs ended. Only reads.
+/// `nullopt` while the job is live and has no result. A result ends a job in any state.
 ///
 /// An ack leaves no record, so a job that is gone has finished unless `_skein_removed_jobs` says
 /// otherwise. That table covers about the newest 10,000 removed jobs.
-class job_ends {
-public:
-    explicit job_ends(sqlite::connection connection);
-
-    /// `nullopt` while the job is live and has no result. A result ends a job in any state.
-    /// `has_results` is false for files of older programs that lack the table of results.
-    ///
-    /// Needs no transaction: whatever others commit meanwhile, it misses no result and no death.
-    [[nodiscard]] std::optional<job_end> find(std::int64_t id, std::int64_t now,
-                                              bool has_results = true);
-
-    /// When a live job dies if nobody acts. It is `now` or earlier if the job is dead and only
-    /// awaits a sweep. `nullopt` if it never dies, or if it is not live.
-    [[nodiscard]] std::optional<std::int64_t> dies_at(std::int64_t id, std::int64_t now);
-
-private:
-    [[nodiscard]] std::optional<job_end> find_recorded_end(std::int64_t id);
-
-    sqlite::connection connection_;
-    job_results results_;
-    dead_letters dead_letters_;
-    finished_jobs finished_;
-    sqlite::statement was_enqueued_;
-    sqlite::statement is_live_;
-    sqlite::statement find_removed_;
-    sqlite::statement find_time_of_death_;
-};
+///
+/// Needs no transaction: whatever others commit meanwhile, it misses no result and no death.
+[[nodiscard]] std::optional<job_end> find_job_end(session& db, std::int64_t id, std::int64_t now);
 
 } // namespace skein::sqlite::store

@@ -1,8 +1,11 @@
 #include "sqlite/store/queue/time_order.hpp"
 
+#include "sqlite/sql/queue/dead_letters.hpp"
+#include "sqlite/sql/queue/list.hpp"
 #include "sqlite/sql/queue/time_order.hpp"
 
-#include <cmath>
+#include <cstddef>
+#include <optional>
 
 namespace skein::sqlite::store {
 
@@ -10,28 +13,64 @@ namespace time_order_sql = sql::queue::time_order;
 
 namespace {
 
-/// Splits a time column into whole seconds and the rest. Values beyond the integers are clamped.
-time_cursor split_time(const sqlite::execution& row, int column)
+/// The bounds and queries of one direction.
+struct walk_plan {
+    time_cursor begin;
+    time_cursor end;
+    /// The rows at the end of time where the walk begins.
+    decltype(time_order_sql::earliest_asc)& near_end;
+    /// The other rows with the cursor's time.
+    decltype(time_order_sql::same_time_asc)& same_time;
+    /// The rows with the times that follow.
+    decltype(time_order_sql::later_asc)& following;
+    /// The rows at the other end of time.
+    decltype(time_order_sql::latest_asc)& far_end;
+};
+
+const walk_plan& plan_for(time_direction direction) noexcept
 {
-    switch (row.type(column)) {
-    case SQLITE_INTEGER:
-        return {.second = row.integer(column)};
-    case SQLITE_FLOAT: {
-        const double time = row.real(column);
-        return {.second = row.integer(column),
-                .fraction = std::isfinite(time) ? time - std::trunc(time) : 0};
-    }
-    default:
-        return {.second = std::numeric_limits<std::int64_t>::max()};
-    }
+    static constexpr walk_plan ascending{.begin = time_cursor(),
+                                         .end = time_cursor::end(),
+                                         .near_end = time_order_sql::earliest_asc,
+                                         .same_time = time_order_sql::same_time_asc,
+                                         .following = time_order_sql::later_asc,
+                                         .far_end = time_order_sql::latest_asc};
+    static constexpr walk_plan descending{.begin = time_cursor::end(),
+                                          .end = time_cursor(),
+                                          .near_end = time_order_sql::latest_desc,
+                                          .same_time = time_order_sql::same_time_desc,
+                                          .following = time_order_sql::earlier_desc,
+                                          .far_end = time_order_sql::earliest_desc};
+    return direction == time_direction::ascending ? ascending : descending;
 }
 
-/// Returns false if the visitor ended the walk.
-bool visit_rows(sqlite::execution row, const time_order::visitor& visit)
+std::string_view select_of(timed_rows rows) noexcept
 {
-    using column = time_order_sql::earliest_asc_columns;
-    while (row.step()) {
-        if (!visit(read_cursor(row, column::time, column::id))) {
+    switch (rows) {
+    case timed_rows::dead:
+        return sql::queue::dead_letters::rows_of_queue.text;
+    case timed_rows::scheduled:
+        return sql::queue::list::scheduled_rows.text;
+    case timed_rows::pending:
+        return sql::queue::list::pending_rows.text;
+    case timed_rows::processing:
+        break;
+    }
+    return sql::queue::list::processing_rows.text;
+}
+
+/// Runs one part of a walk. Returns false if the visitor ended the walk.
+template <class Parameters, class Result>
+bool visit_rows(session& db, timed_rows rows, const query<Parameters, Result>& part,
+                const Parameters& arguments, const time_visitor& visit)
+{
+    static_assert(static_cast<std::size_t>(timed_rows::processing) < session::max_forms);
+    statement& prepared = db.prepared(part, static_cast<std::size_t>(rows), [&] {
+        return substitute(part.text, time_order_sql::placeholder.text, select_of(rows));
+    });
+    cursor<time_order_sql::position_row> positions(prepared, arguments.values());
+    while (const std::optional<time_order_sql::position_row> row = positions.next()) {
+        if (!visit(cursor_at(row->time, row->id))) {
             return false;
         }
     }
@@ -40,69 +79,35 @@ bool visit_rows(sqlite::execution row, const time_order::visitor& visit)
 
 } // namespace
 
-std::optional<std::int64_t> read_second(const sqlite::execution& row, int column)
+bool walk_in_time_order(session& db, const time_order& order, const time_cursor& after,
+                        const time_visitor& visit)
 {
-    if (row.is_null(column)) {
-        return std::nullopt;
+    const walk_plan& plan = plan_for(order.direction);
+    const auto visit_end = [&](const auto& end_of_time, std::int64_t after_id) {
+        return visit_rows(db, order.rows, end_of_time,
+                          {.queue = order.queue, .priority = order.priority, .id = after_id},
+                          visit);
+    };
+    if (after.second == plan.end.second) {
+        return visit_end(plan.far_end, after.id);
     }
-    const time_cursor time = split_time(row, column);
-    return time.second + (time.fraction > 0 ? 1 : 0);
-}
-
-time_cursor read_cursor(const sqlite::execution& row, int time_column, int id_column)
-{
-    time_cursor cursor = split_time(row, time_column);
-    cursor.id = row.integer(id_column);
-    return cursor;
-}
-
-/// The bounds and statements of one direction.
-struct time_order::plan {
-    time_cursor begin;
-    time_cursor end;
-    std::string_view near_end;
-    std::string_view same_time;
-    std::string_view following;
-    std::string_view far_end;
-};
-
-time_order::time_order(sqlite::connection connection, std::string_view rows,
-                       time_direction direction)
-    : time_order(connection, rows,
-                 direction == time_direction::ascending
-                     ? plan{time_cursor(), time_cursor::end(), time_order_sql::earliest_asc,
-                            time_order_sql::same_time_asc, time_order_sql::later_asc,
-                            time_order_sql::latest_asc}
-                     : plan{time_cursor::end(), time_cursor(), time_order_sql::latest_desc,
-                            time_order_sql::same_time_desc, time_order_sql::earlier_desc,
-                            time_order_sql::earliest_desc})
-{
-}
-
-time_order::time_order(sqlite::connection connection, std::string_view rows, const plan& queries)
-    : begin_(queries.begin), end_(queries.end),
-      near_end_(connection, substitute(queries.near_end, "<rows>", rows)),
-      same_time_(connection, substitute(queries.same_time, "<rows>", rows)),
-      following_(connection, substitute(queries.following, "<rows>", rows)),
-      far_end_(connection, substitute(queries.far_end, "<rows>", rows))
-{
-}
-
-bool time_order::walk(std::string_view queue, std::int64_t priority, const time_cursor& after,
-                      const visitor& visit)
-{
-    const auto [second, fraction, id] = after;
-    if (second == end_.second) {
-        return visit_rows(far_end_.start(queue, priority, id), visit);
-    }
-    const bool continues =
-        second == begin_.second
-            ? visit_rows(near_end_.start(queue, priority, id), visit)
-            : visit_rows(same_time_.start(queue, priority, id, second, fraction), visit);
-    if (!continues || !visit_rows(following_.start(queue, priority, id, second, fraction), visit)) {
-        return false;
-    }
-    return visit_rows(far_end_.start(queue, priority, begin_.id), visit);
+    const bool continues = after.second == plan.begin.second
+                               ? visit_end(plan.near_end, after.id)
+                               : visit_rows(db, order.rows, plan.same_time,
+                                            {.queue = order.queue,
+                                             .priority = order.priority,
+                                             .second = after.second,
+                                             .fraction = after.fraction,
+                                             .id = after.id},
+                                            visit);
+    return continues &&
+           visit_rows(db, order.rows, plan.following,
+                      {.queue = order.queue,
+                       .priority = order.priority,
+                       .second = after.second,
+                       .fraction = after.fraction},
+                      visit) &&
+           visit_end(plan.far_end, plan.begin.id);
 }
 
 } // namespace skein::sqlite::store

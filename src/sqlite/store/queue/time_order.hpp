@@ -1,24 +1,18 @@
 #pragma once
 
-#include "sqlite/c_api/connection.hpp"
-#include "sqlite/c_api/statement.hpp"
+#include "sqlite/c_api/query.hpp"
+#include "sqlite/c_api/session.hpp"
 
 #include <compare>
 #include <cstdint>
 #include <functional>
 #include <limits>
-#include <optional>
 #include <string_view>
 
-// Reading time columns, and walking rows in their order. Other programs may have stored anything in
-// such a column. SQLite sorts texts and BLOBs after all numbers, and so does this code: a value
-// that is not a number stands for a time that never comes.
+// Walking rows in the order of a time column, whatever other programs have stored there; see
+// `stored_time`.
 
 namespace skein::sqlite::store {
-
-/// A time column in whole epoch seconds. A fraction is rounded up, and a time that never comes is
-/// the largest integer. `nullopt` for NULL.
-[[nodiscard]] std::optional<std::int64_t> read_second(const sqlite::execution& row, int column);
 
 /// The exact position of a row in the order of a time column, with the id as the tie-breaker. By
 /// default, it is before every row.
@@ -30,48 +24,48 @@ struct time_cursor {
     friend auto operator<=>(const time_cursor&, const time_cursor&) = default;
 
     /// After every row.
-    [[nodiscard]] static time_cursor end() noexcept
+    [[nodiscard]] static constexpr time_cursor end() noexcept
     {
         constexpr auto largest = std::numeric_limits<std::int64_t>::max();
         return {largest, 0, largest};
     }
 };
 
-/// The position of the current row. NULL counts as a time that never comes.
-[[nodiscard]] time_cursor read_cursor(const sqlite::execution& row, int time_column, int id_column);
+/// The position of the row with this time and id.
+[[nodiscard]] inline time_cursor cursor_at(const stored_time& time, std::int64_t id) noexcept
+{
+    return {.second = time.second, .fraction = time.fraction, .id = id};
+}
 
 enum class time_direction { ascending, descending };
 
-/// Walks rows in the order of a time column, from any position. The rows before that position cost
-/// nothing. See time_order.sql.
-class time_order {
-public:
-    using visitor = std::function<bool(const time_cursor&)>;
+/// The rows of a queue that can be walked, and the time that orders them.
+enum class timed_rows {
+    dead,       ///< by the time of death
+    scheduled,  ///< by due time
+    pending,    ///< those of one priority, by due time
+    processing, ///< by the end of the lease
+};
 
-    /// `rows` is a SELECT of the columns `id` and `time`. It may use the queue and the priority
-    /// that `walk` gets as its first two parameters.
-    time_order(sqlite::connection connection, std::string_view rows,
-               time_direction direction = time_direction::ascending);
+struct time_order {
+    timed_rows rows;
+    std::string_view queue;
+    std::int64_t priority = 0; ///< of pending jobs
+    time_direction direction = time_direction::ascending;
 
     /// The position before the first row.
-    [[nodiscard]] const time_cursor& begin() const noexcept { return begin_; }
-
-    /// Calls `visit` with the position of each row after `after`, until it returns false. Returns
-    /// whether the walk reached the end. Only reads. `visit` must not call `walk` on this object.
-    bool walk(std::string_view queue, std::int64_t priority, const time_cursor& after,
-              const visitor& visit);
-
-private:
-    struct plan;
-
-    time_order(sqlite::connection connection, std::string_view rows, const plan& queries);
-
-    time_cursor begin_;
-    time_cursor end_;
-    sqlite::statement near_end_;  ///< the rows at the end of time where the walk begins
-    sqlite::statement same_time_; ///< the other rows with the cursor's time
-    sqlite::statement following_; ///< the rows with the times that follow
-    sqlite::statement far_end_;   ///< the rows at the other end of time
+    [[nodiscard]] time_cursor begin() const noexcept
+    {
+        return direction == time_direction::ascending ? time_cursor() : time_cursor::end();
+    }
 };
+
+using time_visitor = std::function<bool(const time_cursor&)>;
+
+/// Calls `visit` with the position of each row after `after`, until it returns false. Returns
+/// whether the walk reached the end. The rows before `after` cost nothing; see time_order.sql. Only
+/// reads. `visit` must not walk the same rows.
+bool walk_in_time_order(session& db, const time_order& order, const time_cursor& after,
+                        const time_visitor& visit);
 
 } // namespace skein::sqlite::store

@@ -5,122 +5,82 @@
 #include "sqlite/sql/schedule/jobs.hpp"
 #include "sqlite/sql/schedule/read.hpp"
 #include "sqlite/sql/schedule/write.hpp"
-#include "sqlite/store/schedule/schema.hpp"
 #include "sqlite/store/slices.hpp"
+
+#include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace skein::sqlite::store {
 
-std::string name_of(schedule_table table)
-{
-    return table == schedule_table::shared ? "_honker_scheduler_tasks" : "_skein_schedules";
-}
+namespace {
 
-schedule_row read_schedule(const sqlite::execution& row)
+schedule_row read_schedule(sql::schedule::read::stored_row&& row)
 {
-    using column = sql::schedule::read::find_columns;
     schedule_row result;
-    result.number = row.integer(column::rowid);
-    result.table = row.integer(column::is_own) == 0 ? schedule_table::shared : schedule_table::own;
+    result.rowid = row.rowid;
+    result.table = row.is_own ? schedule_table::own : schedule_table::shared;
     core::schedule& stored = result.stored;
-    stored.name = row.text(column::name);
-    stored.queue = row.text(column::queue);
-    stored.expression = row.text(column::expression);
-    stored.payload = row.text(column::payload);
-    stored.priority = row.integer(column::priority);
-    stored.expires_in = row.optional_integer(column::expires_in);
-    stored.max_attempts = row.integer(column::max_attempts);
-    stored.is_enabled = row.integer(column::is_enabled) != 0;
-    stored.next_fire_at = row.optional_integer(column::next_fire_at);
-    stored.ends_at = row.optional_integer(column::ends_at);
-    stored.runs_left = row.optional_integer(column::runs_left);
-    stored.missed = core::missed_of(row.text(column::missed));
-    stored.grace = row.integer(column::grace);
-    stored.overlap = core::overlap_of(row.text(column::overlap));
-    stored.last_job = row.optional_integer(column::last_job);
+    stored.name = std::move(row.name);
+    stored.queue = std::move(row.queue);
+    stored.expression = std::move(row.expression);
+    stored.payload = std::move(row.payload);
+    stored.priority = row.priority;
+    stored.expires_in = row.expires_in;
+    stored.max_attempts = row.max_attempts;
+    stored.is_enabled = row.is_enabled;
+    stored.next_fire_at = row.next_fire_at;
+    stored.ends_at = row.ends_at;
+    stored.runs_left = row.runs_left;
+    stored.missed = core::missed_of(row.missed);
+    stored.grace = row.grace;
+    stored.overlap = core::overlap_of(row.overlap);
+    stored.last_job = row.last_job;
     return result;
 }
 
-namespace {
-
-core::job_options read_job_options(const sqlite::execution& row)
+core::job_options read_job_options(sql::schedule::jobs::find_row&& row)
 {
-    using column = sql::schedule::jobs::find_columns;
     core::job_options options;
-    if (!row.is_null(column::unique_key)) {
-        options.unique = {
-            std::string(row.text(column::unique_key)), row.integer(column::while_running) != 0,
-            row.optional_integer(column::period), core::conflict_of(row.text(column::on_conflict))};
+    if (row.unique_key) {
+        options.unique = {*std::move(row.unique_key), row.while_running, row.period,
+                          core::conflict_of(row.on_conflict)};
     }
-    if (!row.is_null(column::limit_key)) {
-        options.limit = {std::string(row.text(column::limit_key)),
-                         row.integer(column::concurrency)};
+    if (row.limit_key) {
+        options.limit = {*std::move(row.limit_key), row.concurrency};
     }
-    if (!row.is_null(column::headers)) {
-        options.headers = row.text(column::headers);
-    }
+    options.headers = std::move(row.headers);
     return options;
 }
 
-} // namespace
-
-scheduled_jobs::scheduled_jobs(sqlite::connection connection)
-    : connection_(connection), find_(connection, sql::schedule::jobs::find),
-      put_(connection, sql::schedule::jobs::put_options),
-      record_last_job_(connection, sql::schedule::jobs::record_last_job)
-{
-}
-
+/// Adds the last job of a schedule, and the options of its jobs.
+///
 /// A last job in our own table of schedules takes precedence: skein 0.1 writes only there. Keys and
 /// headers apply only to schedules in that table, because other programs do not support them.
-void scheduled_jobs::complete(schedule_row& row)
+void add_job_details(session& db, schedule_row& row)
 {
-    using column = sql::schedule::jobs::find_columns;
-    if (!has_table()) {
-        return;
-    }
-    sqlite::execution cursor = find_.start(row.stored.name);
-    if (!cursor.step()) {
+    auto jobs = sql::schedule::jobs::find(db, {.name = row.stored.name});
+    if (!jobs) {
         return;
     }
     core::schedule& stored = row.stored;
-    const std::optional<std::int64_t> last_job = cursor.optional_integer(column::last_job);
     if (!stored.last_job) {
-        stored.last_job = last_job;
+        stored.last_job = jobs->last_job;
     }
-    if (stored.last_job == last_job) {
-        stored.last_job_at = cursor.optional_integer(column::enqueued_at);
+    if (stored.last_job == jobs->last_job) {
+        stored.last_job_at = jobs->enqueued_at;
     }
     if (row.table == schedule_table::own) {
-        stored.jobs = read_job_options(cursor);
+        stored.jobs = read_job_options(*std::move(jobs));
     }
 }
 
-void scheduled_jobs::put(const core::schedule& schedule)
+schedule_row read_whole_schedule(session& db, sql::schedule::read::stored_row&& stored)
 {
-    const core::job_options& jobs = schedule.jobs;
-    if (!has_table() && !jobs.any()) {
-        return;
-    }
-    const core::job_keys keys = jobs.keys();
-    const core::unique_key unique = keys.unique.value_or(core::unique_key());
-    const core::job_limit limit = keys.limit.value_or(core::job_limit());
-    const auto key_if = [](bool is_set, std::string_view key) {
-        return is_set ? std::optional(key) : std::nullopt;
-    };
-    put_.run(schedule.name, key_if(keys.unique.has_value(), unique.key), int{unique.while_running},
-             unique.period, text_of(keys.on_conflict), key_if(keys.limit.has_value(), limit.key),
-             limit.max_concurrent, jobs.headers);
+    schedule_row row = read_schedule(std::move(stored));
+    add_job_details(db, row);
+    return row;
 }
-
-void scheduled_jobs::record_last_job(std::string_view name, std::int64_t job, std::int64_t now)
-{
-    if (has_table()) {
-        record_last_job_.run(name, job, now);
-    }
-}
-
-namespace {
 
 bool needs_own_table(const core::schedule& schedule)
 {
@@ -140,99 +100,170 @@ void require_written(bool is_written, std::string_view name)
     }
 }
 
+bool remove_from(session& db, schedule_table table, std::string_view name)
+{
+    const bool is_own = table == schedule_table::own;
+    const auto& remove =
+        is_own ? sql::schedule::write::remove_own : sql::schedule::write::remove_shared;
+    const auto& exists =
+        is_own ? sql::schedule::write::exists_own : sql::schedule::write::exists_shared;
+    const bool has_removed = remove(db, {.name = name}) > 0;
+    require_written(has_removed || !exists(db, {.name = name}), name);
+    return has_removed;
+}
+
+void put_job_options(session& db, const core::schedule& schedule)
+{
+    const core::job_options& jobs = schedule.jobs;
+    const core::job_keys keys = jobs.keys();
+    const core::unique_key unique = keys.unique.value_or(core::unique_key());
+    const core::job_limit limit = keys.limit.value_or(core::job_limit());
+    const auto key_if = [](bool is_set, std::string_view key) {
+        return is_set ? std::optional(key) : std::nullopt;
+    };
+    sql::schedule::jobs::put_options(db, {.name = schedule.name,
+                                          .unique_key = key_if(keys.unique.has_value(), unique.key),
+                                          .while_running = unique.while_running,
+                                          .period = unique.period,
+                                          .on_conflict = text_of(keys.on_conflict),
+                                          .limit_key = key_if(keys.limit.has_value(), limit.key),
+                                          .concurrency = limit.max_concurrent,
+                                          .headers = jobs.headers});
+}
+
+void put_shared_schedule(session& db, const core::schedule& schedule)
+{
+    const int written =
+        sql::schedule::write::put_shared(db, {.name = schedule.name,
+                                              .queue = schedule.queue,
+                                              .expression = schedule.expression,
+                                              .payload = schedule.payload,
+                                              .priority = schedule.priority,
+                                              .expires_in = schedule.expires_in,
+                                              .max_attempts = schedule.max_attempts,
+                                              .is_enabled = schedule.is_enabled,
+                                              .next_fire_at = schedule.next_fire_at});
+    require_written(written > 0, schedule.name);
+}
+
+void put_own_schedule(session& db, const core::schedule& schedule)
+{
+    const int written = sql::schedule::write::put_own(db, {.name = schedule.name,
+                                                           .queue = schedule.queue,
+                                                           .expression = schedule.expression,
+                                                           .payload = schedule.payload,
+                                                           .priority = schedule.priority,
+                                                           .expires_in = schedule.expires_in,
+                                                           .max_attempts = schedule.max_attempts,
+                                                           .is_enabled = schedule.is_enabled,
+                                                           .next_fire_at = schedule.next_fire_at,
+                                                           .ends_at = schedule.ends_at,
+                                                           .runs_left = schedule.runs_left,
+                                                           .missed = text_of(schedule.missed),
+                                                           .grace = schedule.grace,
+                                                           .overlap = text_of(schedule.overlap),
+                                                           .last_job = schedule.last_job});
+    require_written(written > 0, schedule.name);
+}
+
+void put_schedule(session& db, const core::schedule& schedule)
+{
+    if (needs_own_table(schedule)) {
+        put_own_schedule(db, schedule);
+        remove_from(db, schedule_table::shared, schedule.name);
+    } else {
+        put_shared_schedule(db, schedule);
+        remove_from(db, schedule_table::own, schedule.name);
+    }
+    put_job_options(db, schedule);
+}
+
 } // namespace
 
-schedules::table_access::table_access(sqlite::connection connection, schedule_table table)
-    : put(connection, table == schedule_table::own ? sql::schedule::write::put_own
-                                                   : sql::schedule::write::put_shared),
-      remove(connection, substitute(sql::schedule::write::remove, "<table>", name_of(table))),
-      exists(connection, substitute(sql::schedule::write::exists, "<table>", name_of(table))),
-      pause(connection, substitute(sql::schedule::write::pause, "<table>", name_of(table))),
-      resume(connection, substitute(sql::schedule::write::resume, "<table>", name_of(table)))
+void add_schedule(session& db, const core::new_schedule& definition, std::int64_t now)
 {
+    put_schedule(db, core::added_schedule(find_schedule(db, definition.name), definition, now));
 }
 
-schedules::schedules(sqlite::connection connection, schema_state state,
-                     const schedule_layout& layout)
-    : has_own_table_(state == schema_state::complete), jobs_(connection),
-      shared_(connection, schedule_table::shared), own_(connection, schedule_table::own),
-      list_(connection, schedule_query(sql::schedule::read::list, state, layout)),
-      page_(connection, schedule_query(sql::schedule::read::list_from, state, layout)),
-      find_(connection, schedule_query(sql::schedule::read::find, state, layout)),
-      soonest_(connection, schedule_query(sql::schedule::read::soonest, state, layout)),
-      soonest_after_(connection, schedule_query(sql::schedule::read::soonest_after, state, layout)),
-      count_due_(connection, schedule_query(sql::schedule::read::count_due, state, layout))
+void register_schedule(session& db, const core::new_schedule& definition, std::int64_t now)
 {
+    put_schedule(db, core::restarted_schedule(find_schedule(db, definition.name), definition, now));
 }
 
-void schedules::add(const core::new_schedule& definition, std::int64_t now)
-{
-    put(core::added_schedule(find(definition.name), definition, now));
-}
-
-void schedules::register_schedule(const core::new_schedule& definition, std::int64_t now)
-{
-    put(core::restarted_schedule(find(definition.name), definition, now));
-}
-
-bool schedules::unregister(std::string_view name)
-{
-    const bool was_shared = remove_from(shared_, name);
-    return (has_own_table_ && remove_from(own_, name)) || was_shared;
-}
-
-bool schedules::pause(std::string_view name)
-{
-    const bool has_changed = shared_.pause.run(name) > 0;
-    return (has_own_table_ && own_.pause.run(name) > 0) || has_changed;
-}
-
-bool schedules::resume(std::string_view name)
-{
-    const bool has_changed = shared_.resume.run(name) > 0;
-    return (has_own_table_ && own_.resume.run(name) > 0) || has_changed;
-}
-
-bool schedules::update(std::string_view name, const core::schedule_change& change, std::int64_t now)
+bool update_schedule(session& db, std::string_view name, const core::schedule_change& change,
+                     std::int64_t now)
 {
     core::require_change(change);
-    std::optional<core::schedule> existing = find(name);
+    std::optional<core::schedule> existing = find_schedule(db, name);
     if (!existing || change.is_empty()) {
         return false;
     }
     core::apply_change(*existing, change, now);
-    put(*existing);
+    put_schedule(db, *existing);
     return true;
 }
 
-std::vector<core::schedule> schedules::list()
+bool remove_schedule(session& db, std::string_view name)
 {
-    std::vector<core::schedule> stored_schedules;
-    sqlite::execution cursor = list_.start();
-    while (cursor.step()) {
-        stored_schedules.push_back(read(cursor));
-    }
-    return stored_schedules;
+    const bool was_shared = remove_from(db, schedule_table::shared, name);
+    return remove_from(db, schedule_table::own, name) || was_shared;
 }
 
-schedule_page schedules::page(const core::schedule_filter& filter, std::int64_t limit,
-                              std::optional<std::string_view> after)
+bool pause_schedule(session& db, std::string_view name)
+{
+    const bool has_changed = sql::schedule::write::pause_shared(db, {.name = name}) > 0;
+    return sql::schedule::write::pause_own(db, {.name = name}) > 0 || has_changed;
+}
+
+bool resume_schedule(session& db, std::string_view name)
+{
+    const bool has_changed = sql::schedule::write::resume_shared(db, {.name = name}) > 0;
+    return sql::schedule::write::resume_own(db, {.name = name}) > 0 || has_changed;
+}
+
+std::optional<schedule_row> find_schedule_row(session& db, std::string_view name)
+{
+    auto rows = sql::schedule::read::find.open(db, {.name = name});
+    std::optional<sql::schedule::read::stored_row> stored = rows.next();
+    return stored ? std::optional(read_whole_schedule(db, *std::move(stored))) : std::nullopt;
+}
+
+std::optional<core::schedule> find_schedule(session& db, std::string_view name)
+{
+    std::optional<schedule_row> row = find_schedule_row(db, name);
+    return row ? std::optional(std::move(row->stored)) : std::nullopt;
+}
+
+std::vector<core::schedule> list_schedules(session& db)
+{
+    std::vector<core::schedule> schedules;
+    auto rows = sql::schedule::read::list.open(db);
+    while (auto stored = rows.next()) {
+        schedules.push_back(read_whole_schedule(db, *std::move(stored)).stored);
+    }
+    return schedules;
+}
+
+schedule_page list_schedules(session& db, const core::schedule_filter& filter, std::int64_t limit,
+                             std::optional<std::string_view> after)
 {
     schedule_page page;
     std::int64_t skipped = 0;
-    sqlite::execution cursor = page_.start(after.value_or(""), after);
+    auto rows =
+        sql::schedule::read::list_from.open(db, {.first = after.value_or(""), .excluded = after});
     while (std::cmp_less(page.schedules.size(), limit) && skipped < max_skipped_rows) {
-        if (!cursor.step()) {
+        std::optional<sql::schedule::read::stored_row> stored = rows.next();
+        if (!stored) {
             page.next.reset();
             break;
         }
-        schedule_row row = read_schedule(cursor);
+        schedule_row row = read_schedule(*std::move(stored));
         if (page.next == row.stored.name) {
             continue; // it is in both tables
         }
         page.next = row.stored.name;
         if (filter.includes(row.stored)) {
-            jobs_.complete(row);
+            add_job_details(db, row);
             page.schedules.push_back(std::move(row.stored));
         } else {
             ++skipped;
@@ -241,67 +272,17 @@ schedule_page schedules::page(const core::schedule_filter& filter, std::int64_t 
     return page;
 }
 
-std::optional<core::schedule> schedules::find(std::string_view name)
+std::vector<schedule_row> list_due_schedules(session& db, std::int64_t time)
 {
-    sqlite::execution cursor = find_.start(name);
-    return cursor.step() ? std::optional(read(cursor)) : std::nullopt;
-}
-
-core::schedule schedules::read(const sqlite::execution& cursor)
-{
-    schedule_row row = read_schedule(cursor);
-    jobs_.complete(row);
-    return std::move(row.stored);
-}
-
-std::optional<std::int64_t> schedules::soonest()
-{
-    return soonest_.start().single_integer();
-}
-
-std::optional<std::int64_t> schedules::soonest_after(std::int64_t time)
-{
-    return soonest_after_.start(time).single_integer();
-}
-
-std::int64_t schedules::count_due(std::int64_t time)
-{
-    return count_due_.start(time).single_integer().value_or(0);
-}
-
-void schedules::put(const core::schedule& schedule)
-{
-    if (!needs_own_table(schedule)) {
-        const int written =
-            shared_.put.run(schedule.name, schedule.queue, schedule.expression, schedule.payload,
-                            schedule.priority, schedule.expires_in, schedule.max_attempts,
-                            int{schedule.is_enabled}, schedule.next_fire_at);
-        require_written(written > 0, schedule.name);
-        if (has_own_table_) {
-            remove_from(own_, schedule.name);
-        }
-        jobs_.put(schedule);
-        return;
+    std::vector<schedule_row> due;
+    auto rows = sql::schedule::read::list_due.open(db, {.now = time});
+    while (auto stored = rows.next()) {
+        due.push_back(read_whole_schedule(db, *std::move(stored)));
     }
-    if (!has_own_table_) {
-        throw core::invalid_argument(core::describe_schedule(schedule.name) +
-                                     " needs the table _skein_schedules, which this file lacks");
-    }
-    const int written = own_.put.run(
-        schedule.name, schedule.queue, schedule.expression, schedule.payload, schedule.priority,
-        schedule.expires_in, schedule.max_attempts, int{schedule.is_enabled}, schedule.next_fire_at,
-        schedule.ends_at, schedule.runs_left, text_of(schedule.missed), schedule.grace,
-        text_of(schedule.overlap), schedule.last_job);
-    require_written(written > 0, schedule.name);
-    remove_from(shared_, schedule.name);
-    jobs_.put(schedule);
-}
-
-bool schedules::remove_from(table_access& table, std::string_view name)
-{
-    const bool has_removed = table.remove.run(name) > 0;
-    require_written(has_removed || !table.exists.start(name).step(), name);
-    return has_removed;
+    // Another program may have written a name into both tables.
+    std::ranges::sort(due, {},
+                      [](const schedule_row& row) { return std::tie(row.stored.name, row.table); });
+    return due;
 }
 
 } // namespace skein::sqlite::store

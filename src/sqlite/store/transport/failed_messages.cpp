@@ -2,49 +2,58 @@
 
 #include "core/error.hpp"
 #include "sqlite/sql/transport/messages.hpp"
+#include "sqlite/store/queue/dead_letters.hpp"
+#include "sqlite/store/queue/enqueue.hpp"
+#include "sqlite/store/transport/messages.hpp"
 
 namespace skein::sqlite::store {
 
-failed_messages::failed_messages(sqlite::connection connection)
-    : enqueuer_(connection), dead_letters_(connection), metadata_(connection),
-      set_attempts_(connection, sql::transport::messages::set_job_attempts)
+namespace {
+
+/// Removes a message and returns it, to store it elsewhere.
+std::optional<core::claimed_message> take_out_message(session& db, const core::message_fence& fence)
 {
+    std::optional<core::claimed_message> message = find_message(db, fence);
+    if (message) {
+        ack_message(db, fence);
+    }
+    return message;
 }
 
+} // namespace
+
 /// The message is first enqueued as a job, so that its dead letter gets an unused job id.
-std::optional<std::int64_t> failed_messages::dead_letter(transport& source,
-                                                         const core::message_fence& fence,
-                                                         std::string_view queue,
-                                                         std::string_view error, std::int64_t now)
+std::optional<std::int64_t> dead_letter_message(session& db, const core::message_fence& fence,
+                                                std::string_view queue, std::string_view error,
+                                                std::int64_t now)
 {
-    const std::optional<core::claimed_message> failed = source.take_out(fence);
+    const std::optional<core::claimed_message> failed = take_out_message(db, fence);
     if (!failed) {
         return std::nullopt;
     }
     const core::moved_message moved = core::as_job(*failed);
-    const std::int64_t id = enqueuer_.enqueue({.queue = queue, .payload = moved.payload}, now);
-    if (metadata_.has_table()) {
-        metadata_.set_headers(id, moved.headers);
-    }
-    set_attempts_.run(id, failed->metadata.attempts);
-    dead_letters_.dead_letter(id, core::storable_error_text(error), now);
+    core::job_keys keys;
+    keys.headers = moved.headers;
+    const std::int64_t id =
+        enqueue_job(db, {.queue = queue, .payload = moved.payload}, keys, now).id;
+    sql::transport::messages::set_job_attempts(db,
+                                               {.job = id, .attempts = failed->metadata.attempts});
+    dead_letter_jobs(db, std::span(&id, 1), core::storable_error_text(error), now);
     return id;
 }
 
-std::optional<core::moved_message> failed_messages::move(transport& source,
-                                                         const core::message_fence& fence,
-                                                         const failure_group& target,
-                                                         std::string_view error)
+std::optional<core::moved_message> move_message(session& db, const core::message_fence& fence,
+                                                const failure_group& target, std::string_view error)
 {
-    const std::optional<core::claimed_message> failed = source.take_out(fence);
+    const std::optional<core::claimed_message> failed = take_out_message(db, fence);
     if (!failed) {
         return std::nullopt;
     }
     core::moved_message moved = core::as_message(*failed, core::storable_error_text(error));
-    source.publish({.group_id = target.group_id,
-                    .payload = moved.payload,
-                    .routing_key = target.routing_key,
-                    .headers = moved.headers});
+    publish_message(db, {.group_id = target.group_id,
+                         .payload = moved.payload,
+                         .routing_key = target.routing_key,
+                         .headers = moved.headers});
     return moved;
 }
 

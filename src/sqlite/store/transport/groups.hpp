@@ -1,14 +1,16 @@
 #pragma once
 
 #include "core/message.hpp"
-#include "sqlite/store/transport/schema.hpp"
+#include "sqlite/c_api/session.hpp"
 
+#include <compare>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <optional>
-#include <span>
 #include <vector>
+
+// Finds the next groups of a transport to claim, in round-robin order. Every query is a few lookups
+// in an index of the free or the blocked groups. Its cost does not grow with groups that wait, are
+// leased or parked, or have too low a priority or another key. Times are epoch seconds.
 
 namespace skein::sqlite::store {
 
@@ -21,42 +23,25 @@ struct group_candidate {
     auto operator<=>(const group_candidate&) const = default;
 };
 
-/// Finds the next groups of a transport to claim, in round-robin order. Times are epoch seconds.
-class claimable_groups {
-public:
-    claimable_groups() = default;
-    claimable_groups(const claimable_groups&) = delete;
-    claimable_groups& operator=(const claimable_groups&) = delete;
-    virtual ~claimable_groups() = default;
+/// Whether a claim is worth a write transaction. Only reads.
+[[nodiscard]] bool has_claimable_group(session& db, const core::claim_filter& filter, double now);
 
-    /// Whether a claim is worth a write transaction. Only reads.
-    [[nodiscard]] virtual bool has_work(const core::claim_filter& filter, double now) = 0;
+/// Frees a bounded number of groups whose lease or park has ended at `now`. Returns the number
+/// freed; unless it is 0, more may remain.
+std::size_t free_lapsed_groups(session& db, double now);
 
-    /// Frees a bounded number of groups whose lease or park has ended at `now`. Returns the number
-    /// freed; unless it is 0, more may remain.
-    virtual std::size_t free_lapsed(double now) = 0;
+/// At most `limit` groups whose turn it is, in order. If another program has written the file,
+/// their oldest messages may be missing or still leased.
+[[nodiscard]] std::vector<group_candidate>
+next_groups(session& db, const core::claim_filter& filter, std::size_t limit);
 
-    /// At most `limit` groups whose turn it is, in order. If another program has written the file,
-    /// their oldest messages may be missing or still leased.
-    [[nodiscard]] virtual std::vector<group_candidate> next(const core::claim_filter& filter,
-                                                            double now, std::size_t limit) = 0;
+/// Like `next_groups`, but considers only some of the groups that have messages. Any number of
+/// ghosts costs nothing.
+[[nodiscard]] std::vector<group_candidate> next_groups_by_message(session& db,
+                                                                  const core::claim_filter& filter,
+                                                                  double now, std::size_t limit);
 
-    /// The end of the earliest lease or park that still holds at `now`.
-    [[nodiscard]] virtual std::optional<double> next_lapse(double now) = 0;
-
-    /// Records that a group was found leased or parked until `end`.
-    virtual void set_blocked(std::int64_t group, double end) = 0;
-
-    /// Records claims: their stamp, and the end of their leases.
-    virtual void set_claimed(std::span<const std::int64_t> groups, double stamp, double end) = 0;
-
-    /// Records that the oldest messages of groups are neither leased nor parked.
-    virtual void set_free(std::span<const std::int64_t> groups) = 0;
-};
-
-/// The implementation that fits the file's tables.
-[[nodiscard]] std::unique_ptr<claimable_groups> make_claimable_groups(sqlite::connection connection,
-                                                                      const transport_names& names,
-                                                                      schema_state state);
+/// The stamp of the latest claim, or 0.
+[[nodiscard]] double largest_stamp(session& db);
 
 } // namespace skein::sqlite::store

@@ -1,8 +1,11 @@
 #include "sqlite/store/transport/lease_tokens.hpp"
 
+#include "sqlite/c_api/connection.hpp"
+
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cstddef>
 
@@ -14,13 +17,6 @@ constexpr std::size_t token_length = 32;
 constexpr std::size_t number_length = 10;
 constexpr std::string_view token_digits = "0123456789abcdef";
 
-std::mt19937_64 seeded_generator()
-{
-    std::random_device device;
-    std::seed_seq seed{device(), device(), device(), device(), device(), device()};
-    return std::mt19937_64(seed);
-}
-
 } // namespace
 
 std::string lease_tokens::of(std::int64_t seq) const
@@ -31,13 +27,14 @@ std::string lease_tokens::of(std::int64_t seq) const
     return name;
 }
 
-lease_token_generator::lease_token_generator() : random_(seeded_generator()) {}
-
-lease_tokens lease_token_generator::next(std::string_view worker)
+/// SQLite seeds its generator from the system, and again when a forked process opens a file.
+lease_tokens make_lease_tokens(std::string_view worker)
 {
+    std::array<std::uint64_t, 2> bits{};
+    sqlite3_randomness(static_cast<int>(sizeof bits), bits.data());
     // These are 22 digits; the message's number supplies the remaining 10.
-    return {absl::StrCat(std::string(worker), "#", absl::Hex(random_(), absl::kZeroPad16),
-                         absl::Hex(random_() & 0xffffffU, absl::kZeroPad6))};
+    return {absl::StrCat(std::string(worker), "#", absl::Hex(bits[0], absl::kZeroPad16),
+                         absl::Hex(bits[1] & 0xffffffU, absl::kZeroPad6))};
 }
 
 std::string worker_of(std::string_view locked_by)

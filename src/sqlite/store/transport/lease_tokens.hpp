@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <random>
 #include <string>
 #include <string_view>
 
@@ -16,15 +15,7 @@ struct lease_tokens {
     [[nodiscard]] std::string of(std::int64_t seq) const;
 };
 
-class lease_token_generator {
-public:
-    lease_token_generator();
-
-    [[nodiscard]] lease_tokens next(std::string_view worker);
-
-private:
-    std::mt19937_64 random_;
-};
+[[nodiscard]] lease_tokens make_lease_tokens(std::string_view worker);
 
 /// The worker's name in a `locked_by`; the whole text if another program wrote it.
 [[nodiscard]] std::string worker_of(std::string_view locked_by);

@@ -4,57 +4,62 @@
 
 namespace skein::sqlite::store {
 
-transport_repair::transport_repair(sqlite::connection connection, const transport_names& names,
-                                   schema_state state)
-    : orphans_(connection, names.messages,
-               names.in(state == schema_state::complete
-                            ? sql::transport::repair::insert_orphans
-                            : sql::transport::repair::insert_orphans_without_additions)),
-      ghosts_(connection, names.groups, names.in(sql::transport::repair::delete_ghosts))
-{
-}
+namespace {
 
-repair_progress transport_repair::next_slice(repair_progress progress, std::int64_t limit)
-{
-    if (!progress.messages.is_done) {
-        progress.repaired.orphans += orphans_.run(progress.messages, limit);
-    } else {
-        progress.repaired.ghosts += ghosts_.run(progress.groups, limit);
-    }
-    return progress;
-}
+namespace repair_sql = sql::transport::repair;
 
-repaired_groups transport_repair::run()
-{
-    repair_progress progress;
-    while (!progress.is_done()) {
-        progress = next_slice(progress, std::numeric_limits<std::int64_t>::max());
-    }
-    return progress.repaired;
-}
+/// The queries that repair one table.
+struct table_repair {
+    decltype(repair_sql::last_message)& find_last;
+    decltype(repair_sql::end_of_message_slice)& find_end;
+    decltype(repair_sql::insert_orphans)& repair;
+};
 
-transport_repair::table_repair::table_repair(sqlite::connection connection,
-                                             const std::string& table, const std::string& statement)
-    : find_last(connection, substitute(sql::transport::repair::last_row, "<table>", table)),
-      find_end(connection, substitute(sql::transport::repair::end_of_slice, "<table>", table)),
-      repair(connection, statement)
-{
-}
+constexpr table_repair orphan_repair{.find_last = repair_sql::last_message,
+                                     .find_end = repair_sql::end_of_message_slice,
+                                     .repair = repair_sql::insert_orphans};
 
-int transport_repair::table_repair::run(repaired_rows& rows, std::int64_t limit)
+constexpr table_repair ghost_repair{.find_last = repair_sql::last_group,
+                                    .find_end = repair_sql::end_of_group_slice,
+                                    .repair = repair_sql::delete_ghosts};
+
+/// Repairs the next `limit` rows of a table. Returns how many rows it changed.
+int repair_slice(session& db, const table_repair& table, repaired_rows& rows, std::int64_t limit)
 {
     if (!rows.last) {
-        rows.last = find_last.start().single_integer();
+        rows.last = table.find_last(db);
     }
     const auto end =
-        rows.last ? find_end.start(rows.after, *rows.last, limit).single_integer() : std::nullopt;
+        rows.last ? table.find_end(db, {.after = rows.after, .last = *rows.last, .limit = limit})
+                  : std::nullopt;
     rows.is_done = !end || *end == *rows.last;
     if (!end) {
         return 0;
     }
-    const int repaired = repair.run(rows.after, *end);
+    const int repaired = table.repair(db, {.after = rows.after, .last = *end});
     rows.after = *end;
     return repaired;
+}
+
+} // namespace
+
+repair_progress repair_next_slice(session& db, repair_progress progress, std::int64_t limit)
+{
+    if (!progress.messages.is_done) {
+        progress.repaired.orphans += repair_slice(db, orphan_repair, progress.messages, limit);
+    } else {
+        progress.repaired.ghosts += repair_slice(db, ghost_repair, progress.groups, limit);
+    }
+    return progress;
+}
+
+repaired_groups repair_transport(session& db)
+{
+    repair_progress progress;
+    while (!progress.is_done()) {
+        progress = repair_next_slice(db, progress, std::numeric_limits<std::int64_t>::max());
+    }
+    return progress.repaired;
 }
 
 } // namespace skein::sqlite::store

@@ -1,60 +1,60 @@
 -- What a transfer does to a server besides copying rows: it records its progress there, and closes the
 -- schema to other programs.
 
--- name: configure()
+-- text: configure
 -- Only the connection of a transfer sets `skein.is_mover`, see `create_refusal`. Commits wait for the
 -- disk, numbers are read with all their digits, and a backslash in a literal is an ordinary character.
 SELECT set_config('skein.is_mover', 'yes', false), set_config('lock_timeout', '10s', false),
     set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), false),
     set_config('extra_float_digits', '3', false), set_config('standard_conforming_strings', 'on', false);
 
--- name: lock()
+-- text: lock
 -- One transfer at a time: the server may still be committing what a killed one has sent. The number is
 -- arbitrary.
 SELECT pg_advisory_lock(126905466577263);
 
--- name: use_schema(schema)
+-- text: use_schema(schema)
 SELECT set_config('search_path', quote_ident(:schema), false);
 
--- name: begin()
+-- text: begin
 BEGIN;
 
--- name: find_table(table)
+-- text: find_table(table)
 SELECT to_regclass(:table);
 
--- name: any_row()
+-- text: any_row
 SELECT 1 FROM <table> LIMIT 1;
 
--- name: count_rows()
+-- text: count_rows
 SELECT count(*) FROM (<query>) AS all_rows;
 
--- name: create_record()
+-- text: create_record
 -- Has one row, about the last transfer from or to this schema.
 CREATE TABLE IF NOT EXISTS skein_transfer (
     id TEXT PRIMARY KEY, is_source INTEGER NOT NULL, moved BIGINT NOT NULL, is_over INTEGER NOT NULL);
 
--- name: read_record()
--- columns: id, is_source, moved, is_over
+-- text: read_record
+-- Returns id, is_source, moved and is_over.
 SELECT id, is_source, moved, is_over FROM skein_transfer;
 
--- name: clear_record()
+-- text: clear_record
 DELETE FROM skein_transfer;
 
--- name: insert_record(id, is_source, moved, is_over)
+-- text: insert_record(id, is_source, moved, is_over)
 INSERT INTO skein_transfer VALUES (:id, :is_source, :moved, :is_over);
 
--- name: drop_record()
+-- text: drop_record
 DROP TABLE IF EXISTS skein_transfer;
 
--- name: count_leased_jobs()
+-- text: count_leased_jobs
 SELECT count(*) FROM skein_shown_jobs WHERE state = skein_processing() AND leased_until >= skein_now(NULL);
 
--- name: count_leased_messages()
+-- text: count_leased_messages
 -- Here and below, <prefix> is that of a transport.
 SELECT count(*) FROM <prefix>_transport_groups
 WHERE locked_by <> '__parked__' AND lock_expiry >= extract(epoch FROM clock_timestamp());
 
--- name: create_refusal()
+-- text: create_refusal
 -- The function of the triggers below. Their argument, <reason>, is the error as a literal.
 CREATE OR REPLACE FUNCTION skein_refuse_moved() RETURNS TRIGGER LANGUAGE plpgsql AS $$
 BEGIN
@@ -64,31 +64,31 @@ BEGIN
     RETURN NEW;
 END $$;
 
--- name: refuse_job_claims()
+-- text: refuse_job_claims
 CREATE OR REPLACE TRIGGER skein_moved_claims BEFORE UPDATE OF state ON skein_jobs FOR EACH ROW
 WHEN (NEW.state = skein_processing() AND NEW.attempts > OLD.attempts)
 EXECUTE FUNCTION skein_refuse_moved(<reason>);
 
--- name: refuse_message_claims()
+-- text: refuse_message_claims
 CREATE OR REPLACE TRIGGER skein_moved_claims
 BEFORE UPDATE OF locked_by ON <prefix>_transport_groups FOR EACH ROW
 WHEN (NEW.locked_by <> '__parked__' AND NEW.locked_by IS DISTINCT FROM OLD.locked_by)
 EXECUTE FUNCTION skein_refuse_moved(<reason>);
 
--- name: list_tables()
+-- text: list_tables
 -- All that must be closed, except those that transports share with other programs.
 SELECT relname FROM pg_class
 WHERE relkind = 'r' AND relname LIKE 'skein\_%' AND relname NOT IN ('skein_transfer', 'skein_parts')
     AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
 ORDER BY relname;
 
--- name: refuse_changes()
+-- text: refuse_changes
 CREATE OR REPLACE TRIGGER skein_moved_changes BEFORE INSERT OR UPDATE OR DELETE ON <table>
 FOR EACH STATEMENT EXECUTE FUNCTION skein_refuse_moved(<reason>);
 
--- name: drop_refusals()
+-- text: drop_refusals
 -- Drops the triggers with their function.
 DROP FUNCTION IF EXISTS skein_refuse_moved() CASCADE;
 
--- name: current_schema()
+-- text: current_schema
 SELECT current_schema();

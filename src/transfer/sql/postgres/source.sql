@@ -2,67 +2,66 @@
 -- same name in ../sqlite/target.sql, whose parameters are its columns.
 --
 -- Each query ends with an order that never changes, so that an interrupted transfer can skip the rows
--- that have arrived. `skein_full_name` restores a name that is stored abbreviated. A job is live
--- while its state is below `skein_finished()`.
+-- that have arrived. A job is live while its state is below `skein_finished()`.
 
--- name: jobs()
+-- text: jobs
 -- A pending job with a worker has a lapsed lease, which a file still calls processing.
-SELECT id, skein_full_name(queue), payload,
+SELECT id, queue, payload,
     CASE WHEN worker IS NOT NULL THEN 'processing'
         WHEN state = skein_scheduled() THEN 'scheduled' ELSE 'pending' END,
     priority, run_at, worker, leased_until, attempts, max_attempts, created_at, expires_at, claimed_at
 FROM skein_shown_jobs WHERE state < skein_finished() ORDER BY id;
 
--- name: dead_letters()
-SELECT id, skein_full_name(queue), payload, priority, run_at, attempts, max_attempts, last_error,
+-- text: dead_letters
+SELECT id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
     created_at, ended_at
 FROM skein_jobs WHERE state = skein_dead() ORDER BY id;
 
--- name: finished_jobs()
-SELECT id, skein_full_name(queue), payload, priority, run_at, attempts, max_attempts, created_at,
+-- text: finished_jobs
+SELECT id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
     ended_at, coalesce(kept_until, ended_at), headers, nullif(errors, '[]'), progress, progress_text
 FROM skein_jobs WHERE state = skein_finished() ORDER BY id;
 
--- name: results()
+-- text: results
 SELECT id, result, created_at, expires_at FROM skein_job_results ORDER BY id;
 
--- name: removed_jobs()
+-- text: removed_jobs
 SELECT id, died_at FROM skein_job_ends ORDER BY id;
 
--- name: uncounted_attempts()
+-- text: uncounted_attempts
 SELECT id, uncounted FROM skein_jobs WHERE state < skein_finished() AND uncounted > 0 ORDER BY id;
 
--- name: job_metadata()
+-- text: job_metadata
 SELECT id, headers, nullif(errors, '[]'), progress, progress_text, checkpoint
 FROM skein_shown_jobs
 WHERE state <> skein_finished()
     AND (headers IS NOT NULL OR errors <> '[]' OR progress IS NOT NULL OR checkpoint IS NOT NULL)
 ORDER BY id;
 
--- name: unique_keys()
+-- text: unique_keys
 -- The keys that a live job holds, or that have a period.
-SELECT skein_full_name(k.key), skein_full_name(k.queue), k.id,
+SELECT k.key, k.queue, k.id,
     coalesce(j.is_unique_running, false)::int, k.ends_at
 FROM skein_job_keys k
 LEFT JOIN skein_jobs j ON j.id = k.id AND j.state < skein_finished() AND j.unique_key = k.key
 WHERE j.id IS NOT NULL OR k.ends_at IS NOT NULL
 ORDER BY k.queue, k.key;
 
--- name: earlier_unique_jobs()
+-- text: earlier_unique_jobs
 -- Live jobs whose key has passed to a later job.
-SELECT j.id, skein_full_name(j.queue), skein_full_name(j.unique_key)
+SELECT j.id, j.queue, j.unique_key
 FROM skein_jobs j
 WHERE j.state < skein_finished() AND j.unique_key IS NOT NULL AND NOT EXISTS (
     SELECT FROM skein_job_keys k WHERE k.queue = j.queue AND k.key = j.unique_key AND k.id = j.id)
 ORDER BY j.id;
 
--- name: unique_dead_letters()
-SELECT id, skein_full_name(unique_key), is_unique_running::int
+-- text: unique_dead_letters
+SELECT id, unique_key, is_unique_running::int
 FROM skein_jobs WHERE state = skein_dead() AND unique_key IS NOT NULL ORDER BY id;
 
--- name: concurrency_limits()
+-- text: concurrency_limits
 -- The limit of a new key may still be a request that was left to the next claim.
-SELECT skein_full_name(l.key), skein_full_name(l.queue), l.most
+SELECT l.key, l.queue, l.most
 FROM (SELECT DISTINCT ON (queue, key) * FROM (
         SELECT queue, key, most, NULL::bigint AS enqueued_at FROM skein_job_limits
         UNION ALL
@@ -72,101 +71,101 @@ WHERE EXISTS (
     SELECT FROM skein_jobs j WHERE j.queue = l.queue AND j.limit_key = l.key AND j.state < skein_finished())
 ORDER BY l.queue, l.key;
 
--- name: limited_jobs()
+-- text: limited_jobs
 -- Jobs with a worker first, then in claim order, so that the file's triggers never take a slot back.
-SELECT id, skein_full_name(limit_key)
+SELECT id, limit_key
 FROM skein_jobs WHERE state < skein_finished() AND limit_key IS NOT NULL
 ORDER BY worker IS NULL, priority DESC, run_at, id;
 
--- name: limited_dead_letters()
-SELECT j.id, skein_full_name(j.limit_key), coalesce(l.most, 1)
+-- text: limited_dead_letters
+SELECT j.id, j.limit_key, coalesce(l.most, 1)
 FROM skein_jobs j LEFT JOIN skein_job_limits l ON l.queue = j.queue AND l.key = j.limit_key
 WHERE j.state = skein_dead() AND j.limit_key IS NOT NULL
 ORDER BY j.id;
 
--- name: paused_queues()
-SELECT skein_full_name(queue) FROM skein_paused_queues ORDER BY queue;
+-- text: paused_queues
+SELECT queue FROM skein_paused_queues ORDER BY queue;
 
--- name: paused_jobs()
+-- text: paused_jobs
 SELECT j.id FROM skein_jobs j JOIN skein_paused_queues p ON p.queue = j.queue
 WHERE j.state < skein_finished() AND j.worker IS NULL
 ORDER BY j.id;
 
--- name: events()
-SELECT id, skein_full_name(topic), key, payload, created_at FROM skein_events ORDER BY id;
+-- text: events
+SELECT id, topic, key, payload, created_at FROM skein_events ORDER BY id;
 
--- name: event_headers()
+-- text: event_headers
 SELECT id, headers FROM skein_events WHERE headers IS NOT NULL ORDER BY id;
 
--- name: consumers()
-SELECT skein_full_name(name), skein_full_name(topic), saved FROM skein_consumers ORDER BY topic, name;
+-- text: consumers
+SELECT name, topic, saved FROM skein_consumers ORDER BY topic, name;
 
--- name: removed_events()
-SELECT skein_full_name(topic), last FROM skein_removed_events ORDER BY topic;
+-- text: removed_events
+SELECT topic, last FROM skein_removed_events ORDER BY topic;
 
--- name: notifications()
-SELECT id, skein_full_name(channel), payload, created_at FROM skein_notifications ORDER BY id;
+-- text: notifications
+SELECT id, channel, payload, created_at FROM skein_notifications ORDER BY id;
 
--- name: notification_headers()
+-- text: notification_headers
 SELECT id, headers FROM skein_notifications WHERE headers IS NOT NULL ORDER BY id;
 
--- name: removed_notifications()
-SELECT skein_full_name(channel), last FROM skein_removed_notifications ORDER BY channel;
+-- text: removed_notifications
+SELECT channel, last FROM skein_removed_notifications ORDER BY channel;
 
 -- fragment: is_shared
 -- Whether other programs understand the schedule, so that it belongs in the table shared with them.
 (next_at IS NOT NULL AND num_nonnulls(ends_at, runs_left, unique_key, limit_key, headers) = 0
     AND missed = 'all' AND overlap = 'allow' AND NOT starts_with(expression, 'CRON_TZ='))
 
--- name: shared_schedules()
-SELECT skein_full_name(name), skein_full_name(queue), expression, payload, priority, expires_in,
+-- text: shared_schedules
+SELECT name, queue, expression, payload, priority, expires_in,
     next_at, is_enabled::int, max_attempts
 FROM skein_schedules WHERE {{is_shared}} ORDER BY name;
 
--- name: own_schedules()
-SELECT skein_full_name(name), skein_full_name(queue), expression, payload, priority, expires_in,
+-- text: own_schedules
+SELECT name, queue, expression, payload, priority, expires_in,
     next_at, is_enabled::int, max_attempts, ends_at, runs_left, missed, grace, overlap, last_job
 FROM skein_schedules WHERE NOT {{is_shared}} ORDER BY name;
 
--- name: scheduled_jobs()
-SELECT skein_full_name(name), last_job, last_job_at, skein_full_name(unique_key),
-    is_unique_running::int, unique_period, on_conflict, skein_full_name(limit_key), most, headers
+-- text: scheduled_jobs
+SELECT name, last_job, last_job_at, unique_key,
+    is_unique_running::int, unique_period, on_conflict, limit_key, most, headers
 FROM skein_schedules WHERE num_nonnulls(last_job, unique_key, limit_key, headers) > 0 ORDER BY name;
 
--- name: rate_windows()
-SELECT skein_full_name(name), starts_at, taken FROM skein_rate_windows ORDER BY name, starts_at;
+-- text: rate_windows
+SELECT name, starts_at, taken FROM skein_rate_windows ORDER BY name, starts_at;
 
--- name: paced_limits()
+-- text: paced_limits
 -- The key is "permit 1/60000000/5 name" on a server, and "name 1/60000000/5" in a file.
-SELECT regexp_replace(skein_full_name(key), '^permit (\S+) (.*)$', '\2 \1'), arrival
+SELECT regexp_replace(key, '^permit (\S+) (.*)$', '\2 \1'), arrival
 FROM skein_paced_limits ORDER BY key;
 
--- name: groups()
+-- text: groups
 -- Here and below, <prefix> is that of a transport. In a file, groups take turns by the time of their
 -- last claim, which is 0 for new ones.
-SELECT skein_full_name(group_id),
+SELECT group_id,
     CASE WHEN turn < 0 THEN 0 ELSE coalesce(max(claimed_at) OVER (ORDER BY turn), 0) END,
-    priority, skein_full_name(routing_key), CASE WHEN locked_by IS NOT NULL THEN lock_expiry END
+    priority, routing_key, CASE WHEN locked_by IS NOT NULL THEN lock_expiry END
 FROM <prefix>_transport_groups g
 WHERE EXISTS (SELECT FROM <prefix>_transport_messages m WHERE m.group_id = g.group_id)
 ORDER BY turn, group_id;
 
--- name: messages()
+-- text: messages
 -- In a file, the lease of a group is on its oldest message.
-SELECT m.seq, skein_full_name(m.group_id), m.event, g.locked_by, g.lock_expiry
+SELECT m.seq, m.group_id, m.event, g.locked_by, g.lock_expiry
 FROM <prefix>_transport_messages m
 LEFT JOIN <prefix>_transport_groups g ON g.group_id = m.group_id AND g.locked_by IS NOT NULL
     AND m.seq = (SELECT min(h.seq) FROM <prefix>_transport_messages h WHERE h.group_id = g.group_id)
 ORDER BY m.seq;
 
--- name: message_metadata()
+-- text: message_metadata
 SELECT seq, headers, attempts FROM <prefix>_transport_messages
 WHERE headers IS NOT NULL OR attempts > 0 ORDER BY seq;
 
--- name: last_of_sequence(sequence)
+-- text: last_of_sequence(sequence)
 -- The last number that a sequence has given out; 0 if none.
 SELECT coalesce(pg_sequence_last_value(:sequence::regclass), 0);
 
--- name: last_of_column(table, column)
+-- text: last_of_column(table, column)
 -- The same for the sequence of a column.
 SELECT coalesce(pg_sequence_last_value(pg_get_serial_sequence(:table, :column)::regclass), 0);

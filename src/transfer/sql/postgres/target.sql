@@ -1,82 +1,82 @@
 -- Writes to a server what the queries of the same names in ../sqlite/source.sql have read.
 
--- name: jobs()
+-- text: jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     expires_at, worker, leased_until, claimed_at, uncounted, unique_key, is_unique_running, limit_key,
     headers, errors, checkpoint, progress, progress_text) FROM STDIN;
 
--- name: dead_letters()
+-- text: dead_letters
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     unique_key, is_unique_running, limit_key, headers, errors, checkpoint, progress, progress_text,
     ended_at, last_error) FROM STDIN;
 
--- name: finished_jobs()
+-- text: finished_jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     headers, errors, progress, progress_text, ended_at, kept_until) FROM STDIN;
 
--- name: results()
+-- text: results
 COPY skein_job_results (id, result, created_at, expires_at) FROM STDIN;
 
--- name: removed_jobs()
+-- text: removed_jobs
 COPY skein_job_ends (id, died_at) FROM STDIN;
 
--- name: unique_keys()
+-- text: unique_keys
 COPY skein_job_keys (key, queue, id, ends_at, look_at) FROM STDIN;
 
--- name: concurrency_limits()
+-- text: concurrency_limits
 COPY skein_job_limits (key, queue, most, look_at) FROM STDIN;
 
--- name: paused_queues()
+-- text: paused_queues
 COPY skein_paused_queues (queue) FROM STDIN;
 
--- name: events()
+-- text: events
 COPY skein_events (id, topic, key, payload, headers, created_at) FROM STDIN;
 
--- name: consumers()
+-- text: consumers
 COPY skein_consumers (name, topic, saved) FROM STDIN;
 
--- name: removed_events()
+-- text: removed_events
 COPY skein_removed_events (topic, last) FROM STDIN;
 
--- name: notifications()
+-- text: notifications
 COPY skein_notifications (id, channel, payload, headers, created_at) FROM STDIN;
 
--- name: removed_notifications()
+-- text: removed_notifications
 COPY skein_removed_notifications (channel, last) FROM STDIN;
 
--- name: schedules()
+-- text: schedules
 COPY skein_schedules (name, queue, expression, payload, priority, expires_in, max_attempts,
     is_enabled, next_at, ends_at, runs_left, missed, grace, overlap, unique_key, is_unique_running,
     unique_period, on_conflict, limit_key, most, headers, last_job, last_job_at) FROM STDIN;
 
--- name: rate_windows()
+-- text: rate_windows
 COPY skein_rate_windows (name, starts_at, taken) FROM STDIN;
 
--- name: paced_limits()
+-- text: paced_limits
 COPY skein_paced_limits (key, arrival) FROM STDIN;
 
--- name: messages()
+-- text: messages
 -- Here and below, <prefix> is that of a transport.
 COPY <prefix>_transport_messages (seq, group_id, event, headers, attempts) FROM STDIN;
 
--- name: groups()
+-- text: groups
 COPY <prefix>_transport_groups (group_id, locked_by, lock_expiry, priority, routing_key, claimed_at,
     turn) FROM STDIN;
 
--- name: advance_sequence(sequence, last)
+-- text: advance_sequence(sequence, last)
 -- Makes a sequence continue after `last`, unless it is past that already.
 SELECT setval(name, last)
 FROM (SELECT name, greatest(:last::bigint, coalesce(pg_sequence_last_value(name), 0)) AS last
     FROM (SELECT :sequence::regclass AS name) AS sequence) AS advanced
 WHERE last > 0;
 
--- name: advance_column(table, column, last)
+-- text: advance_column(table, column, last)
 -- The same for the sequence of a column.
 SELECT setval(name, last)
 FROM (SELECT name, greatest(:last::bigint, coalesce(pg_sequence_last_value(name), 0)) AS last
     FROM (SELECT pg_get_serial_sequence(:table, :column)::regclass AS name) AS sequence) AS advanced
 WHERE last > 0;
 
--- name: reset_watermarks()
+-- text: reset_watermarks
 -- Without them, claims scan the whole index, and so find all rows that have arrived.
 DELETE FROM skein_watermarks;

@@ -3,8 +3,11 @@
 --
 -- The first column identifies a row in error messages. Each query ends with an order that never
 -- changes, so that an interrupted transfer can skip the rows that have arrived.
+--
+-- Leftovers with names that are too long for a server are skipped with skein_is_short_name, which
+-- sqlite_endpoint.cpp defines. A long key that a job still has is refused in that job's row.
 
--- name: jobs()
+-- text: jobs
 -- A held job has a due time in the year 9999 in a file, and its real one on a server. A scheduled job
 -- with a concurrency key gets its slot when the server finds it due. A job in a state that another
 -- program has invented is never due, so that no claim takes it.
@@ -34,7 +37,7 @@ FROM (
     LEFT JOIN _skein_job_notes notes ON notes.id = live.id)
 ORDER BY id;
 
--- name: dead_letters()
+-- text: dead_letters
 SELECT dead.id, dead.queue, {{dead}}, dead.payload, dead.priority, {{run_at}}, dead.attempts,
     dead.max_attempts, {{created_at}}, keyed.key, coalesce(keyed.while_running, 0), limited.key,
     notes.headers, {{errors}}, notes.checkpoint, notes.progress, notes.progress_text, {{died_at}},
@@ -45,7 +48,7 @@ LEFT JOIN _skein_limited_letters limited ON limited.id = dead.id
 LEFT JOIN _skein_job_notes notes ON notes.id = dead.id
 ORDER BY dead.id;
 
--- name: finished_jobs()
+-- text: finished_jobs
 -- Skips those that another program has enqueued again under the same id.
 SELECT id, queue, {{finished}}, payload, priority, {{run_at}}, attempts, max_attempts, {{created_at}},
     headers, {{errors}}, progress, progress_text, finished_at, kept_until
@@ -54,20 +57,22 @@ WHERE NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = finished.id)
     AND NOT EXISTS (SELECT 1 FROM _honker_dead WHERE id = finished.id)
 ORDER BY id;
 
--- name: results()
+-- text: results
 SELECT job_id, value, {{created_at}}, {{expires_at}}
 FROM _honker_results WHERE value IS NOT NULL ORDER BY job_id;
 
--- name: removed_jobs()
+-- text: removed_jobs
 SELECT id, iif(outcome = 'dead', coalesce(died_at, 0), NULL)
 FROM _skein_removed_jobs WHERE outcome IS NOT NULL ORDER BY id;
 
--- name: unique_keys()
+-- text: unique_keys
 -- The last column is when the server next checks whether the key is still in use.
 SELECT key, queue, id, ends_at, max(unixepoch() + 60, ifnull(ends_at, 0))
-FROM _skein_unique_jobs ORDER BY queue, key;
+FROM _skein_unique_jobs
+WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
+ORDER BY queue, key;
 
--- name: concurrency_limits()
+-- text: concurrency_limits
 -- The limit of a dead letter's key counts only if no live job has that key.
 SELECT key, queue, most, unixepoch() + 60
 FROM (
@@ -78,31 +83,32 @@ FROM (
     WHERE NOT EXISTS (
         SELECT 1 FROM _skein_job_limits live WHERE live.queue = dead.queue AND live.key = limited.key)
     GROUP BY dead.queue, limited.key)
+WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;
 
--- name: paused_queues()
+-- text: paused_queues
 SELECT queue FROM _skein_paused_queues ORDER BY queue;
 
--- name: events()
+-- text: events
 SELECT offset, topic, key, payload, headers, {{created_at}}
 FROM _honker_stream LEFT JOIN _skein_event_headers ON id = offset
 ORDER BY offset;
 
--- name: consumers()
+-- text: consumers
 SELECT name, topic, offset FROM _honker_stream_consumers ORDER BY topic, name;
 
--- name: removed_events()
-SELECT name, last FROM _skein_removed_events ORDER BY name;
+-- text: removed_events
+SELECT name, last FROM _skein_removed_events WHERE skein_is_short_name(name) ORDER BY name;
 
--- name: notifications()
+-- text: notifications
 SELECT n.id, channel, payload, headers, {{created_at}}
 FROM _honker_notifications n LEFT JOIN _skein_notification_headers h ON h.id = n.id
 ORDER BY n.id;
 
--- name: removed_notifications()
-SELECT name, last FROM _skein_removed_notifications ORDER BY name;
+-- text: removed_notifications
+SELECT name, last FROM _skein_removed_notifications WHERE skein_is_short_name(name) ORDER BY name;
 
--- name: schedules()
+-- text: schedules
 -- A program that knows only the shared table may have taken over one of skein's schedules. It is then
 -- in that table alone, and its jobs have no keys.
 SELECT s.name, s.queue, s.cron_expr, s.payload, s.priority, s.expires_s, s.max_attempts,
@@ -125,10 +131,11 @@ LEFT JOIN _skein_scheduled_jobs jobs ON jobs.name = s.name AND s.is_own
 WHERE s.name IS NOT NULL
 ORDER BY s.name;
 
--- name: rate_windows()
-SELECT name, window_start, count FROM _honker_rate_limits ORDER BY name, window_start;
+-- text: rate_windows
+SELECT name, window_start, count FROM _honker_rate_limits
+WHERE skein_is_short_name(name) ORDER BY name, window_start;
 
--- name: paced_limits()
+-- text: paced_limits
 -- The key is "name 1/60000000/5" in a file, and "permit 1/60000000/5 name" on a server. `head` is the
 -- name with the blank after it. Both are cut as BLOBs, because a name may have any bytes.
 SELECT 'permit ' || substr(whole, length(head) + 1) || ' '
@@ -137,15 +144,16 @@ SELECT 'permit ' || substr(whole, length(head) + 1) || ' '
 FROM (
     SELECT name, arrival, CAST(name AS BLOB) AS whole, CAST(rtrim(name, '0123456789/') AS BLOB) AS head
     FROM _skein_rate_limits)
+WHERE skein_is_short_name(substr(head, 1, length(head) - length(CAST(' ' AS BLOB))))
 ORDER BY name;
 
--- name: messages()
+-- text: messages
 -- Here and below, <prefix> is that of a transport.
 SELECT m.seq, m.group_id, m.event, notes.headers, coalesce(notes.attempts, 0)
 FROM <prefix>_transport_messages m LEFT JOIN _skein_<prefix>_message_notes notes ON notes.seq = m.seq
 ORDER BY m.seq;
 
--- name: groups()
+-- text: groups
 -- In a file, the lease is on the group's oldest message, and groups take turns by the time of their
 -- last claim. On a server they have numbered turns; those never claimed come first, from -2^62 on.
 SELECT g.group_id, iif(head.lock_expiry IS NULL, NULL, head.locked_by), min(head.lock_expiry, 1e15),
@@ -156,10 +164,10 @@ JOIN <prefix>_transport_messages head
     ON head.seq = (SELECT min(seq) FROM <prefix>_transport_messages WHERE group_id = g.group_id)
 ORDER BY g.last_claimed_at, g.rowid;
 
--- name: count_groups()
+-- text: count_groups
 SELECT count(*) FROM <prefix>_transport_groups;
 
--- name: last_rowid(table)
+-- text: last_rowid(table)
 -- The last id that the table has given out, even if that row is gone.
 SELECT coalesce(max(seq), 0) FROM sqlite_sequence WHERE name = :table COLLATE NOCASE;
 

@@ -1,53 +1,53 @@
 -- Writes to a file what the queries of the same names in ../postgres/source.sql have read.
 
--- name: jobs(id, queue, payload, state, priority, run_at, worker_id, claim_expires_at, attempts, max_attempts, created_at, expires_at, claimed_at)
+-- text: jobs(id, queue, payload, state, priority, run_at, worker_id, claim_expires_at, attempts, max_attempts, created_at, expires_at, claimed_at)
 INSERT INTO _honker_live (id, queue, payload, state, priority, run_at, worker_id, claim_expires_at,
     attempts, max_attempts, created_at, expires_at, claimed_at)
 VALUES (:id, :queue, :payload, :state, :priority, :run_at, :worker_id, :claim_expires_at, :attempts,
     :max_attempts, :created_at, :expires_at, :claimed_at);
 
--- name: dead_letters(id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at)
+-- text: dead_letters(id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at)
 INSERT INTO _honker_dead (id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
     created_at, died_at)
 VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :last_error,
     :created_at, :died_at);
 
--- name: finished_jobs(id, queue, payload, priority, run_at, attempts, max_attempts, created_at, finished_at, kept_until, headers, errors, progress, progress_text)
+-- text: finished_jobs(id, queue, payload, priority, run_at, attempts, max_attempts, created_at, finished_at, kept_until, headers, errors, progress, progress_text)
 INSERT INTO _skein_finished_jobs (id, queue, payload, priority, run_at, attempts, max_attempts,
     created_at, finished_at, kept_until, headers, errors, progress, progress_text)
 VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :created_at,
     :finished_at, :kept_until, :headers, :errors, :progress, :progress_text);
 
--- name: results(job_id, value, created_at, expires_at)
+-- text: results(job_id, value, created_at, expires_at)
 INSERT INTO _honker_results (job_id, value, created_at, expires_at)
 VALUES (:job_id, :value, :created_at, :expires_at);
 
--- name: removed_jobs(id, died_at)
+-- text: removed_jobs(id, died_at)
 -- Replaces, because this table is created with a row in it.
 INSERT OR REPLACE INTO _skein_removed_jobs (id, outcome, died_at)
 VALUES (:id, iif(:died_at IS NULL, 'cancelled', 'dead'), :died_at);
 
--- name: uncounted_attempts(id, attempts)
+-- text: uncounted_attempts(id, attempts)
 INSERT INTO _skein_uncounted_attempts (id, attempts) VALUES (:id, :attempts);
 
--- name: job_metadata(id, headers, errors, progress, progress_text, checkpoint)
+-- text: job_metadata(id, headers, errors, progress, progress_text, checkpoint)
 INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint)
 VALUES (:id, :headers, :errors, :progress, :progress_text, :checkpoint);
 
--- name: unique_keys(key, queue, id, while_running, ends_at)
+-- text: unique_keys(key, queue, id, while_running, ends_at)
 INSERT INTO _skein_unique_jobs (key, queue, id, while_running, ends_at)
 VALUES (:key, :queue, :id, :while_running, :ends_at);
 
--- name: earlier_unique_jobs(id, queue, key)
+-- text: earlier_unique_jobs(id, queue, key)
 INSERT INTO _skein_earlier_unique_jobs (id, queue, key) VALUES (:id, :queue, :key);
 
--- name: unique_dead_letters(id, key, while_running)
+-- text: unique_dead_letters(id, key, while_running)
 INSERT INTO _skein_unique_letters (id, key, while_running) VALUES (:id, :key, :while_running);
 
--- name: concurrency_limits(key, queue, most)
+-- text: concurrency_limits(key, queue, most)
 INSERT INTO _skein_job_limits (key, queue, most) VALUES (:key, :queue, :most);
 
--- name: limited_jobs(id, key)
+-- text: limited_jobs(id, key)
 -- A trigger gives each candidate a slot, or holds it if its key is full.
 INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)
 SELECT id, queue, :key,
@@ -56,83 +56,83 @@ SELECT id, queue, :key,
     priority, run_at
 FROM _honker_live WHERE id = :id;
 
--- name: limited_dead_letters(id, key, most)
+-- text: limited_dead_letters(id, key, most)
 INSERT INTO _skein_limited_letters (id, key, most) VALUES (:id, :key, :most);
 
--- name: paused_queues(queue)
+-- text: paused_queues(queue)
 INSERT INTO _skein_paused_queues (queue) VALUES (:queue);
 
--- name: paused_jobs(id)
+-- text: paused_jobs(id)
 -- A trigger holds the job. Skips one that its concurrency key holds already.
 INSERT INTO _skein_paused_jobs (id, queue, state, run_at)
 SELECT id, queue, state, run_at FROM _honker_live WHERE id = :id AND run_at < :HELD_UNTIL;
 
--- name: events(offset, topic, key, payload, created_at)
+-- text: events(offset, topic, key, payload, created_at)
 INSERT INTO _honker_stream (offset, topic, key, payload, created_at)
 VALUES (:offset, :topic, :key, :payload, :created_at);
 
--- name: event_headers(id, headers)
+-- text: event_headers(id, headers)
 INSERT INTO _skein_event_headers (id, headers) VALUES (:id, :headers);
 
--- name: consumers(name, topic, offset)
+-- text: consumers(name, topic, offset)
 INSERT INTO _honker_stream_consumers (name, topic, offset) VALUES (:name, :topic, :offset);
 
--- name: removed_events(name, last)
+-- text: removed_events(name, last)
 INSERT INTO _skein_removed_events (name, last) VALUES (:name, :last);
 
--- name: notifications(id, channel, payload, created_at)
+-- text: notifications(id, channel, payload, created_at)
 INSERT INTO _honker_notifications (id, channel, payload, created_at)
 VALUES (:id, :channel, :payload, :created_at);
 
--- name: notification_headers(id, headers)
+-- text: notification_headers(id, headers)
 INSERT INTO _skein_notification_headers (id, headers) VALUES (:id, :headers);
 
--- name: removed_notifications(name, last)
+-- text: removed_notifications(name, last)
 INSERT INTO _skein_removed_notifications (name, last) VALUES (:name, :last);
 
--- name: shared_schedules(name, queue, cron_expr, payload, priority, expires_s, next_fire_at, enabled, max_attempts)
+-- text: shared_schedules(name, queue, cron_expr, payload, priority, expires_s, next_fire_at, enabled, max_attempts)
 INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, priority, expires_s,
     next_fire_at, enabled, max_attempts)
 VALUES (:name, :queue, :cron_expr, :payload, :priority, :expires_s, :next_fire_at, :enabled,
     :max_attempts);
 
--- name: own_schedules(name, queue, cron_expr, payload, priority, expires_s, next_fire_at, enabled, max_attempts, ends_at, runs_left, missed, grace_s, overlap, last_job)
+-- text: own_schedules(name, queue, cron_expr, payload, priority, expires_s, next_fire_at, enabled, max_attempts, ends_at, runs_left, missed, grace_s, overlap, last_job)
 INSERT INTO _skein_schedules (name, queue, cron_expr, payload, priority, expires_s, next_fire_at,
     enabled, max_attempts, ends_at, runs_left, missed, grace_s, overlap, last_job)
 VALUES (:name, :queue, :cron_expr, :payload, :priority, :expires_s, :next_fire_at, :enabled,
     :max_attempts, :ends_at, :runs_left, :missed, :grace_s, :overlap, :last_job);
 
--- name: scheduled_jobs(name, last_job, enqueued_at, unique_key, while_running, period_s, on_conflict, limit_key, most, headers)
+-- text: scheduled_jobs(name, last_job, enqueued_at, unique_key, while_running, period_s, on_conflict, limit_key, most, headers)
 INSERT INTO _skein_scheduled_jobs (name, last_job, enqueued_at, unique_key, while_running, period_s,
     on_conflict, limit_key, most, headers)
 VALUES (:name, :last_job, :enqueued_at, :unique_key, :while_running, :period_s, :on_conflict,
     :limit_key, :most, :headers);
 
--- name: rate_windows(name, window_start, count)
+-- text: rate_windows(name, window_start, count)
 INSERT INTO _honker_rate_limits (name, window_start, count) VALUES (:name, :window_start, :count);
 
--- name: paced_limits(name, arrival)
+-- text: paced_limits(name, arrival)
 INSERT INTO _skein_rate_limits (name, arrival) VALUES (:name, :arrival);
 
--- name: groups(group_id, last_claimed_at, priority, routing_key, blocked_until)
+-- text: groups(group_id, last_claimed_at, priority, routing_key, blocked_until)
 -- Here and below, <prefix> is that of a transport.
 INSERT INTO <prefix>_transport_groups (group_id, last_claimed_at, priority, routing_key,
     blocked_until)
 VALUES (:group_id, :last_claimed_at, :priority, :routing_key, :blocked_until);
 
--- name: messages(seq, group_id, event, locked_by, lock_expiry)
+-- text: messages(seq, group_id, event, locked_by, lock_expiry)
 INSERT INTO <prefix>_transport_messages (seq, group_id, event, locked_by, lock_expiry)
 VALUES (:seq, :group_id, :event, :locked_by, :lock_expiry);
 
--- name: message_metadata(seq, headers, attempts)
+-- text: message_metadata(seq, headers, attempts)
 INSERT INTO _skein_<prefix>_message_notes (seq, headers, attempts)
 VALUES (:seq, :headers, :attempts);
 
--- name: add_sequence(table)
+-- text: add_sequence(table)
 -- SQLite adds this row only with the table's first one.
 INSERT INTO sqlite_sequence (name, seq)
 SELECT :table, 0 WHERE NOT EXISTS (SELECT 1 FROM sqlite_sequence WHERE name = :table);
 
--- name: advance_sequence(table, last)
+-- text: advance_sequence(table, last)
 -- Makes the ids of a table continue after `last`, unless they are past that already.
 UPDATE sqlite_sequence SET seq = max(seq, CAST(:last AS INTEGER)) WHERE name = :table;

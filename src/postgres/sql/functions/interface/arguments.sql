@@ -122,23 +122,21 @@ BEGIN
         encode(convert_to(stored, getdatabaseencoding()), 'hex')), 'x', ''), 'hex'), getdatabaseencoding());
 END $$;
 
--- Escapes a name, and abbreviates a long one, as wire/long_names.hpp describes. `is_written`:
--- whether a row gets it.
-CREATE OR REPLACE FUNCTION skein_stored_name(name TEXT, is_written BOOLEAN = true, max_bytes INTEGER = 1000)
+-- Escapes a name or a key, and refuses one that is too long; see core/names.hpp.
+CREATE OR REPLACE FUNCTION skein_checked_name(argument TEXT, value TEXT, max_bytes INTEGER = 1000)
 RETURNS TEXT LANGUAGE plpgsql STRICT AS $$
-DECLARE
-    abbreviation TEXT;
 BEGIN
-    name := skein_escaped(name);
-    IF octet_length(name) <= max_bytes AND (octet_length(name) <= 264 OR name !~ E'\\.\\.\\.sha256:.{64}$') THEN
-        RETURN name;
+    value := skein_escaped(value);
+    IF octet_length(value) > max_bytes THEN
+        PERFORM skein_refuse(argument, octet_length(value) || ' bytes',
+            'a length of up to ' || max_bytes || ' bytes');
     END IF;
-    abbreviation := left(name, 200) || '...sha256:' || encode(sha256(convert_to(name, 'UTF8')), 'hex');
-    IF is_written THEN
-        PERFORM skein_keep_names(ARRAY[abbreviation], ARRAY[name]);
-    END IF;
-    RETURN abbreviation;
+    RETURN value;
 END $$;
+
+-- Only the functions of 0.3 call this, until their modules have been upgraded too.
+CREATE OR REPLACE FUNCTION skein_stored_name(name TEXT, is_written BOOLEAN = true, max_bytes INTEGER = 1000)
+RETURNS TEXT LANGUAGE sql STRICT AS $$ SELECT skein_checked_name('name', name, max_bytes) $$;
 
 -- Refuses JSON that some decoders cannot read; see `core::require_json`.
 CREATE OR REPLACE FUNCTION skein_checked_json(argument TEXT, value JSON) RETURNS TEXT

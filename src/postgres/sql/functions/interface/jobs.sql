@@ -11,7 +11,7 @@ SET enable_seqscan = off SET jit = off AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    stored_queue CONSTANT TEXT := skein_stored_name(skein_required('queue', queue));
+    stored_queue CONSTANT TEXT := skein_checked_name('queue', skein_required('queue', queue));
     stored_payload CONSTANT TEXT := skein_checked_json('payload', skein_required('payload', payload));
     stored_headers CONSTANT TEXT := skein_checked_headers(headers);
 BEGIN
@@ -42,11 +42,11 @@ BEGIN
         delays => '{}', exact_delays => ARRAY[skein_checked_length('delay', delay, false)],
         lifetimes => '{}',
         exact_lifetimes => ARRAY[skein_checked_length('expires_in', expires_in, false)],
-        unique_keys => ARRAY[skein_stored_name(unique_key)],
+        unique_keys => ARRAY[skein_checked_name('unique_key', unique_key)],
         are_unique_running => ARRAY[unique_while_running], unique_periods => '{}',
         exact_unique_periods => ARRAY[skein_checked_length('unique_period', unique_period)],
         on_conflicts => ARRAY[coalesce(on_conflict, 'skip')],
-        limit_keys => ARRAY[skein_stored_name(concurrency_key)],
+        limit_keys => ARRAY[skein_checked_name('concurrency_key', concurrency_key)],
         limits => ARRAY[skein_checked_number('concurrency_limit', coalesce(concurrency_limit, 1), 1)]
     ) AS job);
 END $$;
@@ -66,7 +66,7 @@ BEGIN
     RETURN QUERY
     SELECT job.id, skein_unescaped(job.payload), job.attempts, job.max_attempts,
         skein_unescaped(job.headers), to_timestamp(job.leased_until)
-    FROM skein_claim_batch(NULL, ARRAY[skein_stored_name(skein_required('queue', queue))],
+    FROM skein_claim_batch(NULL, ARRAY[skein_checked_name('queue', skein_required('queue', queue))],
         ARRAY[ceil(skein_checked_visibility(visibility))::bigint],
         array_fill(skein_escaped(skein_required('worker', worker)),
             ARRAY[skein_checked_number('max_count', max_count, 1, 1000)::integer]), '{}') AS job

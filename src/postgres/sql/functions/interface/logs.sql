@@ -8,7 +8,7 @@ DECLARE
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
     RETURN (SELECT e.id FROM skein_publish_events(NULL,
-        skein_stored_name(skein_required('topic', topic)), ARRAY[skein_escaped(key)],
+        skein_checked_name('topic', skein_required('topic', topic)), ARRAY[skein_escaped(key)],
         ARRAY[skein_checked_json('payload', skein_required('payload', payload))],
         ARRAY[skein_checked_headers(headers)]) AS e);
 END $$;
@@ -21,7 +21,7 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    stored_topic CONSTANT TEXT := skein_stored_name(skein_required('topic', topic), false);
+    stored_topic CONSTANT TEXT := skein_checked_name('topic', skein_required('topic', topic));
 BEGIN
     PERFORM skein_required('after', after), skein_checked_number('max_count', max_count, 1, 1000);
     RETURN QUERY
@@ -37,8 +37,8 @@ DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
-    RETURN (skein_enter_consumer(skein_stored_name(skein_required('topic', topic)),
-        skein_stored_name(skein_required('consumer', consumer)),
+    RETURN (skein_enter_consumer(skein_checked_name('topic', skein_required('topic', topic)),
+        skein_checked_name('consumer', skein_required('consumer', consumer)),
         start => NULL, saved_counts => true, is_first => true)).read;
 END $$;
 
@@ -50,8 +50,8 @@ DECLARE
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
     RETURN EXISTS (SELECT FROM skein_save_offsets(
-        ARRAY[skein_stored_name(skein_required('topic', topic))],
-        ARRAY[skein_stored_name(skein_required('consumer', consumer))],
+        ARRAY[skein_checked_name('topic', skein_required('topic', topic))],
+        ARRAY[skein_checked_name('consumer', skein_required('consumer', consumer))],
         ARRAY[skein_checked_number('event_offset', event_offset, 0)]));
 END $$;
 
@@ -63,7 +63,7 @@ DECLARE
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
     RETURN (SELECT n.id FROM skein_publish_notifications(NULL,
-        skein_stored_name(skein_required('channel', channel)), '{}',
+        skein_checked_name('channel', skein_required('channel', channel)), '{}',
         ARRAY[skein_checked_json('payload', skein_required('payload', payload))],
         ARRAY[skein_checked_headers(headers)]) AS n);
 END $$;
@@ -74,7 +74,7 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    stored_channel CONSTANT TEXT := skein_stored_name(skein_required('channel', channel), false);
+    stored_channel CONSTANT TEXT := skein_checked_name('channel', skein_required('channel', channel));
 BEGIN
     RETURN (SELECT coalesce(max(n.id), 0) FROM skein_notifications n WHERE n.channel = stored_channel);
 END $$;
@@ -87,7 +87,7 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    stored_channel CONSTANT TEXT := skein_stored_name(skein_required('channel', channel), false);
+    stored_channel CONSTANT TEXT := skein_checked_name('channel', skein_required('channel', channel));
 BEGIN
     PERFORM skein_required('after', after), skein_checked_number('max_count', max_count, 1, 1000);
     RETURN QUERY

@@ -19,10 +19,10 @@ DECLARE
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
     EXECUTE format('SELECT FROM skein_%s_publish($1, $2, $3, $4, $5, $6)', skein_checked_prefix(prefix))
-    USING ARRAY[skein_stored_name(skein_required('group_id', group_id), max_bytes => 2684)],
+    USING ARRAY[skein_checked_name('group_id', skein_required('group_id', group_id), max_bytes => 2684)],
         ARRAY[skein_escaped(skein_required('payload', payload))],
         ARRAY[skein_checked_number('priority', priority, 0, skein_top_class())],
-        ARRAY[skein_stored_name(routing_key)], ARRAY[skein_required('fair_turns', fair_turns)],
+        ARRAY[skein_checked_name('routing_key', routing_key)], ARRAY[skein_required('fair_turns', fair_turns)],
         ARRAY[skein_checked_headers(headers)];
 END $$;
 
@@ -43,12 +43,12 @@ DECLARE
 BEGIN
     PERFORM skein_require_read_committed();
     RETURN QUERY EXECUTE format($query$
-        SELECT concat_ws('/', %1$L, m.seq, $4[m.number]), skein_unescaped(skein_full_name(m.group_id)),
+        SELECT concat_ws('/', %1$L, m.seq, $4[m.number]), skein_unescaped(m.group_id),
             m.seq, skein_unescaped(m.event), skein_unescaped(m.headers), to_timestamp(m.lease_end)
         FROM skein_%1$s_claim($1, $2, $3, NULL, $4, $5, '{}') AS m WHERE m.number > 0$query$,
         skein_checked_prefix(prefix))
     USING skein_checked_number('min_priority', min_priority, 0, skein_top_class()),
-        CASE WHEN routing_keys IS NOT NULL THEN ARRAY(SELECT DISTINCT skein_stored_name(key, false)
+        CASE WHEN routing_keys IS NOT NULL THEN ARRAY(SELECT DISTINCT skein_escaped(key)
             FROM unnest(routing_keys) AS key WHERE key IS NOT NULL) END,
         coalesce(num_nulls(VARIADIC routing_keys) > 0, false), holders,
         array_fill(skein_checked_visibility(visibility), ARRAY[cardinality(holders)]);

@@ -71,7 +71,6 @@ DECLARE
     target_seqs BIGINT[];
 BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
-    group_ids := skein_harel_stored_groups(group_ids);
     IF verbs && '{extend,park}' THEN
         PERFORM pg_current_xact_id(); -- for the low watermarks
         PERFORM skein_harel_follow_clock(moment);

@@ -4,21 +4,9 @@
 -- So a publisher locks the group, but only FOR KEY SHARE, which conflicts with nothing except a
 -- removal. Workers lock groups FOR NO KEY UPDATE, and so never wait for a publisher's transaction.
 
--- The names under which groups are stored. Other programs do not abbreviate, and an index accepts a
--- long name if it can compress it. While such a group exists, its abbreviation stands for it.
+-- Only programs of 0.3 call this.
 CREATE OR REPLACE FUNCTION skein_harel_stored_groups(names TEXT[]) RETURNS TEXT[]
-LANGUAGE plpgsql STABLE AS $$
-BEGIN
-    IF strpos(array_to_string(names, ''), '...sha256:') = 0 THEN
-        RETURN names;
-    END IF;
-    RETURN ARRAY(SELECT coalesce(
-            (SELECT g.group_id FROM harel_transport_groups g WHERE g.group_id = n.name),
-            (SELECT g.group_id FROM harel_transport_groups g WHERE g.group_id = skein_full_name(n.name)
-                AND skein_full_name(g.group_id) = g.group_id),
-            n.name)
-        FROM unnest(names) WITH ORDINALITY AS n (name, number) ORDER BY n.number);
-END $$;
+LANGUAGE sql STABLE AS $$ SELECT names $$;
 
 -- Removes those of the groups that have no messages and no publisher. Returns how many.
 --
@@ -69,7 +57,6 @@ DECLARE
 BEGIN
     PERFORM pg_current_xact_id(); -- the low watermarks need this before any turn is taken
     PERFORM skein_need_new_numbers();
-    group_ids := skein_harel_stored_groups(group_ids);
     IF has_snapshot AND skein_harel_has_removed(group_ids) THEN
         removed := ARRAY(SELECT name FROM unnest(group_ids) AS name WHERE skein_harel_has_removed(ARRAY[name]));
     END IF;

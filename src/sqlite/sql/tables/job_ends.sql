@@ -1,0 +1,58 @@
+-- What the shared format does not record about the attempts and the end of a job.
+
+-- How many attempts of a job do not count, because it was released or snoozed. attempts is part of
+-- the fence and never decreases, so such a job has its max_attempts raised instead.
+CREATE TABLE IF NOT EXISTS _skein_uncounted_attempts (
+    id INTEGER PRIMARY KEY,
+    attempts INTEGER NOT NULL
+);
+
+CREATE TRIGGER IF NOT EXISTS _skein_count_uncounted
+AFTER UPDATE OF max_attempts ON _honker_live
+WHEN OLD.state = 'processing' AND NEW.state <> 'processing'
+    AND NEW.max_attempts = OLD.max_attempts + 1
+BEGIN
+    INSERT INTO _skein_uncounted_attempts VALUES (NEW.id, 1)
+    ON CONFLICT (id) DO UPDATE SET attempts = attempts + 1;
+END;
+
+-- Keeps about the newest 100,000 rows.
+CREATE TRIGGER IF NOT EXISTS _skein_limit_uncounted
+AFTER INSERT ON _skein_uncounted_attempts
+WHEN NEW.id % 1000 = 0
+BEGIN
+    DELETE FROM _skein_uncounted_attempts WHERE id < (
+        SELECT id FROM _skein_uncounted_attempts ORDER BY id DESC LIMIT 1 OFFSET 100000);
+END;
+
+-- Jobs that were cancelled, or whose dead letter was removed; outcome is 'cancelled' or 'dead'. An
+-- ack writes nothing here, so a job that is gone and has no row has finished.
+CREATE TABLE IF NOT EXISTS _skein_removed_jobs (
+    id INTEGER PRIMARY KEY,
+    outcome TEXT,
+    died_at INTEGER
+);
+
+-- The first row marks where the record begins: nothing is known about earlier jobs.
+INSERT INTO _skein_removed_jobs (id)
+SELECT coalesce((SELECT max(seq) FROM sqlite_sequence WHERE name = '_honker_live'), 0)
+WHERE NOT EXISTS (SELECT 1 FROM _skein_removed_jobs);
+
+-- Other programs requeue a dead job under its old id. That job has not ended.
+CREATE TRIGGER IF NOT EXISTS _skein_note_dead_job
+AFTER DELETE ON _honker_dead
+BEGIN
+    INSERT OR REPLACE INTO _skein_removed_jobs
+    SELECT OLD.id, 'dead', OLD.died_at
+    WHERE OLD.id >= (SELECT min(id) FROM _skein_removed_jobs)
+        AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);
+END;
+
+-- Keeps about the newest 10,000 rows.
+CREATE TRIGGER IF NOT EXISTS _skein_limit_removed_jobs
+AFTER INSERT ON _skein_removed_jobs
+WHEN NEW.id % 1000 = 0
+BEGIN
+    DELETE FROM _skein_removed_jobs WHERE id < (
+        SELECT id FROM _skein_removed_jobs ORDER BY id DESC LIMIT 1 OFFSET 10000);
+END;

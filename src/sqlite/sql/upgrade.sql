@@ -1,0 +1,22 @@
+-- Parts of upgrades and of stand-ins, in which store/schema fills in the words in angle brackets.
+-- They have no parameters, because `skein::schema` hands the statements to users.
+
+-- text: record_version
+INSERT INTO _skein_meta (name, version) VALUES ('<name>', <version>)
+ON CONFLICT (name) DO UPDATE SET version = excluded.version;
+
+-- text: groups_of_messages
+-- Stands in for the table of groups, which the first version of the format did not have.
+SELECT min(seq) AS rowid, group_id, 0.0 AS last_claimed_at, 0 AS priority, NULL AS routing_key,
+    (SELECT lock_expiry FROM main.harel_transport_messages head
+        WHERE head.group_id = m.group_id ORDER BY seq LIMIT 1) AS blocked_until
+FROM main.harel_transport_messages m GROUP BY group_id;
+
+-- text: expiry_of_head
+-- Stands in for the column `blocked_until` of the table of groups.
+SELECT lock_expiry FROM main.harel_transport_messages m
+WHERE m.group_id = main.harel_transport_groups.group_id ORDER BY seq LIMIT 1;
+
+-- text: no_sequences
+-- Stands in for SQLite's table `sqlite_sequence`.
+SELECT NULL AS name, NULL AS seq WHERE 0;

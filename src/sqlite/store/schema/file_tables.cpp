@@ -1,0 +1,138 @@
+#include "sqlite/store/schema/file_tables.hpp"
+
+#include "sqlite/sql/catalog.hpp"
+#include "sqlite/store/schema/catalog.hpp"
+#include "sqlite/store/schema/long_names.hpp"
+#include "sqlite/store/schema/stand_ins.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace skein::sqlite::store {
+
+namespace {
+
+/// After a rollback, other changes may bring the file to the same `schema_version` again. This
+/// notices if the rollback has removed the tables. It runs no statement.
+bool has_lost_table(sqlite::connection connection, const upgrade_plan& plan)
+{
+    const auto exists = [&](const std::string& table) {
+        return connection.has_table(table.c_str());
+    };
+    const std::size_t probes = std::min<std::size_t>(plan.existing_tables.size(), 2);
+    return !std::ranges::all_of(std::span(plan.existing_tables).first(probes), exists);
+}
+
+/// Prefers a table of the shared format, because users know those.
+const std::string& table_to_name(const std::vector<std::string>& tables)
+{
+    const auto shared = std::ranges::find_if_not(
+        tables, [](const std::string& table) { return table.starts_with("_skein_"); });
+    return shared == tables.end() ? tables.back() : *shared;
+}
+
+std::string refusal(const schema& target, const upgrade_plan& plan)
+{
+    const std::string reason = plan.missing_tables.empty()
+                                   ? "skein's tables are not those of this version"
+                                   : "no such table: " + table_to_name(plan.missing_tables);
+    const bool is_transport = target.record.name.starts_with("transport ");
+    return reason + "; create_schema is off, so run `skein --db FILE upgrade" +
+           (is_transport ? " --" + target.record.name : "") +
+           "`, or the statements of skein::schema::upgrade";
+}
+
+} // namespace
+
+file_tables::schema_status::schema_status(sqlite::connection connection, schema definition)
+    : target(std::move(definition)),
+      current(connection, filling_in(std::string(default_table_prefix), target.table_prefix))
+{
+}
+
+file_tables::schema_status& file_tables::checked_status(const schema& target)
+{
+    schema_status& status =
+        schemas_.try_emplace(target.record.name, connection(), target).first->second;
+    if (status.is_settled) {
+        return status;
+    }
+    const std::optional<std::int64_t> version = sql::catalog::schema_version(plain_);
+    const bool is_writing = connection().has_write_lock();
+    const bool may_be_rolled_back = status.is_planned_while_writing && !is_writing;
+    if (version != status.planned_at || may_be_rolled_back ||
+        has_lost_table(connection(), status.plan)) {
+        status.with_stand_ins.reset();
+        status.plan = plan_upgrade(catalog(plain_), target);
+        status.planned_at = version;
+        status.is_planned_while_writing = is_writing;
+    }
+    status.is_settled = status.plan.empty() && !is_writing;
+    return status;
+}
+
+const upgrade_plan& file_tables::plan(const schema& target)
+{
+    return checked_status(target).plan;
+}
+
+session& file_tables::to_read(const schema& target)
+{
+    schema_status& status = checked_status(target);
+    if (status.plan.empty()) {
+        return status.current;
+    }
+    if (!status.with_stand_ins) {
+        status.with_stand_ins.emplace(
+            connection(),
+            [&current = status.current, with_stand_ins = stand_ins(catalog(plain_), target)](
+                const std::string& query) { return with_stand_ins(current.adapted(query)); });
+    }
+    return *status.with_stand_ins;
+}
+
+session& file_tables::to_write(const schema& target)
+{
+    schema_status& status = checked_status(target);
+    if (!status.plan.empty()) {
+        throw outdated_schema(refusal(target, status.plan));
+    }
+    return status.current;
+}
+
+session* file_tables::if_settled(const schema& target) noexcept
+{
+    const auto status = schemas_.find(target.record.name);
+    return status != schemas_.end() && status->second.is_settled ? &status->second.current
+                                                                 : nullptr;
+}
+
+void file_tables::settle() noexcept
+{
+    for (auto& [name, status] : schemas_) {
+        try {
+            if (!status.is_settled && status.plan.empty()) {
+                checked_status(status.target);
+            }
+        } catch (const std::exception&) { // NOLINT(bugprone-empty-catch): the next use asks again
+        }
+    }
+}
+
+void file_tables::unsettle() noexcept
+{
+    for (auto& [name, status] : schemas_) {
+        status.is_settled = false;
+    }
+}
+
+void file_tables::upgrade(const schema& target, std::int64_t now)
+{
+    if (target.record.name == main_schema().record.name && !plan(target).empty()) {
+        refuse_long_names(to_read(target));
+    }
+    run_upgrade(connection(), plan_upgrade(catalog(plain_), target), now);
+}
+
+} // namespace skein::sqlite::store

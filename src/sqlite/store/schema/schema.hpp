@@ -1,0 +1,75 @@
+#pragma once
+
+#include "sqlite/c_api/session.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// Which scripts of `sql/tables` make up which schema; see "Upgrades" in src/sqlite/README.md.
+
+namespace skein::sqlite::store {
+
+/// The prefix for which the SQL of transports is written.
+inline constexpr std::string_view default_table_prefix = "harel_";
+
+/// A name and a version in `_skein_meta`.
+struct version_row {
+    std::string name;
+    std::int64_t version = 1;
+};
+
+/// The statements of one file of `sql/tables`, for the default prefix.
+struct script {
+    std::span<const std::string_view> statements;
+    /// Set if the script's triggers are optional. The row records that they are installed.
+    std::optional<version_row> triggers = {};
+};
+
+/// Tables that a file has either all or none of.
+struct schema {
+    version_row record;
+    std::vector<script> scripts; ///< in the order in which they run
+    /// Replaces `default_table_prefix` in all statements.
+    std::string table_prefix = std::string(default_table_prefix);
+
+    /// Translates SQL that is written for the default prefix.
+    [[nodiscard]] std::string with_prefix(std::string_view sql) const
+    {
+        return substitute(sql, default_table_prefix, table_prefix);
+    }
+};
+
+/// Everything except transports.
+[[nodiscard]] const schema& main_schema();
+
+/// Throws `core::invalid_argument` unless the prefix is an identifier of 1 to 30 characters that
+/// does not begin with "sqlite_".
+[[nodiscard]] schema transport_schema(std::string_view prefix);
+
+/// What workers report. Both schemas above include it.
+[[nodiscard]] const schema& worker_schema();
+
+/// The part of the main schema that the extension creates when it is loaded.
+[[nodiscard]] const schema& notification_schema();
+
+/// Tables whose triggers would slow down every job, message or event. The tables always exist, but
+/// the triggers are installed only before the first row is written; see `install_triggers`.
+enum class optional_triggers {
+    unique_jobs,
+    held_jobs,
+    stop_requests,
+    job_notes,
+    event_headers,
+    notification_headers,
+    message_notes,
+};
+
+/// `table_prefix` matters only for `message_notes`.
+[[nodiscard]] script script_of(optional_triggers triggers,
+                               std::string_view table_prefix = default_table_prefix);
+
+} // namespace skein::sqlite::store

@@ -1,0 +1,204 @@
+#include "sqlite/store/schema/upgrade.hpp"
+
+#include "sqlite/sql/catalog.hpp"
+#include "sqlite/sql/upgrade.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace skein::sqlite::store {
+
+namespace {
+
+using declared = declaration::kind;
+
+std::string statement_that_records(const version_row& row)
+{
+    return substitute(substitute(sql::upgrade::record_version, "<name>", row.name), "<version>",
+                      std::to_string(row.version));
+}
+
+void require_known_version(const catalog& file, const version_row& known)
+{
+    if (const std::int64_t version = file.version_of(known.name); version > known.version) {
+        throw schema_too_new("the file's \"" + known.name + "\" has version " +
+                             std::to_string(version) + "; this skein knows versions up to " +
+                             std::to_string(known.version));
+    }
+}
+
+void plan_table(const catalog& file, const declaration& table, upgrade_plan& plan)
+{
+    if (!file.has(table.name)) {
+        plan.statements.push_back(table.text);
+        plan.missing_tables.push_back(table.name);
+        return;
+    }
+    plan.existing_tables.push_back(table.name);
+    for (const column_definition& column : file.missing_columns(table)) {
+        plan.statements.push_back("ALTER TABLE " + table.name + " ADD COLUMN " + column.text);
+    }
+}
+
+void plan_index(const catalog& file, const declaration& index, upgrade_plan& plan)
+{
+    if (file.has_as_declared(index)) {
+        return;
+    }
+    if (file.has(index.name)) {
+        plan.statements.push_back("DROP INDEX " + index.name);
+        plan.altered_indexes.push_back(index.name);
+    }
+    plan.statements.push_back(index.text);
+}
+
+/// If one trigger of a script differs, all are created again. SQLite runs the triggers of a table
+/// in an order that depends on when they were created, and that order should be the same in every
+/// file.
+void plan_triggers(const catalog& file, const std::vector<declaration>& declarations,
+                   upgrade_plan& plan)
+{
+    const auto differs = [&](const declaration& object) {
+        return object.type == declared::trigger && !file.has_as_declared(object);
+    };
+    if (std::ranges::none_of(declarations, differs)) {
+        return;
+    }
+    for (const declaration& object : declarations) {
+        if (object.type != declared::trigger) {
+            continue;
+        }
+        if (file.has(object.name)) {
+            plan.statements.push_back("DROP TRIGGER " + object.name);
+        }
+        plan.statements.push_back(object.text);
+    }
+}
+
+/// Whether the file uses a script's optional triggers. Their record may have been lost.
+bool has_installed(const catalog& file, const version_row& record,
+                   const std::vector<declaration>& declarations)
+{
+    const auto is_installed = [&](const declaration& object) {
+        return object.type == declared::trigger && file.has(object.name);
+    };
+    return file.version_of(record.name) != 0 || std::ranges::any_of(declarations, is_installed);
+}
+
+/// Without `has_triggers`, the script's triggers and repairs are left to `install_triggers`.
+void plan_script(const catalog& file, const std::vector<declaration>& declarations,
+                 bool has_triggers, upgrade_plan& plan)
+{
+    const std::size_t planned_before = plan.statements.size();
+    for (const declaration& object : declarations) {
+        if (object.type == declared::table) {
+            plan_table(file, object, plan);
+        } else if (object.type == declared::index) {
+            plan_index(file, object, plan);
+        } else if (object.type == declared::removal && file.has(object.name)) {
+            plan.statements.push_back(object.text);
+            plan.converts_older_honker =
+                plan.converts_older_honker || object.name.starts_with("_honker_live_");
+        }
+    }
+    if (!has_triggers) {
+        return;
+    }
+    plan_triggers(file, declarations, plan);
+    if (plan.statements.size() == planned_before) {
+        return;
+    }
+    for (const declaration& object : declarations) {
+        if (object.type == declared::repair) {
+            plan.statements.push_back(object.text);
+        }
+    }
+}
+
+/// SQLite's own text for a DROP beside a running statement does not say what to do.
+void run_statement(sqlite::connection connection, const std::string& statement)
+{
+    try {
+        connection.execute(statement);
+    } catch (const sqlite::api_error& failure) {
+        if (failure.extended_code() != SQLITE_LOCKED) {
+            throw;
+        }
+        throw sqlite::api_error(
+            SQLITE_LOCKED,
+            std::string(failure.what()) +
+                "; skein's tables need an upgrade that cannot run beside an unfinished statement"
+                " of this connection. Finish or reset that statement first, or run"
+                " `skein --db FILE upgrade`");
+    }
+}
+
+} // namespace
+
+bool upgrade_plan::needs_idle_connection() const
+{
+    return std::ranges::any_of(statements, [](const std::string& statement) {
+        return statement.starts_with("DROP INDEX") || statement.starts_with("DROP TABLE");
+    });
+}
+
+upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_choice triggers)
+{
+    upgrade_plan plan;
+    plan.is_recorded = file.version_of(target.record.name) != 0;
+    std::vector<version_row> records{target.record};
+    for (const script& source : target.scripts) {
+        const std::vector<declaration> declarations = declarations_of(source, target.table_prefix);
+        const bool has_triggers = !source.triggers || triggers == trigger_choice::all ||
+                                  has_installed(file, *source.triggers, declarations);
+        plan_script(file, declarations, has_triggers, plan);
+        if (source.triggers && has_triggers) {
+            records.push_back(*source.triggers);
+        }
+    }
+    for (const version_row& record : records) {
+        require_known_version(file, record);
+    }
+    // A file that has everything is current, even if another schema has created the tables.
+    if (!plan.empty()) {
+        for (const version_row& record : records) {
+            if (file.version_of(record.name) != record.version) {
+                plan.statements.push_back(statement_that_records(record));
+            }
+        }
+    }
+    return plan;
+}
+
+void run_upgrade(sqlite::connection connection, const upgrade_plan& plan, std::int64_t now)
+{
+    for (const std::string& statement : plan.statements) {
+        // The caller's clock counts, but not for the default values of columns.
+        const bool is_definition =
+            statement.starts_with("CREATE ") || statement.starts_with("ALTER ");
+        run_statement(connection, is_definition
+                                      ? statement
+                                      : substitute(statement, "unixepoch()", std::to_string(now)));
+    }
+}
+
+void install_triggers(session& db, optional_triggers triggers)
+{
+    const std::string table_prefix = db.adapted(default_table_prefix);
+    const script source = script_of(triggers, table_prefix);
+    if (sql::catalog::has_version(db, {.name = source.triggers->name})) {
+        return;
+    }
+    const std::vector<declaration> declarations = declarations_of(source, table_prefix);
+    // skein 0.3 may have written rows without the triggers. Repairs rely on the triggers.
+    for (const declared type : {declared::trigger, declared::repair}) {
+        for (const declaration& object : declarations) {
+            if (object.type == type) {
+                db.connection().execute(object.text);
+            }
+        }
+    }
+    db.connection().execute(statement_that_records(*source.triggers));
+}
+
+} // namespace skein::sqlite::store

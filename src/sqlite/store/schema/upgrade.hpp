@@ -1,0 +1,59 @@
+#pragma once
+
+#include "sqlite/c_api/session.hpp"
+#include "sqlite/store/schema/catalog.hpp"
+#include "sqlite/store/schema/schema.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+// Creates, upgrades and repairs tables, which are all the same thing: the file is compared with the
+// scripts of a schema, and what differs is changed.
+
+namespace skein::sqlite::store {
+
+/// A newer skein has upgraded a schema of the file; the text names the schema.
+class schema_too_new : public std::runtime_error {
+    using std::runtime_error::runtime_error;
+};
+
+/// What it takes to make one schema of a file current.
+struct upgrade_plan {
+    /// Empty if the schema is current. They must run in one write transaction.
+    std::vector<std::string> statements;
+
+    std::vector<std::string> missing_tables;
+    std::vector<std::string> existing_tables;
+    /// The indexes that the file defines differently.
+    std::vector<std::string> altered_indexes;
+    /// Whether the file has the indexes of a honker release without the state 'scheduled'.
+    bool converts_older_honker = false;
+    /// Whether `_skein_meta` records the schema, which a skein has then created or upgraded before.
+    bool is_recorded = false;
+
+    [[nodiscard]] bool empty() const noexcept { return statements.empty(); }
+
+    /// Whether it drops a table or an index, which SQLite refuses beside a running statement.
+    [[nodiscard]] bool needs_idle_connection() const;
+};
+
+enum class trigger_choice {
+    installed, ///< only the optional triggers that the file already has
+    all,
+};
+
+/// Throws `schema_too_new`.
+[[nodiscard]] upgrade_plan plan_upgrade(const catalog& file, const schema& target,
+                                        trigger_choice triggers = trigger_choice::installed);
+
+/// Runs a plan. `now` is in epoch seconds.
+void run_upgrade(sqlite::connection connection, const upgrade_plan& plan, std::int64_t now);
+
+/// Installs optional triggers unless the file has them. Call it before you write a row to one of
+/// their tables. Needs a write transaction and a current schema.
+void install_triggers(session& db, optional_triggers triggers);
+
+} // namespace skein::sqlite::store

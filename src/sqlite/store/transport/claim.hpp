@@ -1,0 +1,39 @@
+#pragma once
+
+#include "core/message.hpp"
+#include "sqlite/c_api/session.hpp"
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+namespace skein::sqlite::store {
+
+/// A claim of one message.
+struct claim_request {
+    std::string_view worker;
+    double visibility = 0; ///< seconds
+    /// Whether the claim counts as an attempt.
+    bool counts_attempt = false;
+
+    bool operator==(const claim_request&) const = default;
+};
+
+struct claim_result {
+    std::vector<core::claimed_message> messages;
+    /// False if the call stopped early at its limit of corrected groups. Call again to continue,
+    /// preferably in a new transaction.
+    bool is_finished = true;
+    /// Whether leases or parks had ended, whatever their groups' keys: another filter may now find
+    /// something.
+    bool has_freed = false;
+};
+
+/// Leases one message per request, in the order of the requests, until `now + visibility`: the
+/// oldest message of each group whose turn it is. Returns fewer if the filter accepts fewer free
+/// groups. Adjacent equal requests are cheapest. `now` is in epoch seconds. Needs a write
+/// transaction with a savepoint.
+[[nodiscard]] claim_result claim_messages(session& db, const core::claim_filter& filter,
+                                          std::span<const claim_request> requests, double now);
+
+} // namespace skein::sqlite::store
