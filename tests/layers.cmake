@@ -54,6 +54,10 @@ set(must_not_see_sqlite/engine "^libpq")
 set(must_not_see_sqlite/operations "^libpq")
 set(must_not_see_extension "^(asio|skein|SQLiteCpp)/|^libpq")
 
+# Layers without Asio share these public headers, which may include only the standard library.
+set(plain_public_headers skein/job_state.hpp skein/schedule_policy.hpp)
+set(may_see_plain_public_headers core sqlite/store extension)
+
 # Only these folders know the operating system. Elsewhere, a header that ends in .h must belong to
 # a library, and no condition of the preprocessor may name a platform.
 set(system_folders "^src/(platform|command/process)/")
@@ -130,7 +134,10 @@ function(judge_include tree file mark header reason)
     ))
         set(${reason} "experimental headers come and go between versions of Asio" PARENT_SCOPE)
     elseif(top STREQUAL "include")
-        if(file STREQUAL "include/skein/json.hpp" AND header MATCHES "${public_json_header_may_include}")
+        string(REGEX REPLACE "^include/" "" public_name ${file})
+        if(public_name IN_LIST plain_public_headers AND header MATCHES "/")
+            set(${reason} "layers without Asio include this header" PARENT_SCOPE)
+        elseif(file STREQUAL "include/skein/json.hpp" AND header MATCHES "${public_json_header_may_include}")
             return()
         elseif(file STREQUAL "include/skein/asio.hpp" AND header MATCHES "${public_asio_header_may_include}")
             return()
@@ -183,6 +190,8 @@ function(judge_source_include file mark header reason)
     elseif(header MATCHES "\\.h$" AND NOT header MATCHES "${library_headers}"
         AND NOT file MATCHES "${system_folders}")
         set(${reason} "a system header belongs in src/platform" PARENT_SCOPE)
+    elseif(header IN_LIST plain_public_headers AND layer IN_LIST may_see_plain_public_headers)
+        return()
     elseif(DEFINED must_not_see_${layer} AND header MATCHES "${must_not_see_${layer}}")
         set(${reason} "${layer} must not depend on it" PARENT_SCOPE)
     endif()

@@ -65,11 +65,12 @@ enum class engine_kind {
 /// and other programs that know the tables, may use the database at the same time. To order two
 /// operations, await the first one.
 ///
-/// **A file** has one connection and one strand, and writes in the order of arrival. Calls that
+/// **A file** has one strand, which writes on one connection in the order of arrival. Calls that
 /// count or list (`queue::counts`, `transport::groups`, …) can take long in a large file, so they
 /// run beside the strand and delay nothing else. They see every commit that was awaited before.
 /// They use one thread with a read-only connection; callbacks of `read_long` use another. Both are
-/// created on first use and released after half a minute without use.
+/// created on first use and released after half a minute without use. `connection_role` lists all
+/// connections.
 ///
 /// **A server** has several connections, which work side by side, as do the claims of any number of
 /// hosts. A waiting claim is woken by the commit that it waits for, wherever that is made; without

@@ -5,6 +5,7 @@
 #include <skein/export.hpp>
 #include <skein/fence.hpp>
 #include <skein/headers.hpp>
+#include <skein/job_state.hpp>
 #include <skein/payload.hpp>
 #include <skein/transaction.hpp>
 
@@ -20,13 +21,6 @@ struct job_lease;
 }
 
 namespace skein::inline v0_3 {
-
-/// The outcome of a retry.
-enum class retry_outcome {
-    stale,   ///< nothing was done: the job is no longer ours
-    waiting, ///< it will be claimed again
-    dead,    ///< that was its last attempt: it is now a dead letter
-};
 
 /// A claimed job and its lease. Move-only.
 ///

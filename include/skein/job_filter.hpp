@@ -2,16 +2,13 @@
 
 #include <skein/clock.hpp>
 #include <skein/job_info.hpp>
+#include <skein/job_state.hpp>
 #include <skein/text_ref.hpp>
 
 #include <cstdint>
 #include <optional>
 
 namespace skein::inline v0_3 {
-
-/// The states of a live job, as in `job_state`. For the other states, see `queue::list_finished`
-/// and `dead_letters`.
-enum class live_state { pending, scheduled, processing };
 
 /// Selects the live jobs of a queue that meet every given condition.
 ///

@@ -4,6 +4,7 @@
 #include <skein/export.hpp>
 #include <skein/headers.hpp>
 #include <skein/job_progress.hpp>
+#include <skein/job_state.hpp>
 
 #include <cstddef>
 #include <cstdint>
@@ -12,37 +13,6 @@
 #include <vector>
 
 namespace skein::inline v0_3 {
-
-/// The state of a job that the database holds.
-enum class job_state {
-    pending,    ///< it can be claimed
-    scheduled,  ///< waits until it is due, or is held
-    processing, ///< claimed; also after the lease has lapsed, until the next claim
-    finished,   ///< acknowledged; to keep it, see `queue_options::keep_finished`
-    dead,       ///< will not run again, see `dead_letters`
-    other,      ///< a state that skein does not know: no claim takes it
-};
-
-/// How a job has ended, see `job_end`.
-enum class job_outcome {
-    /// It was acknowledged, or its handler has returned.
-    finished,
-
-    /// It became a dead letter, which may have been removed or redriven since.
-    dead,
-
-    /// Cancelled with `queue::cancel`, `cancel_many` or `database::cancel_job`.
-    cancelled,
-
-    /// It has ended, and the file no longer knows how. Applies to jobs without a result or a dead
-    /// letter that were enqueued before skein 0.2 first wrote to the file, or before the last
-    /// 10,000 jobs that were cancelled or whose dead letters were removed. In a file that only
-    /// honker has written, it applies to all jobs without a result or a dead letter.
-    gone,
-
-    /// No job has had this id yet. On a server also: row-level security may be hiding the job.
-    unknown,
-};
 
 /// Return the name of the enumerator, such as "pending" or "cancelled".
 [[nodiscard]] SKEIN_EXPORT std::string to_string(job_state state);

@@ -2,6 +2,7 @@
 
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
+#include <skein/job_state.hpp>
 #include <skein/payload.hpp>
 #include <skein/payload_ref.hpp>
 #include <skein/required.hpp>
@@ -69,27 +70,8 @@ struct concurrency_options {
     std::int64_t limit = 1;
 };
 
-/// What `enqueue` has done. Only a job with `unique_options` is ever changed or skipped.
-enum class enqueue_outcome {
-    created, ///< there is a new job
-    changed, ///< another job holds the key, and got the new payload or due time
-    skipped, ///< another job holds the key, and nothing has changed
-};
-
 /// Returns the name of the enumerator, such as "created".
 [[nodiscard]] SKEIN_EXPORT std::string to_string(enqueue_outcome outcome);
-
-/// A job that was enqueued, or the one that holds its key.
-struct enqueued_job {
-    /// The job's id. If the job holds its key for a `period`, it may already be gone.
-    std::int64_t id = 0;
-
-    /// Whether the job is new, or another job holds its unique key.
-    enqueue_outcome outcome = enqueue_outcome::created;
-
-    /// Returns whether there is a new job. Otherwise another job holds the key.
-    [[nodiscard]] bool is_created() const noexcept { return outcome == enqueue_outcome::created; }
-};
 
 /// Changes to a waiting job; what is absent stays as it is.
 struct job_change {

@@ -7,6 +7,7 @@
 #include <skein/payload_ref.hpp>
 #include <skein/required.hpp>
 #include <skein/results.hpp>
+#include <skein/schedule_policy.hpp>
 #include <skein/text_ref.hpp>
 
 #include <chrono>
@@ -17,25 +18,10 @@
 
 namespace skein::inline v0_3 {
 
-/// How a schedule treats moments that it missed, because no scheduler ran or it was paused.
-enum class missed_moments {
-    /// Each gets its job, but at most the first 64 in a row; the rest is left out.
-    all,
-    once, ///< together they get one job
-    skip, ///< those more than 60 s ago get none; for another time, see `skip_after`
-};
-
 /// Like `missed_moments::skip`, with another time: `skip_after{5min}`.
 struct skip_after {
     /// How late a job may be enqueued; zero or more.
     duration grace = std::chrono::seconds{60};
-};
-
-/// What a schedule does at a moment when its last job still waits or runs. A dead letter does
-/// neither.
-enum class overlap_policy {
-    allow, ///< the moment gets its job all the same
-    skip,  ///< short for `unique_options` with a key of its own, and `holds_while_running`
 };
 
 /// Options of a schedule.

@@ -22,6 +22,7 @@
 #include <skein/job_info.hpp>      // a job as the database holds it
 #include <skein/job_keys.hpp>      // due times, unique keys and concurrency keys
 #include <skein/job_progress.hpp>  // the progress that a worker reports
+#include <skein/job_state.hpp>     // the states of a job, and the outcomes of its changes
 #include <skein/queue.hpp>         // enqueues, claims, lists and changes jobs
 #include <skein/queue_choice.hpp>  // claims from several queues, in order of preference
 #include <skein/results.hpp>       // stores the results of jobs, and waits for them
@@ -63,8 +64,9 @@
 #include <skein/stream_event.hpp>   // an event that was read from a stream
 
 // Schedules
-#include <skein/schedule.hpp>  // a stored schedule, and its options
-#include <skein/scheduler.hpp> // enqueues jobs at the times of cron expressions
+#include <skein/schedule.hpp>        // a stored schedule, and its options
+#include <skein/schedule_policy.hpp> // missed occurrences, and jobs that overlap
+#include <skein/scheduler.hpp>       // enqueues jobs at the times of cron expressions
 
 // Locks and rate limits
 #include <skein/lock_guard.hpp> // holds a lock, and renews it

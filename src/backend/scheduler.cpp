@@ -16,19 +16,6 @@ namespace skein::backend {
 
 namespace {
 
-missed_moments to_public(core::missed_moments missed)
-{
-    switch (missed) {
-    case core::missed_moments::once:
-        return missed_moments::once;
-    case core::missed_moments::skip:
-        return missed_moments::skip;
-    case core::missed_moments::all:
-        break;
-    }
-    return missed_moments::all;
-}
-
 std::optional<clock::wall_time> to_public(const std::optional<std::int64_t>& seconds)
 {
     return seconds ? std::optional(runtime::from_seconds(*seconds)) : std::nullopt;
@@ -85,11 +72,11 @@ schedule to_public_schedule(core::schedule stored)
     result.next_at = to_public(stored.next_fire_at);
     result.ends_at = to_public(stored.ends_at);
     result.runs_left = stored.runs_left;
-    result.missed = to_public(stored.missed);
+    result.missed = stored.missed;
     if (result.missed == missed_moments::skip) {
         result.grace = std::chrono::seconds(stored.grace);
     }
-    result.skips_overlap = stored.overlap == core::overlap_policy::skip;
+    result.skips_overlap = stored.overlap == overlap_policy::skip;
     copy_job_options(result, std::move(stored.jobs));
     return result;
 }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <skein/job_state.hpp>
+
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -131,13 +133,6 @@ struct job_change {
 /// Throws `invalid_payload`.
 void require_change(const job_change& change);
 
-/// The states of a live job.
-enum class job_state {
-    pending,    ///< due, and can be claimed
-    scheduled,  ///< not due yet, or held; the first claim after it is due makes it pending
-    processing, ///< claimed, even if the lease has lapsed
-};
-
 /// The ids to which a filter is limited; by default all. Copies share the list, because each slice
 /// of a bulk operation copies its filter.
 class id_condition {
@@ -156,7 +151,7 @@ private:
 
 /// Selects live jobs that meet every given condition. Times are epoch seconds.
 struct job_filter {
-    std::optional<job_state> state = std::nullopt;
+    std::optional<live_state> state = std::nullopt;
     std::optional<std::string> unique_key = std::nullopt;
     std::optional<std::string> concurrency_key = std::nullopt;
     std::optional<std::int64_t> min_priority = std::nullopt;

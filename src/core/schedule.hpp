@@ -3,6 +3,8 @@
 #include "core/cron_expression.hpp"
 #include "core/job.hpp"
 
+#include <skein/schedule_policy.hpp>
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,17 +13,7 @@
 
 namespace skein::core {
 
-/// What happens to occurrences that passed while no scheduler was running.
-enum class missed_moments {
-    all,  ///< each gets a job, up to `max_occurrences_per_tick`; the rest are dropped
-    skip, ///< those older than the grace period get no job
-    once, ///< together they get one job
-};
-
-/// Whether a schedule fires while its previous job is live.
-enum class overlap_policy { allow, skip };
-
-/// Convert to and from the names that are stored. An unknown name means the first enumerator.
+/// Convert to and from the names that are stored. An unknown name means `all` or `allow`.
 [[nodiscard]] std::string_view text_of(missed_moments missed) noexcept;
 [[nodiscard]] missed_moments missed_of(std::string_view name) noexcept;
 [[nodiscard]] std::string_view text_of(overlap_policy overlap) noexcept;

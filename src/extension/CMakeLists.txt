@@ -10,6 +10,8 @@ group_by_folder(skein_extension ${store_sources} ${sources})
 target_compile_definitions(skein_extension PRIVATE SKEIN_LOADABLE skein=skein_loadable)
 target_compile_features(skein_extension PRIVATE cxx_std_20)
 target_include_directories(skein_extension PRIVATE ${private_includes})
+# Only for the public headers that need no Asio; tests/layers.cmake lists them.
+target_include_directories(skein_extension PRIVATE ${PROJECT_SOURCE_DIR}/include)
 # Only the headers of SQLite: the library is not linked.
 target_include_directories(
     skein_extension SYSTEM

@@ -153,7 +153,7 @@ public:
     void require_not_forked() const;
 
     /// Throws `errc::storage_failure` if the database was opened as read-only. A loop that retries
-    /// failed writes calls this first, because it would never end. `verb` names that loop.
+    /// failed writes calls this first, because it would never end. `verb` names the writer.
     void require_writable(std::string_view verb) const;
 
     /// The mode of this database's callback on the calling thread; `off` without one.

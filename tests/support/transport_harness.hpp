@@ -68,7 +68,7 @@ struct held {
 enum class usage {
     by_message,         ///< messages are finished by the handles of their claims
     attached,           ///< handles are detached at once, and the claims attached again
-    on_foreign_schema,  ///< another program owns the tables, which lack skein's additions
+    on_foreign_schema,  ///< another program has created the tables, and skein upgrades them
     on_external_schema, ///< the user owns the tables, created with the SQL of skein::schema
 };
 

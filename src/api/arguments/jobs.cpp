@@ -50,15 +50,13 @@ core::on_conflict stored_conflict(const unique_options& unique) noexcept
     return unique.moves_due_time ? move_due_time : skip;
 }
 
-core::job_state stored_state(live_state state)
+live_state checked_state(live_state state)
 {
     switch (state) {
     case live_state::pending:
-        return core::job_state::pending;
     case live_state::scheduled:
-        return core::job_state::scheduled;
     case live_state::processing:
-        return core::job_state::processing;
+        return state;
     }
     throw error(errc::invalid_argument, "state: pending, scheduled and processing are accepted");
 }
@@ -267,7 +265,7 @@ core::job_filter checked_filter(const backend::queue& queue, const job_filter& f
     result.kind = owned_part(*queue.engine(), "kind", filter.kind);
     result.is_retrying = filter.is_retrying;
     if (filter.state) {
-        result.state = stored_state(*filter.state);
+        result.state = checked_state(*filter.state);
     }
     result.ids = filter.ids ? core::id_condition(*filter.ids) : core::id_condition();
     require_all_alone(filter, result);

@@ -39,30 +39,30 @@ void require_expression(std::string_view text, bool match_both_days)
 
 /// The checked form of `schedule_options::missed`.
 struct missed_rule {
-    core::missed_moments policy = core::missed_moments::all;
+    missed_moments policy = missed_moments::all;
     std::optional<std::int64_t> grace = {}; ///< seconds; present if missed moments are skipped
 };
 
 missed_rule checked_missed(const std::variant<missed_moments, skip_after>& missed)
 {
     if (const auto* const skipping = std::get_if<skip_after>(&missed)) {
-        return {core::missed_moments::skip,
+        return {missed_moments::skip,
                 checked_seconds("grace", skipping->grace, accepted_length::zero_or_more)};
     }
     switch (std::get<missed_moments>(missed)) {
     case missed_moments::all:
-        return {core::missed_moments::all};
+        return {missed_moments::all};
     case missed_moments::once:
-        return {core::missed_moments::once};
+        return {missed_moments::once};
     case missed_moments::skip:
-        return {core::missed_moments::skip, runtime::whole_seconds(skip_after().grace)};
+        return {missed_moments::skip, runtime::whole_seconds(skip_after().grace)};
     }
     throw error(errc::invalid_argument, "missed: not a value of missed_moments");
 }
 
 /// The checked form of `schedule_options::overlap`.
 struct overlap_rule {
-    core::overlap_policy policy = core::overlap_policy::allow;
+    overlap_policy policy = overlap_policy::allow;
     unique_options unique = {.key = detail::left_out};
 };
 
@@ -75,7 +75,7 @@ overlap_rule checked_overlap(const std::variant<overlap_policy, unique_options>&
     case overlap_policy::allow:
         return {};
     case overlap_policy::skip:
-        return {.policy = core::overlap_policy::skip};
+        return {.policy = overlap_policy::skip};
     }
     throw error(errc::invalid_argument, "overlap: not a value of overlap_policy");
 }

@@ -190,9 +190,9 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
 asio::awaitable<std::vector<job_info>> read_key_holders(std::shared_ptr<const backend::queue> queue,
                                                         core::job_standing standing)
 {
-    static constexpr std::array states{core::job_state::processing, core::job_state::pending};
+    static constexpr std::array states{live_state::processing, live_state::pending};
     std::vector<job_info> holders;
-    for (const core::job_state state : states) {
+    for (const live_state state : states) {
         const core::job_filter filter{.state = state, .concurrency_key = standing.concurrency_key};
         std::optional<backend::job_cursor> after;
         bool has_more = true;

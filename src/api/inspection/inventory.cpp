@@ -145,7 +145,7 @@ asio::awaitable<std::vector<worker_info>> list_workers(shared_driver driver)
             }
         }
     };
-    const core::job_filter processing{.state = core::job_state::processing};
+    const core::job_filter processing{.state = live_state::processing};
     for (const std::string& name : queues) {
         auto visits = visit_jobs(driver->make_queue(name, {}), processing, assign);
         co_await std::move(visits);

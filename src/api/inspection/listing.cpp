@@ -46,12 +46,12 @@ std::optional<std::size_t> count_by_state(const core::job_filter& filter,
     if (filter != core::job_filter{.state = filter.state}) {
         return std::nullopt;
     }
-    const auto if_selected = [&](core::job_state state, std::size_t count) {
+    const auto if_selected = [&](live_state state, std::size_t count) {
         return filter.state.value_or(state) == state ? count : 0;
     };
-    return if_selected(core::job_state::pending, counts.pending) +
-           if_selected(core::job_state::scheduled, counts.scheduled) +
-           if_selected(core::job_state::processing, counts.processing);
+    return if_selected(live_state::pending, counts.pending) +
+           if_selected(live_state::scheduled, counts.scheduled) +
+           if_selected(live_state::processing, counts.processing);
 }
 std::optional<std::size_t> count_by_state(const core::dead_letter_filter& filter,
                                           const queue_counts& counts)

@@ -9,14 +9,14 @@ namespace skein::extension {
 
 namespace {
 
-std::string_view name_of(sqlite::store::enqueue_outcome outcome)
+std::string_view name_of(enqueue_outcome outcome)
 {
     switch (outcome) {
-    case sqlite::store::enqueue_outcome::created:
+    case enqueue_outcome::created:
         break;
-    case sqlite::store::enqueue_outcome::skipped:
+    case enqueue_outcome::skipped:
         return "skipped";
-    case sqlite::store::enqueue_outcome::changed:
+    case enqueue_outcome::changed:
         return "changed";
     }
     return "created";
@@ -72,7 +72,7 @@ core::job_keys read_keys(const json_options& options)
     return keys;
 }
 
-json outcome_json(const sqlite::store::enqueued_job& job)
+json outcome_json(const enqueued_job& job)
 {
     return {{"id", job.id}, {"outcome", name_of(job.outcome)}};
 }

@@ -13,7 +13,7 @@ namespace skein::extension {
 [[nodiscard]] core::job_keys read_keys(const json_options& options);
 
 /// The outcome of an enqueue: `{"id":7,"outcome":"created"}`.
-[[nodiscard]] json outcome_json(const sqlite::store::enqueued_job& job);
+[[nodiscard]] json outcome_json(const enqueued_job& job);
 
 /// The value of `unique_scope`.
 [[nodiscard]] std::string_view scope_text(bool while_running);

@@ -67,7 +67,7 @@ void enqueue_with_options(function_call& call)
     core::require_job(job);
     core::require_keys(keys);
     host_connection& host = call.host();
-    const store::enqueued_job enqueued = host.atomically(call, [&] {
+    const enqueued_job enqueued = host.atomically(call, [&] {
         host.require_room(job.payload.size());
         return store::enqueue_job(host.tables(), job, keys, call.now());
     });
@@ -168,7 +168,7 @@ void sweep_expired(function_call& call)
     }));
 }
 
-json to_json(const store::queue_counts& counts)
+json to_json(const store::stored_counts& counts)
 {
     return {{"dead", counts.dead},
             {"finished", counts.finished},

@@ -185,12 +185,12 @@ core::schedule_change read_options(const function_call& call, std::size_t index)
     read_number_or_null("runs", change.runs);
     const auto as_text = [](auto choice) { return core::text_of(choice); };
     if (options.has("missed")) {
-        using enum core::missed_moments;
+        using enum missed_moments;
         change.missed = options.choice("missed", std::array{all, once, skip}, as_text,
                                        R"("all", "once" or "skip")");
     }
     if (options.has("overlap")) {
-        using enum core::overlap_policy;
+        using enum overlap_policy;
         change.overlap =
             options.choice("overlap", std::array{allow, skip}, as_text, R"("allow" or "skip")");
     }
@@ -246,19 +246,18 @@ void change(function_call& call)
 
 std::string_view name_of(const store::last_job& last)
 {
-    using kind = store::job_end::kind;
     if (!last.end) {
         return last.is_running ? "running" : "waiting";
     }
     switch (last.end->state) {
-    case kind::finished:
+    case job_outcome::finished:
         return "done";
-    case kind::cancelled:
+    case job_outcome::cancelled:
         return "cancelled";
-    case kind::dead:
+    case job_outcome::dead:
         return "dead";
-    case kind::gone:
-    case kind::unknown:
+    case job_outcome::gone:
+    case job_outcome::unknown:
         break;
     }
     return "gone";

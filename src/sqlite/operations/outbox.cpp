@@ -7,7 +7,6 @@
 #include "sqlite/c_api/file_identity.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/engine/errors.hpp"
-#include "sqlite/operations/queue/enqueue.hpp"
 #include "sqlite/sql/file.hpp"
 #include "sqlite/store/disk_space.hpp"
 #include "sqlite/store/log.hpp"
@@ -194,8 +193,8 @@ std::vector<enqueued_job> write_jobs(sqlite::operations::outbox_state& state,
         enqueued.reserve(checked.size());
         for (backend::job_request& request : checked) {
             request.count_from(now);
-            enqueued.push_back(sqlite::operations::to_public(sqlite::store::enqueue_job(
-                db, request.job, request.keys(), runtime::to_seconds(now))));
+            enqueued.push_back(sqlite::store::enqueue_job(db, request.job, request.keys(),
+                                                          runtime::to_seconds(now)));
         }
         return enqueued;
     });

@@ -5,7 +5,6 @@
 #include "runtime/time.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/operations/generic_ops.hpp"
-#include "sqlite/operations/queue/enqueue.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/results.hpp"
 #include "sqlite/sql/schedule/read.hpp"
@@ -33,11 +32,11 @@ std::optional<clock::wall_time> next_occurrence_of_any(session& db)
 
 /// Notifies the waiters of the job's queue, and the observer if the job is new.
 void announce_scheduled_job(engine::batch& batch, const std::string& queue_name,
-                            const store::enqueued_job& job)
+                            const enqueued_job& job)
 {
     const std::shared_ptr<queue_source> queue = queue_source_of(batch.engine(), queue_name);
     batch.notify_waiters(*queue);
-    if (job.outcome == store::enqueue_outcome::created) {
+    if (job.outcome == enqueue_outcome::created) {
         emit_enqueued(batch, *queue, job.id, backend::job_origin::schedule);
     }
 }
@@ -166,7 +165,7 @@ std::optional<enqueued_job> run_now_in(engine::batch& batch, std::string_view na
     }
     batch.note_addition();
     announce_scheduled_job(batch, started->queue, started->job);
-    return to_public(started->job);
+    return started->job;
 }
 
 } // namespace

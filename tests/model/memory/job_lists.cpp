@@ -150,10 +150,10 @@ job_info kept_jobs::shown_live(const kept_job& job, std::int64_t now) const
 bool kept_jobs::meets(const kept_job& job, const core::job_filter& filter, std::int64_t now) const
 {
     const job_state state = shown_state(job, now);
-    const auto is_state = [&](core::job_state expected) {
-        return expected == core::job_state::pending     ? state == job_state::pending
-               : expected == core::job_state::scheduled ? state == job_state::scheduled
-                                                        : state == job_state::processing;
+    const auto is_state = [&](live_state expected) {
+        return expected == live_state::pending     ? state == job_state::pending
+               : expected == live_state::scheduled ? state == job_state::scheduled
+                                                   : state == job_state::processing;
     };
     return (!filter.state || is_state(*filter.state)) && filter.ids.accepts(job.id) &&
            (!filter.unique_key || job.unique_key == *filter.unique_key) &&
@@ -187,7 +187,7 @@ list_page<job_info> kept_jobs::list(std::string_view queue, const core::job_filt
     for (const std::int64_t id : select(queue, filter, now)) {
         all.push_back(shown_live(live_.at(id), now));
     }
-    if (after && filter.state && filter.state != core::job_state::pending && !all.empty()) {
+    if (after && filter.state && filter.state != live_state::pending && !all.empty()) {
         after->state = all.front().state; // a list of one state ignores it
     }
     return page_of(std::move(all), after, limit, comes_first);

@@ -12,12 +12,13 @@ namespace {
 
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+using skein::job_outcome;
 
 class JobEnds : public ::testing::Test {
 protected:
     std::string find(std::int64_t id, std::int64_t time = now)
     {
-        const std::optional<job_end> end = find_job_end(client_.db(), id, time);
+        const std::optional<stored_job_end> end = find_job_end(client_.db(), id, time);
         if (!end) {
             return "live";
         }
@@ -25,13 +26,13 @@ protected:
             return *end->result;
         }
         switch (end->state) {
-        case job_end::kind::finished:
+        case job_outcome::finished:
             return "done";
-        case job_end::kind::cancelled:
+        case job_outcome::cancelled:
             return "cancelled";
-        case job_end::kind::dead:
+        case job_outcome::dead:
             return "dead: " + end->death->last_error.value_or("");
-        case job_end::kind::gone:
+        case job_outcome::gone:
             return "gone";
         default:
             return "unknown";

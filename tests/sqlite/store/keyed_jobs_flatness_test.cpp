@@ -15,6 +15,7 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+using skein::retry_outcome;
 using skein::support::steps_of;
 using skein::support::temporary_directory;
 

@@ -14,6 +14,7 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+using skein::retry_outcome;
 
 const std::string columns_seen =
     "state, run_at, worker_id, claim_expires_at, attempts, max_attempts,"

@@ -22,6 +22,7 @@ namespace results_sql = skein::sqlite::sql::queue::results;
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+using skein::live_state;
 using skein::support::steps_of;
 using ::testing::Each;
 using ::testing::HasSubstr;
@@ -152,9 +153,9 @@ private:
 
     void measure_inspection()
     {
-        for (const auto& [name, state] : {std::pair("pending", job_state::pending),
-                                          std::pair("scheduled", job_state::scheduled),
-                                          std::pair("processing", job_state::processing)}) {
+        for (const auto& [name, state] : {std::pair("pending", live_state::pending),
+                                          std::pair("scheduled", live_state::scheduled),
+                                          std::pair("processing", live_state::processing)}) {
             const job_filter filter{.state = state};
             count(std::string("first page of ") + name,
                   [&] { return list_jobs(client_.db(), "q", filter, {}, 10); });

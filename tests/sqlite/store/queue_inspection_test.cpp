@@ -15,6 +15,7 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+using skein::live_state;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -35,7 +36,7 @@ protected:
         }
         return payloads;
     }
-    std::vector<std::string> listed(job_state state, std::int64_t page_size = 2)
+    std::vector<std::string> listed(live_state state, std::int64_t page_size = 2)
     {
         return listed(job_filter{.state = state}, page_size);
     }
@@ -92,16 +93,16 @@ TEST_F(QueueInspection, ListsPendingJobsInTheOrderOfTheirClaim)
                         now);
     }
     client_.enqueue({.queue = "another", .payload = "1"}, now);
-    const auto listed_jobs = listed(job_state::pending);
-    EXPECT_EQ(listed(job_state::pending, 1), listed_jobs);
-    EXPECT_EQ(listed(job_state::pending, 100), listed_jobs);
+    const auto listed_jobs = listed(live_state::pending);
+    EXPECT_EQ(listed(live_state::pending, 1), listed_jobs);
+    EXPECT_EQ(listed(live_state::pending, 100), listed_jobs);
     std::vector<std::string> claimed;
     for (const claimed_job& leased_job : client_.claim_many(100, now)) {
         claimed.push_back(leased_job.payload);
     }
     EXPECT_EQ(claimed.size(), 20U);
     EXPECT_EQ(listed_jobs, claimed);
-    EXPECT_THAT(listed(job_state::pending), IsEmpty());
+    EXPECT_THAT(listed(live_state::pending), IsEmpty());
 }
 
 TEST_F(QueueInspection, ListsScheduledJobsAsTheyWillBeDue)
@@ -111,7 +112,7 @@ TEST_F(QueueInspection, ListsScheduledJobsAsTheyWillBeDue)
             {.queue = "q", .payload = std::to_string(delay), .delay = delay, .priority = delay},
             now);
     }
-    EXPECT_THAT(listed(job_state::scheduled), ElementsAre("10", "10", "10", "20", "30"));
+    EXPECT_THAT(listed(live_state::scheduled), ElementsAre("10", "10", "10", "20", "30"));
 }
 
 TEST_F(QueueInspection, ListsJobsThatAreProcessingAsTheirLeasesEnd)
@@ -120,7 +121,7 @@ TEST_F(QueueInspection, ListsJobsThatAreProcessingAsTheirLeasesEnd)
         client_.enqueue(std::to_string(visibility), now);
         client_.claim(now, visibility);
     }
-    EXPECT_THAT(listed(job_state::processing), ElementsAre("10", "10", "10", "20", "30"));
+    EXPECT_THAT(listed(live_state::processing), ElementsAre("10", "10", "10", "20", "30"));
 }
 
 TEST_F(QueueInspection, ListsAllStatesInTheOrderInWhichAJobMovesOn)
@@ -141,8 +142,8 @@ TEST_F(QueueInspection, ListsNothingOfAnEmptyQueue)
 {
     client_.enqueue({.queue = "another", .payload = "1"}, now);
     EXPECT_THAT(listed(job_filter()), IsEmpty());
-    for (const job_state listed_state :
-         {job_state::pending, job_state::scheduled, job_state::processing}) {
+    for (const live_state listed_state :
+         {live_state::pending, live_state::scheduled, live_state::processing}) {
         EXPECT_THAT(listed(listed_state), IsEmpty());
     }
 }
@@ -158,11 +159,11 @@ TEST_F(QueueInspection, ListsOddMomentsOnceEach)
         " ('q', 'a', 'scheduled', -9e999), ('q', 'i', 'scheduled', 9e999),"
         " ('q', 'j', 'scheduled', 9223372036854775807), ('q', 'k', 'scheduled', x'01')");
     for (const std::int64_t page_size : {1, 2, 3, 100}) {
-        EXPECT_THAT(listed(job_state::scheduled, page_size),
+        EXPECT_THAT(listed(live_state::scheduled, page_size),
                     ElementsAre("a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"));
     }
     client_.file().sql("UPDATE _honker_live SET state = 'pending'");
-    EXPECT_THAT(listed(job_state::pending, 1),
+    EXPECT_THAT(listed(live_state::pending, 1),
                 ElementsAre("a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"));
 }
 
@@ -177,7 +178,7 @@ TEST_F(QueueInspection, EndsAPageThatLeavesOutTooManyJobs)
     EXPECT_EQ(first.next.value().at.id, 1000);
     const job_positions third =
         list_jobs(client_.db(), "q", rare,
-                  {.state = job_state::pending, .priority = 0, .at = {1, 0, 2000}}, 10);
+                  {.state = live_state::pending, .priority = 0, .at = {1, 0, 2000}}, 10);
     ASSERT_EQ(third.jobs.size(), 1U);
     EXPECT_EQ(third.jobs[0].at.id, 2200);
     EXPECT_FALSE(third.next);
@@ -187,7 +188,7 @@ TEST_F(QueueInspection, EndsAPageThatLeavesOutTooManyJobs)
 TEST_F(QueueInspection, CountsNothingInAnEmptyQueue)
 {
     client_.enqueue({.queue = "another", .payload = "1"}, now);
-    const queue_counts counts = count_jobs(client_.db(), "q", now);
+    const stored_counts counts = count_jobs(client_.db(), "q", now);
     EXPECT_EQ(counts.pending + counts.scheduled + counts.processing + counts.lapsed + counts.dead,
               0);
     EXPECT_EQ(counts.oldest_ready, std::nullopt);
@@ -207,7 +208,7 @@ TEST_F(QueueInspection, CountsByStateAndTellsOfTheFirstInEach)
     client_.enqueue({.queue = "q", .payload = "1", .delay = 10}, now);
     client_.file().sql("INSERT INTO _honker_live (queue, payload, run_at, priority)"
                        " VALUES ('q', '1', 2000, 9)");
-    const queue_counts counts = count_jobs(client_.db(), "q", now);
+    const stored_counts counts = count_jobs(client_.db(), "q", now);
     EXPECT_EQ(counts.pending, 3);
     EXPECT_EQ(counts.scheduled, 2);
     EXPECT_EQ(counts.processing, 1);

@@ -7,6 +7,7 @@ namespace {
 
 using namespace skein::core;
 using namespace skein::sqlite::store;
+using skein::missed_moments;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 

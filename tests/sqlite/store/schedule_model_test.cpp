@@ -13,6 +13,8 @@ namespace {
 
 using namespace skein::core;
 using namespace skein::sqlite::store;
+using skein::missed_moments;
+using skein::overlap_policy;
 
 /// A schedule of every so many seconds, as a list of moments.
 struct model_schedule {

@@ -10,6 +10,8 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
+using skein::missed_moments;
+using skein::overlap_policy;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;

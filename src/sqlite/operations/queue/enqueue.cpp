@@ -1,5 +1,4 @@
-#include "sqlite/operations/queue/enqueue.hpp"
-
+#include "sqlite/store/queue/enqueue.hpp"
 #include "backend/job.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
@@ -76,8 +75,7 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
             request.count_from(batch.now());
             if (request.has_keys()) {
                 plain.flush(db, now); // keeps the ids in the order of the calls
-                op.result[index] =
-                    to_public(store::enqueue_job(db, request.job, request.keys(), now));
+                op.result[index] = store::enqueue_job(db, request.job, request.keys(), now);
             } else {
                 plain.add(request.job, op.result[index]);
             }
@@ -109,15 +107,6 @@ void enqueue_op::emit_created(engine::batch& batch) const
 }
 
 } // namespace
-
-enqueued_job to_public(const store::enqueued_job& job) noexcept
-{
-    if (job.outcome == store::enqueue_outcome::created) {
-        return {job.id, enqueue_outcome::created};
-    }
-    const bool is_changed = job.outcome == store::enqueue_outcome::changed;
-    return {job.id, is_changed ? enqueue_outcome::changed : enqueue_outcome::skipped};
-}
 
 runtime::request<std::vector<enqueued_job>> file_queue::enqueue(backend::new_jobs jobs) const
 {

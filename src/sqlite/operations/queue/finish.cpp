@@ -39,19 +39,6 @@ retry_outcome outcome_of(bool has_acted) noexcept
     return has_acted ? retry_outcome::waiting : retry_outcome::stale;
 }
 
-retry_outcome outcome_of(store::retry_outcome outcome) noexcept
-{
-    switch (outcome) {
-    case store::retry_outcome::waiting:
-        return retry_outcome::waiting;
-    case store::retry_outcome::dead:
-        return retry_outcome::dead;
-    case store::retry_outcome::stale:
-        break;
-    }
-    return retry_outcome::stale;
-}
-
 retry_outcome apply_action(session& db, const core::job_fence& fence, const job_action& action,
                            clock::wall_time time)
 {
@@ -60,8 +47,8 @@ retry_outcome apply_action(session& db, const core::job_fence& fence, const job_
     case action_kind::ack:
         return outcome_of(store::ack_job(db, fence, now));
     case action_kind::retry:
-        return outcome_of(store::retry_job(db, fence, runtime::seconds_until(time, action.delay),
-                                           action.error, now));
+        return store::retry_job(db, fence, runtime::seconds_until(time, action.delay), action.error,
+                                now);
     case action_kind::fail:
         return outcome_of(store::fail_job(db, fence, action.error, now));
     case action_kind::extend:

@@ -19,21 +19,21 @@ namespace skein::sqlite::operations {
 namespace {
 
 /// States that a live job cannot have count as pending.
-core::job_state to_live_state(job_state state) noexcept
+live_state to_live_state(job_state state) noexcept
 {
-    return state == job_state::scheduled    ? core::job_state::scheduled
-           : state == job_state::processing ? core::job_state::processing
-                                            : core::job_state::pending;
+    return state == job_state::scheduled    ? live_state::scheduled
+           : state == job_state::processing ? live_state::processing
+                                            : live_state::pending;
 }
 
-job_state to_public_state(core::job_state state) noexcept
+job_state to_public_state(live_state state) noexcept
 {
     switch (state) {
-    case core::job_state::pending:
+    case live_state::pending:
         return job_state::pending;
-    case core::job_state::scheduled:
+    case live_state::scheduled:
         return job_state::scheduled;
-    case core::job_state::processing:
+    case live_state::processing:
         break;
     }
     return job_state::processing;
@@ -42,10 +42,10 @@ job_state to_public_state(core::job_state state) noexcept
 /// In a list of one state, that state overrides the cursor's. The exception is a list of pending
 /// jobs, which begins with those that are due but still stored as scheduled.
 store::job_position to_job_position(const backend::job_cursor& cursor,
-                                    const std::optional<core::job_state>& listed_state)
+                                    const std::optional<live_state>& listed_state)
 {
     const bool is_among_due =
-        listed_state == core::job_state::pending && cursor.state == job_state::scheduled;
+        listed_state == live_state::pending && cursor.state == job_state::scheduled;
     return {.state = listed_state && !is_among_due ? *listed_state : to_live_state(cursor.state),
             .priority = cursor.priority,
             .at = {cursor.time, cursor.fraction, cursor.id}};
@@ -83,7 +83,7 @@ list_page<job_info> read_page(session& db, const store::job_positions& positions
     return page;
 }
 
-queue_counts to_public_counts(const store::queue_counts& stored)
+queue_counts to_public_counts(const store::stored_counts& stored)
 {
     queue_counts counts;
     counts.pending = to_size(stored.pending);

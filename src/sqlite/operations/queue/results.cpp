@@ -60,7 +60,7 @@ engine::poll_result job_end_waiter::look(session& db, clock::wall_time now)
     using poll_kind = engine::poll_result::kind;
     const std::int64_t second = runtime::to_seconds(now);
     result.reset();
-    if (std::optional<store::job_end> end = store::find_job_end(db, job_id_, second)) {
+    if (std::optional<store::stored_job_end> end = store::find_job_end(db, job_id_, second)) {
         result = public_end(*std::move(end));
         return {poll_kind::answer};
     }
@@ -153,29 +153,12 @@ private:
     std::optional<job_progress> last_;
 };
 
-job_outcome to_public_state(store::job_end::kind state)
-{
-    switch (state) {
-    case store::job_end::kind::finished:
-        return job_outcome::finished;
-    case store::job_end::kind::cancelled:
-        return job_outcome::cancelled;
-    case store::job_end::kind::dead:
-        return job_outcome::dead;
-    case store::job_end::kind::gone:
-        return job_outcome::gone;
-    case store::job_end::kind::unknown:
-        break;
-    }
-    return job_outcome::unknown;
-}
-
 } // namespace
 
-job_end public_end(store::job_end stored)
+job_end public_end(store::stored_job_end stored)
 {
     job_end end;
-    end.state = to_public_state(stored.state);
+    end.state = stored.state;
     end.result = std::move(stored.result);
     if (stored.death) {
         end.last_error = std::move(stored.death->last_error);

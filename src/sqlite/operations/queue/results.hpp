@@ -43,6 +43,6 @@ private:
     }
 };
 
-[[nodiscard]] job_end public_end(store::job_end stored);
+[[nodiscard]] job_end public_end(store::stored_job_end stored);
 
 } // namespace skein::sqlite::operations

@@ -3,6 +3,8 @@
 #include "core/job.hpp"
 #include "sqlite/c_api/session.hpp"
 
+#include <skein/job_state.hpp>
+
 #include <cstdint>
 #include <span>
 #include <vector>
@@ -18,18 +20,6 @@ std::int64_t enqueue_job(session& db, const core::new_job& job, std::int64_t now
 /// The same for many jobs, with few statements. Returns their ids, in order.
 [[nodiscard]] std::vector<std::int64_t>
 enqueue_jobs(session& db, std::span<const core::new_job* const> jobs, std::int64_t now);
-
-enum class enqueue_outcome {
-    created,
-    skipped, ///< another job holds the unique key
-    changed, ///< another job holds the unique key, and was changed
-};
-
-/// The job that was enqueued, or the one that holds its unique key.
-struct enqueued_job {
-    std::int64_t id = 0;
-    enqueue_outcome outcome = enqueue_outcome::created;
-};
 
 /// Adds a job with a unique key, a concurrency key or headers, which `require_keys` must accept.
 /// Needs a savepoint.

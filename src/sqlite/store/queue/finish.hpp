@@ -3,6 +3,8 @@
 #include "core/job.hpp"
 #include "sqlite/c_api/session.hpp"
 
+#include <skein/job_state.hpp>
+
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -13,12 +15,6 @@
 // Changes need a write transaction.
 
 namespace skein::sqlite::store {
-
-enum class retry_outcome {
-    stale,   ///< the fence does not hold, so nothing changed
-    waiting, ///< the job will be claimed again
-    dead,    ///< no attempt was left, so the job is a dead letter
-};
 
 /// Deletes the job, which has finished.
 bool ack_job(session& db, const core::job_fence& fence, std::int64_t now);

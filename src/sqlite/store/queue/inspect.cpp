@@ -72,7 +72,7 @@ found_job find_job(session& db, std::int64_t id)
     return {};
 }
 
-queue_counts count_jobs(session& db, std::string_view queue, std::int64_t now)
+stored_counts count_jobs(session& db, std::string_view queue, std::int64_t now)
 {
     // An aggregate query always returns a row.
     const auto pending = inspect_sql::count_pending(db, {.queue = queue, .now = now}).value();

@@ -16,6 +16,8 @@
 
 namespace skein::sqlite::store {
 
+/// The row of a live job. The library derives a `job_info` from it, and the extension returns it
+/// as it is stored.
 struct live_job {
     std::int64_t id = 0;
     std::string queue;
@@ -36,7 +38,9 @@ struct live_job {
 
 using found_job = std::variant<std::monostate, live_job, finished_job, dead_job>;
 
-struct queue_counts {
+/// Unlike the public `queue_counts`, it has the stored times, which may be beyond the range of the
+/// clock. The extension returns them unchanged.
+struct stored_counts {
     std::int64_t pending = 0; ///< includes scheduled jobs that are due
     std::int64_t scheduled = 0;
     std::int64_t held = 0; ///< included in `scheduled`
@@ -55,7 +59,7 @@ struct queue_counts {
 [[nodiscard]] found_job find_job(session& db, std::int64_t id);
 
 /// Reads one index entry for each live, finished and dead job of the queue.
-[[nodiscard]] queue_counts count_jobs(session& db, std::string_view queue, std::int64_t now);
+[[nodiscard]] stored_counts count_jobs(session& db, std::string_view queue, std::int64_t now);
 
 /// Reads one index entry for each job that is due. Empty if there is no such live job.
 [[nodiscard]] core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t now);

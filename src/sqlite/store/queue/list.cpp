@@ -19,20 +19,20 @@ namespace list_sql = sql::queue::list;
 
 namespace {
 
-constexpr std::array states_in_list_order{core::job_state::scheduled, core::job_state::pending,
-                                          core::job_state::processing};
+constexpr std::array states_in_list_order{live_state::scheduled, live_state::pending,
+                                          live_state::processing};
 
-std::optional<std::string_view> stored_name(const std::optional<core::job_state>& state)
+std::optional<std::string_view> stored_name(const std::optional<live_state>& state)
 {
     if (!state) {
         return std::nullopt;
     }
     switch (*state) {
-    case core::job_state::pending:
+    case live_state::pending:
         return "pending";
-    case core::job_state::scheduled:
+    case live_state::scheduled:
         return "scheduled";
-    case core::job_state::processing:
+    case live_state::processing:
         break;
     }
     return "processing";
@@ -114,11 +114,11 @@ bool walk_pending(session& db, std::string_view queue, const job_position& after
 bool walk_state(session& db, std::string_view queue, const job_position& after,
                 const position_visitor& visit)
 {
-    if (after.state == core::job_state::pending) {
+    if (after.state == live_state::pending) {
         return walk_pending(db, queue, after, visit);
     }
     const timed_rows rows =
-        after.state == core::job_state::scheduled ? timed_rows::scheduled : timed_rows::processing;
+        after.state == live_state::scheduled ? timed_rows::scheduled : timed_rows::processing;
     return walk_in_time_order(
         db, {.rows = rows, .queue = queue}, after.at,
         [&](const time_cursor& cursor) { return visit({after.state, 0, cursor}); });
@@ -127,10 +127,10 @@ bool walk_state(session& db, std::string_view queue, const job_position& after,
 /// Of the jobs stored as scheduled, walks the due ones for a list of pending jobs, and the others
 /// for a list of scheduled jobs.
 bool walk_scheduled(session& db, std::string_view queue, const job_position& after,
-                    core::job_state listed_state, std::int64_t now, const position_visitor& visit)
+                    live_state listed_state, std::int64_t now, const position_visitor& visit)
 {
     const time_cursor last_due{now, 0, std::numeric_limits<std::int64_t>::max()};
-    if (listed_state == core::job_state::scheduled) {
+    if (listed_state == live_state::scheduled) {
         return walk_state(db, queue, {after.state, 0, std::max(after.at, last_due)}, visit);
     }
     bool is_beyond_due = false;
@@ -216,13 +216,12 @@ job_positions list_jobs(session& db, std::string_view queue, const core::job_fil
         return std::cmp_less(page.jobs.size(), limit) && skipped < max_skipped_rows;
     };
 
-    const bool splits_scheduled =
-        now && filter.state && filter.state != core::job_state::processing;
-    for (const core::job_state state : std::span(
-             std::ranges::find(states_in_list_order, after.state), states_in_list_order.end())) {
+    const bool splits_scheduled = now && filter.state && filter.state != live_state::processing;
+    for (const live_state state : std::span(std::ranges::find(states_in_list_order, after.state),
+                                            states_in_list_order.end())) {
         const job_position start = state == after.state ? after : job_position{.state = state};
         bool continues = true;
-        if (state == core::job_state::scheduled && splits_scheduled) {
+        if (state == live_state::scheduled && splits_scheduled) {
             continues = walk_scheduled(db, queue, start, *filter.state, *now, add_to_page);
         } else if (!filter.state || *filter.state == state) {
             continues = walk_state(db, queue, start, add_to_page);

@@ -39,7 +39,7 @@ struct job_slice {
 
 /// A position in the list of a queue's live jobs: after this job, as it was when it was listed.
 struct job_position {
-    core::job_state state = core::job_state::scheduled;
+    live_state state = live_state::scheduled;
     std::int64_t priority = std::numeric_limits<std::int64_t>::max(); ///< of a pending job
     time_cursor at = {}; ///< the due time, or the end of the lease
 };

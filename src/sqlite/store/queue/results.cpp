@@ -25,21 +25,21 @@ void append_page(std::vector<finished_job>& jobs, cursor<results_sql::finished_j
 
 /// What `_skein_removed_jobs` says about a job that has neither a row nor a dead letter. `nullopt`
 /// if that table does not reach back to the job.
-std::optional<job_end> find_recorded_end(session& db, std::int64_t id)
+std::optional<stored_job_end> find_recorded_end(session& db, std::int64_t id)
 {
     const auto [outcome, died_at] =
         results_sql::find_removed(db, {.id = id}).value_or(results_sql::find_removed_row());
     if (outcome == "not removed") {
-        return job_end{.state = job_end::kind::finished};
+        return stored_job_end{.state = job_outcome::finished};
     }
     if (outcome == "cancelled") {
-        return job_end{.state = job_end::kind::cancelled};
+        return stored_job_end{.state = job_outcome::cancelled};
     }
     if (outcome == "dead") {
         dead_job death{};
         death.id = id;
         death.died_at.second = died_at.value_or(0);
-        return job_end{.state = job_end::kind::dead, .death = std::move(death)};
+        return stored_job_end{.state = job_outcome::dead, .death = std::move(death)};
     }
     return std::nullopt;
 }
@@ -100,10 +100,10 @@ std::vector<finished_job> list_finished_jobs(session& db, std::string_view queue
 }
 
 // Other processes may commit between any two of these reads, so their order matters.
-std::optional<job_end> find_job_end(session& db, std::int64_t id, std::int64_t now)
+std::optional<stored_job_end> find_job_end(session& db, std::int64_t id, std::int64_t now)
 {
     if (std::optional<std::string> result = find_job_result(db, id, now)) {
-        return job_end{.state = job_end::kind::finished, .result = std::move(result)};
+        return stored_job_end{.state = job_outcome::finished, .result = std::move(result)};
     }
     // Read this first, or a job that is enqueued between the two reads would seem to have ended.
     const bool was_enqueued = results_sql::was_enqueued(db, {.id = id});
@@ -112,19 +112,19 @@ std::optional<job_end> find_job_end(session& db, std::int64_t id, std::int64_t n
     }
     // The commit that ended the job may also have saved its result.
     if (std::optional<std::string> result = find_job_result(db, id, now)) {
-        return job_end{.state = job_end::kind::finished, .result = std::move(result)};
+        return stored_job_end{.state = job_outcome::finished, .result = std::move(result)};
     }
     if (std::optional<dead_job> death = find_dead_job(db, id)) {
-        return job_end{.state = job_end::kind::dead, .death = std::move(death)};
+        return stored_job_end{.state = job_outcome::dead, .death = std::move(death)};
     }
     if (!was_enqueued) {
-        return job_end{.state = job_end::kind::unknown};
+        return stored_job_end{.state = job_outcome::unknown};
     }
-    if (std::optional<job_end> end = find_recorded_end(db, id)) {
+    if (std::optional<stored_job_end> end = find_recorded_end(db, id)) {
         return end;
     }
     const bool has_copy = results_sql::find_finished(db, {.id = id}).has_value();
-    return job_end{.state = has_copy ? job_end::kind::finished : job_end::kind::gone};
+    return stored_job_end{.state = has_copy ? job_outcome::finished : job_outcome::gone};
 }
 
 } // namespace skein::sqlite::store

@@ -5,6 +5,8 @@
 #include "sqlite/sql/queue/results.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 
+#include <skein/job_state.hpp>
+
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -51,17 +53,9 @@ struct finished_job_position {
                                                            const finished_job_position& after,
                                                            std::int64_t limit);
 
-/// How a job ended.
-struct job_end {
-    enum class kind {
-        finished, ///< with or without a result
-        cancelled,
-        dead,    ///< its dead letter may have been removed since
-        gone,    ///< it left no trace, and may have ended in any way
-        unknown, ///< no job has ever had this id
-    };
-
-    kind state = kind::unknown;
+/// How a job ended. Unlike the public `job_end`, it has the whole dead letter, with stored times.
+struct stored_job_end {
+    job_outcome state = job_outcome::unknown;
     std::optional<std::string> result = std::nullopt;
     /// Set for a dead job. If its dead letter was removed, only `id` and `died_at` are known.
     std::optional<dead_job> death = std::nullopt;
@@ -73,6 +67,7 @@ struct job_end {
 /// otherwise. That table covers about the newest 10,000 removed jobs.
 ///
 /// Needs no transaction: whatever others commit meanwhile, it misses no result and no death.
-[[nodiscard]] std::optional<job_end> find_job_end(session& db, std::int64_t id, std::int64_t now);
+[[nodiscard]] std::optional<stored_job_end> find_job_end(session& db, std::int64_t id,
+                                                         std::int64_t now);
 
 } // namespace skein::sqlite::store

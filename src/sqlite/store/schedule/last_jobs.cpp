@@ -11,10 +11,11 @@ namespace {
 
 /// Predicts the dead letter of a job that has expired or used up its attempts, but has not been
 /// moved yet.
-job_end predict_dead_letter(session& db, std::int64_t id, bool is_exhausted, std::int64_t now)
+stored_job_end predict_dead_letter(session& db, std::int64_t id, bool is_exhausted,
+                                   std::int64_t now)
 {
-    job_end end;
-    end.state = job_end::kind::dead;
+    stored_job_end end;
+    end.state = job_outcome::dead;
     dead_job& dead = end.death.emplace();
     dead.id = id;
     dead.last_error = is_exhausted ? core::lapsed_error : core::expired_error;

@@ -13,7 +13,7 @@ struct last_job {
     std::int64_t id = 0;
     std::optional<std::int64_t> enqueued_at = std::nullopt; ///< epoch seconds
     bool is_running = false;                                ///< a worker holds it
-    std::optional<job_end> end = std::nullopt;              ///< `nullopt` while it waits or runs
+    std::optional<stored_job_end> end = std::nullopt;       ///< `nullopt` while it waits or runs
 };
 
 /// Returns `nullopt` if the schedule has no recorded last job. `now` is in epoch seconds: a job

@@ -86,8 +86,8 @@ bool needs_own_table(const core::schedule& schedule)
 {
     const bool has_zone = schedule.expression.starts_with(core::zone_prefix);
     return has_zone || schedule.ends_at || schedule.runs_left || !schedule.next_fire_at ||
-           schedule.missed != core::missed_moments::all ||
-           schedule.overlap != core::overlap_policy::allow || schedule.jobs.any();
+           schedule.missed != missed_moments::all || schedule.overlap != overlap_policy::allow ||
+           schedule.jobs.any();
 }
 
 /// Throws if a trigger ignored a write. Otherwise the caller would rely on a schedule that does not
@@ -148,21 +148,22 @@ void put_shared_schedule(session& db, const core::schedule& schedule)
 
 void put_own_schedule(session& db, const core::schedule& schedule)
 {
-    const int written = sql::schedule::write::put_own(db, {.name = schedule.name,
-                                                           .queue = schedule.queue,
-                                                           .expression = schedule.expression,
-                                                           .payload = schedule.payload,
-                                                           .priority = schedule.priority,
-                                                           .expires_in = schedule.expires_in,
-                                                           .max_attempts = schedule.max_attempts,
-                                                           .is_enabled = schedule.is_enabled,
-                                                           .next_fire_at = schedule.next_fire_at,
-                                                           .ends_at = schedule.ends_at,
-                                                           .runs_left = schedule.runs_left,
-                                                           .missed = text_of(schedule.missed),
-                                                           .grace = schedule.grace,
-                                                           .overlap = text_of(schedule.overlap),
-                                                           .last_job = schedule.last_job});
+    const int written =
+        sql::schedule::write::put_own(db, {.name = schedule.name,
+                                           .queue = schedule.queue,
+                                           .expression = schedule.expression,
+                                           .payload = schedule.payload,
+                                           .priority = schedule.priority,
+                                           .expires_in = schedule.expires_in,
+                                           .max_attempts = schedule.max_attempts,
+                                           .is_enabled = schedule.is_enabled,
+                                           .next_fire_at = schedule.next_fire_at,
+                                           .ends_at = schedule.ends_at,
+                                           .runs_left = schedule.runs_left,
+                                           .missed = core::text_of(schedule.missed),
+                                           .grace = schedule.grace,
+                                           .overlap = core::text_of(schedule.overlap),
+                                           .last_job = schedule.last_job});
     require_written(written > 0, schedule.name);
 }
 

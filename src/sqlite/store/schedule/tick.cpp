@@ -54,7 +54,7 @@ std::int64_t dead_letter_occurrence(session& db, const core::schedule& schedule,
 
 bool is_blocked_by_overlap(session& db, const core::schedule& schedule, std::int64_t now)
 {
-    if (schedule.overlap != core::overlap_policy::skip || !schedule.last_job) {
+    if (schedule.overlap != overlap_policy::skip || !schedule.last_job) {
         return false;
     }
     const auto job =

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+
+namespace skein::inline v0_3 {
+
+/// The state of a job that the database holds.
+enum class job_state {
+    pending,    ///< it can be claimed
+    scheduled,  ///< waits until it is due, or is held
+    processing, ///< claimed; also after the lease has lapsed, until the next claim
+    finished,   ///< acknowledged; to keep it, see `queue_options::keep_finished`
+    dead,       ///< will not run again, see `dead_letters`
+    other,      ///< a state that skein does not know: no claim takes it
+};
+
+/// The states of a live job, as in `job_state`. For the other states, see `queue::list_finished`
+/// and `dead_letters`.
+enum class live_state { pending, scheduled, processing };
+
+/// What `enqueue` has done. Only a job with `unique_options` is ever changed or skipped.
+enum class enqueue_outcome {
+    created, ///< there is a new job
+    changed, ///< another job holds the key, and got the new payload or due time
+    skipped, ///< another job holds the key, and nothing has changed
+};
+
+/// A job that was enqueued, or the one that holds its key.
+struct enqueued_job {
+    /// The job's id. If the job holds its key for a `period`, it may already be gone.
+    std::int64_t id = 0;
+
+    /// Whether the job is new, or another job holds its unique key.
+    enqueue_outcome outcome = enqueue_outcome::created;
+
+    /// Returns whether there is a new job. Otherwise another job holds the key.
+    [[nodiscard]] bool is_created() const noexcept { return outcome == enqueue_outcome::created; }
+};
+
+/// The outcome of a retry.
+enum class retry_outcome {
+    stale,   ///< nothing was done: the job is no longer ours
+    waiting, ///< it will be claimed again
+    dead,    ///< that was its last attempt: it is now a dead letter
+};
+
+/// How a job has ended, see `job_end`.
+enum class job_outcome {
+    /// It was acknowledged, or its handler has returned.
+    finished,
+
+    /// It became a dead letter, which may have been removed or redriven since.
+    dead,
+
+    /// Cancelled with `queue::cancel`, `cancel_many` or `database::cancel_job`.
+    cancelled,
+
+    /// It has ended, and the file no longer knows how. Applies to jobs without a result or a dead
+    /// letter that were enqueued before skein 0.2 first wrote to the file, or before the last
+    /// 10,000 jobs that were cancelled or whose dead letters were removed. In a file that only
+    /// honker has written, it applies to all jobs without a result or a dead letter.
+    gone,
+
+    /// No job has had this id yet. On a server also: row-level security may be hiding the job.
+    unknown,
+};
+
+} // namespace skein::inline v0_3
