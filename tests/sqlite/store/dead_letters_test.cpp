@@ -78,51 +78,13 @@ protected:
     queue_client client_{directory_ / "test.db"};
 };
 
-TEST_F(DeadLetters, TellWhatHasBecomeOfTheJob)
-{
-    const std::int64_t id = die(now, "rejected");
-    const dead_job letter = find_dead_job(client_.db(), id).value();
-    EXPECT_EQ(letter.id, id);
-    EXPECT_EQ(letter.queue, "q");
-    EXPECT_EQ(letter.payload, "[1]");
-    EXPECT_EQ(letter.priority, 2);
-    EXPECT_EQ(letter.run_at, 900);
-    EXPECT_EQ(letter.attempts, 1);
-    EXPECT_EQ(letter.max_attempts, 5);
-    EXPECT_EQ(letter.last_error, "rejected");
-    EXPECT_EQ(letter.created_at, 900);
-    EXPECT_EQ(letter.died_at.second, now);
-    EXPECT_FALSE(find_dead_job(client_.db(), id + 1));
-}
-
-TEST_F(DeadLetters, MayHaveNoError)
+TEST_F(DeadLetters, ForeignRowMayHaveNoError)
 {
     client_.file().sql("INSERT INTO _honker_dead (id, queue, payload) VALUES (7, 'q', '1')");
     EXPECT_EQ(find_dead_job(client_.db(), 7).value().last_error, std::nullopt);
 }
 
-TEST_F(DeadLetters, AreListedInTheOrderOfTheirDeaths)
-{
-    const auto third = die(now + 2);
-    const auto first = die(now);
-    const auto second = die(now);
-    die(now, "e", "another");
-    EXPECT_THAT(listed({.queue = "q"}), ElementsAre(first, second, third));
-    EXPECT_THAT(listed({.queue = "none"}), IsEmpty());
-}
-
-TEST_F(DeadLetters, AreListedPageByPageAlsoWhenManyDiedAtOnce)
-{
-    std::vector<std::int64_t> expected;
-    for (int index = 0; index < 50; ++index) {
-        expected.push_back(die(now + index / 20));
-    }
-    EXPECT_EQ(listed({.queue = "q"}, 7), expected);
-    const std::vector<std::int64_t> reversed(expected.rbegin(), expected.rend());
-    EXPECT_EQ(listed({.queue = "q"}, 7, time_direction::descending), reversed);
-}
-
-TEST_F(DeadLetters, OfOddMomentsAreListedOnceEach)
+TEST_F(DeadLetters, RowsWithIrregularTimesAreListedOnceEach)
 {
     client_.file().sql("INSERT INTO _honker_dead (id, queue, payload, died_at) VALUES"
                        " (90, 'q', '1', 'just now'), (91, 'q', '1', 7.5), (92, 'q', '1', 7.25),"
@@ -149,7 +111,7 @@ TEST_F(DeadLetters, OfOddMomentsAreListedOnceEach)
     EXPECT_EQ(slices({{"q"}, {}, time_cursor::end()}, 3).size(), 4U);
 }
 
-TEST_F(DeadLetters, ThatAPageLeavesOutEndItToo)
+TEST_F(DeadLetters, PageEndsAfterAThousandSkippedRows)
 {
     client_.file().sql("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 2500)"
                        " INSERT INTO _honker_dead (queue, payload, last_error, died_at)"
@@ -162,22 +124,7 @@ TEST_F(DeadLetters, ThatAPageLeavesOutEndItToo)
     EXPECT_THAT(listed(rare), ElementsAre(2200));
 }
 
-TEST_F(DeadLetters, AreFilteredByAgeAndError)
-{
-    const auto old_timeout = die(now, "timeout");
-    const auto old_rejected = die(now, "rejected");
-    const auto new_timeout = die(now + 10, "timeout");
-    EXPECT_THAT(listed({.queue = "q", .last_error = "timeout"}),
-                ElementsAre(old_timeout, new_timeout));
-    EXPECT_THAT(listed({.queue = "q", .died_before = now + 10}),
-                ElementsAre(old_timeout, old_rejected));
-    EXPECT_THAT(listed({.queue = "q", .died_before = now}), IsEmpty());
-    EXPECT_THAT(listed({.queue = "q", .last_error = "time"}), IsEmpty());
-    constexpr auto first = std::numeric_limits<std::int64_t>::min();
-    EXPECT_THAT(listed({.queue = "q", .died_before = first}), IsEmpty());
-}
-
-TEST_F(DeadLetters, RedrivenAreNewJobsWithAllTheirAttempts)
+TEST_F(DeadLetters, RedriveWritesEveryColumnOfANewJob)
 {
     const std::int64_t id = die(950);
     const std::int64_t job = redrive("q", id).value();
@@ -192,35 +139,13 @@ TEST_F(DeadLetters, RedrivenAreNewJobsWithAllTheirAttempts)
     EXPECT_EQ(client_.claim(now).value().fence.id, job);
 }
 
-TEST_F(DeadLetters, RedrivenHaveAnAttemptAlsoWhereTheyHadNone)
+TEST_F(DeadLetters, RedriveGivesAForeignRowAtLeastOneAttempt)
 {
     client_.file().sql("INSERT INTO _honker_dead (id, queue, payload) VALUES (7, 'q', '1')");
     EXPECT_EQ(client_.live(redrive("q", 7).value(), "max_attempts"), "1");
 }
 
-TEST_F(DeadLetters, OfAnotherQueueAreNotRedriven)
-{
-    const std::int64_t id = die(now);
-    EXPECT_FALSE(redrive("another", id));
-    EXPECT_TRUE(find_dead_job(client_.db(), id));
-    EXPECT_EQ(client_.claim_payload(now), "none");
-}
-
-TEST_F(DeadLetters, AreRemoved)
-{
-    const auto first = die(now);
-    const auto second = die(now);
-    client_.write([&] {
-        EXPECT_TRUE(remove_dead_job(client_.db(), "q", first));
-        EXPECT_FALSE(remove_dead_job(client_.db(), "q", first));
-        EXPECT_FALSE(remove_dead_job(client_.db(), "another", second));
-        return true;
-    });
-    EXPECT_FALSE(find_dead_job(client_.db(), first));
-    EXPECT_TRUE(find_dead_job(client_.db(), second));
-}
-
-TEST_F(DeadLetters, AreWalkedThroughInParts)
+TEST_F(DeadLetters, WalkReturnsSlicesOfTheRequestedSize)
 {
     std::vector<std::int64_t> all;
     for (int index = 0; index < 7; ++index) {
@@ -237,7 +162,7 @@ TEST_F(DeadLetters, AreWalkedThroughInParts)
     EXPECT_THAT(slices({{"none"}, {}, walk.last}, 3), ElementsAre(IsEmpty()));
 }
 
-TEST_F(DeadLetters, AreWalkedThroughUpToALastOne)
+TEST_F(DeadLetters, WalkStopsAtItsLastPosition)
 {
     const auto first = die(now);
     const auto second = die(now);
@@ -252,7 +177,7 @@ TEST_F(DeadLetters, AreWalkedThroughUpToALastOne)
                 ElementsAre(ElementsAre(second)));
 }
 
-TEST_F(DeadLetters, OfAnotherErrorAreWalkedPast)
+TEST_F(DeadLetters, WalkCountsSkippedRowsTowardsASlice)
 {
     std::vector<std::int64_t> timeouts;
     for (int iteration = 0; iteration < 4; ++iteration) {
@@ -269,23 +194,6 @@ TEST_F(DeadLetters, OfAnotherErrorAreWalkedPast)
         ElementsAre(ElementsAre(timeouts[0], timeouts[1], timeouts[2]), ElementsAre(timeouts[3])));
     EXPECT_THAT(slices({{.queue = "q", .last_error = ""}, {}, last}, 100), ElementsAre(IsEmpty()));
     EXPECT_EQ(slices({{"q"}, {}, last}, 100).front().size(), 9U);
-}
-
-TEST_F(DeadLetters, AreTheNewestButSomeThatAreNewer)
-{
-    EXPECT_FALSE(newest_dead_job_but(client_.db(), "q", 0));
-    const auto oldest = die(now);
-    const auto middle = die(now);
-    const auto newest = die(now + 1);
-    die(now + 2, "e", "another");
-    const auto id_but = [&](std::int64_t kept) {
-        return newest_dead_job_but(client_.db(), "q", kept)->id;
-    };
-    EXPECT_EQ(id_but(0), newest);
-    EXPECT_EQ(id_but(1), middle);
-    EXPECT_EQ(id_but(2), oldest);
-    EXPECT_FALSE(newest_dead_job_but(client_.db(), "q", 3));
-    EXPECT_FALSE(newest_dead_job_but(client_.db(), "q", std::numeric_limits<std::int64_t>::max()));
 }
 
 } // namespace

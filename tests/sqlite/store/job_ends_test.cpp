@@ -1,3 +1,5 @@
+// What remains of a job after it has ended: its result, or a record that it was removed.
+
 #include "sqlite/store/queue/results.hpp"
 #include "sqlite/store/queue_client.hpp"
 #include "support/common_values.hpp"
@@ -6,24 +8,94 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <limits>
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace {
+
+namespace results_sql = skein::sqlite::sql::queue::results;
 
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
 using skein::job_outcome;
+using ::testing::ElementsAre;
+
+class JobResults : public ::testing::Test {
+protected:
+    void save(std::int64_t job, std::string_view value, std::int64_t ttl, std::int64_t time = now)
+    {
+        client_.write([&] {
+            save_job_result(client_.db(), job, value, ttl, time);
+            return true;
+        });
+    }
+
+    std::string get(std::int64_t job, std::int64_t time = now)
+    {
+        return find_job_result(client_.db(), job, time).value_or("none");
+    }
+
+    [[nodiscard]] std::vector<std::string> left() const
+    {
+        return client_.file().sql("SELECT job_id FROM _honker_results ORDER BY job_id");
+    }
+
+    skein::support::temporary_directory directory_;
+    queue_client client_{directory_ / "test.db"};
+};
+
+TEST_F(JobResults, NonPositiveTtlStoresNoExpiry)
+{
+    save(1, "1", 0);
+    save(2, "2", -5);
+    save(3, "3", std::numeric_limits<std::int64_t>::max());
+    constexpr std::int64_t late = 1'000'000'000'000;
+    EXPECT_EQ(get(1, late) + get(2, late) + get(3, late), "123");
+    EXPECT_THAT(client_.file().sql("SELECT expires_at FROM _honker_results ORDER BY job_id"),
+                ElementsAre("NULL", "NULL", "9223372036854775807"));
+}
+
+TEST_F(JobResults, SecondSaveReplacesValueAndKeepsCreationTime)
+{
+    save(7, "1", 60);
+    save(7, "2", 0, now + 10);
+    EXPECT_EQ(client_.file().value("SELECT value, created_at, expires_at FROM _honker_results"),
+              "2|1000|NULL");
+}
+
+TEST_F(JobResults, ForeignNullValueIsNoResult)
+{
+    client_.file().sql("INSERT INTO _honker_results (job_id) VALUES (7)");
+    EXPECT_EQ(get(7), "none");
+}
+
+TEST_F(JobResults, PruningByCountKeepsTheLatestSaves)
+{
+    for (int index = 0; index < 10; ++index) {
+        save(index, "1", 0, now - index / 2);
+    }
+    const auto keep = [&](std::int64_t kept, std::int64_t max_count) {
+        return client_.write([&] {
+            return results_sql::prune_results_beyond(client_.db(),
+                                                     {.keep = kept, .limit = max_count});
+        });
+    };
+    EXPECT_EQ(keep(10, all), 0);
+    EXPECT_EQ(keep(3, 5), 5);
+    EXPECT_EQ(keep(3, 5), 2);
+    EXPECT_THAT(left(), ElementsAre("0", "1", "3"));
+    EXPECT_EQ(keep(0, all), 3);
+}
 
 class JobEnds : public ::testing::Test {
 protected:
-    std::string find(std::int64_t id, std::int64_t time = now)
+    std::string find(std::int64_t id)
     {
-        const std::optional<stored_job_end> end = find_job_end(client_.db(), id, time);
+        const std::optional<stored_job_end> end = find_job_end(client_.db(), id, now);
         if (!end) {
             return "live";
-        }
-        if (end->result) {
-            return *end->result;
         }
         switch (end->state) {
         case job_outcome::finished:
@@ -39,19 +111,11 @@ protected:
         }
     }
 
-    void save(std::int64_t id, std::string_view value, std::int64_t ttl)
-    {
-        client_.write([&] {
-            save_job_result(client_.db(), id, value, ttl, now);
-            return true;
-        });
-    }
-
     skein::support::temporary_directory directory_;
     queue_client client_{directory_ / "test.db"};
 };
 
-TEST_F(JobEnds, AreNotThereWhileTheJobIsLiveInWhateverState)
+TEST_F(JobEnds, JobInAnyStoredStateIsLive)
 {
     const std::int64_t id = client_.enqueue("1", now);
     EXPECT_EQ(find(id), "live");
@@ -61,18 +125,7 @@ TEST_F(JobEnds, AreNotThereWhileTheJobIsLiveInWhateverState)
     }
 }
 
-TEST_F(JobEnds, AreResultsWhereverTheJobIs)
-{
-    const std::int64_t id = client_.enqueue("1", now);
-    save(id, "2", 60);
-    EXPECT_EQ(find(id), "2");
-    const auto claimed = client_.claim(now);
-    EXPECT_TRUE(client_.fail(claimed->fence, "no", now));
-    EXPECT_EQ(find(id), "2");
-    EXPECT_EQ(find(id, now + 60), "dead: no") << "its time is over";
-}
-
-TEST_F(JobEnds, AreDoneWithoutAResultForAJobThatWasAcknowledged)
+TEST_F(JobEnds, AckedJobIsFinishedAndUnusedIdIsUnknown)
 {
     const std::int64_t id = client_.enqueue("1", now);
     EXPECT_FALSE(client_.cancel("another queue", id));
@@ -92,7 +145,7 @@ protected:
     }
 };
 
-TEST_F(RemovedJobs, AreTheCancelledAndThoseWhoseDeadLetterWasRemoved)
+TEST_F(RemovedJobs, OutcomeSurvivesForeignDeletionOfTheDeadLetter)
 {
     const std::int64_t cancelled = client_.enqueue("1", now);
     const std::int64_t buried = client_.enqueue("2", now);
@@ -108,7 +161,7 @@ TEST_F(RemovedJobs, AreTheCancelledAndThoseWhoseDeadLetterWasRemoved)
     EXPECT_EQ(find(done), "done");
 }
 
-TEST_F(RemovedJobs, AreNotThoseThatAnotherProgramHasPutBackUnderTheirNumbers)
+TEST_F(RemovedJobs, JobRequeuedUnderItsOldIdIsNotRecordedAsDead)
 {
     client_.enqueue("0", now);
     const std::int64_t id = client_.enqueue("1", now);
@@ -121,7 +174,7 @@ TEST_F(RemovedJobs, AreNotThoseThatAnotherProgramHasPutBackUnderTheirNumbers)
     EXPECT_EQ(find(id), "done");
 }
 
-TEST_F(RemovedJobs, AreRememberedInABoundedNumber)
+TEST_F(RemovedJobs, RecordKeepsOnlyTheNewestJobs)
 {
     client_.file().sql("WITH RECURSIVE n(i) AS (VALUES (1) UNION ALL SELECT i + 2 FROM n"
                        " WHERE i < 50000) INSERT INTO _honker_dead (id, queue, payload)"
@@ -134,7 +187,7 @@ TEST_F(RemovedJobs, AreRememberedInABoundedNumber)
     EXPECT_EQ(find(2), "gone") << "nobody knows any longer";
 }
 
-TEST_F(RemovedJobs, MayBeAllOfThoseFromBeforeTheTable)
+TEST_F(RemovedJobs, JobThatEndedBeforeTheRecordBeganIsGone)
 {
     client_.file().sql("DROP TABLE _skein_removed_jobs");
     const std::int64_t id = client_.enqueue("1", now);

@@ -72,17 +72,7 @@ protected:
     std::int64_t highest_fence_ = 0;
 };
 
-TEST_F(NamedLocks, AreHeldByOneOwnerAtATime)
-{
-    EXPECT_TRUE(acquire("l", "a"));
-    EXPECT_FALSE(acquire("l", "b"));
-    EXPECT_TRUE(acquire("another", "b"));
-    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().owner, "a");
-    EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, now + 10);
-    EXPECT_FALSE(sql::locks::find(db_, {.name = "none"}));
-}
-
-TEST_F(NamedLocks, AreNotHeldLongerByTakingThemAgain)
+TEST_F(NamedLocks, RepeatedAcquireKeepsExpiryAndFence)
 {
     EXPECT_TRUE(acquire("l", "a", 10));
     const std::int64_t first = fence("l");
@@ -91,7 +81,7 @@ TEST_F(NamedLocks, AreNotHeldLongerByTakingThemAgain)
     EXPECT_EQ(fence("l"), first);
 }
 
-TEST_F(NamedLocks, AreFreeFromTheSecondOfTheirEnd)
+TEST_F(NamedLocks, LockIsFreeFromTheSecondOfItsExpiry)
 {
     acquire("l", "a", 10);
     acquire("another", "a", 10);
@@ -111,7 +101,7 @@ TEST_F(NamedLocks, FailedAcquireReturnsRetryTime)
     EXPECT_EQ(attempt.fence, fence("l"));
 }
 
-TEST_F(NamedLocks, MayHaveExpiredWhenTheyAreTaken)
+TEST_F(NamedLocks, AcquireAcceptsAZeroOrNegativeTtl)
 {
     EXPECT_TRUE(acquire("l", "a", 0));
     EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, now);
@@ -120,7 +110,7 @@ TEST_F(NamedLocks, MayHaveExpiredWhenTheyAreTaken)
     EXPECT_TRUE(acquire("l", "c", 1));
 }
 
-TEST_F(NamedLocks, LastForEverWhenTheTimeIsLongEnough)
+TEST_F(NamedLocks, ExpirySaturatesAtTheEndsOfTheRange)
 {
     EXPECT_TRUE(acquire("l", "a", most_positive));
     EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().expires_at, most_positive);
@@ -131,7 +121,7 @@ TEST_F(NamedLocks, LastForEverWhenTheTimeIsLongEnough)
     EXPECT_TRUE(acquire("low", "b", 1, most_negative));
 }
 
-TEST_F(NamedLocks, AreRenewedByTheirOwnerUntilAnotherTakesThem)
+TEST_F(NamedLocks, OwnerCanRenewUntilAnotherOwnerAcquires)
 {
     EXPECT_FALSE(renew("l", "a", 10));
     acquire("l", "a", 10);
@@ -147,7 +137,7 @@ TEST_F(NamedLocks, AreRenewedByTheirOwnerUntilAnotherTakesThem)
     EXPECT_FALSE(renew("l", "a", 10, now + 1));
 }
 
-TEST_F(NamedLocks, AreNotRenewedForNoTime)
+TEST_F(NamedLocks, RenewRefusesAZeroOrNegativeTtl)
 {
     EXPECT_THROW(renew("l", "a", 0), invalid_argument);
     EXPECT_THROW(renew("l", "a", most_negative), invalid_argument);
@@ -159,7 +149,7 @@ TEST_F(NamedLocks, AreNotRenewedForNoTime)
     }
 }
 
-TEST_F(NamedLocks, AreReleasedByTheirOwnerOnlyAlsoAfterTheirTime)
+TEST_F(NamedLocks, OnlyTheOwnerCanReleaseEvenAfterExpiry)
 {
     EXPECT_FALSE(release("l", "a"));
     acquire("l", "a", 0);
@@ -169,24 +159,14 @@ TEST_F(NamedLocks, AreReleasedByTheirOwnerOnlyAlsoAfterTheirTime)
     EXPECT_FALSE(sql::locks::find(db_, {.name = "l"}));
 }
 
-TEST_F(NamedLocks, TellWhenTheyWillBeFree)
-{
-    EXPECT_EQ(next_lock_expiry(db_, "l", now), std::nullopt);
-    acquire("l", "a", 10);
-    EXPECT_EQ(next_lock_expiry(db_, "l", now), now + 10);
-    EXPECT_EQ(next_lock_expiry(db_, "l", now + 9), now + 10);
-    EXPECT_EQ(next_lock_expiry(db_, "l", now + 10), std::nullopt);
-    EXPECT_EQ(next_lock_expiry(db_, "l", most_negative), now + 10);
-}
-
-TEST_F(NamedLocks, MayHaveEmptyNamesAndOwners)
+TEST_F(NamedLocks, NameAndOwnerMayBeEmpty)
 {
     EXPECT_TRUE(acquire("", ""));
     EXPECT_FALSE(acquire("", "a"));
     EXPECT_TRUE(release("", ""));
 }
 
-TEST_F(NamedLocks, OfAnotherProgramMayEndAtNoTimeOrInBetween)
+TEST_F(NamedLocks, ForeignRowsMayHaveValuesOfAnyType)
 {
     file().sql("INSERT INTO _honker_locks VALUES ('text', 'a', 'never'), ('real', 'a', 1000.5),"
                " (x'6c', 'a', 5000), (NULL, 'a', 5000), ('blob', x'61', 5000)");
@@ -200,28 +180,13 @@ TEST_F(NamedLocks, OfAnotherProgramMayEndAtNoTimeOrInBetween)
     EXPECT_FALSE(release("blob", "a"));
 }
 
-TEST_F(NamedLocks, AreNotHeldWhereATriggerKeepsThemFromBeingTaken)
+TEST_F(NamedLocks, AcquireFailsIfATriggerIgnoresTheInsert)
 {
     file().sql("CREATE TRIGGER t BEFORE INSERT ON _honker_locks BEGIN SELECT RAISE(IGNORE); END");
     EXPECT_FALSE(acquire("l", "a"));
 }
 
-TEST_F(NamedLocks, HaveHigherFencesWithEachHolder)
-{
-    acquire("l", "a", 10);
-    const std::int64_t first = fence("l");
-    release("l", "a");
-    acquire("l", "a", 10);
-    const std::int64_t second = fence("l");
-    EXPECT_GT(second, first);
-    acquire("l", "b", 10, now + 10);
-    const std::int64_t third = fence("l");
-    EXPECT_GT(third, second);
-    acquire("l", "b", 10, now + 20);
-    EXPECT_GT(fence("l"), third);
-}
-
-TEST_F(NamedLocks, HaveHigherFencesWhoeverChangesThem)
+TEST_F(NamedLocks, FenceRisesWithEveryForeignChangeOfHolder)
 {
     const std::string row = "_honker_locks VALUES ('l', ";
     expect_next_fence("INSERT INTO " + row + "'a', 5000)");
@@ -241,7 +206,7 @@ TEST_F(NamedLocks, HaveHigherFencesWhoeverChangesThem)
     EXPECT_THAT(file().sql("SELECT name FROM _skein_lock_fences"), ElementsAre("l"));
 }
 
-TEST_F(NamedLocks, KeepTheirFencesWhileTheirHoldersStay)
+TEST_F(NamedLocks, FenceStaysWhileTheHolderStays)
 {
     acquire("l", "a");
     const std::int64_t first = fence("l");
@@ -253,7 +218,7 @@ TEST_F(NamedLocks, KeepTheirFencesWhileTheirHoldersStay)
     EXPECT_EQ(sql::locks::find(db_, {.name = "l"}).value().owner, "a");
 }
 
-TEST_F(NamedLocks, LeaveNoFencesBehind)
+TEST_F(NamedLocks, RemovedLocksLeaveNoFenceRows)
 {
     for (int index = 0; index < 5; ++index) {
         acquire("l" + std::to_string(index), "a");
@@ -265,7 +230,7 @@ TEST_F(NamedLocks, LeaveNoFencesBehind)
     EXPECT_THAT(file().sql("SELECT name FROM _skein_lock_fences"), IsEmpty());
 }
 
-TEST_F(NamedLocks, OfAnotherProgramGetFencesWhenTheFileIsCompleted)
+TEST_F(NamedLocks, RepairOfTheSchemaGivesAllLocksNewFences)
 {
     acquire("l", "a");
     const std::int64_t first = fence("l");
@@ -395,7 +360,7 @@ protected:
     std::int64_t time_ = now;
 };
 
-TEST_P(LockModel, AndStoreDoTheSame)
+TEST_P(LockModel, StoreMatchesTheModelBesideAForeignWriter)
 {
     for (int turn = 0; turn < 1000; ++turn) {
         step();

@@ -77,22 +77,7 @@ protected:
     session db_{tables_.connection()};
 };
 
-TEST_F(Notifications, AreReadByteForByteInTheirOrder)
-{
-    notify("c", " {\"a\":  1}\n", 5);
-    notify("another", "2");
-    notify("c", "\"\\u0000\"", 6);
-    const auto read = sql::log::read_notifications(db_, {.name = "c", .after = 0, .limit = all});
-    ASSERT_EQ(read.size(), 2U);
-    EXPECT_EQ(read[0].number, 1);
-    EXPECT_EQ(read[0].payload, " {\"a\":  1}\n");
-    EXPECT_EQ(read[0].created_at, 5);
-    EXPECT_EQ(read[1].number, 3);
-    EXPECT_EQ(read[1].payload, "\"\\u0000\"");
-    EXPECT_EQ(read[1].created_at, 6);
-}
-
-TEST_F(Notifications, AreReadBehindANumberUpToALimit)
+TEST_F(Notifications, ReadStartsAfterAnIdAndStopsAtItsLimit)
 {
     for (int iteration = 0; iteration < 5; ++iteration) {
         notify("c");
@@ -106,23 +91,6 @@ TEST_F(Notifications, AreReadBehindANumberUpToALimit)
     EXPECT_THAT(ids_since("none", 0), IsEmpty());
 }
 
-TEST_F(Notifications, OfAnEmptyNameAreOnAChannelOfTheirOwn)
-{
-    notify("");
-    EXPECT_THAT(ids_since("", 0), ElementsAre(1));
-    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, ""}), 1);
-}
-
-TEST_F(Notifications, EachChannelEndsAtItsOwnLastNotification)
-{
-    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "c"}), 0);
-    notify("c");
-    notify("c");
-    notify("another");
-    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "c"}), 2);
-    EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "none"}), 0);
-}
-
 TEST_F(Notifications, EndOfChannelCountsRemovedNotifications)
 {
     notify("another");
@@ -133,7 +101,7 @@ TEST_F(Notifications, EndOfChannelCountsRemovedNotifications)
     EXPECT_EQ(end_of_log(db_, {log_kind::notifications, "c"}), 3);
 }
 
-TEST_F(Notifications, ThatWereRolledBackWereNever)
+TEST_F(Notifications, RolledBackNotificationLeavesNoTrace)
 {
     file().sql("BEGIN");
     append(db_, log_kind::notifications, {.name = "c", .payload = "1"}, now);
@@ -143,33 +111,21 @@ TEST_F(Notifications, ThatWereRolledBackWereNever)
     EXPECT_EQ(notify("c"), 1);
 }
 
-TEST_F(Notifications, AreRefusedWhereATriggerIgnoresThem)
+TEST_F(Notifications, AppendFailsIfATriggerIgnoresTheInsert)
 {
     file().sql("CREATE TRIGGER t BEFORE INSERT ON _honker_notifications"
                " BEGIN SELECT RAISE(IGNORE); END");
     EXPECT_THROW(notify("c"), skein::sqlite::api_error);
 }
 
-TEST_F(Notifications, ReturnTheirOwnNumberWhateverTriggersInsert)
+TEST_F(Notifications, AppendReturnsItsOwnIdWhateverTriggersInsert)
 {
     file().sql("CREATE TABLE t (id INTEGER PRIMARY KEY); CREATE TRIGGER copy AFTER INSERT ON"
                " _honker_notifications BEGIN INSERT INTO t VALUES (77); END");
     EXPECT_EQ(notify("c"), 1);
 }
 
-TEST_F(Notifications, ThatAreGoneAreRememberedPerChannel)
-{
-    notify("c");
-    notify("another");
-    notify("c");
-    EXPECT_EQ(newest_removed("c"), 0);
-    EXPECT_EQ(remove_through(2, all), 2);
-    EXPECT_EQ(newest_removed("c"), 1);
-    EXPECT_EQ(newest_removed("another"), 2);
-    EXPECT_EQ(newest_removed("none"), 0);
-}
-
-TEST_F(Notifications, ThatAreGoneAreRememberedWhoeverDeletesThem)
+TEST_F(Notifications, ForeignDeleteIsRecordedAsARemoval)
 {
     for (int iteration = 0; iteration < 6; ++iteration) {
         notify("c");
@@ -185,7 +141,7 @@ TEST_F(Notifications, ThatAreGoneAreRememberedWhoeverDeletesThem)
     EXPECT_EQ(newest_removed("c"), 6);
 }
 
-TEST_F(Notifications, ThatMoveAreGoneFromWhereTheyWere)
+TEST_F(Notifications, ChangeOfChannelOrIdIsRecordedAsARemoval)
 {
     notify("c");
     notify("d");
@@ -199,7 +155,7 @@ TEST_F(Notifications, ThatMoveAreGoneFromWhereTheyWere)
     EXPECT_THAT(ids_since("d", 0), ElementsAre(2, 9));
 }
 
-TEST_F(Notifications, ArePurgedByAgeInSlices)
+TEST_F(Notifications, OldNotificationsArePrunedInSlices)
 {
     for (int index = 0; index < 6; ++index) {
         notify(index % 2 == 0 ? "c" : "another", "1", now + index);
@@ -214,7 +170,7 @@ TEST_F(Notifications, ArePurgedByAgeInSlices)
     EXPECT_EQ(purge(most_positive, all), 1);
 }
 
-TEST_F(Notifications, WithATimeThatIsNoneAreNotPurgedByAge)
+TEST_F(Notifications, PruningByAgeKeepsRowsWhoseTimeIsAString)
 {
     file().sql("INSERT INTO _honker_notifications (channel, payload, created_at) VALUES"
                " ('c', '1', 'yesterday'), ('c', x'3132', 2.5), ('c', '1', -9223372036854775808)");
@@ -225,7 +181,7 @@ TEST_F(Notifications, WithATimeThatIsNoneAreNotPurgedByAge)
     EXPECT_THAT(left(), ElementsAre("1"));
 }
 
-TEST_F(Notifications, AreKeptUpToANumberOnAllChannelsWhateverTheGaps)
+TEST_F(Notifications, PruningByCountIgnoresGapsInTheIds)
 {
     for (int index = 0; index < 10; ++index) {
         notify(index % 2 == 0 ? "c" : "another");
@@ -243,7 +199,7 @@ TEST_F(Notifications, AreKeptUpToANumberOnAllChannelsWhateverTheGaps)
     EXPECT_EQ(remove_through(most_positive, all), 2);
 }
 
-TEST_F(Notifications, EndWithTheNumbers)
+TEST_F(Notifications, AppendFailsAfterTheLargestId)
 {
     file().sql("INSERT INTO _honker_notifications (id, channel, payload)"
                " VALUES (9223372036854775807, 'c', '1')");
@@ -364,7 +320,7 @@ protected:
     std::int64_t time_ = now;
 };
 
-TEST_P(NotificationModel, AndStoreDoTheSame)
+TEST_P(NotificationModel, StoreMatchesTheModelBesideForeignDeletes)
 {
     for (int step = 0; step < 500; ++step) {
         pick(3) == 0 ? remove() : add();

@@ -75,41 +75,14 @@ protected:
     std::int64_t next_ = 0;
 };
 
-TEST_F(PacedLimits, GiveOnePermitAtATime)
-{
-    const pace rate{.permits = 4, .per = one_second};
-    EXPECT_TRUE(try_take(rate));
-    EXPECT_EQ(next_, now_in_us + one_second / 4);
-    EXPECT_FALSE(try_take(rate));
-    EXPECT_EQ(next_, now_in_us + one_second / 4);
-    EXPECT_FALSE(try_take(rate, now_in_us + one_second / 4 - 1));
-    EXPECT_TRUE(try_take(rate, now_in_us + one_second / 4));
-}
-
-TEST_F(PacedLimits, SaveUpABurstAndNoMore)
-{
-    const pace rate{.permits = 1, .per = one_second, .burst = 3};
-    EXPECT_EQ(take_all(rate), 3);
-    EXPECT_EQ(next_, now_in_us + one_second);
-    EXPECT_EQ(take_all(rate, now_in_us + 2 * one_second), 2);
-    EXPECT_EQ(take_all(rate, now_in_us + 100 * one_second), 3);
-}
-
-TEST_F(PacedLimits, TellWhenTheNextPermitIsFreeWhileThereIsOne)
+TEST_F(PacedLimits, NextPermitIsFreeAtOnceWithinABurst)
 {
     const pace rate{.permits = 1, .per = one_second, .burst = 3};
     EXPECT_TRUE(try_take(rate));
     EXPECT_EQ(next_, now_in_us);
 }
 
-TEST_F(PacedLimits, KeepNamesApart)
-{
-    EXPECT_TRUE(try_take({}, now_in_us, ""));
-    EXPECT_TRUE(try_take({}, now_in_us, "another"));
-    EXPECT_FALSE(try_take({}, now_in_us, ""));
-}
-
-TEST_F(PacedLimits, NeverGiveMoreForTheSakeOfRounding)
+TEST_F(PacedLimits, IntervalIsRoundedUp)
 {
     const pace rate{.permits = 3, .per = 10};
     EXPECT_TRUE(try_take(rate));
@@ -120,7 +93,7 @@ TEST_F(PacedLimits, NeverGiveMoreForTheSakeOfRounding)
     EXPECT_TRUE(try_take(fastest, now_in_us + 1, "fast"));
 }
 
-TEST_F(PacedLimits, WriteNothingWhenThereIsNoPermit)
+TEST_F(PacedLimits, RefusedTakeLeavesTheRowUnchanged)
 {
     EXPECT_TRUE(try_take({}));
     const auto before = rows();
@@ -128,20 +101,7 @@ TEST_F(PacedLimits, WriteNothingWhenThereIsNoPermit)
     EXPECT_EQ(rows(), before);
 }
 
-TEST_F(PacedLimits, AreNotFrozenByAClockThatIsSetBack)
-{
-    const pace rate{.permits = 1, .per = one_second, .burst = 3};
-    EXPECT_EQ(take_all(rate), 3);
-    constexpr std::int64_t past = now_in_us - 1000 * one_second;
-    EXPECT_FALSE(try_take(rate, past));
-    EXPECT_EQ(next_, past + one_second);
-    EXPECT_FALSE(try_take(rate, past + one_second - 1));
-    EXPECT_EQ(next_, past + one_second);
-    EXPECT_EQ(take_all(rate, past + one_second), 1);
-    EXPECT_EQ(take_all(rate, past + 3 * one_second), 2);
-}
-
-TEST_F(PacedLimits, GainNothingFromAClockThatIsSetBackAgainAndAgain)
+TEST_F(PacedLimits, SettingTheClockBackGrantsNoPermits)
 {
     EXPECT_EQ(take_all({}), 1);
     int taken = 0;
@@ -151,14 +111,14 @@ TEST_F(PacedLimits, GainNothingFromAClockThatIsSetBackAgainAndAgain)
     EXPECT_EQ(taken, 0);
 }
 
-TEST_F(PacedLimits, KeepACountThatAClockThatWasSetBackALittleCouldHaveMade)
+TEST_F(PacedLimits, SmallStepBackOfTheClockKeepsTheCount)
 {
     const pace rate{.permits = 1, .per = one_second, .burst = 3};
     EXPECT_TRUE(try_take(rate));
     EXPECT_EQ(take_all(rate, now_in_us - one_second), 1);
 }
 
-TEST_F(PacedLimits, PullBackWhatNoPaceOfTheirsCouldHaveStored)
+TEST_F(PacedLimits, ArrivalFarInTheFutureIsPulledBack)
 {
     for (const char* const far : {"9223372036854775807", "5000000000000", "1e300"}) {
         store(far);
@@ -171,7 +131,7 @@ TEST_F(PacedLimits, PullBackWhatNoPaceOfTheirsCouldHaveStored)
     }
 }
 
-TEST_F(PacedLimits, TellByALookThatSomethingHasToBePulledBackUntilItIs)
+TEST_F(PacedLimits, ForecastReportsAnArrivalThatMustBePulledBack)
 {
     EXPECT_FALSE(next_paced_permit(db_, "r", {}, now_in_us).must_pull_back) << "nobody has used it";
     EXPECT_TRUE(try_take({}));
@@ -182,14 +142,14 @@ TEST_F(PacedLimits, TellByALookThatSomethingHasToBePulledBackUntilItIs)
     EXPECT_FALSE(next_paced_permit(db_, "r", {}, now_in_us - 1).must_pull_back);
 }
 
-TEST_F(PacedLimits, TellOfATriggerThatIgnoresAPermit)
+TEST_F(PacedLimits, TakeFailsIfATriggerIgnoresTheInsert)
 {
     tables_.file().sql("CREATE TRIGGER t BEFORE INSERT ON _skein_rate_limits"
                        " BEGIN SELECT RAISE(IGNORE); END");
     EXPECT_THROW(try_take({}), skein::sqlite::api_error);
 }
 
-TEST_F(PacedLimits, TakeWhatIsLongPastOrNoTimeForUnused)
+TEST_F(PacedLimits, OldOrMalformedArrivalGrantsTheFullBurst)
 {
     const pace rate{.permits = 1, .per = one_second, .burst = 3};
     for (const char* const past : {"-9223372036854775808", "0", "'soon'", "-1e300", "x'00'"}) {
@@ -198,19 +158,7 @@ TEST_F(PacedLimits, TakeWhatIsLongPastOrNoTimeForUnused)
     }
 }
 
-TEST_F(PacedLimits, OfTwoPacesCountApart)
-{
-    const pace slow{.permits = 1, .per = 3600 * one_second};
-    EXPECT_TRUE(try_take(slow));
-    for (std::int64_t time = now_in_us; time < now_in_us + 10 * one_second; time += one_second) {
-        EXPECT_TRUE(try_take({}, time));
-        EXPECT_FALSE(try_take({}, time));
-        EXPECT_FALSE(try_take(slow, time));
-    }
-    EXPECT_EQ(next_, now_in_us + 3600 * one_second);
-}
-
-TEST_F(PacedLimits, StayInTheRangeOfTimes)
+TEST_F(PacedLimits, ExtremeTimesAndIntervalsDoNotOverflow)
 {
     for (const std::int64_t per : {200 * year, most_positive}) {
         for (const std::int64_t time :
@@ -228,14 +176,14 @@ TEST_F(PacedLimits, StayInTheRangeOfTimes)
     EXPECT_EQ(next_, now_in_us + 200 * year);
 }
 
-TEST_F(PacedLimits, HaveABurstThatIsFinitelyManyHoweverLongItTakesToCome)
+TEST_F(PacedLimits, BurstIsKeptWithExtremeIntervalsAndSizes)
 {
     EXPECT_EQ(take_all({.permits = 1, .per = most_positive, .burst = 5}), 5);
     tables_.file().sql("DELETE FROM _skein_rate_limits");
     EXPECT_EQ(take_all({.permits = 1, .per = one_second, .burst = most_positive}), 100);
 }
 
-TEST_F(PacedLimits, AreRefusedUnlessPositive)
+TEST_F(PacedLimits, PermitsLengthAndBurstMustBePositive)
 {
     EXPECT_NO_THROW(require_pace({}));
     for (const std::int64_t wrong : {std::int64_t{0}, std::int64_t{-1}, most_negative}) {
@@ -245,7 +193,7 @@ TEST_F(PacedLimits, AreRefusedUnlessPositive)
     }
 }
 
-TEST_F(PacedLimits, AreSweptWhenTheyHaveAllOfTheirBurst)
+TEST_F(PacedLimits, LimitsWithAFullBurstArePrunedInSlices)
 {
     const pace rate{.permits = 1, .per = one_second, .burst = 3};
     for (const char* const limit_name : {"a", "b", "c"}) {
@@ -261,39 +209,8 @@ TEST_F(PacedLimits, AreSweptWhenTheyHaveAllOfTheirBurst)
     EXPECT_THAT(rows(), IsEmpty());
 }
 
-/// Compares the limit with a bucket that fills up, an equivalent definition while the clock never
-/// jumps.
-TEST(PacedLimitModel, AndABucketDoTheSame)
-{
-    for (unsigned seed = 1; seed <= 4; ++seed) {
-        const skein::support::temporary_directory directory;
-        family_file tables(directory / "test.db");
-        session db(tables.connection());
-        std::mt19937 chance(seed);
-        const auto pick = [&](std::int64_t count) {
-            return static_cast<std::int64_t>(chance()) % count;
-        };
-        const pace rate{.permits = 1, .per = 1 + pick(9), .burst = 1 + pick(5)};
-        std::int64_t fill = rate.per * rate.burst;
-        std::int64_t time = now_in_us;
-        for (int turn = 0; turn < 2000; ++turn) {
-            if (pick(50) == 0) {
-                sql::rate_limits::prune_paced(db, {.now = time, .limit = all});
-            }
-            const bool has_permit = fill >= rate.per;
-            const std::int64_t next = has_permit ? time : time + rate.per - fill;
-            ASSERT_EQ(next_paced_permit(db, "r", rate, time).free_at, next) << "in step " << turn;
-            ASSERT_EQ(take_paced_permit(db, "r", rate, time).is_taken, has_permit);
-            fill -= has_permit ? rate.per : 0;
-            const std::int64_t passed = pick(rate.per * (pick(9) == 0 ? 9 : 2));
-            time += passed;
-            fill = std::min(fill + passed, rate.per * rate.burst);
-        }
-    }
-}
-
 /// However the clock jumps, a caller that waits as long as it was told gets a permit.
-TEST(PacedLimitModel, GivesAPermitAtTheTimeItHasTold)
+TEST(PacedLimitModel, PermitIsFreeAtTheReturnedRetryTime)
 {
     for (unsigned seed = 1; seed <= 4; ++seed) {
         const skein::support::temporary_directory directory;

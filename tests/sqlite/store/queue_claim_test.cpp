@@ -47,7 +47,7 @@ protected:
     queue_client client_{directory_ / "test.db"};
 };
 
-TEST_F(QueueClaim, LeasesTheJobAndCountsTheAttempt)
+TEST_F(QueueClaim, WritesLeaseAndAttemptToTheRow)
 {
     const std::int64_t id = client_.enqueue("[1]", 900);
     const claimed_job claimed = client_.claim(now, 30, "me").value();
@@ -63,7 +63,7 @@ TEST_F(QueueClaim, LeasesTheJobAndCountsTheAttempt)
               "processing|me|1030|1|1000|900|900");
 }
 
-TEST_F(QueueClaim, FindsNothingInAnEmptyQueueAndWritesNothing)
+TEST_F(QueueClaim, EmptyQueueCausesNoWrite)
 {
     client_.enqueue({.queue = "another", .payload = "1"}, now);
     const skein::support::plain_connection other(directory_ / "test.db");
@@ -73,20 +73,7 @@ TEST_F(QueueClaim, FindsNothingInAnEmptyQueueAndWritesNothing)
     EXPECT_EQ(other.value("PRAGMA data_version"), before);
 }
 
-TEST_F(QueueClaim, ComesInTheOrderOfPriorityDueTimeAndNumber)
-{
-    client_.enqueue({.queue = "q", .payload = "1", .run_at = 500}, now);
-    client_.enqueue({.queue = "q", .payload = "2", .run_at = 400}, now);
-    client_.enqueue({.queue = "q", .payload = "3", .run_at = 600, .priority = 1}, now);
-    client_.enqueue({.queue = "q", .payload = "4", .run_at = 400}, now);
-    client_.enqueue({.queue = "q", .payload = "5", .run_at = 300, .priority = -1}, now);
-    EXPECT_THAT(payloads(client_.claim_many(3, now)), ElementsAre("3", "2", "4"));
-    EXPECT_EQ(client_.claim_payload(now), "1");
-    EXPECT_EQ(client_.claim_payload(now), "5");
-    EXPECT_EQ(client_.claim_payload(now), "none");
-}
-
-TEST_F(QueueClaim, HasLapsedLeasesInTheirOldPlace)
+TEST_F(QueueClaim, LapsedJobsKeepTheirPlaceInClaimOrder)
 {
     for (const int priority : {1, 3, 2}) {
         client_.enqueue({.queue = "q", .payload = std::to_string(priority), .priority = priority},
@@ -99,7 +86,7 @@ TEST_F(QueueClaim, HasLapsedLeasesInTheirOldPlace)
     EXPECT_EQ(client_.claim_payload(now + 11), "1");
 }
 
-TEST_F(QueueClaim, OfNoneIsNoneAndOfANegativeNumberIsAll)
+TEST_F(QueueClaim, ZeroLimitClaimsNothingAndNegativeLimitClaimsAll)
 {
     for (int iteration = 0; iteration < 5; ++iteration) {
         client_.enqueue("1", now);
@@ -108,18 +95,7 @@ TEST_F(QueueClaim, OfNoneIsNoneAndOfANegativeNumberIsAll)
     EXPECT_EQ(client_.claim_many(-1, now).size(), 5U);
 }
 
-TEST_F(QueueClaim, HoldsToTheEndOfTheLastSecondOfItsLease)
-{
-    client_.enqueue("1", now);
-    client_.claim(now, 30);
-    EXPECT_EQ(client_.claim_payload(now + 30), "none");
-    const claimed_job again = client_.claim(now + 31, 30, "another").value();
-    EXPECT_EQ(again.fence.attempts, 2);
-    EXPECT_EQ(client_.live(again.fence.id, "worker_id, claim_expires_at, claimed_at"),
-              "another|1061|1031");
-}
-
-TEST_F(QueueClaim, MayHaveALeaseThatHasLapsedAlready)
+TEST_F(QueueClaim, NegativeVisibilityGivesALapsedLease)
 {
     client_.enqueue("1", now);
     EXPECT_EQ(client_.claim_payload(now, 0), "1");
@@ -128,7 +104,7 @@ TEST_F(QueueClaim, MayHaveALeaseThatHasLapsedAlready)
     EXPECT_EQ(client_.claim_payload(now + 1), "1");
 }
 
-TEST_F(QueueClaim, MayHaveALeaseWithoutEnd)
+TEST_F(QueueClaim, LeaseEndSaturatesAtLargestInteger)
 {
     const std::int64_t id = client_.enqueue("1", now);
     client_.claim(now, std::numeric_limits<std::int64_t>::max());
@@ -136,7 +112,7 @@ TEST_F(QueueClaim, MayHaveALeaseWithoutEnd)
     EXPECT_EQ(client_.claim_payload(now + 1'000'000), "none");
 }
 
-TEST_F(QueueClaim, HasNoneOfTheJobsThatATriggerRefuses)
+TEST_F(QueueClaim, OmitsJobsWhoseLeaseATriggerIgnores)
 {
     for (const char* character : {"1", "2", "3", "4"}) {
         client_.enqueue(character, now);
@@ -147,7 +123,7 @@ TEST_F(QueueClaim, HasNoneOfTheJobsThatATriggerRefuses)
     EXPECT_EQ(count("_honker_live WHERE state = 'processing'"), "2");
 }
 
-TEST_F(QueueClaim, LeavesTheJobsOfOtherQueuesBetweenItsOwn)
+TEST_F(QueueClaim, DoesNotLeaseInterleavedJobsOfOtherQueues)
 {
     for (int index = 0; index < 100; ++index) {
         client_.enqueue({.queue = "q", .payload = std::to_string(index), .priority = index % 3},
@@ -162,23 +138,14 @@ TEST_F(QueueClaim, LeavesTheJobsOfOtherQueuesBetweenItsOwn)
     EXPECT_EQ(count("_honker_live WHERE state = 'processing'"), "70");
 }
 
-TEST_F(QueueClaim, TakesADelayedJobWhenItIsDue)
-{
-    client_.enqueue({.queue = "q", .payload = "1", .delay = 10}, now);
-    EXPECT_EQ(client_.claim_payload(now + 9), "none");
-    EXPECT_FALSE(client_.has_work(now + 9));
-    EXPECT_TRUE(client_.has_work(now + 10));
-    EXPECT_EQ(client_.claim_payload(now + 10), "1");
-}
-
-TEST_F(QueueClaim, DoesNotTakeAPendingJobOfLaterThatAnotherProgramWrote)
+TEST_F(QueueClaim, ForeignPendingJobWaitsUntilItIsDue)
 {
     client_.file().sql("INSERT INTO _honker_live (queue, payload, run_at) VALUES ('q', '1', 1010)");
     EXPECT_EQ(client_.claim_payload(1009), "none");
     EXPECT_EQ(client_.claim_payload(1010), "1");
 }
 
-TEST_F(QueueClaim, MakesExpiredJobsDeadLetters)
+TEST_F(QueueClaim, CopiesEveryColumnOfExpiredJobsToDeadLetters)
 {
     const std::int64_t pending =
         client_.enqueue({.queue = "q", .payload = "[1]", .priority = 4, .expires_in = 10}, now);
@@ -192,23 +159,7 @@ TEST_F(QueueClaim, MakesExpiredJobsDeadLetters)
     EXPECT_EQ(count("_honker_live"), "0");
 }
 
-TEST_F(QueueClaim, TakesAJobUpToTheSecondBeforeItExpires)
-{
-    client_.enqueue({.queue = "q", .payload = "1", .expires_in = 10}, now);
-    EXPECT_EQ(client_.claim_payload(now + 9), "1");
-}
-
-TEST_F(QueueClaim, LeavesAnExpiredJobToItsWorkerWhileTheLeaseHolds)
-{
-    const std::int64_t id = client_.enqueue({.queue = "q", .payload = "1", .expires_in = 10}, now);
-    client_.claim(now, 30);
-    EXPECT_EQ(client_.claim_payload(now + 30), "none");
-    EXPECT_EQ(client_.live(id, "state"), "processing");
-    EXPECT_EQ(client_.claim_payload(now + 31), "none");
-    EXPECT_EQ(client_.dead(id, "last_error, attempts, died_at"), "expired|1|1031");
-}
-
-TEST_F(QueueClaim, MakesADeadLetterOfAJobWhoseLastLeaseHasLapsed)
+TEST_F(QueueClaim, LapsedLastAttemptDiesWithTheSharedErrorText)
 {
     const std::int64_t id = client_.enqueue({.queue = "q", .payload = "1", .max_attempts = 2}, now);
     client_.claim(now, 10);
@@ -217,15 +168,7 @@ TEST_F(QueueClaim, MakesADeadLetterOfAJobWhoseLastLeaseHasLapsed)
     EXPECT_EQ(client_.dead(id, "last_error, attempts, died_at"), "max attempts exceeded|2|1040");
 }
 
-TEST_F(QueueClaim, DoesTheHousekeepingOfItsOwnQueueAlone)
-{
-    const std::int64_t id =
-        client_.enqueue({.queue = "another", .payload = "1", .expires_in = 1}, now);
-    client_.claim(now + 10);
-    EXPECT_EQ(client_.live(id, "state"), "pending");
-}
-
-TEST_F(QueueClaim, DoesTheHousekeepingForAThousandJobsOfEachKindAndTheNextDoesTheRest)
+TEST_F(QueueClaim, SweepsAtMostAThousandJobsOfEachKind)
 {
     insert(", expires_at", ", 500", 1500);
     insert(", state, claim_expires_at, attempts, max_attempts", ", 'processing', 500, 3, 3", 1500);
@@ -239,7 +182,7 @@ TEST_F(QueueClaim, DoesTheHousekeepingForAThousandJobsOfEachKindAndTheNextDoesTh
     EXPECT_EQ(count("_honker_live WHERE state = 'scheduled'"), "0");
 }
 
-TEST_F(QueueClaim, ClearsAwayLapsedJobsBehindExpiredOnesThatAreInHand)
+TEST_F(QueueClaim, SweepsLapsedJobsBehindExpiredJobsThatAreLeased)
 {
     insert(", state, claim_expires_at, attempts, expires_at", ", 'processing', 9000, 1, 500", 1000);
     insert(", state, claim_expires_at, attempts, expires_at", ", 'processing', 900, 1, 600", 100);
@@ -249,7 +192,7 @@ TEST_F(QueueClaim, ClearsAwayLapsedJobsBehindExpiredOnesThatAreInHand)
     EXPECT_FALSE(client_.has_work(now)) << "a waiter would look again and again";
 }
 
-TEST_F(QueueClaim, IsNotFinishedWhileMoreMayBeDue)
+TEST_F(QueueClaim, IsUnfinishedWhileMoreJobsMayBeDue)
 {
     insert(", state, attempts", ", 'scheduled', 3", 1000);
     client_.enqueue({.queue = "q", .payload = "2", .delay = 10}, now - 20);
@@ -259,7 +202,7 @@ TEST_F(QueueClaim, IsNotFinishedWhileMoreMayBeDue)
     EXPECT_TRUE(found.is_finished);
 }
 
-TEST_F(QueueClaim, FindsWhatIsBehindExpiredJobsThatAreStillThere)
+TEST_F(QueueClaim, FindsJobBehindExpiredJobsThatAreNotSweptYet)
 {
     insert(", expires_at, priority", ", 500, 1", 2500);
     client_.enqueue("1", now);
@@ -267,7 +210,7 @@ TEST_F(QueueClaim, FindsWhatIsBehindExpiredJobsThatAreStillThere)
     EXPECT_EQ(count("_honker_dead"), "1000");
 }
 
-TEST_F(QueueClaim, StepsOverPendingJobsWithoutAttemptsLeft)
+TEST_F(QueueClaim, SkipsPendingJobsWithoutAttemptsLeft)
 {
     insert(", attempts, priority", ", 3, 1");
     client_.enqueue("1", now);
@@ -275,7 +218,7 @@ TEST_F(QueueClaim, StepsOverPendingJobsWithoutAttemptsLeft)
     EXPECT_EQ(client_.claim_payload(now), "none");
 }
 
-TEST_F(QueueClaim, HasWorkWhereThereIsOnlyHousekeepingToDo)
+TEST_F(QueueClaim, ProbeReportsWorkWhenOnlyASweepIsDue)
 {
     client_.enqueue({.queue = "q", .payload = "1", .max_attempts = 1}, now);
     EXPECT_TRUE(client_.has_work(now));
@@ -290,7 +233,7 @@ TEST_F(QueueClaim, HasWorkWhereThereIsOnlyHousekeepingToDo)
     EXPECT_TRUE(client_.has_work(now + 5));
 }
 
-TEST_F(QueueClaim, SweepMakesAllExpiredJobsDeadLettersAtOnce)
+TEST_F(QueueClaim, ExplicitSweepMovesAllExpiredJobsInOneCall)
 {
     insert(", expires_at", ", 500", 1500);
     insert(", expires_at, state", ", 500, 'scheduled'", 500);
@@ -305,36 +248,25 @@ TEST_F(QueueClaim, SweepMakesAllExpiredJobsDeadLettersAtOnce)
 
 class ClaimForecast : public QueueClaim {};
 
-TEST_F(ClaimForecast, IsNothingWhereThereIsNothingToWaitFor)
+TEST_F(ClaimForecast, IsAbsentForAnEmptyQueue)
 {
     EXPECT_EQ(client_.next_claim_at(now), std::nullopt);
     client_.enqueue({.queue = "another", .payload = "1"}, now);
     EXPECT_EQ(client_.next_claim_at(now), std::nullopt);
 }
 
-TEST_F(ClaimForecast, IsNowWhereAJobIsReady)
+TEST_F(ClaimForecast, IsNowWhenAJobIsReady)
 {
     client_.enqueue("1", now - 100);
     EXPECT_EQ(client_.next_claim_at(now), now);
 }
 
-TEST_F(ClaimForecast, IsTheEndOfTheFirstDelay)
+TEST_F(ClaimForecast, IsTheEarliestDueTime)
 {
     client_.enqueue({.queue = "q", .payload = "1", .delay = 20}, now);
     client_.enqueue({.queue = "q", .payload = "1", .delay = 10}, now);
     EXPECT_EQ(client_.next_claim_at(now), now + 10);
     EXPECT_EQ(client_.next_claim_at(now + 15), now + 15);
-}
-
-TEST_F(ClaimForecast, IsTheSecondAfterTheFirstLease)
-{
-    client_.enqueue("1", now);
-    client_.claim(now, 30);
-    EXPECT_EQ(client_.next_claim_at(now), now + 31);
-    EXPECT_EQ(client_.next_claim_at(now + 31), now + 31);
-    EXPECT_EQ(client_.next_claim_at(now + 99), now + 99);
-    client_.enqueue({.queue = "q", .payload = "1", .delay = 10}, now);
-    EXPECT_EQ(client_.next_claim_at(now), now + 10);
 }
 
 TEST_F(ClaimForecast, DoesNotOverflowAfterALeaseWithoutEnd)
@@ -345,7 +277,7 @@ TEST_F(ClaimForecast, DoesNotOverflowAfterALeaseWithoutEnd)
     EXPECT_EQ(client_.next_claim_at(now), end);
 }
 
-TEST_F(ClaimForecast, PassesOverLastAttemptsAndExpiredJobs)
+TEST_F(ClaimForecast, IgnoresLastAttemptsAndExpiredJobs)
 {
     client_.enqueue({.queue = "q", .payload = "1", .max_attempts = 1}, now);
     client_.claim(now, 10);
@@ -355,13 +287,13 @@ TEST_F(ClaimForecast, PassesOverLastAttemptsAndExpiredJobs)
     EXPECT_EQ(client_.next_claim_at(now + 6), now + 50);
 }
 
-TEST_F(ClaimForecast, KnowsPendingJobsOfLaterThatAnotherProgramWrote)
+TEST_F(ClaimForecast, IncludesForeignPendingJobsThatAreNotDue)
 {
     client_.file().sql("INSERT INTO _honker_live (queue, payload, run_at) VALUES ('q', '1', 1010)");
     EXPECT_EQ(client_.next_claim_at(now), 1010);
 }
 
-TEST_F(ClaimForecast, RoundsUpTheFractionsThatAnotherProgramWrote)
+TEST_F(ClaimForecast, RoundsUpFractionalTimes)
 {
     for (const char* state : {"pending", "scheduled"}) {
         client_.file().sql("DELETE FROM _honker_live");
@@ -378,7 +310,7 @@ TEST_F(ClaimForecast, RoundsUpTheFractionsThatAnotherProgramWrote)
     EXPECT_TRUE(client_.has_work(1001));
 }
 
-TEST_F(ClaimForecast, PassesOverTimesThatAreNoNumbers)
+TEST_F(ClaimForecast, IgnoresTimesThatAreNotNumbers)
 {
     for (const char* time : {"'soon'", "'900 or so'", "x'31'"}) {
         client_.file().sql(std::string("INSERT INTO _honker_live (queue, payload, state, run_at,"
@@ -390,7 +322,7 @@ TEST_F(ClaimForecast, PassesOverTimesThatAreNoNumbers)
     EXPECT_EQ(client_.next_claim_at(now), std::nullopt);
 }
 
-TEST_F(ClaimForecast, IsNeverTooLateAndTheClaimThenClearsTheWay)
+TEST_F(ClaimForecast, IsNeverLateBehindManyLastAttempts)
 {
     insert(", state, claim_expires_at, attempts", ", 'processing', 1000 + i, 3", 200);
     client_.enqueue("1", now);

@@ -58,7 +58,7 @@ TEST_F(QueueEnqueue, WritesEveryColumn)
               "mail|{\"to\": \"alice\"}|scheduled|-7|1005|NULL|NULL|0|9|1000|1060|NULL");
 }
 
-TEST_F(QueueEnqueue, HasTheDefaultsOfTheFormat)
+TEST_F(QueueEnqueue, WritesTheDefaultsOfTheSharedFormat)
 {
     EXPECT_EQ(client_.live(client_.enqueue("null", now),
                            "state, priority, run_at, attempts, max_attempts, expires_at"),
@@ -66,7 +66,7 @@ TEST_F(QueueEnqueue, HasTheDefaultsOfTheFormat)
 }
 
 /// Jobs that differ in their payloads alone share the other values.
-TEST_F(QueueEnqueue, WritesManyTogetherAsEachAlone)
+TEST_F(QueueEnqueue, BatchWritesTheSameRowsAsSingleCalls)
 {
     const new_job usual{.queue = "q", .payload = "0"};
     std::vector<new_job> odd(6, usual);
@@ -99,13 +99,13 @@ TEST_F(QueueEnqueue, WritesManyTogetherAsEachAlone)
     }
 }
 
-TEST_F(QueueEnqueue, CountsUp)
+TEST_F(QueueEnqueue, IdsCountUpFromOne)
 {
     EXPECT_EQ(client_.enqueue("1", now), 1);
     EXPECT_EQ(client_.enqueue("2", now), 2);
 }
 
-TEST_F(QueueEnqueue, TellsTheJobsNumberAlsoWhereATriggerInsertsSomethingElse)
+TEST_F(QueueEnqueue, ReturnsJobIdWhenATriggerInsertsAnotherRow)
 {
     client_.file().sql("CREATE TABLE log (id INTEGER PRIMARY KEY);"
                        "CREATE TRIGGER t AFTER INSERT ON _honker_live"
@@ -113,7 +113,7 @@ TEST_F(QueueEnqueue, TellsTheJobsNumberAlsoWhereATriggerInsertsSomethingElse)
     EXPECT_EQ(client_.enqueue("1", now), 1);
 }
 
-TEST_F(QueueEnqueue, TakesATimeOrADelayAndTheDelayWins)
+TEST_F(QueueEnqueue, DueTimeDecidesStateAndDelayOverridesRunAt)
 {
     EXPECT_EQ(due({}, {}), "pending|1000");
     EXPECT_EQ(due(1001, {}), "scheduled|1001");
@@ -125,14 +125,14 @@ TEST_F(QueueEnqueue, TakesATimeOrADelayAndTheDelayWins)
     EXPECT_EQ(due(5000, 2), "scheduled|1002");
 }
 
-TEST_F(QueueEnqueue, ADelayThatLeavesTheRangeOfTimeStopsAtItsEnd)
+TEST_F(QueueEnqueue, DueTimeAndExpirySaturate)
 {
     EXPECT_EQ(due({}, most_positive), "scheduled|9223372036854775807");
     EXPECT_EQ(due({}, never), "pending|-9223372036854774808");
     EXPECT_EQ(expiry(most_positive), "9223372036854775807");
 }
 
-TEST_F(QueueEnqueue, ExpiresAfterSoManySecondsFromNow)
+TEST_F(QueueEnqueue, StoresExpiryRelativeToNow)
 {
     EXPECT_EQ(expiry(60), "1060");
     EXPECT_EQ(expiry(0), "1000");
@@ -140,26 +140,7 @@ TEST_F(QueueEnqueue, ExpiresAfterSoManySecondsFromNow)
     EXPECT_EQ(expiry({}), "NULL");
 }
 
-TEST_F(QueueEnqueue, StoresThePayloadByteForByte)
-{
-    const std::string payload = " {\"b\":1,  \"a\":1.0, \"u\":\"\\u00fc \xC3\xBC\", \"a\":2}\n";
-    client_.enqueue(payload, now);
-    EXPECT_EQ(client_.claim(now).value().payload, payload);
-}
-
-TEST_F(QueueEnqueue, TakesAnyTextAsTheNameOfAQueue)
-{
-    using namespace std::string_literals;
-    for (const std::string& sample : {""s, "a'b\"%_"s, "a\0b"s, std::string(10'000, 'x')}) {
-        const std::int64_t id = client_.enqueue({.queue = sample, .payload = "1"}, now);
-        const auto claimed =
-            client_.write([&] { return claim_jobs(client_.db(), {sample, "w", 30}, 1, now); });
-        ASSERT_EQ(claimed.size(), 1U);
-        EXPECT_EQ(claimed[0].fence.id, id);
-    }
-}
-
-TEST_F(QueueEnqueue, RefusesAJobThatCouldNeverRun)
+TEST_F(QueueEnqueue, RefusesMaxAttemptsBelowOne)
 {
     for (const std::int64_t bad_value : {std::int64_t{0}, std::int64_t{-1}, never}) {
         try {
@@ -173,7 +154,7 @@ TEST_F(QueueEnqueue, RefusesAJobThatCouldNeverRun)
     EXPECT_EQ(client_.file().value("SELECT count(*) FROM _honker_live"), "0");
 }
 
-TEST_F(QueueEnqueue, RefusesAPayloadThatIsNoJson)
+TEST_F(QueueEnqueue, RefusesPayloadThatIsNotJson)
 {
     EXPECT_THROW(client_.enqueue("not json", now), invalid_payload);
     EXPECT_THROW(client_.enqueue("", now), invalid_payload);

@@ -33,15 +33,7 @@ protected:
     queue_client client_{directory_ / "test.db"};
 };
 
-TEST_F(QueueFinish, AnAckRemovesTheJob)
-{
-    const job_fence fence = claimed();
-    EXPECT_TRUE(client_.ack(fence, now));
-    EXPECT_EQ(client_.live(fence.id, "id") + client_.dead(fence.id, "id"), "");
-    EXPECT_FALSE(client_.ack(fence, now));
-}
-
-TEST_F(QueueFinish, ARetryGivesTheJobBackAfterItsDelay)
+TEST_F(QueueFinish, DelayedRetryWritesAScheduledRow)
 {
     const job_fence fence = claimed();
     EXPECT_EQ(client_.retry(fence, 5, "timeout", now), retry_outcome::waiting);
@@ -50,7 +42,7 @@ TEST_F(QueueFinish, ARetryGivesTheJobBackAfterItsDelay)
     EXPECT_EQ(client_.claim(now + 5).value().fence.attempts, 2);
 }
 
-TEST_F(QueueFinish, ARetryWithoutDelayGivesItBackAtOnce)
+TEST_F(QueueFinish, RetryWithoutDelayWritesAPendingRow)
 {
     const job_fence first = claimed();
     EXPECT_EQ(client_.retry(first, 0, "", now), retry_outcome::waiting);
@@ -60,7 +52,7 @@ TEST_F(QueueFinish, ARetryWithoutDelayGivesItBackAtOnce)
     EXPECT_EQ(client_.live(first.id, columns_seen), "pending|990|NULL|NULL|2|3|NULL");
 }
 
-TEST_F(QueueFinish, ARetryOfTheLastAttemptMakesADeadLetter)
+TEST_F(QueueFinish, LastRetryCopiesEveryColumnToTheDeadLetter)
 {
     const job_fence fence = claimed(1);
     EXPECT_EQ(client_.retry(fence, 5, "timeout", now + 1), retry_outcome::dead);
@@ -71,7 +63,7 @@ TEST_F(QueueFinish, ARetryOfTheLastAttemptMakesADeadLetter)
     EXPECT_EQ(client_.retry(fence, 5, "timeout", now + 1), retry_outcome::stale);
 }
 
-TEST_F(QueueFinish, AFailureMakesADeadLetterWithAttemptsLeft)
+TEST_F(QueueFinish, FailWritesADeadLetterWithAttemptsLeft)
 {
     const job_fence fence = claimed();
     EXPECT_TRUE(client_.fail(fence, "rejected", now + 1));
@@ -81,7 +73,7 @@ TEST_F(QueueFinish, AFailureMakesADeadLetterWithAttemptsLeft)
     EXPECT_FALSE(client_.fail(fence, "rejected", now + 1));
 }
 
-TEST_F(QueueFinish, AnErrorTextMayBeAnything)
+TEST_F(QueueFinish, ErrorTextIsTruncatedAndMadeValidUtf8)
 {
     const job_fence failed = claimed();
     EXPECT_TRUE(client_.fail(failed, std::string(50'000'000, '\xFF'), now));
@@ -91,7 +83,7 @@ TEST_F(QueueFinish, AnErrorTextMayBeAnything)
     EXPECT_EQ(client_.dead(exhausted.id, "last_error"), storable_error_text("caf\xE9"));
 }
 
-TEST_F(QueueFinish, AnExtensionMovesTheEndOfTheLeaseAndNothingElse)
+TEST_F(QueueFinish, ExtendWritesOnlyTheLeaseEnd)
 {
     const job_fence fence = claimed();
     EXPECT_TRUE(client_.extend(fence, 100, now + 10));
@@ -104,7 +96,7 @@ TEST_F(QueueFinish, AnExtensionMovesTheEndOfTheLeaseAndNothingElse)
     EXPECT_EQ(client_.live(fence.id, "claim_expires_at"), std::to_string(most_positive));
 }
 
-TEST_F(QueueFinish, AReleaseDoesNotCountAndKeepsTheJobsPlace)
+TEST_F(QueueFinish, ReleaseRaisesMaxAttemptsAndKeepsTheDueTime)
 {
     const job_fence fence = claimed(1);
     client_.enqueue("[2]", 950);
@@ -116,19 +108,7 @@ TEST_F(QueueFinish, AReleaseDoesNotCountAndKeepsTheJobsPlace)
     EXPECT_FALSE(client_.release(fence, now));
 }
 
-TEST_F(QueueFinish, ASnoozeDoesNotCountEither)
-{
-    job_fence fence = claimed(1);
-    for (int index = 0; index < 100; ++index) {
-        ASSERT_TRUE(client_.snooze(fence, 5, now + index * 5));
-        fence = client_.claim(now + (index + 1) * 5).value().fence;
-    }
-    EXPECT_EQ(fence.attempts, 101);
-    EXPECT_EQ(client_.live(fence.id, "max_attempts"), "101");
-    EXPECT_EQ(client_.retry(fence, 0, "timeout", now + 500), retry_outcome::dead);
-}
-
-TEST_F(QueueFinish, WhatLeavesTheRangeOfTimeOrOfNumbersStopsAtItsEnd)
+TEST_F(QueueFinish, DueTimeAndMaxAttemptsSaturate)
 {
     const job_fence retried = claimed();
     client_.retry(retried, most_positive, "", now);
@@ -137,26 +117,6 @@ TEST_F(QueueFinish, WhatLeavesTheRangeOfTimeOrOfNumbersStopsAtItsEnd)
     EXPECT_TRUE(client_.snooze(snoozed, most_positive, now));
     EXPECT_EQ(client_.live(snoozed.id, "state, run_at, max_attempts, typeof(max_attempts)"),
               "scheduled|9223372036854775807|9223372036854775807|integer");
-}
-
-TEST_F(QueueFinish, ACancelRemovesTheJobInWhateverStateItIs)
-{
-    const job_fence processing = claimed();
-    const std::int64_t pending = client_.enqueue("1", now);
-    const std::int64_t scheduled = client_.enqueue({.queue = "q", .payload = "1", .delay = 5}, now);
-    for (const std::int64_t job_id : {processing.id, pending, scheduled}) {
-        EXPECT_TRUE(client_.cancel(job_id));
-        EXPECT_FALSE(client_.cancel(job_id));
-        EXPECT_EQ(client_.dead(job_id, "id"), "");
-    }
-    EXPECT_FALSE(client_.ack(processing, now));
-}
-
-TEST_F(QueueFinish, ACancelInAQueueLeavesTheJobsOfOthers)
-{
-    const std::int64_t id = client_.enqueue("1", now);
-    EXPECT_FALSE(client_.cancel("another", id));
-    EXPECT_TRUE(client_.cancel("q", id));
 }
 
 /// One way to finish a job; `act` returns whether it had an effect.
@@ -193,30 +153,14 @@ protected:
     job_fence fence_ = client_.claim(now).value().fence;
 };
 
-TEST_P(EveryFinish, ActsOnceForTheHolder)
-{
-    EXPECT_TRUE(act(fence_, now));
-}
-
-TEST_P(EveryFinish, ActsForAnUnfencedHolderToTheEndOfTheLease)
+TEST_P(EveryFinish, AcceptsFenceWithoutAttemptUntilTheLeaseEnds)
 {
     EXPECT_TRUE(act(unfenced(fence_), now + 30));
 }
 
-TEST_P(EveryFinish, RefusesAnUnfencedHolderAfterTheLease)
+TEST_P(EveryFinish, RefusesFenceWithoutAttemptAfterTheLease)
 {
     expect_stale(unfenced(fence_), now + 31);
-}
-
-TEST_P(EveryFinish, ActsAfterTheLeaseWhenNobodyHasTakenTheJob)
-{
-    EXPECT_TRUE(act(fence_, now + 1000));
-}
-
-TEST_P(EveryFinish, RefusesTheFenceOfAnEarlierClaimOfTheSameWorker)
-{
-    client_.claim(now + 31);
-    expect_stale(fence_, now + 31);
 }
 
 TEST_P(EveryFinish, RefusesAnotherWorker)

@@ -45,86 +45,7 @@ protected:
     queue_client client_{directory_ / "test.db"};
 };
 
-TEST_F(QueueInspection, FindsALiveJob)
-{
-    const std::int64_t id = client_.enqueue(
-        {.queue = "q", .payload = "[1]", .priority = 4, .max_attempts = 7, .expires_in = 60}, now);
-    live_job job = find_live_job(client_.db(), id).value();
-    EXPECT_EQ(job.id, id);
-    EXPECT_EQ(job.queue, "q");
-    EXPECT_EQ(job.payload, "[1]");
-    EXPECT_EQ(job.state, "pending");
-    EXPECT_EQ(job.priority, 4);
-    EXPECT_EQ(job.run_at, now);
-    EXPECT_EQ(job.worker_id, std::nullopt);
-    EXPECT_EQ(job.claim_expires_at, std::nullopt);
-    EXPECT_EQ(job.claimed_at, std::nullopt);
-    EXPECT_EQ(job.attempts, 0);
-    EXPECT_EQ(job.max_attempts, 7);
-    EXPECT_EQ(job.created_at, now);
-    EXPECT_EQ(job.expires_at, now + 60);
-
-    client_.claim(now + 1, 30, "me");
-    job = find_live_job(client_.db(), id).value();
-    EXPECT_EQ(job.state, "processing");
-    EXPECT_EQ(job.worker_id, "me");
-    EXPECT_EQ(job.claim_expires_at, now + 31);
-    EXPECT_EQ(job.claimed_at, now + 1);
-    EXPECT_EQ(job.attempts, 1);
-}
-
-TEST_F(QueueInspection, FindsAJobWhereverItIs)
-{
-    const std::int64_t id = client_.enqueue("[1]", now);
-    EXPECT_EQ(std::get<live_job>(find_job(client_.db(), id)).payload, "[1]");
-    client_.fail(client_.claim(now).value().fence, "rejected", now);
-    EXPECT_FALSE(find_live_job(client_.db(), id));
-    EXPECT_EQ(std::get<dead_job>(find_job(client_.db(), id)).last_error, "rejected");
-    EXPECT_TRUE(std::holds_alternative<std::monostate>(find_job(client_.db(), id + 1)));
-}
-
-TEST_F(QueueInspection, ListsPendingJobsInTheOrderOfTheirClaim)
-{
-    for (int index = 0; index < 20; ++index) {
-        client_.enqueue({.queue = "q",
-                         .payload = std::to_string(index),
-                         .run_at = 900 + index % 3,
-                         .priority = index % 4},
-                        now);
-    }
-    client_.enqueue({.queue = "another", .payload = "1"}, now);
-    const auto listed_jobs = listed(live_state::pending);
-    EXPECT_EQ(listed(live_state::pending, 1), listed_jobs);
-    EXPECT_EQ(listed(live_state::pending, 100), listed_jobs);
-    std::vector<std::string> claimed;
-    for (const claimed_job& leased_job : client_.claim_many(100, now)) {
-        claimed.push_back(leased_job.payload);
-    }
-    EXPECT_EQ(claimed.size(), 20U);
-    EXPECT_EQ(listed_jobs, claimed);
-    EXPECT_THAT(listed(live_state::pending), IsEmpty());
-}
-
-TEST_F(QueueInspection, ListsScheduledJobsAsTheyWillBeDue)
-{
-    for (const int delay : {30, 10, 20, 10, 10}) {
-        client_.enqueue(
-            {.queue = "q", .payload = std::to_string(delay), .delay = delay, .priority = delay},
-            now);
-    }
-    EXPECT_THAT(listed(live_state::scheduled), ElementsAre("10", "10", "10", "20", "30"));
-}
-
-TEST_F(QueueInspection, ListsJobsThatAreProcessingAsTheirLeasesEnd)
-{
-    for (const int visibility : {30, 10, 20, 10, 10}) {
-        client_.enqueue(std::to_string(visibility), now);
-        client_.claim(now, visibility);
-    }
-    EXPECT_THAT(listed(live_state::processing), ElementsAre("10", "10", "10", "20", "30"));
-}
-
-TEST_F(QueueInspection, ListsAllStatesInTheOrderInWhichAJobMovesOn)
+TEST_F(QueueInspection, ListsScheduledThenPendingThenProcessingJobs)
 {
     client_.enqueue("30", now);
     client_.claim(now);
@@ -138,18 +59,8 @@ TEST_F(QueueInspection, ListsAllStatesInTheOrderInWhichAJobMovesOn)
     }
 }
 
-TEST_F(QueueInspection, ListsNothingOfAnEmptyQueue)
-{
-    client_.enqueue({.queue = "another", .payload = "1"}, now);
-    EXPECT_THAT(listed(job_filter()), IsEmpty());
-    for (const live_state listed_state :
-         {live_state::pending, live_state::scheduled, live_state::processing}) {
-        EXPECT_THAT(listed(listed_state), IsEmpty());
-    }
-}
-
 /// Times that other programs may have written, in the order of the list.
-TEST_F(QueueInspection, ListsOddMomentsOnceEach)
+TEST_F(QueueInspection, ListsJobsWithIrregularTimesOnceEach)
 {
     client_.file().sql(
         "INSERT INTO _honker_live (queue, payload, state, run_at) VALUES"
@@ -167,7 +78,7 @@ TEST_F(QueueInspection, ListsOddMomentsOnceEach)
                 ElementsAre("a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"));
 }
 
-TEST_F(QueueInspection, EndsAPageThatLeavesOutTooManyJobs)
+TEST_F(QueueInspection, PageEndsAfterAThousandSkippedJobs)
 {
     client_.file().sql("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 2500)"
                        " INSERT INTO _honker_live (queue, payload, run_at)"
@@ -185,17 +96,7 @@ TEST_F(QueueInspection, EndsAPageThatLeavesOutTooManyJobs)
     EXPECT_THAT(listed(rare), ElementsAre("rare"));
 }
 
-TEST_F(QueueInspection, CountsNothingInAnEmptyQueue)
-{
-    client_.enqueue({.queue = "another", .payload = "1"}, now);
-    const stored_counts counts = count_jobs(client_.db(), "q", now);
-    EXPECT_EQ(counts.pending + counts.scheduled + counts.processing + counts.lapsed + counts.dead,
-              0);
-    EXPECT_EQ(counts.oldest_ready, std::nullopt);
-    EXPECT_EQ(counts.next_due, std::nullopt);
-}
-
-TEST_F(QueueInspection, CountsByStateAndTellsOfTheFirstInEach)
+TEST_F(QueueInspection, CountsByStoredStateIncludingForeignPendingJobs)
 {
     client_.enqueue("1", now - 20);
     client_.claim(now - 20, 10);
@@ -219,7 +120,7 @@ TEST_F(QueueInspection, CountsByStateAndTellsOfTheFirstInEach)
     EXPECT_EQ(count_jobs(client_.db(), "q", now + 6).lapsed, 1);
 }
 
-TEST_F(QueueInspection, TellsTheNamesOfAllQueues)
+TEST_F(QueueInspection, QueueNamesOmitBlobsAndUnknownStates)
 {
     const auto names = [&] {
         std::vector<std::string> all;

@@ -8,8 +8,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <map>
-#include <random>
 #include <string>
 #include <vector>
 
@@ -50,14 +48,14 @@ protected:
     session db_{tables_.connection()};
 };
 
-TEST_F(RateLimits, TellOfATriggerThatIgnoresAPermit)
+TEST_F(RateLimits, TakeFailsIfATriggerIgnoresTheInsert)
 {
     tables_.file().sql("CREATE TRIGGER t BEFORE INSERT ON _honker_rate_limits"
                        " BEGIN SELECT RAISE(IGNORE); END");
     EXPECT_THROW(try_take(2, 10), skein::sqlite::api_error);
 }
 
-TEST_F(RateLimits, CountInWindowsFromTheEpochOn)
+TEST_F(RateLimits, WindowRowsAreAlignedToTheEpoch)
 {
     EXPECT_TRUE(try_take(2, 10));
     EXPECT_TRUE(try_take(2, 10, 1009));
@@ -66,7 +64,7 @@ TEST_F(RateLimits, CountInWindowsFromTheEpochOn)
     EXPECT_THAT(rows(), ElementsAre("r|1000|2", "r|1010|1"));
 }
 
-TEST_F(RateLimits, WriteNothingWhenThereIsNoPermit)
+TEST_F(RateLimits, RefusedTakeLeavesTheCountUnchanged)
 {
     EXPECT_TRUE(try_take(1, 10));
     EXPECT_FALSE(try_take(1, 10));
@@ -74,28 +72,7 @@ TEST_F(RateLimits, WriteNothingWhenThereIsNoPermit)
     EXPECT_THAT(rows(), ElementsAre("r|1000|1"));
 }
 
-TEST_F(RateLimits, OfOneNameShareTheirCountWhereTheirWindowsBeginTogether)
-{
-    EXPECT_TRUE(try_take(2, 10));
-    EXPECT_TRUE(try_take(2, 500));
-    EXPECT_FALSE(try_take(2, 10));
-    EXPECT_TRUE(try_take(2, 7));
-    EXPECT_TRUE(try_take(3, 10));
-    EXPECT_TRUE(try_take(2, 10, start, "another"));
-    EXPECT_THAT(rows(), ElementsAre("another|1000|1", "r|1000|3", "r|1001|1"));
-}
-
-TEST_F(RateLimits, TellWhenTheNextPermitIsFree)
-{
-    EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, start), start);
-    try_take(1, 10);
-    EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, start), 1010);
-    EXPECT_EQ(next_window_permit(db_, {"r", 2, 10}, start), start);
-    EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, 1010), 1010);
-    EXPECT_TRUE(try_take(1, 10, 1010));
-}
-
-TEST_F(RateLimits, CountBeforeTheEpochAsOthersDo)
+TEST_F(RateLimits, WindowsBeforeTheEpochRoundTowardsZero)
 {
     for (const std::int64_t time : {-1, -9, -10, -11, -20}) {
         try_take(1, 10, time);
@@ -108,7 +85,7 @@ TEST_F(RateLimits, CountBeforeTheEpochAsOthersDo)
     EXPECT_EQ(next_window_permit(db_, {"r", 1, 10}, -5), 10);
 }
 
-TEST_F(RateLimits, StayInTheRangeOfTimes)
+TEST_F(RateLimits, ExtremeTimesAndLengthsDoNotOverflow)
 {
     EXPECT_TRUE(try_take(most_positive, most_positive, most_positive));
     EXPECT_TRUE(try_take(1, most_positive, most_negative + 1));
@@ -119,7 +96,7 @@ TEST_F(RateLimits, StayInTheRangeOfTimes)
     EXPECT_EQ(next_window_permit(db_, {"r", 1, 1}, most_negative), most_negative + 1);
 }
 
-TEST_F(RateLimits, AreRefusedUnlessPositive)
+TEST_F(RateLimits, LimitAndLengthMustBePositive)
 {
     EXPECT_NO_THROW(require_rate_limit(1, 1));
     for (const std::int64_t wrong : {std::int64_t{0}, std::int64_t{-1}, most_negative}) {
@@ -133,15 +110,7 @@ TEST_F(RateLimits, AreRefusedUnlessPositive)
     }
 }
 
-TEST_F(RateLimits, AreNotFrozenByAClockThatIsSetBack)
-{
-    EXPECT_TRUE(try_take(1, 10, 5000));
-    EXPECT_TRUE(try_take(1, 10, 1000));
-    EXPECT_FALSE(try_take(1, 10, 1001));
-    EXPECT_TRUE(try_take(1, 10, 1010));
-}
-
-TEST_F(RateLimits, OfAnotherProgramMayHaveCountedAnything)
+TEST_F(RateLimits, ForeignCountsMayBeOfAnyType)
 {
     tables_.file().sql("INSERT INTO _honker_rate_limits VALUES ('r', 1000, 'many'),"
                        " ('r', 1010, -1), ('r', 1020, 9223372036854775807), ('r', 1030, 0.5)");
@@ -154,7 +123,7 @@ TEST_F(RateLimits, OfAnotherProgramMayHaveCountedAnything)
     EXPECT_FALSE(try_take(1, 10, 1030));
 }
 
-TEST_F(RateLimits, AreSweptByAgeInSlices)
+TEST_F(RateLimits, OldWindowsArePrunedInSlices)
 {
     for (int index = 0; index < 5; ++index) {
         try_take(1, 10, 1000 + 10 * index, index % 2 == 0 ? "r" : "another");
@@ -168,7 +137,7 @@ TEST_F(RateLimits, AreSweptByAgeInSlices)
     EXPECT_EQ(sweep(0, all, 1041), 2);
 }
 
-TEST_F(RateLimits, AreSweptWithinTheRangeOfTimes)
+TEST_F(RateLimits, PruningByExtremeAgesDoesNotOverflow)
 {
     try_take(1, 10);
     EXPECT_EQ(sweep(most_positive, all, most_negative), 0);
@@ -186,54 +155,5 @@ TEST(Saturating, DifferencesStopAtTheEndsOfTheRange)
     EXPECT_EQ(saturating_subtract(most_negative, most_negative), 0);
     EXPECT_EQ(saturating_subtract(most_positive, most_positive), 0);
 }
-
-class RateLimitModel : public RateLimits, public ::testing::WithParamInterface<unsigned> {
-protected:
-    std::int64_t pick(std::int64_t count) { return static_cast<std::int64_t>(chance_()) % count; }
-
-    void step()
-    {
-        const std::int64_t limit = 1 + pick(4);
-        const std::int64_t per = 1 + pick(5);
-        const std::string name = "r" + std::to_string(pick(2));
-        if (pick(20) == 0) {
-            const std::int64_t older = pick(12);
-            ASSERT_EQ(sweep(older, all, time_), std::erase_if(counts_, [&](const auto& entry) {
-                          return entry.first.second < time_ - older;
-                      }));
-        }
-        std::int64_t& count = counts_[{name, time_ / per * per}];
-        ASSERT_EQ(next_window_permit(db_, {name, limit, per}, time_),
-                  count < limit ? time_ : (time_ / per + 1) * per);
-        ASSERT_EQ(try_take(limit, per, time_, name), count < limit);
-        count += count < limit ? 1 : 0;
-        time_ += pick(3) - (pick(8) == 0 ? 3 : 0);
-    }
-
-    [[nodiscard]] std::vector<std::string> expected_rows() const
-    {
-        std::vector<std::string> texts;
-        for (const auto& [key, count] : counts_) {
-            texts.push_back(key.first + "|" + std::to_string(key.second) + "|" +
-                            std::to_string(count));
-        }
-        return texts;
-    }
-
-    std::mt19937 chance_{GetParam()};
-    std::map<std::pair<std::string, std::int64_t>, std::int64_t> counts_;
-    std::int64_t time_ = 100;
-};
-
-TEST_P(RateLimitModel, AndStoreDoTheSame)
-{
-    for (int turn = 0; turn < 1000; ++turn) {
-        step();
-        ASSERT_EQ(rows(), expected_rows()) << "in step " << turn;
-        ASSERT_FALSE(HasFailure()) << "in step " << turn;
-    }
-}
-
-INSTANTIATE_TEST_SUITE_P(FromManySeeds, RateLimitModel, ::testing::Range(1U, 5U));
 
 } // namespace

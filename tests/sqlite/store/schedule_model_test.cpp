@@ -94,11 +94,9 @@ protected:
         const auto present = model_.find(std::string(added.made.name));
         if (present != model_.end()) {
             added.is_enabled = present->second.is_enabled;
-            // The shared table does not keep the last job.
             added.last_job = present->second.last_job;
         }
         if (added.is_shared()) {
-            added.last_job.reset();
             added.made.grace = 60;
         }
         model_.insert_or_assign(std::string(added.made.name), added);
@@ -147,7 +145,6 @@ protected:
             current.next = current.runs_left == 0 ? std::nullopt : std::optional(next);
         }
         if (current.is_shared()) {
-            current.last_job.reset();
             current.made.grace = 60;
         }
         return current;
@@ -186,9 +183,7 @@ protected:
                 }
                 live_.insert(++last_job_);
                 fires.push_back({name, "q", occurrence, last_job_});
-                if (!modelled.is_shared()) {
-                    modelled.last_job = last_job_;
-                }
+                modelled.last_job = last_job_;
                 if (modelled.runs_left && --*modelled.runs_left == 0) {
                     modelled.next.reset();
                 }
@@ -287,7 +282,7 @@ protected:
     std::int64_t now_ = 1000;
 };
 
-TEST_P(ScheduleModel, BehavesLikeListsOfMoments)
+TEST_P(ScheduleModel, StoreMatchesListsOfOccurrences)
 {
     file().sql("PRAGMA synchronous = off");
     for (int iteration = 0; iteration < 600 && !HasFatalFailure(); ++iteration) {

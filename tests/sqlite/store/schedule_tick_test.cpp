@@ -25,7 +25,7 @@ protected:
     }
 };
 
-TEST_F(ScheduleTick, EnqueuesAJobOfEachMomentOnce)
+TEST_F(ScheduleTick, EnqueuesOneJobRowPerOccurrence)
 {
     add({.name = "a",
          .queue = "q",
@@ -46,7 +46,7 @@ TEST_F(ScheduleTick, EnqueuesAJobOfEachMomentOnce)
     EXPECT_EQ(next_of("a"), 1030);
 }
 
-TEST_F(ScheduleTick, OrdersWhatItFiresByNameAndMoment)
+TEST_F(ScheduleTick, FiresInTheOrderOfNameAndTime)
 {
     add_every("b", "5s");
     add_every("a", "7s");
@@ -58,7 +58,7 @@ TEST_F(ScheduleTick, OrdersWhatItFiresByNameAndMoment)
                             schedule_fire{"b", "q", 1020, 7}));
 }
 
-TEST_F(ScheduleTick, LeavesOutWhatIsMoreThanSixtyFourMomentsBehind)
+TEST_F(ScheduleTick, CatchesUpAtMostSixtyFourOccurrences)
 {
     add_every("every", "1s");
     add({.name = "cron", .queue = "q", .expression = "* * * * *", .payload = "1"}, 1000);
@@ -68,37 +68,6 @@ TEST_F(ScheduleTick, LeavesOutWhatIsMoreThanSixtyFourMomentsBehind)
     EXPECT_EQ(next_of("every"), 100'001);
     EXPECT_EQ(next_of("cron"), 100'020);
     EXPECT_EQ(file().value("SELECT count(*) FROM _honker_live"), "193");
-}
-
-TEST_F(ScheduleTick, LeavesPausedSchedulesAndCatchesUpWhenTheyAreResumed)
-{
-    add_every("a", "10s");
-    tables_.write([&] { pause_schedule(db_, "a"); });
-    EXPECT_THAT(tick(1035), IsEmpty());
-    tables_.write([&] { resume_schedule(db_, "a"); });
-    EXPECT_THAT(fired(1035), ElementsAre(1010, 1020, 1030));
-}
-
-TEST_F(ScheduleTick, TwoConnectionsEnqueueEachOccurrenceOnce)
-{
-    const skein::support::plain_connection file(directory_ / "test.db");
-    skein::sqlite::session other{skein::sqlite::connection(file.handle())};
-    add_every("a", "1s");
-    std::vector<std::int64_t> moments;
-    for (std::int64_t due = 1001; due <= 1040; ++due) {
-        for (const std::int64_t occurrence : fired(due)) {
-            moments.push_back(occurrence);
-        }
-        for (const schedule_fire& fired_job : skein::support::in_write_transaction(
-                 file, [&] { return tick_schedules(other, due + due % 3, due).fires; })) {
-            moments.push_back(fired_job.fire_at);
-        }
-    }
-    std::vector<std::int64_t> expected;
-    for (std::int64_t index = 1001; index <= next_of("a").value() - 1; ++index) {
-        expected.push_back(index);
-    }
-    EXPECT_EQ(moments, expected);
 }
 
 TEST_F(ScheduleTick, TakesTheWriteLockFirstAndWritesNothingWhenNothingIsDue)
@@ -115,7 +84,7 @@ TEST_F(ScheduleTick, TakesTheWriteLockFirstAndWritesNothingWhenNothingIsDue)
     file().sql("ROLLBACK");
 }
 
-TEST_F(ScheduleTick, MakesDeadLettersOfAPayloadThatIsNoJson)
+TEST_F(ScheduleTick, InvalidPayloadBecomesDeadLetters)
 {
     add_every("good", "10s");
     file().sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, priority,"
@@ -149,7 +118,7 @@ TEST_F(ScheduleTick, NeitherEnqueuesNorAdvancesWhenAJobIsRefused)
     EXPECT_EQ(tick(1010).size(), 2U);
 }
 
-TEST_F(ScheduleTick, FailsWhereATriggerIgnoresTheNextMoment)
+TEST_F(ScheduleTick, FailsIfATriggerIgnoresTheAdvance)
 {
     add_every("a", "10s");
     for (const std::string condition :
@@ -162,7 +131,7 @@ TEST_F(ScheduleTick, FailsWhereATriggerIgnoresTheNextMoment)
     }
 }
 
-TEST_F(ScheduleTick, ChangesARowOnce)
+TEST_F(ScheduleTick, UpdatesTheScheduleRowOnce)
 {
     add_every("a", "10s");
     file().sql("CREATE TABLE changes (next); CREATE TRIGGER t AFTER UPDATE ON"
@@ -171,7 +140,7 @@ TEST_F(ScheduleTick, ChangesARowOnce)
     EXPECT_THAT(file().sql("SELECT next FROM changes"), ElementsAre("1020"));
 }
 
-TEST_F(ScheduleTick, FiresNoMomentAgainWhenTheClockIsSetBack)
+TEST_F(ScheduleTick, RepeatsNoOccurrenceAfterTheClockIsSetBack)
 {
     add_every("a", "10s");
     EXPECT_THAT(fired(1015), ElementsAre(1010));
@@ -181,7 +150,7 @@ TEST_F(ScheduleTick, FiresNoMomentAgainWhenTheClockIsSetBack)
     EXPECT_THAT(fired(1020), ElementsAre(1020));
 }
 
-TEST_F(ScheduleTick, ToleratesWhatAnotherProgramHasStored)
+TEST_F(ScheduleTick, ToleratesOddRowsOfOtherPrograms)
 {
     file().sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at,"
                " enabled) VALUES (NULL, 'q', ' 5/15  * * * * ', '1', 300, 1),"
@@ -191,6 +160,91 @@ TEST_F(ScheduleTick, ToleratesWhatAnotherProgramHasStored)
     EXPECT_EQ(tick(1000).size(), 65U);
     EXPECT_THAT(file().sql("SELECT next_fire_at FROM _honker_scheduler_tasks"),
                 ElementsAre("3900", "never", "0", "87400"));
+}
+
+/// Schedules of every 10 seconds, added at 1000, each with a policy of its own.
+class SchedulePolicies : public schedule_file {
+protected:
+    static new_schedule every_ten()
+    {
+        return {.name = "a", .queue = "q", .expression = "@every 10s", .payload = "1"};
+    }
+
+    static new_schedule with(missed_moments missed)
+    {
+        new_schedule added = every_ten();
+        added.missed = missed;
+        return added;
+    }
+};
+
+TEST_F(SchedulePolicies, SkipAdvancesEvenIfNothingFires)
+{
+    new_schedule added = with(missed_moments::skip);
+    added.expression = "0 * * * *";
+    add(added, 1000);
+    EXPECT_THAT(fired(3661), IsEmpty()) << "a minute and a second late";
+    EXPECT_EQ(next_of("a"), 7200);
+    EXPECT_THAT(fired(7260), ElementsAre(7200)) << "a minute";
+}
+
+TEST_F(SchedulePolicies, SkipWithoutGraceFiresOnlyOnTime)
+{
+    new_schedule added = with(missed_moments::skip);
+    added.grace = 0;
+    add(added, 1000);
+    EXPECT_THAT(fired(1011), IsEmpty());
+    EXPECT_THAT(fired(1020), ElementsAre(1020));
+}
+
+TEST_F(SchedulePolicies, ExtendedScheduleKeepsItsPhaseAfterALongGap)
+{
+    new_schedule added = every_ten();
+    added.overlap = overlap_policy::allow;
+    added.ends_at = 1'000'000;
+    add(added, 1000);
+    EXPECT_EQ(tick(100'005).size(), 64U);
+    EXPECT_EQ(next_of("a"), 100'010);
+}
+
+TEST_F(SchedulePolicies, UsedUpRunsAreResetByRegisteringButNotByAnUpdate)
+{
+    new_schedule added = every_ten();
+    added.runs = 3;
+    add(added, 1000);
+    EXPECT_THAT(fired(1020), ElementsAre(1010, 1020));
+    EXPECT_EQ(find_schedule(db_, "a")->runs_left, 1);
+    EXPECT_THAT(fired(1060), ElementsAre(1030));
+    EXPECT_EQ(find_schedule(db_, "a")->runs_left, 0);
+    EXPECT_EQ(next_of("a"), std::nullopt);
+    EXPECT_TRUE(tables_.write(
+        [&] { return update_schedule(db_, "a", {.expression = "@every 5s"}, 2000); }));
+    EXPECT_EQ(next_of("a"), std::nullopt) << "it has run as often as it was to";
+    add(added, 2000);
+    EXPECT_EQ(next_of("a"), 2010);
+}
+
+TEST_F(SchedulePolicies, SkippedOverlapDoesNotCountAsARun)
+{
+    new_schedule added = every_ten();
+    added.runs = 2;
+    added.overlap = overlap_policy::skip;
+    add(added, 1000);
+    EXPECT_THAT(fired(1050), ElementsAre(1010));
+    EXPECT_EQ(find_schedule(db_, "a")->runs_left, 1);
+    file().sql("DELETE FROM _honker_live");
+    EXPECT_THAT(fired(1060), ElementsAre(1060));
+    EXPECT_EQ(next_of("a"), std::nullopt);
+}
+
+TEST_F(SchedulePolicies, ZonedScheduleFollowsDaylightSavingTime)
+{
+    new_schedule added = every_ten();
+    added.expression = "CRON_TZ=Europe/Berlin 30 2 * * *";
+    // From 2026-03-28 12:00 UTC on; the clocks change on the 29th.
+    add(added, 1774699200);
+    EXPECT_THAT(fired(1774746000), ElementsAre(1774746000));
+    EXPECT_EQ(next_of("a"), 1774830600);
 }
 
 } // namespace

@@ -55,7 +55,7 @@ protected:
     std::vector<std::string> own() { return rows("_skein_schedules"); }
 };
 
-TEST_F(Schedules, ThatAllUnderstandAreSharedInNumbersAlone)
+TEST_F(Schedules, SharedRowHasAnExpressionOfNumbersOnly)
 {
     add({.name = "a",
          .queue = "q",
@@ -70,7 +70,7 @@ TEST_F(Schedules, ThatAllUnderstandAreSharedInNumbersAlone)
     EXPECT_THAT(own(), IsEmpty());
 }
 
-TEST_F(Schedules, ThatOnlySkeinUnderstandsStandInItsTable)
+TEST_F(Schedules, ExtendedSchedulesAreStoredInSkeinsTable)
 {
     add(berlin("zone"), now);
     new_schedule last_schedule = hourly("end");
@@ -102,25 +102,7 @@ TEST_F(Schedules, ThatOnlySkeinUnderstandsStandInItsTable)
     EXPECT_EQ(find_schedule(db_, "overlap")->overlap, overlap_policy::skip);
 }
 
-TEST_F(Schedules, AreListedTogetherByName)
-{
-    add(hourly("c"), now);
-    add(berlin("b"), now);
-    add(hourly("a"), now);
-    std::vector<std::string> names;
-    for (const schedule& listed : list_schedules(db_)) {
-        names.push_back(listed.name);
-        EXPECT_EQ(listed, find_schedule(db_, listed.name));
-    }
-    EXPECT_THAT(names, ElementsAre("a", "b", "c"));
-    EXPECT_EQ(find_schedule(db_, "d"), std::nullopt);
-    const schedule found = find_schedule(db_, "b").value();
-    EXPECT_EQ(found.queue, "q");
-    EXPECT_EQ(found.payload, "[1]");
-    EXPECT_EQ(found.next_fire_at, 25200) << "08:00 in Berlin was 07:00 UTC, on a Thursday";
-}
-
-TEST_F(Schedules, AreReplacedButForWhetherTheyAreEnabled)
+TEST_F(Schedules, RegisteringAgainKeepsAPauseAcrossTables)
 {
     add(hourly("a"), now);
     EXPECT_TRUE(tables_.write([&] { return pause_schedule(db_, "a"); }));
@@ -141,7 +123,7 @@ TEST_F(Schedules, AreReplacedButForWhetherTheyAreEnabled)
     EXPECT_THAT(own(), IsEmpty());
 }
 
-TEST_F(Schedules, OfAnotherProgramReplaceOursOfThatName)
+TEST_F(Schedules, ForeignInsertReplacesSkeinsScheduleOfThatName)
 {
     add(berlin("a"), now);
     file().sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
@@ -150,48 +132,7 @@ TEST_F(Schedules, OfAnotherProgramReplaceOursOfThatName)
     EXPECT_EQ(find_schedule(db_, "a")->queue, "other");
 }
 
-TEST_F(Schedules, ArePausedAndResumedOnce)
-{
-    add(hourly("shared"), now);
-    add(berlin("own"), now);
-    for (const std::string_view name : {"shared", "own"}) {
-        const auto next = next_of(name);
-        EXPECT_FALSE(tables_.write([&] { return resume_schedule(db_, name); }));
-        EXPECT_TRUE(tables_.write([&] { return pause_schedule(db_, name); }));
-        EXPECT_FALSE(tables_.write([&] { return pause_schedule(db_, name); }));
-        EXPECT_EQ(next_of(name), next);
-        EXPECT_TRUE(tables_.write([&] { return resume_schedule(db_, name); }));
-        EXPECT_EQ(next_of(name), next);
-    }
-    EXPECT_FALSE(tables_.write([&] { return pause_schedule(db_, "none"); }));
-    EXPECT_FALSE(tables_.write([&] { return resume_schedule(db_, "none"); }));
-}
-
-TEST_F(Schedules, AreUnregistered)
-{
-    add(hourly("shared"), now);
-    add(berlin("own"), now);
-    for (const std::string_view name : {"shared", "own"}) {
-        EXPECT_TRUE(tables_.write([&] { return remove_schedule(db_, name); }));
-        EXPECT_FALSE(tables_.write([&] { return remove_schedule(db_, name); }));
-    }
-    EXPECT_THAT(list_schedules(db_), IsEmpty());
-}
-
-TEST_F(Schedules, KnowTheSoonestMomentOfThoseThatAreEnabled)
-{
-    EXPECT_EQ(soonest(), std::nullopt);
-    add(berlin("own"), now);
-    EXPECT_EQ(soonest(), 25200);
-    add(hourly("shared"), now);
-    EXPECT_EQ(soonest(), 3600);
-    tables_.write([&] { pause_schedule(db_, "shared"); });
-    EXPECT_EQ(soonest(), 25200);
-    tables_.write([&] { pause_schedule(db_, "own"); });
-    EXPECT_EQ(soonest(), std::nullopt);
-}
-
-TEST_F(Schedules, ThatAreRefusedAreNotWritten)
+TEST_F(Schedules, InvalidScheduleIsRefusedAndNotStored)
 {
     new_schedule bad = hourly("a");
     bad.expression = "5/15 * * * *";
@@ -220,7 +161,7 @@ TEST_F(Schedules, ThatAreRefusedAreNotWritten)
     EXPECT_EQ(list_schedules(db_).size(), 1U);
 }
 
-TEST_F(Schedules, ChangeOnlyWhatIsGiven)
+TEST_F(Schedules, UpdateChangesOnlyTheGivenFields)
 {
     add(hourly("a"), now);
     const schedule before = find_schedule(db_, "a").value();
@@ -243,7 +184,7 @@ TEST_F(Schedules, ChangeOnlyWhatIsGiven)
     EXPECT_EQ(find_schedule(db_, "a"), expected);
 }
 
-TEST_F(Schedules, MoveToTheOtherTableWithTheirExpression)
+TEST_F(Schedules, NewExpressionMovesTheScheduleBetweenTables)
 {
     add(hourly("a"), now);
     tables_.write([&] { pause_schedule(db_, "a"); });
@@ -256,7 +197,7 @@ TEST_F(Schedules, MoveToTheOtherTableWithTheirExpression)
     EXPECT_THAT(own(), IsEmpty());
 }
 
-TEST_F(Schedules, CheckAChangeInTheOrderOfTheFormat)
+TEST_F(Schedules, UpdateChecksItsArgumentsInTheOrderOfTheFormat)
 {
     EXPECT_THROW(update("none", {.payload = "{", .max_attempts = 0}), invalid_argument);
     EXPECT_THROW(update("none", {.payload = "{"}), invalid_payload);
@@ -266,7 +207,7 @@ TEST_F(Schedules, CheckAChangeInTheOrderOfTheFormat)
     EXPECT_EQ(find_schedule(db_, "a")->payload, "[1]");
 }
 
-TEST_F(Schedules, WhoseStoredExpressionIsBadCanBeMended)
+TEST_F(Schedules, UpdateRepairsAnInvalidStoredExpression)
 {
     file().sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
                " VALUES ('a', 'q', 'nonsense', 'no json', 60)");

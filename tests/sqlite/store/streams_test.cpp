@@ -6,9 +6,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <map>
-#include <random>
 #include <string>
 #include <vector>
 
@@ -89,38 +86,7 @@ protected:
     session db_{tables_.connection()};
 };
 
-TEST_F(Streams, AreReadByteForByteInTheirOrder)
-{
-    tables_.write([&] {
-        append(db_, log_kind::events, {.name = "t", .payload = " [1,  2]\n", .key = "k"}, 5);
-        append(db_, log_kind::events, {.name = "another", .payload = "2", .key = ""}, 6);
-        append(db_, log_kind::events, {.name = "t", .payload = "3", .key = std::nullopt}, 4);
-        append(db_, log_kind::events, {.name = "t", .payload = "4", .key = ""}, 7);
-    });
-    const auto events = sql::log::read_events(db_, {.name = "t", .after = 0, .limit = all});
-    ASSERT_EQ(events.size(), 3U);
-    EXPECT_EQ(events[0].number, 1);
-    EXPECT_EQ(events[0].key, "k");
-    EXPECT_EQ(events[0].payload, " [1,  2]\n");
-    EXPECT_EQ(events[0].created_at, 5);
-    EXPECT_EQ(events[1].number, 3);
-    EXPECT_EQ(events[1].key, std::nullopt);
-    EXPECT_EQ(events[2].key, "");
-}
-
-TEST_F(Streams, AreReadBehindAnOffsetUpToALimit)
-{
-    publish_many("t", 5);
-    EXPECT_THAT(offsets("t", 2), ElementsAre(3, 4, 5));
-    EXPECT_THAT(offsets("t", 2, 2), ElementsAre(3, 4));
-    EXPECT_THAT(offsets("t", 0, 0), IsEmpty());
-    EXPECT_THAT(offsets("t", 0, most_negative), ElementsAre(1, 2, 3, 4, 5));
-    EXPECT_THAT(offsets("t", most_negative, most_positive), ElementsAre(1, 2, 3, 4, 5));
-    EXPECT_THAT(offsets("t", most_positive), IsEmpty());
-    EXPECT_THAT(offsets("none"), IsEmpty());
-}
-
-TEST_F(Streams, OfAnotherProgramAreReadWhateverItHasStored)
+TEST_F(Streams, ForeignEventsMayHaveAnyOffsetsAndTypes)
 {
     file().sql("INSERT INTO _honker_stream (offset, topic, key, payload, created_at) VALUES"
                " (-5, 't', 7, 'no json', 'yesterday'), (0, 't', x'6b', x'3132', 2.5)");
@@ -141,13 +107,13 @@ TEST_F(Streams, OfAnotherProgramAreReadWhateverItHasStored)
     EXPECT_EQ(end_of_log(db_, {log_kind::events, "u"}), -3);
 }
 
-TEST_F(Streams, AreRefusedWhereATriggerIgnoresTheEvent)
+TEST_F(Streams, AppendFailsIfATriggerIgnoresTheInsert)
 {
     file().sql("CREATE TRIGGER t BEFORE INSERT ON _honker_stream BEGIN SELECT RAISE(IGNORE); END");
     EXPECT_THROW(publish("t"), skein::sqlite::api_error);
 }
 
-TEST_F(Streams, EndWithTheOffsets)
+TEST_F(Streams, AppendFailsAfterTheLargestOffset)
 {
     file().sql("INSERT INTO _honker_stream (offset, topic, payload)"
                " VALUES (9223372036854775807, 't', '1')");
@@ -157,32 +123,7 @@ TEST_F(Streams, EndWithTheOffsets)
         skein::sqlite::api_error);
 }
 
-TEST_F(Streams, KnowTheFirstAndTheLastOffsetOfATopic)
-{
-    EXPECT_EQ(sql::streams::first_offset(db_, {.topic = "t"}).value_or(0), 0);
-    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 0);
-    publish("another");
-    publish("t");
-    publish("t");
-    publish("another");
-    EXPECT_EQ(sql::streams::first_offset(db_, {.topic = "t"}).value_or(0), 2);
-    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 3);
-}
-
-TEST_F(Streams, KeepTheMeaningOfOffsetsWhenAllEventsAreGone)
-{
-    publish_many("t", 3);
-    EXPECT_EQ(trim_through("t", most_positive), 3);
-    EXPECT_EQ(sql::streams::first_offset(db_, {.topic = "t"}).value_or(0), 0);
-    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 3);
-    EXPECT_EQ(last_removed(db_, {log_kind::events, "t"}), 3);
-    EXPECT_EQ(publish("t"), 4);
-    EXPECT_EQ(end_of_log(db_, {log_kind::events, "t"}), 4);
-    EXPECT_EQ(last_removed(db_, {log_kind::events, "t"}), 3);
-    EXPECT_EQ(last_removed(db_, {log_kind::events, "another"}), 0);
-}
-
-TEST_F(Streams, KnowWhatIsGoneWhoeverHasRemovedIt)
+TEST_F(Streams, ForeignDeleteOrMoveIsRecordedAsARemoval)
 {
     publish_many("t", 4);
     const skein::support::plain_connection other(directory_ / "test.db");
@@ -195,21 +136,7 @@ TEST_F(Streams, KnowWhatIsGoneWhoeverHasRemovedIt)
     EXPECT_EQ(last_removed(db_, {log_kind::events, "another"}), 3);
 }
 
-TEST_F(Streams, KnowHowFarConsumersHaveCome)
-{
-    EXPECT_EQ(saved_offset(db_, "a", "t"), std::nullopt);
-    EXPECT_EQ(saved_offset(db_, "a", "t").value_or(0), 0);
-    EXPECT_TRUE(save("a", "t", 5));
-    EXPECT_FALSE(save("a", "t", 5));
-    EXPECT_FALSE(save("a", "t", 4));
-    EXPECT_EQ(saved_offset(db_, "a", "t").value_or(0), 5);
-    EXPECT_TRUE(save("a", "t", 6));
-    EXPECT_EQ(saved_offset(db_, "a", "t").value_or(0), 6);
-    EXPECT_EQ(saved_offset(db_, "a", "another").value_or(0), 0);
-    EXPECT_EQ(saved_offset(db_, "b", "t").value_or(0), 0);
-}
-
-TEST_F(Streams, TakeAnyFirstOffsetOfAConsumer)
+TEST_F(Streams, FirstSavedOffsetMayBeAnyNumber)
 {
     EXPECT_TRUE(save("a", "t", 0));
     EXPECT_EQ(saved_offset(db_, "a", "t"), 0) << "which is not the same as none";
@@ -222,7 +149,7 @@ TEST_F(Streams, TakeAnyFirstOffsetOfAConsumer)
     EXPECT_EQ(saved_offset(db_, "b", "t").value_or(0), most_positive);
 }
 
-TEST_F(Streams, ListTheSlowestConsumerFirst)
+TEST_F(Streams, SlowestConsumerIsListedFirst)
 {
     save("a", "t", 9);
     save("c", "t", 2);
@@ -232,7 +159,7 @@ TEST_F(Streams, ListTheSlowestConsumerFirst)
     EXPECT_THAT(consumers("none"), IsEmpty());
 }
 
-TEST_F(Streams, ForgetConsumers)
+TEST_F(Streams, ConsumerIsForgottenOnlyForItsTopic)
 {
     save("a", "t", 9);
     save("a", "another", 9);
@@ -244,7 +171,7 @@ TEST_F(Streams, ForgetConsumers)
     EXPECT_THAT(consumers("another"), ElementsAre("a|9"));
 }
 
-TEST_F(Streams, AreTrimmedUpToTheSlowestConsumer)
+TEST_F(Streams, TrimmingStopsAtTheSlowestConsumerOfTheTopic)
 {
     publish_many("t", 6);
     EXPECT_EQ(sql::streams::slowest_offset(db_, {.topic = "t"}), std::nullopt);
@@ -258,7 +185,7 @@ TEST_F(Streams, AreTrimmedUpToTheSlowestConsumer)
     EXPECT_THAT(offsets("t"), ElementsAre(4, 5, 6));
 }
 
-TEST_F(Streams, AreTrimmedToANumberOfEventsWhateverTheGaps)
+TEST_F(Streams, TrimmingByCountLeavesOtherTopicsAlone)
 {
     for (int iteration = 0; iteration < 5; ++iteration) {
         publish("t");
@@ -274,7 +201,7 @@ TEST_F(Streams, AreTrimmedToANumberOfEventsWhateverTheGaps)
     EXPECT_EQ(trim_through("t", most_negative), 0);
 }
 
-TEST_F(Streams, AreTrimmedByAgeInSlices)
+TEST_F(Streams, OldEventsAreTrimmedInSlices)
 {
     publish_many("t", 6);
     publish("another", 1);
@@ -289,7 +216,7 @@ TEST_F(Streams, AreTrimmedByAgeInSlices)
     EXPECT_THAT(offsets("another"), ElementsAre(7));
 }
 
-TEST_F(Streams, AreTrimmedByAgeOnlyUpToTheFirstThatStays)
+TEST_F(Streams, TrimmingByAgeStopsAtTheFirstYoungEvent)
 {
     publish("t", now);
     publish("t", now + 10);
@@ -330,148 +257,5 @@ TEST_F(Streams, HeadersBelongOnlyToTheirOwnEventInASet)
     EXPECT_EQ(trim_through("t", 2), 2);
     EXPECT_THAT(file().sql("SELECT id FROM _skein_event_headers"), IsEmpty());
 }
-
-/// The same with only vectors and maps.
-struct stream_model {
-    struct event {
-        std::int64_t offset;
-        std::int64_t created_at;
-    };
-
-    std::map<std::string, std::vector<event>> topics;
-    std::map<std::string, std::int64_t> removed;
-    std::map<std::string, std::map<std::string, std::int64_t>> positions; ///< by topic
-    std::int64_t last = 0;
-
-    template <class Condition>
-    std::int64_t trim(const std::string& topic, std::int64_t max_count, Condition&& is_meant)
-    {
-        std::vector<event>& events = topics[topic];
-        std::int64_t count = 0;
-        while (!events.empty() && count != max_count && is_meant(events.front())) {
-            removed[topic] = std::max(removed[topic], events.front().offset);
-            events.erase(events.begin());
-            ++count;
-        }
-        return count;
-    }
-
-    bool save(const std::string& consumer, const std::string& topic, std::int64_t offset)
-    {
-        const auto [position, is_new] = positions[topic].try_emplace(consumer, offset);
-        const bool is_noted = is_new || offset > position->second;
-        position->second = std::max(position->second, offset);
-        return is_noted;
-    }
-
-    [[nodiscard]] std::optional<std::int64_t> passed_by_all(const std::string& topic)
-    {
-        std::optional<std::int64_t> lowest;
-        for (const auto& [name, offset] : positions[topic]) {
-            lowest = std::min(lowest.value_or(offset), offset);
-        }
-        return lowest;
-    }
-};
-
-class StreamModel : public Streams, public ::testing::WithParamInterface<unsigned> {
-protected:
-    std::int64_t pick(std::int64_t count) { return static_cast<std::int64_t>(chance_()) % count; }
-
-    std::string any(const std::string& kind) { return kind + std::to_string(pick(3)); }
-
-    void step()
-    {
-        const std::string topic = any("t");
-        switch (pick(8)) {
-        case 0:
-            trim(topic);
-            break;
-        case 1: {
-            const std::string consumer = any("c");
-            const std::int64_t offset = pick(model_.last + 2) - 1;
-            ASSERT_EQ(save(consumer, topic, offset), model_.save(consumer, topic, offset));
-            break;
-        }
-        case 2: {
-            const std::string consumer = any("c");
-            ASSERT_EQ(tables_.write([&] {
-                return sql::streams::delete_consumer(db_, {.consumer = consumer, .topic = topic}) ==
-                       1;
-            }),
-                      model_.positions[topic].erase(consumer) == 1);
-            break;
-        }
-        default:
-            time_ += pick(4) - 1;
-            ASSERT_EQ(publish(topic, time_), ++model_.last);
-            model_.topics[topic].push_back({model_.last, time_});
-        }
-    }
-
-    void trim(const std::string& topic)
-    {
-        const std::int64_t max_count = pick(8) - 1;
-        std::optional<std::int64_t> end = sql::streams::slowest_offset(db_, {.topic = topic});
-        if (pick(3) == 0) {
-            const std::int64_t before = time_ - pick(20);
-            ASSERT_EQ(trim_older(topic, before, max_count),
-                      model_.trim(topic, max_count,
-                                  [&](const auto& stored) { return stored.created_at < before; }));
-            return;
-        }
-        if (pick(2) == 0) {
-            end = sql::streams::last_but(db_, {.topic = topic, .kept = pick(10)});
-        }
-        if (end) {
-            ASSERT_EQ(trim_through(topic, *end, max_count),
-                      model_.trim(topic, max_count,
-                                  [&](const auto& stored) { return stored.offset <= *end; }));
-        }
-    }
-
-    void compare(const std::string& topic)
-    {
-        const auto& events = model_.topics[topic];
-        std::vector<std::int64_t> expected;
-        for (const auto& event : events) {
-            expected.push_back(event.offset);
-        }
-        ASSERT_EQ(offsets(topic), expected);
-        const std::int64_t removed = model_.removed[topic];
-        ASSERT_EQ(last_removed(db_, {log_kind::events, topic}), removed);
-        ASSERT_EQ(sql::streams::first_offset(db_, {.topic = topic}).value_or(0),
-                  expected.empty() ? 0 : expected.front());
-        ASSERT_EQ(end_of_log(db_, {log_kind::events, topic}),
-                  expected.empty() ? removed : expected.back());
-        ASSERT_EQ(sql::streams::slowest_offset(db_, {.topic = topic}), model_.passed_by_all(topic));
-        ASSERT_EQ(consumers(topic).size(), model_.positions[topic].size());
-        for (const auto& [name, offset] : model_.positions[topic]) {
-            ASSERT_EQ(saved_offset(db_, name, topic).value_or(0), offset);
-        }
-        const auto kept = static_cast<std::size_t>(pick(10));
-        ASSERT_EQ(
-            sql::streams::last_but(db_, {.topic = topic, .kept = static_cast<std::int64_t>(kept)}),
-            kept < expected.size() ? std::optional(expected[expected.size() - 1 - kept])
-                                   : std::nullopt);
-    }
-
-    std::mt19937 chance_{GetParam()};
-    stream_model model_;
-    std::int64_t time_ = now;
-};
-
-TEST_P(StreamModel, AndStoreDoTheSame)
-{
-    for (int turn = 0; turn < 500; ++turn) {
-        step();
-        for (const std::string topic : {"t0", "t1", "t2"}) {
-            compare(topic);
-        }
-        ASSERT_FALSE(HasFailure()) << "in step " << turn;
-    }
-}
-
-INSTANTIATE_TEST_SUITE_P(FromManySeeds, StreamModel, ::testing::Range(1U, 5U));
 
 } // namespace

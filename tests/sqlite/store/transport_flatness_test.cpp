@@ -1,4 +1,6 @@
+#include "sqlite/sql/transport/groups.hpp"
 #include "sqlite/store/store_client.hpp"
+#include "sqlite/store/transport/groups.hpp"
 #include "support/statement_cost.hpp"
 #include "support/temporary_directory.hpp"
 
@@ -161,7 +163,7 @@ protected:
     }
 };
 
-TEST_P(TransportFlatness, CostsTheSameHoweverManyThereAre)
+TEST_P(TransportFlatness, OperationCostDoesNotGrowWithTheBacklog)
 {
     const costs few = measure(1'000);
     const costs many = measure(100'000);
@@ -175,7 +177,7 @@ TEST_P(TransportFlatness, CostsTheSameHoweverManyThereAre)
 INSTANTIATE_TEST_SUITE_P(HoweverMany, TransportFlatness, ::testing::ValuesIn(group_crowds),
                          [](const auto& test_info) { return std::string(test_info.param.name); });
 
-TEST(TransportCost, OfAClaimDoesNotGrowWithTheLeasesThatLapseAtOnce)
+TEST(TransportCost, ClaimCostDoesNotGrowWithLapsedLeases)
 {
     const auto cost = [](int count) {
         const skein::support::temporary_directory directory;
@@ -190,7 +192,7 @@ TEST(TransportCost, OfAClaimDoesNotGrowWithTheLeasesThatLapseAtOnce)
     EXPECT_LE(cost(100'000), few + few / 10);
 }
 
-TEST(TransportCost, OfAClaimDoesNotGrowWithTheGhostsThatWereMetOnce)
+TEST(TransportCost, ClaimCostDoesNotGrowWithRemovedGhosts)
 {
     const auto cost = [](int count) {
         const skein::support::temporary_directory directory;
@@ -208,7 +210,7 @@ TEST(TransportCost, OfAClaimDoesNotGrowWithTheGhostsThatWereMetOnce)
     EXPECT_LE(cost(100'000), few + few / 10);
 }
 
-TEST(TransportCost, OfAClaimOfOneKeyIsNotMuchLessThanThatOfTwo)
+TEST(TransportCost, ClaimOfTwoKeysCostsLessThanTwoClaimsOfOne)
 {
     const skein::support::temporary_directory directory;
     store_client client(directory / "test.db");
@@ -220,7 +222,7 @@ TEST(TransportCost, OfAClaimOfOneKeyIsNotMuchLessThanThatOfTwo)
     EXPECT_LT(two, 2 * one);
 }
 
-TEST(TransportCost, OfAnEmptyClaimIsAFewSteps)
+TEST(TransportCost, LookingAtAnEmptyTransportTakesFewSteps)
 {
     const skein::support::temporary_directory directory;
     store_client client(directory / "test.db");
@@ -230,26 +232,46 @@ TEST(TransportCost, OfAnEmptyClaimIsAFewSteps)
     EXPECT_LT(cost, 200);
 }
 
-TEST(TransportPlans, NeitherScanNorSort)
+/// Meets a ghost and a lapsed lease, and ends a claim in each way. Leaves the transport empty.
+void publish_claim_and_finish(skein::sqlite::session& db,
+                              const skein::support::plain_connection& file,
+                              const claim_filter& filter)
+{
+    const auto publish = [&](std::string_view group) {
+        publish_message(db,
+                        {.group_id = group, .payload = "m", .priority = 4, .routing_key = "key7"});
+    };
+    const auto claim = [&](double now, double visibility = 30) {
+        const claim_request request{"worker", visibility};
+        return claim_messages(db, filter, {&request, 1}, now).messages.at(0).fence;
+    };
+    file.sql("BEGIN IMMEDIATE");
+    publish("ghost");
+    file.sql("DELETE FROM harel_transport_messages");
+    publish("g");
+    publish("lapses");
+    EXPECT_TRUE(has_claimable_group(db, filter, moment));
+    claim(moment - 50, 10);
+    EXPECT_TRUE(nack_message(db, claim(moment), 0, 0));
+    EXPECT_TRUE(extend_message(db, claim(moment), moment + 1));
+    EXPECT_TRUE(nack_message(db, claim(moment + 10), moment + 2, 0));
+    EXPECT_TRUE(ack_message(db, claim(moment + 20)));
+    static_cast<void>(skein::sqlite::sql::transport::groups::next_lapse(db, {.now = moment}));
+    file.sql("ROLLBACK");
+}
+
+TEST(TransportPlans, QueriesNeitherScanNorSort)
 {
     const skein::support::temporary_directory directory;
-    store_client client(directory / "test.db");
+    const store_client schema_creator(directory / "test.db");
+    // A second connection has none of the statements that check the schema, which scan the catalog.
+    const skein::support::plain_connection file(directory / "test.db");
+    skein::sqlite::session db{skein::sqlite::connection(file.handle())};
     for (const auto& [name, filter] : filters()) {
-        client.publish("ghost", "m", 4, "key7");
-        client.file().sql("DELETE FROM harel_transport_messages");
-        client.publish("g", "m", 4, "key7");
-        client.publish("lapses", "m", 4, "key7");
-        client.has_work(moment, filter);
-        client.claim(moment - 50, filter, 10);
-        client.release(client.claim(moment, filter).value().fence);
-        client.extend(client.claim(moment, filter).value().fence, moment + 1);
-        client.park(client.claim(moment + 10, filter).value().fence, moment + 2);
-        client.ack(client.claim(moment + 20, filter).value().fence);
-        client.next_lapse(moment);
-        client.file().sql("DELETE FROM harel_transport_messages;"
-                          "DELETE FROM harel_transport_groups");
+        SCOPED_TRACE(name);
+        publish_claim_and_finish(db, file, filter);
     }
-    const auto plans = skein::support::query_plans(client.file().handle());
+    const auto plans = skein::support::query_plans(file.handle());
     EXPECT_GE(plans.size(), 12U);
     // Only a list of what is wanted is read from its beginning to its end.
     EXPECT_THAT(plans, Each(AnyOf(Not(HasSubstr("=> SCAN")),

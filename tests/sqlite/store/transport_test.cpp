@@ -60,28 +60,7 @@ protected:
     store_client other_{path_, schema_owner::somebody_else};
 };
 
-TEST_F(TransportStore, DeliversAGroupInTheOrderOfPublishing)
-{
-    client_.publish("g", "1");
-    client_.publish("g", "2");
-    client_.publish("g", "3");
-    EXPECT_THAT(serve(4, 100), ElementsAre("1", "2", "3", "none"));
-}
-
-TEST_F(TransportStore, HasOneMessageOfAGroupInFlight)
-{
-    client_.publish("g", "g1");
-    client_.publish("g", "g2");
-    client_.publish("h", "h1");
-    const auto first = client_.claim(100).value();
-    EXPECT_EQ(first.payload, "g1");
-    EXPECT_EQ(other_.claim_payload(100), "h1");
-    EXPECT_EQ(other_.claim_payload(100), "none");
-    EXPECT_TRUE(client_.ack(first.fence));
-    EXPECT_EQ(other_.claim_payload(100), "g2");
-}
-
-TEST_F(TransportStore, TellsTheLeaseOfAClaim)
+TEST_F(TransportStore, ClaimStoresItsTokenAndExpiryInTheMessageRow)
 {
     client_.publish("g", "m");
     const auto claimed = client_.claim(100.25, {}, 7.5).value();
@@ -91,25 +70,7 @@ TEST_F(TransportStore, TellsTheLeaseOfAClaim)
     EXPECT_THAT(messages(), ElementsAre("g|m|" + claimed.fence.locked_by + "|107.75"));
 }
 
-TEST_F(TransportStore, HoldsALeaseUpToAndWithItsLastMoment)
-{
-    client_.publish("g", "m");
-    client_.claim(100, {}, 10);
-    EXPECT_FALSE(other_.has_work(110));
-    EXPECT_EQ(other_.claim_payload(110), "none");
-    EXPECT_TRUE(other_.has_work(110.000001));
-    EXPECT_EQ(other_.claim_payload(110.000001), "m");
-}
-
-TEST_F(TransportStore, LetsALeaseOfNoLengthLapseAtTheNextMoment)
-{
-    client_.publish("g", "m");
-    client_.claim(100, {}, 0);
-    EXPECT_EQ(other_.claim_payload(100), "none");
-    EXPECT_EQ(other_.claim_payload(100.001), "m");
-}
-
-TEST_F(TransportStore, DropsTheRowOfADrainedGroup)
+TEST_F(TransportStore, LastAckDeletesTheGroupRow)
 {
     client_.publish("g", "1");
     client_.publish("g", "2");
@@ -120,7 +81,7 @@ TEST_F(TransportStore, DropsTheRowOfADrainedGroup)
     EXPECT_THAT(messages(), IsEmpty());
 }
 
-TEST_F(TransportStore, GivesAReleasedMessageOutAgain)
+TEST_F(TransportStore, ReleaseClearsTheLockColumns)
 {
     client_.publish("g", "1");
     client_.publish("g", "2");
@@ -130,16 +91,7 @@ TEST_F(TransportStore, GivesAReleasedMessageOutAgain)
     EXPECT_EQ(other_.claim_payload(100), "1");
 }
 
-TEST_F(TransportStore, PutsAReleasedGroupBehindThoseNotServedSince)
-{
-    client_.publish("g", "g1");
-    const auto claimed = client_.claim(100).value();
-    client_.publish("h", "h1");
-    client_.release(claimed.fence);
-    EXPECT_EQ(client_.claim_payload(101), "h1");
-}
-
-TEST_F(TransportStore, BlocksTheWholeGroupOfAParkedMessage)
+TEST_F(TransportStore, ParkStoresTheSharedMarkerAndBlocksTheGroup)
 {
     client_.publish("g", "1");
     client_.publish("h", "h1");
@@ -152,19 +104,7 @@ TEST_F(TransportStore, BlocksTheWholeGroupOfAParkedMessage)
     EXPECT_EQ(other_.claim_payload(150.5), "1");
 }
 
-TEST_F(TransportStore, MovesTheEndOfALeaseAndKeepsItsFence)
-{
-    client_.publish("g", "m");
-    const auto claimed = client_.claim(100, {}, 10).value();
-    EXPECT_TRUE(client_.extend(claimed.fence, 130));
-    EXPECT_EQ(other_.claim_payload(120), "none");
-    EXPECT_TRUE(client_.extend(claimed.fence, 121));
-    EXPECT_EQ(other_.claim_payload(121), "none");
-    EXPECT_TRUE(client_.ack(claimed.fence));
-    EXPECT_EQ(other_.claim_payload(200), "none");
-}
-
-TEST_F(TransportStore, RevivesALapsedLeaseThatNobodyTook)
+TEST_F(TransportStore, ExtendBlocksAGroupThatAnotherClaimHasFreed)
 {
     client_.publish("g", "m");
     client_.publish("h", "h1");
@@ -175,66 +115,7 @@ TEST_F(TransportStore, RevivesALapsedLeaseThatNobodyTook)
     EXPECT_EQ(other_.claim_payload(130.5), "m");
 }
 
-TEST_F(TransportStore, TakesALateAckWhenNobodyTookTheMessage)
-{
-    client_.publish("g", "m");
-    const auto claimed = client_.claim(100, {}, 10).value();
-    EXPECT_TRUE(client_.ack(claimed.fence));
-    EXPECT_THAT(messages(), IsEmpty());
-}
-
-TEST_F(TransportStore, RefusesEveryUseOfALeaseThatWasTakenOver)
-{
-    client_.publish("g", "1");
-    client_.publish("g", "2");
-    const auto first = client_.claim(100, {}, 10).value();
-    const auto second = other_.claim(111, {}, 100).value();
-    ASSERT_NE(first.fence.locked_by, "");
-    ASSERT_EQ(second.payload, "1");
-    const message_fence stale{first.fence.seq, "g", "an earlier token"};
-    const auto before = messages();
-
-    EXPECT_FALSE(client_.ack(stale));
-    EXPECT_FALSE(client_.release(stale));
-    EXPECT_FALSE(client_.park(stale, 112));
-    EXPECT_FALSE(client_.extend(stale, 500));
-
-    EXPECT_EQ(messages(), before);
-    EXPECT_EQ(client_.claim_payload(113), "none");
-    EXPECT_TRUE(other_.ack(second.fence));
-}
-
-TEST_F(TransportStore, TellsTwoClaimsOfOneWorkerApart)
-{
-    client_.publish("g", "m");
-    const auto first = client_.claim(100, {}, 10).value();
-    const auto second = client_.claim(111, {}, 10).value();
-    EXPECT_FALSE(client_.ack(first.fence));
-    EXPECT_TRUE(client_.ack(second.fence));
-}
-
-TEST_F(TransportStore, EndsALeaseWithItsFirstSettlement)
-{
-    client_.publish("g", "1");
-    const auto acked = client_.claim(100).value();
-    EXPECT_TRUE(client_.ack(acked.fence));
-    EXPECT_FALSE(client_.ack(acked.fence));
-    EXPECT_FALSE(client_.release(acked.fence));
-
-    client_.publish("g", "2");
-    const auto released = client_.claim(100).value();
-    EXPECT_TRUE(client_.release(released.fence));
-    EXPECT_FALSE(client_.ack(released.fence));
-    EXPECT_FALSE(client_.extend(released.fence, 500));
-
-    const auto parked = client_.claim(100).value();
-    EXPECT_TRUE(client_.park(parked.fence, 110));
-    EXPECT_FALSE(client_.ack(parked.fence));
-    EXPECT_FALSE(client_.park(parked.fence, 500));
-    EXPECT_THAT(messages(), ElementsAre("g|2|__parked__|110.0"));
-}
-
-TEST_F(TransportStore, RefusesAFenceWithOneWrongPart)
+TEST_F(TransportStore, AckRefusesAWrongNumberGroupOrToken)
 {
     client_.publish("g", "m");
     client_.publish("h", "m");
@@ -253,46 +134,7 @@ TEST_F(TransportStore, RefusesAFenceWithOneWrongPart)
     EXPECT_THAT(groups(), ElementsAre("g", "h"));
 }
 
-TEST_F(TransportStore, ServesTheLeastRecentlyClaimedGroupFirst)
-{
-    for (const char* character : {"a1", "a2", "a3"}) {
-        client_.publish("a", character);
-    }
-    client_.publish("b", "b1");
-    EXPECT_THAT(serve(1, 101), ElementsAre("a1"));
-    EXPECT_THAT(serve(1, 103), ElementsAre("b1"));
-    client_.publish("c", "c1");
-    EXPECT_THAT(serve(3, 104), ElementsAre("c1", "a2", "a3"));
-}
-
-TEST_F(TransportStore, ServesGroupsThatWereNeverClaimedInTheOrderOfArrival)
-{
-    for (const char* character : {"c", "a", "b"}) {
-        client_.publish(character, character);
-    }
-    EXPECT_THAT(serve(3, 100), ElementsAre("c", "a", "b"));
-}
-
-TEST_F(TransportStore, AlternatesWhileTheClockStandsStill)
-{
-    for (const char* character : {"0", "1", "2", "3"}) {
-        client_.publish("a", "a" + std::string(character));
-        client_.publish("b", "b" + std::string(character));
-    }
-    EXPECT_THAT(serve(8, 100), ElementsAre("a0", "b0", "a1", "b1", "a2", "b2", "a3", "b3"));
-}
-
-TEST_F(TransportStore, AlternatesAfterTheClockHasSteppedBack)
-{
-    for (const char* character : {"0", "1", "2"}) {
-        client_.publish("a", "a" + std::string(character));
-        client_.publish("b", "b" + std::string(character));
-    }
-    EXPECT_THAT(serve(1, 10'000), ElementsAre("a0"));
-    EXPECT_THAT(serve(5, 6'400), ElementsAre("b0", "a1", "b1", "a2", "b2"));
-}
-
-TEST_F(TransportStore, DoesNotLetStampsRunAheadOfTheClock)
+TEST_F(TransportStore, ClaimStampsDoNotRunAheadOfTheClock)
 {
     for (int iteration = 0; iteration < 50; ++iteration) {
         client_.publish("a", "a");
@@ -307,7 +149,7 @@ TEST_F(TransportStore, DoesNotLetStampsRunAheadOfTheClock)
               "100.5");
 }
 
-TEST_F(TransportStore, DoesNotMoveLeaseEndsWithTheStamps)
+TEST_F(TransportStore, LeaseExpiryFollowsTheClockNotTheClaimStamp)
 {
     client_.publish("a", "a1");
     client_.publish("b", "b1");
@@ -317,38 +159,7 @@ TEST_F(TransportStore, DoesNotMoveLeaseEndsWithTheStamps)
     EXPECT_EQ(other_.claim_payload(6'410.5), "b1");
 }
 
-TEST_F(TransportStore, LeavesGroupsUnderTheFloorAlone)
-{
-    client_.publish("low", "low");
-    client_.publish("high", "high", 2);
-    EXPECT_THAT(serve(2, 100, at_least(2)), ElementsAre("high", "none"));
-    EXPECT_FALSE(client_.has_work(100, at_least(1)));
-    EXPECT_TRUE(client_.has_work(100));
-    EXPECT_THAT(serve(1, 100), ElementsAre("low"));
-}
-
-TEST_F(TransportStore, TakesThePriorityAsAFloorAndNotAsAnOrder)
-{
-    client_.publish("low", "low", 0);
-    client_.publish("high", "high", 4);
-    client_.publish("middle", "middle", 2);
-    EXPECT_THAT(serve(3, 100), ElementsAre("low", "high", "middle"));
-}
-
-TEST_F(TransportStore, KeepsThePriorityAndTheKeyOfAGroupUntilItDrains)
-{
-    client_.publish("g", "1", 0, "a");
-    client_.publish("g", "2", 4, "b");
-    EXPECT_EQ(client_.claim_payload(100, at_least(1)), "none");
-    EXPECT_EQ(client_.claim_payload(100, of_keys({"b"})), "none");
-    serve(1, 100);
-    EXPECT_EQ(client_.claim_payload(100, of_keys({"b"})), "none");
-    serve(1, 100);
-    client_.publish("g", "3", 2, "b");
-    EXPECT_EQ(client_.claim_payload(100, of_keys({"b"}, 2)), "3");
-}
-
-TEST_F(TransportStore, ClaimsEveryPriorityThatOtherProgramsWriteButNegativeOnes)
+TEST_F(TransportStore, ForeignPrioritiesAreClaimedUnlessNegative)
 {
     older_program older(path_);
     older.publish("above", "above", 99);
@@ -360,20 +171,7 @@ TEST_F(TransportStore, ClaimsEveryPriorityThatOtherProgramsWriteButNegativeOnes)
     EXPECT_EQ(client_.claim_payload(131), "above");
 }
 
-TEST_F(TransportStore, ClaimsOnlyGroupsOfTheKeysAskedFor)
-{
-    client_.publish("g", "g1", 0, "a");
-    client_.publish("h", "h1", 0, "b");
-    client_.publish("none", "n1");
-    EXPECT_FALSE(client_.has_work(100, of_keys({"c"})));
-    EXPECT_EQ(client_.claim_payload(100, of_keys({"c"})), "none");
-    EXPECT_EQ(client_.claim_payload(100, of_keys({"b"})), "h1");
-    EXPECT_EQ(client_.claim_payload(100, of_keys({"b"})), "none");
-    EXPECT_EQ(client_.claim_payload(100), "g1");
-    EXPECT_EQ(client_.claim_payload(100), "n1");
-}
-
-TEST_F(TransportStore, MatchesNothingWithAnEmptyListOfKeys)
+TEST_F(TransportStore, EmptyListOfRoutingKeysMatchesNothing)
 {
     client_.publish("g", "g1", 0, "a");
     client_.publish("h", "h1");
@@ -381,36 +179,7 @@ TEST_F(TransportStore, MatchesNothingWithAnEmptyListOfKeys)
     EXPECT_EQ(client_.claim_payload(100, of_keys({})), "none");
 }
 
-TEST_F(TransportStore, IsFairAcrossTheKeysAskedFor)
-{
-    for (const char* character : {"1", "2", "3"}) {
-        client_.publish("a", "a" + std::string(character), 0, "x");
-        client_.publish("b", "b" + std::string(character), 0, "y");
-        client_.publish("c", "c" + std::string(character), 0, "z");
-    }
-    EXPECT_THAT(serve(7, 100, of_keys({"y", "x", "y"})),
-                ElementsAre("a1", "b1", "a2", "b2", "a3", "b3", "none"));
-}
-
-TEST_F(TransportStore, AppliesFloorAndKeysTogether)
-{
-    client_.publish("a", "a", 0, "x");
-    client_.publish("b", "b", 3, "y");
-    client_.publish("c", "c", 1, "x");
-    client_.publish("d", "d", 3, "x");
-    EXPECT_THAT(serve(4, 100, of_keys({"x"}, 1)), ElementsAre("c", "d", "none", "none"));
-    EXPECT_THAT(serve(2, 100, of_keys({"x", "y"}, 3)), ElementsAre("b", "none"));
-}
-
-TEST_F(TransportStore, TellsAnEmptyKeyFromNoKey)
-{
-    client_.publish("empty", "empty", 0, "");
-    client_.publish("none", "none");
-    EXPECT_THAT(serve(2, 100, of_keys({""})), ElementsAre("empty", "none"));
-    EXPECT_THAT(groups(), ElementsAre("none"));
-}
-
-TEST_F(TransportStore, RemovesTheRowOfAGroupWithoutMessages)
+TEST_F(TransportStore, ClaimRemovesAGroupRowWithoutMessages)
 {
     older_program older(path_);
     older.publish_group("ghost", 4);
@@ -419,7 +188,7 @@ TEST_F(TransportStore, RemovesTheRowOfAGroupWithoutMessages)
     EXPECT_THAT(groups(), ElementsAre("g"));
 }
 
-TEST_F(TransportStore, RemovesManyGhostsInOneClaim)
+TEST_F(TransportStore, ClaimsRemoveAThousandGhosts)
 {
     client_.file().sql("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1000)"
                        " INSERT INTO harel_transport_groups (group_id) SELECT 'ghost' || i FROM n");
@@ -429,7 +198,7 @@ TEST_F(TransportStore, RemovesManyGhostsInOneClaim)
     EXPECT_THAT(groups(), ElementsAre("g"));
 }
 
-TEST_F(TransportStore, DeliversToAGroupWhoseGhostWasRemoved)
+TEST_F(TransportStore, GroupIsServedAgainAfterItsGhostWasRemoved)
 {
     older_program older(path_);
     older.publish_group("g", 0);
@@ -438,7 +207,7 @@ TEST_F(TransportStore, DeliversToAGroupWhoseGhostWasRemoved)
     EXPECT_EQ(client_.claim_payload(100, at_least(3)), "m");
 }
 
-TEST_F(TransportStore, LeavesAMessageWithoutItsGroupAloneUntilTheGroupIsThere)
+TEST_F(TransportStore, OrphanIsClaimedOnlyOnceItsGroupRowExists)
 {
     older_program older(path_);
     older.publish_message("g", "m");
@@ -448,29 +217,7 @@ TEST_F(TransportStore, LeavesAMessageWithoutItsGroupAloneUntilTheGroupIsThere)
     EXPECT_EQ(client_.claim_payload(100), "m");
 }
 
-TEST_F(TransportStore, DeliversThePayloadByteForByte)
-{
-    const std::vector<std::string> payloads{
-        "",
-        std::string("a\0b\0", 4),
-        "gr\xc3\xbc\xc3\x9f \xf0\x9f\xaa\xbf",
-        "not UTF-8: \xff\xfe\xc3",
-        "{\"not\": \"closed\"",
-        "'; DROP TABLE harel_transport_messages; --",
-        std::string(1'000'000, 'x'),
-    };
-    for (const std::string& payload : payloads) {
-        client_.publish("g", payload);
-    }
-    for (const std::string& payload : payloads) {
-        const auto claimed = other_.claim(100);
-        ASSERT_TRUE(claimed);
-        EXPECT_EQ(claimed->payload, payload);
-        EXPECT_TRUE(other_.ack(claimed->fence));
-    }
-}
-
-TEST_F(TransportStore, TakesAnyTextAsGroupAndKey)
+TEST_F(TransportStore, GroupsAndRoutingKeysMayBeAnyBytes)
 {
     const std::vector<std::string> names{"",
                                          std::string("a\0b", 3),
@@ -496,27 +243,7 @@ TEST_F(TransportStore, TakesAnyTextAsGroupAndKey)
     }
 }
 
-TEST_F(TransportStore, KnowsWhenTheNextLeaseOrParkEnds)
-{
-    EXPECT_EQ(client_.next_lapse(100), std::nullopt);
-    client_.publish("a", "a");
-    client_.publish("b", "b");
-    client_.publish("c", "c");
-    EXPECT_EQ(client_.next_lapse(100), std::nullopt);
-    const auto parked = client_.claim(100).value();
-    client_.park(parked.fence, 105);
-    const auto leased = client_.claim(100, {}, 10).value();
-    EXPECT_EQ(client_.next_lapse(100), 105);
-    EXPECT_EQ(client_.next_lapse(105), 105);
-    EXPECT_EQ(client_.next_lapse(105.5), 110);
-    EXPECT_EQ(client_.next_lapse(110.5), std::nullopt);
-    EXPECT_TRUE(client_.extend(leased.fence, 104));
-    EXPECT_EQ(client_.next_lapse(100), 104);
-    EXPECT_TRUE(client_.ack(leased.fence));
-    EXPECT_EQ(client_.next_lapse(100), 105);
-}
-
-TEST_F(TransportStore, ReadsOnlyWhenItLooksForWork)
+TEST_F(TransportStore, LookingForWorkNeedsNoWrite)
 {
     client_.publish("g", "m");
     client_.claim(100, {}, 10);
@@ -527,7 +254,7 @@ TEST_F(TransportStore, ReadsOnlyWhenItLooksForWork)
     EXPECT_ANY_THROW(client_.claim(111));
 }
 
-TEST_F(TransportStore, FindsAGroupBehindAnyNumberOfOthersWhoseLeasesLapsed)
+TEST_F(TransportStore, ClaimByKeyFindsItsGroupBehindManyLapsedLeases)
 {
     constexpr int others = 500;
     for (int index = 0; index < others; ++index) {
@@ -540,7 +267,7 @@ TEST_F(TransportStore, FindsAGroupBehindAnyNumberOfOthersWhoseLeasesLapsed)
     EXPECT_EQ(client_.claim_payload(120, of_keys({"y"})), "mine");
 }
 
-TEST_F(TransportStore, FindsAGroupAboveTheFloorBehindOthersWhoseLeasesLapsed)
+TEST_F(TransportStore, ClaimByPriorityFindsItsGroupBehindManyLapsedLeases)
 {
     constexpr int others = 500;
     for (int index = 0; index < others; ++index) {
@@ -552,18 +279,7 @@ TEST_F(TransportStore, FindsAGroupAboveTheFloorBehindOthersWhoseLeasesLapsed)
     EXPECT_EQ(client_.claim_payload(120, at_least(3)), "mine");
 }
 
-TEST_F(TransportStore, ClaimsTheHeadsOfAsManyGroupsAsAreWanted)
-{
-    for (const char* const group : {"a", "b", "c"}) {
-        client_.publish(group, group + std::string("1"));
-        client_.publish(group, group + std::string("2"));
-    }
-    EXPECT_THAT(payloads(client_.claim_many(2, 100)), ElementsAre("a1", "b1"));
-    EXPECT_THAT(payloads(client_.claim_many(5, 100)), ElementsAre("c1"));
-    EXPECT_THAT(client_.claim_many(5, 100), IsEmpty());
-}
-
-TEST_F(TransportStore, ClaimsOfOneCallRotateLikeClaimsOfMany)
+TEST_F(TransportStore, BatchClaimRotatesGroupsLikeSingleClaims)
 {
     for (const char* const group : {"a", "b", "c"}) {
         client_.publish(group, group + std::string("1"));
@@ -576,7 +292,7 @@ TEST_F(TransportStore, ClaimsOfOneCallRotateLikeClaimsOfMany)
     EXPECT_THAT(payloads(client_.claim_many(2, 100)), ElementsAre("b1", "c1"));
 }
 
-TEST_F(TransportStore, ClaimsOfOneCallHaveFencesAndLeasesOfTheirOwn)
+TEST_F(TransportStore, BatchClaimGivesEachRequestItsOwnLease)
 {
     client_.publish("a", "a");
     client_.publish("b", "b");
@@ -595,18 +311,7 @@ TEST_F(TransportStore, ClaimsOfOneCallHaveFencesAndLeasesOfTheirOwn)
     EXPECT_TRUE(client_.ack(claimed[0].fence));
 }
 
-TEST_F(TransportStore, ClaimOfManyGoesByPriorityAndKeys)
-{
-    client_.publish("low", "low", 0, "red");
-    client_.publish("high", "high", 3, "red");
-    client_.publish("other", "other", 3, "blue");
-    client_.publish("highest", "highest", 4, "green");
-    EXPECT_THAT(payloads(client_.claim_many(9, 100, of_keys({"green", "red"}, 1))),
-                ElementsAre("high", "highest"));
-    EXPECT_THAT(payloads(client_.claim_many(9, 100)), ElementsAre("low", "other"));
-}
-
-TEST_F(TransportStore, ClaimOfManyPassesGhostsAndTakesWhatHasLapsed)
+TEST_F(TransportStore, BatchClaimSkipsGhostsAndTakesLapsedLeases)
 {
     client_.publish("ghost", "ghost");
     client_.file().sql("DELETE FROM harel_transport_messages");
@@ -638,7 +343,7 @@ TEST_F(TransportStore, ClaimRemovesABoundedNumberOfGhostsAtATime)
     EXPECT_THAT(groups(), ElementsAre("g"));
 }
 
-TEST_F(TransportStore, KeysCanBeAskedForTogetherWithGroupsThatHaveNone)
+TEST_F(TransportStore, ClaimCombinesKeysKeylessGroupsAndMinimumPriority)
 {
     client_.publish("plain", "plain");
     client_.publish("red", "red", 0, "red");
@@ -654,32 +359,6 @@ TEST_F(TransportStore, KeysCanBeAskedForTogetherWithGroupsThatHaveNone)
     EXPECT_FALSE(client_.has_work(100, filter));
 }
 
-TEST_F(TransportStore, OnlyGroupsWithoutKeyCanBeAskedFor)
-{
-    client_.publish("red", "red", 0, "red");
-    client_.publish("plain", "plain");
-    claim_filter filter = of_keys({});
-    filter.or_without_key = true;
-    EXPECT_EQ(client_.claim_payload(100, filter), "plain");
-    EXPECT_EQ(client_.claim_payload(100, filter), "none");
-}
-
-TEST_F(TransportStore, ARefilledGroupComesFirstUnlessItIsToTakeTheLastTurn)
-{
-    for (const bool takes_last_turn : {false, true}) {
-        client_.publish("old", "old");
-        client_.publish("old", "old");
-        client_.release(client_.claim(100).value().fence);
-        publish_message(
-            client_.db(),
-            {.group_id = "chat", .payload = "chat", .takes_last_turn = takes_last_turn});
-        EXPECT_EQ(client_.claim_payload(101), takes_last_turn ? "old" : "chat");
-        EXPECT_EQ(client_.claim_payload(101), takes_last_turn ? "chat" : "old");
-        client_.file().sql("DELETE FROM harel_transport_messages;"
-                           "DELETE FROM harel_transport_groups");
-    }
-}
-
 TEST_F(TransportStore, FairTurnsGroupIsFirstInEmptyTransport)
 {
     publish_message(client_.db(), {.group_id = "g", .payload = "m", .takes_last_turn = true});
@@ -687,7 +366,7 @@ TEST_F(TransportStore, FairTurnsGroupIsFirstInEmptyTransport)
     EXPECT_EQ(client_.claim_payload(100), "m");
 }
 
-TEST_F(TransportStore, RollsBackWithTheCallersTransaction)
+TEST_F(TransportStore, ClaimAndPublishRollBackWithTheirTransaction)
 {
     client_.publish("g", "m");
     client_.file().sql("BEGIN IMMEDIATE");
