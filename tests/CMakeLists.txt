@@ -70,7 +70,7 @@ if(TARGET skein::postgres)
     list(APPEND engine_sources support/postgres/service_storage.cpp)
 endif()
 block()
-    set(sources ${engine_sources} conformance/upgrade/stored_database.cpp)
+    set(sources ${engine_sources} conformance/upgrade/stored_database.cpp simulation/server_storage.cpp)
     set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
     if(TARGET skein::postgres)
         set_source_files_properties(
@@ -99,13 +99,13 @@ set(suites_with_internals core model runtime sqlite_c_api sqlite_engine sqlite_s
 set(suites_without_library extension)
 
 # These take the option --engine, and run once for each engine.
-set(suites_of_each_engine conformance threads)
+set(suites_of_each_engine conformance simulation threads)
 
 # Each of their tests has a process of its own, so that the long ones run side by side.
 set(suites_of_long_tests crash faults memory model postgres)
 
 # `./cmake/dev test` builds and runs these. They test what a user of a SQLite file gets.
-set(quick_suites api command conformance extension platform sqlite_file threads)
+set(quick_suites api command conformance extension platform simulation sqlite_file threads)
 
 # skein_suite(<suite>)
 #
@@ -215,6 +215,8 @@ if(TARGET api_tests)
     add_dependencies(api_tests skein_extension)
 endif()
 add_dependencies(extension_tests skein_extension)
+# Like manual_database, a simulated process asks its engine whether a server still owes an answer.
+target_include_directories(simulation_tests PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_definitions(extension_tests PRIVATE SKEIN_TESTS_HAVE_INOTIFY=$<BOOL:${on_linux}>)
 if(on_linux)
     skein_test_program(skein_unloaded_watcher extension/unloaded_watcher_main.cpp ${CMAKE_DL_LIBS})
@@ -275,7 +277,7 @@ if(TARGET skein::postgres)
         skein_register(${suite} EXTENDED ENGINE postgres NEEDS postgres)
     endforeach()
     if(skein_has_postgres AND skein_has_pgbouncer AND NOT sanitized AND NOT SKEIN_USE_BOOST_ASIO)
-        foreach(suite IN LISTS suites_of_each_engine)
+        foreach(suite conformance threads)
             skein_register(
                 ${suite} NIGHTLY ENGINE pgbouncer PROPERTIES FIXTURES_REQUIRED postgres_pooler
             )

@@ -1,9 +1,9 @@
 // A service whose handlers run in a random order, and whose context may end after any of them.
 
-#include "faults/random_executor.hpp"
 #include "postgres/postgres_fixture.hpp"
 #include "support/asio.hpp"
 #include "support/effort.hpp"
+#include "support/random_executor.hpp"
 #include "support/temporary_directory.hpp"
 
 #include <algorithm>

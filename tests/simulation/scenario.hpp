@@ -1,0 +1,86 @@
+#pragma once
+
+#include "simulation/ledger.hpp"
+#include "simulation/storage.hpp"
+#include "simulation/world.hpp"
+
+#include <skein/job_kind.hpp>
+#include <skein/json.hpp>
+
+#include <nlohmann/json.hpp>
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace skein::simulation {
+
+/// The payload of a job. It names the keys of the job, which a handler cannot ask for.
+struct plain_job {
+    std::vector<std::string> places;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(plain_job, places)
+
+/// The same with a kind.
+struct brief_job {
+    static constexpr std::chrono::seconds time_limit{2};
+    static constexpr job_kind kind{.name = "brief", .time_limit = time_limit};
+    std::vector<std::string> places;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(brief_job, places)
+
+inline const std::string plain_queue = "plain";
+inline const std::string throttled_queue = "throttled";
+inline const std::array all_queues{plain_queue, throttled_queue};
+
+/// What a seed chooses once for a whole run. It switches about half of the features off, since a
+/// fault that needs calm or only two features would hide in a run that has them all. README.md
+/// lists what is never chosen.
+struct scenario {
+    explicit scenario(world& chance)
+        : processes(1 + chance.below(3)), has_throttling(chance.one_in(3)),
+          has_messages(chance.one_in(2)), has_scheduler(chance.one_in(4)),
+          has_relay(chance.one_in(4)), has_keys(chance.one_in(2)),
+          has_unique_keys(chance.one_in(3)), has_delays(chance.one_in(2)),
+          has_bursts(chance.one_in(3)), has_failures(chance.one_in(2)),
+          has_stubborn_handlers(chance.one_in(2)), has_busy_handlers(chance.one_in(2)),
+          rate(chance.one_of<std::int64_t>({1, 4, 20})),
+          longest_work(chance.one_of<instant>({instant{200}, instant{3'000}, instant{40'000}})),
+          ticks_per_request(chance.one_of<std::size_t>({3, 20, 200})),
+          ticks_per_fault(chance.one_of<std::size_t>({60, 200, 100'000}))
+    {
+    }
+
+    std::size_t processes;
+    bool has_throttling;
+    bool has_messages;
+    bool has_scheduler;
+    bool has_relay;
+    bool has_keys;
+    bool has_unique_keys;
+    bool has_delays;
+    bool has_bursts;            ///< of up to thousands of jobs, which are cancelled later
+    bool has_failures;          ///< handlers throw, snooze, and kill their processes
+    bool has_stubborn_handlers; ///< handlers ignore their cancellation
+    bool has_busy_handlers;     ///< handlers extend, enqueue, and settle in transactions
+    std::int64_t rate;          ///< of the throttled queue, for each second
+    instant longest_work;       ///< of a handler
+    std::size_t ticks_per_request;
+    std::size_t ticks_per_fault;
+
+    /// Set for the last part of a run, in which every new handler succeeds at once.
+    bool is_winding_down = false;
+};
+
+/// What the parts of a run act on.
+struct stage {
+    world& surroundings;
+    storage& data;
+    ledger& book;
+    const scenario& plan;
+};
+
+} // namespace skein::simulation

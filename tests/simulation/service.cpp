@@ -1,0 +1,304 @@
+#include "simulation/service.hpp"
+
+#include <skein/blocking.hpp>
+#include <skein/handlers.hpp>
+#include <skein/throttled.hpp>
+#include <skein/worker.hpp>
+
+#include <stdexcept>
+#include <utility>
+
+namespace skein::simulation {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// One call of a handler: what it has chosen to do, and its entry in the ledger.
+class performance {
+public:
+    performance(const stage& parts, call started)
+        : chance_(parts.surroundings), book_(parts.book), host_(*started.runner->host),
+          stop_(started.stop), call_(book_.begin(std::move(started)))
+    {
+        const scenario& plan = parts.plan;
+        if (plan.is_winding_down) {
+            return;
+        }
+        work =
+            chance_.one_in(4) ? 0s : chance_.up_to(chance_.one_in(3) ? plan.longest_work : 200ms);
+        ignores_cancellation_ = plan.has_stubborn_handlers && chance_.one_in(2);
+        uses_database = plan.has_busy_handlers && chance_.one_in(2);
+        if (plan.has_failures && chance_.one_in(3)) {
+            intent_ = chance_.one_in(40)
+                          ? ending::is_killed
+                          : chance_.one_of({ending::fails, ending::fails, ending::snoozes,
+                                            ending::fails_for_good});
+        }
+    }
+
+    performance(const performance&) = delete;
+    performance& operator=(const performance&) = delete;
+
+    /// A handler that has not ended by itself was killed, or an operation has thrown.
+    ~performance()
+    {
+        const bool is_killed = host_.state() == condition::killed;
+        end(is_killed ? ending::is_killed
+                      : (stop_.stop_requested() ? ending::is_interrupted : ending::fails));
+    }
+
+    [[nodiscard]] std::stop_token heeded_stop() const
+    {
+        return ignores_cancellation_ ? std::stop_token() : stop_;
+    }
+
+    /// Ends the call in the ledger. Returns only if it succeeds.
+    void conclude()
+    {
+        if (intent_ == ending::is_killed && !heeded_stop().stop_requested()) {
+            chance_.note("", "a handler kills " + host_.name);
+            host_.set_condition(condition::killed);
+        }
+        // A failure after a cancellation could not be told from the cancellation itself.
+        const bool gives_up =
+            heeded_stop().stop_requested() || (stop_.stop_requested() && intent_ == ending::fails);
+        if (gives_up || host_.state() == condition::killed) {
+            throw std::runtime_error("interrupted");
+        }
+        end(intent_);
+        if (intent_ == ending::fails) {
+            throw std::runtime_error("broken");
+        }
+        if (intent_ == ending::fails_for_good) {
+            throw permanent_failure("hopeless");
+        }
+        if (intent_ == ending::snoozes) {
+            throw snooze(chance_.up_to(3s));
+        }
+    }
+
+    instant work{};
+    bool uses_database = false;
+
+private:
+    void end(ending how)
+    {
+        if (!std::exchange(has_ended_, true)) {
+            book_.end(call_, how);
+        }
+    }
+
+    world& chance_;
+    ledger& book_;
+    process& host_;
+    const std::stop_token stop_;
+    const ledger::running_call call_;
+    ending intent_ = ending::succeeds;
+    bool ignores_cancellation_ = false;
+    bool has_ended_ = false;
+};
+
+/// Extends the lease, enqueues another job, or acknowledges in a transaction that is rolled back.
+template <class Held>
+asio::awaitable<void> use_database(stage parts, call started, Held* held)
+{
+    struct rollback {};
+    world& chance = parts.surroundings;
+    const database& db = started.runner->host->db();
+    const auto undone_ack = [held](transaction& tx) {
+        static_cast<void>(held->ack(tx));
+        throw rollback();
+    };
+    const plain_job child;
+    const queue children = db.queue(plain_queue);
+    try {
+        if (chance.one_in(2)) {
+            const auto length = chance.one_of<instant>({0s, 1s, 2s, 10s, 60s});
+            chance.note(started.item, "is extended by " + in_seconds(length));
+            co_await held->extend(length);
+        } else if (chance.one_in(2)) {
+            co_await children.enqueue(child);
+        } else {
+            co_await db.transaction(undone_ack);
+        }
+    } catch (const rollback&) { // NOLINT(bugprone-empty-catch): the handler goes on
+    } catch (const error&) {    // NOLINT(bugprone-empty-catch): likewise
+    }
+}
+
+/// `held` lives until the coroutine has ended.
+template <class Held>
+asio::awaitable<void> perform(stage parts, call started, Held* held)
+{
+    process& host = *started.runner->host;
+    performance act(parts, started);
+    co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
+    if (act.uses_database) {
+        auto use = use_database(parts, started, held);
+        co_await std::move(use);
+    }
+    auto work = host.sleep(act.work, act.heeded_stop());
+    co_await std::move(work);
+    act.conclude();
+    if (act.uses_database && host.state() == condition::healthy) {
+        const auto settle = [held](transaction& tx) { static_cast<void>(held->ack(tx)); };
+        try {
+            co_await host.db().transaction(settle);
+        } catch (const error&) { // NOLINT(bugprone-empty-catch): the worker acknowledges it
+        }
+    }
+}
+
+void perform_blocking(const stage& parts, const call& started)
+{
+    performance act(parts, started);
+    started.runner->host->block(act.work, act.heeded_stop());
+    act.conclude();
+}
+
+std::int64_t burst_of(const scenario& plan)
+{
+    return 1 + plan.rate / 10;
+}
+
+template <class Payload>
+call call_for(const stage& parts, worker& runner, const job& held, const Payload& payload,
+              const std::stop_token& stop)
+{
+    if (runner.queue == throttled_queue) {
+        parts.book.check_rate(static_cast<std::size_t>(parts.plan.rate + burst_of(parts.plan)));
+    }
+    return {&runner, name_of_job(held.id()), payload.places, stop,
+            std::same_as<Payload, brief_job> ? brief_job::time_limit : runner.time_limit};
+}
+
+call call_for(const stage& parts, worker& runner, const message& held, const std::stop_token& stop)
+{
+    const std::string group(held.group());
+    parts.book.check_order(group, held.seq());
+    return {&runner, name_of_message(held.seq()), {group}, stop, runner.time_limit};
+}
+
+template <class Payload>
+auto coroutine_handler(const stage& parts, worker& runner)
+{
+    return [parts, &runner](job& held, const Payload& payload, const std::stop_token& stop) {
+        return perform(parts, call_for(parts, runner, held, payload, stop), &held);
+    };
+}
+
+template <class Payload>
+auto blocking_handler(const stage& parts, worker& runner)
+{
+    return blocking(runner.host->threads(), [parts, &runner](job& held, const Payload& payload,
+                                                             const std::stop_token& stop) {
+        perform_blocking(parts, call_for(parts, runner, held, payload, stop));
+    });
+}
+
+/// Chooses the options that workers on jobs and on messages have in common.
+template <class Options>
+Options choose_options(world& chance, const worker& runner)
+{
+    Options options;
+    options.concurrency = runner.concurrency;
+    options.worker = runner.name;
+    options.visibility = chance.one_of<std::optional<duration>>({1s, 2s, 3s, 10s, std::nullopt});
+    options.backoff = {.initial = 200ms, .max = 2s};
+    options.time_limit = runner.time_limit;
+    options.soft_deadline = chance.one_of<duration>({0s, 2s});
+    options.hard_deadline = options.soft_deadline + chance.one_of<duration>({1s, 5s});
+    chance.note("", runner.name + " starts with " + std::to_string(runner.concurrency) +
+                        " slots and leases of " +
+                        (options.visibility
+                             ? in_seconds(std::chrono::round<instant>(*options.visibility))
+                             : "the default length"));
+    return options;
+}
+
+asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
+{
+    world& chance = parts.surroundings;
+    auto options = choose_options<worker_options>(chance, runner);
+    options.prefetch = chance.one_of<std::size_t>({0, 0, 4, 50});
+    const database& db = runner.host->db();
+    const auto run_with = [&](auto handler) {
+        return run(db.queue(runner.queue), std::move(handler), options, runner.stopper.get_token());
+    };
+    const bool blocks = chance.one_in(3);
+    if (runner.queue == throttled_queue) {
+        const rate_limit limit =
+            db.rate_limit("rate", paced(parts.plan.rate, 1s, burst_of(parts.plan)));
+        return blocks ? run_with(throttled(limit, blocking_handler<plain_job>(parts, runner)))
+                      : run_with(throttled(limit, coroutine_handler<plain_job>(parts, runner)));
+    }
+    const auto brief = coroutine_handler<brief_job>(parts, runner);
+    return blocks
+               ? run_with(handlers(brief, otherwise(blocking_handler<plain_job>(parts, runner))))
+               : run_with(handlers(brief, otherwise(coroutine_handler<plain_job>(parts, runner))));
+}
+
+asio::awaitable<void> run_messages(const stage& parts, worker& runner)
+{
+    auto options = choose_options<message_worker_options>(parts.surroundings, runner);
+    options.failures = {.destination = to_dead_letters{"dead messages"}, .max_attempts = 4};
+    const auto coroutine = [parts, &runner](message& held, const std::stop_token& stop) {
+        return perform(parts, call_for(parts, runner, held, stop), &held);
+    };
+    const auto function = [parts, &runner](message& held, const std::stop_token& stop) {
+        perform_blocking(parts, call_for(parts, runner, held, stop));
+    };
+    const transport source = runner.host->db().transport();
+    const std::stop_token stop = runner.stopper.get_token();
+    return parts.surroundings.one_in(3)
+               ? run(source, blocking(runner.host->threads(), function), options, stop)
+               : run(source, coroutine, options, stop);
+}
+
+} // namespace
+
+void service::start(process& host)
+{
+    start_worker(host, plain_queue);
+    if (stage_.plan.has_throttling) {
+        start_worker(host, throttled_queue);
+    }
+    if (stage_.plan.has_messages) {
+        start_worker(host, "");
+    }
+    if (stage_.plan.has_scheduler) {
+        host.spawn(host.db().scheduler().run());
+    }
+    if (stage_.plan.has_relay) {
+        const auto sink = [&book = stage_.book, &host](std::string_view /*id*/,
+                                                       const stream_event& event) {
+            book.on_relayed(event.offset);
+            return host.sleep(tick);
+        };
+        host.spawn(host.db().stream("events").relay("relay", sink, {.lock_ttl = 3s}));
+    }
+}
+
+void service::restart(worker& old)
+{
+    stage_.surroundings.note("", old.name + " is asked to stop");
+    old.stopper.request_stop();
+    start_worker(*old.host, old.queue);
+}
+
+void service::start_worker(process& host, const std::string& queue)
+{
+    world& chance = stage_.surroundings;
+    worker& runner = workers_.emplace_back(worker{
+        .host = &host,
+        .name = host.name + '/' + (queue.empty() ? "messages" : queue) + '-' +
+                std::to_string(workers_.size()),
+        .queue = queue,
+        .concurrency = chance.one_of<std::size_t>({1, 2, 8}),
+        .time_limit = chance.one_of<std::optional<instant>>({1s, 5s, std::nullopt, std::nullopt}),
+        .full_at = chance.now()});
+    host.spawn(queue.empty() ? run_messages(stage_, runner) : run_jobs(stage_, runner));
+}
+
+} // namespace skein::simulation

@@ -1,0 +1,351 @@
+#include "simulation/simulation.hpp"
+
+#include "simulation/ledger.hpp"
+#include "simulation/liveness.hpp"
+#include "simulation/requests.hpp"
+#include "simulation/service.hpp"
+#include "support/test_storage.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <list>
+#include <map>
+#include <thread>
+#include <vector>
+
+namespace skein::simulation {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr instant time_with_faults = 60s;
+constexpr instant time_to_finish = 15min;
+constexpr instant longest_fault = 15s;
+
+/// How long holders need to extend their leases after a step of the clock or a locked file. Only
+/// processes that have seen the cause wait for them, so no other one begins to claim meanwhile.
+constexpr instant time_to_recover = 1s + 2 * tick;
+
+class simulation_run {
+public:
+    explicit simulation_run(unsigned seed) : world_(seed) {}
+
+    report run()
+    {
+        client_.spawn(set_up(stage_, client_.db()));
+        settle();
+        while (world_.now() < time_with_faults && !world_.failure()) {
+            pass_tick();
+        }
+        plan_.is_winding_down = true;
+        while (!world_.failure() && (!recoveries_.empty() || is_requesting_)) {
+            pass_tick();
+        }
+        if (!world_.failure()) {
+            finish_all_work();
+        }
+        return {world_.failure(), world_.history()};
+    }
+
+private:
+    void pass_tick()
+    {
+        world_.advance();
+        recover();
+        if (!plan_.is_winding_down && world_.one_in(plan_.ticks_per_fault)) {
+            cause_fault();
+        }
+        if (!plan_.is_winding_down && world_.one_in(plan_.ticks_per_request)) {
+            request();
+        }
+        for (process* const host : living()) {
+            host->wake_sleepers();
+            host->blind_until = is_blind(*host) ? world_.now() : host->blind_until;
+        }
+        settle();
+        book_.check_places();
+        liveness_.watch_slots();
+        if (world_.now() % 1s == 0s) {
+            check_liveness();
+        }
+    }
+
+    /// Runs the processes in a random order, until none has anything to do.
+    void settle()
+    {
+        client_.settle();
+        for (bool has_run = true; has_run;) {
+            has_run = false;
+            for (std::vector<process*> rest = living(); !rest.empty();) {
+                const auto next = rest.begin() + static_cast<int>(world_.below(rest.size()));
+                has_run = (*next)->settle() || has_run;
+                rest.erase(next);
+            }
+        }
+    }
+
+    std::vector<process*> living()
+    {
+        std::vector<process*> hosts;
+        for (process& host : processes_) {
+            if (host.state() != condition::killed) {
+                hosts.push_back(&host);
+            }
+        }
+        return hosts;
+    }
+
+    /// A process that wakes up beside a locked file learns of its leases only once that is free.
+    [[nodiscard]] bool is_blind(const process& host) const
+    {
+        return host.state() == condition::frozen ||
+               (is_locked_ && host.blind_until + time_to_recover >= world_.now());
+    }
+
+    // Requests and faults.
+
+    void request()
+    {
+        if (is_locked_ || !world_.one_in(10)) {
+            if (!std::exchange(is_requesting_, true)) {
+                client_.spawn(await_request());
+            }
+        } else if (world_.one_in(2)) {
+            book_.job_ids.push_back(
+                storage_->enqueue_in_sql(plain_queue, R"({"places": []})", wall_now()));
+            world_.note(name_of_job(book_.job_ids.back()), "is enqueued in SQL");
+        } else if (const std::int64_t id = storage_->work_in_sql(plain_queue, wall_now())) {
+            world_.note(name_of_job(id), "is done in SQL");
+            book_.job(id).has_succeeded = true;
+            book_.job(id).is_acknowledged = true;
+        }
+    }
+
+    asio::awaitable<void> await_request()
+    {
+        const std::shared_ptr<void> at_end(nullptr, [this](void*) { is_requesting_ = false; });
+        auto work = make_request(stage_, client_.db());
+        co_await std::move(work);
+    }
+
+    void cause_fault()
+    {
+        const std::vector<process*> hosts = living();
+        process* const victim = hosts.empty() ? nullptr : hosts[world_.below(hosts.size())];
+        if (world_.one_in(5)) {
+            step_clock();
+        } else if (world_.one_in(4)) {
+            block_everyone();
+        } else if (victim != nullptr && victim->state() == condition::healthy) {
+            const instant length = world_.up_to(longest_fault);
+            const auto fault = world_.one_of({&simulation_run::kill, &simulation_run::freeze,
+                                              &simulation_run::cut_off, &simulation_run::cut_off,
+                                              &simulation_run::close, &simulation_run::redeploy});
+            (this->*fault)(*victim, length);
+        }
+    }
+
+    void step_clock()
+    {
+        const auto step = world_.one_of<instant>({2s, 20s, 1h});
+        world_.note("", "the wall clock steps " + in_seconds(step) + " ahead");
+        world_.step_wall_clock(step);
+        wall_steps_ += 1;
+        book_.forget_rate();
+        disturbed_at_ = world_.now();
+    }
+
+    /// Another program holds the write lock of the file, or the server is away.
+    void block_everyone()
+    {
+        const instant length = world_.up_to(longest_fault);
+        if (is_locked_) {
+            return;
+        }
+        is_locked_ = storage_->lock();
+        for (process* const host : living()) {
+            expect_backoff(*host, length);
+            if (!is_locked_ && host->state() == condition::healthy) {
+                cut_off(*host, length);
+            }
+        }
+        if (is_locked_) {
+            world_.note("", "another program locks the file for " + in_seconds(length));
+            unlocks_at_ = world_.now() + length;
+            after(length, [] {});
+        }
+    }
+
+    void kill(process& victim, instant /*length*/)
+    {
+        world_.note("", victim.name + " is killed");
+        victim.set_condition(condition::killed);
+        victim.settle();
+    }
+
+    void freeze(process& victim, instant length)
+    {
+        world_.note("", victim.name + " freezes");
+        victim.set_condition(condition::frozen);
+        after(length, [this, &victim] {
+            world_.note("", victim.name + " wakes up");
+            victim.set_condition(condition::healthy);
+        });
+    }
+
+    void cut_off(process& victim, instant length)
+    {
+        world_.note("", victim.name + " loses the database");
+        victim.set_condition(condition::cut_off);
+        storage_->cut_off(victim.name);
+        after(length, [this, &victim, since = world_.now()] {
+            world_.note("", victim.name + " has the database again");
+            storage_->restore(victim.name);
+            victim.set_condition(condition::healthy);
+            expect_backoff(victim, world_.now() - since);
+        });
+    }
+
+    /// The process closes its database while its workers run, and exits only later.
+    void close(process& victim, instant length)
+    {
+        world_.note("", victim.name + " closes its database");
+        victim.spawn(victim.db().close());
+        victim.set_condition(condition::cut_off);
+        after(length, [this, &victim] { kill(victim, 0s); });
+    }
+
+    void redeploy(process& victim, instant /*length*/)
+    {
+        std::vector<worker*> old_workers;
+        for (worker& runner : service_.workers()) {
+            if (runner.host == &victim && !runner.stopper.stop_requested()) {
+                old_workers.push_back(&runner);
+            }
+        }
+        service_.restart(*old_workers[world_.below(old_workers.size())]);
+    }
+
+    /// After failures of the database, a worker pauses for up to as long again as they have lasted.
+    void expect_backoff(process& host, instant length) const
+    {
+        host.backs_off_until = std::max(host.backs_off_until, world_.now() + 2 * length + 1s);
+    }
+
+    void after(instant length, std::function<void()> recovery)
+    {
+        recoveries_.emplace(world_.now() + length, std::move(recovery));
+    }
+
+    /// Ends the faults whose time is over, and replaces dead processes.
+    void recover()
+    {
+        if (is_locked_ && world_.now() >= unlocks_at_) {
+            world_.note("", "the file is free again");
+            storage_->unlock();
+            is_locked_ = false;
+            disturbed_at_ = world_.now();
+            world_.ring_short_alarms();
+            settle();
+        }
+        if (is_locked_ || world_.now() <= disturbed_at_ + time_to_recover) {
+            return;
+        }
+        while (!recoveries_.empty() && recoveries_.begin()->first <= world_.now()) {
+            recoveries_.extract(recoveries_.begin()).mapped()();
+        }
+        if (living().size() < plan_.processes && (processes_.size() < 2 || world_.one_in(20))) {
+            const std::string name = 'p' + std::to_string(processes_.size() + 1);
+            service_.start(processes_.emplace_back(world_, *storage_, name, make_observer_));
+        }
+    }
+
+    // Liveness.
+
+    void check_liveness()
+    {
+        // A server's notifications, and the connection for them, come in real time.
+        const int looks = support::tested_engine() == engine_kind::postgres ? 100 : 1;
+        for (int look = 0; look != looks; ++look) {
+            client_.spawn(liveness_.inspect(client_.db()));
+            client_.settle();
+            if (!liveness_.late_job()) {
+                return;
+            }
+            std::this_thread::sleep_for(20ms);
+            settle();
+        }
+        if (const std::optional<std::int64_t> id = liveness_.late_job()) {
+            world_.fail(name_of_job(*id) + " waits beside a free slot", {name_of_job(*id)});
+        }
+    }
+
+    void finish_all_work()
+    {
+        world_.note("", "the faults stop");
+        client_.spawn(wind_down(client_.db()));
+        const instant deadline = world_.now() + time_to_finish;
+        while (liveness_.has_work() && !world_.failure()) {
+            pass_tick();
+            if (world_.now() % 1s == 0s) {
+                client_.spawn(liveness_.look_for_work(client_.db()));
+                client_.settle();
+            }
+            if (world_.now() > deadline) {
+                world_.fail("the work does not end", unfinished_items());
+            }
+        }
+        client_.spawn(liveness_.check_nothing_is_lost(client_.db()));
+        client_.settle();
+        const auto occurrences = (deadline - time_to_finish) / schedule_interval + wall_steps_ + 1;
+        if (std::cmp_greater(book_.scheduled_jobs, occurrences)) {
+            world_.fail("an occurrence of the schedule has got two jobs", {});
+        }
+    }
+
+    [[nodiscard]] std::vector<std::string> unfinished_items() const
+    {
+        std::vector<std::string> names;
+        for (const auto& [name, item] : book_.items()) {
+            if (!item.has_ended()) {
+                names.push_back(name);
+            }
+        }
+        return names;
+    }
+
+    [[nodiscard]] clock::wall_time wall_now() const { return world_.clock()->wall_now(); }
+
+    world world_;
+    scenario plan_{world_};
+    const std::unique_ptr<storage> storage_ = support::tested_engine() == engine_kind::postgres
+                                                  ? make_server_storage()
+                                                  : make_file_storage();
+    ledger book_{world_};
+    const stage stage_{world_, *storage_, book_, plan_};
+    service service_{stage_};
+    liveness liveness_{stage_, service_.workers()};
+    std::multimap<instant, std::function<void()>> recoveries_;
+    bool is_requesting_ = false;
+    bool is_locked_ = false;
+    instant unlocks_at_{};
+    instant disturbed_at_ = long_ago;
+    int wall_steps_ = 0;
+
+    // The processes come last, since their handlers refer to everything above.
+    const process::observer_factory make_observer_ = [this](process& host) {
+        return book_.make_observer(host);
+    };
+    process client_{world_, *storage_, "client", make_observer_}; ///< it is never impaired
+    std::list<process> processes_;
+};
+
+} // namespace
+
+report simulate(unsigned seed)
+{
+    return simulation_run(seed).run();
+}
+
+} // namespace skein::simulation

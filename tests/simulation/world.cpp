@@ -1,0 +1,207 @@
+#include "simulation/world.hpp"
+
+#include "support/asio.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <ranges>
+#include <sstream>
+#include <utility>
+
+namespace {
+
+std::atomic<unsigned> entropy = 0;
+
+} // namespace
+
+#ifdef __GLIBCXX__
+// skein seeds its jitter from `std::random_device`. This definition takes the place of the one in
+// libstdc++, so that a run can be replayed. With another standard library, runs differ after the
+// first pause with jitter.
+std::random_device::result_type std::random_device::_M_getval() // NOLINT
+{
+    return static_cast<result_type>(std::mt19937(entropy++)());
+}
+#endif
+
+namespace skein::simulation {
+
+/// Unlike `testing::manual_clock`, it rings alarms in an order that does not depend on addresses.
+/// The time may be read on any thread.
+class world::simulated_clock final : public skein::clock {
+public:
+    struct setting {
+        std::chrono::nanoseconds due;
+        bool is_short;
+        std::function<void()> post_ring;
+    };
+
+    wall_time wall_now() const noexcept override
+    {
+        // Later than the real time, so that jobs which a server stamps by its own clock are due.
+        constexpr std::chrono::sys_days start = std::chrono::year{2090} / 1 / 1;
+        return start + now.load() + wall_steps.load();
+    }
+
+    std::chrono::steady_clock::time_point steady_now() const noexcept override
+    {
+        return std::chrono::steady_clock::time_point(now.load());
+    }
+
+    std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) override
+    {
+        return std::make_unique<simulated_alarm>(*this, std::move(executor));
+    }
+
+    void advance(instant step, bool rings_only_short_alarms)
+    {
+        now = now.load() + step;
+        std::erase_if(settings_, [&](const auto& numbered) {
+            const setting& set = numbered.second;
+            const bool rings = set.due <= now.load() && (set.is_short || !rings_only_short_alarms);
+            if (rings) {
+                set.post_ring();
+            }
+            return rings;
+        });
+    }
+
+    std::atomic<instant> now{};
+    std::atomic<instant> wall_steps{};
+
+private:
+    class simulated_alarm final : public alarm {
+    public:
+        simulated_alarm(simulated_clock& owner, asio::any_io_executor executor)
+            : owner_(owner), executor_(std::move(executor))
+        {
+        }
+        ~simulated_alarm() override { simulated_alarm::clear(); }
+
+        void set(std::chrono::nanoseconds delay, std::function<void()> ring) override
+        {
+            clear();
+            ring_ = std::make_shared<std::function<void()>>(std::move(ring));
+            if (delay <= delay.zero()) {
+                post_ring();
+                return;
+            }
+            number_ = ++owner_.last_number_;
+            const auto due =
+                owner_.now.load() + std::min<std::chrono::nanoseconds>(delay, std::chrono::days{1});
+            owner_.settings_.emplace(number_,
+                                     setting{due, delay <= instant{1}, [this] { post_ring(); }});
+        }
+
+        void clear() noexcept override
+        {
+            owner_.settings_.erase(number_);
+            ring_.reset();
+        }
+
+    private:
+        void post_ring() const
+        {
+            asio::post(executor_, [weak = std::weak_ptr(ring_)] {
+                if (const auto ring = weak.lock()) {
+                    std::exchange(*ring, nullptr)();
+                }
+            });
+        }
+
+        simulated_clock& owner_;
+        const asio::any_io_executor executor_;
+        std::shared_ptr<std::function<void()>> ring_;
+        std::uint64_t number_ = 0;
+    };
+
+    std::map<std::uint64_t, setting> settings_;
+    std::uint64_t last_number_ = 0;
+};
+
+world::world(unsigned seed) : clock_(std::make_shared<simulated_clock>()), random_(seed)
+{
+    entropy = seed << 16U;
+}
+
+std::shared_ptr<skein::clock> world::clock() const
+{
+    return clock_;
+}
+
+instant world::now() const
+{
+    return clock_->now;
+}
+
+void world::advance()
+{
+    clock_->advance(tick - now() % tick, false);
+}
+
+void world::ring_short_alarms()
+{
+    clock_->advance(instant{1}, true);
+}
+
+void world::step_wall_clock(instant step)
+{
+    clock_->wall_steps = clock_->wall_steps.load() + step;
+}
+
+instant world::up_to(instant longest)
+{
+    return tick * static_cast<int>(1 + below(static_cast<std::size_t>(longest / tick)));
+}
+
+void world::note(std::string subject, std::string text)
+{
+    history_.push_back({now(), std::move(subject), std::move(text)});
+}
+
+void world::fail(const std::string& invariant, const std::vector<std::string>& subjects)
+{
+    constexpr std::size_t max_lines = 30;
+    if (failure_) {
+        return;
+    }
+    std::deque<std::string> lines;
+    for (const entry& past : history_ | std::views::reverse) {
+        const bool is_related =
+            past.subject.empty() || std::ranges::count(subjects, past.subject) != 0;
+        if (is_related && lines.size() < max_lines) {
+            lines.push_front(past.line());
+        }
+    }
+    failure_ = invariant + ", at " + in_seconds(now()) + '\n';
+    for (const std::string& line : lines) {
+        *failure_ += line;
+    }
+}
+
+std::string world::history() const
+{
+    std::string text;
+    for (const entry& past : history_) {
+        text += past.line();
+    }
+    return text;
+}
+
+std::string world::entry::line() const
+{
+    return "  " + in_seconds(time) + "  " + (subject.empty() ? "" : subject + ": ") + text + '\n';
+}
+
+std::string in_seconds(instant length)
+{
+    std::ostringstream text;
+    text << duration(length).count() << " s";
+    return text.str();
+}
+
+} // namespace skein::simulation

@@ -1,0 +1,81 @@
+#pragma once
+
+#include <skein/clock.hpp>
+
+#include <chrono>
+#include <cstddef>
+#include <initializer_list>
+#include <memory>
+#include <optional>
+#include <random>
+#include <string>
+#include <vector>
+
+namespace skein::simulation {
+
+/// Simulated time: a length, or the time since the run began.
+using instant = std::chrono::milliseconds;
+
+/// Time passes in steps of this length.
+inline constexpr instant tick{50};
+inline constexpr instant long_ago = -std::chrono::hours{1};
+
+/// What all parts of one run share: its time, its random choices, and its history.
+class world {
+public:
+    explicit world(unsigned seed);
+
+    // Time.
+
+    [[nodiscard]] std::shared_ptr<skein::clock> clock() const;
+    [[nodiscard]] instant now() const;
+    /// Lets a tick pass, and rings the alarms that are due, in the order in which they were set.
+    void advance();
+    /// Lets a millisecond pass, and rings only the alarms that were set for so short a time. Those
+    /// are the attempts to take the lock of a file.
+    void ring_short_alarms();
+    void step_wall_clock(instant step);
+
+    // Choices.
+
+    [[nodiscard]] std::size_t below(std::size_t end) { return random_() % end; }
+    [[nodiscard]] bool one_in(std::size_t count) { return below(count) == 0; }
+    template <class Value>
+    [[nodiscard]] Value one_of(std::initializer_list<Value> values)
+    {
+        return values.begin()[below(values.size())];
+    }
+    /// Returns a number of ticks up to `longest`, at least one.
+    [[nodiscard]] instant up_to(instant longest);
+
+    // History.
+
+    /// Records what has happened to `subject`, such as "job 3". An empty subject concerns everyone.
+    void note(std::string subject, std::string text);
+    /// Records that an invariant is broken. Only the first call counts.
+    void fail(const std::string& invariant, const std::vector<std::string>& subjects);
+
+    /// The broken invariant, followed by the latest history of its subjects.
+    [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
+    [[nodiscard]] std::string history() const;
+
+private:
+    class simulated_clock;
+    struct entry {
+        instant time;
+        std::string subject;
+        std::string text;
+
+        [[nodiscard]] std::string line() const;
+    };
+
+    std::shared_ptr<simulated_clock> clock_;
+    std::mt19937 random_;
+    std::vector<entry> history_;
+    std::optional<std::string> failure_;
+};
+
+/// Returns a text such as "2.05 s".
+[[nodiscard]] std::string in_seconds(instant length);
+
+} // namespace skein::simulation
