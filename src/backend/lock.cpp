@@ -16,6 +16,9 @@ using std::chrono::nanoseconds;
 
 constexpr nanoseconds pause_after_failure = std::chrono::seconds{1};
 
+// No alarm rings when the wall clock steps beyond the end of a lock.
+constexpr nanoseconds lock_check_interval = std::chrono::seconds{1};
+
 std::string make_token()
 {
     std::random_device random;
@@ -67,7 +70,8 @@ std::shared_ptr<runtime::operation> held_lock::make_timer(const runtime::clock_r
     engine()->require_not_forked();
     auto timer = runtime::engine::make_timer([self = shared_from_this(), limit, start] {
         return self->is_held()
-                   ? std::min(self->time_left(), limit - self->engine()->time_since(start))
+                   ? std::min({self->time_left(), limit - self->engine()->time_since(start),
+                               lock_check_interval})
                    : nanoseconds::zero();
     });
     const std::lock_guard guard(mutex_);

@@ -40,8 +40,9 @@ struct job_claim_request {
     std::size_t max_count = 1;
     std::string worker;
     std::optional<std::int64_t> visibility; ///< seconds; absent means the queue's default
-    /// Whether it stops, in all queues, at the first job that `core::can_be_prefetched` refuses.
-    /// Such a claim must not wait, and shares no wait queue with others.
+    /// Whether it stops, in all queues, at the first job that `core::can_be_prefetched` refuses,
+    /// and once its payloads reach `core::max_prefetched_bytes`. Such a claim must not wait, and
+    /// shares no wait queue with others.
     bool is_prefetch = false;
 };
 

@@ -3,6 +3,7 @@
 #include <skein/job_state.hpp>
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -50,6 +51,9 @@ struct claimed_job {
 {
     return attempt < max_attempts && !had_lapsed;
 }
+
+/// A claim that prefetches stops once its payloads have reached this size.
+inline constexpr std::size_t max_prefetched_bytes = std::size_t{16} * 1024 * 1024;
 
 /// A job to enqueue. Times are epoch seconds and are clamped to their range.
 struct new_job {

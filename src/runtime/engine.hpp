@@ -4,6 +4,7 @@
 #include "runtime/caller.hpp"
 #include "runtime/event_sink.hpp"
 #include "runtime/fork_detector.hpp"
+#include "runtime/lease_grace.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
@@ -80,12 +81,6 @@ class local_operation;
 
 /// Whether a user's callback runs, and what it may do.
 enum class callback_mode { off, writing, reading };
-
-/// The time by both clocks. They diverge during a suspend, and when the wall clock is set.
-struct clock_reading {
-    steady_time steady;
-    clock::wall_time wall;
-};
 
 /// An object in this process that keeps leases alive. Used on the engine's strand.
 class lease_holder {
@@ -277,6 +272,9 @@ protected:
     [[nodiscard]] std::vector<std::shared_ptr<operation>> overdue_heartbeats();
     [[nodiscard]] bool has_overdue_leases() const;
 
+    /// An engine must run the renewals that this asks for before any other operation, too.
+    [[nodiscard]] lease_grace& grace() noexcept { return grace_; }
+
     void set_length_limit(std::size_t bytes) noexcept { length_limit_ = bytes; }
 
     [[nodiscard]] const error& closed() const noexcept { return closed_; }
@@ -305,6 +303,7 @@ private:
     submission_queue submissions_;
     std::map<std::shared_ptr<local_operation>, std::unique_ptr<alarm>> timers_;
     std::vector<std::weak_ptr<lease_holder>> lease_holders_;
+    lease_grace grace_{*clock_};
     // Both are null if the database has its own thread.
     std::shared_ptr<context_lifetime> user_context_;
     std::shared_ptr<const asio::any_io_executor> user_executor_;

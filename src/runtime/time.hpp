@@ -14,6 +14,12 @@ namespace skein::runtime {
 /// What `clock::steady_now` returns.
 using steady_time = std::chrono::steady_clock::time_point;
 
+/// The time by both clocks. They diverge during a suspend, and when the wall clock is set.
+struct clock_reading {
+    steady_time steady;
+    clock::wall_time wall;
+};
+
 /// How long a caller is willing to wait.
 struct timeout {
     /// Without a limit, the caller waits forever. With zero or less, it does not wait at all.

@@ -24,9 +24,10 @@ protected:
     static constexpr int rounds = 150; // enough for PostgreSQL's marks to rise
 
     /// `at_calm` is called once the jumps are over.
-    template <class Database>
-    void expect_nothing_lost(const Database& db, const std::function<void()>& at_calm = [] {})
+    void expect_nothing_lost(
+        const std::function<skein::database()>& open, const std::function<void()>& at_calm = [] {})
     {
+        const skein::database db = open();
         const skein::queue jobs = db.queue("q", {.max_attempts = 1000});
         const skein::transport messages = db.transport();
         std::vector<std::string> all;
@@ -46,9 +47,12 @@ protected:
         }
         is_calm_ = true;
         at_calm();
+        // `db` would give the holders a moment after this last jump, but the clock now stands
+        // still.
+        const skein::database successor = open();
         for (int iteration = 0; iteration != rounds; ++iteration) {
-            take(jobs, done_jobs_, false);
-            take(messages, done_messages_, false);
+            take(successor.queue("q"), done_jobs_, false);
+            take(successor.transport(), done_messages_, false);
         }
         EXPECT_THAT(done_jobs_, ::testing::UnorderedElementsAreArray(all));
         EXPECT_EQ(done_messages_, all);
@@ -102,23 +106,28 @@ protected:
 TEST_P(WildClock, LosesNothingInAFile)
 {
     const skein::support::temporary_directory directory;
-    expect_nothing_lost(skein::database(directory / "test.db",
-                                        {.durability = skein::durability::off, .clock = clock_}));
+    expect_nothing_lost([&] {
+        return skein::database(directory / "test.db",
+                               {.durability = skein::durability::off, .clock = clock_});
+    });
 }
 
 TEST_P(WildClock, LosesNothingOnAServer)
 {
-    expect_nothing_lost(skein::postgres::open(
-        skein::support::postgres_connection(),
-        {.clock = clock_, .postgres = {.schema = skein::support::new_schema_name()}}));
+    const std::string schema = skein::support::new_schema_name();
+    expect_nothing_lost([&] {
+        return skein::postgres::open(skein::support::postgres_connection(),
+                                     {.clock = clock_, .postgres = {.schema = schema}});
+    });
 }
 
 TEST_P(WildClock, OfTheMachineLosesNothingInAFile)
 {
     const skein::support::temporary_directory directory;
     const skein::support::machine_time wild([this] { return read(); });
-    expect_nothing_lost(
-        skein::database(directory / "test.db", {.durability = skein::durability::off}));
+    expect_nothing_lost([&] {
+        return skein::database(directory / "test.db", {.durability = skein::durability::off});
+    });
 }
 
 /// The two machines never agree for long.
@@ -137,10 +146,11 @@ TEST_P(WildClock, OfClientAndServerLosesNothing)
             std::this_thread::sleep_for(5ms);
         }
     });
-    expect_nothing_lost(skein::postgres::open(server.connection()), [&] {
-        jumping = {};
-        jump();
-    });
+    expect_nothing_lost([&] { return skein::postgres::open(server.connection()); },
+                        [&] {
+                            jumping = {};
+                            jump();
+                        });
 }
 
 INSTANTIATE_TEST_SUITE_P(, WildClock, ::testing::Values(0s, 1s, 1h, std::chrono::years{10}),

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <new>
+#include <typeinfo>
 #include <utility>
 
 namespace skein::postgres {
@@ -23,6 +24,9 @@ constexpr std::chrono::milliseconds lock_budget{1000};
 // For calls that probably meet a lock which is held for long.
 constexpr std::chrono::milliseconds probing_lock_timeout{1};
 constexpr std::chrono::milliseconds wary_lock_timeout{10};
+
+// A call that is answered sooner has met no silence, however far a test has moved its clock.
+constexpr std::chrono::milliseconds min_real_silence{50};
 
 constexpr std::chrono::minutes log_line_interval{1};
 
@@ -45,9 +49,11 @@ real_time first_deadline(const batch& groups) noexcept
 /// The operations of a group that an observer is told of.
 std::size_t count_reported(const call_group& group) noexcept
 {
-    return group.commands.size() == 1 && notifier::is_notification(*group.commands.front())
-               ? 0
-               : group.size();
+    if (group.commands.size() != 1) {
+        return group.size();
+    }
+    const command& only = *group.commands.front();
+    return notifier::is_notification(only) || typeid(only) == typeid(renewal_command) ? 0 : 1;
 }
 
 } // namespace
@@ -57,6 +63,7 @@ asio::awaitable<void> server_engine::run_batch(shared_batch current)
 {
     std::exception_ptr failure;
     bool was_sent = false;
+    const runtime::steady_time started_at = steady_now();
     try {
         co_await prepare(current);
         was_sent = true;
@@ -73,6 +80,9 @@ asio::awaitable<void> server_engine::run_batch(shared_batch current)
     if (failure) {
         current->link->close(); // it may be inside the transaction of a migration
         on_connection_failure(failure);
+    }
+    if ((failure && (was_sent || is_transient(failure))) || current->read_only_refusal) {
+        grace().note_obstacle(started_at);
     }
     if (failure && (was_sent || !is_transient(failure))) {
         fail(unsettled, failure, was_sent);
@@ -158,12 +168,15 @@ asio::awaitable<void> server_engine::send_until_settled(shared_batch current)
     while (!groups.empty() && !current->read_only_refusal) {
         if (attempt == 1) {
             put_heartbeats_first(groups);
+            put_renewals_first(groups);
         }
         std::vector<call> calls = encode(*current);
         const runtime::steady_time started_at = steady_now();
+        const real_time really_started_at = std::chrono::steady_clock::now();
         set_sent(groups, true);
         const std::vector<outcome> outcomes = co_await current->link->run(std::move(calls));
         set_sent(groups, false);
+        note_answers(groups, outcomes, started_at, really_started_at);
         attempt = settle_or_repeat(*current, outcomes, attempt, started_at) ? 1 : attempt + 1;
         drop_cancelled(groups);
         // It is sent before any caller goes on, and perhaps ends the process.
@@ -234,6 +247,67 @@ void server_engine::put_heartbeats_first(batch& groups)
     while (!pending.is_empty()) {
         const batch first = pending.take_batch(1);
         groups.insert(groups.begin(), first.begin(), first.end());
+    }
+}
+
+/// Renewals concern only the modules that are in use, and so create no tables.
+std::vector<std::shared_ptr<renewal_command>> server_engine::due_renewals()
+{
+    std::vector<std::shared_ptr<renewal_command>> due;
+    if (!grace().look() || options_.read_only || has_finished()) {
+        return due;
+    }
+    for (const shared_module& used : migrator_.current_modules()) {
+        if (used->encode_renewal == nullptr) {
+            continue;
+        }
+        if (const std::optional<runtime::lease_renewal> renewal = grace().renewal_for(used->name)) {
+            due.push_back(
+                std::make_shared<renewal_command>(used, grace(), *renewal, clock_argument()));
+        }
+    }
+    return due;
+}
+
+/// Like heartbeats, renewals begin every batch that writes, until one of them is committed.
+void server_engine::put_renewals_first(batch& groups)
+{
+    const std::vector<std::shared_ptr<renewal_command>> due = due_renewals();
+    if (std::ranges::all_of(groups, &call_group::only_reads)) {
+        return;
+    }
+    for (const std::shared_ptr<renewal_command>& next : due) {
+        when_done(*next, [this, renewal = next->renewal()](const std::exception_ptr& failure) {
+            if (failure && !is_closing_ && grace().note_failure(renewal)) {
+                log(log_level::info,
+                    "lapsed leases were not renewed: " + runtime::text_of(failure));
+            }
+        });
+        groups.insert(groups.begin(), call_group{{next}, {}});
+    }
+}
+
+/// Tells `grace` whether heartbeats could have got through. Polls skip locked rows, as heartbeats
+/// do, so a blocked poll shows that a whole table is locked.
+void server_engine::note_answers(const batch& groups, const std::vector<outcome>& outcomes,
+                                 runtime::steady_time started_at,
+                                 real_time really_started_at) noexcept
+{
+    bool has_polled = false;
+    for (std::size_t index = 0; index != groups.size(); ++index) {
+        const std::exception_ptr& failure = outcomes[index].failure;
+        const bool is_poll = !groups[index].waiters.empty();
+        if (failure && is_poll && is_lock_timeout(failure)) {
+            grace().note_obstacle(started_at);
+            return;
+        }
+        has_polled = has_polled || is_poll;
+    }
+    if (has_polled || retries_.count_blocked() == 0) {
+        const runtime::steady_time now = steady_now();
+        const bool was_silent =
+            std::chrono::steady_clock::now() - really_started_at >= min_real_silence;
+        grace().note_access(was_silent ? started_at : now, now);
     }
 }
 

@@ -326,11 +326,13 @@ void server_engine::start_batch(pending_batch pending)
 
 // Users' transactions
 
-/// A transaction runs on a connection of its own, and may find leases lapsed. While heartbeats are
-/// overdue it therefore waits for `barrier_`, an empty command whose batch begins with them.
+/// A transaction runs on a connection of its own, and may find leases lapsed. While heartbeats or
+/// renewals are due it therefore waits for `barrier_`, an empty command whose batch begins with
+/// them.
 void server_engine::start_transactions()
 {
-    if (barrier_ == nullptr && transactions_.has_waiting() && has_overdue_leases()) {
+    if (barrier_ == nullptr && transactions_.has_waiting() &&
+        (has_overdue_leases() || !due_renewals().empty())) {
         barrier_ = make_query(nullptr, sql::session::ping.unprepared());
         commands_.add(barrier_);
     }

@@ -5,6 +5,7 @@
 #include "postgres/engine/migrator.hpp"
 #include "postgres/engine/notifications.hpp"
 #include "postgres/engine/op.hpp"
+#include "postgres/engine/renewal_command.hpp"
 #include "postgres/engine/retry_queue.hpp"
 #include "postgres/engine/transaction_pool.hpp"
 #include "postgres/engine/wait_queue.hpp"
@@ -112,6 +113,10 @@ private:
     [[nodiscard]] std::vector<call> encode(const running_batch& current) const;
     void drop_cancelled(batch& groups);
     void put_heartbeats_first(batch& groups);
+    [[nodiscard]] std::vector<std::shared_ptr<renewal_command>> due_renewals();
+    void put_renewals_first(batch& groups);
+    void note_answers(const batch& groups, const std::vector<outcome>& outcomes,
+                      runtime::steady_time started_at, real_time really_started_at) noexcept;
     void add_notification(batch& groups) noexcept;
     void on_connection_failure(const std::exception_ptr& failure);
     void end_batch(const shared_batch& current);

@@ -119,6 +119,18 @@ std::vector<shared_module> migrator::unchecked(shared_module needed) const
     return modules;
 }
 
+std::vector<shared_module> migrator::current_modules() const
+{
+    std::vector<shared_module> modules;
+    const std::lock_guard lock(mutex_);
+    for (const std::string& name : current_) {
+        if (shared_module found = find_module_(name)) {
+            modules.push_back(std::move(found));
+        }
+    }
+    return modules;
+}
+
 asio::awaitable<void> migrator::ensure(shared_connection link, shared_module needed)
 {
     if (is_read_only_) {

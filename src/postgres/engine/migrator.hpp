@@ -36,6 +36,9 @@ public:
     /// Those of a module and its bases that are not yet known to be current. `needed` may be null.
     [[nodiscard]] std::vector<shared_module> unchecked(shared_module needed) const;
 
+    /// The modules that are known to be current.
+    [[nodiscard]] std::vector<shared_module> current_modules() const;
+
     /// Creates or upgrades a module, unless it is current. If it does, it also upgrades all other
     /// modules that the database has.
     ///

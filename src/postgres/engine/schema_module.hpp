@@ -1,9 +1,12 @@
 #pragma once
 
 #include "core/migration.hpp"
+#include "postgres/wire/call.hpp"
+#include "runtime/lease_grace.hpp"
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,6 +33,10 @@ struct schema_module {
     std::shared_ptr<const schema_module> base = {};
     /// The table prefix of a transport; otherwise empty.
     std::string prefix = {};
+    /// Makes the call that renews its lapsed leases, and returns their new end. Null if it has
+    /// none.
+    call (*encode_renewal)(const schema_module& self, std::optional<double> clock,
+                           const runtime::lease_renewal& renewal) = nullptr;
 
     [[nodiscard]] int latest_version() const noexcept { return migrations.back().version; }
 

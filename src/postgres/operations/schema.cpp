@@ -2,6 +2,7 @@
 
 #include "api/arguments/common.hpp"
 #include "core/message.hpp"
+#include "postgres/operations/transport/transport.hpp"
 #include "postgres/sql/functions/interface/jobs.hpp"
 #include "postgres/sql/functions/interface/logs.hpp"
 #include "postgres/sql/functions/locks/locks.hpp"
@@ -26,13 +27,16 @@
 #include "postgres/sql/functions/transport/finish.hpp"
 #include "postgres/sql/functions/transport/low_watermarks.hpp"
 #include "postgres/sql/functions/transport/publish.hpp"
+#include "postgres/sql/lock.hpp"
 #include "postgres/sql/migrations/locks.hpp"
 #include "postgres/sql/migrations/logs.hpp"
 #include "postgres/sql/migrations/queues.hpp"
 #include "postgres/sql/migrations/rate_limits.hpp"
 #include "postgres/sql/migrations/schedules.hpp"
 #include "postgres/sql/migrations/transport.hpp"
+#include "postgres/sql/queue/finish.hpp"
 #include "postgres/sql/transaction.hpp"
+#include "postgres/sql/transport.hpp"
 
 #include <skein/postgres/schema_text.hpp>
 
@@ -45,11 +49,41 @@ namespace {
 // The module of a transport is named like "transport harel_".
 constexpr std::string_view transport_module_start = "transport ";
 
+constexpr double renewal_seconds = duration(runtime::lease_grace::length).count();
+
 void append_statements(std::string& text, const std::vector<std::string>& statements)
 {
     for (const std::string& statement_text : statements) {
         text.append(statement_text).append(";\n\n");
     }
+}
+
+call encode_job_renewal(const schema_module& /*self*/, std::optional<double> clock,
+                        const runtime::lease_renewal& renewal)
+{
+    return sql::queue::finish::renew_lapsed.unprepared({.clock = clock,
+                                                        .look_back = renewal.look_back.count(),
+                                                        .previous_end = renewal.previous_end,
+                                                        .length = renewal_seconds});
+}
+
+call encode_lock_renewal(const schema_module& /*self*/, std::optional<double> clock,
+                         const runtime::lease_renewal& renewal)
+{
+    return sql::lock::renew_lapsed.unprepared({.clock = clock,
+                                               .look_back = renewal.look_back.count(),
+                                               .length = renewal_seconds,
+                                               .follows_step = renewal.follows_step});
+}
+
+call encode_message_renewal(const schema_module& self, std::optional<double> clock,
+                            const runtime::lease_renewal& renewal)
+{
+    return prefixed_call(sql::transport::renew_lapsed, self.prefix,
+                         {.clock = clock,
+                          .look_back = renewal.look_back.count(),
+                          .previous_end = renewal.previous_end,
+                          .length = renewal_seconds});
 }
 
 } // namespace
@@ -67,7 +101,8 @@ const shared_module& queue_schema()
                        functions::keys::statements, functions::leases::statements,
                        functions::low_watermarks::statements, functions::passed_jobs::statements,
                        functions::results::statements, functions::slots::statements,
-                       functions::sweep::statements, sql::functions::interface::jobs::statements}});
+                       functions::sweep::statements, sql::functions::interface::jobs::statements},
+         .encode_renewal = encode_job_renewal});
     return queues;
 }
 
@@ -76,7 +111,8 @@ const shared_module& lock_schema()
     static const shared_module locks =
         make_module({.name = "locks",
                      .migrations = sql::migrations::locks::all,
-                     .functions = {sql::functions::locks::locks::statements}});
+                     .functions = {sql::functions::locks::locks::statements},
+                     .encode_renewal = encode_lock_renewal});
     return locks;
 }
 
@@ -118,7 +154,8 @@ shared_module transport_schema(const std::string& prefix)
          .migrations = sql::migrations::transport::all,
          .functions = {functions::claim::statements, functions::finish::statements,
                        functions::low_watermarks::statements, functions::publish::statements},
-         .prefix = prefix});
+         .prefix = prefix,
+         .encode_renewal = encode_message_renewal});
 }
 
 std::vector<shared_module> schema_modules(const std::vector<std::string>& prefixes)

@@ -70,6 +70,9 @@ CREATE OR REPLACE FUNCTION skein_kept_ends() RETURNS INTEGER LANGUAGE sql IMMUTA
 -- A page of jobs ends with the job whose payload brings it to this many bytes.
 CREATE OR REPLACE FUNCTION skein_max_page_bytes() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 1048576';
 
+-- The value of `core::max_prefetched_bytes`.
+CREATE OR REPLACE FUNCTION skein_max_prefetched_bytes() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 16777216';
+
 -- The most rows of each kind that one sweep changes.
 CREATE OR REPLACE FUNCTION skein_sweep_size() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 1000';
 

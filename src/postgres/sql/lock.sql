@@ -22,3 +22,17 @@ SELECT r.number, skein_wake('lock ' || r.name) FROM released r ORDER BY r.number
 -- name: find_holder(name: text, clock: real?) -> one (owner: text, expires_at: int, fence: int)
 SELECT owner, expires_at, fence FROM skein_locks
 WHERE name = :name AND expires_at > skein_now(:clock);
+
+-- name: renew_lapsed(clock: real?, look_back: real, length: real, follows_step: bool) -> one real
+-- Gives the holders of locks `length` seconds to notice a step of the clock; see
+-- runtime/lease_grace.hpp. Returns the new end.
+WITH moment AS MATERIALIZED (
+    SELECT skein_instant(:clock) AS now
+), renewed AS (
+    UPDATE skein_locks SET expires_at = (SELECT ceil(now + :length) FROM moment)
+    WHERE name = ANY (ARRAY(
+        SELECT l.name FROM skein_locks l, moment m
+        WHERE :follows_step AND l.expires_at > m.now - :look_back AND l.expires_at < m.now + :length
+        FOR NO KEY UPDATE OF l SKIP LOCKED))
+)
+SELECT now + :length AS new_end FROM moment;

@@ -152,3 +152,7 @@ WHERE m.relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_sch
     AND (has_table_privilege(m.oid, 'SELECT') AND has_table_privilege(g.oid, 'SELECT')
         OR EXISTS (SELECT FROM pg_attribute WHERE attrelid = g.oid AND attname = 'turn'))
 ORDER BY t.prefix;
+
+-- name: renew_lapsed(clock: real?, look_back: real, previous_end: real?, length: real)
+--     -> one real
+SELECT skein_harel_renew_lapsed(:clock, :look_back, :previous_end, :length) AS new_end;

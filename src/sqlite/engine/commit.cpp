@@ -74,6 +74,9 @@ bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, w
     started_ = time_.steady_now();
     space_.begin_write();
     batch current(owner_, database_, time_, waiters, events_, op_savepoint_);
+    if (owner_.grace().look() && !owner_.options().read_only) {
+        renew_lapsed_leases(current);
+    }
     if (!owner_.queue_overdue_heartbeats() && waiters_go_first_) {
         serve_queues(waiters, current);
     }
@@ -124,6 +127,25 @@ bool committer::begin()
             return false;
         }
         throw;
+    }
+}
+
+/// Each kind of lease is a step of its own, whose failure fails no operation.
+void committer::renew_lapsed_leases(batch& batch)
+{
+    runtime::lease_grace& grace = owner_.grace();
+    for (const store::schema* const target : owner_.renewer().schemas()) {
+        const std::optional<runtime::lease_renewal> renewal =
+            grace.renewal_for(target->record.name);
+        if (!renewal || batch_error_ || has_lost_lock_) {
+            continue;
+        }
+        const std::exception_ptr failure = run_undoable(
+            batch, false, [&] { lease_renewer::renew(*target, *renewal, grace, batch); });
+        if (failure && grace.note_failure(*renewal)) {
+            owner_.log(log_level::info,
+                       "lapsed leases were not renewed: " + runtime::text_of(failure));
+        }
     }
 }
 
@@ -379,8 +401,7 @@ void committer::end(batch& batch, wait_list& waiters)
 
 void committer::commit()
 {
-    const bool is_timed = sink_.has_observer();
-    if (is_timed) {
+    if (sink_.has_observer()) {
         commit_begun_ = time_.steady_now();
     }
     try {
@@ -388,8 +409,9 @@ void committer::commit()
     } catch (const sqlite::api_error& failure) {
         batch_error_ = to_error(failure, file_);
     }
-    if (is_timed) {
-        committed_ = time_.steady_now();
+    committed_ = time_.steady_now();
+    if (!batch_error_) {
+        owner_.grace().note_access(started_, committed_);
     }
 }
 

@@ -75,6 +75,7 @@ private:
     bool begin();
     bool run_transaction(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters);
     void abandon(const std::exception_ptr& failure) noexcept;
+    void renew_lapsed_leases(batch& batch);
     void run_writes(std::deque<std::shared_ptr<write_op>>& writes, batch& batch);
     void run_groups(std::deque<std::shared_ptr<write_op>>& writes, batch& batch);
     void take_group(std::deque<std::shared_ptr<write_op>>& writes);
@@ -125,8 +126,7 @@ private:
     bool has_worked_ = false;                       ///< later steps need a savepoint
     bool has_lost_lock_ = false;                    ///< to another process, during a restart
     runtime::steady_time started_;
-    // Measured only if there is an observer.
-    runtime::steady_time commit_begun_;
+    runtime::steady_time commit_begun_; ///< measured only if there is an observer
     runtime::steady_time committed_;
 };
 

@@ -145,6 +145,9 @@ bool file_engine::take_late_arrivals()
     if (file_->lock.is_waiting()) {
         return false; // `accept_write` would fail some of them as busy
     }
+    if (grace().has_reason()) {
+        return false; // they may use a transport whose leases this batch has not renewed
+    }
     return accept_late_arrivals() &&
            !file_->files.is_replaced_or_gone(); // if so, `work` fails them
 }
@@ -201,6 +204,7 @@ void file_engine::run_once()
     file_->polls.serve_readers();
     watch_for_waiters();
     if (is_done && has_waited) {
+        grace().end_obstacle(tried);
         emit_lock_wait(tried);
     }
     if (!is_done) {
@@ -298,7 +302,9 @@ void file_engine::handle_outcome()
 
 int file_engine::count_failure(const error& reason)
 {
-    const int streak = file_->failures.add(steady_now());
+    const runtime::steady_time now = steady_now();
+    grace().note_obstacle(now);
+    const int streak = file_->failures.add(now);
     if (streak == 2) {
         log(log_level::warning,
             std::string("nothing can be written; what waits is tried again at growing pauses: ") +
@@ -318,6 +324,7 @@ void file_engine::wait_for_lock()
                                   fail_overdue(file_->reads.waiting(), now, timeout, busy) +
                                   file_->waiters.fail_overdue(now, timeout, busy);
     file_->deadline.pass_time();
+    grace().note_obstacle(now);
     file_->lock.on_contention(now, timed_out);
     file_->lock.pause();
 }

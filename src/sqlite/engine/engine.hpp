@@ -8,6 +8,7 @@
 #include "sqlite/engine/checkpoint.hpp"
 #include "sqlite/engine/commit.hpp"
 #include "sqlite/engine/file_guard.hpp"
+#include "sqlite/engine/lease_renewer.hpp"
 #include "sqlite/engine/reads.hpp"
 #include "sqlite/engine/registry.hpp"
 #include "sqlite/engine/wait_queue.hpp"
@@ -60,6 +61,13 @@ public:
         return registry_;
     }
 
+    /// Safe from any thread.
+    [[nodiscard]] lease_renewer& renewer()
+    {
+        require_not_forked();
+        return renewer_;
+    }
+
     [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }
 
     [[nodiscard]] const database_options& options() const noexcept { return options_; }
@@ -67,6 +75,7 @@ public:
     // For the committer and the checkpointer, on the strand.
 
     using runtime::engine::events;
+    using runtime::engine::grace;
     using runtime::engine::time;
 
     [[nodiscard]] store::file_tables& tables() noexcept { return file_->tables; }
@@ -136,6 +145,7 @@ private:
     const error out_of_memory_;
     std::unique_ptr<open_file> file_;
     object_registry registry_;
+    lease_renewer renewer_;
     std::shared_ptr<runtime::engine> self_; ///< set while closing waits for a read thread
 };
 

@@ -55,4 +55,25 @@ TEST_F(QueueSweep, HappensIfAndWhenTheTransactionCommits)
     EXPECT_EQ(state_of(id), "dead: expired");
 }
 
+TEST_F(QueueSweep, ClaimFindsAJobBehindThousandsThatFallDueAndAreHeld)
+{
+    const concurrency_options one_at_a_time{.key = "busy tenant", .limit = 1};
+    enqueue("1", {.concurrency = one_at_a_time});
+    const job running = claim();
+    const new_job held("2", {.due = 5s, .concurrency = one_at_a_time});
+    db_.run(queue_.enqueue_many(std::vector<new_job>(2500, held)));
+    const std::int64_t of_other_tenant = enqueue("3", {.due = 6s});
+    db_.advance(6s);
+    EXPECT_EQ(claim().id(), of_other_tenant);
+    EXPECT_TRUE(is_empty());
+}
+
+TEST_F(QueueSweep, ClaimOfAPausedQueueEndsAlthoughThousandsFallDue)
+{
+    db_.run(queue_.enqueue_many(std::vector<new_job>(2500, new_job("1", {.due = 5s}))));
+    db_.run(queue_.pause());
+    db_.advance(5s);
+    EXPECT_TRUE(is_empty());
+}
+
 } // namespace

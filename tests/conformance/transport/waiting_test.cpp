@@ -195,6 +195,7 @@ TEST_P(TransportWaiting, AStepOfTheWallClockIsSeenBeforeLong)
     harness_.set_wall(10'000);
     // Nothing notifies a process that its wall clock has stepped: it checks from time to time.
     db_.advance(std::chrono::minutes{1});
+    db_.advance(std::chrono::seconds{3}); // the moment that the holder gets
     EXPECT_EQ(outcome(claim), "m");
 }
 

@@ -227,7 +227,7 @@ TEST_F(Heartbeat, ExtendsWithinASecondOfAJump)
     EXPECT_EQ(other.run(other.database().find_job(id))->leased_until, db_.now() + 30s);
 }
 
-TEST_F(Heartbeat, CancelsTheHandlerIfAnotherProcessWasFasterAfterAJump)
+TEST_F(Heartbeat, CancelsTheHandlerIfAProcessThatStartedAfterAJumpTakesTheJob)
 {
     enqueue();
     start_worker(queue_, {.concurrency = 1});

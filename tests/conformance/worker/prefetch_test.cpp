@@ -53,6 +53,20 @@ protected:
     std::vector<std::int64_t> claims_;
 };
 
+TEST_F(Prefetch, StopsOnceThePayloadsReachSixteenMebibytes)
+{
+    add(1);
+    const std::string payload = '"' + std::string(std::size_t{8} * 1024 * 1024, 'x') + '"';
+    for (int count = 0; count != 3; ++count) {
+        enqueue(payload);
+    }
+    auto run = start_prefetching(10);
+    EXPECT_EQ(counts().processing, 3U);
+    open_gate();
+    EXPECT_THAT(started_, ElementsAre(1, 2, 3, 4));
+    stop(run);
+}
+
 TEST_F(Prefetch, LeasesOnlyThatManyAheadAndKeepsTheirOrder)
 {
     add(9);

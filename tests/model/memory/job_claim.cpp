@@ -40,7 +40,8 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
 {
     const std::int64_t length = wish_.visibility.value_or(queue->settings().visibility);
     while (result.size() < wish_.max_count) {
-        if (wish_.is_prefetch && queue->jobs().stops_prefetch(queue->name(), queue->now())) {
+        if (wish_.is_prefetch && (payload_bytes_ >= core::max_prefetched_bytes ||
+                                  queue->jobs().stops_prefetch(queue->name(), queue->now()))) {
             return false;
         }
         std::optional<core::claimed_job> claimed =
@@ -48,6 +49,7 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
         if (!claimed) {
             break;
         }
+        payload_bytes_ += claimed->payload.size();
         result.push_back(backend::job_lease::make_job(
             std::make_shared<backend::job_lease>(queue, *std::move(claimed), length)));
     }

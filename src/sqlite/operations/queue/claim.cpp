@@ -156,6 +156,7 @@ std::int64_t job_claim_waiter::visibility_in(const file_queue& queue) const noex
 job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std::size_t limit) const
 {
     group_claim total;
+    std::size_t prefetched_bytes = 0;
     session& db = batch.tables();
     const std::int64_t now = runtime::to_seconds(batch.now());
     for (std::size_t index = 0; index != target_.queues.size() && total.is_finished; ++index) {
@@ -166,6 +167,7 @@ job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std:
                                     .worker_id = request_.worker,
                                     .visibility = visibility_in(queue),
                                     .is_prefetch = request_.is_prefetch,
+                                    .prefetched_bytes = prefetched_bytes,
                                     .lapse_error = core::lapsed_error},
                                    static_cast<std::int64_t>(limit - total.jobs.size()), now);
         if (claimed.sweep.had_expired_jobs || claimed.sweep.had_lapsed_leases) {
@@ -179,6 +181,7 @@ job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std:
             total.jobs.push_back({index, std::move(job)});
         }
         total.is_finished = claimed.is_finished;
+        prefetched_bytes = claimed.prefetched_bytes;
         if (total.jobs.size() == limit || claimed.has_stopped) {
             break;
         }

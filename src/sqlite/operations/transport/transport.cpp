@@ -102,6 +102,7 @@ file_transport::file_transport(const std::shared_ptr<engine::file_engine>& engin
     : transport(engine, settings),
       source(engine->registry().share<transport_source>(settings.folded_prefix, settings.prefix))
 {
+    engine->renewer().add_transport(source->schema);
 }
 
 bool file_transport::is_same_as(const backend::transport& other) const noexcept

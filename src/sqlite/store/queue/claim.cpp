@@ -112,6 +112,7 @@ job_claim_result select_and_lease(session& db, claim_query& select, const job_cl
     std::vector<core::claimed_job> jobs;
     std::vector<std::int64_t> ids_with_metadata;
     bool has_stopped = false;
+    std::size_t prefetched_bytes = claim.prefetched_bytes;
     {
         const std::int64_t lease_end = core::saturating_add(now, claim.visibility);
         auto rows = select.open(db, {.queue = claim.queue, .now = now, .limit = limit});
@@ -134,6 +135,11 @@ job_claim_result select_and_lease(session& db, claim_query& select, const job_cl
             if (row->has_metadata) {
                 ids_with_metadata.push_back(row->id);
             }
+            prefetched_bytes += claim.is_prefetch ? job.payload.size() : 0;
+            if (prefetched_bytes >= core::max_prefetched_bytes) {
+                has_stopped = true;
+                break;
+            }
         }
     }
     if (!jobs.empty()) {
@@ -142,7 +148,7 @@ job_claim_result select_and_lease(session& db, claim_query& select, const job_cl
     if (!ids_with_metadata.empty()) {
         add_metadata(db, jobs, std::move(ids_with_metadata));
     }
-    return {std::move(jobs), true, has_stopped};
+    return {std::move(jobs), true, has_stopped, prefetched_bytes};
 }
 
 /// Called when jobs are pending but none could be leased. In a paused queue, this holds the next

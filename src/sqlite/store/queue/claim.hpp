@@ -5,6 +5,7 @@
 #include "sqlite/c_api/session.hpp"
 #include "sqlite/store/queue/sweep.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -20,15 +21,19 @@ struct job_claim {
     std::string_view worker_id;
     /// The length of the lease in seconds. If negative, the lease has already lapsed.
     std::int64_t visibility = 0;
-    bool is_prefetch = false; ///< stops at the first job that `core::can_be_prefetched` refuses
+    /// Whether it stops at the first job that `core::can_be_prefetched` refuses, and once the
+    /// payloads reach `core::max_prefetched_bytes`.
+    bool is_prefetch = false;
+    std::size_t prefetched_bytes = 0; ///< of the payloads that it has taken from other queues
     std::string_view lapse_error = core::exhausted_error; ///< see `job_sweep`
 };
 
 struct job_claim_result {
     std::vector<core::claimed_job> jobs;
-    bool is_finished = true;  ///< false if another call may find more jobs
-    bool has_stopped = false; ///< see `job_claim::is_prefetch`
-    sweep_result sweep = {};  ///< what the claim did first
+    bool is_finished = true;          ///< false if another call may find more jobs
+    bool has_stopped = false;         ///< see `job_claim::is_prefetch`
+    std::size_t prefetched_bytes = 0; ///< including `job_claim::prefetched_bytes`
+    sweep_result sweep = {};          ///< what the claim did first
 };
 
 /// Whether a claim would change anything, if only by sweeping. Only reads.

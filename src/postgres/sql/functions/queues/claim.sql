@@ -13,6 +13,17 @@ BEGIN
     END IF;
 END $$;
 
+-- Whether `skein_prepare_slots` has left requests that the next claim can serve. A claim that has put
+-- requests back cannot tell that it has made progress, and so reports none.
+CREATE OR REPLACE FUNCTION skein_has_more_slot_requests(queue_name TEXT) RETURNS BOOLEAN
+LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN EXISTS (SELECT FROM skein_slot_requests r
+            WHERE r.queue = queue_name AND r.is_for_claims FOR UPDATE SKIP LOCKED)
+        AND NOT EXISTS (SELECT FROM skein_slot_requests r WHERE r.queue = queue_name AND r.is_for_claims
+            AND (r.transaction_id = txid_current_if_assigned()) IS TRUE);
+END $$;
+
 -- For a queue with more expired jobs than one sweep removes, in which a scan could take any time.
 -- Locks jobs among the first ones and those behind the job that has expired last. Returns a range for
 -- each, which begins with that job.
@@ -48,14 +59,16 @@ END $$;
 
 -- Leases up to one job for each element of `workers`, from `queues` in order of preference. A lease
 -- lasts for the worker's element of `lease_lengths`, or else for the queue's of `visibilities`.
--- With `is_prefetch`, it stops at the first job that `core::can_be_prefetched` refuses.
+-- With `is_prefetch`, it stops at the first job that `core::can_be_prefetched` refuses, and once
+-- its payloads reach `skein_max_prefetched_bytes()`.
 --
 -- It returns three kinds of rows:
 -- * A leased job. `number` is its index in `workers`, and `queue_index` its index in `queues`.
 -- * A job that the sweep has made a dead letter. `number` is 0, `payload` holds its error, and
 --   `attempts` the attempt whose lease had lapsed, or 0.
 -- * A last row with the `number` 0, if there were too few jobs. Its `pause` is the seconds until
---   time alone may make a job claimable, or `skein_unfinished_pause()` if a sweep has more to do.
+--   time alone may make a job claimable, or `skein_unfinished_pause()` if a sweep or the
+--   assignment of slots has more to do.
 CREATE OR REPLACE FUNCTION skein_claim_batch(clock DOUBLE PRECISION, queues TEXT[], visibilities BIGINT[],
     workers TEXT[], lease_lengths BIGINT[], is_prefetch BOOLEAN = false)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
@@ -70,7 +83,7 @@ DECLARE
         AND cardinality(lease_lengths) IN (0, max_jobs) AND lease_lengths[1] = ALL (lease_lengths);
     queue_name TEXT;
     needs_sweep BOOLEAN;
-    dead_ids BIGINT[];
+    sweep RECORD;
     has_more_dead BOOLEAN;
     is_unfinished BOOLEAN := false;
     watermark RECORD;
@@ -83,6 +96,7 @@ DECLARE
     chosen_rows TID[]; -- indexed by `number`; the rows are locked, so they do not move
     job_row TID;
     count_before BIGINT;
+    prefetched_bytes BIGINT := 0;
 BEGIN
     claimed_at := now;
     number := 0;
@@ -96,15 +110,15 @@ BEGIN
             NOT EXISTS (SELECT FROM skein_sweeps s WHERE s.queue = queue_name AND s.swept_at = now);
         has_more_dead := false;
         IF needs_sweep THEN
-            dead_ids := skein_sweep(queue_name, now);
-            has_more_dead := cardinality(dead_ids) >= skein_slice_size();
-            is_unfinished := is_unfinished OR has_more_dead;
-            IF dead_ids <> '{}' THEN
+            sweep := skein_sweep_slice(queue_name, now);
+            has_more_dead := cardinality(sweep.dead_ids) >= skein_slice_size();
+            is_unfinished := is_unfinished OR sweep.is_unfinished;
+            IF sweep.dead_ids <> '{}' THEN
                 RETURN QUERY
                 SELECT 0::BIGINT, NULL::DOUBLE PRECISION, queue_index, j.id, j.last_error,
                     CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts END, NULL::BIGINT,
                     NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN
-                FROM skein_jobs j WHERE j.id = ANY (dead_ids) ORDER BY j.id;
+                FROM skein_jobs j WHERE j.id = ANY (sweep.dead_ids) ORDER BY j.id;
             END IF;
         END IF;
         CONTINUE WHEN EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name);
@@ -134,10 +148,15 @@ BEGIN
                 LIMIT CASE WHEN has_more_dead THEN 1 ELSE max_jobs - skein_claim_batch.number END
                 FOR UPDATE SKIP LOCKED
             LOOP
-                IF is_prefetch AND (attempts >= max_attempts OR had_lapsed) THEN
-                    max_jobs := number;
-                    PERFORM skein_wake('queue ' || queue_name); -- others have skipped its locked row
-                    EXIT;
+                IF is_prefetch THEN
+                    IF attempts >= max_attempts OR had_lapsed
+                        OR prefetched_bytes >= skein_max_prefetched_bytes()
+                    THEN
+                        max_jobs := number;
+                        PERFORM skein_wake('queue ' || queue_name); -- others have skipped its locked row
+                        EXIT;
+                    END IF;
+                    prefetched_bytes := prefetched_bytes + octet_length(payload);
                 END IF;
                 number := number + 1;
                 leased_until :=
@@ -151,6 +170,9 @@ BEGIN
             END LOOP;
             EXIT WHEN number = max_jobs;
         END LOOP;
+        IF number < max_jobs AND NOT is_unfinished THEN
+            is_unfinished := skein_has_more_slot_requests(queue_name);
+        END IF;
         IF chosen_rows = '{}' THEN
             -- Claims look for locked jobs once a second, and more often only after finding some.
             PERFORM skein_record_passed_jobs(queue_name, watermark.ranges, NULL, now)

@@ -182,3 +182,26 @@ BEGIN
         DELETE FROM skein_heartbeats h WHERE h.ctid = beat.tid;
     END LOOP;
 END $$;
+
+-- Gives the holders of leases `length` seconds; see runtime/lease_grace.hpp. Returns the new end. It
+-- passes over locked jobs, as claims do, and does nothing for a role that may only enqueue.
+CREATE OR REPLACE FUNCTION skein_renew_lapsed_jobs(clock DOUBLE PRECISION, look_back DOUBLE PRECISION,
+    previous_end DOUBLE PRECISION, length DOUBLE PRECISION)
+RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
+DECLARE
+    now CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    new_end CONSTANT BIGINT := ceil(now + length);
+    -- A previous end that lies further ahead is from before the clock was set back.
+    first_end CONSTANT BIGINT := greatest(floor(now - look_back),
+        CASE WHEN previous_end <= now + length THEN ceil(previous_end) + 1 END);
+BEGIN
+    IF has_table_privilege('skein_jobs', 'UPDATE') THEN
+        UPDATE skein_jobs j SET leased_until = new_end WHERE j.id = ANY (ARRAY(
+            SELECT l.id FROM skein_jobs l
+            WHERE l.state = skein_processing() AND l.leased_until < new_end
+                AND skein_shows_lease(l.id, l.attempts, l.leased_until, first_end)
+                AND NOT skein_shows_lease(l.id, l.attempts, l.leased_until, new_end)
+            FOR NO KEY UPDATE SKIP LOCKED));
+    END IF;
+    RETURN now + length;
+END $$;

@@ -114,9 +114,13 @@ END $$;
 -- Sweeps a queue, and returns the ids of the new dead letters. Only the claim that locks the queue's
 -- record writes it and cleans up. Others still sweep, since that one may be part of a long transaction.
 --
+-- `is_unfinished` says that the sweep has stopped at a limit. It is set only after progress, so that
+-- locked rows cannot make a claim spin.
+--
 -- Most sweeps consider only the time since the previous one, which keeps their index scans short.
 -- A periodic full sweep finds the jobs that long transactions have committed late.
-CREATE OR REPLACE FUNCTION skein_sweep(queue_name TEXT, now BIGINT) RETURNS BIGINT[]
+CREATE OR REPLACE FUNCTION skein_sweep_slice(queue_name TEXT, now BIGINT,
+    OUT dead_ids BIGINT[], OUT is_unfinished BOOLEAN)
 LANGUAGE plpgsql AS $$
 DECLARE
     full_sweep_interval CONSTANT BIGINT := 10;
@@ -124,7 +128,8 @@ DECLARE
     last_sweep CONSTANT BIGINT := (SELECT s.swept_at FROM skein_sweeps s WHERE s.queue = queue_name);
     since BIGINT := skein_min_bigint();
     has_record BOOLEAN;
-    dead_ids BIGINT[];
+    old_heartbeats TID[];
+    has_more_heartbeats BOOLEAN;
     promoted_count BIGINT;
 BEGIN
     IF last_sweep / full_sweep_interval = now / full_sweep_interval THEN
@@ -135,21 +140,26 @@ BEGIN
     END IF;
     has_record := EXISTS (SELECT FROM skein_sweeps s
         WHERE s.queue = queue_name AND s.swept_at <> now FOR UPDATE SKIP LOCKED);
+    old_heartbeats := ARRAY(SELECT h.ctid FROM skein_heartbeats h
+        WHERE h.queue = queue_name AND h.leased_until > since AND h.leased_until < now
+        ORDER BY h.leased_until LIMIT skein_slice_size() + 1);
+    has_more_heartbeats := cardinality(old_heartbeats) > skein_slice_size();
     dead_ids := skein_dead_letter_expired(queue_name, since, now, skein_slice_size());
     promoted_count := skein_promote_due(queue_name, since, now);
+    is_unfinished := cardinality(dead_ids) >= skein_slice_size() OR promoted_count >= skein_sweep_size();
+    IF has_more_heartbeats AND NOT is_unfinished THEN
+        is_unfinished := cardinality(old_heartbeats)
+            > (SELECT count(*) FROM skein_heartbeats h WHERE h.ctid = ANY (old_heartbeats));
+    END IF;
     IF NOT has_record THEN
-        RETURN dead_ids;
+        RETURN;
     END IF;
 
     IF last_sweep / repair_interval IS DISTINCT FROM now / repair_interval THEN
         PERFORM skein_repair_job_watermarks(queue_name);
     END IF;
     -- A sweep that has reached a limit is not recorded, so that the next claim continues it.
-    IF cardinality(dead_ids) < skein_slice_size() AND promoted_count < skein_sweep_size()
-        AND NOT EXISTS (SELECT FROM skein_heartbeats h
-            WHERE h.queue = queue_name AND h.leased_until > since AND h.leased_until < now
-            ORDER BY h.leased_until OFFSET skein_slice_size())
-    THEN
+    IF NOT is_unfinished AND NOT has_more_heartbeats THEN
         UPDATE skein_sweeps s SET swept_at = now WHERE s.queue = queue_name;
         IF NOT skein_can_defer() THEN
             PERFORM skein_forget_keys(queue_name, now);
@@ -159,7 +169,13 @@ BEGIN
     THEN -- also when no more jobs come
         PERFORM skein_raise_job_watermark(queue_name, now, NULL, NULL, NULL);
     END IF;
-    RETURN dead_ids;
+END $$;
+
+-- Remains for the claims of skein 0.3 that are under way while an upgrade commits.
+CREATE OR REPLACE FUNCTION skein_sweep(queue_name TEXT, now BIGINT) RETURNS BIGINT[]
+LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN (skein_sweep_slice(queue_name, now)).dead_ids;
 END $$;
 
 -- A sweep removes unused keys only in its commit, since enqueues and acks wait for their locks. If

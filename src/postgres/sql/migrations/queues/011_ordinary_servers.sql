@@ -2,6 +2,8 @@
 -- Only their `count_throughput` fails, so that they cannot bring back its triggers.
 --
 -- No work is deferred to a commit whose role may lack the privileges for it.
+-- A claim reports every slice at which it has stopped, and a prefetch is bounded in bytes.
+-- `skein_renew_lapsed_jobs` is new.
 
 -- Earlier versions could count each job with triggers, which CASCADE drops with their function.
 DROP FUNCTION IF EXISTS skein_count_throughput, skein_add_throughput, skein_note_throughput CASCADE;

@@ -3,3 +3,4 @@
 -- `skein_harel_claim` removes empty groups in slices, and `skein_harel_publish` creates a group again
 -- that was removed after its snapshot.
 -- `skein_harel_lower_mark` refuses to run for another table than its own.
+-- `skein_harel_renew_lapsed` is new.

@@ -1,0 +1,122 @@
+#include "runtime/lease_grace.hpp"
+
+#include <algorithm>
+
+namespace skein::runtime {
+
+namespace {
+
+// The shortest lease of a job is a second, and its heartbeat survives a delay below this.
+constexpr std::chrono::milliseconds min_harmful_delay{500};
+
+// NTP changes the rate of a clock by at most half of this.
+constexpr double max_clock_drift = 0.001;
+
+} // namespace
+
+lease_grace::lease_grace(const clock& time) noexcept
+    : time_(time), last_look_(read_clocks()), last_access_(last_look_.steady)
+{
+}
+
+clock_reading lease_grace::read_clocks() const noexcept
+{
+    return {time_.steady_now(), time_.wall_now()};
+}
+
+/// Zero unless the wall clock has stepped forward since the last look.
+duration lease_grace::step_until(const clock_reading& now) const noexcept
+{
+    const duration elapsed = now.steady - last_look_.steady;
+    const duration gain = time_between(last_look_.wall, now.wall) - elapsed;
+    return gain >= min_harmful_delay + elapsed * max_clock_drift ? gain : duration::zero();
+}
+
+bool lease_grace::look() noexcept
+{
+    clock_reading now = read_clocks();
+    if (step_until(now) > duration::zero()) {
+        now = read_clocks(); // time may have passed between the readings of the two clocks
+    }
+    const duration step = step_until(now);
+    last_look_ = now;
+
+    if (reason_ && now.steady - reason_->ended_at > length &&
+        (!obstacle_met_at_ || *obstacle_met_at_ - reason_->ended_at > length)) {
+        reason_.reset(); // the holders have had their moment
+    }
+    if (step > duration::zero()) {
+        add({now.steady, now.steady, step});
+        number_of_last_step_ = reason_number_;
+    }
+    add_obstacle_if_long(now.steady);
+    return has_reason();
+}
+
+void lease_grace::add_obstacle_if_long(steady_time now) noexcept
+{
+    if (obstacle_met_at_ && now - *obstacle_met_at_ >= min_harmful_delay) {
+        add({last_access_, now});
+    }
+}
+
+void lease_grace::add(const reason& found) noexcept
+{
+    reason_ = !reason_
+                  ? found
+                  : reason{std::min(reason_->began_at, found.began_at),
+                           std::max(reason_->ended_at, found.ended_at), reason_->step + found.step};
+    ++reason_number_;
+}
+
+void lease_grace::note_obstacle(steady_time time) noexcept
+{
+    obstacle_met_at_ = std::min(obstacle_met_at_.value_or(time), time);
+}
+
+void lease_grace::end_obstacle(steady_time time) noexcept
+{
+    add_obstacle_if_long(time);
+    obstacle_met_at_.reset();
+}
+
+void lease_grace::note_access(steady_time start, steady_time end) noexcept
+{
+    if (end - start >= min_harmful_delay) {
+        add({start, end});
+    }
+    obstacle_met_at_.reset();
+    last_access_ = end;
+}
+
+std::optional<lease_renewal> lease_grace::renewal_for(const std::string& kind)
+{
+    const last_renewal& last = renewals_[kind];
+    if (!reason_ || last.reason_number == reason_number_) {
+        return std::nullopt;
+    }
+    const bool has_stepped_since =
+        reason_->step > duration::zero() && last.reason_number < number_of_last_step_;
+    return lease_renewal{.look_back = last_look_.steady - reason_->began_at + reason_->step,
+                         .previous_end = has_stepped_since ? std::nullopt : last.end,
+                         .follows_step = has_stepped_since,
+                         .reason_number = reason_number_};
+}
+
+void lease_grace::note_renewed(const std::string& kind, const lease_renewal& renewal,
+                               double end) noexcept
+{
+    const auto entry = renewals_.find(kind);
+    if (entry != renewals_.end() && entry->second.reason_number <= renewal.reason_number) {
+        entry->second = {renewal.reason_number, end};
+    }
+}
+
+bool lease_grace::note_failure(const lease_renewal& renewal) noexcept
+{
+    const bool is_first = number_of_last_failure_ < renewal.reason_number;
+    number_of_last_failure_ = std::max(number_of_last_failure_, renewal.reason_number);
+    return is_first;
+}
+
+} // namespace skein::runtime

@@ -1,0 +1,100 @@
+#include "sqlite/engine/lease_renewer.hpp"
+
+#include "core/message.hpp"
+#include "runtime/time.hpp"
+#include "sqlite/engine/engine.hpp"
+#include "sqlite/sql/lapsed_leases.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <optional>
+
+namespace skein::sqlite::engine {
+
+namespace {
+
+/// In epoch seconds.
+struct renewal_times {
+    double since = 0;
+    std::optional<double> previous_end;
+    double new_end = 0;
+};
+
+std::int64_t rounded_up(double time) noexcept
+{
+    return runtime::whole_seconds(duration(time));
+}
+
+void renew_job_leases(session& db, const renewal_times& times)
+{
+    std::int64_t first_end = rounded_up(std::floor(times.since));
+    if (times.previous_end) {
+        first_end = std::max(first_end, rounded_up(*times.previous_end) + 1);
+    }
+    sql::lapsed_leases::renew_jobs(db,
+                                   {.first_end = first_end, .new_end = rounded_up(times.new_end)});
+}
+
+void renew_named_locks(session& db, const renewal_times& times)
+{
+    sql::lapsed_leases::renew_locks(
+        db, {.since = rounded_up(std::floor(times.since)), .new_end = rounded_up(times.new_end)});
+}
+
+void renew_message_leases(session& db, const renewal_times& times)
+{
+    double first_end = times.since;
+    if (times.previous_end) {
+        first_end = std::max(first_end, std::nextafter(*times.previous_end, times.new_end));
+    }
+    sql::lapsed_leases::renew_messages(
+        db, {.first_end = first_end, .new_end = times.new_end, .parked = core::parked_marker});
+}
+
+} // namespace
+
+void lease_renewer::add_transport(const store::schema& transport)
+{
+    const std::lock_guard lock(mutex_);
+    transports_.try_emplace(transport.record.name, transport);
+}
+
+std::vector<const store::schema*> lease_renewer::schemas() const
+{
+    std::vector<const store::schema*> all{&store::main_schema()};
+    const std::lock_guard lock(mutex_);
+    for (const auto& [name, transport] : transports_) {
+        all.push_back(&transport);
+    }
+    return all;
+}
+
+void lease_renewer::renew(const store::schema& target, const runtime::lease_renewal& renewal,
+                          runtime::lease_grace& grace, batch& batch)
+{
+    store::file_tables& file = batch.engine().tables();
+    if (!file.is_current(target)) {
+        return;
+    }
+    const double now = runtime::to_epoch(batch.now());
+    renewal_times times{.since = now - renewal.look_back.count(),
+                        .previous_end = renewal.previous_end,
+                        .new_end = now + duration(runtime::lease_grace::length).count()};
+    if (times.previous_end > times.new_end) {
+        times.previous_end.reset(); // the clock has been set back
+    }
+    if (&target == &store::main_schema()) {
+        renew_job_leases(file.to_write(target), times);
+        if (renewal.follows_step) {
+            renew_named_locks(file.to_write(target), times);
+        }
+    } else {
+        renew_message_leases(file.to_write(target), times);
+    }
+    batch.after_commit([&target, &grace, renewal, end = times.new_end] {
+        grace.note_renewed(target.record.name, renewal, end);
+    });
+}
+
+} // namespace skein::sqlite::engine

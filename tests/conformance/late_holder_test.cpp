@@ -1,0 +1,118 @@
+// A database object that has seen a reason why holders may be late gives them a moment.
+
+#include "conformance/queue_fixture.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+
+class LateHolder : public conformance::queue_fixture {
+protected:
+    void step_clock() { db_.clock().set_wall(db_.now() + 1h); }
+
+    /// On a file, no heartbeat gets through meanwhile.
+    void run_long_transaction()
+    {
+        db_.run(db_.database().transaction([this](transaction&) { db_.clock().advance(10s); }));
+    }
+
+    job claim_in_other_process()
+    {
+        return other_.run(other_.database().queue("q").try_claim({.visibility = 5s})).value();
+    }
+
+    support::manual_database other_ = db_.beside();
+};
+
+TEST_F(LateHolder, KeepsItsJobAfterAStepOfTheClockWhileFreshJobsAreClaimed)
+{
+    enqueue();
+    job held = claim_in_other_process();
+    step_clock();
+    const std::int64_t fresh = enqueue();
+    const job taken = claim();
+    EXPECT_EQ(taken.id(), fresh);
+    db_.advance(2s);
+    EXPECT_TRUE(is_empty());
+    EXPECT_TRUE(other_.run(held.ack()));
+}
+
+TEST_F(LateHolder, LosesItsJobThreeSecondsAfterAStepOfTheClock)
+{
+    const std::int64_t id = enqueue();
+    const job held = claim_in_other_process();
+    step_clock();
+    EXPECT_TRUE(is_empty());
+    db_.advance(3s);
+    EXPECT_EQ(claim().id(), id);
+}
+
+TEST_F(LateHolder, KeepsAJobInItsLastAttemptFromASweepInATransaction)
+{
+    enqueue("null", {.max_attempts = 1});
+    const job held = claim_in_other_process();
+    step_clock();
+    const auto sweep = [this](transaction& tx) { return queue_.sweep_expired(tx); };
+    EXPECT_EQ(db_.run(db_.database().transaction(sweep)), 0U);
+}
+
+TEST_F(LateHolder, GetsNoMomentIfItsLeaseHadLapsedBeforeTheStep)
+{
+    const std::int64_t id = enqueue();
+    const job held = claim_in_other_process();
+    db_.advance(6s);
+    step_clock();
+    EXPECT_EQ(claim().id(), id);
+}
+
+TEST_F(LateHolder, KeepsItsMessageInATransportThatTheTakerFirstUsesAfterTheStep)
+{
+    const transport of_holder = other_.database().transport();
+    other_.run(of_holder.publish("g", "1"));
+    const message held = other_.run(of_holder.try_claim()).value();
+    step_clock();
+    enqueue();
+    const transport of_taker = db_.database().transport();
+    EXPECT_FALSE(db_.run(of_taker.try_claim()));
+    db_.advance(3s);
+    EXPECT_TRUE(db_.run(of_taker.try_claim()));
+}
+
+TEST_F(LateHolder, IsNotAssumedForAParkedMessage)
+{
+    const transport orders = db_.database().transport();
+    db_.run(orders.publish("g", "1"));
+    message parked = db_.run(orders.try_claim()).value();
+    db_.run(parked.nack(10s));
+    step_clock();
+    EXPECT_TRUE(db_.run(orders.try_claim()));
+}
+
+TEST_F(LateHolder, GetsOneMomentOnlyFromLongTransactionsThatLockAFile)
+{
+    const std::int64_t id = enqueue();
+    const job held = claim_in_other_process();
+    if (db_.database().engine() == engine_kind::sqlite) {
+        run_long_transaction();
+        EXPECT_TRUE(is_empty());
+    }
+    run_long_transaction();
+    EXPECT_EQ(claim().id(), id);
+}
+
+TEST_F(LateHolder, OfANamedLockHasAMomentToNoticeAStepOfTheClock)
+{
+    const lock_guard guard = other_.run(other_.database().lock("l").try_acquire()).value();
+    step_clock();
+    const named_lock of_taker = db_.database().lock("l");
+    EXPECT_FALSE(db_.run(of_taker.try_acquire()));
+    db_.advance(3s);
+    EXPECT_TRUE(db_.run(of_taker.try_acquire()));
+}
+
+} // namespace
