@@ -53,11 +53,13 @@ struct relay_options {
     duration lock_ttl = std::chrono::seconds{30};
 
     /// How long one call of the sink may take before it is cancelled and counts as failed; more
-    /// than zero. Absent: no limit.
+    /// than zero. Absent: no limit. If the sink ignores its cancellation, the relay logs a warning,
+    /// and keeps its lock and waits until the call has ended.
     std::optional<duration> time_limit = {};
 
     /// How long after a stop request the sink may go on before it is cancelled, and before it is
-    /// abandoned; as in `worker_options`. Its event is then delivered again by the next relay.
+    /// left behind; as in `worker_options`. A sink that is left behind keeps the relay's lock until
+    /// it ends. Its event is then delivered again by the next relay.
     duration soft_deadline = std::chrono::seconds{20};
     duration hard_deadline = std::chrono::seconds{25};
 };

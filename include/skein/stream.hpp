@@ -156,8 +156,8 @@ public:
     /// time that any process delivers the event. The receiver can use it to detect repetitions.
     /// `stop`: requests a stop, from any thread. Cancelling the relay does the same; both work as
     /// for `skein::run`. See the deadlines in `relay_options`.
-    /// Returns: nothing, after a stop, once the sink has ended or was abandoned, and the offset is
-    /// saved.
+    /// Returns: nothing, after a stop, once the sink has ended or was left behind, and the offset
+    /// is saved.
     /// Throws: `errc::invalid_argument` for invalid options; the final errors of `database`, such
     /// as `errc::closed`; `lagged` when events were removed before they were delivered. To continue
     /// after them, acknowledge the loss with `consumer::save` under its name or with

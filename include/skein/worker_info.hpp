@@ -28,6 +28,11 @@ struct worker_info {
     std::size_t slots = 0;      ///< see `worker_options::concurrency`
     std::size_t busy_slots = 0; ///< the number of running handlers
 
+    /// The work of the handlers that were cancelled and have not ended in time, such as
+    /// "job 3 of 'mail'" or "message 7"; at most ten. Each keeps its lease and its slot until it
+    /// ends. The texts are for people, and their wording may change.
+    std::vector<std::string> hung_handlers;
+
     clock::wall_time started_at;
     clock::wall_time last_heartbeat; ///< its last report
     /// False after 90 s without a report: its process was killed, or cannot write. The entry is

@@ -11,6 +11,7 @@
 #include <exception>
 #include <memory>
 #include <string>
+#include <utility>
 
 namespace skein::api {
 
@@ -73,6 +74,9 @@ protected:
     [[nodiscard]] const std::string& subject() const noexcept { return settings_.subject; }
     [[nodiscard]] bool holds_lock() const { return guard_.is_held(); }
     [[nodiscard]] bool is_stopping() const noexcept { return is_stopping_; }
+
+    /// Hands over the lock, for work that outlives this task.
+    [[nodiscard]] lock_guard take_lock() noexcept { return std::exchange(guard_, lock_guard()); }
 
     void throw_if_stopping() const;
 

@@ -14,6 +14,7 @@
 #include <skein/consumer.hpp>
 #include <skein/error.hpp>
 #include <skein/handler_outcome.hpp>
+#include <skein/lock_guard.hpp>
 #include <skein/relay.hpp>
 #include <skein/stream.hpp>
 #include <skein/stream_event.hpp>
@@ -51,18 +52,23 @@ using relay_sink =
     std::function<asio::awaitable<void>(const std::string_view&, const stream_event&)>;
 
 /// One call of a relay's sink, for `runtime::await_run`. It owns everything that the sink refers
-/// to, so that the relay can abandon a sink that ignores its cancellation. Used on the relay's
+/// to, so that a stop can leave behind a sink that ignores its cancellation. Used on the relay's
 /// strand.
 class sink_call : public std::enable_shared_from_this<sink_call> {
 public:
     sink_call(runtime::strand strand, std::shared_ptr<const relay_state> relay,
               std::shared_ptr<relay_sink> sink, stream_event event);
 
-    /// Calls the sink. Resumes `caller` when the sink has ended or has been abandoned.
+    /// Calls the sink. Resumes `caller` when the sink has ended, or at the hard deadline of a stop.
     void start(std::unique_ptr<runtime::caller> caller);
 
     /// The first call starts the deadlines of a stop. A second call cancels the sink immediately.
     void cancel();
+
+    [[nodiscard]] bool is_running() const noexcept { return is_running_; }
+
+    /// Holds the relay's lock until the sink has ended, so that no other relay starts beside it.
+    void keep_lock(lock_guard guard) noexcept { guard_ = std::move(guard); }
 
 private:
     using step = void (sink_call::*)();
@@ -71,7 +77,8 @@ private:
     [[nodiscard]] std::unique_ptr<alarm> after(std::chrono::nanoseconds delay, step then);
     void exceed_time_limit();
     void interrupt();
-    void abandon();
+    void warn_of_hang();
+    void leave_behind();
     void finish(std::exception_ptr failure);
 
     const runtime::strand strand_;
@@ -79,11 +86,14 @@ private:
     const std::shared_ptr<relay_sink> sink_;
     const stream_event event_;
     const std::string id_;
-    std::unique_ptr<runtime::caller> caller_; ///< null once the call has ended
+    std::unique_ptr<runtime::caller> caller_; ///< null once it has been resumed
     asio::cancellation_signal signal_;
     std::unique_ptr<alarm> time_limit_;
     std::unique_ptr<alarm> soft_deadline_;
-    std::unique_ptr<alarm> grace_;
+    std::unique_ptr<alarm> hard_deadline_;
+    std::unique_ptr<alarm> hang_warning_;
+    lock_guard guard_;
+    bool is_running_ = true;
     bool is_stopping_ = false;
     bool has_exceeded_limit_ = false;
 };
@@ -107,6 +117,7 @@ void sink_call::start(std::unique_ptr<runtime::caller> caller)
     // Posted, so that the coroutine has released the exception and the sink by then.
     const auto end = [self = shared_from_this()](std::exception_ptr failure) {
         asio::post(self->strand_, [self, failure = std::move(failure)]() mutable {
+            self->is_running_ = false;
             self->finish(std::move(failure));
         });
     };
@@ -149,29 +160,36 @@ std::unique_ptr<alarm> sink_call::after(std::chrono::nanoseconds delay, step the
 void sink_call::exceed_time_limit()
 {
     has_exceeded_limit_ = true;
-    interrupt();
+    hang_warning_ = after(relay_->deadlines.grace(), &sink_call::warn_of_hang);
+    signal_.emit(asio::cancellation_type::terminal);
 }
 
 void sink_call::interrupt()
 {
-    if (!grace_) {
-        grace_ = after(relay_->deadlines.grace(), &sink_call::abandon);
+    if (!hard_deadline_) {
+        hard_deadline_ = after(relay_->deadlines.grace(), &sink_call::leave_behind);
     }
     signal_.emit(asio::cancellation_type::terminal);
 }
 
-void sink_call::abandon()
+void sink_call::warn_of_hang()
 {
     relay_->topic->engine()->log_soon(
-        log_level::warning, "the sink of event " + std::to_string(event_.offset) +
-                                " has not ended after its cancellation, and is abandoned");
-    finish(sink_failure("the sink was abandoned"));
+        log_level::warning,
+        "the sink of event " + std::to_string(event_.offset) +
+            " has not ended after its cancellation; it keeps the relay's lock until it does");
+}
+
+void sink_call::leave_behind()
+{
+    warn_of_hang();
+    finish(sink_failure("the sink was left behind"));
 }
 
 void sink_call::finish(std::exception_ptr failure)
 {
     if (!caller_) {
-        return; // it was abandoned
+        return; // it was left behind
     }
     if (failure && has_exceeded_limit_) {
         failure = sink_failure("the time limit has passed");
@@ -179,7 +197,8 @@ void sink_call::finish(std::exception_ptr failure)
     const std::unique_ptr<runtime::caller> caller = std::move(caller_);
     time_limit_.reset();
     soft_deadline_.reset();
-    grace_.reset();
+    hard_deadline_.reset();
+    hang_warning_.reset();
     caller->resume(std::move(failure));
 }
 
@@ -227,7 +246,15 @@ private:
             call_->cancel();
         }
     }
-    void end_work() noexcept override { reader_.reset(); }
+
+    void end_work() noexcept override
+    {
+        reader_.reset();
+        if (const std::shared_ptr<sink_call> call = left_behind_.lock()) {
+            call->keep_lock(take_lock());
+        }
+    }
+
     void end() noexcept override { sink_ = nullptr; }
 
     [[nodiscard]] bool is_final(const std::exception_ptr& failure) const override
@@ -286,6 +313,9 @@ private:
         } catch (...) {
             failure = std::current_exception();
         }
+        if (self->call_->is_running()) {
+            self->left_behind_ = self->call_;
+        }
         self->call_.reset();
         if (failure && is_a<permanent_failure>(failure)) {
             self->log_skipped(offset, std::exchange(failure, nullptr));
@@ -326,8 +356,9 @@ private:
     }
 
     const std::shared_ptr<const relay_state> state_;
-    std::shared_ptr<relay_sink> sink_; ///< shared with calls that were abandoned
-    std::shared_ptr<sink_call> call_;  ///< the call in progress
+    std::shared_ptr<relay_sink> sink_;     ///< shared with a call that is left behind
+    std::shared_ptr<sink_call> call_;      ///< the call in progress
+    std::weak_ptr<sink_call> left_behind_; ///< a call that has outlasted a stop
     std::optional<consumer> reader_;
     std::optional<std::int64_t> delivered_; ///< the last delivered offset, until it is saved
     runtime::steady_time unsaved_since_;    ///< the last save, or the start of the page

@@ -63,6 +63,11 @@ worker_info decode_worker(const core::stored_worker& row)
     }
     worker.slots = static_cast<std::size_t>(stored_number(object, "slots"));
     worker.busy_slots = static_cast<std::size_t>(stored_number(object, "busy_slots"));
+    if (object.contains("hung_handlers")) {
+        for (const nlohmann::json& name : object.at("hung_handlers")) {
+            worker.hung_handlers.push_back(decoded(name));
+        }
+    }
     worker.finished = static_cast<std::int64_t>(stored_number(object, "finished"));
     worker.failed = static_cast<std::int64_t>(stored_number(object, "failed"));
     worker.started_at = runtime::from_seconds(row.started_at);
@@ -90,6 +95,12 @@ std::string encode_worker(const worker_info& worker)
     }
     object["slots"] = worker.slots;
     object["busy_slots"] = worker.busy_slots;
+    if (!worker.hung_handlers.empty()) {
+        object["hung_handlers"] = nlohmann::json::array();
+        for (const std::string& name : worker.hung_handlers) {
+            object["hung_handlers"].push_back(text::percent_encoded(name));
+        }
+    }
     object["finished"] = worker.finished;
     object["failed"] = worker.failed;
     return object.dump();

@@ -2,6 +2,7 @@
 
 #include <skein/worker_info.hpp>
 
+#include <string>
 #include <string_view>
 
 namespace skein::text {
@@ -13,6 +14,16 @@ namespace skein::text {
         return "dead";
     }
     return worker.busy_slots != 0 || !worker.jobs.empty() ? "busy" : "idle";
+}
+
+/// Returns "job 3 of 'mail', job 4 of 'mail'".
+[[nodiscard]] inline std::string hung_handlers_of(const worker_info& worker)
+{
+    std::string list;
+    for (const std::string& name : worker.hung_handlers) {
+        list.append(list.empty() ? "" : ", ").append(name);
+    }
+    return list;
 }
 
 } // namespace skein::text

@@ -21,6 +21,7 @@ constexpr std::chrono::seconds report_delay{2}; ///< after a change
 constexpr std::chrono::seconds last_report_timeout{1};
 constexpr std::chrono::hours error_margin{1};
 constexpr std::size_t max_reported_errors = 1000;
+constexpr std::size_t max_reported_hung_handlers = 10;
 
 std::string make_run_id(const runtime::engine& database)
 {
@@ -94,6 +95,16 @@ void reporter::set_busy_slots(std::size_t count)
 {
     const std::lock_guard lock(mutex_);
     if (std::exchange(worker_.busy_slots, count) != count) {
+        mark_changed();
+    }
+}
+
+void reporter::set_hung_handlers(std::vector<std::string> names)
+{
+    names.resize(std::min(names.size(), max_reported_hung_handlers));
+    const std::lock_guard lock(mutex_);
+    if (worker_.hung_handlers != names) {
+        worker_.hung_handlers = std::move(names);
         mark_changed();
     }
 }

@@ -14,6 +14,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace skein::worker {
 
@@ -31,6 +32,8 @@ public:
 
     void start();
     void set_busy_slots(std::size_t count);
+    /// `names`: each is a `task::name`. Only the first ten are reported.
+    void set_hung_handlers(std::vector<std::string> names);
     void record(const task& ended, const verdict& decision, task_end end);
 
     /// Returns an operation that writes the last report, which removes the entry. It gives up after

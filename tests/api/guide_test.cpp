@@ -117,6 +117,24 @@ TEST(SlowWorker, LosesItsJob)
     EXPECT_TRUE(skein::sync_wait(second.ack()));
 }
 
+TEST(ManualDelay, EndsExactlyForAJobAndAMomentLaterForAMessage)
+{
+    const auto clock = std::make_shared<skein::testing::manual_clock>();
+    const skein::database db{":memory:", {.clock = clock}};
+    const skein::queue emails = db.queue("emails");
+    const skein::transport orders = db.transport();
+    skein::sync_wait(emails.enqueue("{}", {.due = 10s}));
+    skein::sync_wait(orders.publish("customer-7", "{}"));
+    skein::message order = skein::sync_wait(orders.claim());
+    EXPECT_TRUE(skein::sync_wait(order.nack(10s)));
+
+    clock->advance(10s);
+    EXPECT_TRUE(skein::sync_wait(emails.try_claim()));
+    EXPECT_FALSE(skein::sync_wait(orders.try_claim()));
+    clock->advance(1ms);
+    EXPECT_TRUE(skein::sync_wait(orders.try_claim()));
+}
+
 asio::awaitable<void> enqueue_with_keys(skein::queue jobs, std::string payload)
 {
     // No second job while one waits.

@@ -167,6 +167,17 @@ echo 'trap "exit 0" TERM; echo begun; sleep 1000 & wait' > polite)sh");
     EXPECT_THAT(output_of("skein dead ls q --json"), HasSubstr("the time limit has passed"));
 }
 
+TEST_F(CommandWork, KillsACommandThatIgnoresAStopInTimeToReleaseItsJob)
+{
+    output_of(R"sh(skein enqueue q 1 --attempts 1
+echo 'trap "" TERM; echo begun; sleep 1000' > stubborn)sh");
+    child_process stopped("/bin/sh", arguments_for("exec skein work q --grace 0 -- sh stubborn"));
+    EXPECT_EQ(stopped.read_line(), "begun");
+    ::kill(stopped.id(), SIGTERM);
+    EXPECT_EQ(stopped.wait(), 0);
+    EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
+}
+
 TEST_F(CommandWork, SavesNoOffsetForACommandThatItHasInterrupted)
 {
     output_of(R"sh(skein stream publish t 7

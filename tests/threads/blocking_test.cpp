@@ -180,7 +180,7 @@ TEST_F(BlockingHandler, UsesNoTimeLimitWhileItWaitsForAThread)
         EXPECT_TRUE(token.stop_requested());
         throw std::runtime_error("interrupted");
     };
-    auto run = start(on_pool(function), {.time_limit = 10s});
+    auto run = start(on_pool(function), {.visibility = 5min, .time_limit = 10s});
     db_.pass(25s, 1s);
     db_.advance(42s);
     run_functions();
@@ -245,7 +245,7 @@ TEST_F(BlockingHandler, IsGivenBackWithAWarningAfterWaitingForAThreadForOneLease
     stop(run);
 }
 
-TEST_F(BlockingHandler, ThatIsAbandonedKeepsItsArgumentsAndItsCaptures)
+TEST_F(BlockingHandler, ThatIsLeftBehindKeepsItsJobItsArgumentsAndItsCaptures)
 {
     const std::string text = '"' + std::string(100, 'x') + '"';
     const std::int64_t id = enqueue(text);
@@ -257,7 +257,7 @@ TEST_F(BlockingHandler, ThatIsAbandonedKeepsItsArgumentsAndItsCaptures)
         db_.settle();
         db_.pass(30s, 1s);
         EXPECT_TRUE(run->is_done());
-        EXPECT_EQ(state_of(id), "pending");
+        EXPECT_EQ(state_of(id), "processing");
         EXPECT_EQ(held.id(), id);
         EXPECT_EQ(payload, text);
         calls_ += *owned;
@@ -265,7 +265,7 @@ TEST_F(BlockingHandler, ThatIsAbandonedKeepsItsArgumentsAndItsCaptures)
     run = db_.launch(skein::run(queue_, blocking(*pool_, moved(function))));
     run_functions();
     EXPECT_EQ(calls_, 7);
-    EXPECT_EQ(state_of(id), "pending");
+    EXPECT_EQ(state_of(id), "gone");
     EXPECT_TRUE(watched.expired());
 }
 

@@ -16,9 +16,9 @@ inline constexpr duration longest_run = std::chrono::hours{24 * 365 * 100};
 struct deadlines {
     std::chrono::nanoseconds time_limit = no_limit; ///< from its start until it is cancelled
     std::chrono::nanoseconds soft = no_limit;       ///< from a stop until it is cancelled
-    std::chrono::nanoseconds hard = no_limit;       ///< from a stop until it is abandoned
+    std::chrono::nanoseconds hard = no_limit;       ///< from a stop until it is left behind
 
-    /// From any other cancellation until it is abandoned.
+    /// From any other cancellation until it counts as hung.
     [[nodiscard]] std::chrono::nanoseconds grace() const noexcept
     {
         return hard == no_limit ? no_limit : hard - soft;

@@ -3,6 +3,7 @@
 #include "api/arguments/common.hpp"
 #include "api/inspection/wording.hpp"
 #include "runtime/time.hpp"
+#include "text/workers.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -181,6 +182,12 @@ private:
                                          format_duration(age_of(worker.last_heartbeat)),
                                      "find out whether its process has crashed or hangs",
                                      finding_subject::worker, worker.name});
+            } else if (!worker.hung_handlers.empty()) {
+                findings_.push_back({log_level::warning,
+                                     "the worker " + in_quotes(worker.name) +
+                                         " has cancelled work that does not end: " +
+                                         runtime::in_one_line(text::hung_handlers_of(worker)),
+                                     hung_handler_advice, finding_subject::worker, worker.name});
             }
         }
     }

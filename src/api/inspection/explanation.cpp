@@ -2,6 +2,7 @@
 
 #include "api/inspection/wording.hpp"
 #include "backend/driver.hpp"
+#include "backend/events.hpp"
 #include "backend/worker_registry.hpp"
 #include "core/error.hpp"
 #include "core/turns.hpp"
@@ -22,6 +23,7 @@ constexpr std::int64_t max_blocking_jobs = 10;
 /// What decides whether a job that nobody holds can run.
 struct job_surroundings {
     clock::wall_time now;
+    std::vector<worker_info> workers;
     text::worker_capacity capacity;
     bool is_paused = false;
     core::job_standing standing;
@@ -57,22 +59,43 @@ job_reason reason_for_end(job_outcome outcome)
     return {reason_kind::unknown, "there has never been such a job"};
 }
 
+/// Returns the worker that holds the job if that worker is known to be dead, and otherwise null.
+const worker_info* find_dead_holder(const job_info& job, const std::vector<worker_info>& workers)
+{
+    // Live workers come first, so a dead one is found only if no live one has its name.
+    const auto worker = std::ranges::find(workers, job.worker.value_or(""), &worker_info::name);
+    return worker != workers.end() && !worker->is_alive ? &*worker : nullptr;
+}
+
+bool has_hung_handler(const job_info& job, const std::vector<worker_info>& workers)
+{
+    const std::string name = backend::name_of_job(job.queue, job.id);
+    return std::ranges::any_of(workers, [&](const worker_info& worker) {
+        return worker.is_alive && worker.name == job.worker &&
+               std::ranges::find(worker.hung_handlers, name) != worker.hung_handlers.end();
+    });
+}
+
 job_reason reason_for_lease(const job_info& job, const std::vector<worker_info>& workers,
                             clock::wall_time now)
 {
     const std::string holder = in_quotes(job.worker.value_or(""));
-    // Live workers come first, so a dead one is found only if no live one has its name.
-    const auto worker = std::ranges::find(workers, job.worker.value_or(""), &worker_info::name);
-    if (worker != workers.end() && !worker->is_alive && job.leased_until) {
+    const worker_info* const dead_holder = find_dead_holder(job, workers);
+    if (dead_holder != nullptr && job.leased_until) {
         return {reason_kind::running,
                 "it is leased to the worker " + holder + ", which last reported " +
-                    text::distance(worker->last_heartbeat, now),
+                    text::distance(dead_holder->last_heartbeat, now),
                 "wait for the lease, which ends " + text::distance(*job.leased_until, now)};
     }
     const std::string since =
         job.claimed_at ? ", claimed " + text::distance(*job.claimed_at, now) : "";
-    return {reason_kind::running,
-            "it is running on the worker " + holder + ": " + attempt_of(job) + since};
+    const std::string what =
+        "it is running on the worker " + holder + ": " + attempt_of(job) + since;
+    if (has_hung_handler(job, workers)) {
+        return {reason_kind::running, what + "; its handler has not ended after its cancellation",
+                hung_handler_advice};
+    }
+    return {reason_kind::running, what};
 }
 
 /// Returns nothing for a job that waits for a claim.
@@ -122,6 +145,25 @@ job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
     return {reason_kind::not_due, what, "wait, or make it due now"};
 }
 
+/// Returns, for example: job 3 on "a" (its lease ends in 30 s).
+std::string describe_key_holder(const job_info& holder, const job_surroundings& facts)
+{
+    const std::string name = "job " + std::to_string(holder.id);
+    if (!holder.worker) {
+        return name + " (pending)";
+    }
+    std::string state;
+    if (find_dead_holder(holder, facts.workers) != nullptr) {
+        state = "that worker is dead, and ";
+    } else if (has_hung_handler(holder, facts.workers)) {
+        state = "its handler hangs, and ";
+    }
+    const clock::wall_time lease_end = holder.leased_until.value_or(facts.now);
+    state += lease_end < facts.now ? "its lease has lapsed"
+                                   : "its lease ends " + text::distance(lease_end, facts.now);
+    return name + " on " + in_quotes(*holder.worker) + " (" + state + ')';
+}
+
 job_reason reason_for_key(const std::string& key, const job_surroundings& facts)
 {
     job_reason reason{
@@ -130,9 +172,8 @@ job_reason reason_for_key(const std::string& key, const job_surroundings& facts)
             std::to_string(facts.standing.key_slots),
         "wait for the jobs that hold the key, stop them, or enqueue one with a higher limit"};
     for (const job_info& holder : facts.key_holders) {
-        reason.what += reason.blocking_jobs.empty() ? ": it is held by job " : ", job ";
-        reason.what += std::to_string(holder.id);
-        reason.what += holder.worker ? " on " + in_quotes(*holder.worker) : " (pending)";
+        reason.what += reason.blocking_jobs.empty() ? ": it is held by " : ", ";
+        reason.what += describe_key_holder(holder, facts);
         reason.blocking_jobs.push_back(holder.id);
     }
     return reason;
@@ -252,6 +293,7 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
     }
     job_surroundings facts = co_await read_surroundings(driver, &job);
     facts.now = now;
+    facts.workers = workers;
     facts.capacity = text::queue_capacity(workers, job.queue);
     explanation.reasons = reasons_for_wait(job, facts);
     co_return explanation;

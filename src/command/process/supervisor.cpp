@@ -25,8 +25,6 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr std::chrono::seconds time_to_terminate{3};
-
 /// Returns the beginning of a file below /proc; empty if it cannot be read.
 template <std::size_t size>
 std::string_view read_beginning(const char* path, std::array<char, size>& buffer) noexcept

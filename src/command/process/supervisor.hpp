@@ -3,6 +3,7 @@
 #include <sys/types.h>
 
 #include <array>
+#include <chrono>
 #include <csignal>
 
 namespace skein::command {
@@ -14,7 +15,10 @@ namespace skein::command {
 //
 //     skein ── supervisor ── command ── its children …
 
-/// Asks a supervisor to send SIGTERM to its processes, and SIGKILL 3 s later.
+/// How long processes have between SIGTERM and SIGKILL.
+inline constexpr std::chrono::seconds time_to_terminate{3};
+
+/// Asks a supervisor to send SIGTERM to its processes, and SIGKILL after `time_to_terminate`.
 inline constexpr int terminate_tree = SIGUSR1;
 /// Asks a supervisor to kill its processes at once.
 inline constexpr int kill_tree = SIGUSR2;

@@ -131,7 +131,8 @@ json_object worker_object(const worker_info& worker)
         .add("last_heartbeat", json_time(worker.last_heartbeat))
         .add("finished", worker.finished)
         .add("failed", worker.failed)
-        .add("jobs", jobs);
+        .add("jobs", jobs)
+        .add("hung_handlers", worker.hung_handlers);
 }
 
 std::vector<cell> worker_cells(const worker_info& worker)
@@ -143,6 +144,10 @@ std::vector<cell> worker_cells(const worker_info& worker)
     std::string jobs;
     for (const job_info& job : worker.jobs) {
         jobs.append(jobs.empty() ? "" : " ").append(std::to_string(job.id));
+    }
+    if (!worker.hung_handlers.empty()) {
+        jobs.append(jobs.empty() ? "" : " ")
+            .append("(hung: " + text::hung_handlers_of(worker) + ')');
     }
     const std::string process = worker.host + ':' + std::to_string(worker.pid);
     return {worker.name == process ? process : worker.name + " (" + process + ')',

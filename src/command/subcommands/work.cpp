@@ -4,6 +4,7 @@
 #include "command/process/child_process.hpp"
 #include "command/process/own_process.hpp"
 #include "command/process/stop_signals.hpp"
+#include "command/process/supervisor.hpp"
 #include "command/subcommands.hpp"
 
 #include <skein/headers.hpp>
@@ -121,8 +122,8 @@ void add_run_options(CLI::App& command, run_arguments& args)
                  "The longest pause after a first failure; it doubles with each (default: 5s)");
     add_duration(command, "--later", args.later, "The pause after exit code 75 (default: 1min)");
     add_duration(command, "--lease", args.lease,
-                 "How long the work of a killed worker waits for another (default: 5min; of "
-                 "messages 30s)");
+                 "How long the work of a killed worker waits for another (default: 30s, and "
+                 "up to 5min for a job that has run for long)");
     command.add_option("--worker", args.worker, "The name of this worker (default: host:pid)");
     command.add_flag("--no-register", args.is_unregistered,
                      "Do not report to `skein workers` and the metrics");
@@ -132,7 +133,9 @@ void add_run_options(CLI::App& command, run_arguments& args)
 template <class Options>
 Options options_of(const run_arguments& args)
 {
-    constexpr std::chrono::seconds kill_margin{5};
+    // A job is given back only if its handler ends before the hard deadline. So that deadline must
+    // leave time to kill a command that ignores SIGTERM, and to write the outcome.
+    constexpr std::chrono::seconds kill_margin = time_to_terminate + std::chrono::seconds{2};
     Options options;
     options.concurrency = args.concurrency;
     options.worker = args.worker;

@@ -31,6 +31,10 @@ markup jobs_of(const worker_info& worker)
     if (worker.jobs.size() > max_links) {
         links += html(" and {} more", worker.jobs.size() - max_links);
     }
+    if (!worker.hung_handlers.empty()) {
+        links += html(R"(<span class="later"><span class="badge warning">hung</span> {}</span>)",
+                      text::hung_handlers_of(worker));
+    }
     return links;
 }
 

@@ -80,6 +80,21 @@ TEST_F(ExplainJob, NamesTheHoldersOfAFullKey)
                 HasSubstr("\"tenant\" is full, with a limit of 2: it is held by job 1 on \"w\""));
 }
 
+TEST_F(ExplainJob, SaysWhenTheLeaseOfAKeyHolderEndsAndThatItsWorkerIsDead)
+{
+    for (int count = 0; count != 2; ++count) {
+        enqueue("1", {.concurrency = {.key = "tenant", .limit = 1}});
+    }
+    auto run = start_waiting(0, {.worker = "w", .visibility = 100s});
+    EXPECT_THAT(reasons(2).at(0).what, HasSubstr("job 1 on \"w\" (its lease ends in 100 s)"));
+    support::manual_database observer = db_.beside(); // only this one runs from now on
+    observer.advance(91s);
+    EXPECT_THAT(observer.run(observer.database().explain_job(2)).reasons.at(0).what,
+                HasSubstr("job 1 on \"w\" (that worker is dead, and its lease ends in 9 s)"));
+    gate_.open();
+    stop(run);
+}
+
 TEST_F(ExplainJob, NamesTheRateLimit)
 {
     enqueue("0");

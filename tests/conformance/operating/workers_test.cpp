@@ -75,7 +75,7 @@ TEST_F(WorkerRegistry, ShowsTheJobsAndSlotsOfEachWorker)
 
 TEST_F(WorkerRegistry, MarksASilentWorkerAsDeadAndThenRemovesIt)
 {
-    auto run = start_waiting(1, {});
+    auto run = start_waiting(1, {.visibility = 5min});
     support::manual_database observer = db_.beside(); // only this one runs from now on
     const auto listed = [&] { return observer.run(observer.database().workers()); };
     observer.advance(90s);
@@ -87,6 +87,62 @@ TEST_F(WorkerRegistry, MarksASilentWorkerAsDeadAndThenRemovesIt)
                 HasSubstr("which last reported 91 s ago"));
     observer.advance(1h);
     EXPECT_THAT(listed(), IsEmpty());
+    gate_.open();
+    stop(run);
+}
+
+/// Handlers that ignore their cancellation, and have outlasted their time limit.
+class HungHandler : public WorkerRegistry {
+protected:
+    support::operation<void> start_hung(std::size_t jobs)
+    {
+        for (std::size_t count = 0; count != jobs; ++count) {
+            enqueue();
+        }
+        const auto handler = [this](job&) -> asio::awaitable<void> {
+            co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
+            co_await gate_.pass();
+        };
+        auto run = start(handler, {.concurrency = jobs, .worker = "w", .time_limit = 1s});
+        db_.pass(10s, 1s);
+        return run;
+    }
+
+    std::vector<finding> findings() { return diagnose(db_.run(db_.database().inspect())); }
+};
+
+TEST_F(HungHandler, IsNamedByTheRegistryAndByCheckUntilItEnds)
+{
+    auto run = start_hung(1);
+    EXPECT_THAT(workers().at(0).hung_handlers, ElementsAre("job 1 of 'q'"));
+    ASSERT_THAT(findings(), SizeIs(1));
+    const finding problem = findings().front();
+    EXPECT_EQ(problem.level, log_level::warning);
+    EXPECT_EQ(problem.subject, finding_subject::worker);
+    EXPECT_EQ(problem.what, "the worker \"w\" has cancelled work that does not end: job 1 of 'q'");
+    gate_.open();
+    db_.settle();
+    db_.advance(2s);
+    EXPECT_THAT(workers().at(0).hung_handlers, IsEmpty());
+    EXPECT_THAT(findings(), IsEmpty());
+    stop(run);
+}
+
+TEST_F(HungHandler, IsNamedInTheExplanationOfItsJob)
+{
+    auto run = start_hung(1);
+    const job_reason reason = db_.run(db_.database().explain_job(1)).reasons.at(0);
+    EXPECT_EQ(reason.kind, reason_kind::running);
+    EXPECT_THAT(reason.what, HasSubstr("its handler has not ended after its cancellation"));
+    EXPECT_THAT(reason.advice, HasSubstr("restart the worker's process"));
+    gate_.open();
+    stop(run);
+}
+
+TEST_F(HungHandler, IsReportedWithAtMostNineOthers)
+{
+    auto run = start_hung(12);
+    EXPECT_THAT(workers().at(0).hung_handlers, SizeIs(10));
     gate_.open();
     stop(run);
 }

@@ -379,7 +379,27 @@ TEST_F(Relay, CancelsASinkAtTheSoftDeadlineOfAStop)
     EXPECT_EQ(saved("r"), 0);
 }
 
-TEST_F(Relay, AbandonsASinkAtTheHardDeadlineOfAStop)
+TEST_F(Relay, DeliversNothingWhileASinkOutlastsItsTimeLimit)
+{
+    publish_many(2);
+    support::gate broker(db_.context());
+    const auto take = [&](std::string_view id, const stream_event&) -> asio::awaitable<void> {
+        calls_.emplace_back(id);
+        co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
+        co_await broker.pass();
+    };
+    const auto relay = db_.launch(stream_.relay("r", take, {.time_limit = 1s}));
+    const auto rival = start_relay("r");
+    db_.pass(60s, 1s);
+    EXPECT_THAT(calls_, ElementsAre("orders:1"));
+    EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("has not ended after its cancellation")));
+    broker.open();
+    db_.settle();
+    EXPECT_THAT(calls_, ElementsAre("orders:1", "orders:2"));
+    EXPECT_EQ(saved("r"), 2);
+}
+
+TEST_F(Relay, LeavesItsLockWithASinkThatOutlastsTheHardDeadlineOfAStop)
 {
     publish_many(1);
     support::gate broker(db_.context());
@@ -394,10 +414,15 @@ TEST_F(Relay, AbandonsASinkAtTheHardDeadlineOfAStop)
     EXPECT_FALSE(relay.is_done());
     db_.advance(1s);
     EXPECT_TRUE(relay.is_done());
-    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("is abandoned")));
+    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("has not ended after its cancellation")));
+
+    const auto successor = start_relay("r");
+    db_.pass(60s, 1s);
+    EXPECT_THAT(calls_, IsEmpty());
     broker.open();
     db_.settle();
-    EXPECT_EQ(saved("r"), 0) << "the next relay delivers it again";
+    db_.advance(1s);
+    EXPECT_THAT(calls_, ElementsAre("orders:1")) << "the next relay delivers it again";
 }
 
 TEST_F(Relay, ThatIsCancelledBeforeItHasBegunHandsOutNothing)

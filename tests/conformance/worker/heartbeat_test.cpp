@@ -23,7 +23,7 @@ namespace {
 using namespace skein;
 using namespace std::chrono_literals;
 
-/// Its workers have the default lease of five minutes. Handlers wait until they are cancelled.
+/// Its workers have the default lease. Handlers wait until they are cancelled.
 class Heartbeat : public conformance::queue_fixture {
 protected:
     ~Heartbeat() override
@@ -244,7 +244,7 @@ TEST_F(Heartbeat, SetsNoAlarmOnceTheWorkerHoldsNothing)
     start_worker(queue_);
     const std::size_t when_idle = db_.clock().alarms();
     enqueue();
-    EXPECT_EQ(db_.clock().alarms(), when_idle + 1);
+    EXPECT_EQ(db_.clock().alarms(), when_idle + 2);
     gate_.open();
     db_.settle();
     db_.advance(1s);

@@ -61,9 +61,20 @@ TEST_F(WorkerLease, IsExtendedForTheNextJobAfterAPauseWithoutAny)
     gate_.open();
 }
 
-TEST_F(WorkerLease, IsThatOfTheQueueUnlessToldOtherwise)
+TEST_F(WorkerLease, LastsHalfAMinuteByDefaultAndGrowsToFiveMinutes)
 {
-    auto run = start_waiting(1, {});
+    auto run = start_waiting(1, {.concurrency = 1});
+    EXPECT_EQ(ends(), "130");
+    db_.advance(100'000s);
+    EXPECT_EQ(ends(), "100400");
+    gate_.open();
+}
+
+TEST_F(WorkerLease, IsThatOfTheQueueIfTheQueueHasOne)
+{
+    enqueue();
+    const auto handler = [this](job&) -> asio::awaitable<void> { co_await gate_.pass(); };
+    auto run = db_.launch(skein::run(db_.database().queue("q", {.visibility = 300s}), handler));
     EXPECT_EQ(ends(), "400");
     db_.advance(100s);
     EXPECT_EQ(ends(), "500");
@@ -79,7 +90,7 @@ TEST_F(WorkerLease, IsExtendedByThreesOfTheShortest)
     const queue_choice both{queue_, brief};
     auto run = db_.launch(skein::run(both, handler));
     db_.advance(1s);
-    EXPECT_EQ(ends(), "104,401");
+    EXPECT_EQ(ends(), "104,131");
     gate_.open();
 }
 

@@ -274,7 +274,7 @@ TEST_F(Outcome, OfATimeLimitCountsFromTheHandlersBeginning)
     };
     enqueue("1");
     enqueue("2");
-    auto run = start(handler, {.concurrency = 2, .time_limit = 30s});
+    auto run = start(handler, {.concurrency = 2, .visibility = 5min, .time_limit = 30s});
     EXPECT_EQ(gate_.waiting(), 1);
     db_.advance(29s);
     EXPECT_EQ(gate_.waiting(), 1);
@@ -328,7 +328,7 @@ TEST_F(Outcome, OfEachFailedAttemptIsRecorded)
     stop(run);
 }
 
-TEST_F(Outcome, OfAHandlerThatOutlastsItsTimeLimitIsAbandoned)
+TEST_F(Outcome, OfAHandlerThatOutlastsItsTimeLimitIsRecordedWhenItEnds)
 {
     const std::int64_t id = enqueue("1", {.max_attempts = 1});
     enqueue("2");
@@ -337,29 +337,36 @@ TEST_F(Outcome, OfAHandlerThatOutlastsItsTimeLimitIsAbandoned)
         return wait_deaf();
     };
     auto run = start_retrying(handler, {.concurrency = 1, .time_limit = 1s});
+    db_.pass(5s, 1s);
+    EXPECT_THAT(db_.warnings(), ::testing::IsEmpty());
     db_.advance(1s);
-    db_.advance(4s);
-    EXPECT_THAT(seen_, ElementsAre("1"));
-    db_.advance(1s);
-    EXPECT_THAT(seen_, ElementsAre("1", "2")) << "its place is free";
-    EXPECT_THAT(info_of(id).last_error, ::testing::Optional(HasSubstr("time limit")));
-    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("is abandoned")));
+    EXPECT_THAT(db_.warnings(),
+                ElementsAre(HasSubstr(
+                    "the handler of job 1 of 'q' has not ended after its cancellation; it "
+                    "keeps its lease and its slot until it does")));
+    db_.pass(60s, 1s);
+    EXPECT_THAT(seen_, ElementsAre("1")) << "it keeps its slot";
+    EXPECT_GT(info_of(id).leased_until, db_.now()) << "it keeps its lease";
     gate_.open();
+    db_.settle();
+    EXPECT_THAT(seen_, ElementsAre("1", "2"));
+    EXPECT_EQ(state_of(id), "gone");
     stop(run);
-    EXPECT_EQ(info_of(id).state, job_state::dead) << "its late end changes nothing";
 }
 
-TEST_F(Outcome, OfAHandlerThatOutlastsItsCancelledJobIsAbandoned)
+TEST_F(Outcome, OfAHandlerThatOutlastsItsCancelledJobFreesItsSlotOnlyWhenItEnds)
 {
     const std::int64_t id = enqueue("1");
-    enqueue("2");
+    const std::int64_t next = enqueue("2");
     const auto handler = [this](job& /*held*/) { return wait_deaf(); };
     auto run = start_retrying(handler, {.concurrency = 1, .visibility = 30s});
     EXPECT_TRUE(db_.run(queue_.cancel(id)));
-    db_.advance(10s);
-    db_.advance(5s);
-    EXPECT_EQ(gate_.waiting(), 2);
+    db_.pass(15s, 1s);
+    EXPECT_EQ(state_of(next), "pending");
+    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("job 1 of 'q' has not ended after its")));
     gate_.open();
+    db_.settle();
+    EXPECT_EQ(state_of(next), "gone");
     stop(run);
 }
 

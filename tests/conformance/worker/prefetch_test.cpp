@@ -79,14 +79,20 @@ TEST_F(Prefetch, LeasesOnlyThatManyAheadAndKeepsTheirOrder)
     stop(run);
 }
 
-TEST_F(Prefetch, KeepsTheLeasesOfWaitingJobs)
+TEST_F(Prefetch, GivesJobsBackUncountedAfterTheyHaveWaitedForASecond)
 {
     add(3);
     auto run = start_prefetching(2);
+    db_.advance(999ms);
+    EXPECT_EQ(counts().processing, 3U);
+    db_.advance(1ms);
+    EXPECT_EQ(counts().pending, 2U);
     db_.pass(30s, 1s);
-    EXPECT_TRUE(is_empty());
+    EXPECT_EQ(counts().pending, 2U) << "they are left to other workers while no slot is free";
+    EXPECT_EQ(attempts_left(2), 3);
+    EXPECT_EQ(attempts_left(3), 3);
     open_gate();
-    EXPECT_THAT(claims_, ElementsAre(1, 1, 1));
+    EXPECT_THAT(started_, ElementsAre(1, 2, 3));
     stop(run);
 }
 
@@ -116,14 +122,17 @@ TEST_F(Prefetch, MakesAnUrgentJobWaitOnlyForThePrefetchedOnes)
 
 TEST_F(Prefetch, NeverStartsAJobThatWasCancelledOrAskedToStop)
 {
+    add(1);
+    auto run = start(gated_handler(), {.concurrency = 2, .prefetch = 3});
+    db_.advance(500ms); // so that the heartbeat checks the next jobs before they are given back
     add(4);
-    auto run = start_prefetching(3);
-    EXPECT_TRUE(db_.run(queue_.cancel(2)));
-    EXPECT_TRUE(db_.run(queue_.request_stop(3)));
-    db_.advance(1s);
+    ASSERT_EQ(counts().processing, 5U);
+    EXPECT_TRUE(db_.run(queue_.cancel(3)));
+    EXPECT_TRUE(db_.run(queue_.request_stop(4)));
+    db_.advance(500ms);
     open_gate();
-    EXPECT_THAT(started_, ElementsAre(1, 4));
-    EXPECT_EQ(state_of(3), "dead: the job was asked to stop");
+    EXPECT_THAT(started_, ElementsAre(1, 2, 5));
+    EXPECT_EQ(state_of(4), "dead: the job was asked to stop");
     stop(run);
 }
 

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <random>
+#include <stdexcept>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -156,14 +157,26 @@ TEST_F(WorkerStop, CancelsTheHandlersAtItsSoftDeadline)
 
 TEST_F(WorkerStop, InTheLastAttemptIsNotTheJobsFault)
 {
-    for (const bool is_heeded : {true, false}) {
-        const std::int64_t id = enqueue("7", {.max_attempts = 1});
-        auto run = is_heeded ? start_waiting(0, {.soft_deadline = 0s})
-                             : start_deaf({.soft_deadline = 0s, .hard_deadline = 0s});
-        stop(run);
-        EXPECT_EQ(state_of(id), "pending");
-        ASSERT_TRUE(db_.run(queue_.cancel(id)));
-    }
+    const std::int64_t id = enqueue("7", {.max_attempts = 1});
+    auto run = start_waiting(0, {.soft_deadline = 0s});
+    stop(run);
+    EXPECT_EQ(state_of(id), "pending");
+}
+
+TEST_F(WorkerStop, GivesBackTheJobOfAHandlerThatThrowsAfterItWasLeftBehind)
+{
+    const std::int64_t id = enqueue("7", {.max_attempts = 1});
+    const auto handler = [this](std::string_view) -> asio::awaitable<void> {
+        co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
+        co_await gate_.pass();
+        throw std::runtime_error("interrupted");
+    };
+    auto run = start(handler, {.soft_deadline = 0s, .hard_deadline = 0s});
+    stop(run);
+    EXPECT_EQ(state_of(id), "processing");
+    gate_.open();
+    db_.settle();
+    EXPECT_EQ(state_of(id), "pending");
 }
 
 TEST_F(WorkerStop, ThatIsAskedForTwiceCancelsTheHandlersAtOnce)
@@ -187,25 +200,27 @@ TEST_F(WorkerStop, LeavesAHandlerBehindAtItsHardDeadline)
     ASSERT_TRUE(run.is_done());
     EXPECT_NO_THROW(run.result());
     EXPECT_EQ(gate_.waiting(), 1);
-    EXPECT_EQ(counts().pending, 1U);
+    EXPECT_EQ(state_of(1), "processing");
 
     gate_.open();
     db_.settle();
     EXPECT_EQ(deaf_ends_, 1);
-    EXPECT_EQ(live_jobs(), 2U) << "its end is without effect on the job";
-    EXPECT_EQ(info_of(1).attempts, 1);
+    EXPECT_EQ(state_of(1), "gone") << "its late outcome is recorded";
+    EXPECT_EQ(state_of(2), "pending") << "nobody claims what it has enqueued";
 }
 
-TEST_F(WorkerStop, ExtendsNoLeaseOfWhatIsLeftBehind)
+TEST_F(WorkerStop, ExtendsTheLeaseOfAHandlerThatIsLeftBehindUntilItEnds)
 {
+    const std::size_t alarms = db_.clock().alarms();
     auto run = start_deaf({.visibility = 3s, .soft_deadline = 0s, .hard_deadline = 0s});
     stop(run);
-    job own_job = claim({.visibility = 3s});
-    for (int i = 0; i < 10; ++i) {
-        db_.advance(1s);
-    }
-    EXPECT_EQ(info_of(own_job.id()).leased_until, support::at(103));
-    EXPECT_TRUE(db_.run(own_job.ack()));
+    db_.pass(10s, 1s);
+    EXPECT_EQ(info_of(1).leased_until, support::at(113));
+    gate_.open();
+    db_.settle();
+    db_.advance(1s);
+    EXPECT_EQ(state_of(1), "gone");
+    EXPECT_EQ(db_.clock().alarms(), alarms);
 }
 
 TEST_F(WorkerStop, LetsAHandlerThatReturnsInSpiteOfItBeDone)

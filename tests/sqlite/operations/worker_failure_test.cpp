@@ -109,7 +109,7 @@ TEST_F(WorkerFailure, OfAnAckByALockedFileIsTriedAgainAndNothingRunsTwice)
         ++calls_;
         co_await gate_.pass();
     };
-    auto run = start(handler);
+    auto run = start(handler, {.visibility = 5min}); // no heartbeat falls due
     other_.sql("BEGIN IMMEDIATE");
     gate_.open();
     pass(20);
@@ -123,6 +123,24 @@ TEST_F(WorkerFailure, OfAnAckByALockedFileIsTriedAgainAndNothingRunsTwice)
     db_.settle();
     db_.advance(100ms); // after contention, the last report leaves other writers a gap
     EXPECT_TRUE(run.is_done());
+}
+
+TEST_F(WorkerFailure, OfAnAckIsTriedAgainEvenIfTheFileIsLockedForLongerThanTheLease)
+{
+    const std::int64_t id = enqueue();
+    const auto handler = [this](job&) -> asio::awaitable<void> {
+        ++calls_;
+        co_await gate_.pass();
+    };
+    auto run = start(handler, {.concurrency = 1, .visibility = 3s});
+    other_.sql("BEGIN IMMEDIATE");
+    gate_.open();
+    pass(20);
+    other_.sql("COMMIT");
+    pass(30);
+    EXPECT_EQ(state_of(id), "gone");
+    EXPECT_EQ(calls_, 1);
+    stop(run);
 }
 
 TEST_F(WorkerFailure, OfAResultByAFullDiskEndsTheJobWithoutIt)
@@ -170,7 +188,7 @@ TEST_F(WorkerFailure, OfEndsTakesThePlacesOfOtherJobs)
     }
     other_.sql("CREATE TRIGGER refusal BEFORE DELETE ON _honker_live"
                " BEGIN SELECT RAISE(ABORT, 'not now'); END");
-    auto run = start(counting(), {.concurrency = 2});
+    auto run = start(counting(), {.concurrency = 2, .visibility = 5min});
     pass(60);
     EXPECT_LE(calls_, 4) << "what was claimed with the first try, and no more";
     other_.sql("DROP TRIGGER refusal");
@@ -206,7 +224,7 @@ TEST_F(WorkerFailure, OfAnEndIsTriedOnceMoreAtTheHardDeadline)
     enqueue();
     other_.sql("CREATE TRIGGER refusal BEFORE DELETE ON _honker_live"
                " BEGIN SELECT RAISE(ABORT, 'not now'); END");
-    auto run = start(counting(), {.soft_deadline = 5s, .hard_deadline = 9s});
+    auto run = start(counting(), {.visibility = 5min, .soft_deadline = 5s, .hard_deadline = 9s});
     pass(60); // its pauses are long now
     run.cancel();
     pass(8);

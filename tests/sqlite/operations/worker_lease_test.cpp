@@ -318,7 +318,10 @@ TEST_F(WorkerOnALockedFile, LeavesAHandlerBehindAtItsHardDeadline)
     holder_.lock();
     expect_end_in(run, 1s);
     unlock();
-    EXPECT_EQ(count("pending"), "1");
+    EXPECT_EQ(count("processing"), "1");
+    gate_.open();
+    pass(1s);
+    EXPECT_EQ(left(), "0");
 }
 
 TEST_F(WorkerOnALockedFile, WritesWhatIsDoneOnceTheLockIsFree)
