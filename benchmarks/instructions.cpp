@@ -3,16 +3,18 @@
 
 #include "support/operations.hpp"
 #include "support/scratch_file.hpp"
-#include "support/settings.hpp"
 
 #include <skein/skein.hpp>
+#include <skein/testing/manual_clock.hpp>
 
 #include <asio/io_context.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <iostream>
 #include <map>
+#include <memory>
 #include <stop_token>
 #include <string_view>
 
@@ -28,8 +30,8 @@ using namespace benchmarks::operations;
 constexpr std::size_t at_once = 512;
 constexpr std::size_t rounds = 8;
 
-/// The first coroutine does the jobs of all, with one worker. Heartbeats make its count depend on
-/// the speed of the machine, so the script leaves it out: compare two builds side by side.
+/// The first coroutine does the jobs of all, with one worker. The script records no count for
+/// it: compare two builds side by side.
 asio::awaitable<void> run_worker(const handles& with, share portion)
 {
     if (portion.which != 0) {
@@ -82,7 +84,12 @@ int main(int argc, char** argv)
     }
     asio::io_context io;
     const scratch_file file;
-    const skein::database database = open(normal_callers, io, file.path());
+    // The clock stands still. Under callgrind, a batch can take so long that the engine would renew
+    // leases after it, and the count would depend on the machine's load.
+    const skein::database database(io.get_executor(), file.path(),
+                                   {.durability = skein::durability::normal,
+                                    .clock = std::make_shared<skein::testing::manual_clock>(
+                                        std::chrono::system_clock::now())});
     const handles with(database);
     const task& chosen = selected->second;
     const auto work = [&] { run_all(io, with, chosen.work, at_once, rounds); };

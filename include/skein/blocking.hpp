@@ -197,9 +197,9 @@ namespace skein::inline v0_3 {
 /// may take as its last parameter; see `run` for the occasions. To give up, throw anything: a
 /// function that returns has done its job. One that has not begun yet is not called.
 ///
-/// A function that ignores its token is abandoned like any handler. Its job, its payload and its
-/// captures stay valid until it ends, and the worker's `io_context` does not run out of work before
-/// that. Destroying that context fires the token, and waits for the function.
+/// A function that ignores its token keeps its slot and its lease, like any handler. Its job, its
+/// payload and its captures stay valid until it ends, and the worker's `io_context` does not run
+/// out of work before that. Destroying that context fires the token, and waits for the function.
 template <class Function>
 [[nodiscard]] detail::blocking_handler<std::decay_t<Function>>
 blocking(asio::any_io_executor executor, Function&& function)

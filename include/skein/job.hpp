@@ -128,7 +128,7 @@ public:
     [[nodiscard]] asio::awaitable<bool> fail(std::string_view error);
 
     /// Sets the lease to end `visibility` from now, rounded up to whole seconds: a heartbeat. The
-    /// new end may be earlier than before.
+    /// new end may be earlier than before. Under `run`, a length below the worker's counts as that.
     ///
     /// Returns: true, and `leased_until` returns the new end; false when the job is no longer ours.
     /// Throws, cancellation: as `ack`, and `errc::invalid_argument` for a negative length. The

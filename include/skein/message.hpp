@@ -117,7 +117,8 @@ public:
     [[nodiscard]] asio::awaitable<bool> fail(std::string_view error,
                                              message_destination destination);
 
-    /// Sets the lease to end `visibility` from now, which may be earlier than before.
+    /// Sets the lease to end `visibility` from now, which may be earlier than before. Under `run`,
+    /// a length below the worker's counts as that.
     ///
     /// Returns: true, and `leased_until` returns the new end; false when the lease is no longer
     /// ours (see `ack`).

@@ -39,8 +39,9 @@ class dead_letters;
 /// How a queue treats its jobs. These options belong to the handle; the file does not store them.
 struct queue_options {
     /// How long a claimed job is leased unless the claim says otherwise. Zero or more; choose it
-    /// longer than the work takes.
-    duration visibility = std::chrono::minutes{5};
+    /// longer than the work takes. Absent: 5 minutes, but less under `run`, which has heartbeats;
+    /// see `worker_options::visibility`.
+    std::optional<duration> visibility = {};
 
     /// How many attempts a job gets unless `enqueue` or its `job_kind` says otherwise; at least 1.
     std::int64_t max_attempts = 3;

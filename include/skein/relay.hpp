@@ -26,9 +26,9 @@ namespace skein::inline v0_3 {
 /// a failure, repeats nothing: the relay saves first.
 ///
 /// Of all relays with the same name and topic, in any process, one works and the others wait for
-/// its end. The working one holds a named lock. If its process is suspended for longer than
-/// `lock_ttl`, another replaces it; if it then resumes, it finishes its current event, which may
-/// be delivered twice.
+/// its end. The working one holds a named lock. If its process is suspended or loses the
+/// database for longer than `lock_ttl`, another replaces it. The first one cancels its sink within
+/// half a second after the lock has run out, and that event may be delivered twice.
 ///
 /// An event that the sink keeps refusing holds up all later ones. There are two ways to skip it.
 /// The sink throws `permanent_failure`: the relay logs the offset, and goes on. Or an operator

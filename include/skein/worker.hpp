@@ -67,13 +67,15 @@ namespace skein::inline v0_3 {
 /// - it was cancelled because a stop of the job was requested (see `queue::request_stop`), and
 ///   throws: the job becomes a dead letter that says so;
 /// - it has settled the job itself (with `job.ack(tx)` in its own transaction, for example) or
-///   moved it away: nothing more.
+///   moved it away: nothing more. A job that was moved away or detached gets no further heartbeat,
+///   so its new holder should `extend` it at once.
 ///
 /// Each failed attempt, and each dead letter of a job that has not merely expired, is logged as a
 /// warning, with the beginning of the text.
 ///
-/// If the outcome cannot be written, for example because the disk is full, `run` retries after
-/// growing pauses until the lease has lapsed. The job is then claimed and run once more.
+/// If the outcome cannot be written, `run` retries after growing pauses for as long as the database
+/// is locked or out of reach. If the database refuses the outcome, for example because the disk is
+/// full, `run` gives up when the lease has run out. The job is then claimed and run once more.
 ///
 /// **If the process dies**, each job that it had claimed has used an attempt. A job whose lease has
 /// lapsed gets its last attempt alone: `run` waits for its other handlers, and claims nothing until
@@ -87,14 +89,23 @@ namespace skein::inline v0_3 {
 /// handler that blocks the caller's thread does not lose its lease. If a lease is lost all the same
 /// (another worker has claimed the job, or it was cancelled), the handler is cancelled and its
 /// outcome no longer affects the job. If handlers block the thread until the lease of a job that
-/// has not begun has lapsed, that job is given back.
+/// has not begun has run out, that job is given back. A handler may make its lease longer with
+/// `extend`, but not shorter than the worker's.
+///
+/// **If a lease cannot be extended** before it runs out by the worker's own clock, the handler is
+/// cancelled, because another worker may now claim the job. Unless one has done so, the job is
+/// given back once the database answers, and the attempt does not count. Handlers go on while a
+/// file is merely locked, and while their own open transaction has changed the job, since nobody
+/// can claim then. After a suspend or a step of the clock, the heartbeat gets a second before that
+/// cancellation.
 ///
 /// **A handler is cancelled** terminally, on its own executor: what it awaits ends with
-/// `operation_aborted`. This happens when its lease is lost, a stop of the job was requested, its
-/// time limit has passed, or a stop of `run` no longer waits. If the handler returns all the same,
-/// the job is done. After a time limit or a lost lease, it gets the time from `soft_deadline` to
-/// `hard_deadline` to end, 5 s by default. Then it is abandoned with a warning: it goes on, but its
-/// place is free, and its job is treated as if the handler had thrown.
+/// `operation_aborted`. This happens when its lease is lost or has run out, a stop of the job was
+/// requested, its time limit has passed, or a stop of `run` no longer waits. If the handler returns
+/// all the same, the job is done. A handler that ignores its cancellation keeps its slot and its
+/// lease until it ends, so that nothing else takes its place in its key or its group. After a time
+/// limit or the end of its lease, it gets the time from `soft_deadline` to `hard_deadline`, 5 s by
+/// default. Then a warning is logged, and `database::check` names it as hung.
 ///
 /// **A stop token** tells the same to work that awaits nothing. Any handler may take a
 /// `std::stop_token` as its last parameter: `(T payload, std::stop_token stop)`. The token fires
@@ -109,10 +120,12 @@ namespace skein::inline v0_3 {
 ///
 /// **Stop** it through `stop`: any thread may call `request_stop()` of the source, at any time.
 /// From then on no handler begins, and jobs that have not begun are given back. Handlers go on
-/// until `soft_deadline` and are then cancelled. Those that still run at `hard_deadline` are left
-/// behind: they may finish, and what they need of `run` stays alive. The jobs of both are given
-/// back at once, and the attempt does not count. Then `run` returns, and holds nothing. An idle
-/// worker returns at once.
+/// until `soft_deadline` and are then cancelled; their jobs are given back, and the attempt does
+/// not count. Then `run` returns, and holds nothing. An idle worker returns at once.
+///
+/// Handlers that still run at `hard_deadline` are left behind, and `run` returns without them. They
+/// keep their leases, and their outcomes are written when they end. If the database is closed or
+/// the process exits before that, their leases lapse, as after a crash.
 ///
 /// Cancelling `run`, with any type of cancellation, is the same request. A second request of either
 /// kind cancels the handlers at once. Asio has rules for cancelling: emit the signal on the

@@ -31,7 +31,12 @@ struct worker_options {
     /// - **Order.** A new job of a higher priority waits for the prefetched ones. These count as
     ///   running: they occupy their concurrency keys, and start even if they expire or their queue
     ///   is paused meanwhile. A cancellation is noticed within a second.
-    /// - **Fairness.** They wait for this worker's slots, even if other workers are idle.
+    /// - **Fairness.** They wait for this worker's slots, even if other workers are idle, but for
+    /// at
+    ///   most a second. Then they are given back, and the worker prefetches fewer.
+    /// - **Memory.** A worker stops prefetching at 16 MiB of payloads, so it holds at most twice
+    /// that
+    ///   much and one more job.
     /// - **Crashes.** A crash costs each of them an attempt, and repeats the jobs whose outcomes
     ///   were not committed yet. So a job in its last attempt, or whose last lease has lapsed, is
     ///   never prefetched: it stays in the queue, with those behind it, until a slot is free. Its
@@ -43,8 +48,11 @@ struct worker_options {
     text_ref worker = {};
 
     /// How long a lease holds without a heartbeat, and so how long the jobs of a killed worker wait
-    /// for another one. There are three heartbeats in that time. At least 1 s. Absent: the handle's
-    /// visibility, which must then be at least 1 s.
+    /// for another one. There are three heartbeats in that time. A worker that cannot reach its
+    /// database for two thirds of it may have to cancel its handlers. At least 1 s.
+    ///
+    /// Absent: the handle's visibility, which must then be at least 1 s. If a queue has none, a
+    /// lease lasts for as long as its job has run, but at least 30 s and at most 5 minutes.
     std::optional<duration> visibility = {};
 
     /// The pause before another attempt. It grows with the failures, across all processes; snoozes,
@@ -58,8 +66,8 @@ struct worker_options {
 
     /// How long after a stop request handlers may go on before they are cancelled, and before they
     /// are left behind; zero or more. The defaults fit into the 30 s after which Kubernetes, for
-    /// example, kills a program. The time between the two is also what a handler gets to end after
-    /// its time limit, or the loss of its lease.
+    /// example, kills a program. A handler that has not ended within the time between the two
+    /// after its time limit, or after the end of its lease, is reported as hung.
     duration soft_deadline = std::chrono::seconds{20};
     duration hard_deadline = std::chrono::seconds{25};
 

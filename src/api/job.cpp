@@ -77,7 +77,7 @@ job::~job()
 /// Gives an unsettled job back. If even that cannot be submitted, it returns when its lease lapses.
 void job::drop() noexcept
 {
-    if (lease_ == nullptr || lease_->is_settled) {
+    if (lease_ == nullptr || !lease_->is_unfinished()) {
         return;
     }
     try {
@@ -241,7 +241,7 @@ bool job::save_checkpoint(transaction& tx, const new_payload& state)
 job_fence job::detach()
 {
     job_fence fence(id(), lease_->fence.worker_id, attempt());
-    lease_->is_settled = true;
+    lease_->advance_to(backend::lease_stage::left);
     lease_.reset();
     return fence;
 }

@@ -66,7 +66,7 @@ message::~message()
 /// lapses.
 void message::drop() noexcept
 {
-    if (lease_ == nullptr || lease_->is_settled) {
+    if (lease_ == nullptr || !lease_->is_unfinished()) {
         return;
     }
     try {
@@ -176,7 +176,7 @@ bool message::extend(transaction& tx, duration visibility)
 message_fence message::detach()
 {
     message_fence fence(seq(), lease_->fence.group_id, lease_->fence.locked_by);
-    lease_->is_settled = true;
+    lease_->advance_to(backend::lease_stage::left);
     lease_.reset();
     return fence;
 }

@@ -56,8 +56,11 @@ using relay_sink =
 /// strand.
 class sink_call : public std::enable_shared_from_this<sink_call> {
 public:
+    /// The sink is cancelled once `holds_lock` returns false. That is called only until the caller
+    /// has been resumed.
     sink_call(runtime::strand strand, std::shared_ptr<const relay_state> relay,
-              std::shared_ptr<relay_sink> sink, stream_event event);
+              std::shared_ptr<relay_sink> sink, stream_event event,
+              std::function<bool()> holds_lock);
 
     /// Calls the sink. Resumes `caller` when the sink has ended, or at the hard deadline of a stop.
     void start(std::unique_ptr<runtime::caller> caller);
@@ -76,6 +79,7 @@ private:
     static asio::awaitable<void> call(std::shared_ptr<sink_call> self);
     [[nodiscard]] std::unique_ptr<alarm> after(std::chrono::nanoseconds delay, step then);
     void exceed_time_limit();
+    void check_lock();
     void interrupt();
     void warn_of_hang();
     void leave_behind();
@@ -86,9 +90,11 @@ private:
     const std::shared_ptr<relay_sink> sink_;
     const stream_event event_;
     const std::string id_;
+    const std::function<bool()> holds_lock_;
     std::unique_ptr<runtime::caller> caller_; ///< null once it has been resumed
     asio::cancellation_signal signal_;
     std::unique_ptr<alarm> time_limit_;
+    std::unique_ptr<alarm> lock_check_;
     std::unique_ptr<alarm> soft_deadline_;
     std::unique_ptr<alarm> hard_deadline_;
     std::unique_ptr<alarm> hang_warning_;
@@ -104,9 +110,11 @@ std::exception_ptr sink_failure(const char* text)
 }
 
 sink_call::sink_call(runtime::strand strand, std::shared_ptr<const relay_state> relay,
-                     std::shared_ptr<relay_sink> sink, stream_event event)
+                     std::shared_ptr<relay_sink> sink, stream_event event,
+                     std::function<bool()> holds_lock)
     : strand_(std::move(strand)), relay_(std::move(relay)), sink_(std::move(sink)),
-      event_(std::move(event)), id_(relay_->topic->name() + ':' + std::to_string(event_.offset))
+      event_(std::move(event)), id_(relay_->topic->name() + ':' + std::to_string(event_.offset)),
+      holds_lock_(std::move(holds_lock))
 {
 }
 
@@ -114,6 +122,7 @@ void sink_call::start(std::unique_ptr<runtime::caller> caller)
 {
     caller_ = std::move(caller);
     time_limit_ = after(relay_->deadlines.time_limit, &sink_call::exceed_time_limit);
+    check_lock();
     // Posted, so that the coroutine has released the exception and the sink by then.
     const auto end = [self = shared_from_this()](std::exception_ptr failure) {
         asio::post(self->strand_, [self, failure = std::move(failure)]() mutable {
@@ -164,6 +173,15 @@ void sink_call::exceed_time_limit()
     signal_.emit(asio::cancellation_type::terminal);
 }
 
+void sink_call::check_lock()
+{
+    if (holds_lock_()) {
+        lock_check_ = after(std::chrono::milliseconds{500}, &sink_call::check_lock);
+    } else {
+        signal_.emit(asio::cancellation_type::terminal);
+    }
+}
+
 void sink_call::interrupt()
 {
     if (!hard_deadline_) {
@@ -196,6 +214,7 @@ void sink_call::finish(std::exception_ptr failure)
     }
     const std::unique_ptr<runtime::caller> caller = std::move(caller_);
     time_limit_.reset();
+    lock_check_.reset();
     soft_deadline_.reset();
     hard_deadline_.reset();
     hang_warning_.reset();
@@ -306,8 +325,9 @@ private:
         const std::int64_t offset = event.offset;
         const shield delivering(*self);
         std::exception_ptr failure;
-        self->call_ = std::make_shared<sink_call>(self->strand(), self->state_, self->sink_,
-                                                  std::move(event));
+        self->call_ =
+            std::make_shared<sink_call>(self->strand(), self->state_, self->sink_, std::move(event),
+                                        [relay = self.get()] { return relay->holds_lock(); });
         try {
             co_await runtime::await_run(self->call_);
         } catch (...) {

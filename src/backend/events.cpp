@@ -166,6 +166,9 @@ void emit_claimed(runtime::event_sink& sink, const job_lease& lease)
 void emit_outcome(runtime::event_sink& sink, const reported_claim& claim, const job_action& action,
                   retry_outcome outcome)
 {
+    if (action.is_heartbeat) {
+        return;
+    }
     if (outcome == retry_outcome::stale) {
         return emit_lease_lost(sink, claim, name_of(action.what));
     }
@@ -241,6 +244,9 @@ void emit_outcome(runtime::event_sink& sink, std::string_view transport,
     const auto emit = [&](const message_event::details& what) {
         emit_message(sink, transport, fence, what);
     };
+    if (action.is_heartbeat) {
+        return;
+    }
     if (!is_ours) {
         return emit(message_event::lease_lost{fence.seq, held, name_of(action.what)});
     }

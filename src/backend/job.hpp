@@ -119,13 +119,16 @@ struct job_action {
     /// `release`: leave the job with a lapsed lease, as the claim found it. The next worker can
     /// then still tell that the job may have crashed a worker.
     bool stays_lapsed = false;
+    /// `extend`: it comes from a worker's heartbeat. If the fence is stale, only the heartbeat can
+    /// tell whether the lease is lost or has just been settled, so the engine reports nothing.
+    bool is_heartbeat = false;
 
-    [[nodiscard]] settlement settles_as() const noexcept
+    [[nodiscard]] lease_stage final_stage() const noexcept
     {
-        return what == kind::ack     ? settlement::acked
-               : what == kind::retry ? settlement::retried
-               : what == kind::fail  ? settlement::failed
-                                     : settlement::none;
+        return what == kind::ack     ? lease_stage::acked
+               : what == kind::retry ? lease_stage::retried
+               : what == kind::fail  ? lease_stage::failed
+                                     : lease_stage::left;
     }
 };
 

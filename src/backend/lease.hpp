@@ -6,7 +6,9 @@
 
 #include <skein/clock.hpp>
 
+#include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <exception>
 #include <optional>
 #include <utility>
@@ -22,32 +24,88 @@ enum class lock_wait {
     unless_row_is_locked,
 };
 
-/// How the holder of a lease has ended it.
-enum class settlement { none, acked, retried, failed };
+/// How far the holder of a lease has come. It only moves to the right, with one exception.
+///
+///                ┌─────── that call fails ───────┐
+///                ▼                               │
+///     claim ─▶ held ── retry, fail, snooze ─▶ settling ─┐
+///                ├──── the worker does that ─▶ finishing ┼─ commit ─▶ acked, retried, failed, left
+///                └──── ack ──────────────────▶ done ─────┘
+enum class lease_stage {
+    held,
+    settling,  ///< the holder awaits an outcome, which may already have been committed
+    finishing, ///< a worker records an outcome, and repeats that until it succeeds
+    done,      ///< an ack has been tried, so the work is never given back, even if that fails
+    acked,
+    retried,
+    failed,
+    left, ///< snoozed, released or detached
+};
 
 /// The state that a claimed job and a claimed message have in common. An engine creates it when the
-/// claim commits. The handle, the worker and the heartbeat share it.
+/// claim commits. The handle, the worker and the heartbeat share it, on any thread.
+///
+/// A lease has one deadline in this process. It is measured by the local clocks, from before the
+/// claim or the last extension was sent. So it is never later than the end that the database has
+/// stored, however the clocks of client and server differ.
 class lease {
 public:
-    lease() = default;
     lease(const lease&) = delete;
     lease& operator=(const lease&) = delete;
     virtual ~lease() = default;
 
-    /// Whether the lease has expired, judging by the last expiry time that this process has seen.
-    [[nodiscard]] virtual bool has_lapsed(clock::wall_time now) const noexcept = 0;
-
-    /// Whether the heartbeat must extend it. That includes the time in which a worker records its
-    /// outcome.
-    [[nodiscard]] bool needs_extending() const noexcept
+    /// Sets the deadline, after the database has granted `length` for a request made at `asked_at`.
+    void note_grant(const runtime::clock_reading& asked_at, duration length) noexcept
     {
-        return !is_lost && !is_in_transaction && (is_finishing || !is_settled);
+        steady_deadline_ = duration(asked_at.steady.time_since_epoch()) + length;
+        wall_deadline_ = duration(asked_at.wall.time_since_epoch()) + length;
     }
 
-    /// Whether a handler is still working on it, and so must be notified if it is lost.
+    /// Uses whichever clock is closer to its deadline, since the steady one stands in a suspend.
+    [[nodiscard]] duration time_left(const runtime::clock_reading& now) const noexcept
+    {
+        return std::min(steady_deadline_.load() - duration(now.steady.time_since_epoch()),
+                        wall_deadline_.load() - duration(now.wall.time_since_epoch()));
+    }
+
+    [[nodiscard]] bool has_run_out(const runtime::clock_reading& now) const noexcept
+    {
+        return time_left(now) < std::chrono::microseconds{1}; // the precision of the deadlines
+    }
+
+    [[nodiscard]] lease_stage stage() const noexcept { return stage_; }
+
+    /// Does nothing if the lease has ended, or has come further already.
+    void advance_to(lease_stage next) noexcept
+    {
+        lease_stage current = stage_;
+        while (current < std::min(next, lease_stage::acked) &&
+               !stage_.compare_exchange_weak(current, next)) {
+        }
+    }
+
+    void undo_settling() noexcept
+    {
+        lease_stage expected = lease_stage::settling;
+        stage_.compare_exchange_strong(expected, lease_stage::held);
+    }
+
+    [[nodiscard]] bool has_ended() const noexcept { return stage_ >= lease_stage::acked; }
+
+    /// Whether dropping the handle gives the job or message back.
+    [[nodiscard]] bool is_unfinished() const noexcept { return stage_ < lease_stage::done; }
+
+    /// Whether the heartbeat must extend it. That includes the time in which its outcome is
+    /// written.
+    [[nodiscard]] bool needs_extending() const noexcept
+    {
+        return !has_ended() && !is_in_transaction;
+    }
+
+    /// Whether a stale fence can only mean that the lease is lost, and not that it was settled.
     [[nodiscard]] bool is_being_handled() const noexcept
     {
-        return !is_finishing && !is_settled && !is_in_transaction && !is_settling;
+        return stage_ == lease_stage::held && !is_in_transaction;
     }
 
     /// When it was claimed. Set before the handle exists, and only if there is an observer.
@@ -59,25 +117,24 @@ public:
     /// Used only while a worker runs a handler for it.
     handler_state handler;
 
-    // The flags below are read and written on any thread.
-
     /// The holder has begun to handle it, so dropping the handle counts as a failed attempt.
     std::atomic<bool> is_attempt_started = false;
-    /// The claim has ended or the work is done, so dropping the handle must not give it back.
-    std::atomic<bool> is_settled = false;
-    /// Set after the commit. It stays `none` after a snooze or a release.
-    std::atomic<settlement> settled_as = settlement::none;
-    /// The holder is awaiting an outcome, which may already have been committed.
-    std::atomic<bool> is_settling = false;
-    /// A worker has begun to record the outcome.
-    std::atomic<bool> is_finishing = false;
     /// The holder has changed it in a transaction that is still open. A heartbeat would block on
     /// that transaction, and nobody can claim it until the transaction ends.
     std::atomic<bool> is_in_transaction = false;
-    /// A heartbeat has found that the fence is stale.
-    std::atomic<bool> is_lost = false;
-    /// The heartbeat has notified the worker of a stop request.
-    std::atomic<bool> is_stop_reported = false;
+    /// A heartbeat relies on the length of the claim, so no extension may be shorter.
+    std::atomic<bool> has_heartbeat = false;
+
+protected:
+    lease(const runtime::clock_reading& claimed_at, duration length) noexcept
+    {
+        note_grant(claimed_at, length);
+    }
+
+private:
+    std::atomic<lease_stage> stage_ = lease_stage::held;
+    std::atomic<duration> steady_deadline_;
+    std::atomic<duration> wall_deadline_;
 };
 
 /// The state of a lease according to the database.
@@ -100,17 +157,21 @@ public:
     explicit finish_operation(runtime::small_vector<Update>&& update, Arguments&&... arguments)
         : Operation(std::forward<Arguments>(arguments)...), updates_(std::move(update))
     {
+        for (auto& [held, action] : updates_) {
+            if (action.what == kind::extend) {
+                asked_at_ = held->engine().read_clocks();
+                action.seconds = held->has_heartbeat ? std::max(action.seconds, held->visibility)
+                                                     : action.seconds;
+            }
+        }
     }
 
-    /// Settles acknowledged leases right away: completed work must not be given back and repeated,
-    /// even if the acknowledgement fails.
     void awaited() noexcept final
     {
         for (const auto& [held, action] : updates_) {
-            if (action.what == kind::ack) {
-                held->is_settled = true;
-            } else if (action.what != kind::extend) {
-                held->is_settling = true;
+            if (action.what != kind::extend) {
+                held->advance_to(action.what == kind::ack ? lease_stage::done
+                                                          : lease_stage::settling);
             }
         }
     }
@@ -119,7 +180,7 @@ public:
     {
         for (const auto& [held, action] : updates_) {
             if (action.what != kind::extend) {
-                held->is_settling = false;
+                held->undo_settling();
             }
         }
     }
@@ -128,17 +189,26 @@ protected:
     /// The engine calls this for each update after the commit. `leased_until` is set if the lease
     /// continues, because it was extended or a user's savepoint rolled the action back.
     template <class Time>
-    static void apply_commit(const Update& update, const std::optional<Time>& leased_until) noexcept
+    void apply_commit(const Update& update, const std::optional<Time>& leased_until) const noexcept
     {
-        if (leased_until) {
-            update.lease->leased_until = *leased_until;
-        } else if (update.action.what != kind::extend) {
-            update.lease->settled_as = update.action.settles_as();
-            update.lease->is_settled = true;
+        const auto& [held, action] = update;
+        if (!leased_until) {
+            if (action.what != kind::extend) {
+                held->advance_to(action.final_stage());
+            }
+            return;
+        }
+        const bool has_moved = held->leased_until.exchange(*leased_until) != *leased_until;
+        // A heartbeat is never rolled back, but may leave the end in the same second.
+        if (action.what == kind::extend && (has_moved || action.is_heartbeat)) {
+            held->note_grant(asked_at_, duration(action.seconds));
         }
     }
 
-    const runtime::small_vector<Update> updates_;
+    runtime::small_vector<Update> updates_; ///< constant after the construction
+
+private:
+    runtime::clock_reading asked_at_; ///< set only for extensions
 };
 
 } // namespace skein::backend

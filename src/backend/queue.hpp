@@ -35,6 +35,11 @@ class scheduler;
 class worker_registry;
 struct job_lease;
 
+/// The length of a lease in seconds, if neither the claim nor the queue gives one. A worker's lease
+/// is short, since it has heartbeats; see `worker_options::visibility`.
+inline constexpr std::int64_t default_visibility = 300;
+inline constexpr std::int64_t default_worker_visibility = 30;
+
 /// The checked arguments of a claim.
 struct job_claim_request {
     std::size_t max_count = 1;
@@ -44,6 +49,7 @@ struct job_claim_request {
     /// and once its payloads reach `core::max_prefetched_bytes`. Such a claim must not wait, and
     /// shares no wait queue with others.
     bool is_prefetch = false;
+    bool has_heartbeats = false; ///< whether a worker extends the leases
 };
 
 /// An action, and the job that it applies to.
@@ -64,9 +70,15 @@ using job_updates = runtime::small_vector<job_update>;
 
 /// The checked form of `queue_options`. Times are in seconds.
 struct queue_settings {
-    std::int64_t visibility = 0;
+    std::optional<std::int64_t> visibility;
     std::int64_t max_attempts = 0;
     std::optional<std::int64_t> keep_finished;
+
+    /// The length of a lease for a claim that gives none.
+    [[nodiscard]] std::int64_t lease_length(bool has_heartbeats = false) const noexcept
+    {
+        return visibility.value_or(has_heartbeats ? default_worker_visibility : default_visibility);
+    }
 };
 
 /// The object behind a `queue_choice`: one queue, or several queues of the same database in order
@@ -242,8 +254,8 @@ struct job_lease final : lease {
     /// `lease_seconds` is the length of the lease, which each heartbeat renews.
     job_lease(std::shared_ptr<const backend::queue> source, core::claimed_job&& claimed,
               std::int64_t lease_seconds)
-        : queue(std::move(source)), fence(std::move(claimed.fence)),
-          payload(std::move(claimed.payload)),
+        : lease(source->engine()->read_clocks(), duration(lease_seconds)), queue(std::move(source)),
+          fence(std::move(claimed.fence)), payload(std::move(claimed.payload)),
           headers(claimed.metadata.headers ? read_headers(*claimed.metadata.headers)
                                            : skein::headers()),
           checkpoint(std::move(claimed.metadata.checkpoint)), max_attempts(claimed.max_attempts),
@@ -264,10 +276,7 @@ struct job_lease final : lease {
         return handle.lease_;
     }
 
-    [[nodiscard]] bool has_lapsed(clock::wall_time now) const noexcept override
-    {
-        return leased_until < runtime::to_seconds(now);
-    }
+    [[nodiscard]] runtime::engine& engine() const noexcept { return *queue->engine(); }
 
     /// Returns the progress to write along with an action, or null if there is none or the action
     /// deletes the job.

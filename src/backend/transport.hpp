@@ -81,13 +81,15 @@ struct message_action {
     std::shared_ptr<const failure_destination> destination; ///< `fail`
     /// The claim counted an attempt, but no handler ran, so the engine takes that attempt back.
     bool is_unattempted = false;
+    /// `extend`: see `job_action::is_heartbeat`.
+    bool is_heartbeat = false;
 
-    [[nodiscard]] settlement settles_as() const noexcept
+    [[nodiscard]] lease_stage final_stage() const noexcept
     {
-        return what == kind::ack    ? settlement::acked
-               : what == kind::nack ? settlement::retried
-               : what == kind::fail ? settlement::failed
-                                    : settlement::none;
+        return what == kind::ack    ? lease_stage::acked
+               : what == kind::nack ? lease_stage::retried
+               : what == kind::fail ? lease_stage::failed
+                                    : lease_stage::left;
     }
 };
 
@@ -204,7 +206,8 @@ struct message_lease final : lease {
     /// whether the claim counted as an attempt.
     message_lease(std::shared_ptr<const backend::transport> source, core::claimed_message&& claimed,
                   double lease_seconds, bool is_counted)
-        : transport(std::move(source)), fence(std::move(claimed.fence)),
+        : lease(source->engine()->read_clocks(), duration(lease_seconds)),
+          transport(std::move(source)), fence(std::move(claimed.fence)),
           payload(std::move(claimed.payload)),
           headers(claimed.metadata.headers ? read_headers(*claimed.metadata.headers)
                                            : skein::headers()),
@@ -225,10 +228,7 @@ struct message_lease final : lease {
         return handle.lease_;
     }
 
-    [[nodiscard]] bool has_lapsed(clock::wall_time now) const noexcept override
-    {
-        return leased_until < runtime::to_epoch(now);
-    }
+    [[nodiscard]] runtime::engine& engine() const noexcept { return *transport->engine(); }
 
     const std::shared_ptr<const backend::transport> transport;
     const core::message_fence fence;

@@ -138,6 +138,10 @@ public:
     /// strand, to know that everything they started has happened.
     [[nodiscard]] virtual bool is_idle() const noexcept { return true; }
 
+    /// Whether this engine holds a lock on the whole database, or was last refused it. Then no
+    /// other worker can claim either.
+    [[nodiscard]] virtual bool is_write_lock_taken() const noexcept { return false; }
+
     /// Why the latest attempt to connect to a server has failed; nothing if it has succeeded.
     [[nodiscard]] virtual std::optional<error> connection_failure() const { return std::nullopt; }
 
@@ -218,6 +222,7 @@ public:
     void when_done(operation& op, std::function<void(const std::exception_ptr&)> on_done);
 
     void log(log_level level, const std::string& text) const noexcept;
+    [[nodiscard]] event_sink& events() noexcept { return events_; }
 
     /// Gives the holder's overdue leases priority for as long as it exists; see
     /// `overdue_heartbeats`.
@@ -281,7 +286,6 @@ protected:
     [[nodiscard]] const fork_detector& forks() const noexcept { return fork_detector_; }
     [[nodiscard]] clock& time() const noexcept { return *clock_; }
     [[nodiscard]] bool has_system_clock() const { return clock_ == system_clock(); }
-    [[nodiscard]] event_sink& events() noexcept { return events_; }
 
 private:
     static void destroy(engine* doomed) noexcept;

@@ -9,6 +9,12 @@ namespace {
 // The shortest lease of a job is a second, and its heartbeat survives a delay below this.
 constexpr std::chrono::milliseconds min_harmful_delay{500};
 
+// An idle engine meets an obstacle only when a lease lapses, so even a brief one may be the end of
+// a long one. The batches of other engines are shorter than this.
+constexpr std::chrono::milliseconds min_obstacle{100};
+
+constexpr int max_renewals_without_break = 3;
+
 // NTP changes the rate of a clock by at most half of this.
 constexpr double max_clock_drift = 0.001;
 
@@ -44,10 +50,12 @@ bool lease_grace::look() noexcept
     if (reason_ && now.steady - reason_->ended_at > length &&
         (!obstacle_met_at_ || *obstacle_met_at_ - reason_->ended_at > length)) {
         reason_.reset(); // the holders have had their moment
+        renewals_.clear();
     }
     if (step > duration::zero()) {
         add({now.steady, now.steady, step});
         number_of_last_step_ = reason_number_;
+        renewals_.clear();
     }
     add_obstacle_if_long(now.steady);
     return has_reason();
@@ -55,7 +63,8 @@ bool lease_grace::look() noexcept
 
 void lease_grace::add_obstacle_if_long(steady_time now) noexcept
 {
-    if (obstacle_met_at_ && now - *obstacle_met_at_ >= min_harmful_delay) {
+    if (obstacle_met_at_ && now - *obstacle_met_at_ >= min_obstacle &&
+        now - last_access_ >= min_harmful_delay) {
         add({last_access_, now});
     }
 }
@@ -92,23 +101,29 @@ void lease_grace::note_access(steady_time start, steady_time end) noexcept
 std::optional<lease_renewal> lease_grace::renewal_for(const std::string& kind)
 {
     const last_renewal& last = renewals_[kind];
-    if (!reason_ || last.reason_number == reason_number_) {
+    if (!reason_ || last.reason_number == reason_number_ ||
+        last.count == max_renewals_without_break) {
         return std::nullopt;
     }
     const bool has_stepped_since =
         reason_->step > duration::zero() && last.reason_number < number_of_last_step_;
     return lease_renewal{.look_back = last_look_.steady - reason_->began_at + reason_->step,
-                         .previous_end = has_stepped_since ? std::nullopt : last.end,
                          .follows_step = has_stepped_since,
                          .reason_number = reason_number_};
 }
 
-void lease_grace::note_renewed(const std::string& kind, const lease_renewal& renewal,
-                               double end) noexcept
+/// Renewals that overlap, as those of a server's connections do, count as one.
+void lease_grace::note_renewed(const std::string& kind, const lease_renewal& renewal) noexcept
 {
     const auto entry = renewals_.find(kind);
-    if (entry != renewals_.end() && entry->second.reason_number <= renewal.reason_number) {
-        entry->second = {renewal.reason_number, end};
+    if (entry == renewals_.end() || entry->second.reason_number > renewal.reason_number) {
+        return;
+    }
+    last_renewal& last = entry->second;
+    last.reason_number = renewal.reason_number;
+    if (last.count == 0 || last_look_.steady - last.counted_at >= length / 2) {
+        last.count = std::min(last.count + 1, max_renewals_without_break);
+        last.counted_at = last_look_.steady;
     }
 }
 

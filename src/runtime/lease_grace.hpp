@@ -16,9 +16,6 @@ namespace skein::runtime {
 /// that would end before then, and that still held `look_back` ago.
 struct lease_renewal {
     duration look_back{};
-    /// The end that the previous renewal has set, in epoch seconds by the database's clock. Leases
-    /// that end no later are left alone, or repeated reasons would keep a dead holder's lease.
-    std::optional<double> previous_end;
     /// Named locks are renewed only then. Their holders notice any other lapse in time.
     bool follows_step = false;
     std::uint64_t reason_number = 0;
@@ -32,7 +29,9 @@ struct lease_renewal {
 ///   the obstacle is assumed to have begun at the engine's last access.
 ///
 /// A kind of lease, such as the jobs or the messages of one transport, is renewed once for each
-/// reason. Used on the engine's strand.
+/// reason. If reasons follow each other without a break, only the first few count; otherwise a
+/// database that is always slow would keep the leases of dead holders forever. Used on the engine's
+/// strand.
 class lease_grace {
 public:
     /// Heartbeats notice a step or the end of an obstacle within a second.
@@ -60,8 +59,8 @@ public:
     /// The renewal that must run before anything else that can take a lease of this kind.
     [[nodiscard]] std::optional<lease_renewal> renewal_for(const std::string& kind);
 
-    /// Called after the commit of a renewal, with the end that it has set.
-    void note_renewed(const std::string& kind, const lease_renewal& renewal, double end) noexcept;
+    /// Called after the commit of a renewal.
+    void note_renewed(const std::string& kind, const lease_renewal& renewal) noexcept;
 
     /// Called if a renewal has failed; it stays due. Returns true once for each reason, for the
     /// log.
@@ -76,7 +75,8 @@ private:
 
     struct last_renewal {
         std::uint64_t reason_number = 0;
-        std::optional<double> end;
+        int count = 0; ///< since the last break, or the last step of the clock
+        steady_time counted_at;
     };
 
     [[nodiscard]] clock_reading read_clocks() const noexcept;

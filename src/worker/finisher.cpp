@@ -18,7 +18,8 @@ bool withhold_result(ended_task& ended, const std::exception_ptr& failure)
         ended.decision.reason.clear();
         return false;
     }
-    if (!ended.decision.result || runtime::is_final(failure) || runtime::is_busy(failure)) {
+    if (!ended.decision.result || runtime::is_final(failure) || runtime::is_busy(failure) ||
+        runtime::is_outage(failure)) {
         return false;
     }
     ended.decision.reason = runtime::text_of(failure);
@@ -89,9 +90,14 @@ void finisher::on_write_failed(std::vector<ended_task> tasks, bool is_retry,
                                const std::exception_ptr& failure)
 {
     const bool is_final = runtime::is_final(failure) || run_.settings.mode == run_mode::until_empty;
-    const clock::wall_time now = run_.engine().wall_now();
+    // A fence holds until another worker takes the task, so an outcome outlasts any outage.
+    // Only a stop does not wait that long.
+    const bool is_refusal = !runtime::is_busy(failure) && !runtime::is_outage(failure);
+    const bool ends_with_lease = is_refusal || run_.is_stop_requested;
+    const runtime::clock_reading now = run_.engine().read_clocks();
     for (ended_task& task : tasks) {
-        const bool is_last_try = is_final || is_last_try_ || task.claimed->lease().has_lapsed(now);
+        const bool is_last_try =
+            is_final || is_last_try_ || (ends_with_lease && task.claimed->lease().has_run_out(now));
         if ((is_retry || is_last_try) && withhold_result(task, failure)) {
             retry_alone(std::move(task));
             continue;
@@ -106,7 +112,7 @@ void finisher::on_write_failed(std::vector<ended_task> tasks, bool is_retry,
             run_.stop_extending(*task.claimed);
         } else {
             // If the database refuses only this outcome, heartbeats would keep the lease forever.
-            if (!runtime::is_busy(failure) && !runtime::is_outage(failure)) {
+            if (is_refusal) {
                 run_.stop_extending(*task.claimed);
             }
             stuck_.push_back(std::move(task));
@@ -168,6 +174,8 @@ void finisher::submit_detached(ended_task ended)
     std::vector<ended_task> single;
     single.push_back(std::move(ended));
     run_.engine().submit(run_.source->finish(single, backend::lock_wait::wait).op);
+    // Dropping the task must not write a second outcome.
+    single.front().claimed->lease().advance_to(backend::lease_stage::left);
 }
 
 void finisher::stop_waiting()

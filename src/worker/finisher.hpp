@@ -21,8 +21,9 @@ namespace skein::worker {
 /// If another transaction has locked the row of one of them, each is written separately, so that
 /// only that one waits.
 ///
-/// After a failed write, each task is retried separately, with backoff, until its lease lapses. If
-/// the database refuses an outcome that has a result, the outcome is retried without the result,
+/// After a failed write, each task is retried separately, with backoff: for as long as the
+/// database is locked or out of reach, and otherwise until its lease has run out. If the database
+/// refuses an outcome that has a result, the outcome is retried without the result,
 /// because the work itself is done.
 ///
 /// At the hard deadline of a stop, the run no longer waits for locks. An outcome that another
@@ -38,6 +39,8 @@ public:
     /// Called at the hard deadline. From now on, each outcome is retried at most once, and no write
     /// waits for a lock.
     void stop_waiting();
+    /// Called once the run has returned, since nobody waits for the outcomes of hung handlers.
+    void resume_waiting() noexcept { is_last_try_ = false; }
 
     /// The number of tasks whose outcome failed to be written. Each of them occupies a slot.
     [[nodiscard]] std::size_t stuck() const noexcept { return stuck_.size() + retried_; }

@@ -1,5 +1,6 @@
 #include "worker/heartbeat.hpp"
 
+#include "backend/events.hpp"
 #include "backend/queue.hpp"
 #include "backend/transport.hpp"
 #include "runtime/errors.hpp"
@@ -25,34 +26,49 @@ nanoseconds third_of(duration lease)
     return std::chrono::duration_cast<nanoseconds>(std::min(lease / 3, century));
 }
 
-/// The operation that extends a lease, and a function that returns its result.
+/// The operation that extends a lease, a function that returns its result, and one that tells the
+/// observer that the lease is lost.
 struct extension {
     std::shared_ptr<runtime::operation> operation;
     std::function<lease_status()> status;
+    std::function<void(runtime::event_sink&)> emit_loss;
 };
 
-extension extension_of(const std::shared_ptr<backend::job_lease>& lease)
+// `length` is only a lower bound; see `backend::lease::has_heartbeat`.
+
+extension extension_of(const std::shared_ptr<backend::job_lease>& lease, duration length)
 {
-    const auto extending = lease->queue->finish(
-        {{lease, {.what = backend::job_action::kind::extend, .seconds = lease->visibility}}});
-    return {extending.op, [extending, lease] {
-                if (extending.result->front() == retry_outcome::stale) {
-                    return lease_status::lost;
-                }
-                return lease->is_stop_requested ? lease_status::stop_requested : lease_status::held;
-            }};
+    const auto extending = lease->queue->finish({{lease,
+                                                  {.what = backend::job_action::kind::extend,
+                                                   .seconds = runtime::whole_seconds(length),
+                                                   .is_heartbeat = true}}});
+    const auto status = [extending, lease] {
+        if (extending.result->front() == retry_outcome::stale) {
+            return lease_status::lost;
+        }
+        return lease->is_stop_requested ? lease_status::stop_requested : lease_status::held;
+    };
+    const auto emit_loss = [lease](runtime::event_sink& sink) {
+        backend::emit_lease_lost(sink, backend::reported_claim(*lease), "extend");
+    };
+    return {extending.op, status, emit_loss};
 }
 
-extension extension_of(const std::shared_ptr<backend::message_lease>& lease)
+extension extension_of(const std::shared_ptr<backend::message_lease>& lease, duration length)
 {
-    const auto extending =
-        lease->transport->finish({{lease,
-                                   {.what = backend::message_action::kind::extend,
-                                    .seconds = lease->visibility,
-                                    .destination = {}}}});
-    return {extending.op, [extending] {
-                return extending.result->front() ? lease_status::held : lease_status::lost;
-            }};
+    constexpr auto extend = backend::message_action::kind::extend;
+    const auto extending = lease->transport->finish(
+        {{lease,
+          {.what = extend, .seconds = length.count(), .destination = {}, .is_heartbeat = true}}});
+    const auto status = [extending] {
+        return extending.result->front() ? lease_status::held : lease_status::lost;
+    };
+    const auto emit_loss = [lease](runtime::event_sink& sink) {
+        backend::emit_outcome(sink, lease->transport->prefix(), lease->fence,
+                              backend::time_since(lease->engine(), lease->held_since),
+                              {.what = extend, .destination = {}}, false);
+    };
+    return {extending.op, status, emit_loss};
 }
 
 } // namespace
@@ -62,30 +78,39 @@ heartbeat::heartbeat(std::shared_ptr<runtime::engine> engine, duration shortest_
 {
 }
 
-void heartbeat::add(const std::shared_ptr<backend::lease>& lease)
+void heartbeat::add(const std::shared_ptr<backend::lease>& lease, bool grows)
 {
+    const runtime::clock_reading now = engine_->read_clocks();
     bool was_running = false;
+    lease->has_heartbeat = true;
     {
         const std::lock_guard lock(mutex_);
-        leases_.emplace(lease.get(), lease);
+        leases_.emplace(lease.get(),
+                        entry{lease, grows ? std::optional(now.steady) : std::nullopt});
         was_running = std::exchange(is_running_, true);
     }
     if (!was_running) {
-        engine_->post(
-            [self = shared_from_this(), now = engine_->read_clocks()] { self->start(now); });
+        engine_->post([self = shared_from_this(), now] { self->start(now); });
     }
     // The worker's executor may have been blocked since the claim, or the clock may have jumped.
-    const auto horizon = std::chrono::duration_cast<clock::wall_time::duration>(interval_);
-    if (lease->has_lapsed(std::min(engine_->wall_now(), clock::wall_time::max() - horizon) +
-                          horizon)) {
+    if (lease->time_left(now) < 2 * interval_) {
         engine_->post([self = shared_from_this()] { self->make_overdue(); });
     }
 }
 
-void heartbeat::remove(const backend::lease& lease)
+void heartbeat::remove(backend::lease& lease)
 {
+    lease.has_heartbeat = false;
     const std::lock_guard lock(mutex_);
     leases_.erase(&lease);
+}
+
+void heartbeat::look_at_clocks()
+{
+    std::unique_lock lock(mutex_);
+    const std::weak_ptr<runtime::operation> timer = timer_;
+    lock.unlock();
+    engine_->recheck(timer);
 }
 
 void heartbeat::notify(std::unique_ptr<runtime::caller> listener)
@@ -153,10 +178,7 @@ void heartbeat::make_overdue()
 {
     extended_at_.steady = engine_->steady_now() - 2 * interval_;
     tried_at_ = extended_at_;
-    std::unique_lock lock(mutex_);
-    const std::weak_ptr<runtime::operation> timer = timer_;
-    lock.unlock();
-    engine_->recheck(timer);
+    look_at_clocks();
 }
 
 void heartbeat::wait_for_tick()
@@ -185,7 +207,7 @@ void heartbeat::tick()
     has_timer_ = false;
     {
         const std::lock_guard lock(mutex_);
-        std::erase_if(leases_, [](const auto& entry) { return entry.second.expired(); });
+        std::erase_if(leases_, [](const auto& known) { return known.second.lease.expired(); });
         is_running_ = !leases_.empty() && !is_stopped_;
         is_ticking_ = is_running_;
     }
@@ -228,14 +250,18 @@ heartbeat::operations heartbeat::extend_now()
     return begin_round(true);
 }
 
-heartbeat::leases heartbeat::leases_to_extend()
+/// A lease that its handler has extended by more keeps its deadline.
+std::vector<heartbeat::due_lease> heartbeat::leases_to_extend(const runtime::clock_reading& now)
 {
-    leases result;
+    constexpr duration longest_growth{backend::default_visibility};
+    std::vector<due_lease> result;
     const std::lock_guard lock(mutex_);
-    for (const auto& [key, entry] : leases_) {
-        if (std::shared_ptr<backend::lease> lease = entry.lock();
-            lease && lease->needs_extending()) {
-            result.push_back(std::move(lease));
+    for (const auto& [key, known] : leases_) {
+        std::shared_ptr<backend::lease> lease = known.lease.lock();
+        if (lease && lease->needs_extending() && known.reported != lease_status::lost) {
+            const duration age = now.steady - known.grows_since.value_or(now.steady);
+            const duration length = std::max(lease->time_left(now), std::min(age, longest_growth));
+            result.push_back({std::move(lease), length});
         }
     }
     return result;
@@ -246,12 +272,12 @@ heartbeat::operations heartbeat::begin_round(bool extends_all)
     const auto current = std::make_shared<round>(round{engine_->read_clocks(), extends_all});
     last_round_ = current;
     leases checked;
-    for (const std::shared_ptr<backend::lease>& lease : leases_to_extend()) {
-        const auto* const job = dynamic_cast<const backend::job_lease*>(lease.get());
+    for (const due_lease& due : leases_to_extend(current->start)) {
+        const auto* const job = dynamic_cast<const backend::job_lease*>(due.lease.get());
         if (extends_all || (job != nullptr && job->progress.get() != nullptr)) {
-            add_extension(current, lease);
+            add_extension(current, due);
         } else if (job != nullptr && job->is_being_handled()) {
-            checked.push_back(lease);
+            checked.push_back(due.lease);
         }
     }
     if (!checked.empty()) {
@@ -264,20 +290,21 @@ heartbeat::operations heartbeat::begin_round(bool extends_all)
     return current->running;
 }
 
-void heartbeat::add_extension(const std::shared_ptr<round>& current,
-                              const std::shared_ptr<backend::lease>& lease)
+void heartbeat::add_extension(const std::shared_ptr<round>& current, const due_lease& due)
 {
-    const auto job = std::dynamic_pointer_cast<backend::job_lease>(lease);
+    const auto job = std::dynamic_pointer_cast<backend::job_lease>(due.lease);
     const extension extending =
-        job ? extension_of(job)
-            : extension_of(std::static_pointer_cast<backend::message_lease>(lease));
+        job ? extension_of(job, due.length)
+            : extension_of(std::static_pointer_cast<backend::message_lease>(due.lease), due.length);
     current->running.push_back(extending.operation);
     when_done(*extending.operation,
-              [this, current, lease, extending](const std::exception_ptr& failure) {
+              [this, current, lease = due.lease, extending](const std::exception_ptr& failure) {
                   if (failure) {
                       current->failure = failure;
-                  } else {
-                      report(lease, extending.status());
+                  } else if (const lease_status status = extending.status();
+                             report(lease, status) && status == lease_status::lost &&
+                             engine_->has_observer()) {
+                      extending.emit_loss(engine_->events());
                   }
                   on_completed(*current, *extending.operation);
               });
@@ -321,27 +348,33 @@ void heartbeat::on_completed(round& ended, const runtime::operation& completed)
     if (!ended.failure || !(runtime::is_busy(ended.failure) || runtime::is_outage(ended.failure))) {
         extended_at_ = ended.start;
     }
+    // Without a pause, so that an extension is waiting at the moment when the lock is free.
+    if (ended.failure && runtime::is_busy(ended.failure)) {
+        make_overdue();
+    }
     if (!std::exchange(has_failed_, ended.failure != nullptr) && has_failed_) {
         engine_->log(log_level::warning, "the leases of a worker were not extended: " +
                                              runtime::one_line_of(ended.failure));
     }
 }
 
-void heartbeat::report(const std::shared_ptr<backend::lease>& lease, lease_status status)
+/// Returns whether the status is news.
+bool heartbeat::report(const std::shared_ptr<backend::lease>& lease, lease_status status)
 {
     if (status == lease_status::held || !lease->is_being_handled()) {
-        return;
-    }
-    std::atomic<bool>& is_known =
-        status == lease_status::lost ? lease->is_lost : lease->is_stop_reported;
-    if (is_known.exchange(true)) {
-        return;
+        return false;
     }
     const std::lock_guard lock(mutex_);
+    const auto known = leases_.find(lease.get());
+    if (known == leases_.end() || known->second.reported >= status) {
+        return false;
+    }
+    known->second.reported = status;
     events_.push_back({lease, status});
     if (listener_) {
         std::exchange(listener_, nullptr)->resume(nullptr);
     }
+    return true;
 }
 
 /// Passes a fatal error to the worker, which may have no claim in flight to notice it.

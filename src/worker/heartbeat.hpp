@@ -9,6 +9,7 @@
 #include <exception>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -33,8 +34,14 @@ public:
 
     // The worker calls these, on any thread.
 
-    void add(const std::shared_ptr<backend::lease>& lease);
-    void remove(const backend::lease& lease);
+    /// A lease that `grows` is extended by as long as it has been held, between its first length
+    /// and `backend::default_visibility`. So an outage interrupts only work that is cheap to
+    /// repeat, and a crash delays work that has taken long anyway.
+    void add(const std::shared_ptr<backend::lease>& lease, bool grows);
+    void remove(backend::lease& lease);
+
+    /// Makes it read the clocks now, since one of them has jumped.
+    void look_at_clocks();
 
     /// Resumes `listener` once, as soon as there is an event or a failure to take.
     void notify(std::unique_ptr<runtime::caller> listener);
@@ -46,6 +53,18 @@ public:
     void stop();
 
 private:
+    struct entry {
+        std::weak_ptr<backend::lease> lease;
+        std::optional<runtime::steady_time> grows_since;
+        backend::lease_status reported = backend::lease_status::held;
+    };
+
+    /// A lease, and the length by which to extend it now.
+    struct due_lease {
+        std::shared_ptr<backend::lease> lease;
+        duration length;
+    };
+
     using leases = std::vector<std::shared_ptr<backend::lease>>;
     using operations = std::vector<std::shared_ptr<runtime::operation>>;
 
@@ -67,22 +86,21 @@ private:
     void make_overdue();
     void wait_for_tick();
     void tick();
-    [[nodiscard]] leases leases_to_extend();
+    [[nodiscard]] std::vector<due_lease> leases_to_extend(const runtime::clock_reading& now);
     [[nodiscard]] operations begin_round(bool extends_all);
-    void add_extension(const std::shared_ptr<round>& current,
-                       const std::shared_ptr<backend::lease>& lease);
+    void add_extension(const std::shared_ptr<round>& current, const due_lease& due);
     void add_check(const std::shared_ptr<round>& current, const leases& checked);
     template <class Then>
     void when_done(runtime::operation& awaited, Then then);
     void on_completed(round& ended, const runtime::operation& completed);
-    void report(const std::shared_ptr<backend::lease>& lease, backend::lease_status status);
+    bool report(const std::shared_ptr<backend::lease>& lease, backend::lease_status status);
     void report_final(const std::exception_ptr& failure);
 
     const std::shared_ptr<runtime::engine> engine_;
     const std::chrono::nanoseconds interval_; ///< between two extensions
 
     std::mutex mutex_; ///< guards the members up to the next blank line
-    std::unordered_map<const backend::lease*, std::weak_ptr<backend::lease>> leases_;
+    std::unordered_map<const backend::lease*, entry> leases_;
     bool is_running_ = false;
     bool is_stopped_ = false;
     std::weak_ptr<runtime::operation> timer_;

@@ -44,9 +44,14 @@ duration job_source::shortest_lease() const
     }
     std::chrono::seconds shortest = std::chrono::seconds::max();
     for (const backend::queue* const queue : source_->queues()) {
-        shortest = std::min(shortest, std::chrono::seconds{queue->settings().visibility});
+        shortest = std::min(shortest, std::chrono::seconds{queue->settings().lease_length(true)});
     }
     return shortest;
+}
+
+bool job_source::has_growing_lease(const task& claimed) const
+{
+    return !settings_.visibility && !lease_of(claimed)->queue->settings().visibility;
 }
 
 worker_info job_source::describe() const
@@ -65,6 +70,7 @@ task_claim job_source::make_claim(std::size_t max_count, claim_kind kind)
     options.visibility = settings_.visibility;
     backend::job_claim_request request = arguments::checked_claim(*engine(), max_count, options);
     request.is_prefetch = kind == claim_kind::prefetch;
+    request.has_heartbeats = true;
     const auto claim = source_->claim(std::move(request), timeout_of(kind));
     return {claim.op, [this, claim] {
                 return make_tasks(*claim.result,

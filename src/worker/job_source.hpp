@@ -50,7 +50,7 @@ public:
     [[nodiscard]] std::int64_t id() const noexcept { return held()->fence.id; }
     [[nodiscard]] std::int64_t attempt() const noexcept { return *held()->fence.attempts; }
 
-    /// Set on the handler's strand. The run reads it on its own, even if it abandons the handler.
+    /// Set on the handler's strand. The run reads it on its own.
     std::atomic<std::int64_t> uncounted_attempts = 0;
 };
 
@@ -67,6 +67,7 @@ public:
     }
     const char* item_name() const noexcept override { return "jobs"; }
     duration shortest_lease() const override;
+    bool has_growing_lease(const task& claimed) const override;
     std::shared_ptr<const backend::scheduler> make_scheduler() const override
     {
         return source_->queues().front()->make_scheduler();

@@ -1,60 +1,62 @@
 #pragma once
 
-#include "worker/task.hpp"
+#include "worker/run_context.hpp"
 
-#include <algorithm>
+#include <skein/clock.hpp>
+
+#include <chrono>
 #include <cstddef>
 #include <deque>
 #include <memory>
-#include <utility>
 
 namespace skein::worker {
 
 /// The tasks that a run has leased ahead of its slots, in claim order; see
 /// `worker_options::prefetch`.
+///
+/// A task that has waited for long is given back, since another worker may be idle. The buffer then
+/// shrinks to the number of tasks that have started meanwhile. It doubles again whenever the
+/// handlers have emptied it.
 class prefetch_buffer {
 public:
-    explicit prefetch_buffer(std::size_t capacity) : capacity_(capacity) {}
+    explicit prefetch_buffer(run_context& run) : run_(run), limit_(run.settings.prefetch) {}
 
-    [[nodiscard]] bool is_enabled() const noexcept { return capacity_ != 0; }
-    [[nodiscard]] bool is_empty() const noexcept { return tasks_.empty(); }
+    [[nodiscard]] bool is_enabled() const noexcept { return limit_ != 0; }
+    [[nodiscard]] bool is_empty() const noexcept { return entries_.empty(); }
 
     /// Returns how many tasks to prefetch: none until half of the buffer is free, so that many
     /// share a commit.
-    [[nodiscard]] std::size_t refill_size() const noexcept
-    {
-        const std::size_t room = capacity_ - std::min(tasks_.size(), capacity_);
-        return 2 * room < capacity_ ? 0 : room;
-    }
+    [[nodiscard]] std::size_t refill_size() const noexcept;
 
-    void add(std::shared_ptr<task> claimed) { tasks_.push_back(std::move(claimed)); }
+    void add(std::shared_ptr<task> claimed);
 
     /// Removes the first task. Returns null if there is none.
-    [[nodiscard]] std::shared_ptr<task> take_next() { return remove(tasks_.begin()); }
+    [[nodiscard]] std::shared_ptr<task> take_next();
 
     /// Removes the task with this lease. Returns null if it is not here.
-    [[nodiscard]] std::shared_ptr<task> take(const backend::lease& lease)
-    {
-        return remove(std::ranges::find(tasks_, &lease, [](const std::shared_ptr<task>& claimed) {
-            return &claimed->lease();
-        }));
-    }
+    [[nodiscard]] std::shared_ptr<task> take(const backend::lease& lease);
+
+    void on_handler_ended() noexcept { is_stalled_ = false; }
 
 private:
-    using task_list = std::deque<std::shared_ptr<task>>;
+    static constexpr std::chrono::seconds max_wait{1};
 
-    [[nodiscard]] std::shared_ptr<task> remove(const task_list::iterator& position)
-    {
-        if (position == tasks_.end()) {
-            return nullptr;
-        }
-        std::shared_ptr<task> claimed = std::move(*position);
-        tasks_.erase(position);
-        return claimed;
-    }
+    struct entry {
+        std::shared_ptr<task> claimed;
+        runtime::steady_time added_at;
+        std::size_t started_before = 0; ///< `started_` at that time
+    };
 
-    const std::size_t capacity_;
-    task_list tasks_;
+    [[nodiscard]] std::shared_ptr<task> remove(const std::deque<entry>::iterator& position);
+    void give_back_overdue();
+
+    run_context& run_;
+    std::deque<entry> entries_;
+    std::size_t limit_;
+    std::size_t bytes_ = 0;               ///< of the payloads
+    std::size_t started_ = 0;             ///< how many tasks have left for a slot
+    bool is_stalled_ = false;             ///< tasks were given back, and no handler has ended since
+    std::unique_ptr<skein::alarm> alarm_; ///< null while the buffer is empty
 };
 
 } // namespace skein::worker

@@ -28,8 +28,10 @@ public:
     virtual void on_claimed(std::vector<std::shared_ptr<task>> claimed) = 0;
     virtual void on_handled(std::shared_ptr<task> claimed, handled&& outcome,
                             cancel_reason reason) = 0;
-    /// A cancelled handler has not ended in time, and the run no longer waits for it.
-    virtual void on_abandoned(std::shared_ptr<task> claimed, cancel_reason reason) = 0;
+    /// A handler has begun to count as hung, or such a handler has ended.
+    virtual void on_hung_handlers_changed() = 0;
+    /// A clock has jumped, or the process has stood still.
+    virtual void on_time_skipped() = 0;
     /// Gives a task back without counting the attempt. Call `request_update` afterwards.
     virtual void give_back(std::shared_ptr<task> claimed) = 0;
     /// The outcome of a task has been committed.

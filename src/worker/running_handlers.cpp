@@ -1,11 +1,22 @@
 #include "worker/running_handlers.hpp"
 
 #include "runtime/asio.hpp"
+#include "runtime/errors.hpp"
 #include "worker/kind_policy.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace skein::worker {
+
+namespace {
+
+// Both together stay below `runtime::lease_grace::length`. So a holder that cannot use the time
+// which other processes give it has stopped before they take its job.
+constexpr std::chrono::milliseconds lease_check_interval{500};
+constexpr std::chrono::seconds time_for_heartbeat{1};
+
+} // namespace
 
 running_handlers::handler_call::handler_call(std::shared_ptr<task> item,
                                              const asio::any_io_executor& executor)
@@ -18,6 +29,9 @@ void running_handlers::add(std::shared_ptr<task> claimed)
     shared_call call = std::make_shared<handler_call>(claimed, run_.executor);
     calls_.emplace(&claimed->lease(), call);
     unstarted_.push_back(std::move(call));
+    if (!lease_alarm_) {
+        check_leases_after(lease_check_interval);
+    }
 }
 
 void running_handlers::launch()
@@ -38,39 +52,38 @@ void running_handlers::launch()
     unstarted_.clear();
 }
 
-/// Runs `step` on the run's strand, for a call that cannot start now.
+/// Runs `step` on the run's strand.
 template <class Step>
-void running_handlers::return_to_run(const shared_call& call, Step step)
+void running_handlers::return_to_run(Step step)
 {
-    asio::post(run_.strand, [run = run_.shared_from_this(), call, step] {
-        if (!call->is_abandoned) {
-            step();
-            run->request_update();
-        }
+    asio::post(run_.strand, [run = run_.shared_from_this(), step] {
+        step();
+        run->request_update();
     });
 }
 
 /// Runs on the call's own strand.
 void running_handlers::begin(const shared_call& call)
 {
-    if (call->is_abandoned) {
-        return;
-    }
-    const runtime::steady_time now = run_.engine().steady_now();
-    // If another handler blocked the thread, the lease may have lapsed while this call waited, and
+    const runtime::clock_reading now = run_.engine().read_clocks();
+    const backend::lease& lease = call->claimed->lease();
+    // If another handler blocked the thread, the lease may have run out while this call waited, and
     // another worker may have claimed the task.
-    if (run_.is_stop_requested || call->claimed->lease().has_lapsed(run_.engine().wall_now())) {
-        return_to_run(call, [this, call] {
-            calls_.erase(&call->claimed->lease());
+    if (run_.is_stop_requested || lease.has_run_out(now)) {
+        return_to_run([this, call] {
+            remove(*call);
             run_.give_back(call->claimed);
         });
-    } else if (is_behind_blocking_call(now)) {
-        return_to_run(call, [this, call] {
+    } else if (is_behind_blocking_call(now.steady)) {
+        return_to_run([this, call] {
             has_postponed_ = true;
             unstarted_.push_back(call);
         });
     } else {
-        call->began_at = now;
+        if (lease.time_left(now) < lease_check_interval) {
+            return_to_run([this] { check_leases(std::nullopt); });
+        }
+        call->began_at = now.steady;
         spawn(call);
     }
 }
@@ -90,7 +103,7 @@ void running_handlers::spawn(const shared_call& call)
         asio::post(run_.strand, [this, run = run_.shared_from_this(), call] { set_limit(call); });
     }
     auto busy = asio::prefer(run_.executor, asio::execution::outstanding_work.tracked);
-    // Keeps the run and its handler alive, and the context busy, even if the call is abandoned.
+    // Keeps the run and its handler alive, and the context busy, even after the run has returned.
     auto completion = [this, run = run_.shared_from_this(), ended = call, busy = std::move(busy)](
                           const std::exception_ptr& failure, handled&& outcome) {
         on_ended(*ended, failure, std::move(outcome));
@@ -162,14 +175,66 @@ void running_handlers::cancel(const shared_call& call, cancel_reason reason)
     if (call->reason == cancel_reason::none) {
         call->reason = reason;
     }
-    const bool may_abandon = reason == cancel_reason::time_limit || reason == cancel_reason::lost;
-    if (may_abandon && !call->grace && run_.settings.deadlines.grace() != no_limit) {
+    const bool must_end_soon =
+        reason != cancel_reason::stop_requested && reason != cancel_reason::stopping;
+    if (must_end_soon && !call->grace && run_.settings.deadlines.grace() != no_limit) {
         call->grace =
             run_.set_alarm(run_.settings.deadlines.grace(), [this, weak = std::weak_ptr(call)] {
                 if (const auto alive = weak.lock()) {
-                    abandon(alive, alive->reason);
+                    mark_hung(*alive);
                 }
             });
+    }
+}
+
+void running_handlers::check_leases_after(std::chrono::nanoseconds delay)
+{
+    lease_alarm_ = run_.set_alarm(
+        delay, [this, weak = run_.weak_from_this(), set_at = run_.engine().read_clocks(), delay] {
+            constexpr std::chrono::milliseconds usual_lateness{100};
+            if (const auto run = weak.lock()) {
+                const bool is_late = run->engine().time_since(set_at) > delay + usual_lateness;
+                check_leases(is_late ? std::optional(set_at) : std::nullopt);
+            }
+        });
+}
+
+/// Cancels the calls whose leases have run out. This runs on the run's strand, and not on the
+/// database's, which may be the very thing that hangs.
+///
+/// A cancellation throws work away, so there are two exceptions. While the write lock is taken,
+/// nobody else can claim. And if time has been skipped, by a freeze or a step of the clock, the
+/// heartbeat has not had its chance yet, unless it was failing before that.
+void running_handlers::check_leases(const std::optional<runtime::clock_reading>& skipped_from)
+{
+    const runtime::clock_reading now = run_.engine().read_clocks();
+    const bool is_locked = run_.engine().is_write_lock_taken();
+    duration next_check = lease_check_interval;
+    for (const auto& [lease, call] : calls_) {
+        if (call->has_run_out || lease->has_ended()) {
+            continue;
+        }
+        const bool is_late_by_skip =
+            skipped_from && lease->time_left(*skipped_from) >= run_.source->shortest_lease() / 2;
+        if (is_locked || lease->is_in_transaction || is_late_by_skip) {
+            call->spared_until = now.steady + time_for_heartbeat;
+        }
+        if (lease->has_run_out(now) && call->spared_until <= now.steady) {
+            call->has_run_out = true;
+            run_.warn(runtime::in_one_line("the lease of " + call->claimed->name() +
+                                           " has run out, so its handler is cancelled"));
+            cancel(call, cancel_reason::run_out);
+        } else {
+            const duration spared_for = call->spared_until - now.steady;
+            next_check = std::min(next_check, std::max(lease->time_left(now), spared_for));
+        }
+    }
+    if (skipped_from) {
+        run_.on_time_skipped();
+    }
+    lease_alarm_.reset();
+    if (!calls_.empty()) {
+        check_leases_after(std::chrono::floor<std::chrono::nanoseconds>(next_check));
     }
 }
 
@@ -181,34 +246,49 @@ void running_handlers::measure(const handler_call& call) const
     }
 }
 
-void running_handlers::abandon(const shared_call& call, cancel_reason reason)
+void running_handlers::mark_hung(handler_call& call)
 {
-    call->is_abandoned = true;
-    call->limit.reset();
-    calls_.erase(&call->claimed->lease());
-    std::erase(unstarted_, call);
-    measure(*call);
-    run_.on_abandoned(call->claimed, reason);
-    call->grace.reset();
+    if (!std::exchange(call.is_hung, true)) {
+        run_.warn(runtime::in_one_line("the handler of " + call.claimed->name() +
+                                       " has not ended after its cancellation; it keeps its lease "
+                                       "and its slot until it does"));
+        run_.on_hung_handlers_changed();
+    }
 }
 
-void running_handlers::abandon_all()
+void running_handlers::mark_all_hung()
 {
-    while (!calls_.empty()) {
-        const shared_call call = calls_.begin()->second;
-        abandon(call, cancel_reason::stopping);
+    for (const auto& [lease, call] : calls_) {
+        mark_hung(*call);
+    }
+}
+
+std::vector<std::string> running_handlers::hung_calls() const
+{
+    std::vector<std::string> names;
+    for (const auto& [lease, call] : calls_) {
+        if (call->is_hung) {
+            names.push_back(call->claimed->name());
+        }
+    }
+    std::ranges::sort(names);
+    return names;
+}
+
+void running_handlers::remove(handler_call& call)
+{
+    call.limit.reset();
+    call.grace.reset();
+    calls_.erase(&call.claimed->lease());
+    if (call.is_hung) {
+        run_.on_hung_handlers_changed();
     }
 }
 
 void running_handlers::on_ended(handler_call& ended, const std::exception_ptr& failure,
                                 handled&& outcome)
 {
-    ended.limit.reset();
-    ended.grace.reset();
-    if (ended.is_abandoned) {
-        return;
-    }
-    calls_.erase(&ended.claimed->lease());
+    remove(ended);
     if (failure) {
         outcome = detail::handled_failure(failure);
     }

@@ -10,12 +10,16 @@
 #include <cstddef>
 #include <exception>
 #include <memory>
+#include <optional>
+#include <string>
 #include <unordered_map>
 #include <vector>
 
 namespace skein::worker {
 
-/// The handler calls in progress, with their time limits and cancellation.
+/// The handler calls in progress, with their time limits, the deadlines of their leases, and their
+/// cancellation. A call keeps its slot and its task until its handler has ended, however long it
+/// ignores a cancellation.
 class running_handlers {
 public:
     explicit running_handlers(run_context& run) : run_(run) {}
@@ -29,16 +33,21 @@ public:
     void launch();
     [[nodiscard]] bool has_postponed() const noexcept { return has_postponed_; }
 
-    /// Cancels the call that holds this lease, if any. A call that has exceeded its time limit or
-    /// lost its lease is abandoned unless it ends within `deadlines::grace`.
+    /// Cancels the call that holds this lease, if any. A call that has exceeded its time limit, or
+    /// no longer has its lease, counts as hung unless it ends within `deadlines::grace`.
     void cancel(const backend::lease& lease, cancel_reason reason);
     void cancel_all(cancel_reason reason);
 
     /// Cancels the calls whose plain function still waits for a thread.
     void withdraw_queued();
 
-    /// Abandons all calls, whose outcomes are then ignored.
-    void abandon_all();
+    /// Makes all calls count as hung.
+    void mark_all_hung();
+    /// Returns the names of their tasks.
+    [[nodiscard]] std::vector<std::string> hung_calls() const;
+
+    /// Clears the alarm that would keep the context running. Call it after the last call has ended.
+    void stop_watching() noexcept { lease_alarm_.reset(); }
 
     [[nodiscard]] std::size_t size() const noexcept { return calls_.size(); }
 
@@ -52,7 +61,10 @@ private:
         cancel_reason reason = cancel_reason::none;
         std::unique_ptr<skein::alarm> limit;
         std::unique_ptr<skein::alarm> grace;
-        std::atomic<bool> is_abandoned = false;
+        bool is_hung = false;
+        bool has_run_out = false; ///< whether it was cancelled for that reason
+        /// Until then, its lease may run out without a cancellation; see `check_leases`.
+        runtime::steady_time spared_until;
         /// The maximum until it has begun.
         std::atomic<runtime::steady_time> began_at = runtime::steady_time::max();
     };
@@ -61,20 +73,24 @@ private:
 
     void begin(const shared_call& call);
     [[nodiscard]] bool is_behind_blocking_call(runtime::steady_time now);
+    void remove(handler_call& call);
     void measure(const handler_call& call) const;
     template <class Step>
-    void return_to_run(const shared_call& call, Step step);
+    void return_to_run(Step step);
     void spawn(const shared_call& call);
     void set_limit(const shared_call& call);
     void watch_limit(const shared_call& call, runtime::steady_time began,
                      std::chrono::nanoseconds limit);
     void cancel(const shared_call& call, cancel_reason reason);
-    void abandon(const shared_call& call, cancel_reason reason);
+    void mark_hung(handler_call& call);
+    void check_leases_after(std::chrono::nanoseconds delay);
+    void check_leases(const std::optional<runtime::clock_reading>& skipped_from);
     void on_ended(handler_call& ended, const std::exception_ptr& failure, handled&& outcome);
 
     run_context& run_;
     std::unordered_map<const backend::lease*, shared_call> calls_;
     std::vector<shared_call> unstarted_;
+    std::unique_ptr<skein::alarm> lease_alarm_; ///< runs `check_leases`; null without calls
     bool has_postponed_ = false;
     /// When the first call of the latest `launch` started; the maximum until it does.
     std::atomic<runtime::steady_time> launch_began_ = runtime::steady_time::max();

@@ -76,19 +76,18 @@ task_end end_of(verdict::kind type) noexcept
     return task_end::given_back;
 }
 
-task_end end_of(backend::settlement settled_as) noexcept
+task_end end_of(backend::lease_stage stage) noexcept
 {
-    switch (settled_as) {
-    case backend::settlement::acked:
+    switch (stage) {
+    case backend::lease_stage::acked:
         return task_end::finished;
-    case backend::settlement::retried:
+    case backend::lease_stage::retried:
         return task_end::retried;
-    case backend::settlement::failed:
+    case backend::lease_stage::failed:
         return task_end::dead;
-    case backend::settlement::none:
-        break;
+    default:
+        return task_end::given_back;
     }
-    return task_end::given_back;
 }
 
 verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_policy, double random)
@@ -112,7 +111,7 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
     case handled::way::failed:
         break;
     }
-    if (reason == cancel_reason::stopping) {
+    if (reason == cancel_reason::stopping || reason == cancel_reason::run_out) {
         return interrupted();
     }
     if (reason == cancel_reason::stop_requested) {
@@ -131,10 +130,9 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
 void task::begin_finish(const verdict& decision) const noexcept
 {
     backend::lease& held = lease();
-    held.is_finishing = true;
-    if (decision.type == verdict::kind::done) {
-        held.is_settled = true;
-    } else if (decision.type == verdict::kind::give_back) {
+    held.advance_to(decision.type == verdict::kind::done ? backend::lease_stage::done
+                                                         : backend::lease_stage::finishing);
+    if (decision.type == verdict::kind::give_back) {
         held.is_attempt_started = false; // also if the write fails and the task is dropped
     }
 }

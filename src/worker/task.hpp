@@ -41,7 +41,9 @@ public:
 enum class brief_wait { without_slot, in_slot, without_lease };
 
 /// Why a handler was cancelled. `stop_requested` concerns its job, and `stopping` the whole run.
-enum class cancel_reason { none, lost, stop_requested, time_limit, stopping };
+/// A lease that has `run_out` could not be extended in time; one that is `lost` belongs to nobody
+/// or to another worker.
+enum class cancel_reason { none, lost, run_out, stop_requested, time_limit, stopping };
 
 /// What a worker does with a job or message once its handler has ended.
 struct verdict {
@@ -61,7 +63,7 @@ struct verdict {
     }
 };
 
-/// Returns the verdict for a task that is given back because the run stops.
+/// Returns the verdict for a task that is given back because it cannot run here now.
 [[nodiscard]] verdict interrupted();
 
 /// What recording a verdict has done. `lost` means that the fence was stale and nothing changed.
@@ -70,7 +72,7 @@ enum class task_end { lost, finished, retried, dead, snoozed, given_back };
 /// Returns what recording a verdict does if the fence is valid.
 [[nodiscard]] task_end end_of(verdict::kind type) noexcept;
 /// The same for a task that its handler has settled itself.
-[[nodiscard]] task_end end_of(backend::settlement settled_as) noexcept;
+[[nodiscard]] task_end end_of(backend::lease_stage stage) noexcept;
 
 /// Turns a handler's outcome into a verdict. `random` is from 0 to 1.
 [[nodiscard]] verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_policy,
@@ -109,6 +111,8 @@ public:
     /// Whether it can spare the attempt that the crash of another task would cost it.
     [[nodiscard]] virtual bool can_be_prefetched() const noexcept { return false; }
 
+    [[nodiscard]] virtual std::size_t payload_size() const noexcept = 0;
+
     [[nodiscard]] virtual brief_wait way_to_wait() const noexcept = 0;
 
     /// Returns the number of this attempt without those that were given back, and so how often the
@@ -135,7 +139,7 @@ public:
     /// That is not a failure, so the attempt does not count.
     ~held_task() override
     {
-        if (handle_ && !lease_->is_finishing) {
+        if (handle_ && lease_->stage() < backend::lease_stage::finishing) {
             lease_->is_attempt_started = false;
         }
     }
@@ -145,6 +149,7 @@ public:
 
     backend::lease& lease() const noexcept override { return *lease_; }
     bool is_moved_away() const noexcept override { return !handle_; }
+    std::size_t payload_size() const noexcept override { return lease_->payload.size(); }
 
 private:
     Handle handle_;
@@ -209,6 +214,8 @@ public:
     /// Returns "jobs" or "messages", for log lines.
     [[nodiscard]] virtual const char* item_name() const noexcept = 0;
     [[nodiscard]] virtual duration shortest_lease() const = 0;
+    /// Whether no length was given for the lease of this task, which then grows with its age.
+    [[nodiscard]] virtual bool has_growing_lease(const task& /*claimed*/) const { return false; }
 
     /// Returns null if no schedule can add tasks.
     [[nodiscard]] virtual std::shared_ptr<const backend::scheduler> make_scheduler() const

@@ -35,7 +35,7 @@ void worker_run::cancel()
     is_stop_requested = true;
     // The deadlines count from now, even if handlers keep the strand busy.
     asio::post(strand, [run = self(), at = engine().steady_now()] {
-        if (run->is_stopping_) {
+        if (!run->is_working()) {
             run->cancel_handlers();
         } else {
             run->stop(at);
@@ -61,14 +61,16 @@ void worker_run::register_worker()
     }
 }
 
-void worker_run::deregister_worker()
+/// Writes the last report. Past the hard deadline, the run does not wait for that.
+void worker_run::leave()
 {
-    if (const auto leaving = std::exchange(reporter_, nullptr)) {
-        is_deregistering_ = true;
+    const std::shared_ptr<reporter> leaving = std::exchange(reporter_, nullptr);
+    stage_ = leaving && stage_ == run_stage::stopping ? run_stage::leaving : run_stage::returned;
+    if (leaving) {
         runtime::perform(engine(), strand, leaving->make_stop(),
                          [run = self()](const std::exception_ptr& /*closed*/) {
-                             run->is_deregistering_ = false;
-                             run->end_if_over();
+                             run->stage_ = run_stage::returned;
+                             run->advance_stop();
                          });
     }
 }
@@ -79,19 +81,19 @@ void worker_run::on_claimed(std::vector<std::shared_ptr<task>> claimed)
         stop(engine().steady_now());
     }
     const auto suspect = std::ranges::find_if(claimed, &task::is_crash_suspect);
-    expects_suspects_ = suspect != claimed.end();
+    const bool has_suspect = suspect != claimed.end();
+    quarantine_.on_claim(has_suspect);
     std::shared_ptr<task> admitted;
-    if (!expects_suspects_) {
-        quarantine_.on_claim_without_suspects();
-    } else if (!is_stopping_) {
+    if (has_suspect && is_working()) {
         admitted = quarantine_.admits(handlers_.size()) ? *suspect : nullptr;
         quarantine_.begin(admitted);
         give_back_waiting_tasks();
     }
     for (std::shared_ptr<task>& next : claimed) {
         // The aliasing pointer makes the heartbeat extend the lease for as long as the task exists.
-        heartbeat_->add(std::shared_ptr<backend::lease>(next, &next->lease()));
-        if (!is_stopping_ && !expects_suspects_) {
+        heartbeat_->add(std::shared_ptr<backend::lease>(next, &next->lease()),
+                        source->has_growing_lease(*next));
+        if (is_working() && !has_suspect) {
             start_or_queue(std::move(next));
         } else if (next != admitted) {
             give_back(std::move(next));
@@ -136,7 +138,7 @@ void worker_run::give_back_waiting_tasks()
 /// A drain must not wait for time to pass, and a crash suspect must not outlast its quarantine.
 bool worker_run::can_keep_lease(const task& claimed) const noexcept
 {
-    return settings.mode == run_mode::endless && !is_stopping_ && !quarantine_.is_active() &&
+    return settings.mode == run_mode::endless && is_working() && !quarantine_.is_active() &&
            !waiting_room_.is_full() && claimed.way_to_wait() != brief_wait::without_lease;
 }
 
@@ -159,12 +161,11 @@ void worker_run::finish(std::shared_ptr<task> claimed, verdict decision)
     finisher_.add({std::move(claimed), std::move(decision)});
 }
 
-void worker_run::on_abandoned(std::shared_ptr<task> claimed, cancel_reason reason)
+void worker_run::on_hung_handlers_changed()
 {
-    warn(runtime::in_one_line("the handler of " + claimed->name() +
-                              " has not ended after its cancellation, and is abandoned"));
-    finish(std::move(claimed), decide({}, reason, settings.retry_policy, random()));
-    request_update();
+    if (reporter_) {
+        reporter_->set_hung_handlers(handlers_.hung_calls());
+    }
 }
 
 void worker_run::listen_to_heartbeat()
@@ -195,20 +196,18 @@ void worker_run::take_lease_events()
     if (std::exception_ptr failure = heartbeat_->take_failure()) {
         on_fatal_error(std::move(failure));
     }
-    if (caller_) {
+    if (caller_ || !is_idle()) {
         listen_to_heartbeat();
     }
 }
 
 void worker_run::on_handled(std::shared_ptr<task> claimed, handled&& outcome, cancel_reason reason)
 {
-    const bool is_left_to_handler =
-        claimed->is_moved_away() ||
-        (claimed->lease().is_settled && outcome.how == handled::way::returned);
-    if (is_left_to_handler) {
+    prefetched_.on_handler_ended();
+    if (claimed->is_moved_away() || claimed->lease().has_ended()) {
         ++counts_.settled;
         if (reporter_) {
-            reporter_->record(*claimed, {}, end_of(claimed->lease().settled_as));
+            reporter_->record(*claimed, {}, end_of(claimed->lease().stage()));
         }
         heartbeat_->remove(claimed->lease());
     } else if (outcome.keeps_lease && reason == cancel_reason::none && can_keep_lease(*claimed)) {
@@ -236,7 +235,8 @@ verdict worker_run::decide_call(handled& outcome, cancel_reason reason)
 void worker_run::on_recorded(const task& claimed, const verdict& decision, task_end end)
 {
     heartbeat_->remove(claimed.lease());
-    claimed.lease().is_settled = true; // dropping a suspect must not release its lapsed lease
+    // Dropping a suspect must not release its lapsed lease.
+    claimed.lease().advance_to(backend::lease_stage::left);
     source->on_recorded(claimed, decision, end);
     if (reporter_) {
         reporter_->record(claimed, decision, end);
@@ -292,13 +292,13 @@ void worker_run::update()
     if (reporter_) {
         reporter_->set_busy_slots(handlers_.size());
     }
-    end_if_over();
+    advance_stop();
 }
 
 bool worker_run::may_launch()
 {
     const bool has_written = finisher_.take_has_written();
-    if (!finisher_.is_writing() || is_stopping_) {
+    if (!finisher_.is_writing() || !is_working()) {
         must_write_first_ = false;
         return true;
     }
@@ -315,7 +315,7 @@ void worker_run::claim_more()
         return;
     }
     const std::size_t max_count =
-        std::min(free_slots(), expects_suspects_ ? 1 : settings.concurrency);
+        std::min(free_slots(), quarantine_.expects_suspects() ? 1 : settings.concurrency);
     const std::size_t ahead = prefetched_.refill_size();
     // A drain is not over while handlers or their outcomes can still make more tasks due.
     if (settings.mode == run_mode::until_empty && is_idle()) {
@@ -341,7 +341,8 @@ std::size_t worker_run::free_slots() const noexcept
 
 void worker_run::stop(runtime::steady_time at)
 {
-    if (!std::exchange(is_stopping_, true)) {
+    if (is_working()) {
+        stage_ = run_stage::stopping;
         stopped_at_ = at;
         is_stop_requested = true;
         intake_.stop();
@@ -358,13 +359,17 @@ void worker_run::stop(runtime::steady_time at)
 void worker_run::cancel_handlers()
 {
     handlers_.cancel_all(cancel_reason::stopping);
-    set_deadline(settings.deadlines.hard, &worker_run::abandon_handlers);
+    set_deadline(settings.deadlines.hard, &worker_run::stop_waiting);
 }
 
-void worker_run::abandon_handlers()
+void worker_run::stop_waiting()
 {
-    is_past_hard_deadline_ = true;
-    handlers_.abandon_all();
+    if (stage_ == run_stage::stopping) {
+        stage_ = run_stage::overdue;
+    } else if (stage_ == run_stage::leaving) {
+        stage_ = run_stage::returned;
+    }
+    handlers_.mark_all_hung();
     finisher_.stop_waiting();
     request_update();
 }
@@ -384,16 +389,24 @@ void worker_run::set_deadline(std::chrono::nanoseconds since_stop, void (worker_
                           });
 }
 
-void worker_run::end_if_over()
+void worker_run::advance_stop()
 {
-    if (!is_stopping_ || !intake_.is_idle() || !is_idle() || !caller_) {
+    const bool may_leave = stage_ == run_stage::stopping
+                               ? is_idle()
+                               : stage_ == run_stage::overdue && finisher_.is_idle();
+    if (may_leave && intake_.is_idle()) {
+        leave();
+    }
+    if (stage_ != run_stage::returned) {
         return;
     }
-    deregister_worker();
-    if (!is_deregistering_ || is_past_hard_deadline_) {
-        deadline_.reset();
+    deadline_.reset();
+    finisher_.resume_waiting();
+    if (is_idle()) {
+        handlers_.stop_watching();
         heartbeat_->stop();
-        const std::unique_ptr<runtime::caller> caller = std::move(caller_);
+    }
+    if (const std::unique_ptr<runtime::caller> caller = std::move(caller_)) {
         caller->resume(std::move(failure_));
     }
 }

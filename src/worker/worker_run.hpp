@@ -5,6 +5,7 @@
 #include "worker/heartbeat.hpp"
 #include "worker/intake.hpp"
 #include "worker/prefetch_buffer.hpp"
+#include "worker/quarantine.hpp"
 #include "worker/reporter.hpp"
 #include "worker/run_context.hpp"
 #include "worker/running_handlers.hpp"
@@ -21,85 +22,6 @@
 #include <vector>
 
 namespace skein::worker {
-
-/// Runs a crash suspect (see `task::is_crash_suspect`) alone, so that it cannot lose its last
-/// attempt to another task's crash, nor cost other tasks an attempt. The run claims nothing
-/// meanwhile.
-///
-/// If handlers are running, the run gives the suspect back, waits for them, and claims it again. It
-/// then waits for the suspect. Both waits have a timeout, since a handler may take hours or may be
-/// waiting for another job of the same worker.
-class quarantine {
-public:
-    explicit quarantine(run_context& run) : run_(run) {}
-
-    /// Whether the run waits for its handlers, or for a suspect.
-    [[nodiscard]] bool is_active() const noexcept { return limit_ != nullptr; }
-
-    /// Whether a suspect may start while this many handlers are running.
-    [[nodiscard]] bool admits(std::size_t running) const noexcept
-    {
-        return running == 0 || has_timed_out_;
-    }
-
-    /// Starts a quarantine for `suspect`. If it is null, the run only waits for its handlers.
-    void begin(std::shared_ptr<task> suspect)
-    {
-        admitted_ = std::move(suspect);
-        wait_until_only(0);
-    }
-
-    /// Returns the suspect if it should start now, and ends the quarantine once its wait is over.
-    ///
-    /// `running` is the number of running handlers. `is_settled` says whether all outcomes have
-    /// been written, so that a crash would affect no other task.
-    [[nodiscard]] std::shared_ptr<task> advance(std::size_t running, bool is_settled)
-    {
-        has_timed_out_ = has_timed_out_ && running != 0;
-        if (!is_active() || !(is_settled || is_overdue_)) {
-            return nullptr;
-        }
-        if (admitted_) {
-            wait_until_only(running);
-        } else if (running <= tolerated_ || is_overdue_) {
-            has_timed_out_ = running != 0;
-            limit_.reset();
-        }
-        return std::exchange(admitted_, nullptr);
-    }
-
-    /// Ends the quarantine. Returns the suspect if it has not started.
-    [[nodiscard]] std::shared_ptr<task> lift() noexcept
-    {
-        limit_.reset();
-        return std::exchange(admitted_, nullptr);
-    }
-
-    /// Makes the next suspect wait again, even if the last wait timed out.
-    void on_claim_without_suspects() noexcept { has_timed_out_ = false; }
-
-private:
-    static constexpr std::chrono::minutes max_wait{5};
-
-    void wait_until_only(std::size_t running)
-    {
-        tolerated_ = running;
-        is_overdue_ = false;
-        limit_ = run_.set_alarm(max_wait, [this, weak = run_.weak_from_this()] {
-            if (const auto run = weak.lock()) {
-                is_overdue_ = true;
-                run->request_update();
-            }
-        });
-    }
-
-    run_context& run_;
-    std::shared_ptr<task> admitted_;
-    std::unique_ptr<skein::alarm> limit_;
-    std::size_t tolerated_ = 0; ///< the wait ends when at most this many handlers run
-    bool is_overdue_ = false;
-    bool has_timed_out_ = false;
-};
 
 /// One call of `skein::run`.
 ///
@@ -132,10 +54,21 @@ public:
     }
 
 private:
+    ///                  stop               all work has ended         the last report is written
+    ///     working ────────▶ stopping ───────────────────────▶ leaving ──────────────▶ returned
+    ///                          │                                 │ hard deadline         ▲
+    ///                          │ hard deadline                   └───────────────────────┤
+    ///                          └──────────▶ overdue ── the outcomes so far are written ──┘
+    ///
+    /// A run that has returned from `overdue` still keeps the leases of its hung handlers, and
+    /// writes their outcomes.
+    enum class run_stage { working, stopping, leaving, overdue, returned };
+
     void on_claimed(std::vector<std::shared_ptr<task>> claimed) override;
     void on_handled(std::shared_ptr<task> claimed, handled&& outcome,
                     cancel_reason reason) override;
-    void on_abandoned(std::shared_ptr<task> claimed, cancel_reason reason) override;
+    void on_hung_handlers_changed() override;
+    void on_time_skipped() override { heartbeat_->look_at_clocks(); }
     void give_back(std::shared_ptr<task> claimed) override;
     void on_recorded(const task& claimed, const verdict& decision, task_end end) override;
     void stop_extending(const task& claimed) override;
@@ -144,7 +77,7 @@ private:
 
     [[nodiscard]] std::shared_ptr<worker_run> self();
     void register_worker();
-    void deregister_worker();
+    void leave();
     void listen_to_heartbeat();
     void take_lease_events();
     [[nodiscard]] verdict decide_call(handled& outcome, cancel_reason reason);
@@ -160,32 +93,28 @@ private:
     [[nodiscard]] std::size_t free_slots() const noexcept;
     void stop(runtime::steady_time at);
     void cancel_handlers();
-    void abandon_handlers();
+    void stop_waiting();
     void set_deadline(std::chrono::nanoseconds since_stop, void (worker_run::*then)());
-    void end_if_over();
+    void advance_stop();
+    [[nodiscard]] bool is_working() const noexcept { return stage_ == run_stage::working; }
 
-    std::unique_ptr<runtime::caller> caller_; ///< null once the run has ended
+    std::unique_ptr<runtime::caller> caller_; ///< null once the run has returned
     const std::shared_ptr<heartbeat> heartbeat_ =
         std::make_shared<heartbeat>(source->engine(), source->shortest_lease());
     std::shared_ptr<reporter> reporter_; ///< null unless the worker is registered
     intake intake_{*this};
     running_handlers handlers_{*this};
     waiting_room waiting_room_{*this};
-    prefetch_buffer prefetched_{settings.prefetch};
+    prefetch_buffer prefetched_{*this};
     finisher finisher_{*this};
     quarantine quarantine_{*this};
-    /// Whether the last claim contained a crash suspect. One crash leaves many of them, and each
-    /// must run alone, so the run then claims one task at a time.
-    bool expects_suspects_ = false;
+    run_stage stage_ = run_stage::working;
     /// Whether a run that prefetches has yet to write the outcome of a task that must not be lost
     /// to a crash. No handler starts meanwhile.
     bool must_write_first_ = false;
     testing::drain_counts counts_;
     std::vector<testing::failed_attempt> failures_;
     bool is_update_posted_ = false;
-    bool is_stopping_ = false;
-    bool is_deregistering_ = false;
-    bool is_past_hard_deadline_ = false;
     runtime::steady_time stopped_at_;
     std::unique_ptr<skein::alarm> deadline_;
     std::exception_ptr failure_; ///< the first fatal error, which the caller receives

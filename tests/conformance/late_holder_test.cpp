@@ -93,11 +93,11 @@ TEST_F(LateHolder, IsNotAssumedForAParkedMessage)
     EXPECT_TRUE(db_.run(orders.try_claim()));
 }
 
-TEST_F(LateHolder, GetsOneMomentOnlyFromLongTransactionsThatLockAFile)
+TEST_F(LateHolder, GetsThreeMomentsOnlyFromLongTransactionsThatLockAFile)
 {
     const std::int64_t id = enqueue();
     const job held = claim_in_other_process();
-    if (db_.database().engine() == engine_kind::sqlite) {
+    for (int round = 0; round != 3 && db_.database().engine() == engine_kind::sqlite; ++round) {
         run_long_transaction();
         EXPECT_TRUE(is_empty());
     }

@@ -25,6 +25,7 @@ struct worker {
     std::size_t concurrency = 1;
     std::optional<instant> time_limit;
     std::stop_source stopper = {};
+    instant stopped_at = long_ago;
     std::size_t running = 0;    ///< handlers
     instant full_at = long_ago; ///< the last time at which it had no free slot, or had not started
 };

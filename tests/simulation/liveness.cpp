@@ -1,5 +1,7 @@
 #include "simulation/liveness.hpp"
 
+#include <skein/dead_letters.hpp>
+
 #include <algorithm>
 #include <ranges>
 #include <vector>
@@ -85,8 +87,7 @@ asio::awaitable<void> liveness::inspect(database db)
         const bool goes_on = earlier.contains(id) && earlier[id].attempts == attempts;
         waits_[id] = goes_on ? earlier[id] : wait{attempts, now};
         if (now - waits_[id].since >= patience) {
-            stage_.surroundings.note(name_of_job(id), explanation.reasons.front().what);
-            late_job_ = id;
+            late_job_ = explanation;
         }
     }
 }

@@ -16,8 +16,9 @@ namespace skein::simulation {
 /// Checks that work gets done, by asking the database as an operator would.
 class liveness {
 public:
-    /// How long a job may wait beside a free slot without a reason.
-    static constexpr instant patience = std::chrono::seconds{4};
+    /// How long a job may wait beside a free slot without a reason. A claim that waits on a server
+    /// notices a step of the clock only at its next poll, within 5 s.
+    static constexpr instant patience = std::chrono::seconds{6};
 
     liveness(const stage& parts, std::list<worker>& workers) : stage_(parts), workers_(workers) {}
 
@@ -28,7 +29,7 @@ public:
     [[nodiscard]] asio::awaitable<void> inspect(database db);
 
     /// A job that has waited for longer than `patience`, as of the last inspection.
-    [[nodiscard]] const std::optional<std::int64_t>& late_job() const { return late_job_; }
+    [[nodiscard]] const std::optional<job_explanation>& late_job() const { return late_job_; }
 
     /// Finds out whether all jobs, messages and events have been handled.
     [[nodiscard]] asio::awaitable<void> look_for_work(database db);
@@ -49,7 +50,7 @@ private:
     const stage stage_;
     std::list<worker>& workers_;
     std::map<std::int64_t, wait> waits_; ///< by job id
-    std::optional<std::int64_t> late_job_;
+    std::optional<job_explanation> late_job_;
     bool has_work_ = true;
 };
 

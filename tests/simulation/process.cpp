@@ -12,6 +12,8 @@
 
 namespace skein::simulation {
 
+constexpr std::size_t max_idle_handlers = 20'000;
+
 /// A thread that takes turns with the simulation's own.
 class process::plain_thread {
 public:
@@ -133,6 +135,8 @@ bool process::settle()
 {
     storage_.switch_to(name);
     bool has_run = false;
+    std::size_t known_events = world_.events();
+    std::size_t idle_handlers = 0;
     while (condition_ == condition::healthy || condition_ == condition::cut_off) {
         context_->restart();
         if (context_->poll_one() == 0) {
@@ -146,6 +150,12 @@ bool process::settle()
             }
         }
         has_run = true;
+        const bool has_progress = std::exchange(known_events, world_.events()) != world_.events();
+        idle_handlers = has_progress ? 0 : idle_handlers + 1;
+        if (idle_handlers == max_idle_handlers) {
+            world_.fail(name + " spins without getting anything done", {});
+            condition_ = condition::killed;
+        }
     }
     if (condition_ == condition::killed) {
         destroy();
@@ -189,6 +199,9 @@ void process::wake_sleepers()
         }
     }
     threads_.remove_if([](const plain_thread& thread) { return thread.has_ended(); });
+    if (condition_ == condition::killed) {
+        destroy();
+    }
 }
 
 asio::awaitable<void> process::sleep(instant length, std::stop_token stop)

@@ -60,6 +60,8 @@ public:
 
     /// A killed process runs no further handler, and releases nothing that it holds.
     void set_condition(condition next);
+    /// Makes it count as impaired until now.
+    void excuse() { recovered_at_ = world_.now(); }
     [[nodiscard]] condition state() const { return condition_; }
     [[nodiscard]] bool was_impaired_since(instant time) const;
 

@@ -32,10 +32,10 @@ new_job choose_job(const stage& parts, const queue& target, bool is_burst)
     enqueue_options options;
     options.priority = chance.one_of<std::int64_t>({0, 0, 0, 1});
     options.max_attempts = chance.one_of<std::int64_t>({1, 3, 6});
-    if (parts.plan.has_delays && chance.one_in(2)) {
+    if ((parts.plan.has_delays || is_burst) && chance.one_in(2)) {
         options.due = duration(chance.up_to(5s));
     }
-    if (parts.plan.has_keys && !chance.one_in(3)) {
+    if ((parts.plan.has_keys || is_burst) && !chance.one_in(3)) {
         options.concurrency = {.key = key, .limit = chance.one_in(8) ? 2 : 1};
         parts.book.set_limit(key, static_cast<std::size_t>(options.concurrency.limit));
         places.push_back(key);
@@ -82,7 +82,7 @@ asio::awaitable<void> burst(stage parts, database db)
     const job_filter of_bursts{.payload_contains = burst_place};
     const std::size_t cancelled = co_await target.cancel_many(of_bursts);
     if (cancelled == 0) {
-        const auto count = parts.surroundings.one_of<std::size_t>({100, 100, 1'500, 12'000});
+        const auto count = parts.surroundings.one_of<std::size_t>({50, 50, 500, 20'000});
         parts.surroundings.note("", "a burst of " + std::to_string(count) + " jobs is enqueued");
         const std::vector<new_job> jobs(count, choose_job(parts, target, true));
         co_await target.enqueue_many(jobs);
@@ -131,7 +131,7 @@ asio::awaitable<void> intervene(stage parts, database db)
 asio::awaitable<void> make_request(stage parts, database db)
 {
     world& chance = parts.surroundings;
-    if (parts.plan.has_bursts && chance.one_in(1 + 400 / parts.plan.ticks_per_request)) {
+    if (parts.plan.has_bursts && chance.one_in(1 + 800 / parts.plan.ticks_per_request)) {
         return burst(parts, std::move(db));
     }
     if (!parts.book.job_ids.empty() && chance.one_in(4)) {

@@ -284,6 +284,7 @@ void service::restart(worker& old)
 {
     stage_.surroundings.note("", old.name + " is asked to stop");
     old.stopper.request_stop();
+    old.stopped_at = stage_.surroundings.now();
     start_worker(*old.host, old.queue);
 }
 

@@ -172,6 +172,7 @@ private:
         }
         if (is_locked_) {
             world_.note("", "another program locks the file for " + in_seconds(length));
+            locked_at_ = world_.now();
             unlocks_at_ = world_.now() + length;
             after(length, [] {});
         }
@@ -233,6 +234,17 @@ private:
         host.backs_off_until = std::max(host.backs_off_until, world_.now() + 2 * length + 1s);
     }
 
+    /// A stop does not wait for a lock beyond its hard deadline, so the worker's leases may lapse.
+    void excuse_stopped_workers()
+    {
+        constexpr instant latest_hard_deadline = 7s;
+        for (const worker& runner : service_.workers()) {
+            if (runner.stopped_at + latest_hard_deadline >= locked_at_) {
+                runner.host->excuse();
+            }
+        }
+    }
+
     void after(instant length, std::function<void()> recovery)
     {
         recoveries_.emplace(world_.now() + length, std::move(recovery));
@@ -244,6 +256,7 @@ private:
         if (is_locked_ && world_.now() >= unlocks_at_) {
             world_.note("", "the file is free again");
             storage_->unlock();
+            excuse_stopped_workers();
             is_locked_ = false;
             disturbed_at_ = world_.now();
             world_.ring_short_alarms();
@@ -266,18 +279,21 @@ private:
     void check_liveness()
     {
         // A server's notifications, and the connection for them, come in real time.
-        const int looks = support::tested_engine() == engine_kind::postgres ? 100 : 1;
-        for (int look = 0; look != looks; ++look) {
+        const bool is_server = support::tested_engine() == engine_kind::postgres;
+        const auto real_deadline = std::chrono::steady_clock::now() + (is_server ? 5s : 0s);
+        while (true) {
             client_.spawn(liveness_.inspect(client_.db()));
             client_.settle();
-            if (!liveness_.late_job()) {
-                return;
+            if (!liveness_.late_job() || std::chrono::steady_clock::now() >= real_deadline) {
+                break;
             }
             std::this_thread::sleep_for(20ms);
             settle();
         }
-        if (const std::optional<std::int64_t> id = liveness_.late_job()) {
-            world_.fail(name_of_job(*id) + " waits beside a free slot", {name_of_job(*id)});
+        if (const std::optional<job_explanation>& late = liveness_.late_job()) {
+            const std::string name = name_of_job(late->job->id);
+            world_.note(name, late->reasons.back().what);
+            world_.fail(name + " waits beside a free slot", {name});
         }
     }
 
@@ -329,6 +345,7 @@ private:
     std::multimap<instant, std::function<void()>> recoveries_;
     bool is_requesting_ = false;
     bool is_locked_ = false;
+    instant locked_at_{};
     instant unlocks_at_{};
     instant disturbed_at_ = long_ago;
     int wall_steps_ = 0;

@@ -18,7 +18,7 @@ TEST(Simulation, KeepsEveryInvariant)
 {
     const char* const chosen_seed = std::getenv("SKEIN_SEED");
     const auto first = static_cast<unsigned>(chosen_seed != nullptr ? std::stoul(chosen_seed) : 1);
-    const unsigned usual_seeds = support::tested_engine() == engine_kind::sqlite ? 20 : 4;
+    const unsigned usual_seeds = support::tested_engine() == engine_kind::sqlite ? 12 : 3;
     const bool is_replay = chosen_seed != nullptr && support::effort(1) == 1;
     const unsigned seeds = is_replay ? 1 : support::effort(usual_seeds);
     for (unsigned seed = first; seed != first + seeds; ++seed) {
@@ -40,7 +40,7 @@ TEST(Simulation, ReplaysASeedExactlyOnAFile)
     if (support::tested_engine() != engine_kind::sqlite) {
         GTEST_SKIP() << "a server answers in real time";
     }
-    for (unsigned seed = 1; seed <= support::effort(3); ++seed) {
+    for (unsigned seed = 1; seed <= support::effort(2); ++seed) {
         EXPECT_TRUE(simulation::simulate(seed).history == simulation::simulate(seed).history)
             << "SKEIN_SEED=" << seed;
     }

@@ -14,7 +14,7 @@
 
 namespace {
 
-std::atomic<unsigned> entropy = 0;
+std::atomic<unsigned> next_jitter_seed = 0;
 
 } // namespace
 
@@ -24,7 +24,7 @@ std::atomic<unsigned> entropy = 0;
 // first pause with jitter.
 std::random_device::result_type std::random_device::_M_getval() // NOLINT
 {
-    return static_cast<result_type>(std::mt19937(entropy++)());
+    return static_cast<result_type>(std::mt19937(next_jitter_seed++)());
 }
 #endif
 
@@ -125,7 +125,7 @@ private:
 
 world::world(unsigned seed) : clock_(std::make_shared<simulated_clock>()), random_(seed)
 {
-    entropy = seed << 16U;
+    next_jitter_seed = seed << 16U;
 }
 
 std::shared_ptr<skein::clock> world::clock() const

@@ -58,6 +58,7 @@ public:
     /// The broken invariant, followed by the latest history of its subjects.
     [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
     [[nodiscard]] std::string history() const;
+    [[nodiscard]] std::size_t events() const { return history_.size(); }
 
 private:
     class simulated_clock;

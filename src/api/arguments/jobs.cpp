@@ -136,7 +136,9 @@ backend::queue_settings checked_settings(const queue_options& options)
 {
     checked([&] { core::require_max_attempts(options.max_attempts); });
     backend::queue_settings settings;
-    settings.visibility = checked_visibility(options.visibility);
+    if (options.visibility) {
+        settings.visibility = checked_visibility(*options.visibility);
+    }
     settings.max_attempts = options.max_attempts;
     if (options.keep_finished) {
         settings.keep_finished = checked_seconds("keep_finished", *options.keep_finished,

@@ -170,8 +170,14 @@ asio::awaitable<void> server_engine::send_until_settled(shared_batch current)
             put_heartbeats_first(groups);
             put_renewals_first(groups);
         }
+        const runtime::clock_reading sent_at = read_clocks();
+        for (const call_group& group : groups) {
+            for (const std::shared_ptr<waiter>& member : group.waiters) {
+                member->polled_at = sent_at;
+            }
+        }
         std::vector<call> calls = encode(*current);
-        const runtime::steady_time started_at = steady_now();
+        const runtime::steady_time started_at = sent_at.steady;
         const real_time really_started_at = std::chrono::steady_clock::now();
         set_sent(groups, true);
         const std::vector<outcome> outcomes = co_await current->link->run(std::move(calls));

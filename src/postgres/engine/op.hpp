@@ -181,6 +181,7 @@ public:
     bool has_lost_answer = false;
     /// Whether the last poll of its queue has stopped after a slice of cleaning up.
     bool is_search_unfinished = false;
+    runtime::clock_reading polled_at; ///< just before its last poll was sent
 
 private:
     const runtime::timeout timeout_;

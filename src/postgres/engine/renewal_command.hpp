@@ -35,18 +35,14 @@ public:
         return required_schema()->encode_renewal(*required_schema(), clock_, renewal_);
     }
 
-    void decode(rows row) override { new_end_ = row.next() ? row.real(0) : 0; }
+    void decode(rows /*row*/) override {}
 
-    void committed() noexcept override
-    {
-        grace_.note_renewed(required_schema()->name, renewal_, new_end_);
-    }
+    void committed() noexcept override { grace_.note_renewed(required_schema()->name, renewal_); }
 
 private:
     runtime::lease_grace& grace_;
     const runtime::lease_renewal renewal_;
     const std::optional<double> clock_;
-    double new_end_ = 0;
 };
 
 } // namespace skein::postgres

@@ -33,7 +33,7 @@ struct schema_module {
     std::shared_ptr<const schema_module> base = {};
     /// The table prefix of a transport; otherwise empty.
     std::string prefix = {};
-    /// Makes the call that renews its lapsed leases, and returns their new end. Null if it has
+    /// Makes the call that renews its lapsed leases. Null if it has
     /// none.
     call (*encode_renewal)(const schema_module& self, std::optional<double> clock,
                            const runtime::lease_renewal& renewal) = nullptr;

@@ -61,10 +61,8 @@ void append_statements(std::string& text, const std::vector<std::string>& statem
 call encode_job_renewal(const schema_module& /*self*/, std::optional<double> clock,
                         const runtime::lease_renewal& renewal)
 {
-    return sql::queue::finish::renew_lapsed.unprepared({.clock = clock,
-                                                        .look_back = renewal.look_back.count(),
-                                                        .previous_end = renewal.previous_end,
-                                                        .length = renewal_seconds});
+    return sql::queue::finish::renew_lapsed.unprepared(
+        {.clock = clock, .look_back = renewal.look_back.count(), .length = renewal_seconds});
 }
 
 call encode_lock_renewal(const schema_module& /*self*/, std::optional<double> clock,
@@ -79,11 +77,9 @@ call encode_lock_renewal(const schema_module& /*self*/, std::optional<double> cl
 call encode_message_renewal(const schema_module& self, std::optional<double> clock,
                             const runtime::lease_renewal& renewal)
 {
-    return prefixed_call(sql::transport::renew_lapsed, self.prefix,
-                         {.clock = clock,
-                          .look_back = renewal.look_back.count(),
-                          .previous_end = renewal.previous_end,
-                          .length = renewal_seconds});
+    return prefixed_call(
+        sql::transport::renew_lapsed, self.prefix,
+        {.clock = clock, .look_back = renewal.look_back.count(), .length = renewal_seconds});
 }
 
 } // namespace

@@ -153,6 +153,6 @@ WHERE m.relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_sch
         OR EXISTS (SELECT FROM pg_attribute WHERE attrelid = g.oid AND attname = 'turn'))
 ORDER BY t.prefix;
 
--- name: renew_lapsed(clock: real?, look_back: real, previous_end: real?, length: real)
+-- name: renew_lapsed(clock: real?, look_back: real, length: real)
 --     -> one real
-SELECT skein_harel_renew_lapsed(:clock, :look_back, :previous_end, :length) AS new_end;
+SELECT skein_harel_renew_lapsed(:clock, :look_back, :length) AS new_end;

@@ -37,8 +37,11 @@ struct parameter {
     /// Lists are not compared, because only INSERTs need this.
     [[nodiscard]] bool operator==(const parameter& other) const noexcept
     {
-        return type == other.type && integer == other.integer && real == other.real &&
-               text == other.text;
+        if (type != other.type) {
+            return false;
+        }
+        return type == kind::text ? text == other.text
+                                  : integer == other.integer && real == other.real;
     }
 };
 

@@ -74,9 +74,7 @@ bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, w
     started_ = time_.steady_now();
     space_.begin_write();
     batch current(owner_, database_, time_, waiters, events_, op_savepoint_);
-    if (owner_.grace().look() && !owner_.options().read_only) {
-        renew_lapsed_leases(current);
-    }
+    renew_lapsed_leases(current);
     if (!owner_.queue_overdue_heartbeats() && waiters_go_first_) {
         serve_queues(waiters, current);
     }
@@ -85,6 +83,9 @@ bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, w
     // strand.
     do {
         run_writes(writes, current);
+        if (waiters.has_dirty()) {
+            renew_lapsed_leases(current); // the clock may have stepped during the writes
+        }
         serve_queues(waiters, current);
     } while (can_continue() && owner_.take_late_arrivals());
     if (has_lost_lock_) {
@@ -134,6 +135,9 @@ bool committer::begin()
 void committer::renew_lapsed_leases(batch& batch)
 {
     runtime::lease_grace& grace = owner_.grace();
+    if (!grace.look() || owner_.options().read_only) {
+        return;
+    }
     for (const store::schema* const target : owner_.renewer().schemas()) {
         const std::optional<runtime::lease_renewal> renewal =
             grace.renewal_for(target->record.name);

@@ -243,7 +243,9 @@ bool file_engine::write_batch()
         file_->lock.pause();
         return true;
     }
+    is_lock_taken_ = true;
     const bool has_run = file_->commits.run(file_->pending_writes, file_->waiters);
+    is_lock_taken_ = !has_run;
     if (file_->commits.take_lack_of_space()) {
         file_->checkpoints.make_room();
     }
@@ -344,6 +346,7 @@ void file_engine::fail_everything(const error& failure)
         events().emit_storage(storage_event::batch_failed{failed, failure});
     }
     file_->lock.end_wait();
+    is_lock_taken_ = false;
     for (const auto& op : file_->pending_writes) {
         op->complete(std::make_exception_ptr(failure));
     }
@@ -392,6 +395,7 @@ bool file_engine::has_more() const
 void file_engine::release() noexcept
 {
     self_.reset();
+    is_lock_taken_ = false;
     for (const std::shared_ptr<write_op>& op : file_->pending_writes) {
         op->complete(std::make_exception_ptr(closed()));
     }

@@ -19,6 +19,7 @@
 #include <skein/asio.hpp>
 #include <skein/database_options.hpp>
 
+#include <atomic>
 #include <deque>
 #include <filesystem>
 #include <memory>
@@ -68,13 +69,14 @@ public:
         return renewer_;
     }
 
+    [[nodiscard]] bool is_write_lock_taken() const noexcept override { return is_lock_taken_; }
+
     [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }
 
     [[nodiscard]] const database_options& options() const noexcept { return options_; }
 
     // For the committer and the checkpointer, on the strand.
 
-    using runtime::engine::events;
     using runtime::engine::grace;
     using runtime::engine::time;
 
@@ -146,6 +148,7 @@ private:
     std::unique_ptr<open_file> file_;
     object_registry registry_;
     lease_renewer renewer_;
+    std::atomic<bool> is_lock_taken_ = false;
     std::shared_ptr<runtime::engine> self_; ///< set while closing waits for a read thread
 };
 

@@ -5,10 +5,8 @@
 #include "sqlite/engine/engine.hpp"
 #include "sqlite/sql/lapsed_leases.hpp"
 
-#include <algorithm>
 #include <cmath>
 #include <cstdint>
-#include <optional>
 
 namespace skein::sqlite::engine {
 
@@ -17,7 +15,6 @@ namespace {
 /// In epoch seconds.
 struct renewal_times {
     double since = 0;
-    std::optional<double> previous_end;
     double new_end = 0;
 };
 
@@ -28,12 +25,8 @@ std::int64_t rounded_up(double time) noexcept
 
 void renew_job_leases(session& db, const renewal_times& times)
 {
-    std::int64_t first_end = rounded_up(std::floor(times.since));
-    if (times.previous_end) {
-        first_end = std::max(first_end, rounded_up(*times.previous_end) + 1);
-    }
-    sql::lapsed_leases::renew_jobs(db,
-                                   {.first_end = first_end, .new_end = rounded_up(times.new_end)});
+    sql::lapsed_leases::renew_jobs(db, {.first_end = rounded_up(std::floor(times.since)),
+                                        .new_end = rounded_up(times.new_end)});
 }
 
 void renew_named_locks(session& db, const renewal_times& times)
@@ -44,12 +37,8 @@ void renew_named_locks(session& db, const renewal_times& times)
 
 void renew_message_leases(session& db, const renewal_times& times)
 {
-    double first_end = times.since;
-    if (times.previous_end) {
-        first_end = std::max(first_end, std::nextafter(*times.previous_end, times.new_end));
-    }
     sql::lapsed_leases::renew_messages(
-        db, {.first_end = first_end, .new_end = times.new_end, .parked = core::parked_marker});
+        db, {.first_end = times.since, .new_end = times.new_end, .parked = core::parked_marker});
 }
 
 } // namespace
@@ -78,12 +67,8 @@ void lease_renewer::renew(const store::schema& target, const runtime::lease_rene
         return;
     }
     const double now = runtime::to_epoch(batch.now());
-    renewal_times times{.since = now - renewal.look_back.count(),
-                        .previous_end = renewal.previous_end,
-                        .new_end = now + duration(runtime::lease_grace::length).count()};
-    if (times.previous_end > times.new_end) {
-        times.previous_end.reset(); // the clock has been set back
-    }
+    const renewal_times times{.since = now - renewal.look_back.count(),
+                              .new_end = now + duration(runtime::lease_grace::length).count()};
     if (&target == &store::main_schema()) {
         renew_job_leases(file.to_write(target), times);
         if (renewal.follows_step) {
@@ -92,9 +77,8 @@ void lease_renewer::renew(const store::schema& target, const runtime::lease_rene
     } else {
         renew_message_leases(file.to_write(target), times);
     }
-    batch.after_commit([&target, &grace, renewal, end = times.new_end] {
-        grace.note_renewed(target.record.name, renewal, end);
-    });
+    batch.after_commit(
+        [&target, &grace, renewal] { grace.note_renewed(target.record.name, renewal); });
 }
 
 } // namespace skein::sqlite::engine

@@ -19,6 +19,9 @@ constexpr std::chrono::seconds max_sleep{60};
 // Clocks drift; a larger change of their offset means that the wall clock was set.
 constexpr duration min_clock_step = std::chrono::milliseconds{100};
 
+// While something falls due later, a step of the wall clock may make it due at any moment.
+constexpr std::chrono::seconds clock_check_interval{1};
+
 /// How long to sleep until `due`, at most `max_sleep`. A plain difference could overflow.
 std::chrono::nanoseconds sleep_until(clock::wall_time due, clock::wall_time now)
 {
@@ -452,8 +455,10 @@ void wait_alarm::set(runtime::steady_time latest)
     const clock::wall_time wall = clock_.wall_now();
     const runtime::steady_time steady = clock_.steady_now();
     runtime::steady_time at = std::min(latest, steady + max_sleep);
-    if (const auto due = waiters_.next_due(tables_, wall)) {
-        at = std::min(at, steady + sleep_until(*due, wall));
+    // What is due already waits for the end of the pause, or the alarm would ring without end.
+    const bool is_pausing = latest != runtime::steady_time::max();
+    if (const auto due = waiters_.next_due(tables_, wall); due && (*due > wall || !is_pausing)) {
+        at = std::min({at, steady + sleep_until(*due, wall), steady + clock_check_interval});
     }
     if (const auto limit = waiters_.next_deadline()) {
         at = std::min(at, *limit);

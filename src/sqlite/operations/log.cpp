@@ -6,6 +6,7 @@
 
 #include <concepts>
 #include <span>
+#include <type_traits>
 
 namespace skein::sqlite::operations {
 
@@ -39,11 +40,13 @@ void emit_appended(engine::batch& batch, const log_handle& log, std::int64_t num
     });
 }
 
-template <class Result>
+/// `Entries` is `backend::new_event` or `backend::new_events`.
+template <class Entries>
 class append_op final : public grouped_write_op {
+    static constexpr bool is_single = std::same_as<Entries, backend::new_event>;
+
 public:
-    append_op(log_handle log, backend::new_events entries)
-        : log_(std::move(log)), entries_(std::move(entries))
+    append_op(log_handle log, Entries&& added) : log_(std::move(log)), entries_(std::move(added))
     {
         if constexpr (!is_single) {
             result.reserve(entries_.size());
@@ -64,7 +67,7 @@ public:
         rows.reserve(group.size());
         for (const engine::write_op* const op : group) {
             const auto& member = static_cast<const append_op&>(*op);
-            for (const backend::new_event& entry : member.entries_) {
+            for (const backend::new_event& entry : member.entries()) {
                 rows.push_back({.name = member.log_->id.name,
                                 .payload = entry.payload,
                                 .key = entry.key,
@@ -77,15 +80,23 @@ public:
         std::span<const std::int64_t> remaining = numbers;
         for (engine::write_op* const op : group) {
             auto& member = static_cast<append_op&>(*op);
-            member.after_insert(batch, remaining.first(member.entries_.size()));
-            remaining = remaining.subspan(member.entries_.size());
+            const std::size_t count = member.entries().size();
+            member.after_insert(batch, remaining.first(count));
+            remaining = remaining.subspan(count);
         }
     }
 
-    Result result{};
+    std::conditional_t<is_single, std::int64_t, std::vector<std::int64_t>> result{};
 
 private:
-    static constexpr bool is_single = std::same_as<Result, std::int64_t>;
+    [[nodiscard]] std::span<const backend::new_event> entries() const noexcept
+    {
+        if constexpr (is_single) {
+            return {&entries_, 1};
+        } else {
+            return {entries_.data(), entries_.size()};
+        }
+    }
 
     void after_insert(engine::batch& batch, std::span<const std::int64_t> numbers)
     {
@@ -97,13 +108,13 @@ private:
         batch.notify_waiters_by_prefix(log_->wait_key_prefix);
         if (batch.is_observed()) {
             for (std::size_t index = 0; index != numbers.size(); ++index) {
-                emit_appended(batch, log_, numbers[index], entries_[index]);
+                emit_appended(batch, log_, numbers[index], entries()[index]);
             }
         }
     }
 
     log_handle log_;
-    backend::new_events entries_;
+    Entries entries_;
 };
 
 /// Waits until there are entries after a cursor. Waiters with the same cursor share a wait queue
@@ -179,14 +190,16 @@ stream_event public_event(sql::log::entry_row&& row)
             runtime::from_seconds(row.created_at), headers_of_entry(row)};
 }
 
-template <class Result>
-runtime::request<Result> append_to_log(log_handle log, backend::new_events entries)
+runtime::request<std::int64_t> append_to_log(log_handle log, backend::new_event&& entry)
 {
-    return std::make_shared<append_op<Result>>(std::move(log), std::move(entries));
+    return std::make_shared<append_op<backend::new_event>>(std::move(log), std::move(entry));
 }
 
-template runtime::request<std::int64_t> append_to_log(log_handle, backend::new_events);
-template runtime::request<std::vector<std::int64_t>> append_to_log(log_handle, backend::new_events);
+runtime::request<std::vector<std::int64_t>> append_to_log(log_handle log,
+                                                          backend::new_events&& entries)
+{
+    return std::make_shared<append_op<backend::new_events>>(std::move(log), std::move(entries));
+}
 
 template <class Entry>
 runtime::request<std::shared_ptr<backend::log_page<Entry>>>

@@ -32,10 +32,13 @@ using log_handle = std::shared_ptr<const file_log>;
 
 [[nodiscard]] stream_event public_event(sql::log::entry_row&& row);
 
-/// Appends entries, all or none. `Result` is `std::int64_t` for the number of a single entry, or a
-/// vector for the numbers of all.
-template <class Result>
-[[nodiscard]] runtime::request<Result> append_to_log(log_handle log, backend::new_events entries);
+/// Appends one entry. The result is its number.
+[[nodiscard]] runtime::request<std::int64_t> append_to_log(log_handle log,
+                                                           backend::new_event&& entry);
+
+/// Appends entries, all or none. The result has their numbers.
+[[nodiscard]] runtime::request<std::vector<std::int64_t>>
+append_to_log(log_handle log, backend::new_events&& entries);
 
 /// See `backend::followed_log::next_page`. `Entry` is `stream_event` or `notification`.
 template <class Entry>

@@ -44,9 +44,8 @@ file_channel::next_page(const backend::log_cursor& cursor, std::size_t max_count
 runtime::request<std::int64_t> file_channel::notify(std::string payload,
                                                     std::optional<std::string> headers) const
 {
-    backend::new_events entries;
-    entries.push_back({std::nullopt, std::move(payload), std::move(headers)});
-    return append_to_log<std::int64_t>(log(), std::move(entries));
+    return append_to_log(log(),
+                         backend::new_event{std::nullopt, std::move(payload), std::move(headers)});
 }
 
 asio::awaitable<backend::log_cursor> file_channel::end() const

@@ -40,7 +40,7 @@ runtime::request<file_topic::page_handle> file_topic::next_page(const backend::l
 
 runtime::request<std::vector<std::int64_t>> file_topic::publish(backend::new_events events) const
 {
-    return append_to_log<std::vector<std::int64_t>>(log(), std::move(events));
+    return append_to_log(log(), std::move(events));
 }
 
 namespace {

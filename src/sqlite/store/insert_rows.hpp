@@ -7,6 +7,7 @@
 #include <iterator>
 #include <span>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 // Inserts many rows with one statement, in which a row costs a third to a half as much.
@@ -21,26 +22,31 @@ class row_values {
 public:
     /// `arguments_for(item)` returns the query's struct of parameters. Its texts are not copied.
     template <class Items, class ArgumentsFor>
-    row_values(const Items& items, const ArgumentsFor& arguments_for) : rows_(std::size(items))
+    row_values(const Items& items, const ArgumentsFor& arguments_for)
+        : rows_(std::size(items)),
+          columns_(std::tuple_size_v<decltype(arguments_for(*std::begin(items)).values())>),
+          values_(rows_ * columns_)
     {
+        parameter* next = values_.data();
         for (const auto& item : items) {
-            const auto values = arguments_for(item).values();
-            values_.reserve(rows_ * values.size());
-            values_.insert(values_.end(), values.begin(), values.end());
+            for (const parameter& value : arguments_for(item).values()) {
+                *next++ = value;
+            }
         }
     }
 
     [[nodiscard]] std::size_t rows() const noexcept { return rows_; }
-    [[nodiscard]] std::size_t columns() const noexcept { return values_.size() / rows_; }
+    [[nodiscard]] std::size_t columns() const noexcept { return columns_; }
 
     /// The values of `count` rows, from the row `first` on.
     [[nodiscard]] std::span<const parameter> slice(std::size_t first, std::size_t count) const
     {
-        return std::span(values_).subspan(first * columns(), count * columns());
+        return std::span(values_).subspan(first * columns_, count * columns_);
     }
 
 private:
     std::size_t rows_;
+    std::size_t columns_;
     std::vector<parameter> values_;
 };
 

@@ -64,7 +64,8 @@ TEST_F(QueueSweep, ClaimFindsAJobBehindThousandsThatFallDueAndAreHeld)
     db_.run(queue_.enqueue_many(std::vector<new_job>(2500, held)));
     const std::int64_t of_other_tenant = enqueue("3", {.due = 6s});
     db_.advance(6s);
-    EXPECT_EQ(claim().id(), of_other_tenant);
+    const job taken = claim();
+    EXPECT_EQ(taken.id(), of_other_tenant);
     EXPECT_TRUE(is_empty());
 }
 

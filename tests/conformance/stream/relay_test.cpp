@@ -363,6 +363,18 @@ TEST_F(Relay, CancelsASinkAtItsTimeLimitAndTriesAgain)
     EXPECT_EQ(saved("r"), 1);
 }
 
+TEST_F(Relay, CancelsItsSinkWhenItsLockHasRunOut)
+{
+    publish_many(1);
+    support::gate broker(db_.context());
+    const auto take = [&](std::string_view, const stream_event&) { return broker.pass(); };
+    const auto relay = db_.launch(stream_.relay("r", take, {.lock_ttl = 3s}));
+    db_.run(db_.database().close());
+    ASSERT_EQ(broker.waiting(), 1);
+    db_.pass(5s, 500ms);
+    EXPECT_EQ(broker.waiting(), 0);
+}
+
 TEST_F(Relay, CancelsASinkAtTheSoftDeadlineOfAStop)
 {
     publish_many(1);

@@ -217,6 +217,17 @@ TEST_F(Heartbeat, KeepsAWorkerFromClaimingItsOwnMessageAfterAJump)
     EXPECT_EQ(gate_.waiting(), 1);
 }
 
+TEST_F(Heartbeat, KeepsAHandlerThroughTwoJumpsBetweenItsUsualExtensions)
+{
+    enqueue();
+    start_worker(queue_, {.concurrency = 1, .visibility = 30s});
+    for (int round = 0; round != 2; ++round) {
+        jump();
+        db_.pass(2s, 100ms);
+        EXPECT_EQ(gate_.waiting(), 1);
+    }
+}
+
 TEST_F(Heartbeat, ExtendsWithinASecondOfAJump)
 {
     const std::int64_t id = enqueue();

@@ -186,6 +186,35 @@ TEST_F(WorkerLease, OfWhatTheHandlerHasSettledIsNoNews)
     stop(run);
 }
 
+TEST_F(WorkerLease, HandlerCannotMakeItShorterThanTheWorkers)
+{
+    enqueue();
+    const auto handler = [this](job& held) -> asio::awaitable<void> {
+        co_await held.extend(0s);
+        co_await gate_.pass();
+    };
+    auto run = start(handler, {.visibility = 30s});
+    EXPECT_EQ(ends(), "130");
+    db_.pass(5s, 1s);
+    EXPECT_EQ(gate_.waiting(), 1);
+    gate_.open();
+}
+
+TEST_F(WorkerLease, HeartbeatKeepsTheLongerEndThatAHandlerHasSet)
+{
+    enqueue();
+    const auto handler = [this](job& held) -> asio::awaitable<void> {
+        co_await held.extend(100s);
+        co_await gate_.pass();
+    };
+    auto run = start(handler, {.visibility = 30s});
+    db_.pass(70s, 10s);
+    EXPECT_EQ(ends(), "200");
+    db_.advance(10s);
+    EXPECT_EQ(ends(), "210");
+    gate_.open();
+}
+
 TEST_F(WorkerLease, GoesOnDuringAStop)
 {
     auto run = start_waiting(1, {.visibility = 3s, .soft_deadline = 60s, .hard_deadline = 60s});

@@ -38,7 +38,8 @@ tried job_claim::attempt(plain_engine& engine)
 /// Returns false if a prefetch has stopped.
 bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
 {
-    const std::int64_t length = wish_.visibility.value_or(queue->settings().visibility);
+    const std::int64_t length =
+        wish_.visibility.value_or(queue->settings().lease_length(wish_.has_heartbeats));
     while (result.size() < wish_.max_count) {
         if (wish_.is_prefetch && (payload_bytes_ >= core::max_prefetched_bytes ||
                                   queue->jobs().stops_prefetch(queue->name(), queue->now()))) {

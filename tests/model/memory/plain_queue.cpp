@@ -70,7 +70,7 @@ plain_queue::attach(core::job_fence fence) const
         const kept_job* const job = of->jobs().find_held(held);
         return job != nullptr && job->queue == of->name()
                    ? std::make_shared<backend::job_lease>(of, job->claimed(),
-                                                          of->settings().visibility)
+                                                          of->settings().lease_length())
                    : nullptr;
     });
 }

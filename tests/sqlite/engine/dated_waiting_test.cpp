@@ -96,14 +96,14 @@ TEST_F(DatedWaiting, TakesTheDateOfALookThatACommitHasCaused)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(DatedWaiting, NoticesAStepBackWhenItsAlarmRings)
+TEST_F(DatedWaiting, NoticesAStepBackWithinASecond)
 {
     const auto waiting = start(empty_limit(10s));
     step(-1h);
     const statement_counter statements(db_.handle());
-    pass(9s);
     EXPECT_EQ(looks(statements), 0U);
     db_.advance(1s);
+    EXPECT_EQ(looks(statements), 1U);
     EXPECT_TRUE(waiting.is_done());
 }
 

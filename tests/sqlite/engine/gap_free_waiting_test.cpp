@@ -161,6 +161,7 @@ protected:
     {
         db_.advance(1ms);
         db_.advance(1ms);
+        db_.advance(2s); // what a holder gets whose lease has ended while the file was locked
         ASSERT_TRUE(claim.is_done()) << "missed the end of a lease after statement " << boundary;
         message served = claim.result();
         EXPECT_EQ(served.payload(), "leased");

@@ -76,6 +76,9 @@ protected:
 
 TEST_P(WalReset, LosesNoCommitThatRestartsTheLogDuringACheckpoint)
 {
+    // After creating tables, the engine reads the file before its checkpoint, and so sees the
+    // commit.
+    db_.run(db_.database().transport().publish("g", "creates the tables"));
     watch_unfetch(db_.handle());
     observer_->after_next_commit = [&] {
         other_.sql("INSERT INTO orders VALUES (1); PRAGMA wal_checkpoint");

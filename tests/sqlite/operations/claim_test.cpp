@@ -263,6 +263,8 @@ TEST_F(DeadHolder, EndsTheWaitOnceItsDeadLetterCanBeWritten)
     EXPECT_FALSE(waiting.is_done());
     other_.sql("COMMIT");
     db_.advance(1s);
+    EXPECT_FALSE(waiting.is_done()) << "the lock may have kept a living holder from its heartbeat";
+    db_.pass(4s, 1s);
     EXPECT_EQ(error_of(waiting), worker_died);
 }
 

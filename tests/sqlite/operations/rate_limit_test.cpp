@@ -78,10 +78,11 @@ TEST_P(PermitClock, SetBackCostsAFewStatementsOnce)
     const waits waiting = start_takes(limit, 1000);
     step_back();
     const statement_counter statements(db_.handle());
-    pass(9s);
-    EXPECT_EQ(statements.count("_rate_limits"), 0U) << "it was not due yet";
     pass(1s);
-    EXPECT_LE(statements.count("_rate_limits"), 6U);
+    const std::size_t for_the_step = statements.count("_rate_limits");
+    EXPECT_LE(for_the_step, 6U);
+    pass(8s);
+    EXPECT_EQ(statements.count("_rate_limits"), for_the_step) << "nothing else was due yet";
 }
 
 TEST_P(PermitClock, OfAnotherProcessThatIsFarAheadFreezesNobodyByItsCommits)

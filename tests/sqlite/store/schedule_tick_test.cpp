@@ -7,6 +7,8 @@ namespace {
 
 using namespace skein::core;
 using namespace skein::sqlite::store;
+using skein::missed_moments;
+using skein::overlap_policy;
 using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;

@@ -29,7 +29,9 @@ public:
               backend::job_claim_request request, runtime::timeout timeout)
         : waiter(queue_schema(), timeout), owner_(std::move(owner)), targets_(targets),
           request_(std::move(request)),
-          prefetch_key_(request_.is_prefetch ? "prefetch " + targets_.wait_key : std::string())
+          worker_key_(request_.has_heartbeats
+                          ? (request_.is_prefetch ? "prefetch " : "worker ") + targets_.wait_key
+                          : std::string())
     {
         result.reserve(1);
     }
@@ -46,7 +48,7 @@ public:
 
     const std::string& wait_key() const noexcept override
     {
-        return request_.is_prefetch ? prefetch_key_ : targets_.wait_key;
+        return request_.has_heartbeats ? worker_key_ : targets_.wait_key;
     }
     std::size_t size() const noexcept override { return request_.max_count; }
 
@@ -102,7 +104,7 @@ private:
         arguments.clock = targets_.queues.front()->clock_argument();
         for (const server_queue* const queue : targets_.queues) {
             arguments.queues.add(queue->name());
-            arguments.visibilities.add(queue->settings().visibility);
+            arguments.visibilities.add(queue->settings().lease_length(request_.has_heartbeats));
         }
         for (const std::shared_ptr<waiter>& claim : waiters) {
             const auto& request = static_cast<const job_claim&>(*claim).request_;
@@ -125,8 +127,10 @@ private:
                                   .run_at = row.run_at,
                                   .had_lapsed = row.had_lapsed,
                                   .metadata = {std::move(row.headers), std::move(row.checkpoint)}};
-        const std::int64_t length = request_.visibility.value_or(queue.settings().visibility);
+        const std::int64_t length =
+            request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
+        lease->note_grant(polled_at, duration(length));
         lease->held_since = queue.engine()->observed_now();
         result.push_back(backend::job_lease::make_job(std::move(lease)));
     }
@@ -134,7 +138,9 @@ private:
     const std::shared_ptr<const backend::claim_source> owner_;
     const claim_targets& targets_;
     const backend::job_claim_request request_;
-    const std::string prefetch_key_;
+    /// Only claims with the same default length of a lease, and the same rule to stop, share a
+    /// call.
+    const std::string worker_key_;
     swept_jobs swept_;
 };
 
@@ -175,7 +181,7 @@ void claim_targets::add(const server_queue& queue)
 {
     queues.push_back(&queue);
     // The key includes the visibility, since two handles of one queue may differ in it.
-    wait_key += ' ' + std::to_string(queue.settings().visibility) + ' ' +
+    wait_key += ' ' + std::to_string(queue.settings().visibility.value_or(-1)) + ' ' +
                 std::to_string(queue.name().size()) + ':' + queue.name();
 }
 
@@ -220,7 +226,7 @@ server_queue::attach(core::job_fence fence) const
             .run_at = row->run_at,
             .metadata = {std::move(row->headers), std::move(row->checkpoint)}};
         return std::make_shared<backend::job_lease>(owner, std::move(claimed),
-                                                    owner->settings().visibility);
+                                                    owner->settings().lease_length());
     };
     return make_query(queue_schema(), std::move(lookup), to_lease);
 }

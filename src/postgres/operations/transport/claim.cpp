@@ -119,6 +119,7 @@ bool message_claim::decode(rows row)
         had_lapsed_.push_back(claimed.had_lapsed);
         auto lease = std::make_shared<backend::message_lease>(
             transport_, std::move(claimed), request_.visibility, request_.counts_attempt);
+        lease->note_grant(polled_at, duration(request_.visibility));
         lease->held_since = transport_->engine()->observed_now();
         result.push_back(backend::message_lease::make_message(std::move(lease)));
     }

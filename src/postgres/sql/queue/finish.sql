@@ -33,6 +33,6 @@ WHERE id = :id AND worker = :worker AND attempts = :attempt
 RETURNING
     CASE WHEN :progress::float8 IS NOT NULL THEN skein_announce_progress(queue, id)::text END;
 
--- name: renew_lapsed(clock: real?, look_back: real, previous_end: real?, length: real)
+-- name: renew_lapsed(clock: real?, look_back: real, length: real)
 --     -> one real
-SELECT skein_renew_lapsed_jobs(:clock, :look_back, :previous_end, :length) AS new_end;
+SELECT skein_renew_lapsed_jobs(:clock, :look_back, :length) AS new_end;

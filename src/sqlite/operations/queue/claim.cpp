@@ -149,7 +149,7 @@ bool job_claim_waiter::can_share_claim_with(const job_claim_waiter& other) const
 
 std::int64_t job_claim_waiter::visibility_in(const file_queue& queue) const noexcept
 {
-    return request_.visibility.value_or(queue.settings().visibility);
+    return request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
 }
 
 /// Takes from the queues in order of preference, and goes on to the next only if one is exhausted.
@@ -305,7 +305,7 @@ std::shared_ptr<backend::job_lease> read_lease(session& db, const file_queue& qu
     claimed.run_at = live->run_at;
     claimed.metadata = store::find_claim_metadata(db, fence.id);
     return std::make_shared<backend::job_lease>(queue.self(), std::move(claimed),
-                                                queue.settings().visibility);
+                                                queue.settings().lease_length());
 }
 
 } // namespace

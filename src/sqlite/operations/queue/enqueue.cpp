@@ -28,6 +28,9 @@ public:
     /// Enqueues the collected jobs, and sets their results.
     void flush(session& db, std::int64_t now)
     {
+        if (jobs_.empty()) {
+            return;
+        }
         const std::vector<std::int64_t> ids = store::enqueue_jobs(db, jobs_, now);
         for (std::size_t index = 0; index != ids.size(); ++index) {
             *results_[index] = {ids[index]};

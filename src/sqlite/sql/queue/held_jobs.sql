@@ -55,7 +55,8 @@ _skein_limited_jobs WHERE queue = :queue AND key = :key
 -- name: find_slot(queue: text, key: text, slots: int, priority: int, run_at: int) -> one int
 -- Where a new job that is due belongs, so that it can be inserted there. That costs a fraction of
 -- what the triggers need to move it. It stays a candidate for them if a pause would hold it, or if
--- it may displace another job. There is no row unless the key has this limit.
+-- it may displace another job. There is no row unless the key has this limit and the triggers are
+-- installed. A stored limit does not prove that they are, because skein 0.3 may have written it.
 --
 -- A key cannot have more jobs than there are ids between the first and the last job of any key, which
 -- saves counting them under a high limit.
@@ -70,7 +71,8 @@ SELECT CASE
             FROM {{jobs_of_key}} AND place = :SLOT_GRANTED ORDER BY priority, run_at DESC LIMIT 1)
         THEN :SLOT_BLOCKED
     ELSE :SLOT_CANDIDATE END
-FROM _skein_job_limits WHERE queue = :queue AND key = :key AND most = :slots;
+FROM _skein_job_limits WHERE queue = :queue AND key = :key AND most = :slots
+    AND EXISTS (SELECT 1 FROM main._skein_meta WHERE name = 'held_jobs');
 
 -- name: add_new_job(id: int, queue: text, key: text, place: int, priority: int, run_at: int)
 INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)

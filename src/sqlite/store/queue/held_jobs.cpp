@@ -31,8 +31,6 @@ slice_outcome move_paused_jobs(session& db, std::string_view queue, std::int64_t
 
 slot_state admit_limited_job(session& db, const limited_job& job, std::int64_t now)
 {
-    // A stored limit does not prove that the triggers exist, because skein 0.3 may have written it.
-    install_triggers(db, optional_triggers::held_jobs);
     const auto find_slot = [&] {
         return held_jobs_sql::find_slot(db, {.queue = job.queue,
                                              .key = job.limit.key,
@@ -42,6 +40,7 @@ slot_state admit_limited_job(session& db, const limited_job& job, std::int64_t n
     };
     std::optional<std::int64_t> slot = find_slot();
     if (!slot) {
+        install_triggers(db, optional_triggers::held_jobs);
         held_jobs_sql::set_limit(
             db, {.queue = job.queue, .key = job.limit.key, .slots = job.limit.max_concurrent});
         slot = find_slot();

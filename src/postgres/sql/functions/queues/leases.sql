@@ -186,14 +186,12 @@ END $$;
 -- Gives the holders of leases `length` seconds; see runtime/lease_grace.hpp. Returns the new end. It
 -- passes over locked jobs, as claims do, and does nothing for a role that may only enqueue.
 CREATE OR REPLACE FUNCTION skein_renew_lapsed_jobs(clock DOUBLE PRECISION, look_back DOUBLE PRECISION,
-    previous_end DOUBLE PRECISION, length DOUBLE PRECISION)
+    length DOUBLE PRECISION)
 RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
 DECLARE
     now CONSTANT DOUBLE PRECISION := skein_instant(clock);
     new_end CONSTANT BIGINT := ceil(now + length);
-    -- A previous end that lies further ahead is from before the clock was set back.
-    first_end CONSTANT BIGINT := greatest(floor(now - look_back),
-        CASE WHEN previous_end <= now + length THEN ceil(previous_end) + 1 END);
+    first_end CONSTANT BIGINT := floor(now - look_back);
 BEGIN
     IF has_table_privilege('skein_jobs', 'UPDATE') THEN
         UPDATE skein_jobs j SET leased_until = new_end WHERE j.id = ANY (ARRAY(

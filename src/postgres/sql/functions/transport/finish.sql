@@ -147,7 +147,7 @@ END $$;
 
 -- Does for messages what `skein_renew_lapsed_jobs` does for jobs. A parked group has no holder.
 CREATE OR REPLACE FUNCTION skein_harel_renew_lapsed(clock DOUBLE PRECISION, look_back DOUBLE PRECISION,
-    previous_end DOUBLE PRECISION, length DOUBLE PRECISION)
+    length DOUBLE PRECISION)
 RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
 DECLARE
     now CONSTANT DOUBLE PRECISION := skein_instant(clock);
@@ -160,7 +160,6 @@ BEGIN
     lapsed := ARRAY(SELECT g.ctid FROM harel_transport_groups g
         WHERE g.locked_by IS NOT NULL AND g.lock_expiry >= now - look_back AND g.lock_expiry < new_end
             AND g.locked_by <> '__parked__'
-            AND (previous_end BETWEEN g.lock_expiry AND new_end) IS NOT TRUE
         FOR NO KEY UPDATE SKIP LOCKED);
     IF lapsed <> '{}' THEN
         PERFORM skein_harel_follow_clock(now);
