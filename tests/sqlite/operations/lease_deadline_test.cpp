@@ -13,10 +13,7 @@ using namespace skein;
 /// One job with a single attempt runs on a lease of three seconds.
 class LeaseThatRunsOut : public conformance::worker_lease_fixture {
 protected:
-    LeaseThatRunsOut()
-    {
-        other_program_.sql("UPDATE _honker_live SET max_attempts = 1");
-    }
+    LeaseThatRunsOut() { other_program_.sql("UPDATE _honker_live SET max_attempts = 1"); }
 
     ~LeaseThatRunsOut() override
     {
