@@ -75,7 +75,8 @@ namespace skein::inline v0_3 {
 ///
 /// If the outcome cannot be written, `run` retries after growing pauses for as long as the database
 /// is locked or out of reach. If the database refuses the outcome, for example because the disk is
-/// full, `run` gives up when the lease has run out. The job is then claimed and run once more.
+/// full, `run` gives up when the lease has run out. During a stop it gives up in either case, when
+/// the lease has run out or at `hard_deadline`. The job is then claimed and run once more.
 ///
 /// **If the process dies**, each job that it had claimed has used an attempt. A job whose lease has
 /// lapsed gets its last attempt alone: `run` waits for its other handlers, and claims nothing until
@@ -90,7 +91,8 @@ namespace skein::inline v0_3 {
 /// (another worker has claimed the job, or it was cancelled), the handler is cancelled and its
 /// outcome no longer affects the job. If handlers block the thread until the lease of a job that
 /// has not begun has run out, that job is given back. A handler may make its lease longer with
-/// `extend`, but not shorter than the worker's.
+/// `extend`, but not shorter than the worker's. A heartbeat that is made while that call is under
+/// way may undo the longer lease.
 ///
 /// **If a lease cannot be extended** before it runs out by the worker's own clock, the handler is
 /// cancelled, because another worker may now claim the job. Unless one has done so, the job is

@@ -22,8 +22,8 @@ namespace skein::worker {
 /// only that one waits.
 ///
 /// After a failed write, each task is retried separately, with backoff: for as long as the
-/// database is locked or out of reach, and otherwise until its lease has run out. If the database
-/// refuses an outcome that has a result, the outcome is retried without the result,
+/// database is locked or out of reach, and otherwise, or during a stop, until its lease has run
+/// out. If the database refuses an outcome that has a result, the outcome is retried without it,
 /// because the work itself is done.
 ///
 /// At the hard deadline of a stop, the run no longer waits for locks. An outcome that another
