@@ -58,15 +58,20 @@ struct unique_options {
 ///
 /// A job runs from its claim until it is acknowledged, given back, made a dead letter, or
 /// cancelled. If its worker dies, it keeps its place until it is claimed again or, after its last
-/// attempt, becomes a dead letter. While a key is full, its other jobs are held, so that they do
-/// not delay jobs with other keys. The next one in claim order gets the first free place.
+/// attempt, becomes a dead letter. While a key is full, its other jobs are held. The next one in
+/// claim order gets the first free place.
+///
+/// Keys take turns: a job that was held goes behind the jobs of its priority that are ready. So a
+/// job of another key waits only for jobs that are ready or running, however long the backlogs
+/// are. A program that claims with a statement of its own obeys the limits, but not the turns.
 struct concurrency_options {
     /// Up to 1,000 bytes. Absent: the job is not limited.
     required<std::optional<text_ref>> key;
 
-    /// How many jobs with the key run at once; at least 1. The latest value given for a key applies
-    /// to all its jobs. Some calls count the jobs that have a slot, so a limit of many thousands
-    /// costs more once they are in use.
+    /// How many jobs with the key run at once, unless `queue::configure` has stored a limit for the
+    /// key or for the queue's keys; at least 1. The latest value given for a key applies to all its
+    /// jobs. Some calls count the jobs that have a slot, so a limit of many thousands costs more
+    /// once they are in use.
     std::int64_t limit = 1;
 };
 

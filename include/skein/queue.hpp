@@ -15,6 +15,7 @@
 #include <skein/payload.hpp>
 #include <skein/progress_callback.hpp>
 #include <skein/queue_choice.hpp>
+#include <skein/queue_settings.hpp>
 #include <skein/range_of.hpp>
 #include <skein/transaction.hpp>
 
@@ -36,7 +37,8 @@ namespace skein::inline v0_3 {
 
 class dead_letters;
 
-/// How a queue treats its jobs. These options belong to the handle; the file does not store them.
+/// How a queue treats its jobs. These options belong to the handle; for those that the database
+/// stores, see `queue::configure`.
 struct queue_options {
     /// How long a claimed job is leased unless the claim says otherwise. Zero or more; choose it
     /// longer than the work takes. Absent: 5 minutes, but less under `run`, which has heartbeats;
@@ -388,6 +390,37 @@ public:
 
     /// Returns whether the queue is paused.
     [[nodiscard]] asio::awaitable<bool> is_paused() const;
+
+    /// Replaces the queue's stored settings. They apply to the next claim of every process, and
+    /// claims that wait are woken. An absent member lifts its limit, so `configure({})` lifts all.
+    /// Jobs that are running go on, even if they are now too many.
+    ///
+    /// Returns: false when the queue had these settings already.
+    /// Throws: `errc::invalid_argument` for a limit or a rate that is not positive.
+    /// Cost: a new `key_concurrency` is applied to 500 keys at once, and claims apply it to the
+    /// others. Meanwhile no claim of skein exceeds it, but a key may stay below it.
+    [[nodiscard]] asio::awaitable<bool> configure(queue_settings settings) const;
+
+    /// Replaces the stored settings of one concurrency key in the same way, whether or not the key
+    /// has jobs. They take precedence over `queue_settings::key_concurrency`, and over the limit
+    /// that producers give.
+    ///
+    /// `key`: up to 1,000 bytes.
+    /// Cost: a higher limit releases up to 500 jobs at once, and claims release the others.
+    [[nodiscard]] asio::awaitable<bool> configure(std::string_view key,
+                                                  key_settings settings) const;
+
+    /// Returns the stored settings of the queue. All members are absent if it has none.
+    [[nodiscard]] asio::awaitable<queue_settings> settings() const;
+
+    /// Returns the settings that are stored for one key itself, without the queue's default.
+    [[nodiscard]] asio::awaitable<key_settings> settings(std::string_view key) const;
+
+    /// Lists the keys that have settings, in the order of their names.
+    ///
+    /// Throws: `errc::invalid_argument` for a limit of zero.
+    [[nodiscard]] asio::awaitable<list_page<configured_key>>
+    configured_keys(list_options options = {}) const;
 
     /// Makes dead letters of all jobs that have expired or whose last lease has lapsed. Jobs that a
     /// worker still holds are left alone. Claims do this too, even while they wait, so you need it

@@ -14,19 +14,20 @@
 #include <skein/transaction.hpp>      // commits your own writes together with skein's
 
 // Queues and jobs
-#include <skein/claim_options.hpp> // who claims a job, and for how long
-#include <skein/dead_letters.hpp>  // lists, redrives and purges jobs that have failed
-#include <skein/fence.hpp>         // identifies a claim, to pass it to another process
-#include <skein/job.hpp>           // a claimed job: ack, retry, fail, snooze
-#include <skein/job_filter.hpp>    // selects jobs for lists and bulk operations
-#include <skein/job_info.hpp>      // a job as the database holds it
-#include <skein/job_keys.hpp>      // due times, unique keys and concurrency keys
-#include <skein/job_progress.hpp>  // the progress that a worker reports
-#include <skein/job_state.hpp>     // the states of a job, and the outcomes of its changes
-#include <skein/queue.hpp>         // enqueues, claims, lists and changes jobs
-#include <skein/queue_choice.hpp>  // claims from several queues, in order of preference
-#include <skein/results.hpp>       // stores the results of jobs, and waits for them
-#include <skein/time_to_live.hpp>  // how long a result is kept
+#include <skein/claim_options.hpp>  // who claims a job, and for how long
+#include <skein/dead_letters.hpp>   // lists, redrives and purges jobs that have failed
+#include <skein/fence.hpp>          // identifies a claim, to pass it to another process
+#include <skein/job.hpp>            // a claimed job: ack, retry, fail, snooze
+#include <skein/job_filter.hpp>     // selects jobs for lists and bulk operations
+#include <skein/job_info.hpp>       // a job as the database holds it
+#include <skein/job_keys.hpp>       // due times, unique keys and concurrency keys
+#include <skein/job_progress.hpp>   // the progress that a worker reports
+#include <skein/job_state.hpp>      // the states of a job, and the outcomes of its changes
+#include <skein/queue.hpp>          // enqueues, claims, lists and changes jobs
+#include <skein/queue_choice.hpp>   // claims from several queues, in order of preference
+#include <skein/queue_settings.hpp> // stored limits and rates of a queue and its keys
+#include <skein/results.hpp>        // stores the results of jobs, and waits for them
+#include <skein/time_to_live.hpp>   // how long a result is kept
 
 // Workers and handlers
 #include <skein/backoff.hpp>         // pauses between attempts, with jitter

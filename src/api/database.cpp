@@ -86,7 +86,7 @@ skein::transport database::transport(const transport_options& options) const
 skein::queue database::queue(std::string_view name, const queue_options& options) const
 {
     const driver& impl = driver::of(*this);
-    const backend::queue_settings settings = arguments::checked_settings(options);
+    const backend::queue_defaults settings = arguments::checked_settings(options);
     return skein::queue(impl.make_queue(arguments::owned_name("name", name), settings));
 }
 

@@ -1,6 +1,7 @@
 #include "backend/queue.hpp"
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
+#include "api/arguments/rate_limits.hpp"
 #include "api/bulk.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
@@ -320,6 +321,43 @@ asio::awaitable<bool> queue::resume() const
 asio::awaitable<bool> queue::is_paused() const
 {
     return runtime::await_verb(state_->engine(), [&] { return state_->is_paused(); });
+}
+
+asio::awaitable<bool> queue::configure(queue_settings settings) const
+{
+    return runtime::await_verb(state_->engine(), [&] {
+        arguments::require_settings(settings);
+        return state_->configure(settings);
+    });
+}
+
+asio::awaitable<bool> queue::configure(std::string_view key, key_settings settings) const
+{
+    return runtime::await_verb(state_->engine(), [&] {
+        arguments::require_settings(settings);
+        return state_->configure_key(arguments::owned_name("key", key), settings);
+    });
+}
+
+asio::awaitable<queue_settings> queue::settings() const
+{
+    return runtime::await_verb(state_->engine(), [&] { return state_->find_settings(); });
+}
+
+asio::awaitable<key_settings> queue::settings(std::string_view key) const
+{
+    return runtime::await_verb(state_->engine(), [&] {
+        return state_->find_key_settings(arguments::owned_name("key", key));
+    });
+}
+
+asio::awaitable<list_page<configured_key>> queue::configured_keys(list_options options) const
+{
+    return runtime::await_verb(state_->engine(), [&] {
+        const std::int64_t limit = arguments::checked_limit(options.limit);
+        return state_->configured_keys(
+            arguments::owned_condition(*state_->engine(), "after", options.after), limit);
+    });
 }
 
 asio::awaitable<std::size_t> queue::sweep_expired() const

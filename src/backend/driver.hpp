@@ -84,7 +84,7 @@ public:
     [[nodiscard]] virtual std::shared_ptr<const transport>
     make_transport(transport_settings settings) const = 0;
     [[nodiscard]] virtual std::shared_ptr<const queue>
-    make_queue(std::string name, queue_settings settings) const = 0;
+    make_queue(std::string name, queue_defaults settings) const = 0;
     [[nodiscard]] virtual std::shared_ptr<const results> make_results() const = 0;
     [[nodiscard]] virtual std::shared_ptr<const named_lock>
     make_lock(lock_settings settings) const = 0;

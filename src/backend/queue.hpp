@@ -69,7 +69,7 @@ using job_updates = runtime::small_vector<job_update>;
 }
 
 /// The checked form of `queue_options`. Times are in seconds.
-struct queue_settings {
+struct queue_defaults {
     std::optional<std::int64_t> visibility;
     std::int64_t max_attempts = 0;
     std::optional<std::int64_t> keep_finished;
@@ -119,7 +119,7 @@ private:
 class queue : public claim_source {
 public:
     [[nodiscard]] virtual const std::string& name() const noexcept = 0;
-    [[nodiscard]] const queue_settings& settings() const noexcept { return settings_; }
+    [[nodiscard]] const queue_defaults& settings() const noexcept { return settings_; }
 
     [[nodiscard]] std::vector<const queue*> queues() const final { return {this}; }
 
@@ -190,6 +190,18 @@ public:
     /// Like `sweep`, but as a single operation, for use inside a transaction.
     [[nodiscard]] virtual runtime::request<std::size_t> sweep_at_once() const = 0;
 
+    // Stored settings, which have been checked. Writing them says whether they have changed.
+
+    [[nodiscard]] virtual runtime::request<bool> configure(queue_settings settings) const = 0;
+    [[nodiscard]] virtual runtime::request<bool> configure_key(std::string key,
+                                                               key_settings settings) const = 0;
+    [[nodiscard]] virtual runtime::request<queue_settings> find_settings() const = 0;
+    [[nodiscard]] virtual runtime::request<key_settings>
+    find_key_settings(std::string key) const = 0;
+    /// The cursor of a page is its last key, if more may follow.
+    [[nodiscard]] virtual runtime::request<list_page<configured_key>>
+    configured_keys(std::optional<std::string> after, std::int64_t limit) const = 0;
+
     // Dead letters.
 
     [[nodiscard]] virtual runtime::request<std::optional<job_info>>
@@ -206,13 +218,13 @@ public:
     remove_dead_letters(core::dead_letter_filter filter, core::retention_limits limits) const = 0;
 
 protected:
-    queue(std::shared_ptr<runtime::engine> engine, queue_settings settings)
+    queue(std::shared_ptr<runtime::engine> engine, queue_defaults settings)
         : claim_source(std::move(engine)), settings_(settings)
     {
     }
 
 private:
-    const queue_settings settings_;
+    const queue_defaults settings_;
 };
 
 /// The progress that a handler has reported and that has not been written yet. The handler sets it

@@ -28,6 +28,11 @@ paced public_pace(const core::pace& pace)
     return {pace.permits, std::chrono::microseconds(pace.per), pace.burst};
 }
 
+core::pace stored_pace(const paced& rate)
+{
+    return {rate.permits, runtime::to_microseconds(rate.per), rate.burst};
+}
+
 rate_limit::rate_limit(std::shared_ptr<runtime::engine> engine, rate_limit_settings settings)
     : engine_(std::move(engine)), settings_(std::move(settings)), key_(key_of(settings_))
 {

@@ -26,6 +26,7 @@ struct rate_limit_settings {
 };
 
 [[nodiscard]] paced public_pace(const core::pace& pace);
+[[nodiscard]] core::pace stored_pace(const paced& rate);
 
 /// What `rate_limit::read_turn_times` has found, in epoch microseconds. A missing row is absent.
 struct turn_times {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/exact_time.hpp"
+
 #include <skein/clock.hpp>
 
 #include <algorithm>
@@ -103,6 +105,17 @@ struct timeout {
         return limits::min();
     }
     return clock::wall_time(std::chrono::microseconds{microseconds});
+}
+
+[[nodiscard]] inline core::exact_time to_exact_time(clock::wall_time time) noexcept
+{
+    return core::exact_time::from_microseconds(to_microseconds(time));
+}
+
+/// The inverse conversion. Clamps to the range of a time point.
+[[nodiscard]] inline clock::wall_time from_exact_time(core::exact_time time) noexcept
+{
+    return from_microseconds(time.microseconds());
 }
 
 /// Converts a positive duration, rounding up. Clamps to the largest value.

@@ -173,6 +173,11 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     expect_refused("drain", [&] { return skein::testing::drain(queue, handler); });
     expect_refused("pause", [&] { return queue.pause(); });
     expect_refused("resume", [&] { return queue.resume(); });
+    expect_refused("configure", [&] { return queue.configure({}); });
+    expect_refused("configure", [&] { return queue.configure("key", {}); });
+    expect_refused("settings", [&] { return queue.settings(); });
+    expect_refused("settings", [&] { return queue.settings("key"); });
+    expect_refused("configured_keys", [&] { return queue.configured_keys(); });
     expect_refused("is_paused", [&] { return queue.is_paused(); });
     expect_refused("claim", [&] { return queue.claim(); });
     expect_refused("try_claim", [&] { return queue.try_claim(); });

@@ -132,10 +132,10 @@ std::int64_t checked_visibility(duration visibility)
     return checked_seconds("visibility", visibility, accepted_length::zero_or_more);
 }
 
-backend::queue_settings checked_settings(const queue_options& options)
+backend::queue_defaults checked_settings(const queue_options& options)
 {
     checked([&] { core::require_max_attempts(options.max_attempts); });
-    backend::queue_settings settings;
+    backend::queue_defaults settings;
     if (options.visibility) {
         settings.visibility = checked_visibility(*options.visibility);
     }

@@ -25,7 +25,7 @@ namespace skein::arguments {
 /// Returns the length of a lease in seconds.
 [[nodiscard]] std::int64_t checked_visibility(duration visibility);
 
-[[nodiscard]] backend::queue_settings checked_settings(const queue_options& options);
+[[nodiscard]] backend::queue_defaults checked_settings(const queue_options& options);
 
 /// Throws unless the job's texts fit into a row of `limit` bytes.
 void require_room(std::size_t limit, std::string_view queue, std::string_view payload,

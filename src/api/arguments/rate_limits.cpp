@@ -1,7 +1,6 @@
 #include "api/arguments/rate_limits.hpp"
 
 #include "api/arguments/common.hpp"
-#include "runtime/time.hpp"
 
 #include <skein/error.hpp>
 
@@ -31,9 +30,18 @@ backend::rate_limit_settings checked_algorithm(const Algorithm& options)
     settings.per = checked_seconds("per", options.per, accepted_length::more_than_zero);
     if constexpr (std::same_as<Algorithm, paced>) {
         require_positive("burst", options.burst);
-        settings.pace = {options.permits, runtime::to_microseconds(options.per), options.burst};
+        settings.pace = backend::stored_pace(options);
     }
     return settings;
+}
+
+template <class Settings>
+void require_limit_and_rate(const Settings& settings)
+{
+    require_positive("concurrency", settings.concurrency.value_or(1));
+    if (settings.rate) {
+        checked_algorithm(*settings.rate);
+    }
 }
 
 } // namespace
@@ -45,6 +53,17 @@ backend::rate_limit_settings checked_rate_limit(std::string_view name,
         std::visit([](const auto& algorithm) { return checked_algorithm(algorithm); }, options);
     settings.name = owned_name("name", name);
     return settings;
+}
+
+void require_settings(const queue_settings& settings)
+{
+    require_limit_and_rate(settings);
+    require_positive("key_concurrency", settings.key_concurrency.value_or(1));
+}
+
+void require_settings(const key_settings& settings)
+{
+    require_limit_and_rate(settings);
 }
 
 } // namespace skein::arguments

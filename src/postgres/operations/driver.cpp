@@ -85,7 +85,7 @@ public:
     }
 
     std::shared_ptr<const backend::queue>
-    make_queue(std::string name, backend::queue_settings settings) const override
+    make_queue(std::string name, backend::queue_defaults settings) const override
     {
         return std::make_shared<server_queue>(server_, name, settings);
     }

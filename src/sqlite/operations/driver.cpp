@@ -112,7 +112,7 @@ public:
     }
 
     std::shared_ptr<const backend::queue>
-    make_queue(std::string name, backend::queue_settings settings) const override
+    make_queue(std::string name, backend::queue_defaults settings) const override
     {
         return std::make_shared<operations::file_queue>(file_, name, settings);
     }

@@ -17,7 +17,7 @@ namespace skein::memory {
 class plain_queue final : public backend::queue {
 public:
     plain_queue(const std::shared_ptr<plain_engine>& engine, std::string_view name,
-                backend::queue_settings settings)
+                backend::queue_defaults settings)
         : queue(engine, settings), jobs_(engine->jobs()), name_(name)
     {
     }

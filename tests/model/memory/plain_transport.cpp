@@ -211,7 +211,7 @@ runtime::request<bool> plain_transport::adopt_unprefixed_tables() const
 std::shared_ptr<const backend::queue> plain_transport::make_queue(std::string_view name) const
 {
     return std::make_shared<plain_queue>(std::static_pointer_cast<plain_engine>(engine()), name,
-                                         backend::queue_settings{});
+                                         backend::queue_defaults{});
 }
 
 } // namespace skein::memory

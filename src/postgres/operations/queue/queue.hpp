@@ -33,7 +33,7 @@ struct claim_targets {
 class server_queue final : public backend::queue {
 public:
     server_queue(const std::shared_ptr<server_engine>& engine, std::string_view name,
-                 backend::queue_settings settings)
+                 backend::queue_defaults settings)
         : queue(engine, settings), name_(name), source_(queue_source(name))
     {
         targets_.add(*this);

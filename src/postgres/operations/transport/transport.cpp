@@ -236,7 +236,7 @@ std::shared_ptr<const backend::worker_registry> server_transport::make_registry(
 std::shared_ptr<const backend::queue> server_transport::make_queue(std::string_view name) const
 {
     return std::make_shared<server_queue>(std::static_pointer_cast<server_engine>(engine()), name,
-                                          backend::queue_settings{});
+                                          backend::queue_defaults{});
 }
 
 } // namespace skein::postgres

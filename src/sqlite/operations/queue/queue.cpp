@@ -3,7 +3,7 @@
 namespace skein::sqlite::operations {
 
 file_queue::file_queue(const std::shared_ptr<engine::file_engine>& engine, std::string_view name,
-                       backend::queue_settings settings)
+                       backend::queue_defaults settings)
     : queue(engine, settings), source(queue_source_of(*engine, std::string(name))),
       target_{{this}, source, source->wait_key}
 {

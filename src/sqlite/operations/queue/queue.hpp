@@ -30,7 +30,7 @@ struct claim_target {
 class file_queue final : public backend::queue {
 public:
     file_queue(const std::shared_ptr<engine::file_engine>& engine, std::string_view name,
-               backend::queue_settings settings);
+               backend::queue_defaults settings);
 
     const std::string& name() const noexcept override { return source->name; }
     bool is_same_as(const backend::queue& other) const noexcept override;

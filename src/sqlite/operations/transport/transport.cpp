@@ -204,7 +204,7 @@ std::shared_ptr<const backend::worker_registry> file_transport::make_registry() 
 std::shared_ptr<const backend::queue> file_transport::make_queue(std::string_view name) const
 {
     return std::make_shared<file_queue>(std::static_pointer_cast<engine::file_engine>(engine()),
-                                        name, backend::queue_settings{});
+                                        name, backend::queue_defaults{});
 }
 
 namespace {
