@@ -7,6 +7,9 @@ CREATE OR REPLACE FUNCTION skein_min_bigint() RETURNS BIGINT LANGUAGE sql IMMUTA
 
 CREATE OR REPLACE FUNCTION skein_max_bigint() RETURNS BIGINT LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 9223372036854775807';
 
+-- The value of `core::earliest_true_time`: a clock that shows an earlier time has not been set.
+CREATE OR REPLACE FUNCTION skein_earliest_true_time() RETURNS BIGINT LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 1767225600';
+
 -- How many rows one transaction of a bulk operation changes.
 CREATE OR REPLACE FUNCTION skein_slice_size() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 500';
 

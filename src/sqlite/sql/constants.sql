@@ -4,6 +4,9 @@
 -- The due time of a held job: in the year 9999, so that no program takes the job.
 .parameter set :HELD_UNTIL 253402300797
 
+-- The value of `core::earliest_true_time`: a clock that shows an earlier time has not been set.
+.parameter set :EARLIEST_TRUE_TIME 1767225600
+
 -- Where a job stands in its concurrency key: the column place of _skein_limited_jobs. See
 -- migrations/held_jobs.
 .parameter set :SLOT_NONE 0

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <cstdint>
+
+namespace skein::core {
+
+/// 2026-01-01 00:00:00 UTC. This code did not exist then, so a clock that shows an earlier time
+/// has not been set. The time of the build would be closer, but builds must be reproducible.
+/// Both engines repeat the value in their `constants.sql`.
+inline constexpr std::int64_t earliest_true_time = 1'767'225'600;
+
+/// Whether `stored` was read from a clock that has been set since. Such a time says nothing about
+/// the age of a row, so nothing may expire or be deleted because of it. While the clock itself
+/// shows such a time, as a manual clock may, all times count as true.
+[[nodiscard]] constexpr bool is_untrue_time(std::int64_t stored, std::int64_t now) noexcept
+{
+    return stored < earliest_true_time && now >= earliest_true_time;
+}
+
+} // namespace skein::core
