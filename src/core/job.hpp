@@ -32,6 +32,14 @@ struct claim_metadata {
     std::optional<std::string> checkpoint;
 };
 
+/// What has become of the earlier claims of a job.
+struct attempt_history {
+    /// The claims that do not count as attempts: those that were given back, and all those before
+    /// a redrive or a new payload. Each has raised the stored `max_attempts` by one.
+    std::int64_t uncounted = 0;
+    std::int64_t lapses = 0; ///< the attempts whose lease has lapsed
+};
+
 /// A claimed job. Times are epoch seconds.
 struct claimed_job {
     job_fence fence;
@@ -42,6 +50,7 @@ struct claimed_job {
     std::int64_t run_at = 0;           ///< when it was due
     bool had_lapsed = false;           ///< whether the claim took over a lapsed lease
     claim_metadata metadata = {};
+    attempt_history history = {};
 };
 
 /// Whether a job may be leased before it has a slot. The crash of another job would cost it that

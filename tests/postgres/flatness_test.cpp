@@ -25,7 +25,7 @@ constexpr clock::wall_time start_time{100'000'000min};
 
 std::string job_claim(const std::string& time)
 {
-    return "skein_claim_batch(" + time + ", '{q}', '{300}', '{w}', '{NULL}')";
+    return "skein_claim_jobs(" + time + ", '{q}', '{300}', '{w}', '{NULL}')";
 }
 
 std::string message_claim(const std::string& time)

@@ -81,7 +81,7 @@ constexpr std::array calls_in_transactions{
 };
 
 constexpr std::array other_calls{
-    "skein_claim_batch(1000, '{q}', '{300}', '{w}', '{}')",
+    "skein_claim_jobs(1000, '{q}', '{300}', '{w}', '{}')",
     "skein_remove_dead_letters('{5}')",
     "skein_find_end(1000, 1)",
     "skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",

@@ -126,7 +126,8 @@ private:
                                   .claim_expires_at = row.leased_until,
                                   .run_at = row.run_at,
                                   .had_lapsed = row.had_lapsed,
-                                  .metadata = {std::move(row.headers), std::move(row.checkpoint)}};
+                                  .metadata = {std::move(row.headers), std::move(row.checkpoint)},
+                                  .history = {row.uncounted, row.lapses}};
         const std::int64_t length =
             request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);

@@ -3,20 +3,21 @@
 
 -- row: claim_row(number: int, pause: real?, queue_index: int, id: int, payload: text,
 --     attempts: int, max_attempts: int, leased_until: int, run_at: int, claimed_at: int,
---     headers: text?, checkpoint: text?, had_lapsed: bool, dead_payload: text?)
+--     headers: text?, checkpoint: text?, had_lapsed: bool, uncounted: int, lapses: int,
+--     dead_payload: text?)
 -- `functions/queues/claim.sql` describes the rows.
 
 -- name: claim(clock: real?, queues: text[], visibilities: int[], workers: text[],
 --     lease_lengths: int[], is_prefetch: bool) -> many claim_row
 SELECT c.*, NULL::text AS dead_payload
-FROM skein_claim_batch(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch) AS c;
+FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch) AS c;
 
 -- name: claim_observed(clock: real?, queues: text[], visibilities: int[], workers: text[],
 --     lease_lengths: int[], is_prefetch: bool) -> many claim_row
 -- The same with the payload of a new dead letter, whose kind an observer gets.
 SELECT c.*, CASE WHEN c.number = 0 THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = c.id) END
     AS dead_payload
-FROM skein_claim_batch(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch) AS c;
+FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch) AS c;
 
 -- name: attach(queue: text, id: int, worker: text, attempt: int?)
 --     -> one (payload: text, max_attempts: int, leased_until: int, run_at: int, claimed_at: int,

@@ -66,7 +66,7 @@ BEGIN
     RETURN QUERY
     SELECT job.id, skein_unescaped(job.payload), job.attempts, job.max_attempts,
         skein_unescaped(job.headers), to_timestamp(job.leased_until)
-    FROM skein_claim_batch(NULL, ARRAY[skein_checked_name('queue', skein_required('queue', queue))],
+    FROM skein_claim_jobs(NULL, ARRAY[skein_checked_name('queue', skein_required('queue', queue))],
         ARRAY[ceil(skein_checked_visibility(visibility))::bigint],
         array_fill(skein_escaped(skein_required('worker', worker)),
             ARRAY[skein_checked_number('max_count', max_count, 1, 1000)::integer]), '{}') AS job

@@ -69,11 +69,11 @@ END $$;
 -- * A last row with the `number` 0, if there were too few jobs. Its `pause` is the seconds until
 --   time alone may make a job claimable, or `skein_unfinished_pause()` if a sweep or the
 --   assignment of slots has more to do.
-CREATE OR REPLACE FUNCTION skein_claim_batch(clock DOUBLE PRECISION, queues TEXT[], visibilities BIGINT[],
+CREATE OR REPLACE FUNCTION skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT[], visibilities BIGINT[],
     workers TEXT[], lease_lengths BIGINT[], is_prefetch BOOLEAN = false)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
     attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT, claimed_at BIGINT,
-    headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN)
+    headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT, lapses BIGINT)
 LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -117,7 +117,8 @@ BEGIN
                 RETURN QUERY
                 SELECT 0::BIGINT, NULL::DOUBLE PRECISION, queue_index, j.id, j.last_error,
                     CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts END, NULL::BIGINT,
-                    NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN
+                    NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN,
+                    j.uncounted, j.lapses
                 FROM skein_jobs j WHERE j.id = ANY (sweep.dead_ids) ORDER BY j.id;
             END IF;
         END IF;
@@ -136,16 +137,16 @@ BEGIN
         END IF;
         FOR scan IN SELECT * FROM skein_job_scans(watermark.ranges) LOOP
             FOR job_row, job_priority, id, payload, attempts, max_attempts, run_at, headers,
-                checkpoint, had_lapsed
+                checkpoint, had_lapsed, uncounted, lapses
             IN SELECT j.ctid, j.priority, j.id, j.payload, j.attempts + 1, j.max_attempts, j.run_at,
-                    j.headers, j.checkpoint, j.worker IS NOT NULL
+                    j.headers, j.checkpoint, j.worker IS NOT NULL, j.uncounted, j.lapses
                 FROM skein_jobs j
                 WHERE j.queue = queue_name AND j.state = skein_pending()
                     AND j.priority BETWEEN scan.low AND scan.high
                     AND (j.run_at, j.id) >= (scan.run_at, scan.id)
                     AND (j.expires_at IS NULL OR j.expires_at > now)
                 ORDER BY j.priority DESC, j.run_at, j.id
-                LIMIT CASE WHEN has_more_dead THEN 1 ELSE max_jobs - skein_claim_batch.number END
+                LIMIT CASE WHEN has_more_dead THEN 1 ELSE max_jobs - skein_claim_jobs.number END
                 FOR UPDATE SKIP LOCKED
             LOOP
                 IF is_prefetch THEN
@@ -184,7 +185,7 @@ BEGIN
         -- Write the leases. The usual call needs no join, which costs a system call for each row.
         IF are_alike THEN
             UPDATE skein_jobs j SET state = skein_processing(), worker = workers[1],
-                claimed_at = now, attempts = j.attempts + 1, leased_until = skein_claim_batch.leased_until
+                claimed_at = now, attempts = j.attempts + 1, leased_until = skein_claim_jobs.leased_until
             WHERE j.ctid = ANY (chosen_rows);
         ELSE
             UPDATE skein_jobs j SET state = skein_processing(), worker = workers[c.number],
@@ -212,7 +213,21 @@ BEGIN
                 ELSE min(n.next_change) - skein_instant(clock) END,
             NULL::BIGINT, NULL::BIGINT,
             NULL, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL,
-            NULL::BOOLEAN
+            NULL::BOOLEAN, NULL::BIGINT, NULL::BIGINT
         FROM unnest(queues) AS q CROSS JOIN LATERAL skein_next_change(q, now) AS n (next_change);
     END IF;
+END $$;
+
+-- Only programs of 0.3 call this.
+CREATE OR REPLACE FUNCTION skein_claim_batch(clock DOUBLE PRECISION, queues TEXT[], visibilities BIGINT[],
+    workers TEXT[], lease_lengths BIGINT[], is_prefetch BOOLEAN = false)
+RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
+    attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT, claimed_at BIGINT,
+    headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN)
+LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN QUERY
+    SELECT c.number, c.pause, c.queue_index, c.id, c.payload, c.attempts, c.max_attempts,
+        c.leased_until, c.run_at, c.claimed_at, c.headers, c.checkpoint, c.had_lapsed
+    FROM skein_claim_jobs(clock, queues, visibilities, workers, lease_lengths, is_prefetch) AS c;
 END $$;
