@@ -38,10 +38,6 @@ public:
     {
         return core::can_be_prefetched(attempt(), held()->max_attempts, held()->had_lapsed);
     }
-    brief_wait way_to_wait() const noexcept override
-    {
-        return attempt() >= held()->max_attempts ? brief_wait::in_slot : brief_wait::without_slot;
-    }
     std::int64_t counted_attempt() const noexcept override
     {
         return std::max<std::int64_t>(attempt() - uncounted_attempts, 1);

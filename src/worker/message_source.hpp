@@ -65,12 +65,6 @@ public:
     {
         return held()->had_lapsed && attempt_ == max_attempts_;
     }
-    /// A transport keeps fractions of a second, so a message can also wait without its lease.
-    brief_wait way_to_wait() const noexcept override
-    {
-        const bool is_last = max_attempts_ != 0 && attempt_ >= max_attempts_;
-        return is_last ? brief_wait::without_lease : brief_wait::without_slot;
-    }
     std::int64_t counted_attempt() const noexcept override { return attempt_; }
 
     [[nodiscard]] std::int64_t attempt() const noexcept { return attempt_; }

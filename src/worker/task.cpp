@@ -16,7 +16,6 @@ handled handled_failure(const std::exception_ptr& failure)
     } catch (const snooze& request) {
         outcome.how = handled::way::snoozed;
         outcome.delay = request.delay();
-        outcome.keeps_lease = dynamic_cast<const worker::brief_snooze*>(&request) != nullptr;
     } catch (const permanent_failure&) {
         outcome.how = handled::way::failed_for_good;
         outcome.reason = text_of(failure);

@@ -30,16 +30,6 @@ namespace skein::worker {
 using detail::handled;
 using detail::handler_function;
 
-/// A snooze of less than a second, for which the worker keeps the lease; see `waiting_room`.
-class brief_snooze : public snooze {
-public:
-    using snooze::snooze;
-};
-
-/// How a task spends a `brief_snooze`. A crash costs an attempt of each leased task, so one in its
-/// last attempt is never leased without a slot.
-enum class brief_wait { without_slot, in_slot, without_lease };
-
 /// Why a handler was cancelled. `stop_requested` concerns its job, and `stopping` the whole run.
 /// A lease that has `run_out` could not be extended in time; one that is `lost` belongs to nobody
 /// or to another worker.
@@ -112,8 +102,6 @@ public:
     [[nodiscard]] virtual bool can_be_prefetched() const noexcept { return false; }
 
     [[nodiscard]] virtual std::size_t payload_size() const noexcept = 0;
-
-    [[nodiscard]] virtual brief_wait way_to_wait() const noexcept = 0;
 
     /// Returns the number of this attempt without those that were given back, and so how often the
     /// task has failed if this attempt fails. A job knows it only if its backoff is a function.

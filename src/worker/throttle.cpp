@@ -19,7 +19,6 @@
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
 #include "worker/task.hpp"
-#include "worker/waiting_room.hpp"
 
 #include <skein/handler_outcome.hpp>
 #include <skein/throttled.hpp>
@@ -51,7 +50,7 @@ constexpr const char* lifeline_label = "3";
 constexpr std::int64_t ticket_lifetime = microseconds(std::chrono::hours{1}).count();
 
 /// Just short of a second, so that the late line fits into the waiting room and costs no claims.
-constexpr microseconds almost_a_second = waiting_room::max_wait - std::chrono::milliseconds{1};
+constexpr microseconds almost_a_second = std::chrono::seconds{1} - std::chrono::milliseconds{1};
 
 constexpr std::int64_t lifeline_margin = microseconds(std::chrono::seconds{5}).count();
 constexpr std::chrono::seconds pause_after_failure{1};
@@ -132,7 +131,7 @@ private:
     [[nodiscard]] postponement postponed_until(microseconds next_try, bool has_turn_come) const
     {
         const duration delay = next_try - microseconds(now_) - time_spent();
-        if (!is_last_attempt_ || (has_turn_come && delay < waiting_room::max_wait)) {
+        if (!is_last_attempt_ || (has_turn_come && delay < std::chrono::seconds{1})) {
             return {delay};
         }
         return {delay + (std::chrono::ceil<std::chrono::seconds>(next_try) - next_try), false};
@@ -150,7 +149,7 @@ private:
     /// turn beyond the end belongs to an earlier line.
     [[nodiscard]] bool is_abandoned(std::int64_t turn) const
     {
-        return microseconds(turn - now_) > waiting_room::max_wait &&
+        return microseconds(turn - now_) > std::chrono::seconds{1} &&
                (!has_lifeline() || turn > end_of_line());
     }
 
@@ -262,9 +261,6 @@ struct throttled_task {
 [[noreturn]] void postpone(const postponement& wait)
 {
     constexpr duration shortest = microseconds(1);
-    if (wait.may_keep_lease && wait.delay < waiting_room::max_wait) {
-        throw brief_snooze(std::max(wait.delay, shortest));
-    }
     // A queue rounds this up to the beginning of the second in which the delay ends.
     throw snooze(std::max<duration>(wait.delay - almost_a_second, shortest));
 }

@@ -105,23 +105,17 @@ void worker_run::on_claimed(std::vector<std::shared_ptr<task>> claimed)
     request_update();
 }
 
-/// Tasks from the waiting room may have taken the slots for which this one was claimed.
 void worker_run::start_or_queue(std::shared_ptr<task> claimed)
 {
-    if (handlers_.size() + waiting_room_.slots() < settings.concurrency && prefetched_.is_empty()) {
+    if (handlers_.size() < settings.concurrency && prefetched_.is_empty()) {
         handlers_.add(std::move(claimed));
-    } else if (prefetched_.is_enabled() && claimed->can_be_prefetched()) {
-        prefetched_.add(std::move(claimed));
     } else {
-        waiting_room_.add_due(std::move(claimed));
+        prefetched_.add(std::move(claimed));
     }
 }
 
 void worker_run::start_due_tasks()
 {
-    while (std::shared_ptr<task> claimed = waiting_room_.take_due(free_slots() != 0)) {
-        handlers_.add(std::move(claimed));
-    }
     while (!prefetched_.is_empty() && free_slots() != 0) {
         handlers_.add(prefetched_.take_next());
     }
@@ -129,17 +123,9 @@ void worker_run::start_due_tasks()
 
 void worker_run::give_back_waiting_tasks()
 {
-    waiting_room_.clear();
     while (std::shared_ptr<task> claimed = prefetched_.take_next()) {
         give_back(std::move(claimed));
     }
-}
-
-/// A drain must not wait for time to pass, and a crash suspect must not outlast its quarantine.
-bool worker_run::can_keep_lease(const task& claimed) const noexcept
-{
-    return settings.mode == run_mode::endless && is_working() && !quarantine_.is_active() &&
-           !waiting_room_.is_full() && claimed.way_to_wait() != brief_wait::without_lease;
 }
 
 void worker_run::give_back(std::shared_ptr<task> claimed)
@@ -186,9 +172,7 @@ void worker_run::take_lease_events()
                                              ? cancel_reason::lost
                                              : cancel_reason::stop_requested;
             handlers_.cancel(*lease, reason);
-            if (std::shared_ptr<task> waiting = waiting_room_.take(*lease)) {
-                on_handled(std::move(waiting), {}, reason);
-            } else if (std::shared_ptr<task> unstarted = prefetched_.take(*lease)) {
+            if (std::shared_ptr<task> unstarted = prefetched_.take(*lease)) {
                 on_handled(std::move(unstarted), {}, reason);
             }
         }
@@ -210,8 +194,6 @@ void worker_run::on_handled(std::shared_ptr<task> claimed, handled&& outcome, ca
             reporter_->record(*claimed, {}, end_of(claimed->lease().stage()));
         }
         heartbeat_->remove(claimed->lease());
-    } else if (outcome.keeps_lease && reason == cancel_reason::none && can_keep_lease(*claimed)) {
-        waiting_room_.add(std::move(claimed), outcome.delay);
     } else {
         verdict decision = decide_call(outcome, reason);
         finish(std::move(claimed), std::move(decision));
@@ -335,7 +317,7 @@ bool worker_run::is_idle() const noexcept
 
 std::size_t worker_run::free_slots() const noexcept
 {
-    const std::size_t taken = handlers_.size() + waiting_room_.slots() + finisher_.stuck();
+    const std::size_t taken = handlers_.size() + finisher_.stuck();
     return settings.concurrency - std::min(taken, settings.concurrency);
 }
 

@@ -9,7 +9,6 @@
 #include "worker/reporter.hpp"
 #include "worker/run_context.hpp"
 #include "worker/running_handlers.hpp"
-#include "worker/waiting_room.hpp"
 
 #include <skein/clock.hpp>
 #include <skein/testing/drain.hpp>
@@ -28,8 +27,7 @@ namespace skein::worker {
 ///     intake ──▶ running_handlers ──▶ finisher
 ///       └──────── heartbeat ────────────┘
 ///
-/// A task that is claimed ahead waits for a slot in the `prefetch_buffer`. A throttled task may
-/// leave its slot for the `waiting_room`, and is then handled again.
+/// A task that is claimed ahead waits for a slot in the `prefetch_buffer`.
 ///
 /// A task frees its slot as soon as the finisher receives it, so that the next claim shares a
 /// commit with its outcome. If that write fails, the task occupies a slot again.
@@ -82,7 +80,6 @@ private:
     void take_lease_events();
     [[nodiscard]] verdict decide_call(handled& outcome, cancel_reason reason);
     void finish(std::shared_ptr<task> claimed, verdict decision);
-    [[nodiscard]] bool can_keep_lease(const task& claimed) const noexcept;
     void start_or_queue(std::shared_ptr<task> claimed);
     void start_due_tasks();
     void give_back_waiting_tasks();
@@ -104,7 +101,6 @@ private:
     std::shared_ptr<reporter> reporter_; ///< null unless the worker is registered
     intake intake_{*this};
     running_handlers handlers_{*this};
-    waiting_room waiting_room_{*this};
     prefetch_buffer prefetched_{*this};
     finisher finisher_{*this};
     quarantine quarantine_{*this};

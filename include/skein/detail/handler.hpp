@@ -34,8 +34,6 @@ struct handled {
     std::string reason;                ///< why it failed, or why it has no result
     std::optional<std::string> result; ///< the JSON text of the returned value
     duration delay{0};                 ///< how long it is snoozed
-    /// Whether it is snoozed for so short a time that the worker should keep its lease.
-    bool keeps_lease = false;
 };
 
 /// The outcome that a handler's exception stands for.
