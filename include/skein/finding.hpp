@@ -37,7 +37,8 @@ struct finding {
 /// times the threshold is an error. Durations are zero or more; the longest switches a check off.
 struct check_options {
     /// How long a job may wait once it is due. If nobody works on its queue, a tenth of this is
-    /// already a warning.
+    /// already a warning. If the queue's own limit or rate keeps the job waiting, the finding is
+    /// one level lower.
     duration max_job_age = std::chrono::minutes{10};
 
     /// How old the first event may be that a consumer has not read.

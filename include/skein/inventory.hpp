@@ -3,6 +3,7 @@
 #include <skein/clock.hpp>
 #include <skein/job_info.hpp>
 #include <skein/named_lock.hpp>
+#include <skein/queue_settings.hpp>
 #include <skein/rate_limit.hpp>
 #include <skein/stream_backlog.hpp>
 #include <skein/transport_inspection.hpp>
@@ -59,10 +60,12 @@ struct inventory {
     /// messages. The difference between two inventories is how many were published in between.
     std::map<std::string, std::int64_t> last_seqs;
 
-    /// By name: those that have jobs, finished jobs or dead letters, paused ones, and those of
-    /// `workers` and `queue_totals`.
+    /// By name: those that have jobs, finished jobs or dead letters, paused and configured ones,
+    /// and those of `workers` and `queue_totals`.
     std::map<std::string, queue_counts> queues;
     std::set<std::string> paused_queues; ///< the names of those that are paused
+    /// By name: the settings of the queues that have any. Those of keys are not included.
+    std::map<std::string, queue_settings> configured_queues;
     /// The id of the newest job. The difference between two inventories is how many were enqueued
     /// in between, in all queues; a few less where ids are left out.
     std::int64_t last_job = 0;

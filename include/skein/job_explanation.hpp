@@ -12,18 +12,19 @@ namespace skein::inline v0_3 {
 
 /// Why a job runs, or does not.
 enum class reason_kind {
-    running,      ///< a worker holds it
-    not_due,      ///< it was delayed, or waits for its next attempt
-    rate_limited, ///< it waits for its turn under `throttled`, at a limit of the same database
-    paused,       ///< its queue is paused
-    key_full,     ///< other jobs have all slots of its concurrency key
-    no_worker,    ///< no live worker is registered for its queue
-    queued,       ///< it can be claimed, after the jobs ahead of it
-    lease_lapsed, ///< its worker no longer extends its lease
-    expired,      ///< it is about to become a dead letter
-    dead,         ///< it is a dead letter
-    ended,        ///< it has finished, was cancelled, or is no longer stored
-    unknown,      ///< no job has had this id, or its state is `job_state::other`
+    running,        ///< a worker holds it
+    not_due,        ///< it was delayed, or waits for its next attempt
+    rate_limited,   ///< it waits for its turn under `throttled`, at a limit of the same database
+    paused,         ///< its queue is paused
+    key_full,       ///< other jobs have all slots of its concurrency key
+    queue_at_limit, ///< its queue runs as many jobs as `queue_settings::concurrency` allows
+    no_worker,      ///< no live worker is registered for its queue
+    queued,         ///< it can be claimed, after the jobs ahead of it
+    lease_lapsed,   ///< its worker no longer extends its lease
+    expired,        ///< it is about to become a dead letter
+    dead,           ///< it is a dead letter
+    ended,          ///< it has finished, was cancelled, or is no longer stored
+    unknown,        ///< no job has had this id, or its state is `job_state::other`
 };
 
 /// Returns the name of the enumerator, such as "not_due".

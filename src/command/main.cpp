@@ -100,6 +100,7 @@ void add_commands(const command_group& program)
     add_why(program);
     add_jobs(program);
     add_queue_state(program);
+    add_configure(program);
     add_dead(program);
     add_claims(program);
     add_publish(program);

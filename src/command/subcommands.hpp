@@ -126,6 +126,7 @@ void add_manual(const command_group& program);
 // Each of these has a file of its own.
 void add_bench(const command_group& program);
 void add_claims(const command_group& program); ///< `claim`, `ack` and the others
+void add_configure(const command_group& program);
 void add_dead(const command_group& program);
 void add_lock(const command_group& program);
 void add_notifications(const command_group& program); ///< `notify`, `listen`

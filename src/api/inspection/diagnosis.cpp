@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -34,6 +35,20 @@ log_level severity_of(Value value, Value threshold)
         return log_level::error;
     }
     return value > threshold ? log_level::warning : log_level::info;
+}
+
+/// Names the setting because of which more workers would not shorten a backlog.
+std::optional<std::string> find_binding_setting(const queue_settings& settings,
+                                                const queue_counts& counts,
+                                                const text::worker_capacity& capacity)
+{
+    if (settings.concurrency && std::cmp_greater_equal(counts.processing, *settings.concurrency)) {
+        return "its limit of " + std::to_string(*settings.concurrency);
+    }
+    if (settings.rate && capacity.busy_slots < capacity.slots) {
+        return "its rate of " + text::rate_in_words(*settings.rate);
+    }
+    return std::nullopt;
 }
 
 class diagnosis {
@@ -122,12 +137,32 @@ private:
             add(std::max(level, log_level::warning), "nobody works on " + queue + wait,
                 "start a worker for the queue");
         } else if (level != log_level::info) {
-            const std::string workers =
-                capacity.workers == 0 ? "" : " (" + format_capacity(capacity) + ')';
-            add(level,
-                queue + " has a backlog of " + counted(counts.pending, "job") + wait + workers,
-                "add workers or slots, or find out why its jobs are slow");
+            check_backlog(name, counts, level, wait);
         }
+    }
+
+    /// A backlog behind a setting is intended, so it counts one level less.
+    void check_backlog(const std::string& name, const queue_counts& counts, log_level level,
+                       const std::string& wait)
+    {
+        const text::worker_capacity capacity = text::queue_capacity(inventory_.workers, name);
+        const std::optional<std::string> setting = find_binding_setting(
+            text::find_named(inventory_.configured_queues, name).value_or(queue_settings()), counts,
+            capacity);
+        const std::string backlog =
+            "the queue " + in_quotes(name) + " has a backlog of " + counted(counts.pending, "job");
+        if (setting) {
+            findings_.push_back({level == log_level::error ? log_level::warning : log_level::info,
+                                 backlog + " behind " + *setting + wait,
+                                 "raise that setting if the jobs must not wait so long",
+                                 finding_subject::queue, name});
+            return;
+        }
+        const std::string workers =
+            capacity.workers == 0 ? "" : " (" + format_capacity(capacity) + ')';
+        findings_.push_back({level, backlog + wait + workers,
+                             "add workers or slots, or find out why its jobs are slow",
+                             finding_subject::queue, name});
     }
 
     void check_dead_letters(const std::string& queue, std::size_t count)

@@ -3,6 +3,7 @@
 #include "runtime/errors.hpp"
 #include "text/format.hpp"
 #include "text/inventories.hpp"
+#include "text/rates.hpp"
 
 #include <skein/clock.hpp>
 

@@ -41,9 +41,10 @@ asio::awaitable<reply> show_health(context_ptr ctx)
     co_return health;
 }
 
-constexpr std::array<route, 14> routes{{
+constexpr std::array<route, 15> routes{{
     {"", show_overview},
     {"queue", show_queue, change_queue},
+    {"settings", show_settings, change_settings},
     {"job", show_job, change_job},
     {"payload", show_payload},
     {"groups", show_groups, change_groups},

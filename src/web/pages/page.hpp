@@ -39,6 +39,7 @@ using context_ptr = std::shared_ptr<const page_context>;
 // The handlers of GET requests. Each reads the database or the monitor's last inventory.
 [[nodiscard]] asio::awaitable<reply> show_overview(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_queue(context_ptr ctx);
+[[nodiscard]] asio::awaitable<reply> show_settings(context_ptr ctx); ///< of a queue
 [[nodiscard]] asio::awaitable<reply> show_job(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply>
 show_payload(context_ptr ctx); ///< as it is stored, for download
@@ -54,6 +55,7 @@ show_payload(context_ptr ctx); ///< as it is stored, for download
 
 // The handlers of POST requests. A form is posted to the address of its own page.
 [[nodiscard]] asio::awaitable<reply> change_queue(context_ptr ctx);
+[[nodiscard]] asio::awaitable<reply> change_settings(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_job(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_groups(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_group(context_ptr ctx);

@@ -17,7 +17,7 @@ constexpr std::size_t rows_on_a_page = 50;
 markup state_links(const page_context& ctx, const queue_counts& counts)
 {
     const form queue{{"name", ctx.request.query["name"]}};
-    const bool shows_errors = ctx.request.page == "errors";
+    const std::string& page = ctx.request.page;
     const bool shows_retries = ctx.request.query.find("retrying").has_value();
     markup links;
     const auto add = [&](const std::string& address, bool is_current, const markup& label) {
@@ -26,7 +26,7 @@ markup state_links(const page_context& ctx, const queue_counts& counts)
     };
     const auto add_state = [&](std::string_view state, std::string_view label, std::size_t count) {
         add(url("queue", queue.with("state", state)),
-            !shows_errors && !shows_retries && state == ctx.request.query["state"],
+            page == "queue" && !shows_retries && state == ctx.request.query["state"],
             html("{} <b>{}</b>", label, grouped(count)));
     };
     add_state("", "All live", counts.pending + counts.scheduled + counts.processing);
@@ -35,8 +35,9 @@ markup state_links(const page_context& ctx, const queue_counts& counts)
     add_state("processing", "Processing", counts.processing);
     add(url("queue", queue.with("retrying", "1")), shows_retries, html("Retrying"));
     add_state("dead", "Dead", counts.dead);
-    add(url("errors", queue), shows_errors, html("Dead by error"));
+    add(url("errors", queue), page == "errors", html("Dead by error"));
     add_state("finished", "Finished", counts.finished);
+    add(url("settings", queue), page == "settings", html("Settings"));
     return html(R"(<ul class="tabs" aria-label="States">{}</ul>)", links);
 }
 
@@ -69,8 +70,10 @@ markup pause_form(const page_context& ctx, bool is_paused)
     if (!ctx.may_change()) {
         return {};
     }
-    return html(R"(<form method="post" action="{}">{}</form>)",
-                url("queue", ctx.request.query.with("notice", "")),
+    // The parameters of the settings mean nothing to the list of jobs, to which this form leads.
+    const form query = ctx.request.page == "settings" ? form{{"name", ctx.request.query["name"]}}
+                                                      : ctx.request.query.with("notice", "");
+    return html(R"(<form method="post" action="{}">{}</form>)", url("queue", query),
                 is_paused ? button("do", "resume", "Resume") : button("do", "pause", "Pause"));
 }
 
@@ -300,12 +303,14 @@ reply in_queue_frame(const page_context& ctx, const markup& content, bool is_liv
     const queue_counts counts =
         text::find_named(ctx.latest().queues, name).value_or(queue_counts());
     const bool is_paused = ctx.latest().paused_queues.contains(name);
+    const bool is_limited = ctx.latest().configured_queues.contains(name);
     const std::string_view title = name.empty() ? "(no name)" : std::string_view(name);
     return in_frame(
         ctx, beginning(title, 100),
-        html("<div id=\"head\"{}><div class=\"head\"><h1>{}{}</h1>{}{}</div>\n{}</div>\n{}",
+        html("<div id=\"head\"{}><div class=\"head\"><h1>{}{}{}</h1>{}{}</div>\n{}</div>\n{}",
              is_live ? html(" data-live") : markup(), title,
              is_paused ? html(R"( <span class="badge">paused</span>)") : markup(),
+             is_limited ? html(R"( <span class="badge">limited</span>)") : markup(),
              pause_form(ctx, is_paused), history_of(ctx, name), state_links(ctx, counts), content));
 }
 

@@ -1,0 +1,237 @@
+// configure: prints and changes the stored settings of a queue and of its concurrency keys.
+
+#include "command/failure.hpp"
+#include "command/format/values.hpp"
+#include "command/subcommands.hpp"
+#include "text/rates.hpp"
+
+#include <skein/queue_settings.hpp>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace skein::command {
+
+namespace {
+
+/// What the command line says about one setting.
+template <class Value>
+struct setting_argument {
+    bool is_given = false;
+    std::optional<Value> value; ///< absent for "none"
+
+    void apply_to(std::optional<Value>& setting) const
+    {
+        if (is_given) {
+            setting = value;
+        }
+    }
+};
+
+struct configure_arguments {
+    std::string queue;
+    std::optional<std::string> key;
+    setting_argument<std::int64_t> concurrency;
+    setting_argument<std::int64_t> key_concurrency;
+    setting_argument<paced> rate;
+    std::optional<std::int64_t> burst;
+
+    [[nodiscard]] bool has_changes() const
+    {
+        return concurrency.is_given || key_concurrency.is_given || rate.is_given || burst;
+    }
+};
+
+std::int64_t parse_limit(const std::string& limit)
+{
+    const std::optional<std::int64_t> number = text::parse_number(limit);
+    if (!number) {
+        throw CLI::ValidationError("'" + limit + "' is no limit; give a whole number, or none");
+    }
+    return *number;
+}
+
+/// Reads "100/s", "5/min" or "1/250ms".
+paced parse_rate(const std::string& rate)
+{
+    const std::size_t slash = rate.find('/');
+    const std::optional<std::int64_t> permits = text::parse_number(rate.substr(0, slash));
+    const std::string period = slash == std::string::npos ? "" : rate.substr(slash + 1);
+    if (!permits || period.empty()) {
+        throw CLI::ValidationError("'" + rate + "' is no rate; examples: 100/s, 5/2min, none");
+    }
+    const bool has_number = period.find_first_of("0123456789") != std::string::npos;
+    return {*permits, parse_duration(has_number ? period : '1' + period)};
+}
+
+template <class Value>
+CLI::Option& add_setting(CLI::App& command, const std::string& name,
+                         setting_argument<Value>& argument, Value (*parse)(const std::string&),
+                         const std::string& description)
+{
+    const auto read = [&argument, parse](const std::string& value) {
+        argument.is_given = true;
+        if (value != "none") {
+            argument.value = parse(value);
+        }
+    };
+    return *command.add_option_function<std::string>(name, read, description);
+}
+
+/// Applies the options that queues and keys have in common. The burst is a setting of its own
+/// here, so a new rate keeps it.
+template <class Settings>
+void apply_limit_and_rate(const configure_arguments& args, Settings& settings)
+{
+    const std::int64_t old_burst = settings.rate ? settings.rate->burst : 1;
+    args.concurrency.apply_to(settings.concurrency);
+    args.rate.apply_to(settings.rate);
+    if (settings.rate) {
+        settings.rate->burst = args.burst.value_or(old_burst);
+    } else if (args.burst) {
+        throw failure(exit_code::misuse, "--burst: there is no rate; give --rate, too");
+    }
+}
+
+std::string setting_text(const std::optional<std::int64_t>& limit)
+{
+    return limit ? std::to_string(*limit) : "none";
+}
+
+std::string setting_text(const std::optional<paced>& rate)
+{
+    return rate ? text::rate_in_words(*rate) : "none";
+}
+
+std::optional<nlohmann::ordered_json> rate_object(const std::optional<paced>& rate)
+{
+    if (!rate) {
+        return std::nullopt;
+    }
+    nlohmann::ordered_json object;
+    object["permits"] = rate->permits;
+    object["per_s"] = rate->per.count();
+    object["burst"] = rate->burst;
+    return std::make_optional(std::move(object));
+}
+
+void print_settings(const output& out, const std::string& queue, const queue_settings& settings)
+{
+    if (out.is_json()) {
+        out.print(json_object()
+                      .add("queue", queue)
+                      .add("concurrency", settings.concurrency)
+                      .add("key_concurrency", settings.key_concurrency)
+                      .add("rate", rate_object(settings.rate)));
+        return;
+    }
+    out.print("concurrency:     " + setting_text(settings.concurrency));
+    out.print("key concurrency: " + setting_text(settings.key_concurrency));
+    out.print("rate:            " + setting_text(settings.rate));
+}
+
+void print_keys(const output& out, const std::string& queue,
+                const std::vector<configured_key>& keys)
+{
+    table rows({{"KEY"}, {"CONCURRENCY", true}, {"RATE"}});
+    for (const auto& [key, settings] : keys) {
+        if (out.is_json()) {
+            out.print(json_object()
+                          .add("queue", queue)
+                          .add("key", key)
+                          .add("concurrency", settings.concurrency)
+                          .add("rate", rate_object(settings.rate)));
+        } else {
+            rows.add({key, setting_text(settings.concurrency), setting_text(settings.rate)});
+        }
+    }
+    if (!rows.empty()) {
+        out.print(rows);
+    }
+}
+
+asio::awaitable<std::vector<configured_key>> read_configured_keys(skein::queue queue)
+{
+    std::vector<configured_key> keys;
+    std::optional<std::string> next;
+    do {
+        const list_options options{.limit = 1000, .after = next};
+        const list_page<configured_key> page = co_await queue.configured_keys(options);
+        keys.insert(keys.end(), page.begin(), page.end());
+        next = page.next;
+    } while (next);
+    co_return keys;
+}
+
+asio::awaitable<void> configure_key(output out, skein::queue queue, configure_arguments args)
+{
+    const std::string key = args.key.value_or("");
+    key_settings settings = co_await queue.settings(key);
+    if (args.has_changes()) {
+        apply_limit_and_rate(args, settings);
+        co_await queue.configure(key, settings);
+    }
+    print_keys(out, args.queue, {configured_key{key, settings}});
+}
+
+asio::awaitable<void> configure_queue(output out, skein::queue queue, configure_arguments args)
+{
+    queue_settings settings = co_await queue.settings();
+    std::vector<configured_key> keys;
+    if (args.has_changes()) {
+        apply_limit_and_rate(args, settings);
+        args.key_concurrency.apply_to(settings.key_concurrency);
+        co_await queue.configure(settings);
+    } else {
+        keys = co_await read_configured_keys(queue);
+    }
+    print_settings(out, args.queue, settings);
+    print_keys(out, args.queue, keys);
+}
+
+asio::awaitable<exit_code> configure(session ctx, configure_arguments args)
+{
+    const skein::database db = ctx.open(args.has_changes() ? intent::change : intent::read);
+    const skein::queue queue = db.queue(args.queue);
+    const auto run = args.key ? configure_key : configure_queue;
+    co_await run(ctx.out, queue, args);
+    co_return exit_code::done;
+}
+
+} // namespace
+
+void add_configure(const command_group& program)
+{
+    const auto args = std::make_shared<configure_arguments>();
+    CLI::App& command = program.add(
+        "configure", "Show, set or lift the limits of a queue or of a key", args, configure);
+    command.group("Jobs");
+    command.add_option("QUEUE", args->queue, "The queue")->required();
+    CLI::Option* const key = command.add_option_function<std::string>(
+        "--key", [args](const std::string& name) { args->key = name; },
+        "Configure this concurrency key instead of the queue");
+    add_setting(command, "--concurrency", args->concurrency, parse_limit,
+                "How many jobs run at once, across all workers")
+        .type_name("NUMBER");
+    add_setting(command, "--key-concurrency", args->key_concurrency, parse_limit,
+                "The same for each key that has no limit of its own")
+        .type_name("NUMBER")
+        ->excludes(key);
+    add_setting(command, "--rate", args->rate, parse_rate,
+                "How many jobs are claimed in a period: 100/s, 5/2min")
+        .type_name("RATE");
+    command.add_option("--burst", args->burst,
+                       "How many permits of the rate can be saved up (at first: 1)");
+    command.footer(
+        R"text(The value `none` lifts a limit or a rate, and settings that are not given stay.
+A change applies to the next claim of every worker. Without a change, this
+prints the settings of the queue and of its keys. With --json, each line has the
+members queue, key, concurrency, key_concurrency and rate (permits, per_s and
+burst).)text");
+}
+
+} // namespace skein::command
