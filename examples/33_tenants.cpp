@@ -1,0 +1,63 @@
+// Tenants that take turns, under limits that the database stores.
+
+#include "rethrow.hpp"
+#include "temporary_directory.hpp"
+
+#include <skein/skein.hpp>
+
+#include <asio/co_spawn.hpp>
+#include <asio/io_context.hpp>
+
+#include <chrono>
+#include <cstdlib>
+#include <iostream>
+#include <optional>
+
+using namespace std::chrono_literals;
+
+/// Any process may do this at any time. `skein configure` and the dashboard do the same.
+asio::awaitable<void> set_limits(skein::queue exports)
+{
+    // Eight exports at once, and two for each tenant.
+    co_await exports.configure({.concurrency = 8, .key_concurrency = 2});
+
+    // A tenant on trial gets one at a time, and ten an hour.
+    co_await exports.configure("trial", {.concurrency = 1, .rate = skein::paced(10, 1h)});
+}
+
+asio::awaitable<void> enqueue(skein::queue exports)
+{
+    for (int i = 0; i < 5; ++i) {
+        co_await exports.enqueue(R"("of a large tenant")", {.concurrency = {.key = "large"}});
+        co_await exports.enqueue(R"("of a trial")", {.concurrency = {.key = "trial"}});
+    }
+    co_await exports.enqueue(R"("of a small tenant")", {.concurrency = {.key = "small"}});
+}
+
+/// The small tenant came last, but does not wait for the backlog of the large one.
+asio::awaitable<void> work(skein::queue exports)
+{
+    while (std::optional<skein::job> job = co_await exports.try_claim()) {
+        std::cout << "export " << job->payload() << '\n';
+        co_await job->ack();
+    }
+    const skein::queue_counts counts = co_await exports.counts();
+    std::cout << counts.held << " exports wait for a permit\n";
+}
+
+asio::awaitable<void> show(skein::queue exports)
+{
+    co_await set_limits(exports);
+    co_await enqueue(exports);
+    co_await work(exports);
+}
+
+int main(int argc, char* argv[])
+{
+    const temporary_directory directory(argc, argv);
+    asio::io_context context;
+    const skein::database db(directory.path() / "tenants.db");
+    asio::co_spawn(context, show(db.queue("exports")), rethrow);
+    context.run();
+    return EXIT_SUCCESS;
+}

@@ -1,0 +1,382 @@
+// What `queue::configure` stores, and how claims obey it.
+
+#include "conformance/queue/tenant_fixture.hpp"
+#include "support/refusal.hpp"
+
+#include <SQLiteCpp/Database.h>
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+using support::expect_refused;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using ::testing::Pair;
+
+class settings_fixture : public conformance::tenant_fixture {
+protected:
+    bool configure(const queue_settings& settings) { return db_.run(queue_.configure(settings)); }
+
+    bool configure(std::string_view key, const key_settings& settings)
+    {
+        return db_.run(queue_.configure(key, settings));
+    }
+
+    /// Claims until nothing is left, since one claim releases only a slice of held jobs. Returns
+    /// how many jobs run then.
+    std::size_t take_all()
+    {
+        while (!take().empty()) {
+        }
+        return counts().processing;
+    }
+};
+
+class StoredSettings : public settings_fixture {};
+
+TEST_F(StoredSettings, AreEmptyAtFirstAndReadingThemCreatesNothing)
+{
+    EXPECT_EQ(db_.run(queue_.settings()), queue_settings());
+    EXPECT_EQ(db_.run(queue_.settings("a")), key_settings());
+    EXPECT_THAT(db_.run(queue_.configured_keys()), IsEmpty());
+    EXPECT_THAT(db_.run(db_.database().inspect()).additions, IsEmpty());
+}
+
+TEST_F(StoredSettings, AreSetReadAndLiftedForAllProcesses)
+{
+    const queue_settings all{.concurrency = 8, .key_concurrency = 2, .rate = paced(3, 250ms, 5)};
+    const key_settings own{.rate = paced(1, 1h)};
+    EXPECT_TRUE(configure(all));
+    EXPECT_FALSE(configure(all));
+    EXPECT_TRUE(configure("a", own));
+    EXPECT_FALSE(configure("a", own));
+
+    support::manual_database other = db_.beside();
+    const queue same = other.database().queue("q");
+    EXPECT_EQ(other.run(same.settings()), all);
+    EXPECT_EQ(other.run(same.settings("a")), own);
+    EXPECT_EQ(other.run(same.settings("b")), key_settings());
+    EXPECT_EQ(other.run(other.database().queue("other").settings()), queue_settings());
+    EXPECT_THAT(other.run(other.database().inspect()).configured_queues,
+                ElementsAre(Pair("q", all)));
+
+    EXPECT_TRUE(configure({}));
+    EXPECT_FALSE(configure({}));
+    EXPECT_THAT(other.run(other.database().inspect()).configured_queues, IsEmpty());
+    EXPECT_EQ(other.run(same.settings("a")), own);
+    EXPECT_TRUE(configure("a", {}));
+    EXPECT_THAT(other.run(same.configured_keys()), IsEmpty());
+}
+
+TEST_F(StoredSettings, OfKeysAreListedByNameInPages)
+{
+    const key_settings two{.concurrency = 2};
+    for (const char* const key : {"b", "", "a"}) {
+        configure(key, two);
+    }
+    add("only a producer's", 1, 3);
+    const auto first = db_.run(queue_.configured_keys({.limit = 2}));
+    EXPECT_THAT(first, ElementsAre(configured_key{"", two}, configured_key{"a", two}));
+    const auto second = db_.run(queue_.configured_keys({.limit = 2, .after = first.next}));
+    EXPECT_THAT(second, ElementsAre(configured_key{"b", two}));
+    EXPECT_FALSE(second.next);
+}
+
+TEST_F(StoredSettings, MustBePositive)
+{
+    const std::string long_key(1001, 'k');
+    expect_refused("concurrency", [&] { configure({.concurrency = 0}); });
+    expect_refused("key_concurrency", [&] { configure({.key_concurrency = -1}); });
+    expect_refused("permits", [&] { configure({.rate = paced(0, 1s)}); });
+    expect_refused("concurrency", [&] { configure("a", {.concurrency = 0}); });
+    expect_refused("per", [&] { configure("a", {.rate = paced(1, 0s)}); });
+    expect_refused("burst", [&] { configure("a", {.rate = paced(1, 1s, 0)}); });
+    expect_refused("key", [&] { configure(long_key, {.concurrency = 1}); });
+    expect_refused("limit", [&] { return queue_.configured_keys({.limit = 0}); });
+}
+
+class QueueLimit : public settings_fixture {};
+
+TEST_F(QueueLimit, CountsTheJobsOfAllProcessesWithAndWithoutKeys)
+{
+    add("a", 3, 2);
+    add_plain(3);
+    configure({.concurrency = 4});
+    support::manual_database other = db_.beside();
+    job elsewhere = other.run(other.database().queue("q").claim());
+
+    EXPECT_EQ(take(), "a2 p1 p2");
+    EXPECT_EQ(take(), "");
+    EXPECT_TRUE(other.run(elsewhere.ack()));
+    EXPECT_EQ(take(), "p3");
+    configure({});
+    EXPECT_EQ(take(), "a3");
+}
+
+TEST_F(QueueLimit, IsSharedByClaimsThatArriveTogether)
+{
+    add_plain(4);
+    configure({.concurrency = 3});
+    auto first = db_.start(queue_.claim_many_within(0s, 2));
+    auto second = db_.start(queue_.claim_many_within(0s, 2));
+    db_.settle();
+    const std::vector<job> of_first = first.result();
+    const std::vector<job> of_second = second.result();
+    EXPECT_EQ(of_first.size() + of_second.size(), 3U);
+}
+
+TEST_F(QueueLimit, ThatIsLoweredLetsRunningJobsGoOn)
+{
+    add_plain(4);
+    EXPECT_EQ(take(3), "p1 p2 p3");
+    configure({.concurrency = 2});
+    finish("p1");
+    EXPECT_EQ(take(), "");
+    EXPECT_TRUE(db_.run(queue_.cancel(ids_["p2"])));
+    EXPECT_EQ(take(), "p4");
+}
+
+TEST_F(QueueLimit, ThatIsReachedOnlyLetsLapsedJobsBeTakenOver)
+{
+    configure({.concurrency = 1});
+    add_plain(1, {.max_attempts = 2});
+    EXPECT_EQ(take(), "p1");
+    add_plain(1, {.priority = 1});
+    db_.advance(31s);
+    EXPECT_EQ(take(), "p1");
+    db_.advance(31s);
+    EXPECT_EQ(take(), "p2");
+}
+
+TEST_F(QueueLimit, WakesAWaitingClaimWhenAnotherProcessFreesAPlaceOrRaisesIt)
+{
+    configure({.concurrency = 1});
+    add_plain(3);
+    support::manual_database other = db_.beside();
+    const queue same = other.database().queue("q");
+    job elsewhere = other.run(same.claim());
+
+    auto first = db_.launch(queue_.claim());
+    auto second = db_.launch(queue_.claim());
+    EXPECT_FALSE(first.is_done());
+    EXPECT_TRUE(other.run(elsewhere.ack()));
+    db_.await_foreign_commit(first);
+    EXPECT_FALSE(second.is_done());
+
+    other.run(same.configure({.concurrency = 2}));
+    db_.await_foreign_commit(second);
+    EXPECT_EQ(counts().processing, 2U);
+}
+
+TEST_F(QueueLimit, WakesAWaitingClaimAtEveryEndOfAnAttempt)
+{
+    configure({.concurrency = 1});
+    add_plain(5);
+    job running = claim();
+    const auto expect_successor = [&](auto ending) {
+        auto waiting = db_.launch(queue_.claim());
+        EXPECT_FALSE(waiting.is_done());
+        db_.run(std::move(ending));
+        running = waiting.result();
+    };
+    expect_successor(running.ack());
+    expect_successor(running.retry(1h));
+    expect_successor(running.fail("no"));
+    expect_successor(queue_.cancel(running.id()));
+}
+
+class KeyLimit : public settings_fixture {};
+
+TEST_F(KeyLimit, IsItsOwnElseThatOfTheQueueElseThatOfTheProducer)
+{
+    add("a", 9, 2);
+    configure({.key_concurrency = 3});
+    configure("a", {.concurrency = 1});
+    EXPECT_EQ(take(), "a1");
+    configure("a", {});
+    EXPECT_EQ(take(), "a2 a3");
+    add("a", 1, 5);
+    EXPECT_EQ(take(), "");
+    configure({});
+    EXPECT_EQ(take(), "a4 a5");
+}
+
+TEST_F(KeyLimit, AppliesToJobsThatComeLaterOrAreRedriven)
+{
+    configure({.key_concurrency = 2});
+    configure("a", {.concurrency = 3});
+    add("a", 1);
+    EXPECT_EQ(take(), "a1");
+    EXPECT_TRUE(db_.run(taken_["a1"].fail("no")));
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(ids_["a1"])));
+    add("a", 3);
+    add("b", 3);
+    EXPECT_EQ(take(), "a1 a2 a3 b1 b2");
+}
+
+TEST_F(KeyLimit, ThatIsRaisedWakesAWaitingClaimUnlessTheQueueIsPaused)
+{
+    add("a", 3);
+    EXPECT_EQ(take(), "a1");
+    auto first = db_.launch(queue_.claim());
+    configure({.key_concurrency = 2});
+    EXPECT_TRUE(first.is_done());
+
+    auto second = db_.launch(queue_.claim());
+    db_.run(queue_.pause());
+    configure("a", {.concurrency = 3});
+    EXPECT_FALSE(second.is_done());
+    db_.run(queue_.resume());
+    EXPECT_TRUE(second.is_done());
+}
+
+TEST_F(KeyLimit, CanBeRaisedByMoreThanASlice)
+{
+    add("a", 700);
+    configure("a", {.concurrency = 600});
+    EXPECT_EQ(take_all(), 600U);
+}
+
+TEST_F(KeyLimit, OfAQueueReachesMoreKeysThanASlice)
+{
+    std::vector<new_job> jobs;
+    for (int index = 0; index != 3 * 520; ++index) {
+        const std::string key = std::to_string(index / 3);
+        const std::string payload = '"' + std::to_string(index) + '"';
+        jobs.push_back({payload, {.concurrency = {.key = key, .limit = 3}}});
+    }
+    db_.run(queue_.enqueue_many(jobs));
+    configure({.key_concurrency = 1});
+    EXPECT_EQ(take_all(), 520U);
+    configure({.key_concurrency = 2});
+    EXPECT_EQ(take_all(), 2 * 520U);
+}
+
+TEST_F(KeyLimit, HoldsForAProgramThatClaimsWithItsOwnStatement)
+{
+    if (db_.storage().is_on_server()) {
+        GTEST_SKIP() << "only the tables of a file are a shared format";
+    }
+    configure({.concurrency = 4, .key_concurrency = 2});
+    configure("b", {.concurrency = 1});
+    add("a", 4, 9);
+    add("b", 4, 9);
+    add_plain(1);
+    const auto changed_by = [&](const char* statement) {
+        const auto write = [&](transaction& tx) { return tx.sqlite().exec(statement); };
+        return db_.run(db_.database().transaction(write));
+    };
+    const char* const claim_keyed_jobs =
+        "UPDATE _honker_live SET state = 'processing', worker_id = 'other', attempts = 1,"
+        " claim_expires_at = 1000 WHERE state <> 'processing' AND run_at <= 100 AND id < 9";
+    EXPECT_EQ(changed_by(claim_keyed_jobs), 3);
+    EXPECT_EQ(changed_by("DELETE FROM _honker_live WHERE id = 5"), 1);
+    EXPECT_EQ(changed_by(claim_keyed_jobs), 1);
+    configure({.concurrency = 3, .key_concurrency = 2});
+    EXPECT_EQ(take(), "") << "its jobs count towards the limit of the queue";
+}
+
+class QueueRate : public settings_fixture {};
+
+TEST_F(QueueRate, IsSharedByAllProcessesAndChargesEveryClaim)
+{
+    configure({.rate = paced(1, 10s, 3)});
+    add_plain(6);
+    support::manual_database other = db_.beside();
+    job elsewhere = other.run(other.database().queue("q").claim());
+    EXPECT_TRUE(other.run(elsewhere.snooze(1h)));
+
+    EXPECT_EQ(served(), "p2 p3");
+    db_.advance(9s);
+    EXPECT_EQ(served(), "");
+    db_.advance(1s);
+    EXPECT_EQ(take(), "p4");
+}
+
+TEST_F(QueueRate, WakesAWaitingClaimWithTheNextPermit)
+{
+    configure({.rate = paced(1, 250ms)});
+    add_plain(2);
+    EXPECT_EQ(take(), "p1");
+    auto waiting = db_.launch(queue_.claim());
+    db_.advance(240ms);
+    EXPECT_FALSE(waiting.is_done());
+    db_.advance(20ms);
+    EXPECT_TRUE(waiting.is_done());
+}
+
+TEST_F(QueueRate, KeepsItsBucketUnlessItChanges)
+{
+    configure({.rate = paced(1, 1h, 2)});
+    add_plain(6);
+    EXPECT_EQ(take(), "p1 p2");
+    configure({.concurrency = 9, .rate = paced(1, 1h, 2)});
+    EXPECT_EQ(take(), "");
+    configure({.rate = paced(1, 2h, 3)});
+    EXPECT_EQ(take(), "p3 p4 p5");
+
+    auto waiting = db_.launch(queue_.claim());
+    EXPECT_FALSE(waiting.is_done());
+    configure({});
+    EXPECT_TRUE(waiting.is_done());
+}
+
+class KeyRate : public settings_fixture {};
+
+TEST_F(KeyRate, HoldsOnlyTheJobsOfItsKey)
+{
+    configure("a", {.concurrency = 9, .rate = paced(1, 10s, 2)});
+    add("a", 5);
+    add("b", 1);
+    add_plain(1);
+    EXPECT_EQ(take_all(), 4U);
+    EXPECT_EQ(counts().held, 3U);
+    db_.advance(9s);
+    EXPECT_EQ(take(), "");
+    db_.advance(1s);
+    EXPECT_EQ(served(), "a3");
+}
+
+TEST_F(KeyRate, WakesAWaitingClaimWithTheNextPermit)
+{
+    configure("a", {.rate = paced(1, 250ms)});
+    add("a", 2);
+    EXPECT_EQ(served(), "a1");
+    auto waiting = db_.launch(queue_.claim());
+    db_.advance(240ms);
+    EXPECT_FALSE(waiting.is_done());
+    db_.advance(20ms);
+    EXPECT_TRUE(waiting.is_done());
+}
+
+TEST_F(KeyRate, BooksNoPermitsForABacklogThatIsCancelled)
+{
+    configure("a", {.rate = paced(1, 10s)});
+    add("a", 100);
+    EXPECT_EQ(served(), "a1");
+    EXPECT_EQ(db_.run(queue_.cancel_many({.concurrency_key = "a"})), 99U);
+    add("a", 1);
+    EXPECT_EQ(served(), "") << "the key has had no jobs, but its bucket is still empty";
+    db_.advance(10s);
+    EXPECT_EQ(served(), "a101");
+}
+
+TEST_F(KeyRate, KeepsItsBucketUnlessItChanges)
+{
+    add("a", 5, 9);
+    configure("a", {.rate = paced(1, 1h)});
+    EXPECT_EQ(served(), "a1");
+    configure("a", {.concurrency = 5, .rate = paced(1, 1h)});
+    EXPECT_EQ(served(), "");
+    configure("a", {.rate = paced(1, 1h, 2)});
+    EXPECT_EQ(served(), "a2 a3");
+    configure("a", {});
+    EXPECT_EQ(served(), "a4 a5");
+}
+
+} // namespace
