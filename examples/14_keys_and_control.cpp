@@ -1,5 +1,4 @@
-// Job keys: debounce, throttle, and a limit per tenant. Queue control: pause, change, request a
-// stop.
+// Unique keys: debounce and throttle. Queue control: pause, change, request a stop.
 
 #include "rethrow.hpp"
 #include "temporary_directory.hpp"
@@ -12,7 +11,6 @@
 #include <chrono>
 #include <cstdlib>
 #include <iostream>
-#include <vector>
 
 using namespace std::chrono_literals;
 
@@ -50,22 +48,6 @@ asio::awaitable<void> throttle(skein::queue reminders)
     }
 }
 
-/// A tenant with many exports occupies two workers, not all of them.
-asio::awaitable<void> limit(skein::queue exports)
-{
-    for (int i = 0; i < 5; ++i) {
-        co_await exports.enqueue(R"("of tenant 7")",
-                                 {.concurrency = {.key = "tenant-7", .limit = 2}});
-    }
-    co_await exports.enqueue(R"("of tenant 8")", {.concurrency = {.key = "tenant-8", .limit = 2}});
-    const std::vector<skein::job> running = co_await exports.claim_many(10);
-    for (const skein::job& job : running) {
-        std::cout << "export " << job.payload() << '\n';
-    }
-    const skein::queue_counts counts = co_await exports.counts();
-    std::cout << counts.held << " wait for their turn\n";
-}
-
 asio::awaitable<void> control(skein::queue mails)
 {
     const auto mail = co_await mails.enqueue(R"("hello")");
@@ -86,7 +68,6 @@ asio::awaitable<void> show(skein::database db)
 {
     co_await debounce(db.queue("indexing"));
     co_await throttle(db.queue("reminders"));
-    co_await limit(db.queue("exports"));
     co_await control(db.queue("mails"));
 }
 

@@ -126,6 +126,17 @@ class Jobs(Fixture):
         skein("resume", "q")
         self.assertEqual(self.claim(), [3])
 
+    def test_obey_stored_settings_and_take_turns(self):
+        skein("configure", "q", "--concurrency=3", "--key-concurrency=2", "--rate=1/h", "--burst=4")
+        for number, key in enumerate("aaabb", 1):
+            self.enqueue(number, f"concurrency_key => '{key}'")
+        self.assertEqual(self.claim(), [1, 2, 4])
+        self.assertTrue(self.value("skein_ack(1, 'w', 1)"))
+        self.assertTrue(self.value("skein_ack(2, 'w', 1)"))
+        self.assertEqual(self.claim(), [5])
+        skein("configure", "q", "--rate=none")
+        self.assertEqual(self.claim(), [3])
+
     def test_end_only_with_their_fence(self):
         self.enqueue(1, "max_attempts => 2")
         self.claim()

@@ -13,7 +13,8 @@ from dashboard import Dashboard, Page
 from urllib.parse import quote, urlsplit
 
 PAGES = ("", "queue?name=emails", "queue?name=emails&state=dead", "job?queue=emails&id=1", "groups",
-         "streams", "stream?topic=orders", "schedules", "locks", "workers", "errors?name=emails", "group?name=g")
+         "streams", "stream?topic=orders", "schedules", "locks", "workers", "errors?name=emails", "group?name=g",
+         "settings?name=emails")
 
 
 class Pages(Dashboard):
@@ -287,6 +288,18 @@ class Forms(Dashboard):
         self.assertEqual(len(self.jobs("reports")), 1)
         self.assertIn("paused", self.get("schedules").page.text)
 
+    def test_set_and_lift_the_settings_of_a_queue_and_of_a_key(self):
+        page = "settings?name=emails"
+        saved = self.do(page, do="configure", concurrency=8, key_concurrency="", permits=5, per="0.25", burst=2)
+        self.assertIn("5 in 0.25 s, with a burst of 2", saved)
+        self.assertIn("tenant-7", self.do(page, do="configure key", key="tenant-7", concurrency=3))
+        self.assertIn(b'name="concurrency" value="3"', self.get(page + "&key=tenant-7").body)
+        for bad in ({"concurrency": 0}, {"concurrency": "many"}, {"permits": 1, "per": "1 h"}):
+            self.assertEqual(self.post(page, {"do": "configure"} | bad).status, 400)
+        self.do(page, do="configure key", key="tenant-7", concurrency="")
+        self.assertEqual(self.skein("configure", "emails", "--json").strip(),
+                         '{"queue":"emails","concurrency":8,"rate":{"permits":5,"per_s":0.25,"burst":2}}')
+
     def test_refuse_what_they_do_not_know(self):
         self.assertEqual(self.post("queue?name=emails", {"do": "format c:", "id": 1}).status, 400)
         self.assertIn("Nothing was selected", self.do("queue?name=emails", do="cancel"))
@@ -475,10 +488,12 @@ class Shared(Dashboard):
         self.enqueue("a\nb", "1", "2", "3", "4")
         self.skein("schedule", "add", "nightly", "reports", "0 3 * * *", "{}")
         self.assertEqual(self.post("job?id=1", {"do": "cancel", "sure": 1}, **self.ben).status, 403)
+        self.assertEqual(self.post("settings?name=c", {"do": "configure"}, **self.ben).status, 403)
         for page, form in (("job?id=1", {"do": "cancel"}), ("job?id=2", {"do": "change", "priority": 3}),
                            ("queue?name=a%0Ab", {"do": "cancel", "id": [1, 2]}),
                            ("queue?name=c", {"do": "pause"}), ("schedules", {"run": "nightly"}),
                            ("groups", {"unpark": "g"}),
+                           ("settings?name=c", {"do": "configure key", "key": "k", "concurrency": 2}),
                            ("queue?name=a%0Ab", {"do": "cancel", "which": "all"})):
             answer = self.post(page, form | {"sure": 1}, **self.ann)
         while "Finished" not in self.get(answer.headers["Location"], **self.ann).page.text:
@@ -490,6 +505,7 @@ class Shared(Dashboard):
             '"pause" target="queue c" count=1',
             '"run" target="schedule nightly" count=1',
             '"unpark" target="transport harel: group g" count=0',
+            '"configure key" target="queue c: key k: concurrency=2 rate=none" count=1',
             r'"cancel" target="queue a\nb: all" count=0 status="started"',
             r'"cancel" target="queue a\nb: all" count=2 status="finished"'])
 

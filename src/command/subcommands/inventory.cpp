@@ -65,6 +65,9 @@ inventory_entry describe(const std::string& name, const queue_counts& counts,
     if (is_paused) {
         detail.add("paused");
     }
+    if (snapshot.configured_queues.contains(name)) {
+        detail.add("limited");
+    }
     detail.add(counts.pending, "pending");
     detail.add(counts.processing - counts.lapsed, "processing");
     detail.add(counts.lapsed, "without their worker");

@@ -219,6 +219,8 @@ std::string remedy_for(reason_kind kind, const job_info& job)
         return "skein change " + target + " --delay 0";
     case reason_kind::paused:
         return "skein resume " + queue;
+    case reason_kind::queue_at_limit:
+        return "skein configure " + queue + " --concurrency NUMBER";
     case reason_kind::dead:
         return "skein dead redrive " + target;
     default:
