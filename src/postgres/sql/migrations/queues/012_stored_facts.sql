@@ -2,3 +2,55 @@
 
 -- How many of a job's leases have lapsed since it last got its attempts anew.
 ALTER TABLE skein_jobs ADD COLUMN IF NOT EXISTS lapses BIGINT NOT NULL DEFAULT 0;
+
+-- The turn of a pending job that its key has held; see functions/queues/turns.sql.
+ALTER TABLE skein_jobs ADD COLUMN IF NOT EXISTS released_at BIGINT,
+    ADD COLUMN IF NOT EXISTS release_number BIGINT;
+
+-- The stored settings; see functions/queues/settings.sql. NULL is no limit, and a row is removed
+-- once it holds nothing. A rate is `permits` in `per` microseconds, with a `burst`. Its `arrival` is
+-- the epoch microsecond from which the whole burst is available, or NULL if no permit was taken.
+-- `spacing` is the interval of `core::permit_spacing`.
+CREATE TABLE IF NOT EXISTS skein_queue_settings (
+    queue TEXT PRIMARY KEY,
+    concurrency BIGINT,
+    key_concurrency BIGINT,
+    permits BIGINT,
+    per BIGINT,
+    burst BIGINT,
+    arrival BIGINT,
+    spacing BIGINT GENERATED ALWAYS AS
+        (least((per - 1) / permits + 1, 4611686018427387903 / burst + (burst > 4611686018427387903)::int)) STORED,
+    next_key TEXT -- the first key to which `key_concurrency` is still to be applied, or NULL
+);
+
+CREATE TABLE IF NOT EXISTS skein_key_settings (
+    queue TEXT,
+    key TEXT,
+    concurrency BIGINT,
+    permits BIGINT,
+    per BIGINT,
+    burst BIGINT,
+    arrival BIGINT,
+    spacing BIGINT GENERATED ALWAYS AS
+        (least((per - 1) / permits + 1, 4611686018427387903 / burst + (burst > 4611686018427387903)::int)) STORED,
+    PRIMARY KEY (queue, key)
+);
+
+-- As in the baseline, the collation keeps a plan from using these instead of the primary key.
+CREATE INDEX IF NOT EXISTS skein_key_settings_by_bytes
+ON skein_key_settings (queue COLLATE "C", key COLLATE "C");
+
+-- The keys that have a rate, by the time at which their bucket was empty.
+CREATE INDEX IF NOT EXISTS skein_key_settings_paced
+ON skein_key_settings (queue COLLATE "POSIX", (arrival - spacing * burst)) WHERE permits IS NOT NULL;
+
+-- `most` remains the producer's limit. `wakes_at` is the epoch microsecond of the next permit, if a
+-- held job waits for it. A time that is too early does no harm: the next claim corrects it.
+ALTER TABLE skein_job_limits ADD COLUMN IF NOT EXISTS wakes_at BIGINT;
+
+CREATE INDEX IF NOT EXISTS skein_job_limits_waking ON skein_job_limits (queue COLLATE "POSIX", wakes_at)
+WHERE wakes_at IS NOT NULL;
+
+SELECT skein_copy_grants('skein_job_limits', target), skein_vacuum_early(target)
+FROM unnest('{skein_queue_settings,skein_key_settings}'::regclass[]) AS target;
