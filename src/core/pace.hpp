@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -14,6 +15,8 @@ struct pace {
     std::int64_t permits = 1;
     std::int64_t per = 1'000'000; ///< microseconds
     std::int64_t burst = 1;
+
+    friend bool operator==(const pace&, const pace&) = default;
 };
 
 /// Throws `invalid_argument` unless all three are positive.
@@ -48,6 +51,15 @@ struct token_bucket : permit_spacing {
     token_bucket(const pace& rate, std::optional<std::int64_t> stored_arrival, std::int64_t time);
 
     [[nodiscard]] bool has_permit() const noexcept { return arrival - now <= tolerance; }
+
+    /// How many permits can be taken now.
+    [[nodiscard]] std::int64_t permits() const noexcept
+    {
+        return (tolerance + interval - (arrival - now)) / interval;
+    }
+
+    /// Takes `count` permits, or as many as there are.
+    void take(std::int64_t count) noexcept { arrival += std::min(count, permits()) * interval; }
 
     /// When the next permit is free: `now`, or later.
     [[nodiscard]] std::int64_t free_at() const noexcept

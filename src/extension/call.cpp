@@ -114,6 +114,14 @@ std::int64_t function_call::now()
     if (!now_) {
         now_ = host_.read_clock();
     }
+    return now_->second;
+}
+
+core::exact_time function_call::exact_now()
+{
+    if (!now_) {
+        now_ = host_.read_exact_time();
+    }
     return *now_;
 }
 

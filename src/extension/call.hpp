@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "core/exact_time.hpp"
 #include "sqlite/c_api/api.hpp"
 
 #include <cstdint>
@@ -59,6 +60,9 @@ public:
     /// `atomically` of the host, because waiting for the lock may take longer than the lease.
     [[nodiscard]] std::int64_t now();
 
+    /// The same with milliseconds. It also fixes `now`.
+    [[nodiscard]] core::exact_time exact_now();
+
     void result(std::int64_t value) noexcept { sqlite3_result_int64(context_, value); }
     void result(bool value) noexcept { sqlite3_result_int(context_, value ? 1 : 0); }
     void result(double value) noexcept { sqlite3_result_double(context_, value); }
@@ -78,7 +82,7 @@ private:
     std::span<const std::string_view> parameters_;
     sqlite3_value** arguments_;
     host_connection& host_;
-    std::optional<std::int64_t> now_;
+    std::optional<core::exact_time> now_;
 };
 
 /// For the store's functions that remove at most a given number of rows.

@@ -136,13 +136,19 @@ std::int64_t host_connection::read_clock() const
     return host_sql::read_clock(db).value_or(0);
 }
 
-double host_connection::read_exact_clock() const
+core::exact_time host_connection::read_exact_time() const
 {
     sqlite::session db(connection_);
     const host_sql::read_exact_clock_row now =
         host_sql::read_exact_clock(db).value_or(host_sql::read_exact_clock_row());
     const bool is_system_clock = now.seconds == now.system_seconds;
-    return static_cast<double>(now.seconds) + (is_system_clock ? now.milliseconds / 1000 : 0);
+    return {now.seconds, is_system_clock ? static_cast<std::int64_t>(now.milliseconds) * 1000 : 0};
+}
+
+double host_connection::read_exact_clock() const
+{
+    const core::exact_time now = read_exact_time();
+    return static_cast<double>(now.second) + static_cast<double>(now.microsecond) / 1e6;
 }
 
 void host_connection::require_separate_select(const function_call& call)

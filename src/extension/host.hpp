@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/exact_time.hpp"
 #include "extension/call.hpp"
 #include "extension/statements.hpp"
 #include "sqlite/store/disk_space.hpp"
@@ -44,9 +45,12 @@ public:
     /// The result of `unixepoch()` in SQL, which programs may replace at any time.
     [[nodiscard]] std::int64_t read_clock() const;
 
-    /// The same with milliseconds, for the leases of transports. It has whole seconds if the
-    /// program has replaced `unixepoch()` with another time. A function that writes must call it
-    /// under the write lock, see `function_call::now`.
+    /// The same with milliseconds. It has whole seconds if the program has replaced `unixepoch()`
+    /// with another time. A function that writes must call it under the write lock, see
+    /// `function_call::now`.
+    [[nodiscard]] core::exact_time read_exact_time() const;
+
+    /// That time as the tables of transports store it.
     [[nodiscard]] double read_exact_clock() const;
 
     /// Runs `read` on one snapshot of the file.

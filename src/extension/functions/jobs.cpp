@@ -94,7 +94,7 @@ void claim_batch(function_call& call)
     const std::string claimed = call.host().atomically(call, [&] {
         json jobs = json::array();
         for (const auto& job :
-             store::claim_jobs(call.host().tables(), claim, max_count, call.now())) {
+             store::claim_jobs(call.host().tables(), claim, max_count, call.exact_now())) {
             jobs.push_back(to_json(job, claim.queue));
         }
         return text_of(jobs);
@@ -106,11 +106,12 @@ void queue_next_claim_at(function_call& call)
 {
     const std::string_view queue = call.text(0);
     sqlite::session& db = call.host().tables_to_read();
-    const auto next = store::next_job_claim_at(db, queue, call.now());
+    const auto next = store::next_job_claim_at(db, queue, call.exact_now());
     if (!next) {
         require_types(db, type_checks::due_times, {.queue = queue});
     }
-    call.result(next.value_or(0));
+    // A job that can be claimed at once is reported with the current second.
+    call.result(next == call.exact_now() ? next->second : next.value_or(0).rounded_up());
 }
 
 json to_json(const store::live_job& job)

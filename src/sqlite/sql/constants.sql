@@ -7,8 +7,11 @@
 -- The value of `core::earliest_true_time`: a clock that shows an earlier time has not been set.
 .parameter set :EARLIEST_TRUE_TIME 1767225600
 
+-- The due time of a job that awaits its turn: before the year 1, so that every program takes it.
+.parameter set :AWAITING_TURN -62135596801
+
 -- Where a job stands in its concurrency key: the column place of _skein_limited_jobs. See
--- migrations/held_jobs.
+-- tables/held_jobs.sql.
 .parameter set :SLOT_NONE 0
 .parameter set :SLOT_GRANTED 1
 .parameter set :SLOT_BLOCKED 2

@@ -307,13 +307,15 @@ bool keyed_jobs_program::has_work(std::string_view queue, std::int64_t now)
 std::optional<std::int64_t> keyed_jobs_program::next_claim_at(std::string_view queue,
                                                               std::int64_t now)
 {
-    return next_job_claim_at(db_, queue, now);
+    const auto next = next_job_claim_at(db_, queue, now);
+    return next ? std::optional(next->rounded_up()) : std::nullopt;
 }
 
 std::optional<std::int64_t> keyed_jobs_program::next_change_at(std::string_view queue,
                                                                std::int64_t now)
 {
-    return next_queue_change_at(db_, queue, now);
+    const auto next = forecast_queue(db_, queue, now).next_change;
+    return next ? std::optional(next->rounded_up()) : std::nullopt;
 }
 
 } // namespace skein::sqlite::store

@@ -44,11 +44,13 @@ public:
     bool has_work(std::int64_t now) { return has_claim_work(db_, "q", now); }
     std::optional<std::int64_t> next_claim_at(std::int64_t now)
     {
-        return next_job_claim_at(db_, "q", now);
+        const auto next = next_job_claim_at(db_, "q", now);
+        return next ? std::optional(next->rounded_up()) : std::nullopt;
     }
     std::optional<std::int64_t> next_change_at(std::int64_t now)
     {
-        return next_queue_change_at(db_, "q", now);
+        const auto next = forecast_queue(db_, "q", now).next_change;
+        return next ? std::optional(next->rounded_up()) : std::nullopt;
     }
     std::int64_t sweep_expired(std::int64_t now);
 

@@ -90,7 +90,7 @@ engine::poll_result job_claim_waiter::poll(store::file_tables& file, clock::wall
     }
     session& db = file.to_read();
     return engine::work_if(std::ranges::any_of(target_.queues, [&](const file_queue* queue) {
-        return store::has_claim_work(db, queue->name(), runtime::to_seconds(now));
+        return store::has_claim_work(db, queue->name(), runtime::to_exact_time(now));
     }));
 }
 
@@ -158,7 +158,7 @@ job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std:
     group_claim total;
     std::size_t prefetched_bytes = 0;
     session& db = batch.tables();
-    const std::int64_t now = runtime::to_seconds(batch.now());
+    const core::exact_time now = runtime::to_exact_time(batch.now());
     for (std::size_t index = 0; index != target_.queues.size() && total.is_finished; ++index) {
         const file_queue& queue = *target_.queues[index];
         store::job_claim_result claimed =

@@ -125,6 +125,9 @@ void notify_affected_waiters(engine::batch& batch, const job_lease& lease, actio
         if (batch.has_waiters(*queue_of(lease).source->ends)) {
             job_end_source::notify_end(batch, lease.fence.id);
         }
+        if (queue_of(lease).source->is_full) {
+            batch.notify_waiters(*queue_of(lease).source);
+        }
     } else if (kind == action_kind::fail || outcome == retry_outcome::dead) {
         job_end_source::notify_end(batch, lease.fence.id);
         batch.notify_all_waiters(); // another job may have got the slot of its concurrency key

@@ -181,8 +181,8 @@ runtime::request<bool> file_queue::is_paused() const
 runtime::request<std::optional<clock::wall_time>> file_queue::next_due() const
 {
     const auto read = [queue = self()](session& db, std::int64_t now) {
-        const std::optional<std::int64_t> next = store::next_job_claim_at(db, queue->name(), now);
-        return next ? std::optional(runtime::from_seconds(*next)) : std::nullopt;
+        const auto next = store::next_job_claim_at(db, queue->name(), now);
+        return next ? std::optional(runtime::from_exact_time(*next)) : std::nullopt;
     };
     return make_read_op(engine(), read);
 }

@@ -81,6 +81,14 @@ public:
     runtime::request<bool> is_paused() const override;
     runtime::request<std::optional<clock::wall_time>> next_due() const override;
 
+    // settings.cpp
+    runtime::request<bool> configure(queue_settings settings) const override;
+    runtime::request<bool> configure_key(std::string key, key_settings settings) const override;
+    runtime::request<queue_settings> find_settings() const override;
+    runtime::request<key_settings> find_key_settings(std::string key) const override;
+    runtime::request<list_page<configured_key>> configured_keys(std::optional<std::string> after,
+                                                                std::int64_t limit) const override;
+
     // dead_letters.cpp
     runtime::request<std::optional<job_info>> find_dead_letter(std::int64_t id) const override;
     runtime::request<list_page<job_info>>

@@ -28,9 +28,11 @@ void job_end_source::notify_progress(engine::batch& batch, std::int64_t job_id)
 std::optional<clock::wall_time> queue_source::next_due(store::file_tables& file,
                                                        clock::wall_time since)
 {
-    const std::optional<std::int64_t> next =
-        store::next_queue_change_at(file.to_read(), name, runtime::to_seconds(since));
-    return next ? std::optional(runtime::from_seconds(*next)) : std::nullopt;
+    const store::queue_forecast forecast =
+        store::forecast_queue(file.to_read(), name, runtime::to_exact_time(since));
+    is_full = forecast.is_full;
+    return forecast.next_change ? std::optional(runtime::from_exact_time(*forecast.next_change))
+                                : std::nullopt;
 }
 
 std::shared_ptr<job_end_source> job_end_source_of(engine::file_engine& engine)

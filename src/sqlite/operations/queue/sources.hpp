@@ -41,6 +41,9 @@ public:
     const std::string name;
     /// Of its claims. It includes the length of the name, so that keys can be concatenated.
     const std::string wait_key;
+    /// Whether the queue was at its stored limit when its claims last went to sleep. Only then does
+    /// every ack wake them.
+    bool is_full = false;
 
     std::optional<clock::wall_time> next_due(store::file_tables& file,
                                              clock::wall_time since) override;

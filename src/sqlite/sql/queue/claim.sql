@@ -66,6 +66,10 @@ WHERE EXISTS (
     OR {{has_expired_jobs}}
     OR EXISTS (SELECT 1 FROM {{pending_jobs}} AND {{is_runnable}});
 
+-- name: has_dead_job(queue: text, now: int) -> exists
+-- The only work of a claim that the queue's settings allow no job.
+SELECT 1 WHERE {{has_expired_jobs}} OR EXISTS (SELECT 1 FROM {{lapsed_jobs}} AND NOT {{is_runnable}});
+
 -- name: has_pending_job(queue: text, now: int) -> exists
 SELECT 1 FROM {{pending_jobs}} AND {{is_runnable}} LIMIT 1;
 
@@ -75,15 +79,24 @@ SELECT 1 WHERE {{has_expired_jobs}};
 -- ---- Before a claim: the effects of time -------------------------------------------------------
 
 -- name: find_sweep_work(queue: text, now: int)
---     -> one (has_due: bool, has_expired: bool, has_lapsed: bool)
+--     -> one (has_due: bool, has_expired: bool, has_lapsed: bool, has_features: bool)
 SELECT
     EXISTS (SELECT 1 FROM {{due_scheduled_jobs}}) AS has_due,
     {{has_expired_jobs}} AS has_expired,
-    EXISTS (SELECT 1 FROM {{lapsed_jobs}}) AS has_lapsed;
+    EXISTS (SELECT 1 FROM {{lapsed_jobs}}) AS has_lapsed,
+    EXISTS (SELECT 1 FROM _skein_queue_features WHERE queue = :queue) AS has_features;
 
 -- name: promote_due(queue: text, now: int, limit: int)
+-- Jobs that await their turn stay scheduled. A range on each side of them avoids a walk past them.
 UPDATE _honker_live SET state = 'pending'
-WHERE id IN (SELECT id FROM {{due_scheduled_jobs}} ORDER BY run_at, id LIMIT :limit);
+WHERE id IN (
+    SELECT id FROM _honker_live INDEXED BY _honker_live_scheduled
+    WHERE state = 'scheduled' AND queue = :queue AND run_at <= min(:now, :AWAITING_TURN - 1)
+    UNION ALL
+    SELECT * FROM (
+        SELECT id FROM {{due_scheduled_jobs}} AND run_at > :AWAITING_TURN
+        ORDER BY run_at, id LIMIT :limit)
+    LIMIT :limit);
 
 -- name: select_expired(queue: text, now: int, limit: int)
 --     -> many (id: int, lapsed_attempt: int, has_expired: bool)
@@ -129,6 +142,12 @@ WHERE id IN (
                 AND blocked.key = (SELECT key FROM _skein_limited_jobs WHERE id = _honker_live.id)
             ORDER BY blocked.priority DESC, blocked.run_at, blocked.id LIMIT 1));
 
+-- name: end_lapsed_leases(queue: text, now: int)
+-- In a paused queue, whose triggers then hold the jobs.
+UPDATE _honker_live
+SET state = 'pending', worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL
+WHERE id IN (SELECT id FROM {{lapsed_jobs}} AND {{is_runnable}});
+
 -- ---- The claim: select the jobs, then lease them by id -----------------------------------------
 -- The two steps cost half as much as one UPDATE ... RETURNING.
 
@@ -157,6 +176,29 @@ WHERE id IN (
         SELECT id, priority, run_at FROM {{lapsed_jobs}} AND {{is_runnable}})
     ORDER BY priority DESC, run_at, id LIMIT :limit)
 ORDER BY priority DESC, run_at, id LIMIT :limit;
+
+-- name: select_in_turn like select_pending
+-- Also reads the jobs that await their turn; see tables/held_jobs.sql. Each of those sorts directly
+-- after the pending job that it went behind.
+SELECT {{claimable_job}}
+FROM (
+    SELECT * FROM (
+        SELECT id AS job_id, priority AS job_priority, run_at AS at, id AS at_id, 0 AS turn
+        FROM {{pending_jobs}} AND {{is_runnable}}
+        ORDER BY priority DESC, run_at, id LIMIT :limit)
+    UNION ALL
+    SELECT id, priority, run_at, id, 0 FROM {{lapsed_jobs}} AND {{is_runnable}}
+    UNION ALL
+    SELECT * FROM (
+        SELECT id, priority, behind_run_at, behind_id, turn
+        FROM _skein_limited_jobs AS jobs INDEXED BY _skein_limited_jobs_by_turn
+        WHERE queue = :queue AND turn IS NOT NULL AND EXISTS (
+            SELECT 1 FROM _honker_live
+            WHERE id = jobs.id AND run_at = :AWAITING_TURN AND {{is_runnable}})
+        ORDER BY priority DESC, turn LIMIT :limit)
+    ORDER BY job_priority DESC, at, at_id, turn LIMIT :limit)
+CROSS JOIN _honker_live ON id = job_id
+ORDER BY job_priority DESC, at, at_id, turn;
 
 -- name: select_bounded like select_pending
 -- For a queue with more dead jobs than one sweep removes. Reads only the first pending and the

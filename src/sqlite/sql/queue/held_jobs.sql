@@ -2,10 +2,16 @@
 -- hold and release the jobs.
 
 -- name: find_due_time(id: int) -> one int
--- The real due time of a held job.
-SELECT run_at FROM _skein_paused_jobs WHERE id = :id
+-- The real due time of a job that is held, or awaits its turn.
+SELECT run_at FROM _skein_limited_jobs WHERE id = :id AND (place = :SLOT_BLOCKED OR turn IS NOT NULL)
 UNION ALL
-SELECT run_at FROM _skein_limited_jobs WHERE id = :id AND place = :SLOT_BLOCKED;
+SELECT run_at FROM _skein_paused_jobs WHERE id = :id;
+
+-- name: has_features(queue: text) -> exists
+SELECT 1 FROM _skein_queue_features WHERE queue = :queue;
+
+-- name: add_features(queue: text)
+INSERT INTO _skein_queue_features (queue) VALUES (:queue) ON CONFLICT DO NOTHING;
 
 -- ---- Pauses ------------------------------------------------------------------------------------
 
@@ -43,11 +49,24 @@ WHERE id IN (
 
 -- name: set_limit(queue: text, key: text, slots: int)
 INSERT INTO _skein_job_limits (queue, key, most) VALUES (:queue, :key, :slots)
-ON CONFLICT (queue, key) DO UPDATE SET most = excluded.most WHERE most <> excluded.most;
+ON CONFLICT (queue, key) DO UPDATE SET most = excluded.most, asked = NULL
+WHERE most <> excluded.most OR asked IS NOT NULL;
 
--- name: set_limit_if_missing(queue: text, key: text, slots: int)
-INSERT INTO _skein_job_limits (queue, key, most) VALUES (:queue, :key, :slots)
-ON CONFLICT (queue, key) DO NOTHING;
+-- name: set_limit_below_settings(queue: text, key: text, slots: int)
+-- Changes no row unless stored settings apply to the key. The next claim reviews a key whose rate
+-- or changed limit may give it another number of slots.
+INSERT INTO _skein_job_limits (queue, key, most, asked)
+SELECT :queue, :key,
+    min(coalesce(own.concurrency, common.key_concurrency, :slots), coalesce(own.burst, :MAX_INTEGER)),
+    :slots
+FROM _skein_queue_features AS features
+LEFT JOIN _skein_key_settings AS own ON own.queue = :queue AND own.key = :key
+LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue
+WHERE features.queue = :queue AND coalesce(own.key, common.key_concurrency) IS NOT NULL
+ON CONFLICT (queue, key) DO UPDATE SET asked = excluded.asked, review_at = 0;
+
+-- name: has_limit(queue: text, key: text) -> exists
+SELECT 1 FROM _skein_job_limits WHERE queue = :queue AND key = :key;
 
 -- fragment: jobs_of_key
 _skein_limited_jobs WHERE queue = :queue AND key = :key
@@ -71,7 +90,7 @@ SELECT CASE
             FROM {{jobs_of_key}} AND place = :SLOT_GRANTED ORDER BY priority, run_at DESC LIMIT 1)
         THEN :SLOT_BLOCKED
     ELSE :SLOT_CANDIDATE END
-FROM _skein_job_limits WHERE queue = :queue AND key = :key AND most = :slots
+FROM _skein_job_limits WHERE queue = :queue AND key = :key AND coalesce(asked, most) = :slots
     AND EXISTS (SELECT 1 FROM main._skein_meta WHERE name = 'held_jobs');
 
 -- name: add_new_job(id: int, queue: text, key: text, place: int, priority: int, run_at: int)

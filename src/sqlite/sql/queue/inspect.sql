@@ -20,7 +20,9 @@ SELECT
         AS next_due,
     count(*) FILTER (WHERE run_at = :HELD_UNTIL) AS held,
     count(*) FILTER (WHERE run_at <= :now) AS due,
-    min(run_at) FILTER (WHERE run_at <= :now) AS oldest_due
+    min(iif(run_at = :AWAITING_TURN,
+        (SELECT jobs.run_at FROM _skein_limited_jobs AS jobs WHERE jobs.id = _honker_live.id),
+        run_at)) FILTER (WHERE run_at <= :now) AS oldest_due
 FROM _honker_live INDEXED BY _honker_live_scheduled WHERE state = 'scheduled' AND queue = :queue;
 
 -- name: count_processing(queue: text, now: int) -> one (count: int, lapsed: int)
@@ -35,15 +37,28 @@ SELECT ({{count_ready}} AND priority > :priority AND run_at <= :now)
     + ({{count_ready}} AND priority = :priority AND run_at = :run_at AND id < :id)
     + (SELECT count(*) FROM _honker_live INDEXED BY _honker_live_scheduled
         WHERE state = 'scheduled' AND queue = :queue AND run_at <= :now
-            AND (:priority, run_at, id) < (priority, :run_at, :id));
+            AND run_at <> :AWAITING_TURN AND (:priority, run_at, id) < (priority, :run_at, :id));
+
+-- name: find_turn(id: int) -> one (turn: int, behind_run_at: int, behind_id: int)
+SELECT turn, behind_run_at, behind_id FROM _skein_limited_jobs WHERE id = :id AND turn IS NOT NULL;
+
+-- name: count_turns_ahead(queue: text, priority: int, run_at: int, id: int, turn: int) -> one int
+SELECT count(*) FROM _skein_limited_jobs INDEXED BY _skein_limited_jobs_by_turn
+WHERE queue = :queue AND turn IS NOT NULL
+    AND (:priority, behind_run_at, behind_id, turn) < (priority, :run_at, :id, :turn);
 
 -- fragment: count_ready
 SELECT count(*) FROM _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue
 
 -- name: find_concurrency_key(id: int) -> one (key: text, slots: int)
-SELECT key, most AS slots FROM _skein_limited_jobs JOIN _skein_job_limits USING (queue, key)
-WHERE id = :id;
+-- The limit that applies, and not the slots that a rate leaves at present.
+SELECT jobs.key, coalesce(own.concurrency, common.key_concurrency, limits.asked, limits.most) AS slots
+FROM _skein_limited_jobs AS jobs
+JOIN _skein_job_limits AS limits ON limits.queue = jobs.queue AND limits.key = jobs.key
+LEFT JOIN _skein_key_settings AS own ON own.queue = jobs.queue AND own.key = jobs.key
+LEFT JOIN _skein_queue_settings AS common ON common.queue = jobs.queue
+WHERE jobs.id = :id;
 
 -- name: count_dead(queue: text) -> one int
 SELECT count(*) FROM _honker_dead WHERE queue = :queue;

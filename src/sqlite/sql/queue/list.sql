@@ -46,10 +46,10 @@ ORDER BY priority DESC LIMIT 1;
 
 -- name: match_filter(id: int, queue: text, state: text?, min_priority: int?,
 --     created_before: int?, due_before: int?, payload_part: text?, now: int?)
---     -> one (is_held: bool, ended_attempts: int)
+--     -> one (hides_due_time: bool, ended_attempts: int)
 -- Returns a row if the job matches. A NULL parameter matches every job.
--- The caller compares the real due time of a held job.
-SELECT state = 'scheduled' AND run_at = :HELD_UNTIL AS is_held,
+-- The caller compares the real due time of a job that is held, or awaits its turn.
+SELECT state = 'scheduled' AND run_at IN (:HELD_UNTIL, :AWAITING_TURN) AS hides_due_time,
     attempts - (state = 'processing') AS ended_attempts
 FROM _honker_live
 WHERE id = :id AND queue = :queue AND state IN ('pending', 'scheduled', 'processing')

@@ -27,6 +27,12 @@ SELECT claim_expires_at + 1 FROM _honker_live INDEXED BY _honker_live_processing
 WHERE queue = :queue AND state = 'processing' AND claim_expires_at < :MAX_INTEGER
 ORDER BY claim_expires_at LIMIT 1;
 
+-- name: next_lapse(queue: text, now: int) -> one int
+SELECT claim_expires_at + 1 FROM _honker_live INDEXED BY _honker_live_processing_deadline
+WHERE queue = :queue AND state = 'processing'
+    AND claim_expires_at >= :now AND claim_expires_at < :MAX_INTEGER
+ORDER BY claim_expires_at LIMIT 1;
+
 -- name: first_scheduled(queue: text) -> one int
 SELECT run_at + (run_at > CAST(run_at AS INTEGER))
 FROM _honker_live INDEXED BY _honker_live_scheduled

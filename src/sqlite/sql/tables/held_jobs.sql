@@ -34,6 +34,11 @@
 -- and as SLOT_NONE otherwise. A job is held by one cause at a time: a blocked job has no row in
 -- _skein_paused_jobs, and gets one if it is granted a slot while its queue is paused.
 --
+-- Keys take turns: a blocked job that is granted a slot goes behind the jobs that are ready. The
+-- shared index cannot express that, since it orders the jobs of one second by their ids. So unless
+-- the job sorts behind all others anyway, it awaits its turn as a 'scheduled' row whose run_at is
+-- AWAITING_TURN. skein's claims merge such jobs with the pending ones; other programs find them due.
+--
 -- Triggers cannot have parameters, so the constants of constants.sql appear as literals followed by
 -- their names. The build checks them. The numbers are part of the file format.
 
@@ -52,26 +57,48 @@ CREATE TABLE IF NOT EXISTS _skein_paused_jobs (
 CREATE INDEX IF NOT EXISTS _skein_paused_jobs_in_order
 ON _skein_paused_jobs (queue, run_at);
 
--- The number of slots of each concurrency key.
+-- The queues that have used turns, stored settings or waiting lists. Claims of other queues look
+-- for none of these.
+CREATE TABLE IF NOT EXISTS _skein_queue_features (
+    queue TEXT PRIMARY KEY
+) WITHOUT ROWID;
+
+-- most is the number of slots of a concurrency key. While stored settings determine that number,
+-- asked keeps the limit that the producer gave, and review_at (epoch microseconds) is when a claim
+-- must compute the number again. Otherwise both are NULL.
 CREATE TABLE IF NOT EXISTS _skein_job_limits (
     queue TEXT NOT NULL,
     key TEXT NOT NULL,
     most INTEGER NOT NULL,
+    asked INTEGER,
+    review_at INTEGER,
     PRIMARY KEY (queue, key)
 ) WITHOUT ROWID;
 
--- The live jobs that have a concurrency key. priority and run_at give their claim order.
+CREATE INDEX IF NOT EXISTS _skein_job_limits_to_review
+ON _skein_job_limits (queue, review_at) WHERE review_at IS NOT NULL;
+
+-- The live jobs that have a concurrency key. priority and run_at give their order in the key.
+--
+-- turn numbers the jobs of a priority that await their turn, and is NULL for all others. Such a job
+-- follows the pending jobs up to (behind_run_at, behind_id).
 CREATE TABLE IF NOT EXISTS _skein_limited_jobs (
     id INTEGER PRIMARY KEY,
     queue TEXT NOT NULL,
     key TEXT NOT NULL,
     place INTEGER NOT NULL,
     priority INTEGER NOT NULL,
-    run_at INTEGER NOT NULL
+    run_at INTEGER NOT NULL,
+    turn INTEGER,
+    behind_run_at INTEGER,
+    behind_id INTEGER
 );
 
 CREATE INDEX IF NOT EXISTS _skein_limited_jobs_in_order
 ON _skein_limited_jobs (queue, key, place, priority DESC, run_at);
+
+CREATE INDEX IF NOT EXISTS _skein_limited_jobs_by_turn
+ON _skein_limited_jobs (queue, priority DESC, turn) WHERE turn IS NOT NULL;
 
 -- The keys and limits of dead jobs, which a redrive restores.
 CREATE TABLE IF NOT EXISTS _skein_limited_letters (
@@ -135,7 +162,7 @@ END;
 -- excludes the updates with which these triggers themselves hold and release jobs.
 CREATE TRIGGER IF NOT EXISTS _skein_hold_waiting_job
 AFTER UPDATE OF state, run_at, priority ON _honker_live
-WHEN NEW.state <> 'processing'
+WHEN NEW.state <> 'processing' AND NEW.run_at <> -62135596801 /* AWAITING_TURN */
     AND (NEW.state <> 'scheduled' OR NEW.run_at <> 253402300797 /* HELD_UNTIL */
         OR NEW.priority <> OLD.priority)
     AND (EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue)
@@ -157,7 +184,8 @@ BEGIN
             ELSE 0 /* SLOT_NONE */ END,
         priority = NEW.priority,
         run_at = iif(NEW.state = 'scheduled' AND NEW.run_at = 253402300797 /* HELD_UNTIL */,
-            run_at, NEW.run_at)
+            run_at, NEW.run_at),
+        turn = iif(NEW.run_at = 253402300797 /* HELD_UNTIL */, turn, NULL)
     WHERE id = NEW.id;
 
     INSERT INTO _skein_paused_jobs (id, queue, state, run_at)
@@ -176,18 +204,60 @@ BEGIN
     UPDATE _honker_live SET state = 'scheduled', run_at = 253402300797 /* HELD_UNTIL */
     WHERE id = NEW.id;
     DELETE FROM _skein_paused_jobs WHERE id = NEW.id;
+    UPDATE _skein_limited_jobs SET turn = NULL WHERE id = NEW.id AND turn IS NOT NULL;
 END;
 
--- Releases a job that is granted a slot.
+-- Releases a job that is granted a slot. If it was blocked, it goes behind the last job that awaits
+-- its turn, and behind the last pending job.
 CREATE TRIGGER IF NOT EXISTS _skein_admit_job
 AFTER UPDATE OF place ON _skein_limited_jobs
 WHEN NEW.place = 1 /* SLOT_GRANTED */
     AND OLD.place IN (2 /* SLOT_BLOCKED */, 3 /* SLOT_CANDIDATE */)
     AND NOT EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue)
 BEGIN
-    UPDATE _honker_live SET state = 'pending', run_at = NEW.run_at
+    UPDATE _skein_limited_jobs SET (turn, behind_run_at, behind_id) = (
+        SELECT turn + 1, behind_run_at, behind_id FROM _skein_limited_jobs
+        WHERE queue = NEW.queue AND priority = NEW.priority AND turn IS NOT NULL
+        ORDER BY turn DESC LIMIT 1)
+    WHERE id = NEW.id AND OLD.place = 2 /* SLOT_BLOCKED */;
+
+    UPDATE _skein_limited_jobs SET turn = coalesce(turn, 1), (behind_run_at, behind_id) = (
+        SELECT run_at, id FROM _honker_live
+        WHERE state = 'pending' AND queue = NEW.queue AND priority = NEW.priority
+        ORDER BY run_at DESC, id DESC LIMIT 1)
+    WHERE id = NEW.id AND OLD.place = 2 /* SLOT_BLOCKED */
+        AND (coalesce(behind_run_at, run_at), coalesce(behind_id, id)) < (
+            SELECT run_at, id FROM _honker_live
+            WHERE state = 'pending' AND queue = NEW.queue AND priority = NEW.priority
+            ORDER BY run_at DESC, id DESC LIMIT 1);
+
+    UPDATE _honker_live SET (state, run_at) = (
+        SELECT iif(turn IS NULL, 'pending', 'scheduled'),
+            iif(turn IS NULL, run_at, -62135596801 /* AWAITING_TURN */)
+        FROM _skein_limited_jobs WHERE id = NEW.id)
     WHERE id = NEW.id AND state = 'scheduled' AND run_at = 253402300797 /* HELD_UNTIL */;
+
     DELETE FROM _skein_paused_jobs WHERE id = NEW.id;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_begin_turns
+AFTER UPDATE OF turn ON _skein_limited_jobs
+WHEN NEW.turn = 1 AND NOT EXISTS (SELECT 1 FROM _skein_queue_features WHERE queue = NEW.queue)
+BEGIN
+    INSERT INTO _skein_queue_features (queue) VALUES (NEW.queue);
+END;
+
+-- A job that is claimed or changed, or that another program makes pending, has had its turn. It
+-- gets its real due time back.
+CREATE TRIGGER IF NOT EXISTS _skein_end_turn
+AFTER UPDATE OF state, priority ON _honker_live
+WHEN NEW.run_at = -62135596801 /* AWAITING_TURN */ AND OLD.run_at = NEW.run_at
+BEGIN
+    UPDATE _skein_limited_jobs SET turn = NULL WHERE id = NEW.id;
+    UPDATE _honker_live
+    SET state = iif(state = 'scheduled', 'pending', state),
+        run_at = coalesce((SELECT run_at FROM _skein_limited_jobs WHERE id = NEW.id), created_at)
+    WHERE id = NEW.id;
 END;
 
 -- If the job's queue is paused, the pause holds the job from now on. Statements for pauses have
@@ -324,14 +394,15 @@ BEGIN
         AND NOT EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = OLD.queue);
 END;
 
--- A dead letter shows the real due time of a job that was held.
+-- A dead letter shows the real due time of a job that was held, or awaited its turn.
 CREATE TRIGGER IF NOT EXISTS _skein_bury_held_job
 AFTER INSERT ON _honker_dead
-WHEN NEW.run_at = 253402300797 /* HELD_UNTIL */
+WHEN NEW.run_at IN (253402300797 /* HELD_UNTIL */, -62135596801 /* AWAITING_TURN */)
 BEGIN
     UPDATE _honker_dead SET run_at = coalesce(
+        (SELECT run_at FROM _skein_limited_jobs
+            WHERE id = NEW.id AND (place = 2 /* SLOT_BLOCKED */ OR turn IS NOT NULL)),
         (SELECT run_at FROM _skein_paused_jobs WHERE id = NEW.id),
-        (SELECT run_at FROM _skein_limited_jobs WHERE id = NEW.id AND place = 2 /* SLOT_BLOCKED */),
         run_at)
     WHERE id = NEW.id;
 END;
@@ -342,7 +413,7 @@ WHEN EXISTS (SELECT 1 FROM _skein_limited_jobs WHERE id = NEW.id)
 BEGIN
     DELETE FROM _skein_limited_letters WHERE id = NEW.id;
     INSERT INTO _skein_limited_letters (id, key, most)
-    SELECT jobs.id, jobs.key, limits.most FROM _skein_limited_jobs AS jobs
+    SELECT jobs.id, jobs.key, coalesce(limits.asked, limits.most) FROM _skein_limited_jobs AS jobs
     JOIN _skein_job_limits AS limits ON limits.queue = jobs.queue AND limits.key = jobs.key
     WHERE jobs.id = NEW.id;
 END;
@@ -372,3 +443,7 @@ UPDATE _honker_live SET state = 'pending', run_at = created_at
 WHERE state = 'scheduled' AND run_at = 253402300797 /* HELD_UNTIL */
     AND id NOT IN (SELECT id FROM _skein_paused_jobs)
     AND id NOT IN (SELECT id FROM _skein_limited_jobs WHERE place = 2 /* SLOT_BLOCKED */);
+
+UPDATE _honker_live SET state = 'pending', run_at = created_at
+WHERE state = 'scheduled' AND run_at = -62135596801 /* AWAITING_TURN */
+    AND id NOT IN (SELECT id FROM _skein_limited_jobs WHERE turn IS NOT NULL);

@@ -6,6 +6,7 @@
 #include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/sql/queue/next_due.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
+#include "sqlite/store/queue/settings.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,7 +19,7 @@ namespace next_due_sql = sql::queue::next_due;
 namespace {
 
 using claim_query = decltype(claim_sql::select_pending);
-using optional_time = std::optional<std::int64_t>;
+using optional_time = std::optional<core::exact_time>;
 
 /// How many jobs of a paused queue one claim holds, so that it does not keep the write lock long.
 constexpr std::int64_t max_held_per_claim = 500;
@@ -31,7 +32,7 @@ optional_time earlier(optional_time a, optional_time b)
     return a && b ? std::min(*a, *b) : a ? a : b;
 }
 
-optional_time not_before(std::int64_t now, optional_time time)
+optional_time not_before(core::exact_time now, optional_time time)
 {
     return time ? optional_time(std::max(*time, now)) : std::nullopt;
 }
@@ -61,13 +62,14 @@ optional_time next_sweep_at(session& db, std::string_view queue, std::int64_t no
 /// The cheapest statement that considers every job that can be claimed.
 claim_query& full_select(const sweep_result& sweep) noexcept
 {
+    if (sweep.has_features) {
+        return claim_sql::select_in_turn;
+    }
     return sweep.had_lapsed_leases ? claim_sql::select_pending_or_lapsed
                                    : claim_sql::select_pending;
 }
 
-/// Writes the leases, and drops the jobs that did not get one.
-void lease_jobs(session& db, std::vector<core::claimed_job>& jobs, const job_claim& claim,
-                std::int64_t now)
+std::vector<std::int64_t> ids_in_order(const std::vector<core::claimed_job>& jobs)
 {
     std::vector<std::int64_t> ids;
     ids.reserve(jobs.size());
@@ -75,11 +77,17 @@ void lease_jobs(session& db, std::vector<core::claimed_job>& jobs, const job_cla
         ids.push_back(job.fence.id);
     }
     std::ranges::sort(ids);
+    return ids;
+}
 
+/// Writes the leases, and drops the jobs that did not get one.
+void lease_jobs(session& db, std::vector<core::claimed_job>& jobs, const job_claim& claim,
+                std::int64_t now)
+{
     const int leased = claim_sql::lease(db, {.worker = claim.worker_id,
                                              .lease_end = jobs.front().claim_expires_at,
                                              .now = now,
-                                             .ids = ids});
+                                             .ids = ids_in_order(jobs)});
     if (std::cmp_not_equal(leased, jobs.size())) {
         // A trigger has refused some leases, as it does in a paused queue.
         std::erase_if(jobs, [&](const core::claimed_job& job) {
@@ -106,49 +114,61 @@ void add_metadata(session& db, std::vector<core::claimed_job>& jobs, std::vector
     }
 }
 
-job_claim_result select_and_lease(session& db, claim_query& select, const job_claim& claim,
-                                  std::int64_t limit, std::int64_t now)
-{
-    std::vector<core::claimed_job> jobs;
+/// The jobs that a claim is about to lease.
+struct selection {
+    job_claim_result result;
     std::vector<std::int64_t> ids_with_metadata;
-    bool has_stopped = false;
-    std::size_t prefetched_bytes = claim.prefetched_bytes;
-    {
-        const std::int64_t lease_end = core::saturating_add(now, claim.visibility);
-        auto rows = select.open(db, {.queue = claim.queue, .now = now, .limit = limit});
-        while (auto row = rows.next()) {
-            if (claim.is_prefetch &&
-                !core::can_be_prefetched(row->attempt, row->max_attempts, row->had_lapsed)) {
-                has_stopped = true;
-                break;
-            }
-            core::claimed_job& job = jobs.emplace_back();
-            job.fence.id = row->id;
-            job.fence.worker_id = claim.worker_id;
-            job.fence.attempts = row->attempt;
-            job.payload = std::move(row->payload);
-            job.max_attempts = row->max_attempts;
-            job.claimed_at = now;
-            job.claim_expires_at = lease_end;
-            job.run_at = row->run_at;
-            job.had_lapsed = row->had_lapsed;
-            if (row->has_metadata) {
-                ids_with_metadata.push_back(row->id);
-            }
-            prefetched_bytes += claim.is_prefetch ? job.payload.size() : 0;
-            if (prefetched_bytes >= core::max_prefetched_bytes) {
-                has_stopped = true;
-                break;
-            }
+};
+
+selection select_jobs(session& db, claim_query& select, const job_claim& claim, std::int64_t limit,
+                      std::int64_t now)
+{
+    selection selected;
+    job_claim_result& result = selected.result;
+    result.prefetched_bytes = claim.prefetched_bytes;
+    const std::int64_t lease_end = core::saturating_add(now, claim.visibility);
+    auto rows = select.open(db, {.queue = claim.queue, .now = now, .limit = limit});
+    while (auto row = rows.next()) {
+        if (claim.is_prefetch &&
+            !core::can_be_prefetched(row->attempt, row->max_attempts, row->had_lapsed)) {
+            result.has_stopped = true;
+            break;
+        }
+        core::claimed_job& job = result.jobs.emplace_back();
+        job.fence.id = row->id;
+        job.fence.worker_id = claim.worker_id;
+        job.fence.attempts = row->attempt;
+        job.payload = std::move(row->payload);
+        job.max_attempts = row->max_attempts;
+        job.claimed_at = now;
+        job.claim_expires_at = lease_end;
+        job.run_at = row->run_at;
+        if (job.run_at == awaiting_turn) {
+            job.run_at = sql::queue::held_jobs::find_due_time(db, {.id = row->id}).value_or(now);
+        }
+        job.had_lapsed = row->had_lapsed;
+        if (row->has_metadata) {
+            selected.ids_with_metadata.push_back(row->id);
+        }
+        result.prefetched_bytes += claim.is_prefetch ? job.payload.size() : 0;
+        if (result.prefetched_bytes >= core::max_prefetched_bytes) {
+            result.has_stopped = true;
+            break;
         }
     }
-    if (!jobs.empty()) {
-        lease_jobs(db, jobs, claim, now);
+    return selected;
+}
+
+job_claim_result lease_selection(session& db, selection selected, const job_claim& claim,
+                                 std::int64_t now)
+{
+    if (!selected.result.jobs.empty()) {
+        lease_jobs(db, selected.result.jobs, claim, now);
     }
-    if (!ids_with_metadata.empty()) {
-        add_metadata(db, jobs, std::move(ids_with_metadata));
+    if (!selected.ids_with_metadata.empty()) {
+        add_metadata(db, selected.result.jobs, std::move(selected.ids_with_metadata));
     }
-    return {std::move(jobs), true, has_stopped, prefetched_bytes};
+    return std::move(selected.result);
 }
 
 /// Called when jobs are pending but none could be leased. In a paused queue, this holds the next
@@ -163,46 +183,60 @@ void continue_pause(session& db, std::string_view queue)
     move_paused_jobs(db, queue, max_held_per_claim);
 }
 
-} // namespace
-
-bool has_claim_work(session& db, std::string_view queue, std::int64_t now)
+/// The claim of a queue that may have stored settings, or jobs that await their turn.
+job_claim_result claim_within_settings(session& db, claim_query& select, const job_claim& claim,
+                                       std::int64_t limit, core::exact_time now)
 {
-    return claim_sql::has_work(db, {.queue = queue, .now = now});
-}
-
-std::vector<core::claimed_job> claim_jobs(session& db, const job_claim& claim, std::int64_t limit,
-                                          std::int64_t now)
-{
-    const sweep_result swept = sweep_before_claim(db, {claim.queue, claim.lapse_error}, now);
-    return select_and_lease(db, full_select(swept), claim, limit, now).jobs;
-}
-
-job_claim_result claim_some_jobs(session& db, const job_claim& claim, std::int64_t limit,
-                                 std::int64_t now)
-{
-    sweep_result swept = sweep_before_claim(db, {claim.queue, claim.lapse_error}, now);
-    claim_query& select = swept.may_have_more_dead ? claim_sql::select_bounded : full_select(swept);
-    job_claim_result result = select_and_lease(db, select, claim, limit, now);
-    result.sweep = std::move(swept);
-    if (result.has_stopped) {
-        return result;
+    apply_settings(db, claim.queue, now);
+    if (sql::queue::held_jobs::is_paused(db, {.queue = claim.queue})) {
+        // The select would walk past all held jobs that await their turn.
+        claim_sql::end_lapsed_leases(db, {.queue = claim.queue, .now = now.second});
+        job_claim_result nothing;
+        nothing.prefetched_bytes = claim.prefetched_bytes;
+        nothing.is_finished = !move_paused_jobs(db, claim.queue, max_held_per_claim).may_have_more;
+        return nothing;
     }
+    const claim_allowance allowance = find_allowance(db, claim.queue, now);
+    const std::int64_t max_jobs =
+        limit < 0 ? allowance.max_jobs : std::min(limit, allowance.max_jobs);
+    selection selected;
+    do {
+        selected = select_jobs(db, select, claim, max_jobs, now.second);
+    } while (!admit_jobs(db, claim.queue, ids_in_order(selected.result.jobs), now));
 
-    // Even a dead job that the sweep has left matters: removing it may free a concurrency key.
-    result.is_finished = std::cmp_equal(result.jobs.size(), limit) ||
-                         (!result.sweep.may_have_more_dead && !result.sweep.may_have_more_due);
-    if (result.jobs.empty() && result.is_finished &&
-        claim_sql::has_pending_job(db, {.queue = claim.queue, .now = now})) {
-        continue_pause(db, claim.queue);
-        result.is_finished = false;
-    }
+    job_claim_result result = lease_selection(db, std::move(selected), claim, now.second);
+    const bool has_released =
+        !result.jobs.empty() && charge_jobs(db, claim.queue, ids_in_order(result.jobs), now);
+    result.is_finished = !has_released && !(allowance.next_review && *allowance.next_review <= now);
+    result.is_limited = allowance.max_jobs == 0;
     return result;
 }
 
-optional_time next_job_claim_at(session& db, std::string_view queue, std::int64_t now)
+job_claim_result select_and_lease(session& db, claim_query& select, const job_claim& claim,
+                                  const sweep_result& swept, std::int64_t limit,
+                                  core::exact_time now)
 {
+    if (swept.has_features) {
+        return claim_within_settings(db, select, claim, limit, now);
+    }
+    return lease_selection(db, select_jobs(db, select, claim, limit, now.second), claim,
+                           now.second);
+}
+
+/// Nothing limits a queue without features.
+claim_allowance allowance_of(session& db, std::string_view queue, core::exact_time now)
+{
+    return sql::queue::held_jobs::has_features(db, {.queue = queue})
+               ? find_allowance(db, queue, now)
+               : claim_allowance();
+}
+
+/// Like `next_job_claim_at`, if no settings applied.
+optional_time next_ready_job_at(session& db, std::string_view queue, core::exact_time time)
+{
+    const std::int64_t now = time.second;
     if (claim_sql::has_pending_job(db, {.queue = queue, .now = now})) {
-        return now;
+        return time;
     }
     optional_time next =
         first_runnable(next_due_sql::scan_scheduled.open(db, {.queue = queue, .now = now}));
@@ -212,28 +246,111 @@ optional_time next_job_claim_at(session& db, std::string_view queue, std::int64_
     }
     if (const optional_time lease_end =
             first_runnable(next_due_sql::scan_leases.open(db, {.queue = queue, .now = now}))) {
-        next = earlier(next, core::saturating_add(*lease_end, 1));
+        next = earlier(next, core::saturating_add(lease_end->second, 1));
     }
     next = earlier(next, next_due_sql::first_pending(db, {.queue = queue, .now = now}));
     if (next_due_sql::has_held_job(db, {.queue = queue})) {
         next = earlier(next, next_sweep_at(db, queue, now));
     }
-    return not_before(now, next);
+    return next;
 }
 
-optional_time next_queue_change_at(session& db, std::string_view queue, std::int64_t now)
+/// The next change of a queue, if the settings allow a claim.
+optional_time next_change_while_open(session& db, std::string_view queue, core::exact_time time)
 {
+    const std::int64_t now = time.second;
     // This comes first, because the search for a pending job walks past every expired one.
-    const optional_time next_sweep = not_before(now, next_sweep_at(db, queue, now));
-    if (next_sweep == now || claim_sql::has_pending_job(db, {.queue = queue, .now = now})) {
-        return now;
+    const optional_time next_sweep = next_sweep_at(db, queue, now);
+    if ((next_sweep && *next_sweep <= time) ||
+        claim_sql::has_pending_job(db, {.queue = queue, .now = now})) {
+        return time;
     }
     optional_time next = next_due_sql::first_scheduled(db, {.queue = queue});
     if (!next) {
         next = next_due_sql::first_scheduled_after_held(db, {.queue = queue});
     }
     next = earlier(next, next_due_sql::first_pending(db, {.queue = queue, .now = now}));
-    return not_before(now, earlier(next, next_sweep));
+    return earlier(next, next_sweep);
+}
+
+/// The same if they allow none. Jobs that are ready or fall due then change nothing.
+optional_time next_change_while_closed(session& db, std::string_view queue, core::exact_time time)
+{
+    const std::int64_t now = time.second;
+    if (claim_sql::has_dead_job(db, {.queue = queue, .now = now})) {
+        return time;
+    }
+    return earlier(next_due_sql::next_lapse(db, {.queue = queue, .now = now}),
+                   next_due_sql::first_expiry(db, {.queue = queue, .now = now}));
+}
+
+} // namespace
+
+bool has_claim_work(session& db, std::string_view queue, core::exact_time now)
+{
+    const claim_allowance allowance = allowance_of(db, queue, now);
+    if (allowance.next_review && *allowance.next_review <= now) {
+        return true;
+    }
+    return allowance.max_jobs == 0
+               ? claim_sql::has_dead_job(db, {.queue = queue, .now = now.second})
+               : claim_sql::has_work(db, {.queue = queue, .now = now.second});
+}
+
+std::vector<core::claimed_job> claim_jobs(session& db, const job_claim& claim, std::int64_t limit,
+                                          core::exact_time now)
+{
+    const sweep_result swept = sweep_before_claim(db, {claim.queue, claim.lapse_error}, now);
+    return select_and_lease(db, full_select(swept), claim, swept, limit, now).jobs;
+}
+
+job_claim_result claim_some_jobs(session& db, const job_claim& claim, std::int64_t limit,
+                                 core::exact_time now)
+{
+    sweep_result swept = sweep_before_claim(db, {claim.queue, claim.lapse_error}, now);
+    claim_query& select = swept.may_have_more_dead ? claim_sql::select_bounded : full_select(swept);
+    job_claim_result result = select_and_lease(db, select, claim, swept, limit, now);
+    result.sweep = std::move(swept);
+    if (result.has_stopped) {
+        result.is_finished = true;
+        return result;
+    }
+
+    // Even a dead job that the sweep has left matters: removing it may free a concurrency key.
+    result.is_finished =
+        std::cmp_equal(result.jobs.size(), limit) ||
+        (result.is_finished && !result.sweep.may_have_more_dead && !result.sweep.may_have_more_due);
+    if (result.jobs.empty() && result.is_finished && !result.is_limited &&
+        claim_sql::has_pending_job(db, {.queue = claim.queue, .now = now.second})) {
+        continue_pause(db, claim.queue);
+        result.is_finished = false;
+    }
+    return result;
+}
+
+optional_time next_job_claim_at(session& db, std::string_view queue, core::exact_time now)
+{
+    const claim_allowance allowance = allowance_of(db, queue, now);
+    optional_time next = next_ready_job_at(db, queue, now);
+    if (allowance.next_review && next_due_sql::has_held_job(db, {.queue = queue})) {
+        next = earlier(next, allowance.next_review);
+    }
+    if (allowance.is_full) {
+        const optional_time lapse =
+            next_due_sql::next_lapse(db, {.queue = queue, .now = now.second});
+        next = lapse ? not_before(*lapse, next) : std::nullopt;
+    }
+    return not_before(allowance.next_permit.value_or(now), next);
+}
+
+queue_forecast forecast_queue(session& db, std::string_view queue, core::exact_time now)
+{
+    const claim_allowance allowance = allowance_of(db, queue, now);
+    const optional_time next =
+        allowance.max_jobs == 0
+            ? earlier(next_change_while_closed(db, queue, now), allowance.next_permit)
+            : next_change_while_open(db, queue, now);
+    return {not_before(now, earlier(next, allowance.next_review)), allowance.is_full};
 }
 
 } // namespace skein::sqlite::store

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/error.hpp"
+#include "core/exact_time.hpp"
 #include "core/job.hpp"
 #include "sqlite/c_api/session.hpp"
 #include "sqlite/store/queue/sweep.hpp"
@@ -12,7 +13,7 @@
 #include <vector>
 
 // Leasing jobs that are pending or whose lease has lapsed, provided that they have attempts left
-// and have not expired. Times are epoch seconds.
+// and have not expired.
 
 namespace skein::sqlite::store {
 
@@ -32,42 +33,49 @@ struct job_claim_result {
     std::vector<core::claimed_job> jobs;
     bool is_finished = true;          ///< false if another call may find more jobs
     bool has_stopped = false;         ///< see `job_claim::is_prefetch`
+    bool is_limited = false;          ///< whether the queue's settings allowed no job
     std::size_t prefetched_bytes = 0; ///< including `job_claim::prefetched_bytes`
     sweep_result sweep = {};          ///< what the claim did first
 };
 
 /// Whether a claim would change anything, if only by sweeping. Only reads.
-[[nodiscard]] bool has_claim_work(session& db, std::string_view queue, std::int64_t now);
+[[nodiscard]] bool has_claim_work(session& db, std::string_view queue, core::exact_time now);
 
 /// Sweeps the queue, then leases at most `limit` jobs, or all if it is negative. The order is
-/// highest priority, then earliest due time, then lowest id. Each lease counts as an attempt at
-/// once. Needs a write transaction with a savepoint.
+/// highest priority, then earliest due time, then lowest id, except that keys take turns. The
+/// stored settings apply. Each lease counts as an attempt at once. Needs a write transaction with a
+/// savepoint.
 [[nodiscard]] std::vector<core::claimed_job> claim_jobs(session& db, const job_claim& claim,
-                                                        std::int64_t limit, std::int64_t now);
+                                                        std::int64_t limit, core::exact_time now);
 
 /// Like `claim_jobs`, but does a bounded amount of work; call it again until it has finished. It
 /// stops early if more jobs are due or dead than one sweep handles, or if the queue was just
 /// paused and some of its jobs are not held yet.
 [[nodiscard]] job_claim_result claim_some_jobs(session& db, const job_claim& claim,
-                                               std::int64_t limit, std::int64_t now);
+                                               std::int64_t limit, core::exact_time now);
 
 // When the passing of time next changes a queue, so that waiters need not poll. Results may be too
 // early, but are never too late. These functions only read.
 
-/// The first second in which a job can be claimed if nothing else happens: `now`, the end of a
+/// The first time at which a job can be claimed if nothing else happens: `now`, the end of a
 /// delay, or the second after a lease. `nullopt` if there is none.
 ///
 /// Jobs that have expired, are on their last attempt or are held do not count. While any job is
 /// held, though, every lapse and every expiry counts, because it may release that job. If more
 /// than 64 jobs that do not count come first, the result is too early; a claim at that time
 /// sweeps them away.
-[[nodiscard]] std::optional<std::int64_t> next_job_claim_at(session& db, std::string_view queue,
-                                                            std::int64_t now);
+[[nodiscard]] std::optional<core::exact_time> next_job_claim_at(session& db, std::string_view queue,
+                                                                core::exact_time now);
 
-/// The first second in which a claim has work if nothing else happens; `nullopt` if never. This
-/// includes every lapse and every expiry, because a claim dead-letters such jobs and others may
-/// be waiting for their end.
-[[nodiscard]] std::optional<std::int64_t> next_queue_change_at(session& db, std::string_view queue,
-                                                               std::int64_t now);
+struct queue_forecast {
+    /// The first time at which a claim has work if nothing else happens; `nullopt` if never. This
+    /// includes every lapse and every expiry, because a claim dead-letters such jobs and others may
+    /// be waiting for their end.
+    std::optional<core::exact_time> next_change;
+    bool is_full = false; ///< whether the queue's stored limit lets a claim wait for any ack
+};
+
+[[nodiscard]] queue_forecast forecast_queue(session& db, std::string_view queue,
+                                            core::exact_time now);
 
 } // namespace skein::sqlite::store

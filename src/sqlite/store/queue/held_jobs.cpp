@@ -8,6 +8,19 @@ namespace skein::sqlite::store {
 
 namespace held_jobs_sql = sql::queue::held_jobs;
 
+namespace {
+
+/// Stores the limit that a producer has given.
+void store_limit(session& db, std::string_view queue, std::string_view key, std::int64_t slots)
+{
+    if (held_jobs_sql::set_limit_below_settings(db, {.queue = queue, .key = key, .slots = slots}) ==
+        0) {
+        held_jobs_sql::set_limit(db, {.queue = queue, .key = key, .slots = slots});
+    }
+}
+
+} // namespace
+
 bool set_queue_paused(session& db, std::string_view queue, bool is_paused)
 {
     if (!is_paused) {
@@ -41,8 +54,7 @@ slot_state admit_limited_job(session& db, const limited_job& job, std::int64_t n
     std::optional<std::int64_t> slot = find_slot();
     if (!slot) {
         install_triggers(db, optional_triggers::held_jobs);
-        held_jobs_sql::set_limit(
-            db, {.queue = job.queue, .key = job.limit.key, .slots = job.limit.max_concurrent});
+        store_limit(db, job.queue, job.limit.key, job.limit.max_concurrent);
         slot = find_slot();
     }
     return job.run_at > now
@@ -64,8 +76,9 @@ void restore_concurrency_key(session& db, std::string_view queue, std::int64_t i
                              std::int64_t dead_id)
 {
     if (const auto limit = held_jobs_sql::find_dead_job_limit(db, {.id = dead_id})) {
-        held_jobs_sql::set_limit_if_missing(
-            db, {.queue = queue, .key = limit->key, .slots = limit->slots});
+        if (!held_jobs_sql::has_limit(db, {.queue = queue, .key = limit->key})) {
+            store_limit(db, queue, limit->key, limit->slots);
+        }
         held_jobs_sql::add_redriven_job(db, {.id = id, .key = limit->key});
     }
 }

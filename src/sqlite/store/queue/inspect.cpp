@@ -41,6 +41,24 @@ std::optional<Value> first_of(std::optional<Value> a, std::optional<Value> b)
     return !a || (b && *b < *a) ? std::move(b) : std::move(a);
 }
 
+std::int64_t count_jobs_ahead(session& db, const live_job& job, std::int64_t now)
+{
+    const auto turn = inspect_sql::find_turn(db, {.id = job.id});
+    const std::int64_t run_at = turn ? turn->behind_run_at : job.held_run_at.value_or(job.run_at);
+    const std::int64_t id = turn ? turn->behind_id : job.id;
+    const auto in_order = inspect_sql::count_ahead(db, {.queue = job.queue,
+                                                        .priority = job.priority,
+                                                        .run_at = run_at,
+                                                        .id = turn ? id + 1 : id,
+                                                        .now = now});
+    const auto in_turn = inspect_sql::count_turns_ahead(db, {.queue = job.queue,
+                                                             .priority = job.priority,
+                                                             .run_at = run_at,
+                                                             .id = id,
+                                                             .turn = turn ? turn->turn : 0});
+    return in_order.value_or(0) + in_turn.value_or(0);
+}
+
 } // namespace
 
 std::optional<live_job> find_live_job(session& db, std::int64_t id)
@@ -54,6 +72,9 @@ std::optional<live_job> find_live_job(session& db, std::int64_t id)
     live_job job = live_job_of(*std::move(row));
     if (job.state == "scheduled" && job.run_at == held_until) {
         job.held_run_at = sql::queue::held_jobs::find_due_time(db, {.id = id});
+    } else if (job.run_at == awaiting_turn) {
+        job.state = "pending";
+        job.run_at = sql::queue::held_jobs::find_due_time(db, {.id = id}).value_or(job.created_at);
     }
     return job;
 }
@@ -94,13 +115,7 @@ core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t 
 {
     core::job_standing result;
     if (const std::optional<live_job> job = find_live_job(db, id)) {
-        const std::int64_t run_at = job->held_run_at.value_or(job->run_at);
-        result.jobs_ahead = inspect_sql::count_ahead(db, {.queue = job->queue,
-                                                          .priority = job->priority,
-                                                          .run_at = run_at,
-                                                          .id = id,
-                                                          .now = now})
-                                .value_or(0);
+        result.jobs_ahead = count_jobs_ahead(db, *job, now);
     }
     if (auto limit = inspect_sql::find_concurrency_key(db, {.id = id})) {
         result.concurrency_key = std::move(limit->key);

@@ -165,7 +165,7 @@ bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
     if (filter.is_retrying && (attempts <= 0 || attempts <= uncounted_attempts_of(db, id))) {
         return false;
     }
-    const bool is_due = !filter.due_before || !job->is_held ||
+    const bool is_due = !filter.due_before || !job->hides_due_time ||
                         sql::queue::held_jobs::find_due_time(db, {.id = id}).value_or(held_until) <
                             *filter.due_before;
     return is_due && (!filter.unique_key || has_unique_key(db, queue, id, *filter.unique_key)) &&

@@ -1,6 +1,7 @@
 #include "sqlite/store/queue/sweep.hpp"
 
 #include "sqlite/sql/queue/claim.hpp"
+#include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/slices.hpp"
 
@@ -59,11 +60,14 @@ std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expire
 
 } // namespace
 
-sweep_result sweep_before_claim(session& db, const job_sweep& sweep, std::int64_t now)
+sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact_time time)
 {
     const std::string_view queue = sweep.queue;
+    const std::int64_t now = time.second;
     const auto work = claim_sql::find_sweep_work(db, {.queue = queue, .now = now}).value();
-    sweep_result result{.had_expired_jobs = work.has_expired, .had_lapsed_leases = work.has_lapsed};
+    sweep_result result{.had_expired_jobs = work.has_expired,
+                        .had_lapsed_leases = work.has_lapsed,
+                        .has_features = work.has_features};
 
     const auto sweep_slice = [&](const auto& select) {
         const auto step = [&](std::int64_t limit) {
@@ -86,6 +90,7 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, std::int64_
         sweep_slice(claim_sql::select_lapsed_dead);
         if (claim_sql::has_limited_jobs(db)) {
             claim_sql::release_overtaken(db, {.queue = queue, .now = now});
+            sql::queue::settings::end_lapsed_leases_with_rate(db, {.queue = queue, .now = now});
         }
     }
     return result;

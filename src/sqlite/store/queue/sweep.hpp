@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/error.hpp"
+#include "core/exact_time.hpp"
 #include "sqlite/c_api/session.hpp"
 
 #include <cstdint>
@@ -29,6 +30,7 @@ struct swept_job {
 struct sweep_result {
     bool had_expired_jobs = false;  ///< that were not claimed
     bool had_lapsed_leases = false; ///< even of jobs with attempts left
+    bool has_features = false;      ///< see `_skein_queue_features`
     bool may_have_more_due = false;
     bool may_have_more_dead = false;
     std::vector<swept_job> jobs = {};
@@ -42,7 +44,7 @@ struct job_sweep {
 
 /// Handles at most a thousand jobs of each kind, and fewer if they are large, so that no claim
 /// holds the write lock for long. Later claims do the rest.
-sweep_result sweep_before_claim(session& db, const job_sweep& sweep, std::int64_t now);
+sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact_time time);
 
 /// Dead-letters all expired jobs that no worker holds.
 std::vector<swept_job> sweep_expired_jobs(session& db, std::string_view queue, std::int64_t now);

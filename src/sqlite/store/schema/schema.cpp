@@ -12,6 +12,7 @@
 #include "sqlite/sql/tables/notification_headers.hpp"
 #include "sqlite/sql/tables/notifications.hpp"
 #include "sqlite/sql/tables/older_honker.hpp"
+#include "sqlite/sql/tables/queue_settings.hpp"
 #include "sqlite/sql/tables/rate_limits.hpp"
 #include "sqlite/sql/tables/retired.hpp"
 #include "sqlite/sql/tables/schedules.hpp"
@@ -38,6 +39,7 @@ const schema& main_schema()
                                              {table_sql::finished_jobs::statements},
                                              script_of(unique_jobs),
                                              script_of(held_jobs),
+                                             {table_sql::queue_settings::statements},
                                              script_of(stop_requests),
                                              script_of(job_notes),
                                              {table_sql::streams::statements},

@@ -1,0 +1,94 @@
+// Writing and reading the stored settings of a queue and its keys.
+
+#include "sqlite/store/queue/settings.hpp"
+#include "backend/rate_limit.hpp"
+#include "core/saturating.hpp"
+#include "runtime/time.hpp"
+#include "sqlite/operations/generic_ops.hpp"
+#include "sqlite/operations/queue/queue.hpp"
+
+#include <utility>
+
+namespace skein::sqlite::operations {
+
+namespace {
+
+std::optional<core::pace> stored_rate(const std::optional<paced>& rate)
+{
+    return rate ? std::optional(backend::stored_pace(*rate)) : std::nullopt;
+}
+
+std::optional<paced> public_rate(const std::optional<core::pace>& rate)
+{
+    return rate ? std::optional(backend::public_pace(*rate)) : std::nullopt;
+}
+
+key_settings public_key_settings(const store::stored_settings& stored)
+{
+    return {.concurrency = stored.concurrency, .rate = public_rate(stored.rate)};
+}
+
+} // namespace
+
+runtime::request<bool> file_queue::configure(queue_settings settings) const
+{
+    const store::stored_settings stored{.concurrency = settings.concurrency,
+                                        .key_concurrency = settings.key_concurrency,
+                                        .rate = stored_rate(settings.rate)};
+    return make_write_op([queue = self(), stored](engine::batch& batch) {
+        batch.notify_waiters(*queue->source);
+        return store::set_queue_settings(batch.tables(), queue->name(), stored,
+                                         runtime::to_exact_time(batch.now()));
+    });
+}
+
+runtime::request<bool> file_queue::configure_key(std::string key, key_settings settings) const
+{
+    const store::stored_settings stored{.concurrency = settings.concurrency,
+                                        .rate = stored_rate(settings.rate)};
+    return make_write_op([queue = self(), key = std::move(key), stored](engine::batch& batch) {
+        batch.notify_waiters(*queue->source);
+        return store::set_key_settings(batch.tables(), queue->name(), key, stored,
+                                       runtime::to_exact_time(batch.now()));
+    });
+}
+
+runtime::request<queue_settings> file_queue::find_settings() const
+{
+    const auto read = [queue = self()](session& db, std::int64_t /*now*/) {
+        const store::stored_settings stored = store::find_queue_settings(db, queue->name());
+        return queue_settings{.concurrency = stored.concurrency,
+                              .key_concurrency = stored.key_concurrency,
+                              .rate = public_rate(stored.rate)};
+    };
+    return make_read_op(engine(), read);
+}
+
+runtime::request<key_settings> file_queue::find_key_settings(std::string key) const
+{
+    auto read = [queue = self(), key = std::move(key)](session& db, std::int64_t /*now*/) {
+        return public_key_settings(store::find_key_settings(db, queue->name(), key));
+    };
+    return make_read_op(engine(), std::move(read));
+}
+
+runtime::request<list_page<configured_key>>
+file_queue::configured_keys(std::optional<std::string> after, std::int64_t limit) const
+{
+    auto read = [queue = self(), after = std::move(after), limit](session& db,
+                                                                  std::int64_t /*now*/) {
+        list_page<configured_key> page;
+        for (store::key_with_settings& stored :
+             store::list_key_settings(db, queue->name(), after, core::saturating_add(limit, 1))) {
+            if (std::ssize(page) == limit) {
+                page.next = page.back().key;
+                break;
+            }
+            page.push_back({std::move(stored.key), public_key_settings(stored.settings)});
+        }
+        return page;
+    };
+    return make_read_op(engine(), std::move(read));
+}
+
+} // namespace skein::sqlite::operations
