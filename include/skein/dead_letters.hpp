@@ -12,7 +12,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -86,7 +85,7 @@ enum class dead_letter_order { oldest_first, newest_first };
 /// throws `asio::error::operation_aborted`, `errc::closed` or the error. Earlier slices stay done,
 /// and only `on_progress` has reported them; repeating the operation does the rest.
 ///
-/// A letter has the id of its job.
+/// A letter has the id of its job, and a redrive keeps that id.
 ///
 /// A handle like `queue`, made by `queue::dead_letters`. What `queue` says of all operations also
 /// applies here.
@@ -121,28 +120,34 @@ public:
     [[nodiscard]] asio::awaitable<std::vector<error_group>>
     errors(dead_letter_filter filter = {}) const;
 
-    /// Makes a new job from a letter, and removes the letter. The job is due at once and never
-    /// expires. It has the old job's payload, priority, headers, checkpoint, errors, limit per key
-    /// and number of attempts, none of them used. It also has the unique key, unless another job
-    /// holds that by now.
+    /// Makes a letter a live job again, under the same id: `results` and `database::explain_job`
+    /// follow it. The job is due at once and never expires. It has as many attempts as it was
+    /// enqueued with, and keeps its payload, priority, headers, checkpoint, errors and concurrency
+    /// key. It also gets its unique key back, unless another job holds that by now. No earlier
+    /// claim can finish it, because no `job_fence` repeats.
     ///
-    /// Returns: the new job's id; nothing when the queue has no such letter, or no longer. The id
-    /// is a new one, so that a worker of the old job cannot finish the new one.
-    [[nodiscard]] asio::awaitable<std::optional<std::int64_t>> redrive(std::int64_t id) const;
+    /// A letter with a `job_info::origin` becomes a message again instead: it is appended to its
+    /// group, with its payload and headers as they were, a new number and no attempts. If the
+    /// group has drained meanwhile, it gets the priority and the routing key that it had.
+    ///
+    /// Other programs may requeue a dead job without removing its letter. If a live job has the
+    /// letter's id for that reason, it keeps the id, and the redriven job gets a new one.
+    ///
+    /// Returns: false when the queue has no such letter, or no longer.
+    [[nodiscard]] asio::awaitable<bool> redrive(std::int64_t id) const;
     /// Does the same if and when the transaction commits.
     ///
     /// Returns: as above.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] std::optional<std::int64_t> redrive(transaction& tx, std::int64_t id) const;
+    [[nodiscard]] bool redrive(transaction& tx, std::int64_t id) const;
 
-    /// Redrives the letters that match a filter, in slices. Among equal priorities, the
-    /// oldest is claimed first. Letters that die meanwhile are left alone.
+    /// Redrives the letters that match a filter, in slices. Messages return to their groups in the
+    /// order of their deaths. Letters that die meanwhile are left alone.
     ///
-    /// Returns: for the id of each letter, the id of its new job. The new ids rise in the order of
-    /// death.
+    /// Returns: how many were redriven.
     /// Throws: `errc::invalid_argument` as `list`, and for a filter without any condition: write
     /// `{.all = true}`.
-    [[nodiscard]] asio::awaitable<std::map<std::int64_t, std::int64_t>>
+    [[nodiscard]] asio::awaitable<std::size_t>
     redrive_many(dead_letter_filter filter, const progress_callback& on_progress = {}) const;
 
     /// Removes a letter for good.

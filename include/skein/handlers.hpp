@@ -34,7 +34,7 @@ struct opened_payload {
 };
 
 /// An empty name among the known kinds stands for the fallback, which gets the whole text. Without
-/// one, throws `std::runtime_error` for an unknown kind, and `permanent_failure` for text that is
+/// one, calls `refuse_kind` for an unknown kind, and throws `permanent_failure` for text that is
 /// not an envelope. Both name the known kinds.
 [[nodiscard]] SKEIN_EXPORT opened_payload open_payload(std::string_view text,
                                                        std::span<const std::string> known);
@@ -132,6 +132,16 @@ public:
         std::apply([](const auto&... entry) { require_distinct_kinds({entry.kind...}); }, entries_);
     }
 
+    [[nodiscard]] std::vector<std::string> kind_names() const
+    {
+        std::vector<std::string> names;
+        std::apply([&](const auto&... entry) { (names.push_back(entry.kind), ...); }, entries_);
+        if (std::ranges::find(names, std::string()) != names.end()) {
+            names.clear(); // the fallback takes every kind
+        }
+        return names;
+    }
+
     template <class Held>
     raw_handler<Held> into_raw() &&
     {
@@ -202,10 +212,13 @@ template <class Handler>
 /// `entries`: handlers as for `run` whose payload declares a `job_kind`, also inside `around`; and
 /// what `on` and `otherwise` make.
 ///
-/// A job of an unknown kind fails with a text that names the known kinds, and is retried like any
-/// other, so that a newer worker can get it. A job without a kind becomes a dead letter at once.
-/// Add a handler made by `otherwise` to handle both yourself. The same holds for messages, see
-/// `run`. `of_kind` describes how other programs write a kind.
+/// A job of an unknown kind is given back without using an attempt, so that a newer worker can get
+/// it. It is due again after up to 50 ms for each claim that it has had, and at most 30 s. It
+/// waits like that until it expires or is cancelled; `database::check` reports a kind that no live
+/// worker knows. A message is given back likewise, and its group waits with it.
+///
+/// A job without a kind becomes a dead letter at once. Add a handler made by `otherwise` to handle
+/// both yourself. `of_kind` describes how other programs write a kind.
 ///
 /// Throws: `errc::invalid_argument` when two are for the same kind, or two are fallbacks. If types
 /// declare both of these kinds, it does not compile.

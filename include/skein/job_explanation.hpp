@@ -19,6 +19,7 @@ enum class reason_kind {
     key_full,       ///< other jobs have all slots of its concurrency key
     queue_at_limit, ///< its queue runs as many jobs as `queue_settings::concurrency` allows
     no_worker,      ///< no live worker is registered for its queue
+    unknown_kind,   ///< its queue has live workers, but none of them knows its kind
     queued,         ///< it can be claimed, after the jobs ahead of it
     lease_lapsed,   ///< its worker no longer extends its lease
     expired,        ///< it is about to become a dead letter

@@ -25,6 +25,14 @@ struct attempt_error {
     std::string text;         ///< the first 1024 bytes of the worker's error, made valid UTF-8
 };
 
+/// The group to which a redrive returns the dead letter of a message.
+struct message_origin {
+    std::string transport; ///< the prefix, in lower case
+    std::string group;
+
+    friend bool operator==(const message_origin&, const message_origin&) = default;
+};
+
 /// A job as stored in the file: live, finished or dead. All times are whole seconds.
 struct job_info {
     std::int64_t id = 0;
@@ -69,6 +77,8 @@ struct job_info {
     // Dead jobs only.
     std::optional<std::string> last_error; ///< absent: none was given
     std::optional<clock::wall_time> died_at;
+    /// Present if a redrive makes it a message again; see `to_dead_letters`.
+    std::optional<message_origin> origin;
 
     /// Its position in the list that it is from: a page that is read after it begins with
     /// the next job, whatever has happened to this one since. See `list_options::after`.

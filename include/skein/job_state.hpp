@@ -49,7 +49,7 @@ enum class job_outcome {
     /// It was acknowledged, or its handler has returned.
     finished,
 
-    /// It became a dead letter, which may have been removed or redriven since.
+    /// It became a dead letter, which may have been removed since.
     dead,
 
     /// Cancelled with `queue::cancel`, `cancel_many` or `database::cancel_job`.

@@ -9,14 +9,18 @@
 namespace skein::inline v0_3 {
 
 /// Makes a failed message a dead letter of a queue. The error becomes the letter's `last_error`.
+/// `dead_letters::redrive` returns the message to its group.
 ///
-/// Payloads of jobs are JSON, so that a redriven letter is an ordinary job. A payload that is JSON
+/// The payloads of dead letters are JSON, like those of jobs. A payload that is JSON
 /// stays as it is, byte for byte. Any other text becomes a JSON string, with the header
 /// `skein-encoding: text`. Bytes that are not UTF-8 become a JSON string of their base64, with
 /// `skein-encoding: base64`.
 struct to_dead_letters {
     /// The name of a queue in the same database.
     required<text_ref> queue;
+
+    /// Whether a redrive makes the letter a job of that queue instead, for the queue's own workers.
+    bool redrives_as_job = false;
 };
 
 /// Moves a failed message to another group of the same transport. It becomes the last message

@@ -6,8 +6,10 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace skein::detail {
 
@@ -47,6 +49,8 @@ public:
         : middleware_(std::move(middleware)), handler_(std::move(handler))
     {
     }
+
+    [[nodiscard]] std::vector<std::string> kind_names() const { return kind_names_of(handler_); }
 
     template <class Held>
     raw_handler<Held> into_raw() &&

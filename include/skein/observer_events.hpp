@@ -40,7 +40,7 @@ struct job_event {
         const skein::headers* headers;
     };
 
-    /// It was added by the redrive of a dead letter.
+    /// It was a dead letter, and is live again.
     struct redriven {
         const skein::headers* headers;
     };

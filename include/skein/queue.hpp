@@ -82,8 +82,8 @@ struct enqueue_options {
     concurrency_options concurrency = {.key = detail::left_out};
 
     /// Texts that travel with the payload, see <skein/headers.hpp>. Workers read them in
-    /// `job::headers`, others in `job_info::headers`. They stay with a dead letter and with the job
-    /// that is redriven from it. If another job holds the unique key and gets this payload, it gets
+    /// `job::headers`, others in `job_info::headers`. They stay with a dead letter, and through
+    /// its redrive. If another job holds the unique key and gets this payload, it gets
     /// these headers, too.
     const skein::headers* headers = nullptr;
 };

@@ -37,8 +37,7 @@ struct SKEIN_EXPORT job_end {
     std::optional<std::string> result;
 
     /// Why a dead job died: the text given to `job::fail` or `job::retry`, "expired", or "max
-    /// attempts exceeded". Absent if there is none, or the dead letter was removed or
-    /// redriven.
+    /// attempts exceeded". Absent if there is none, or the dead letter was removed.
     std::optional<std::string> last_error;
 
     /// When it died. Present if the state is `dead`.

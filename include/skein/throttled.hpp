@@ -121,6 +121,8 @@ public:
     {
     }
 
+    [[nodiscard]] std::vector<std::string> kind_names() const { return kind_names_of(handler_); }
+
     template <class Held>
     raw_handler<Held> into_raw([[maybe_unused]] std::vector<start_gate<Held>> gates = {}) &&
     {

@@ -6,7 +6,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,6 +26,12 @@ struct worker_info {
 
     std::vector<std::string> queues;      ///< empty if it works on a transport
     std::optional<std::string> transport; ///< the prefix, in lower case
+
+    /// The only kinds that its handler takes, see `handlers`. Empty if it may take any kind.
+    std::vector<std::string> kinds;
+    /// The kinds that it has given back in the last five minutes because it does not know them, by
+    /// queue or transport; at most 20 in all, each cut after 1,000 bytes.
+    std::map<std::string, std::set<std::string>> unknown_kinds;
 
     std::size_t slots = 0;      ///< see `worker_options::concurrency`
     std::size_t busy_slots = 0; ///< the number of running handlers

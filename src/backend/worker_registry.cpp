@@ -61,6 +61,12 @@ worker_info decode_worker(const core::stored_worker& row)
     if (object.contains("transport")) {
         worker.transport = object.at("transport").get<std::string>();
     }
+    for (const nlohmann::json& kind : object.value("kinds", nlohmann::json::array())) {
+        worker.kinds.push_back(decoded(kind));
+    }
+    for (const nlohmann::json& entry : object.value("unknown_kinds", nlohmann::json::array())) {
+        worker.unknown_kinds[decoded(entry.at(0))].insert(decoded(entry.at(1)));
+    }
     worker.slots = static_cast<std::size_t>(stored_number(object, "slots"));
     worker.busy_slots = static_cast<std::size_t>(stored_number(object, "busy_slots"));
     if (object.contains("hung_handlers")) {
@@ -73,6 +79,25 @@ worker_info decode_worker(const core::stored_worker& row)
     worker.started_at = runtime::from_seconds(row.started_at);
     worker.last_heartbeat = runtime::from_seconds(row.reported_at);
     return worker;
+}
+
+void encode_kinds(const worker_info& worker, nlohmann::json& object)
+{
+    if (!worker.kinds.empty()) {
+        object["kinds"] = nlohmann::json::array();
+    }
+    for (const std::string& kind : worker.kinds) {
+        object["kinds"].push_back(text::percent_encoded(kind));
+    }
+    if (!worker.unknown_kinds.empty()) {
+        object["unknown_kinds"] = nlohmann::json::array();
+    }
+    for (const auto& [source, kinds] : worker.unknown_kinds) {
+        for (const std::string& kind : kinds) {
+            object["unknown_kinds"].push_back(nlohmann::json::array(
+                {text::percent_encoded(source), text::percent_encoded(kind)}));
+        }
+    }
 }
 
 } // namespace
@@ -93,6 +118,7 @@ std::string encode_worker(const worker_info& worker)
     if (worker.transport) {
         object["transport"] = *worker.transport;
     }
+    encode_kinds(worker, object);
     object["slots"] = worker.slots;
     object["busy_slots"] = worker.busy_slots;
     if (!worker.hung_handlers.empty()) {

@@ -1,5 +1,6 @@
 #include "api/arguments/common.hpp"
 #include "core/envelope.hpp"
+#include "worker/unknown_kinds.hpp"
 
 #include <skein/error.hpp>
 #include <skein/handlers.hpp>
@@ -7,7 +8,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <stdexcept>
 #include <utility>
 
 namespace skein::detail {
@@ -23,14 +23,18 @@ std::string list_of(std::span<const std::string> kinds)
     return list;
 }
 
-/// This failure is retried: during a rolling deploy, a newer worker may know the kind.
 [[noreturn]] void refuse_unknown_kind(std::string_view kind, const std::string& known)
 {
-    throw std::runtime_error("there is no handler for the kind " + json_string(kind) +
-                             "; known kinds are " + known);
+    refuse_kind("there is no handler for the kind " + json_string(kind) + "; known kinds are " +
+                known);
 }
 
 } // namespace
+
+void refuse_kind(const std::string& reason)
+{
+    throw worker::unknown_kind(reason);
+}
 
 std::string checked_kind(std::string_view kind)
 {

@@ -57,6 +57,7 @@ bool job_source::has_growing_lease(const task& claimed) const
 worker_info job_source::describe() const
 {
     worker_info worker;
+    worker.kinds = handler_.kinds.names;
     for (const backend::queue* const queue : source_->queues()) {
         worker.queues.push_back(queue->name());
     }
@@ -107,6 +108,11 @@ asio::awaitable<handled> job_source::count_and_handle(job_task* claimed)
     }
     handled outcome = co_await handler_.call(claimed->handle());
     co_return outcome;
+}
+
+std::int64_t job_source::count_refusal(const task& refused)
+{
+    return lease_of(refused)->fence.attempts.value_or(1);
 }
 
 backend::job_action job_source::action_for(const task& ended, const verdict& decision) const

@@ -75,6 +75,7 @@ public:
     worker_info describe() const override;
     task_claim make_claim(std::size_t max_count, claim_kind kind) override;
     asio::awaitable<handled> handle(task& claimed) override;
+    std::int64_t count_refusal(const task& refused) override;
     finish_request finish(const std::vector<ended_task>& ended,
                           backend::lock_wait waiting) const override;
     void check_result(const std::string& result) const override;

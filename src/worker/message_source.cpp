@@ -149,6 +149,13 @@ asio::awaitable<handled> message_source::handle(task& claimed)
     return held.is_exhausted() ? handle_exhausted() : handler_.call(held.handle());
 }
 
+std::int64_t message_source::count_refusal(const task& refused)
+{
+    const std::int64_t seq = message_of(refused).seq();
+    refusals_.increment(seq);
+    return refusals_.of(seq);
+}
+
 finish_request message_source::finish(const std::vector<ended_task>& ended,
                                       backend::lock_wait waiting) const
 {

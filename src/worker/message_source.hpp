@@ -108,10 +108,12 @@ public:
     {
         worker_info worker;
         worker.transport = source_->prefix();
+        worker.kinds = handler_.kinds.names;
         return worker;
     }
     task_claim make_claim(std::size_t max_count, claim_kind kind) override;
     asio::awaitable<handled> handle(task& claimed) override;
+    std::int64_t count_refusal(const task& refused) override;
     finish_request finish(const std::vector<ended_task>& ended,
                           backend::lock_wait waiting) const override;
     void on_recorded(const task& ended, const verdict& decision, task_end end) override;
@@ -126,6 +128,7 @@ private:
         destination_;                              ///< null if there is none
     const backend::message_claim_request request_; ///< each claim sets its own `max_count`
     failure_counts failures_;
+    failure_counts refusals_; ///< of messages whose kind the handler does not know
 };
 
 } // namespace skein::worker

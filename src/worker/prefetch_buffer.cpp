@@ -17,7 +17,7 @@ std::size_t prefetch_buffer::refill_size() const noexcept
 void prefetch_buffer::add(std::shared_ptr<task> claimed)
 {
     entries_.push_back({std::move(claimed), run_.engine().steady_now(), started_});
-    bytes_ += entries_.back().claimed->payload_size();
+    bytes_ += entries_.back().claimed->payload().size();
     if (!alarm_) {
         give_back_overdue(); // only sets the alarm
     }
@@ -45,7 +45,7 @@ std::shared_ptr<task> prefetch_buffer::remove(const std::deque<entry>::iterator&
     }
     std::shared_ptr<task> claimed = std::move(position->claimed);
     entries_.erase(position);
-    bytes_ -= claimed->payload_size();
+    bytes_ -= claimed->payload().size();
     if (entries_.empty()) {
         alarm_.reset();
     }

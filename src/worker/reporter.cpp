@@ -1,5 +1,6 @@
 #include "worker/reporter.hpp"
 
+#include "core/envelope.hpp"
 #include "core/error.hpp"
 #include "platform/process.hpp"
 #include "runtime/errors.hpp"
@@ -22,6 +23,10 @@ constexpr std::chrono::seconds last_report_timeout{1};
 constexpr std::chrono::hours error_margin{1};
 constexpr std::size_t max_reported_errors = 1000;
 constexpr std::size_t max_reported_hung_handlers = 10;
+constexpr std::size_t max_reported_unknown_kinds = 20;
+constexpr std::size_t max_reported_kind_bytes = 1000;
+/// Much longer than the pause of a task of that kind, which other workers may claim in between.
+constexpr std::chrono::minutes unknown_kind_lifetime{5};
 
 std::string make_run_id(const runtime::engine& database)
 {
@@ -135,6 +140,31 @@ void reporter::record(const task& ended, const verdict& decision, task_end end)
     mark_changed();
 }
 
+void reporter::record_unknown_kind(const task& refused)
+{
+    const std::pair key(refused.source_name(),
+                        core::kind_of(refused.payload()).substr(0, max_reported_kind_bytes));
+    const std::lock_guard lock(mutex_);
+    if (const auto known = refused_at_.find(key); known != refused_at_.end()) {
+        known->second = engine_->steady_now();
+    } else if (refused_at_.size() < max_reported_unknown_kinds) {
+        refused_at_.emplace(key, engine_->steady_now());
+        mark_changed();
+    }
+}
+
+/// Needs the lock.
+void reporter::update_unknown_kinds()
+{
+    std::erase_if(refused_at_, [now = engine_->steady_now()](const auto& entry) {
+        return now - entry.second > unknown_kind_lifetime;
+    });
+    worker_.unknown_kinds.clear();
+    for (const auto& [key, time] : refused_at_) {
+        worker_.unknown_kinds[key.first].insert(key.second);
+    }
+}
+
 /// Needs the lock.
 void reporter::mark_changed()
 {
@@ -167,6 +197,7 @@ core::worker_report reporter::make_report()
     for (auto& [seq, failure] : std::exchange(recent_.errors, {})) {
         keep_error(unconfirmed_.errors, std::move(failure));
     }
+    update_unknown_kinds();
     changed_at_.reset();
 
     core::worker_report report;

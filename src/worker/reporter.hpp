@@ -14,6 +14,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace skein::worker {
@@ -35,6 +36,7 @@ public:
     /// `names`: each is a `task::name`. Only the first ten are reported.
     void set_hung_handlers(std::vector<std::string> names);
     void record(const task& ended, const verdict& decision, task_end end);
+    void record_unknown_kind(const task& refused);
 
     /// Returns an operation that writes the last report, which removes the entry. It gives up after
     /// a second.
@@ -48,6 +50,7 @@ private:
     };
 
     void mark_changed();
+    void update_unknown_kinds();
 
     // These run on the engine's strand.
 
@@ -65,6 +68,8 @@ private:
     std::mutex mutex_; ///< guards the members up to the next blank line
     worker_info worker_;
     activity recent_;
+    /// When each unknown kind was last given back, by its queue or transport and its name.
+    std::map<std::pair<std::string, std::string>, runtime::steady_time> refused_at_;
     std::optional<runtime::steady_time> changed_at_; ///< the first change since the last report
     std::weak_ptr<runtime::operation> timer_;
     std::weak_ptr<runtime::operation> stop_;

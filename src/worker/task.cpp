@@ -1,6 +1,7 @@
 #include "worker/task.hpp"
 
 #include "runtime/errors.hpp"
+#include "worker/unknown_kinds.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -16,6 +17,9 @@ handled handled_failure(const std::exception_ptr& failure)
     } catch (const snooze& request) {
         outcome.how = handled::way::snoozed;
         outcome.delay = request.delay();
+    } catch (const worker::unknown_kind& refusal) {
+        outcome.how = handled::way::kind_unknown;
+        outcome.reason = refusal.what();
     } catch (const permanent_failure&) {
         outcome.how = handled::way::failed_for_good;
         outcome.reason = text_of(failure);
@@ -99,6 +103,7 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
         decision.reason = std::move(outcome.reason);
         return decision;
     case handled::way::snoozed:
+    case handled::way::kind_unknown:
         decision.type = verdict::kind::snooze;
         decision.delay = outcome.delay;
         return decision;

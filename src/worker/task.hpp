@@ -101,7 +101,7 @@ public:
     /// Whether it can spare the attempt that the crash of another task would cost it.
     [[nodiscard]] virtual bool can_be_prefetched() const noexcept { return false; }
 
-    [[nodiscard]] virtual std::size_t payload_size() const noexcept = 0;
+    [[nodiscard]] virtual std::string_view payload() const noexcept = 0;
 
     /// Returns the number of this attempt without those that were given back, and so how often the
     /// task has failed if this attempt fails. A job knows it only if its backoff is a function.
@@ -137,7 +137,7 @@ public:
 
     backend::lease& lease() const noexcept override { return *lease_; }
     bool is_moved_away() const noexcept override { return !handle_; }
-    std::size_t payload_size() const noexcept override { return lease_->payload.size(); }
+    std::string_view payload() const noexcept override { return lease_->payload; }
 
 private:
     Handle handle_;
@@ -213,11 +213,15 @@ public:
 
     /// Returns null if the engine has none.
     [[nodiscard]] virtual std::shared_ptr<const backend::worker_registry> make_registry() const = 0;
-    /// Returns a worker with only the queues or the transport filled in.
+    /// Returns a worker with only its queues or its transport, and its kinds.
     [[nodiscard]] virtual worker_info describe() const = 0;
 
     [[nodiscard]] virtual task_claim make_claim(std::size_t max_count, claim_kind kind) = 0;
     [[nodiscard]] virtual asio::awaitable<handled> handle(task& claimed) = 0;
+
+    /// Notes that the handler does not know the task's kind. Returns how many claims of the task
+    /// are known, including this one.
+    [[nodiscard]] virtual std::int64_t count_refusal(const task& refused) = 0;
 
     /// Writes the verdicts in one transaction; see `backend::queue::finish`.
     [[nodiscard]] virtual finish_request finish(const std::vector<ended_task>& ended,

@@ -195,14 +195,22 @@ void worker_run::on_handled(std::shared_ptr<task> claimed, handled&& outcome, ca
         }
         heartbeat_->remove(claimed->lease());
     } else {
-        verdict decision = decide_call(outcome, reason);
+        verdict decision = decide_call(*claimed, outcome, reason);
         finish(std::move(claimed), std::move(decision));
     }
     request_update();
 }
 
-verdict worker_run::decide_call(handled& outcome, cancel_reason reason)
+verdict worker_run::decide_call(const task& claimed, handled& outcome, cancel_reason reason)
 {
+    if (outcome.how == handled::way::kind_unknown) {
+        outcome.delay = unknown_kinds_.on_refused(claimed, outcome.reason);
+        if (reporter_) {
+            reporter_->record_unknown_kind(claimed);
+        }
+    } else {
+        unknown_kinds_.on_accepted();
+    }
     if (outcome.result) {
         try {
             source->check_result(*outcome.result);

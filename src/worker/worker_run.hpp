@@ -9,6 +9,7 @@
 #include "worker/reporter.hpp"
 #include "worker/run_context.hpp"
 #include "worker/running_handlers.hpp"
+#include "worker/unknown_kinds.hpp"
 
 #include <skein/clock.hpp>
 #include <skein/testing/drain.hpp>
@@ -78,7 +79,7 @@ private:
     void leave();
     void listen_to_heartbeat();
     void take_lease_events();
-    [[nodiscard]] verdict decide_call(handled& outcome, cancel_reason reason);
+    [[nodiscard]] verdict decide_call(const task& claimed, handled& outcome, cancel_reason reason);
     void finish(std::shared_ptr<task> claimed, verdict decision);
     void start_or_queue(std::shared_ptr<task> claimed);
     void start_due_tasks();
@@ -103,6 +104,7 @@ private:
     running_handlers handlers_{*this};
     prefetch_buffer prefetched_{*this};
     finisher finisher_{*this};
+    unknown_kinds unknown_kinds_{*this};
     quarantine quarantine_{*this};
     run_stage stage_ = run_stage::working;
     /// Whether a run that prefetches has yet to write the outcome of a task that must not be lost

@@ -22,13 +22,14 @@
 #include <tuple>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 // How `run` calls handlers. Internal: to write a handler, see <skein/worker.hpp>.
 namespace skein::detail {
 
 /// The outcome of one call of a handler.
 struct handled {
-    enum class way { returned, failed, failed_for_good, snoozed };
+    enum class way { returned, failed, failed_for_good, snoozed, kind_unknown };
 
     way how = way::failed;
     std::string reason;                ///< why it failed, or why it has no result
@@ -72,7 +73,8 @@ using raw_handler = std::function<asio::awaitable<handled>(Held&, payload_part)>
 ///     template <class Held> raw_handler<Held> into_raw() &&;
 ///     using payload_type = …; // what the innermost handler takes
 ///
-/// and a constructor, so that g++ 12 destroys a temporary only once.
+/// and a constructor, so that g++ 12 destroys a temporary only once. Those that may contain
+/// `handlers` also have `kind_names()`; see `kind_names_of`.
 class composed_handler {};
 
 template <class Handler>
@@ -195,6 +197,23 @@ struct payload_type_of<Handler> {
     using type = typename Handler::payload_type;
 };
 
+/// Returns the only kinds that a handler takes; none if it may take any.
+template <class Handler>
+std::vector<std::string> kind_names_of([[maybe_unused]] const Handler& handler)
+{
+    using payload = typename payload_type_of<Handler>::type;
+    if constexpr (composed<Handler> && requires { handler.kind_names(); }) {
+        return handler.kind_names();
+    } else if constexpr (has_kind<payload>) {
+        return {std::string(declared_kind<payload>()->name)};
+    } else {
+        return {};
+    }
+}
+
+/// Throws the exception that makes a worker give its job back for one that knows the job's kind.
+[[noreturn]] SKEIN_EXPORT void refuse_kind(const std::string& reason);
+
 /// Returns the payload inside an envelope, or the whole text if it is not one. For another kind,
 /// throws what `handlers` throws for an unknown one.
 [[nodiscard]] SKEIN_EXPORT std::string_view payload_of_kind(std::string_view kind,
@@ -215,7 +234,7 @@ Value decoded(std::string_view payload)
         }
     } catch (...) {
         if (!has_kind<Value> && is_envelope(payload)) {
-            throw; // the job is retried, because a newer worker may know the kind
+            refuse_kind(text_of(std::current_exception()));
         }
         throw permanent_failure("the payload cannot be decoded: " +
                                 text_of(std::current_exception()));
@@ -380,9 +399,12 @@ template <class Held, class Argument>
 handler_function<Held> make_handler(Argument&& handler)
 {
     require_passable<Argument>();
-    auto raw = make_raw<Held, std::decay_t<Argument>>(std::forward<Argument>(handler));
+    using type = std::decay_t<Argument>;
+    handler_kinds kinds = kinds_of_payload<typename payload_type_of<type>::type>();
+    kinds.names = kind_names_of<type>(handler);
+    auto raw = make_raw<Held, type>(std::forward<Argument>(handler));
     return {[raw = std::move(raw)](Held& held) { return outcome_of(raw(held, std::nullopt)); },
-            kinds_of_payload<typename payload_type_of<std::decay_t<Argument>>::type>()};
+            std::move(kinds)};
 }
 
 } // namespace skein::detail

@@ -2,6 +2,7 @@
 
 #include <skein/job_kind.hpp>
 
+#include <string>
 #include <type_traits>
 #include <vector>
 
@@ -15,6 +16,7 @@ struct payload_list {};
 struct handler_kinds {
     const job_kind* only = nullptr;       ///< of a handler that gets every job
     std::vector<const job_kind*> by_name; ///< of the handlers in `handlers`
+    std::vector<std::string> names;       ///< see `kind_names_of`
 };
 
 template <class Payload>

@@ -22,7 +22,7 @@ struct drain_counts {
     std::size_t finished = 0; ///< the handler returned
     std::size_t retried = 0;  ///< to be tried again
     std::size_t dead = 0;     ///< became dead letters; messages moved or parked for good
-    std::size_t snoozed = 0;  ///< postponed by the handler
+    std::size_t snoozed = 0;  ///< postponed by the handler, or of a kind that it does not know
     std::size_t settled = 0;  ///< finished by the handler itself, or moved away
     std::size_t lost = 0;     ///< no longer ours when the handler ended
 

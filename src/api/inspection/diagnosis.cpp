@@ -1,6 +1,7 @@
 #include "api/inspection/diagnosis.hpp"
 
 #include "api/arguments/common.hpp"
+#include "api/inspection/known_kinds.hpp"
 #include "api/inspection/wording.hpp"
 #include "runtime/time.hpp"
 #include "text/workers.hpp"
@@ -62,9 +63,17 @@ public:
     {
         for (const auto& [prefix, counts] : inventory_.transports) {
             check_groups(prefix, counts);
+            if (counts.messages != 0) {
+                check_kinds(known_kinds::of_transport(inventory_.workers, prefix),
+                            finding_subject::transport, prefix);
+            }
         }
         for (const auto& [name, counts] : inventory_.queues) {
             check_queue(name, counts);
+            if (counts.pending + counts.scheduled + counts.processing != 0) {
+                check_kinds(known_kinds::of_queue(inventory_.workers, name), finding_subject::queue,
+                            name);
+            }
             check_dead_letters(name, counts.dead);
         }
         for (const auto& [topic, stream] : inventory_.streams) {
@@ -163,6 +172,18 @@ private:
         findings_.push_back({level, backlog + wait + workers,
                              "add workers or slots, or find out why its jobs are slow",
                              finding_subject::queue, name});
+    }
+
+    void check_kinds(const known_kinds& known, finding_subject subject, const std::string& name)
+    {
+        const std::string source =
+            (subject == finding_subject::queue ? "the queue " : "the transport ") + in_quotes(name);
+        for (const std::string& kind : known.missing()) {
+            findings_.push_back(
+                {log_level::warning,
+                 "no live worker of " + source + " knows the kind " + in_quotes(kind),
+                 unknown_kind_advice, subject, name});
+        }
     }
 
     void check_dead_letters(const std::string& queue, std::size_t count)

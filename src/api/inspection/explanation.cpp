@@ -1,5 +1,6 @@
 // `database::explain_job`: reads the facts about a job, and puts them into words.
 
+#include "api/inspection/known_kinds.hpp"
 #include "api/inspection/wording.hpp"
 #include "backend/driver.hpp"
 #include "backend/events.hpp"
@@ -48,7 +49,8 @@ job_reason reason_for_end(job_outcome outcome)
     case job_outcome::finished:
         return {reason_kind::ended, "it has finished"};
     case job_outcome::dead:
-        return {reason_kind::ended, "it died, and its dead letter was removed or redriven"};
+        return {reason_kind::ended,
+                "it died, and its dead letter was removed or returned to its group"};
     case job_outcome::cancelled:
         return {reason_kind::ended, "it was cancelled"};
     case job_outcome::gone:
@@ -109,7 +111,8 @@ reason_for_state(const job_info& job, const std::vector<worker_info>& workers, c
         return job_reason{reason_kind::dead,
                           "it is a dead letter after " + attempt_of(job) +
                               (job.last_error ? ": " + excerpt_of(*job.last_error) : ""),
-                          "fix the cause, then redrive it"};
+                          job.origin ? "fix the cause, then redrive it into its group"
+                                     : "fix the cause, then redrive it"};
     }
     if (job.state == job_state::other) {
         return job_reason{reason_kind::unknown,
@@ -220,6 +223,11 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
     if (facts.capacity.workers == 0) {
         reasons.push_back({reason_kind::no_worker, "no live worker is registered for " + queue,
                            "start a worker, unless a program claims from it without registering"});
+    }
+    if (!job.kind.empty() && known_kinds::of_queue(facts.workers, job.queue).excludes(job.kind)) {
+        reasons.push_back({reason_kind::unknown_kind,
+                           "no live worker of " + queue + " knows its kind " + excerpt_of(job.kind),
+                           unknown_kind_advice});
     }
     if (is_due && !facts.is_paused && !(is_blocked && facts.standing.concurrency_key)) {
         reasons.push_back(reason_for_position(facts));
