@@ -79,6 +79,8 @@ void add_jobs(plan_builder steps)
     steps.copy("", "skein_job_ends", source::removed_jobs, target::removed_jobs);
     steps.copy("", "skein_job_keys", source::unique_keys, target::unique_keys);
     steps.copy("", "skein_job_limits", source::concurrency_limits, target::concurrency_limits);
+    steps.copy("settings", "skein_queue_settings", source::queue_settings, target::queue_settings);
+    steps.copy("settings", "skein_key_settings", source::key_settings, target::key_settings);
     steps.copy("paused_queues", "skein_paused_queues", source::paused_queues,
                target::paused_queues);
     steps.finish(steps.bind(target::advance_column, "skein_jobs", "id"),
@@ -188,6 +190,13 @@ void add_unique_keys(plan_builder steps)
                target::unique_dead_letters, triggers);
 }
 
+void add_settings(plan_builder steps)
+{
+    steps.copy("settings", "_skein_queue_settings", source::queue_settings, target::queue_settings);
+    steps.copy("settings", "_skein_key_settings", source::key_settings, target::key_settings);
+    steps.copy("", "", source::queue_features, target::queue_features);
+}
+
 /// The file's triggers hold the jobs whose key is full or whose queue is paused.
 void add_held_jobs(plan_builder steps)
 {
@@ -253,6 +262,7 @@ plan plan_to_sqlite(const std::vector<std::string>& prefixes)
     plan steps;
     to_sqlite::add_jobs(plan_builder(steps));
     to_sqlite::add_unique_keys(plan_builder(steps));
+    to_sqlite::add_settings(plan_builder(steps));
     to_sqlite::add_held_jobs(plan_builder(steps));
     to_sqlite::add_events(plan_builder(steps));
     to_sqlite::add_schedules_and_limits(plan_builder(steps));

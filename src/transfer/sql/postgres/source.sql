@@ -59,6 +59,18 @@ ORDER BY j.id;
 SELECT id, unique_key, is_unique_running::int
 FROM skein_jobs WHERE state = skein_dead() AND unique_key IS NOT NULL ORDER BY id;
 
+-- text: queue_settings
+-- A row without settings only records that keys still await a change. In the file, none does.
+SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival
+FROM skein_queue_settings WHERE num_nonnulls(concurrency, key_concurrency, permits) > 0 ORDER BY queue;
+
+-- text: key_settings
+SELECT key, queue, concurrency, permits, per, burst, arrival
+FROM skein_key_settings ORDER BY queue, key;
+
+-- text: queue_features
+SELECT queue FROM skein_queue_settings UNION SELECT queue FROM skein_key_settings ORDER BY queue;
+
 -- text: concurrency_limits
 -- The limit of a new key may still be a request that was left to the next claim.
 SELECT l.key, l.queue, l.most

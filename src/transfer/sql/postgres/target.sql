@@ -24,7 +24,14 @@ COPY skein_job_ends (id, died_at) FROM STDIN;
 COPY skein_job_keys (key, queue, id, ends_at, look_at) FROM STDIN;
 
 -- text: concurrency_limits
-COPY skein_job_limits (key, queue, most, look_at) FROM STDIN;
+COPY skein_job_limits (key, queue, most, look_at, wakes_at) FROM STDIN;
+
+-- text: queue_settings
+COPY skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst, arrival,
+    next_key) FROM STDIN;
+
+-- text: key_settings
+COPY skein_key_settings (key, queue, concurrency, permits, per, burst, arrival) FROM STDIN;
 
 -- text: paused_queues
 COPY skein_paused_queues (queue) FROM STDIN;

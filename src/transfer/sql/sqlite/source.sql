@@ -10,7 +10,8 @@
 -- text: jobs
 -- A held job has a due time in the year 9999 in a file, and its real one on a server. A scheduled job
 -- with a concurrency key gets its slot when the server finds it due. A job in a state that another
--- program has invented is never due, so that no claim takes it.
+-- program has invented is never due, so that no claim takes it. A job that awaits its turn becomes
+-- pending at its real due time, and so may run earlier than its turn.
 SELECT id, queue,
     CASE WHEN state = 'processing' THEN {{processing}}
         WHEN slot = :SLOT_BLOCKED THEN {{held}}
@@ -22,7 +23,7 @@ SELECT id, queue,
 FROM (
     SELECT live.*, limited.place AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
-            WHEN limited.place = :SLOT_BLOCKED THEN limited.run_at
+            WHEN limited.place = :SLOT_BLOCKED OR limited.turn IS NOT NULL THEN limited.run_at
             ELSE coalesce(paused.run_at, live.run_at) END AS due_at,
         coalesce(latest.key, earlier.key) AS unique_key,
         coalesce(latest.while_running, 0) AS while_running,
@@ -73,18 +74,28 @@ WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;
 
 -- text: concurrency_limits
--- The limit of a dead letter's key counts only if no live job has that key.
-SELECT key, queue, most, unixepoch() + 60
+-- The producers' limits. That of a dead letter's key counts only if no live job has that key. The
+-- last column makes the first claim on the server review the keys to which settings apply.
+SELECT key, queue, most, unixepoch() + 60, wakes_at
 FROM (
-    SELECT queue, key, most FROM _skein_job_limits
+    SELECT queue, key, coalesce(asked, most) AS most, iif(asked IS NULL, NULL, 0) AS wakes_at
+    FROM _skein_job_limits
     UNION ALL
-    SELECT dead.queue, limited.key, max(limited.most)
+    SELECT dead.queue, limited.key, max(limited.most), NULL
     FROM _skein_limited_letters limited JOIN _honker_dead dead ON dead.id = limited.id
     WHERE NOT EXISTS (
         SELECT 1 FROM _skein_job_limits live WHERE live.queue = dead.queue AND live.key = limited.key)
     GROUP BY dead.queue, limited.key)
 WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;
+
+-- text: queue_settings
+SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, iif(next_key IS NULL, NULL, '')
+FROM _skein_queue_settings ORDER BY queue;
+
+-- text: key_settings
+SELECT key, queue, concurrency, permits, per, burst, arrival
+FROM _skein_key_settings ORDER BY queue, key;
 
 -- text: paused_queues
 SELECT queue FROM _skein_paused_queues ORDER BY queue;

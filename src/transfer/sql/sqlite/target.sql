@@ -44,8 +44,28 @@ INSERT INTO _skein_earlier_unique_jobs (id, queue, key) VALUES (:id, :queue, :ke
 -- text: unique_dead_letters(id, key, while_running)
 INSERT INTO _skein_unique_letters (id, key, while_running) VALUES (:id, :key, :while_running);
 
+-- text: queue_settings(queue, concurrency, key_concurrency, permits, per, burst, arrival)
+INSERT INTO _skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst, arrival)
+VALUES (:queue, :concurrency, :key_concurrency, :permits, :per, :burst, :arrival);
+
+-- text: key_settings(key, queue, concurrency, permits, per, burst, arrival)
+INSERT INTO _skein_key_settings (key, queue, concurrency, permits, per, burst, arrival)
+VALUES (:key, :queue, :concurrency, :permits, :per, :burst, :arrival);
+
+-- text: queue_features(queue)
+INSERT INTO _skein_queue_features (queue) VALUES (:queue) ON CONFLICT DO NOTHING;
+
 -- text: concurrency_limits(key, queue, most)
-INSERT INTO _skein_job_limits (key, queue, most) VALUES (:key, :queue, :most);
+-- :most is the producer's limit, and the settings have arrived already. A key with a rate gets no
+-- slots until the first claim has reviewed it.
+INSERT INTO _skein_job_limits (key, queue, most, asked, review_at)
+SELECT :key, :queue,
+    iif(own.permits IS NULL, coalesce(own.concurrency, common.key_concurrency, :most), 0),
+    iif(coalesce(own.key, common.key_concurrency) IS NULL, NULL, :most),
+    iif(own.permits IS NULL, NULL, 0)
+FROM (SELECT 1)
+LEFT JOIN _skein_key_settings AS own ON own.queue = :queue AND own.key = :key
+LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue;
 
 -- text: limited_jobs(id, key)
 -- A trigger gives each candidate a slot, or holds it if its key is full.
