@@ -213,7 +213,8 @@ template <class Handler>
 /// what `on` and `otherwise` make.
 ///
 /// A job of an unknown kind is given back without using an attempt, so that a newer worker can get
-/// it. It is due again after up to 50 ms for each claim that it has had, and at most 30 s. It
+/// it. It is due again after up to 50 ms for each claim that it has had, and at most 30 s; only a
+/// drain that meets nothing else for longer postpones it by that time, so that it ends. The job
 /// waits like that until it expires or is cancelled; `database::check` reports a kind that no live
 /// worker knows. A message is given back likewise, and its group waits with it.
 ///

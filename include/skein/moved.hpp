@@ -3,8 +3,10 @@
 #include <skein/detail/handler.hpp>
 
 #include <concepts>
+#include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace skein::detail {
 
@@ -14,6 +16,8 @@ public:
     using payload_type = typename payload_type_of<Handler>::type;
 
     explicit moved_handler(Handler&& handler) : handler_(std::move(handler)) {}
+
+    [[nodiscard]] std::vector<std::string> kind_names() const { return kind_names_of(handler_); }
 
     template <class Held>
     raw_handler<Held> into_raw() &&

@@ -5,19 +5,11 @@
 #include <skein/error.hpp>
 
 #include <algorithm>
-#include <utility>
 
 namespace skein::api {
 
-namespace {
-
-using id_map = std::map<std::int64_t, std::int64_t>;
-
-/// Collects the ids of a redrive in `new_ids`, unless it is null. The map must outlive the
-/// coroutine.
-asio::awaitable<std::size_t> run_slices(std::shared_ptr<runtime::engine> engine,
-                                        backend::bulk_operation steps,
-                                        progress_callback on_progress, id_map* new_ids)
+asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
+                                      backend::bulk_operation steps, progress_callback on_progress)
 {
     std::size_t count = 0;
     for (const backend::bulk_step& step : steps) {
@@ -42,9 +34,6 @@ asio::awaitable<std::size_t> run_slices(std::shared_ptr<runtime::engine> engine,
                 continue;
             }
             count += slice.count;
-            if (new_ids != nullptr) {
-                new_ids->insert(slice.new_ids.begin(), slice.new_ids.end());
-            }
             on_progress(count);
             range.after = slice.end;
             range.is_first = false;
@@ -54,22 +43,6 @@ asio::awaitable<std::size_t> run_slices(std::shared_ptr<runtime::engine> engine,
         }
     }
     co_return count;
-}
-
-} // namespace
-
-asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
-                                      backend::bulk_operation steps, progress_callback on_progress)
-{
-    return run_slices(std::move(engine), std::move(steps), std::move(on_progress), nullptr);
-}
-
-asio::awaitable<id_map> run_redrive(std::shared_ptr<runtime::engine> engine,
-                                    backend::bulk_operation steps, progress_callback on_progress)
-{
-    id_map new_ids;
-    co_await run_slices(std::move(engine), std::move(steps), std::move(on_progress), &new_ids);
-    co_return new_ids;
 }
 
 } // namespace skein::api

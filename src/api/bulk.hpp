@@ -7,8 +7,6 @@
 #include <skein/progress_callback.hpp>
 
 #include <cstddef>
-#include <cstdint>
-#include <map>
 #include <memory>
 
 namespace skein::api {
@@ -18,10 +16,5 @@ namespace skein::api {
 [[nodiscard]] asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
                                                     backend::bulk_operation steps,
                                                     progress_callback on_progress = {});
-
-/// Does the same for a redrive, and returns the id of the new job for each dead letter.
-[[nodiscard]] asio::awaitable<std::map<std::int64_t, std::int64_t>>
-run_redrive(std::shared_ptr<runtime::engine> engine, backend::bulk_operation steps,
-            progress_callback on_progress);
 
 } // namespace skein::api

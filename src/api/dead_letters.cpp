@@ -33,23 +33,23 @@ dead_letters::list(dead_letter_filter filter, list_options options, dead_letter_
     });
 }
 
-asio::awaitable<std::optional<std::int64_t>> dead_letters::redrive(std::int64_t id) const
+asio::awaitable<bool> dead_letters::redrive(std::int64_t id) const
 {
     return runtime::await_verb(state_->engine(), [&] { return state_->redrive(id); });
 }
 
-std::optional<std::int64_t> dead_letters::redrive(transaction& tx, std::int64_t id) const
+bool dead_letters::redrive(transaction& tx, std::int64_t id) const
 {
     return runtime::run_in(tx.open_, *state_->engine(), state_->redrive(id));
 }
 
-asio::awaitable<std::map<std::int64_t, std::int64_t>>
-dead_letters::redrive_many(dead_letter_filter filter, const progress_callback& on_progress) const
+asio::awaitable<std::size_t> dead_letters::redrive_many(dead_letter_filter filter,
+                                                        const progress_callback& on_progress) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        return api::run_redrive(state_->engine(),
-                                state_->redrive_many(arguments::checked_selection(*state_, filter)),
-                                on_progress);
+        return api::run_bulk(state_->engine(),
+                             state_->redrive_many(arguments::checked_selection(*state_, filter)),
+                             on_progress);
     });
 }
 

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
-#include <utility>
 #include <vector>
 
 namespace skein::backend {
@@ -38,8 +37,7 @@ struct slice_result {
     std::size_t count = 0; ///< the number of rows changed or removed
     bool has_more = false;
     row_position end = {}; ///< the next slice starts after this position
-    /// Set by a redrive: the id of each dead letter, paired with the id of its new job.
-    std::vector<std::pair<std::int64_t, std::int64_t>> new_ids = {};
+};
 };
 
 /// One scan over any number of rows. The engine provides its two atomic operations, and

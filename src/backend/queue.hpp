@@ -209,8 +209,7 @@ public:
     [[nodiscard]] virtual runtime::request<list_page<job_info>>
     list_dead_letters(core::dead_letter_filter filter, const std::optional<job_cursor>& after,
                       std::int64_t limit) const = 0;
-    [[nodiscard]] virtual runtime::request<std::optional<std::int64_t>>
-    redrive(std::int64_t id) const = 0;
+    [[nodiscard]] virtual runtime::request<bool> redrive(std::int64_t id) const = 0;
     [[nodiscard]] virtual bulk_operation redrive_many(core::dead_letter_filter filter) const = 0;
     [[nodiscard]] virtual runtime::request<bool> remove_dead_letter(std::int64_t id) const = 0;
     /// Removes the dead letters that match the filter and are not kept by the limits.

@@ -57,6 +57,7 @@ struct failure_destination {
     std::shared_ptr<const queue> dead_letter_queue; ///< if null, the message moves to `group`
     std::string group;
     std::optional<std::string> routing_key;
+    bool redrives_as_job = false; ///< whether the dead letter forgets the message's origin
 
     /// A message cannot move to the group that it is already in.
     [[nodiscard]] bool accepts(std::string_view source_group) const noexcept

@@ -169,6 +169,7 @@ void add_jobs(plan_builder steps)
 {
     steps.copy("jobs", "_honker_live", source::jobs, target::jobs);
     steps.copy("dead_letters", "_honker_dead", source::dead_letters, target::dead_letters);
+    steps.copy("", "_skein_message_letters", source::message_letters, target::message_letters);
     steps.copy("finished_jobs", "_skein_finished_jobs", source::finished_jobs,
                target::finished_jobs);
     steps.copy("results", "_honker_results", source::results, target::results);

@@ -70,6 +70,9 @@ json_object object_of(const job_info& job)
     if (!job.kind.empty()) {
         object.add("kind", job.kind);
     }
+    if (job.origin) {
+        object.add("transport", job.origin->transport).add("group", job.origin->group);
+    }
     if (job.is_held) {
         object.add("is_held", true);
     }

@@ -9,7 +9,6 @@
 #include <skein/dead_letters.hpp>
 
 #include <limits>
-#include <map>
 #include <memory>
 
 namespace skein::command {
@@ -100,23 +99,6 @@ asio::awaitable<exit_code> show_dead(session ctx, dead_arguments args)
     co_return exit_code::done;
 }
 
-/// `jobs`: the id of the new job for each dead letter. Prints them in the order in which they were
-/// made.
-void print_redriven(const output& out, const std::map<std::int64_t, std::int64_t>& jobs)
-{
-    std::map<std::int64_t, std::int64_t> dead_jobs;
-    for (const auto& [dead_job, job] : jobs) {
-        dead_jobs.emplace(job, dead_job);
-    }
-    for (const auto& [job, dead_job] : dead_jobs) {
-        if (out.is_json()) {
-            out.print(json_object().add("dead_id", dead_job).add("id", job));
-        } else {
-            out.print(std::to_string(dead_job) + " is now job " + std::to_string(job));
-        }
-    }
-}
-
 void print_error_group(const output& out, const error_group& group)
 {
     if (out.is_json()) {
@@ -195,21 +177,19 @@ asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
     }
     const skein::database db = ctx.open(intent::change);
     const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
-    std::map<std::int64_t, std::int64_t> jobs;
+    std::size_t count = 0;
     if (args.ids.empty()) {
         if (!args.is_confirmed && can_ask()) {
             args.counted_ids = co_await confirm_dead(dead_jobs, args, "Redrive", "?");
         }
-        jobs = co_await dead_jobs.redrive_many(dead_filter_of(args));
+        count = co_await dead_jobs.redrive_many(dead_filter_of(args));
     }
     for (const std::int64_t id : args.ids) {
-        const std::optional<std::int64_t> job = co_await dead_jobs.redrive(id);
-        if (job) {
-            jobs.emplace(id, *job);
-        }
+        const bool existed = co_await dead_jobs.redrive(id);
+        count += existed ? 1 : 0;
     }
-    print_redriven(ctx.out, jobs);
-    co_return jobs.empty() || jobs.size() < args.ids.size() ? exit_code::nothing : exit_code::done;
+    const exit_code code = ctx.out.print_count(count, "redriven");
+    co_return count < args.ids.size() ? exit_code::nothing : code;
 }
 
 asio::awaitable<exit_code> purge(session ctx, dead_arguments args)
@@ -271,7 +251,8 @@ void add_dead(const command_group& program)
         R"text(Numbers, ids and mail addresses are shown as #. The largest group comes first.
 Pass its --group to `dead ls`, `dead redrive` or `dead purge`.)text");
 
-    CLI::App& redriving = dead.add("redrive", "Make new jobs of dead letters", args, redrive);
+    CLI::App& redriving = dead.add("redrive", "Try dead letters again", args, redrive);
+    redriving.footer("A job keeps its id. A message returns to the end of its group.");
     CLI::App& purging = dead.add("purge", "Remove dead letters for good", args, purge);
     for (CLI::App* const command : {&redriving, &purging}) {
         add_dead_conditions(*command, *args);

@@ -263,8 +263,7 @@ routing_key, last_claimed_at and worker.)text");
     skipping.add_option("MESSAGE", args->seq, "Its number, from `group show`")->required();
     skipping.add_option("--dead", args->dead_letter_queue,
                         "The queue of the dead letter (default: the name of the transport)");
-    skipping.footer("Redriving the dead letter makes a job of it. To return the message to "
-                    "its\ngroup, publish it again.");
+    skipping.footer("`dead redrive` returns the message to the end of its group.");
 
     add_group_work(group);
     add_group_command(group.add("repair",

@@ -41,19 +41,32 @@ void list_dead_letters(function_call& call)
          store::list_dead_jobs(db, filter, oldest_first, {}, max_count).jobs) {
         json object = to_json(job);
         add_headers(object, store::find_job_metadata(db, job.id).headers);
+        if (const auto origin = sqlite::sql::queue::dead_letters::find_origin(db, {.id = job.id})) {
+            object["transport"] = origin->transport;
+            object["group_id"] = origin->group_id;
+        }
         jobs.push_back(std::move(object));
     }
     call.result(text_of(jobs));
+}
+
+store::transport_sessions transports_of(host_connection& host)
+{
+    return [&host](const std::string& prefix) -> sqlite::session& {
+        return transport_to_write(host, prefix);
+    };
 }
 
 void redrive(function_call& call)
 {
     const std::string_view queue = call.text(0);
     const std::int64_t id = call.integer(1);
-    const std::optional<std::int64_t> job = call.host().atomically(
-        call, [&] { return store::redrive_job(call.host().tables(), queue, id, call.now()); });
-    if (job) {
-        call.result(*job);
+    host_connection& host = call.host();
+    const std::optional<store::redriven_letter> redriven = host.atomically(call, [&] {
+        return store::redrive_letter(host.tables(), transports_of(host), queue, id, call.now());
+    });
+    if (redriven) {
+        call.result(redriven->id);
     } else {
         call.result_null();
     }
@@ -62,8 +75,10 @@ void redrive(function_call& call)
 void redrive_all(function_call& call)
 {
     const std::string_view queue = call.text(0);
-    call.result(call.host().atomically(
-        call, [&] { return store::redrive_all_jobs(call.host().tables(), queue, call.now()); }));
+    host_connection& host = call.host();
+    call.result(host.atomically(call, [&] {
+        return store::redrive_all_letters(host.tables(), transports_of(host), queue, call.now());
+    }));
 }
 
 void prune(function_call& call)

@@ -5,6 +5,7 @@
 #include "extension/call.hpp"
 #include "sqlite/store/schema/schema.hpp"
 
+#include <string_view>
 #include <vector>
 
 namespace skein::extension {
@@ -28,5 +29,9 @@ void create_notification_tables(host_connection& host);
 
 /// Creates or upgrades the tables of a schema, and gives the call its result.
 void bootstrap_schema(function_call& call, const sqlite::store::schema& target);
+
+/// The session in which a function writes to a transport. Call it under the write lock. It first
+/// upgrades older tables, if SQLite allows that beside a running statement.
+[[nodiscard]] sqlite::session& transport_to_write(host_connection& host, std::string_view prefix);
 
 } // namespace skein::extension

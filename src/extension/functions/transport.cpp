@@ -49,12 +49,15 @@ double lease_of(const function_call& call, std::size_t index)
     return seconds;
 }
 
-/// The schema of the transport that the option `prefix` names. Refuses a transport that the file
-/// does not have, since the prefix may be misspelled. Call it inside the transaction.
-store::schema existing_transport(store::file_tables& file, const json_options& options)
+std::string_view prefix_of(const json_options& options)
 {
-    const std::string_view prefix =
-        options.has("prefix") ? std::string_view(options.text("prefix")) : default_prefix;
+    return options.has("prefix") ? std::string_view(options.text("prefix")) : default_prefix;
+}
+
+/// The schema of a transport. Refuses a transport that the file does not have, since the prefix may
+/// be misspelled. Call it inside the transaction.
+store::schema existing_transport(store::file_tables& file, std::string_view prefix)
+{
     store::schema transport = store::transport_schema(prefix);
     const std::vector<std::string>& missing = file.plan(transport).missing_tables;
     if (!missing.empty() &&
@@ -69,24 +72,7 @@ store::schema existing_transport(store::file_tables& file, const json_options& o
 sqlite::session& transport_to_read(host_connection& host, const json_options& options)
 {
     store::file_tables& file = host.prepared().tables;
-    return file.to_read(existing_transport(file, options));
-}
-
-/// The session in which a function writes to a transport. Call it under the write lock. It first
-/// upgrades older tables, if SQLite allows that beside a running statement.
-sqlite::session& transport_to_write(host_connection& host, const json_options& options)
-{
-    store::file_tables& file = host.prepared().tables;
-    const store::schema transport = existing_transport(file, options);
-    const store::upgrade_plan& plan = file.plan(transport);
-    if (plan.needs_idle_connection()) {
-        throw core::invalid_argument("prefix: the tables of this transport need an upgrade; run "
-                                     "skein_transport_bootstrap first");
-    }
-    if (!plan.empty()) {
-        file.upgrade(transport, host.read_clock());
-    }
-    return file.to_write(transport);
+    return file.to_read(existing_transport(file, prefix_of(options)));
 }
 
 void bootstrap_transport(function_call& call)
@@ -123,7 +109,7 @@ void publish(function_call& call)
     host_connection& host = call.host();
     const auto publish_now = [&] {
         host.require_room(message.payload.size());
-        store::publish_message(transport_to_write(host, options), message);
+        store::publish_message(transport_to_write(host, prefix_of(options)), message);
         return host.connection().last_insert_rowid();
     };
     // The first headers of a transport create a trigger.
@@ -196,7 +182,7 @@ void claim(function_call& call)
     bool is_done = false;
     while (!is_done) { // a claim that must repair many groups takes several transactions
         claimed = host.atomically(call, [&] {
-            sqlite::session& db = transport_to_write(host, options);
+            sqlite::session& db = transport_to_write(host, prefix_of(options));
             const std::vector<store::claim_request> requests(static_cast<std::size_t>(max_count),
                                                              {worker, seconds});
             const store::claim_result result =
@@ -240,7 +226,7 @@ void unpark(function_call& call)
     const json_options options = prefix_options_of(call, 1);
     host_connection& host = call.host();
     call.result(host.with_write_lock([&] {
-        return store::unpark_group(transport_to_write(host, options), group,
+        return store::unpark_group(transport_to_write(host, prefix_of(options)), group,
                                    host.read_exact_clock());
     }));
 }
@@ -249,8 +235,9 @@ void repair(function_call& call)
 {
     const json_options options = prefix_options_of(call, 0);
     host_connection& host = call.host();
-    const store::repaired_groups repaired = host.atomically(
-        call, [&] { return store::repair_transport(transport_to_write(host, options)); });
+    const store::repaired_groups repaired = host.atomically(call, [&] {
+        return store::repair_transport(transport_to_write(host, prefix_of(options)));
+    });
     call.result(
         text_of(json{{"ghosts_removed", repaired.ghosts}, {"orphans_healed", repaired.orphans}}));
 }
@@ -323,8 +310,9 @@ void ack_message(function_call& call)
     const core::message_fence fence = message_fence_of(call);
     const json_options options = prefix_options_of(call, 3);
     host_connection& host = call.host();
-    call.result(host.atomically(
-        call, [&] { return store::ack_message(transport_to_write(host, options), fence); }));
+    call.result(host.atomically(call, [&] {
+        return store::ack_message(transport_to_write(host, prefix_of(options)), fence);
+    }));
 }
 
 /// Ignores other members, so that the result of a claim can be passed as it is.
@@ -356,7 +344,7 @@ void ack_messages(function_call& call)
     const std::vector<core::message_fence> fences = fences_in(text);
     host_connection& host = call.host();
     call.result(host.atomically(call, [&] {
-        sqlite::session& db = transport_to_write(host, options);
+        sqlite::session& db = transport_to_write(host, prefix_of(options));
         std::vector<const core::message_fence*> pointers;
         std::ranges::transform(fences, std::back_inserter(pointers),
                                [](const core::message_fence& fence) { return &fence; });
@@ -371,7 +359,7 @@ void nack(function_call& call)
     const json_options options = prefix_options_of(call, 4);
     host_connection& host = call.host();
     call.result(host.with_write_lock([&] {
-        sqlite::session& db = transport_to_write(host, options);
+        sqlite::session& db = transport_to_write(host, prefix_of(options));
         return store::nack_message(db, fence, delay, delay > 0 ? host.read_exact_clock() : 0);
     }));
 }
@@ -383,12 +371,27 @@ void extend(function_call& call)
     const json_options options = prefix_options_of(call, 4);
     host_connection& host = call.host();
     call.result(host.with_write_lock([&] {
-        return store::extend_message(transport_to_write(host, options), fence,
+        return store::extend_message(transport_to_write(host, prefix_of(options)), fence,
                                      host.read_exact_clock() + seconds);
     }));
 }
 
 } // namespace
+
+sqlite::session& transport_to_write(host_connection& host, std::string_view prefix)
+{
+    store::file_tables& file = host.prepared().tables;
+    const store::schema transport = existing_transport(file, prefix);
+    const store::upgrade_plan& plan = file.plan(transport);
+    if (plan.needs_idle_connection()) {
+        throw core::invalid_argument("prefix: the tables of this transport need an upgrade; run "
+                                     "skein_transport_bootstrap first");
+    }
+    if (!plan.empty()) {
+        file.upgrade(transport, host.read_clock());
+    }
+    return file.to_write(transport);
+}
 
 std::vector<function> transport_functions()
 {

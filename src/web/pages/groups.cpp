@@ -213,8 +213,8 @@ asio::awaitable<reply> change_group(context_ptr ctx)
     if (!ctx->request.body.find("sure")) {
         co_return confirmation(*ctx, "Skip " + subject + '?',
                                html("<p>It becomes a dead letter of the queue {}, and its group "
-                                    "goes on without it. Redriving it would make a job of it: to "
-                                    "return it to its group, publish it again.</p>",
+                                    "goes on without it. A redrive returns it to the end of "
+                                    "its group.</p>",
                                     queue_link(prefix)),
                                "Skip", true);
     }

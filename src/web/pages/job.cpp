@@ -54,6 +54,11 @@ markup facts(const job_info& job)
     items += fact("Leased until", time_element(job.leased_until));
     items += fact("Finished", time_element(job.finished_at));
     items += fact("Died", time_element(job.died_at));
+    if (job.origin) {
+        const std::string& prefix = job.origin->transport;
+        items += fact("Transport", link(url("groups", {{"transport", prefix}}), prefix));
+        items += fact("Group", html("{}", job.origin->group));
+    }
     return html(R"(<dl class="facts">{}</dl>)", items);
 }
 
@@ -204,13 +209,18 @@ asio::awaitable<reply> change_details(context_ptr ctx, job_info job)
 asio::awaitable<reply> redrive_one(context_ptr ctx, job_info letter)
 {
     const skein::dead_letters dead_letters = ctx->monitor->db.queue(letter.queue).dead_letters();
-    const std::optional<std::int64_t> job = co_await dead_letters.redrive(letter.id);
-    log_change(*ctx, "redrive", audit_name(letter), job ? 1 : 0);
-    if (!job) {
+    const bool was_dead = co_await dead_letters.redrive(letter.id);
+    log_change(*ctx, "redrive", audit_name(letter), was_dead ? 1 : 0);
+    if (!was_dead) {
         co_return back(*ctx, "Nothing was done: somebody else was faster.");
     }
-    const std::string notice = std::to_string(ctx->monitor->keep_notice("This is the new job."));
-    co_return see_other(url("job", {{"id", std::to_string(*job)}, {"notice", notice}}));
+    if (!letter.origin) {
+        co_return back(*ctx, "The job is redriven.");
+    }
+    const std::string notice =
+        std::to_string(ctx->monitor->keep_notice("The message is back in its group."));
+    co_return see_other(
+        url("groups", {{"transport", letter.origin->transport}, {"notice", notice}}));
 }
 
 } // namespace

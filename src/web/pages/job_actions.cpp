@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <map>
 #include <optional>
 
 namespace skein::web {
@@ -72,19 +71,6 @@ std::string_view why_ignored(const request& incoming, std::string_view name, std
         return state == "dead" ? "it selects only live jobs" : "it selects only dead letters";
     }
     return name == "retrying" && value != "1" ? "only 1 is accepted" : "";
-}
-
-asio::awaitable<bool> redrive(skein::dead_letters dead_letters, std::int64_t id)
-{
-    const std::optional<std::int64_t> job = co_await dead_letters.redrive(id);
-    co_return job.has_value();
-}
-
-asio::awaitable<std::size_t>
-size_of(asio::awaitable<std::map<std::int64_t, std::int64_t>> redriving)
-{
-    const std::map<std::int64_t, std::int64_t> new_ids = co_await std::move(redriving);
-    co_return new_ids.size();
 }
 
 /// Returns the change that an action makes; empty for actions that change no field.
@@ -199,7 +185,7 @@ job_action action_of(const job_command& command, const skein::queue& queue, cons
 {
     if (command.name == "redrive") {
         return [dead_letters = queue.dead_letters()](std::int64_t id) {
-            return redrive(dead_letters, id);
+            return dead_letters.redrive(id);
         };
     }
     if (command.name == "purge") {
@@ -229,7 +215,7 @@ bulk_action bulk_action_of(const job_command& command, const context_ptr& ctx, c
         const form& query = ctx->request.query;
         const skein::queue queue = ctx->monitor->db.queue(query["name"]);
         if (name == "redrive") {
-            return size_of(queue.dead_letters().redrive_many(dead_jobs(query, among), on_progress));
+            return queue.dead_letters().redrive_many(dead_jobs(query, among), on_progress);
         }
         if (name == "purge") {
             return queue.dead_letters().purge_many(dead_jobs(query, among), on_progress);

@@ -64,49 +64,22 @@ private:
     swept_jobs swept_;
 };
 
-/// Replaces a dead letter with a new job.
-class job_redrive final : public command {
-public:
-    job_redrive(std::shared_ptr<const server_queue> queue, std::int64_t dead_id)
-        : command(queue_schema()), queue_(std::move(queue)), dead_id_(dead_id)
-    {
+using redriven_row = sql::queue::dead_letters::redriven_row;
+
+/// Tells the observer of the job or message that a redrive has made.
+void report_redrive(runtime::event_sink& sink, std::string_view queue, const redriven_row& row)
+{
+    if (row.transport && row.group_id) {
+        backend::emit_message_published(sink, *row.transport, *row.group_id, row.headers);
+    } else {
+        backend::emit_enqueued(sink, {queue, row.id, optional_view(row.payload).value_or("")},
+                               backend::job_origin::redrive, row.headers);
     }
+}
 
-    const void* kind() const noexcept override { return nullptr; }
-    std::size_t size() const noexcept override { return 1; }
-
-    call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
-    {
-        return sql::queue::dead_letters::redrive({.clock = queue_->clock_argument(),
-                                                  .queue = queue_->name(),
-                                                  .id = dead_id_,
-                                                  .is_observed = queue_->engine()->has_observer()});
-    }
-
-    void decode(rows answer) override
-    {
-        if (auto row = sql::queue::dead_letters::redrive.read(std::move(answer))) {
-            result = row->new_id;
-            headers_ = std::move(row->new_headers);
-            payload_ = std::move(row->payload).value_or("");
-        }
-    }
-
-    void report(runtime::event_sink& sink) const override
-    {
-        if (result) {
-            backend::emit_enqueued(sink, {queue_->name(), *result, payload_},
-                                   backend::job_origin::redrive, headers_);
-        }
-    }
-
-    std::optional<std::int64_t> result; ///< the id of the new job, if the dead letter existed
-
-private:
-    const std::shared_ptr<const server_queue> queue_;
-    const std::int64_t dead_id_;
-    std::optional<std::string> headers_; ///< as stored
-    std::string payload_;                ///< empty without an observer
+struct single_redrive {
+    bool has_existed = false;
+    std::optional<redriven_row> letter;
 };
 
 runtime::request<backend::row_position> find_last_dead_letter(const server_queue& queue,
@@ -143,29 +116,19 @@ auto dead_candidates(std::shared_ptr<const server_queue> queue, core::dead_lette
     };
 }
 
-struct redriven_job {
-    backend::reported_job job;
-    std::optional<std::string> headers; ///< as stored
-};
-
 struct redriven_slice {
     backend::slice_result slice;
-    std::vector<redriven_job> jobs;
+    std::vector<redriven_row> letters;
 };
 
-redriven_slice to_redriven_slice(std::vector<sql::queue::dead_letters::redrive_slice_row> letters,
-                                 std::string_view queue)
+redriven_slice to_redriven_slice(std::vector<redriven_row> letters)
 {
-    redriven_slice redriven;
-    for (auto& row : letters) {
-        redriven.slice.end = {.time = row.died_at, .id = row.dead_id};
-        redriven.slice.new_ids.emplace_back(row.dead_id, row.new_id);
-        redriven.jobs.push_back({{queue, row.new_id, optional_view(row.payload).value_or("")},
-                                 std::move(row.new_headers)});
+    backend::slice_result slice{.count = letters.size(),
+                                .has_more = std::ssize(letters) == backend::slice_size};
+    if (!letters.empty()) {
+        slice.end = {.time = letters.back().died_at, .id = letters.back().id};
     }
-    redriven.slice.count = redriven.jobs.size();
-    redriven.slice.has_more = std::ssize(redriven.jobs) == backend::slice_size;
-    return redriven;
+    return {slice, std::move(letters)};
 }
 
 } // namespace
@@ -206,9 +169,24 @@ runtime::request<std::size_t> server_queue::sweep_at_once() const
     return {full_sweep, full_sweep->result.count};
 }
 
-runtime::request<std::optional<std::int64_t>> server_queue::redrive(std::int64_t id) const
+runtime::request<bool> server_queue::redrive(std::int64_t id) const
 {
-    return std::make_shared<job_redrive>(self(), id);
+    const auto to_result = [](std::optional<redriven_row> letter) {
+        return single_redrive{letter.has_value(), std::move(letter)};
+    };
+    const auto query =
+        make_query(queue_schema(),
+                   sql::queue::dead_letters::redrive({.clock = clock_argument(),
+                                                      .queue = name_,
+                                                      .id = id,
+                                                      .is_observed = engine()->has_observer()}),
+                   to_result);
+    query->on_report = [queue = self()](runtime::event_sink& sink, const single_redrive& redriven) {
+        if (redriven.letter) {
+            report_redrive(sink, queue->name(), *redriven.letter);
+        }
+    };
+    return {query, query->result.has_existed};
 }
 
 backend::bulk_operation server_queue::redrive_many(core::dead_letter_filter filter) const
@@ -218,16 +196,16 @@ backend::bulk_operation server_queue::redrive_many(core::dead_letter_filter filt
             *queue, filter, scope);
         arguments.clock = queue->clock_argument();
         arguments.is_observed = queue->engine()->has_observer();
-        const auto to_slice = [queue, continuation = scope.continuation()](auto letters) {
-            redriven_slice redriven = to_redriven_slice(std::move(letters), queue->name());
+        const auto to_slice = [continuation = scope.continuation()](auto letters) {
+            redriven_slice redriven = to_redriven_slice(std::move(letters));
             continuation(redriven.slice);
             return redriven;
         };
         const auto redrives = make_query(
             queue_schema(), sql::queue::dead_letters::redrive_slice(arguments), to_slice);
-        redrives->on_report = [](runtime::event_sink& sink, const redriven_slice& redriven) {
-            for (const auto& [job, headers] : redriven.jobs) {
-                backend::emit_enqueued(sink, job, backend::job_origin::redrive, headers);
+        redrives->on_report = [queue](runtime::event_sink& sink, const redriven_slice& redriven) {
+            for (const redriven_row& letter : redriven.letters) {
+                report_redrive(sink, queue->name(), letter);
             }
         };
         return runtime::request<backend::slice_result>(redrives, redrives->result.slice);

@@ -92,6 +92,10 @@ job_info to_job_info(sql::queue::inspect::job_row&& row)
     if (info.state == job_state::dead) {
         info.died_at = to_wall_time(row.ended_at);
         info.last_error = std::move(row.last_error);
+        if (row.origin_transport && row.origin_group) {
+            info.origin =
+                message_origin{*std::move(row.origin_transport), *std::move(row.origin_group)};
+        }
         add_last_error(info);
     } else if (info.state == job_state::finished) {
         info.finished_at = to_wall_time(row.ended_at);

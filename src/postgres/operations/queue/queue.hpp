@@ -91,7 +91,7 @@ public:
     // dead_letters.cpp
     backend::bulk_operation sweep() const override;
     runtime::request<std::size_t> sweep_at_once() const override;
-    runtime::request<std::optional<std::int64_t>> redrive(std::int64_t id) const override;
+    runtime::request<bool> redrive(std::int64_t id) const override;
     backend::bulk_operation redrive_many(core::dead_letter_filter filter) const override;
     runtime::request<bool> remove_dead_letter(std::int64_t id) const override;
     backend::bulk_operation remove_dead_letters(core::dead_letter_filter filter,

@@ -35,7 +35,10 @@ std::string_view verb_of(const message_action& action) noexcept
     case action_kind::fail:
         break;
     }
-    return action.destination->dead_letter_queue != nullptr ? "bury" : "move";
+    if (action.destination->dead_letter_queue == nullptr) {
+        return "move";
+    }
+    return action.destination->redrives_as_job ? "bury" : "shelve";
 }
 
 /// Whether the attempt that the claim has counted is taken back.

@@ -7,12 +7,24 @@ SELECT d.*, CASE WHEN :is_observed::bool
     THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = d.id) END AS payload
 FROM skein_dead_letter_all_expired(:queue, :clock, :max_jobs) AS d;
 
--- name: redrive(clock: real?, queue: text, id: int, is_observed: bool)
---     -> one (new_id: int?, new_headers: text?, payload: text?)
--- The statement still sees the dead letter that the function removes.
-SELECT r.*, CASE WHEN :is_observed::bool
-    THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = :id::bigint) END AS payload
-FROM skein_redrive(:clock, :queue, :id) AS r;
+-- row: redriven_row(died_at: int, id: int, headers: text?, payload: text?, transport: text?,
+--     group_id: text?)
+
+-- fragment: select_redriven
+-- Redrives the letters of `slice`. The last two columns are set if a letter has become a message.
+SELECT s.ended_at AS died_at, s.id,
+    CASE WHEN s.origin_transport IS NULL THEN r.new_headers ELSE s.origin_headers END AS headers,
+    s.payload, s.origin_transport AS transport, s.origin_group AS group_id
+FROM slice s, skein_redrive(:clock, :queue, s.id) AS r
+WHERE r.new_id IS NOT NULL
+
+-- fragment: redriven_columns
+j.ended_at, j.id, j.limit_key, CASE WHEN :is_observed::bool THEN j.payload END AS payload,
+    j.origin_transport, j.origin_group, j.origin_headers
+
+-- name: redrive(clock: real?, queue: text, id: int, is_observed: bool) -> one redriven_row
+WITH slice AS MATERIALIZED (SELECT {{redriven_columns}} FROM skein_jobs j WHERE j.id = :id::bigint)
+{{select_redriven}};
 
 -- name: remove(queue: text, id: int) -> one int
 SELECT skein_remove_dead_letters(ARRAY(
@@ -51,9 +63,6 @@ WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= skein_finishe
     AND (j.ended_at, j.id) <= (:last_time::bigint, :last_id::bigint)
 ORDER BY j.ended_at, j.id LIMIT :limit
 
--- fragment: lock_slice
-SELECT j.ended_at, j.id, j.limit_key FROM {{letters_in_slice}} FOR UPDATE
-
 -- name: find_candidates(queue: text, state: int, ended_before: int?, ended_since: int?,
 --     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
 --     after_time: int, after_id: int, last_time: int, last_id: int, limit: int)
@@ -69,26 +78,24 @@ WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
 -- name: redrive_slice(queue: text, state: int, ended_before: int?, ended_since: int?,
 --     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
 --     after_time: int, after_id: int, last_time: int, last_id: int, limit: int, clock: real?,
---     is_observed: bool)
---     -> many (died_at: int, dead_id: int, new_id: int, new_headers: text?, payload: text?)
+--     is_observed: bool) -> many redriven_row
 -- The redrives would lock their concurrency keys in the order of the dead letters, and could
 -- deadlock. So this locks all keys first, in the order of their names; counting them forces that.
-WITH slice AS MATERIALIZED ({{lock_slice}}), keys AS MATERIALIZED (
+WITH slice AS MATERIALIZED (
+    SELECT {{redriven_columns}} FROM {{letters_in_slice}} FOR UPDATE
+), keys AS MATERIALIZED (
     SELECT FROM skein_job_limits l
     WHERE l.queue = :queue AND l.key = ANY (ARRAY(SELECT limit_key FROM slice))
     ORDER BY l.key COLLATE "default" FOR NO KEY UPDATE
 )
-SELECT s.ended_at AS died_at, s.id AS dead_id, r.new_id, r.new_headers, CASE WHEN :is_observed::bool
-    THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = s.id) END AS payload
-FROM slice s, skein_redrive(:clock, :queue, s.id) AS r
-WHERE (SELECT count(*) FROM keys) >= 0;
+{{select_redriven}} AND (SELECT count(*) FROM keys) >= 0;
 
 -- name: remove_slice(queue: text, state: int, ended_before: int?, ended_since: int?,
 --     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
 --     after_time: int, after_id: int, last_time: int, last_id: int, limit: int)
 --     -> one (count: int, time: int, id: int)
 -- Returns how many dead letters it has removed, and the time and the id of the last.
-WITH slice AS MATERIALIZED ({{lock_slice}})
+WITH slice AS MATERIALIZED (SELECT j.ended_at, j.id FROM {{letters_in_slice}} FOR UPDATE)
 SELECT skein_remove_dead_letters(array_agg(id)) AS count, (max(ARRAY[ended_at, id]))[1] AS time,
     (max(ARRAY[ended_at, id]))[2] AS id
 FROM slice;

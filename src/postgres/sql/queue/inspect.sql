@@ -9,13 +9,21 @@
 --     is_held: bool, worker: text?, leased_until: int?, claimed_at: int?, attempts: int,
 --     max_attempts: int, created_at: int, expires_at: int?, ended_at: int?, headers: text?,
 --     errors: text, progress: real?, progress_text: text?, last_error: text?, turn_priority: int,
---     turn_time: int, is_due: bool)
+--     turn_time: int, origin_transport: text?, origin_group: text?, is_due: bool)
+
+-- fragment: origin_columns
+-- In a schema that is not upgraded, the names refer to the NULLs of the enclosing queries.
+(SELECT (SELECT origin_transport FROM skein_jobs o WHERE o.id = j.id AND j.state = skein_dead())
+        FROM (SELECT NULL::text AS origin_transport) AS missing) AS origin_transport,
+    (SELECT (SELECT origin_group FROM skein_jobs o WHERE o.id = j.id AND j.state = skein_dead())
+        FROM (SELECT NULL::text AS origin_group) AS missing) AS origin_group
 
 -- fragment: select_job_info
 SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.worker, j.leased_until,
     CASE WHEN j.leased_until >= (SELECT skein_now(:clock)) THEN j.claimed_at END AS claimed_at,
     j.attempts, j.max_attempts, j.created_at, j.expires_at, j.ended_at, j.headers, j.errors,
-    j.progress, j.progress_text, j.last_error, j.turn_priority, j.turn_time, {{is_due}} AS is_due
+    j.progress, j.progress_text, j.last_error, j.turn_priority, j.turn_time,
+    {{origin_columns}}, {{is_due}} AS is_due
 FROM skein_shown_jobs j
 
 -- name: find(queue: text, id: int, clock: real?) -> one job_row
@@ -27,7 +35,7 @@ FROM skein_shown_jobs j
 -- fragment: job_columns
 id, queue, payload, shown, priority, run_at, is_held, worker, leased_until, claimed_at, attempts,
     max_attempts, created_at, expires_at, ended_at, headers, errors, progress, progress_text,
-    last_error, turn_priority, turn_time, is_due
+    last_error, turn_priority, turn_time, origin_transport, origin_group, is_due
 
 -- fragment: bytes_before
 -- A page ends with the job whose payload makes it long enough. PostgreSQL knows the length of a

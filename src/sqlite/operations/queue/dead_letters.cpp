@@ -6,6 +6,7 @@
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/job_info.hpp"
 #include "sqlite/operations/queue/queue.hpp"
+#include "sqlite/operations/transport/events.hpp"
 
 #include <utility>
 
@@ -39,18 +40,24 @@ list_page<job_info> make_page(session& db, store::dead_letter_page stored)
     return page;
 }
 
-/// Returns the id of the new job; `nullopt` if the queue has no such dead letter.
-std::optional<std::int64_t> redrive_in(const file_queue& queue, engine::batch& batch,
-                                       std::int64_t id)
+/// Returns false if the queue has no such dead letter.
+bool redrive_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
 {
-    const std::optional<std::int64_t> new_id =
-        store::redrive_job(batch.tables(), queue.name(), id, runtime::to_seconds(batch.now()));
-    if (new_id) {
+    std::shared_ptr<transport_source> transport;
+    const auto transport_tables = [&](const std::string& prefix) -> session& {
+        transport = batch.engine().registry().share<transport_source>(prefix, prefix);
+        return batch.tables(transport->schema);
+    };
+    const std::optional<store::redriven_letter> redriven = store::redrive_letter(
+        batch.tables(), transport_tables, queue.name(), id, runtime::to_seconds(batch.now()));
+    if (redriven && redriven->message) {
+        batch.notify_waiters(*transport);
+        emit_published(batch, transport, redriven->message->group_id, redriven->message->headers);
+    } else if (redriven) {
         batch.notify_waiters(*queue.source);
-        job_end_source::notify_end(batch, id);
-        emit_enqueued(batch, *queue.source, *new_id, backend::job_origin::redrive);
+        emit_enqueued(batch, *queue.source, redriven->id, backend::job_origin::redrive);
     }
-    return new_id;
+    return redriven.has_value();
 }
 
 /// Returns false if the queue has no such dead letter.
@@ -120,7 +127,7 @@ file_queue::list_dead_letters(core::dead_letter_filter filter,
     return make_scan_op(engine(), read);
 }
 
-runtime::request<std::optional<std::int64_t>> file_queue::redrive(std::int64_t id) const
+runtime::request<bool> file_queue::redrive(std::int64_t id) const
 {
     return make_write_op(
         [queue = self(), id](engine::batch& batch) { return redrive_in(*queue, batch, id); });
@@ -130,8 +137,7 @@ backend::bulk_operation file_queue::redrive_many(core::dead_letter_filter filter
 {
     const auto action = [](const file_queue& owner, engine::batch& batch, std::int64_t id,
                            backend::slice_result& slice) {
-        if (const std::optional<std::int64_t> new_id = redrive_in(owner, batch, id)) {
-            slice.new_ids.emplace_back(id, *new_id);
+        if (redrive_in(owner, batch, id)) {
             ++slice.count;
         }
     };

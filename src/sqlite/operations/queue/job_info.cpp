@@ -136,6 +136,9 @@ job_info make_info(session& db, store::dead_job job)
     job_info info = common_info(job, job_state::dead, store::find_dead_job_metadata(db, job));
     info.last_error = std::move(job.last_error);
     info.died_at = runtime::from_seconds(job.died_at.second);
+    if (auto origin = sql::queue::dead_letters::find_origin(db, {.id = job.id})) {
+        info.origin = message_origin{std::move(origin->transport), std::move(origin->group_id)};
+    }
     const backend::job_cursor cursor{.priority = job.priority,
                                      .time = job.died_at.second,
                                      .id = job.id,

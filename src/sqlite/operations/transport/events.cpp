@@ -6,11 +6,11 @@
 
 namespace skein::sqlite::operations {
 
-void emit_published(engine::batch& batch, const file_transport& transport, std::string_view group,
-                    std::optional<std::string_view> headers)
+void emit_published(engine::batch& batch, const std::shared_ptr<transport_source>& source,
+                    std::string_view group, std::optional<std::string_view> headers)
 {
     if (batch.is_observed()) {
-        batch.record_event([source = transport.source, group_name = std::string(group),
+        batch.record_event([source, group_name = std::string(group),
                             header_text = headers ? std::optional<std::string>(*headers)
                                                   : std::nullopt](runtime::event_sink& sink) {
             backend::emit_message_published(sink, source->name, group_name, header_text);

@@ -24,8 +24,8 @@ struct held_message {
 // These functions report the batch's message events to the observer, if there is one.
 
 /// `headers` is the text stored in the file.
-void emit_published(engine::batch& batch, const file_transport& transport, std::string_view group,
-                    std::optional<std::string_view> headers);
+void emit_published(engine::batch& batch, const std::shared_ptr<transport_source>& source,
+                    std::string_view group, std::optional<std::string_view> headers);
 
 /// Reports the claimed messages whose previous lease had lapsed.
 void emit_lapsed(engine::batch& batch, const file_transport& transport,

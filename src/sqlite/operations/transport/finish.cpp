@@ -35,7 +35,11 @@ bool move(engine::batch& batch, const held_message& claim, const message_action&
     if (destination.dead_letter_queue != nullptr) {
         const auto& queue = static_cast<const file_queue&>(*destination.dead_letter_queue);
         static_cast<void>(batch.tables()); // dead letters belong to the main schema
-        return store::dead_letter_message(transport.tables(batch), claim.fence, queue.name(),
+        store::failure_queue target{.name = queue.name()};
+        if (!destination.redrives_as_job) {
+            target.origin = transport.name();
+        }
+        return store::dead_letter_message(transport.tables(batch), claim.fence, target,
                                           action.error, runtime::to_seconds(batch.now()))
             .has_value();
     }
@@ -43,7 +47,7 @@ bool move(engine::batch& batch, const held_message& claim, const message_action&
         store::move_message(transport.tables(batch), claim.fence,
                             {destination.group, destination.routing_key}, action.error);
     if (moved) {
-        emit_published(batch, transport, destination.group, moved->headers);
+        emit_published(batch, transport.source, destination.group, moved->headers);
     }
     return moved.has_value();
 }

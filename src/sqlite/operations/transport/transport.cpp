@@ -69,7 +69,7 @@ void publish_op::run_together(std::span<write_op* const> group, engine::batch& b
     }
     store::publish_messages(transport_->tables(batch), rows);
     for (const store::new_message& message : rows) {
-        emit_published(batch, *transport_, message.group_id, message.headers);
+        emit_published(batch, transport_->source, message.group_id, message.headers);
     }
     batch.notify_waiters(*transport_->source);
 }

@@ -20,12 +20,14 @@ SELECT id FROM _honker_dead WHERE id IN :ids;
 -- name: has_id_collision(id: int) -> exists
 SELECT 1 FROM _honker_dead WHERE id = :id AND EXISTS (SELECT 1 FROM _honker_live WHERE id = :id);
 
--- name: renumber(id: int)
+-- name: renumber(id: int) -> many int
+-- Changes at most one row. It is declared as `many` so that the statement runs to its end.
 UPDATE _honker_dead
 SET id = 1 + max(
     (SELECT max(id) FROM _honker_dead),
     (SELECT max(seq) FROM sqlite_sequence WHERE name = '_honker_live'))
-WHERE id = :id;
+WHERE id = :id
+RETURNING id;
 
 -- name: reserve_dead_ids()
 -- Keeps new jobs from getting the id of a renumbered dead job.
@@ -63,12 +65,32 @@ ORDER BY died_at DESC, id DESC LIMIT 1 OFFSET :offset;
 
 -- ---- Redriving and removing --------------------------------------------------------------------
 
--- name: copy_to_live(id: int, queue: text, now: int) -> many int
--- Adds at most one job. It is declared as `many` so that the statement runs to its end.
-INSERT INTO _honker_live (queue, payload, priority, run_at, max_attempts, created_at)
-SELECT queue, payload, priority, :now, max(max_attempts, 1), :now
-FROM _honker_dead WHERE id = :id AND queue = :queue
-RETURNING id;
+-- name: copy_to_live(id: int, now: int)
+-- The job keeps its attempts, which are part of its fences.
+INSERT INTO _honker_live (id, queue, payload, priority, run_at, attempts, max_attempts, created_at)
+SELECT id, queue, payload, priority, :now, attempts, max_attempts, created_at
+FROM _honker_dead WHERE id = :id;
+
+-- name: forget_removal(id: int)
+-- There is such a record if another program has requeued the job, and that copy was cancelled. The
+-- first row stays, because it marks where the records begin.
+DELETE FROM _skein_removed_jobs WHERE id = :id AND id > (SELECT min(id) FROM _skein_removed_jobs);
 
 -- name: remove(id: int, queue: text)
 DELETE FROM _honker_dead WHERE id = :id AND queue = :queue;
+
+-- ---- The messages behind dead letters ----------------------------------------------------------
+
+-- name: add_message(id: int, transport: text, group_id: text, priority: int, routing_key: text?,
+--     payload: text?, headers: text?)
+INSERT INTO _skein_message_letters (id, transport, group_id, priority, routing_key, payload, headers)
+VALUES (:id, :transport, :group_id, :priority, :routing_key, :payload, :headers);
+
+-- name: find_origin(id: int) -> one (transport: text, group_id: text)
+SELECT transport, group_id FROM _skein_message_letters WHERE id = :id;
+
+-- name: find_message(id: int)
+--     -> one (transport: text, group_id: text, priority: int, routing_key: text?, payload: text?,
+--     headers: text?)
+SELECT transport, group_id, priority, routing_key, payload, headers
+FROM _skein_message_letters WHERE id = :id;

@@ -40,6 +40,6 @@ SET progress = excluded.progress, progress_text = excluded.progress_text;
 -- name: clear_progress(id: int)
 UPDATE _skein_job_notes SET progress = NULL, progress_text = NULL, checkpoint = NULL WHERE id = :id;
 
--- name: copy_from_dead_job(dead_id: int, id: int)
-INSERT INTO _skein_job_notes (id, headers, checkpoint)
-SELECT :id, headers, checkpoint FROM _skein_job_notes WHERE id = :dead_id;
+-- name: clear_shown_progress(id: int)
+-- Keeps the checkpoint.
+UPDATE _skein_job_notes SET progress = NULL, progress_text = NULL WHERE id = :id;

@@ -84,8 +84,10 @@ LIMIT 1;
 -- name: was_enqueued(id: int) -> exists
 SELECT 1 FROM sqlite_sequence WHERE name = '_honker_live' AND :id BETWEEN 1 AND seq;
 
--- name: is_live(id: int) -> exists
-SELECT 1 FROM _honker_live WHERE id = :id;
+-- name: find_place(id: int) -> one (is_live: bool, is_dead: bool)
+-- One statement, because a job moves between the two tables in both directions.
+SELECT EXISTS (SELECT 1 FROM _honker_live WHERE id = :id) AS is_live,
+    EXISTS (SELECT 1 FROM _honker_dead WHERE id = :id) AS is_dead;
 
 -- name: find_time_of_death(id: int, now: int) -> one int
 -- The second from which a live job is dead if nobody acts: the later of when no worker holds it and

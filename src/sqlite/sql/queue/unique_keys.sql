@@ -46,10 +46,9 @@ SET id = excluded.id, while_running = excluded.while_running, ends_at = excluded
 -- name: find_dead_job_key(id: int) -> one (key: text, while_running: bool)
 SELECT key, while_running FROM _skein_unique_letters WHERE id = :id;
 
--- name: hand_over(queue: text, key: text, dead_id: int, id: int)
--- Passes a key, with the rest of its period, from a dead job to the job that redrives it.
-UPDATE _skein_unique_jobs SET id = :id
-WHERE queue = :queue AND key = :key AND id = :dead_id AND NOT {{has_live_job}};
+-- name: give_up(id: int)
+-- A dead job still has a row if its period has ended, and was not pruned since.
+DELETE FROM _skein_unique_jobs WHERE id = :id;
 
 -- name: delete_ended(now: int, limit: int)
 DELETE FROM _skein_unique_jobs

@@ -76,6 +76,11 @@ UPDATE _skein_harel_message_notes SET attempts = attempts - 1
 WHERE seq = :seq AND attempts > 0
     AND EXISTS (SELECT 1 FROM harel_transport_messages WHERE {{fence_matches}});
 
+-- name: find_group(seq: int) -> one (priority: int, routing_key: text?)
+-- Other programs may write any priority. The message was claimed, so it was not negative then.
+SELECT max(min(priority, 4), 0) AS priority, routing_key FROM harel_transport_groups
+WHERE group_id = (SELECT group_id FROM harel_transport_messages WHERE seq = :seq);
+
 -- name: set_job_attempts(job: int, attempts: int)
 -- Gives the job that a failed message becomes the attempts of that message.
 UPDATE _honker_live SET attempts = :attempts WHERE id = :job;

@@ -2,10 +2,13 @@
 
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
+#include "sqlite/store/queue/control.hpp"
+#include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/unique_keys.hpp"
 #include "sqlite/store/slices.hpp"
+#include "sqlite/store/transport/messages.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -76,6 +79,31 @@ std::int64_t for_each_dead_job(session& db, std::string_view queue,
     return count;
 }
 
+/// Adds the live job of a dead letter, which stays. Returns the id that both have.
+std::int64_t revive_job(session& db, dead_job dead, std::int64_t now)
+{
+    const std::int64_t allowed_attempts =
+        core::saturating_subtract(dead.max_attempts, uncounted_attempts_of(db, dead.id));
+    dead.id = resolve_id_collision(db, dead.id);
+    restore_job_metadata(db, dead);
+    restore_unique_key(db, dead.queue, dead.id, now);
+    dead_letters_sql::copy_to_live(db, {.id = dead.id, .now = now});
+    dead_letters_sql::forget_removal(db, {.id = dead.id});
+    renew_job_attempts(db, dead.id, std::max<std::int64_t>(allowed_attempts, 1));
+    restore_concurrency_key(db, dead.queue, dead.id);
+    return dead.id;
+}
+
+void publish_again(session& transport, const dead_letters_sql::find_message_row& message,
+                   const dead_job& letter)
+{
+    publish_message(transport, {.group_id = message.group_id,
+                                .payload = message.payload ? *message.payload : letter.payload,
+                                .priority = static_cast<int>(message.priority),
+                                .routing_key = message.routing_key,
+                                .headers = message.headers});
+}
+
 } // namespace
 
 void dead_letter_jobs(session& db, std::span<const std::int64_t> ids, std::string_view error,
@@ -88,12 +116,14 @@ void dead_letter_jobs(session& db, std::span<const std::int64_t> ids, std::strin
     dead_letters_sql::delete_live(db, {.ids = ids});
 }
 
-void resolve_id_collision(session& db, std::int64_t id)
+std::int64_t resolve_id_collision(session& db, std::int64_t id)
 {
-    if (dead_letters_sql::has_id_collision(db, {.id = id})) {
-        dead_letters_sql::renumber(db, {.id = id});
-        dead_letters_sql::reserve_dead_ids(db);
+    if (!dead_letters_sql::has_id_collision(db, {.id = id})) {
+        return id;
     }
+    const std::vector<std::int64_t> new_ids = dead_letters_sql::renumber(db, {.id = id});
+    dead_letters_sql::reserve_dead_ids(db);
+    return new_ids.empty() ? id : new_ids.front(); // a user's trigger may have prevented it
 }
 
 std::optional<dead_job> find_dead_job(session& db, std::int64_t id)
@@ -209,24 +239,22 @@ bool advance_dead_job_walk(session& db, dead_letter_walk& walk, std::int64_t lim
     return run_slice(db.connection(), limit, step).may_have_more;
 }
 
-std::optional<std::int64_t> redrive_job(session& db, std::string_view queue, std::int64_t id,
-                                        std::int64_t now)
+std::optional<redriven_letter> redrive_letter(session& db, const transport_sessions& transports,
+                                              std::string_view queue, std::int64_t id,
+                                              std::int64_t now)
 {
-    const std::optional<dead_job> dead = find_dead_job(db, id);
-    if (!dead) {
+    std::optional<dead_job> dead = find_dead_job(db, id);
+    if (!dead || dead->queue != queue) {
         return std::nullopt;
     }
-    const std::vector<std::int64_t> new_ids =
-        dead_letters_sql::copy_to_live(db, {.id = id, .queue = queue, .now = now});
-    if (new_ids.empty()) {
-        return std::nullopt;
+    redriven_letter redriven{.id = id, .message = dead_letters_sql::find_message(db, {.id = id})};
+    if (redriven.message) {
+        publish_again(transports(redriven.message->transport), *redriven.message, *dead);
+    } else {
+        redriven.id = revive_job(db, *std::move(dead), now);
     }
-    const std::int64_t new_id = new_ids.back();
-    restore_concurrency_key(db, queue, new_id, id);
-    restore_unique_key(db, queue, new_id, id, now);
-    restore_job_metadata(db, new_id, *dead);
-    remove_dead_job(db, queue, id);
-    return new_id;
+    remove_dead_job(db, queue, redriven.id);
+    return redriven;
 }
 
 bool remove_dead_job(session& db, std::string_view queue, std::int64_t id)
@@ -234,10 +262,12 @@ bool remove_dead_job(session& db, std::string_view queue, std::int64_t id)
     return dead_letters_sql::remove(db, {.id = id, .queue = queue}) == 1;
 }
 
-std::int64_t redrive_all_jobs(session& db, std::string_view queue, std::int64_t now)
+std::int64_t redrive_all_letters(session& db, const transport_sessions& transports,
+                                 std::string_view queue, std::int64_t now)
 {
-    return for_each_dead_job(db, queue, {}, now,
-                             [&](std::int64_t id) { redrive_job(db, queue, id, now); });
+    return for_each_dead_job(db, queue, {}, now, [&](std::int64_t id) {
+        redrive_letter(db, transports, queue, id, now);
+    });
 }
 
 std::int64_t prune_dead_jobs(session& db, std::string_view queue,

@@ -9,6 +9,7 @@
 #include <functional>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -30,8 +31,8 @@ void dead_letter_jobs(session& db, std::span<const std::int64_t> ids, std::strin
 
 /// If a dead job has the id of this live job, gives the dead one an id that was never used. The
 /// live job must be able to die under its own id, by which others wait for it; a job that
-/// cannot die would make every claim of its queue fail.
-void resolve_id_collision(session& db, std::int64_t id);
+/// cannot die would make every claim of its queue fail. Returns the id that the dead job has now.
+std::int64_t resolve_id_collision(session& db, std::int64_t id);
 
 struct dead_letter_page {
     std::vector<dead_job> jobs;
@@ -79,20 +80,29 @@ struct dead_letter_slice {
 bool advance_dead_job_walk(session& db, dead_letter_walk& walk, std::int64_t limit,
                            const std::function<void(std::int64_t)>& action);
 
-/// Replaces a dead job with a new one that is due at once and has used no attempt. It keeps the
-/// payload, the priority, `max_attempts` (at least one), the concurrency key and the metadata,
-/// and also the unique key unless another job holds it. It gets a new id, because workers may
-/// still hold fences of the old one.
-///
-/// Returns the new id; `nullopt` if the queue has no such dead job. Needs a savepoint.
-std::optional<std::int64_t> redrive_job(session& db, std::string_view queue, std::int64_t id,
-                                        std::int64_t now);
+/// Returns the session in which the transport with this prefix is written.
+using transport_sessions = std::function<session&(const std::string& prefix)>;
+
+/// What a redrive has made of a dead letter.
+struct redriven_letter {
+    /// The id of the letter, and so of the job; but see `resolve_id_collision`.
+    std::int64_t id = 0;
+    /// Present if this message was published, instead of a job.
+    std::optional<sql::queue::dead_letters::find_message_row> message;
+};
+
+/// Makes a dead letter a live job again, or a message; see `dead_letters::redrive`. Returns
+/// `nullopt` if the queue has no such dead letter. Needs a savepoint.
+std::optional<redriven_letter> redrive_letter(session& db, const transport_sessions& transports,
+                                              std::string_view queue, std::int64_t id,
+                                              std::int64_t now);
 
 /// Returns false if the queue has no such dead job.
 bool remove_dead_job(session& db, std::string_view queue, std::int64_t id);
 
 /// Redrives all dead jobs of a queue at once, and returns how many.
-std::int64_t redrive_all_jobs(session& db, std::string_view queue, std::int64_t now);
+std::int64_t redrive_all_letters(session& db, const transport_sessions& transports,
+                                 std::string_view queue, std::int64_t now);
 
 /// Removes at once all dead jobs that `limits` do not keep, and returns how many.
 std::int64_t prune_dead_jobs(session& db, std::string_view queue,

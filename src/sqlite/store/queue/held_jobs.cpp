@@ -72,10 +72,9 @@ void add_limited_job(session& db, std::int64_t id, const limited_job& job, slot_
                                     .run_at = job.run_at});
 }
 
-void restore_concurrency_key(session& db, std::string_view queue, std::int64_t id,
-                             std::int64_t dead_id)
+void restore_concurrency_key(session& db, std::string_view queue, std::int64_t id)
 {
-    if (const auto limit = held_jobs_sql::find_dead_job_limit(db, {.id = dead_id})) {
+    if (const auto limit = held_jobs_sql::find_dead_job_limit(db, {.id = id})) {
         if (!held_jobs_sql::has_limit(db, {.queue = queue, .key = limit->key})) {
             store_limit(db, queue, limit->key, limit->slots);
         }

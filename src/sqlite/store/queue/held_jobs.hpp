@@ -64,9 +64,8 @@ struct limited_job {
 /// Records the job once it is inserted.
 void add_limited_job(session& db, std::int64_t id, const limited_job& job, slot_state slot);
 
-/// Gives the key of a dead job, if it had one, to the job that redrives it. If the key has a
-/// limit at present, that limit stays.
-void restore_concurrency_key(session& db, std::string_view queue, std::int64_t id,
-                             std::int64_t dead_id);
+/// Gives a redriven job the key of its dead letter, if that has one. If the key has a limit at
+/// present, that limit stays.
+void restore_concurrency_key(session& db, std::string_view queue, std::int64_t id);
 
 } // namespace skein::sqlite::store

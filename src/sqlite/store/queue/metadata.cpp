@@ -85,12 +85,11 @@ void set_job_progress(session& db, std::int64_t id, double fraction, std::string
     metadata_sql::set_progress(db, {.id = id, .fraction = fraction, .text = text});
 }
 
-void restore_job_metadata(session& db, std::int64_t id,
-                          const sql::queue::dead_letters::dead_job_row& dead)
+void restore_job_metadata(session& db, const sql::queue::dead_letters::dead_job_row& dead)
 {
-    metadata_sql::copy_from_dead_job(db, {.dead_id = dead.id, .id = id});
+    metadata_sql::clear_shown_progress(db, {.id = dead.id});
     if (const std::optional<std::string> errors = find_dead_job_metadata(db, dead).errors) {
-        set_errors(db, id, *errors);
+        set_errors(db, dead.id, *errors);
     }
 }
 

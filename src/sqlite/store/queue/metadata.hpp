@@ -38,8 +38,8 @@ void add_job_error(session& db, std::int64_t id, std::string_view text, std::int
 
 void set_job_progress(session& db, std::int64_t id, double fraction, std::string_view text);
 
-/// Copies the metadata of a dead job, without its progress, to the job that redrives it.
-void restore_job_metadata(session& db, std::int64_t id,
-                          const sql::queue::dead_letters::dead_job_row& dead);
+/// Prepares the metadata of a dead job for its redrive: adds its last error, and removes its
+/// progress.
+void restore_job_metadata(session& db, const sql::queue::dead_letters::dead_job_row& dead);
 
 } // namespace skein::sqlite::store

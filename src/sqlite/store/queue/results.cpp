@@ -102,20 +102,21 @@ std::vector<finished_job> list_finished_jobs(session& db, std::string_view queue
 // Other processes may commit between any two of these reads, so their order matters.
 std::optional<stored_job_end> find_job_end(session& db, std::int64_t id, std::int64_t now)
 {
-    if (std::optional<std::string> result = find_job_result(db, id, now)) {
-        return stored_job_end{.state = job_outcome::finished, .result = std::move(result)};
-    }
     // Read this first, or a job that is enqueued between the two reads would seem to have ended.
     const bool was_enqueued = results_sql::was_enqueued(db, {.id = id});
-    if (results_sql::is_live(db, {.id = id})) {
-        return std::nullopt;
-    }
-    // The commit that ended the job may also have saved its result.
-    if (std::optional<std::string> result = find_job_result(db, id, now)) {
-        return stored_job_end{.state = job_outcome::finished, .result = std::move(result)};
-    }
-    if (std::optional<dead_job> death = find_dead_job(db, id)) {
-        return stored_job_end{.state = job_outcome::dead, .death = std::move(death)};
+    for (bool has_letter = true; has_letter;) { // again if the letter is redriven meanwhile
+        const auto place = results_sql::find_place(db, {.id = id}).value();
+        // The commit that ended the job may also have saved its result.
+        if (std::optional<std::string> result = find_job_result(db, id, now)) {
+            return stored_job_end{.state = job_outcome::finished, .result = std::move(result)};
+        }
+        if (place.is_live) {
+            return std::nullopt;
+        }
+        has_letter = place.is_dead;
+        if (auto death = has_letter ? find_dead_job(db, id) : std::nullopt) {
+            return stored_job_end{.state = job_outcome::dead, .death = std::move(death)};
+        }
     }
     if (!was_enqueued) {
         return stored_job_end{.state = job_outcome::unknown};

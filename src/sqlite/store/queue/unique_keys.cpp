@@ -37,23 +37,18 @@ void acquire_unique_key(session& db, std::string_view queue, std::int64_t id,
                                   .ends_at = ends_at});
 }
 
-void restore_unique_key(session& db, std::string_view queue, std::int64_t id, std::int64_t dead_id,
-                        std::int64_t now)
+void restore_unique_key(session& db, std::string_view queue, std::int64_t id, std::int64_t now)
 {
-    const auto dead = unique_keys_sql::find_dead_job_key(db, {.id = dead_id});
+    const auto dead = unique_keys_sql::find_dead_job_key(db, {.id = id});
     if (!dead) {
         return;
     }
-    const std::string_view key = dead->key;
-    const std::optional<std::int64_t> current_holder = find_key_holder(db, queue, key, now);
-    if (current_holder && *current_holder != dead_id) {
-        return;
-    }
-    const bool is_handed_over =
-        unique_keys_sql::hand_over(db,
-                                   {.queue = queue, .key = key, .dead_id = dead_id, .id = id}) == 1;
-    if (!is_handed_over) {
-        acquire_unique_key(db, queue, id, {.key = key, .while_running = dead->while_running}, now);
+    const std::optional<std::int64_t> holder = find_key_holder(db, queue, dead->key, now);
+    if (!holder) {
+        acquire_unique_key(db, queue, id, {.key = dead->key, .while_running = dead->while_running},
+                           now);
+    } else if (*holder != id) {
+        unique_keys_sql::give_up(db, {.id = id});
     }
 }
 

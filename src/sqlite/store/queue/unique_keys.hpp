@@ -21,10 +21,9 @@ namespace skein::sqlite::store {
 void acquire_unique_key(session& db, std::string_view queue, std::int64_t id,
                         const core::unique_key& unique, std::int64_t now);
 
-/// Gives the key of a dead job, if it had one, to the job that redrives it, unless another job
-/// holds it. The key's period continues.
-void restore_unique_key(session& db, std::string_view queue, std::int64_t id, std::int64_t dead_id,
-                        std::int64_t now);
+/// Gives a dead job its key back, if it had one, unless another job holds that now. A period that
+/// has not ended goes on. Call it just before the job is live again.
+void restore_unique_key(session& db, std::string_view queue, std::int64_t id, std::int64_t now);
 
 /// Visits at most `limit` keys whose period has ended, and removes those without a live job.
 /// Returns how many it removed.

@@ -8,6 +8,7 @@
 #include "sqlite/sql/tables/job_notes.hpp"
 #include "sqlite/sql/tables/jobs.hpp"
 #include "sqlite/sql/tables/locks.hpp"
+#include "sqlite/sql/tables/message_letters.hpp"
 #include "sqlite/sql/tables/message_notes.hpp"
 #include "sqlite/sql/tables/notification_headers.hpp"
 #include "sqlite/sql/tables/notifications.hpp"
@@ -37,6 +38,7 @@ const schema& main_schema()
                                              {table_sql::older_honker::statements},
                                              {table_sql::job_ends::statements},
                                              {table_sql::finished_jobs::statements},
+                                             {table_sql::message_letters::statements},
                                              script_of(unique_jobs),
                                              script_of(held_jobs),
                                              {table_sql::queue_settings::statements},

@@ -24,9 +24,12 @@ std::optional<core::claimed_message> take_out_message(session& db, const core::m
 
 /// The message is first enqueued as a job, so that its dead letter gets an unused job id.
 std::optional<std::int64_t> dead_letter_message(session& db, const core::message_fence& fence,
-                                                std::string_view queue, std::string_view error,
+                                                const failure_queue& queue, std::string_view error,
                                                 std::int64_t now)
 {
+    // The group's row is removed with its last message.
+    const auto group = sql::transport::messages::find_group(db, {.seq = fence.seq})
+                           .value_or(sql::transport::messages::find_group_row());
     const std::optional<core::claimed_message> failed = take_out_message(db, fence);
     if (!failed) {
         return std::nullopt;
@@ -35,10 +38,21 @@ std::optional<std::int64_t> dead_letter_message(session& db, const core::message
     core::job_keys keys;
     keys.headers = moved.headers;
     const std::int64_t id =
-        enqueue_job(db, {.queue = queue, .payload = moved.payload}, keys, now).id;
+        enqueue_job(db, {.queue = queue.name, .payload = moved.payload}, keys, now).id;
     sql::transport::messages::set_job_attempts(db,
                                                {.job = id, .attempts = failed->metadata.attempts});
     dead_letter_jobs(db, std::span(&id, 1), core::storable_error_text(error), now);
+    if (queue.origin) {
+        const std::string_view payload = failed->payload;
+        sql::queue::dead_letters::add_message(
+            db, {.id = id,
+                 .transport = *queue.origin,
+                 .group_id = fence.group_id,
+                 .priority = group.priority,
+                 .routing_key = group.routing_key,
+                 .payload = payload != moved.payload ? std::optional(payload) : std::nullopt,
+                 .headers = failed->metadata.headers});
+    }
     return id;
 }
 

@@ -19,10 +19,17 @@ struct failure_group {
     std::optional<std::string_view> routing_key = std::nullopt; ///< if the message creates it
 };
 
+/// The queue that gets the dead letter of a failed message.
+struct failure_queue {
+    std::string_view name;
+    /// The prefix of the message's transport, in lower case. Absent: a redrive makes a job.
+    std::optional<std::string_view> origin = std::nullopt;
+};
+
 /// Makes the message a dead letter of the queue, with its headers and attempts. The main schema
 /// must be current too. `now` is in epoch seconds. Returns the id of the dead letter.
 std::optional<std::int64_t> dead_letter_message(session& db, const core::message_fence& fence,
-                                                std::string_view queue, std::string_view error,
+                                                const failure_queue& queue, std::string_view error,
                                                 std::int64_t now);
 
 /// Appends the message to another group of the same transport. Returns the moved message.

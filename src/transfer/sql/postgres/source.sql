@@ -17,6 +17,11 @@ SELECT id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
     created_at, ended_at
 FROM skein_jobs WHERE state = skein_dead() ORDER BY id;
 
+-- text: message_letters
+SELECT id, origin_transport, origin_group, origin_priority, origin_routing_key, origin_payload,
+    origin_headers
+FROM skein_jobs WHERE origin_transport IS NOT NULL ORDER BY id;
+
 -- text: finished_jobs
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
     ended_at, coalesce(kept_until, ended_at), headers, nullif(errors, '[]'), progress, progress_text

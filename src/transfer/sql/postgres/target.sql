@@ -8,7 +8,8 @@ COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_atte
 -- text: dead_letters
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     unique_key, is_unique_running, limit_key, headers, errors, checkpoint, progress, progress_text,
-    ended_at, last_error) FROM STDIN;
+    ended_at, last_error, origin_transport, origin_group, origin_priority, origin_routing_key,
+    origin_payload, origin_headers) FROM STDIN;
 
 -- text: finished_jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,

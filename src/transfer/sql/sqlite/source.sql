@@ -42,8 +42,10 @@ ORDER BY id;
 SELECT dead.id, dead.queue, {{dead}}, dead.payload, dead.priority, {{run_at}}, dead.attempts,
     dead.max_attempts, {{created_at}}, keyed.key, coalesce(keyed.while_running, 0), limited.key,
     notes.headers, {{errors}}, notes.checkpoint, notes.progress, notes.progress_text, {{died_at}},
-    dead.last_error
+    dead.last_error, message.transport, message.group_id, message.priority, message.routing_key,
+    message.payload, message.headers
 FROM _honker_dead dead
+LEFT JOIN _skein_message_letters message ON message.id = dead.id
 LEFT JOIN _skein_unique_letters keyed ON keyed.id = dead.id
 LEFT JOIN _skein_limited_letters limited ON limited.id = dead.id
 LEFT JOIN _skein_job_notes notes ON notes.id = dead.id

@@ -12,6 +12,10 @@ INSERT INTO _honker_dead (id, queue, payload, priority, run_at, attempts, max_at
 VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :last_error,
     :created_at, :died_at);
 
+-- text: message_letters(id, transport, group_id, priority, routing_key, payload, headers)
+INSERT INTO _skein_message_letters (id, transport, group_id, priority, routing_key, payload, headers)
+VALUES (:id, :transport, :group_id, :priority, :routing_key, :payload, :headers);
+
 -- text: finished_jobs(id, queue, payload, priority, run_at, attempts, max_attempts, created_at, finished_at, kept_until, headers, errors, progress, progress_text)
 INSERT INTO _skein_finished_jobs (id, queue, payload, priority, run_at, attempts, max_attempts,
     created_at, finished_at, kept_until, headers, errors, progress, progress_text)

@@ -12,55 +12,84 @@ RETURNS VOID LANGUAGE sql AS $$
         headers, now, error);
 $$;
 
--- Replaces a dead letter with a new job. Both results are NULL if there is no such dead letter.
+-- The same, but the dead letter also stores the message as it was, to publish it again.
+CREATE OR REPLACE FUNCTION skein_shelve_message(now BIGINT, queue_name TEXT, payload TEXT,
+    headers TEXT, attempts BIGINT, error TEXT, transport TEXT, group_id TEXT, group_priority BIGINT,
+    routing_key TEXT, message_payload TEXT, message_headers TEXT)
+RETURNS VOID LANGUAGE sql AS $$
+    SELECT skein_need_new_numbers();
+    INSERT INTO skein_jobs (queue, state, payload, priority, run_at, attempts, max_attempts,
+        created_at, headers, ended_at, last_error, origin_transport, origin_group, origin_priority,
+        origin_routing_key, origin_payload, origin_headers)
+    VALUES (queue_name, skein_dead(), payload, 0, now, attempts, skein_default_max_attempts(), now,
+        headers, now, error, transport, group_id, least(greatest(group_priority, 0), 4), routing_key,
+        nullif(message_payload, payload), message_headers);
+$$;
+
+-- Appends the message behind a removed dead letter to its group.
+CREATE OR REPLACE FUNCTION skein_publish_again(letter skein_jobs) RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM skein_record_ends(ARRAY[letter.id], ARRAY[letter.ended_at]);
+    EXECUTE format('SELECT FROM %I($1, $2, $3, $4, $5, $6)',
+        'skein_' || letter.origin_transport || '_publish')
+    USING ARRAY[letter.origin_group], ARRAY[coalesce(letter.origin_payload, letter.payload)],
+        ARRAY[letter.origin_priority], ARRAY[letter.origin_routing_key], ARRAY[false],
+        ARRAY[letter.origin_headers];
+END $$;
+
+-- Inserts the job of a removed dead letter again, with its id. `attempts` is part of the job's
+-- fences and stays, so all earlier attempts become uncounted.
+CREATE OR REPLACE FUNCTION skein_revive(job skein_jobs, now BIGINT) RETURNS VOID
+LANGUAGE plpgsql AS $$
+BEGIN
+    IF job.attempts > 0 AND job.last_error <> 'expired' THEN
+        job.errors := skein_add_error(job.errors, job.attempts, job.ended_at, job.last_error);
+    END IF;
+    IF job.unique_key IS NOT NULL THEN
+        IF skein_key_holder(job.queue, job.unique_key, now) <> job.id THEN
+            job.unique_key := NULL;
+        ELSE -- the job's own period goes on
+            PERFORM skein_pass_key(job.queue, k.key, job.id, CASE WHEN k.id = job.id THEN k.ends_at END, now)
+            FROM skein_job_keys k WHERE k.queue = job.queue AND k.key = job.unique_key;
+        END IF;
+    END IF;
+
+    INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounted,
+        max_attempts, created_at, headers, errors, checkpoint, unique_key, is_unique_running, limit_key)
+    VALUES (job.id, job.queue, CASE WHEN job.limit_key IS NULL THEN skein_pending() ELSE skein_held() END,
+        job.payload, job.priority, now, job.attempts, job.attempts,
+        skein_add(job.attempts, greatest(job.max_attempts - job.uncounted, 1)), job.created_at,
+        job.headers, job.errors, job.checkpoint, job.unique_key, job.is_unique_running, job.limit_key);
+    PERFORM skein_lower_watermark('queue ' || job.queue,
+        skein_rest_of_priority(job.priority, now, job.id));
+    IF job.limit_key IS NOT NULL THEN
+        PERFORM skein_assign_slots(ARRAY[job.queue], ARRAY[job.limit_key], ARRAY[job.id]);
+    END IF;
+    PERFORM skein_wake('queue ' || job.queue);
+END $$;
+
+-- Makes a dead letter a live job again, or a message. Returns the letter's id and headers, or NULLs
+-- if there is no such dead letter.
 CREATE OR REPLACE FUNCTION skein_redrive(clock DOUBLE PRECISION, queue_name TEXT, dead_id BIGINT,
     OUT new_id BIGINT, OUT new_headers TEXT)
 LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
-    now CONSTANT BIGINT := skein_now(clock);
-    job skein_jobs;
-    holder_id BIGINT;
+    letter skein_jobs;
 BEGIN
     PERFORM skein_need_new_numbers();
     DELETE FROM skein_jobs j
     WHERE j.id = dead_id AND (j.queue = queue_name AND j.state = skein_dead()) IS TRUE
-    RETURNING * INTO job;
+    RETURNING * INTO letter;
     IF NOT FOUND THEN
         RETURN;
+    ELSIF letter.origin_transport IS NOT NULL THEN
+        PERFORM skein_publish_again(letter);
+    ELSE
+        PERFORM skein_revive(letter, skein_now(clock));
     END IF;
-    PERFORM skein_record_ends(ARRAY[dead_id], ARRAY[job.ended_at]);
-    IF job.attempts > 0 AND job.last_error <> 'expired' THEN
-        job.errors := skein_add_error(job.errors, job.attempts, job.ended_at, job.last_error);
-    END IF;
-    IF job.unique_key IS NOT NULL THEN -- the new job gets the key only if no other job has it
-        holder_id := skein_key_holder(queue_name, job.unique_key, now);
-        IF holder_id <> dead_id THEN
-            job.unique_key := NULL;
-        END IF;
-    END IF;
-
-    INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts, created_at,
-        headers, errors, checkpoint, unique_key, is_unique_running, limit_key)
-    VALUES (queue_name, CASE WHEN job.limit_key IS NULL THEN skein_pending() ELSE skein_held() END,
-        job.payload, job.priority, now, greatest(job.max_attempts, 1), now, job.headers, job.errors,
-        job.checkpoint, job.unique_key, job.is_unique_running, job.limit_key)
-    RETURNING id INTO new_id;
-    IF current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
-        PERFORM skein_lock_new_jobs(ARRAY[new_id]);
-    END IF;
-    PERFORM skein_lower_watermark('queue ' || queue_name,
-        skein_rest_of_priority(job.priority, now, new_id));
-
-    IF job.unique_key IS NOT NULL THEN -- the period of the dead letter goes on
-        PERFORM skein_pass_key(queue_name, k.key, new_id, CASE WHEN k.id = dead_id THEN k.ends_at END, now)
-        FROM skein_job_keys k WHERE k.queue = queue_name AND k.key = job.unique_key;
-    END IF;
-    IF job.limit_key IS NOT NULL THEN
-        PERFORM skein_assign_slots(ARRAY[queue_name], ARRAY[job.limit_key], ARRAY[new_id]);
-    END IF;
-    PERFORM skein_wake('queue ' || queue_name);
-    new_headers := job.headers;
+    new_id := letter.id;
+    new_headers := letter.headers;
 END $$;
 
 -- Removes those of the jobs that are dead, and returns how many they were.

@@ -47,6 +47,7 @@ END $$;
 --     ack       is removed                           is freed, or removed if it is empty
 --     move      is published to another group        the same
 --     bury      becomes a dead letter of a queue     the same
+--     shelve    the same, and a redrive returns it   the same
 --     release   stays                                is freed
 --     park      stays                                is parked for `lengths` seconds
 --     extend    stays                                stays leased for `lengths` seconds
@@ -93,8 +94,8 @@ BEGIN
     END IF;
 
     SELECT array_agg(request.number), array_agg(l.tid),
-        array_agg(request.number) FILTER (WHERE request.verb IN ('ack', 'move', 'bury')),
-        array_agg(l.tid) FILTER (WHERE request.verb IN ('ack', 'move', 'bury')),
+        array_agg(request.number) FILTER (WHERE request.verb IN ('ack', 'move', 'bury', 'shelve')),
+        array_agg(l.tid) FILTER (WHERE request.verb IN ('ack', 'move', 'bury', 'shelve')),
         array_agg(l.tid) FILTER (WHERE request.verb <> 'park')
     INTO held, held_groups, removed, shrunk_groups, freed_groups
     FROM (SELECT DISTINCT ON (group_id COLLATE "C", token) *
@@ -117,6 +118,15 @@ BEGIN
         FROM unnest(removed) AS n CROSS JOIN LATERAL (SELECT m.attempts
             FROM harel_transport_messages m WHERE m.seq = seqs[n] OFFSET 0) AS m
         WHERE verbs[n] = 'bury';
+    END IF;
+    IF 'shelve' = ANY (verbs) THEN
+        PERFORM skein_shelve_message(floor(moment)::bigint, letters_of[n], new_events[n],
+            new_headers[n], m.attempts, all_errors[n], left('harel_', -1), m.group_id, g.priority,
+            g.routing_key, m.event, m.headers)
+        FROM unnest(removed) AS n
+        CROSS JOIN LATERAL (SELECT * FROM harel_transport_messages m WHERE m.seq = seqs[n] OFFSET 0) AS m
+        CROSS JOIN LATERAL (SELECT * FROM harel_transport_groups g WHERE g.group_id = m.group_id OFFSET 0) AS g
+        WHERE verbs[n] = 'shelve';
     END IF;
     IF removed IS NOT NULL THEN
         target_seqs := ARRAY(SELECT seqs[n] FROM unnest(removed) AS n);

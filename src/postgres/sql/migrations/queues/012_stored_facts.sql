@@ -54,3 +54,13 @@ WHERE wakes_at IS NOT NULL;
 
 SELECT skein_copy_grants('skein_job_limits', target), skein_vacuum_early(target)
 FROM unnest('{skein_queue_settings,skein_key_settings}'::regclass[]) AS target;
+
+-- The message behind a dead letter, as a redrive publishes it again. The priority and the routing
+-- key are those that its group had. The payload is NULL if it equals that of the dead letter.
+ALTER TABLE skein_jobs
+    ADD COLUMN IF NOT EXISTS origin_transport TEXT,
+    ADD COLUMN IF NOT EXISTS origin_group TEXT,
+    ADD COLUMN IF NOT EXISTS origin_priority BIGINT,
+    ADD COLUMN IF NOT EXISTS origin_routing_key TEXT,
+    ADD COLUMN IF NOT EXISTS origin_payload TEXT,
+    ADD COLUMN IF NOT EXISTS origin_headers TEXT;

@@ -1,0 +1,3 @@
+-- compatible: the functions of 0.3 keep their parameters and results.
+--
+-- `skein_harel_finish` has the new verb `shelve`.
