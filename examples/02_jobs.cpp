@@ -81,9 +81,9 @@ asio::awaitable<void> enqueue_and_wait(skein::database db, bool& was_sent)
     std::cout << "job " << sent.id << " is dead: " << first.last_error.value_or("") << '\n';
 
     is_server_down = false;
-    const auto redriven = co_await emails.dead_letters().redrive(sent.id);
-    const skein::job_end second = co_await db.results().wait(*redriven);
-    std::cout << "job " << *redriven << ", once more: " << second.value<nlohmann::json>() << '\n';
+    co_await emails.dead_letters().redrive(sent.id);
+    const skein::job_end second = co_await db.results().wait(sent.id);
+    std::cout << "job " << sent.id << ", once more: " << second.value<nlohmann::json>() << '\n';
     was_sent = true;
 }
 

@@ -59,9 +59,9 @@ asio::awaitable<void> repair(skein::queue mails)
 {
     const std::vector<skein::job> failing = co_await mails.claim_many(2);
     co_await mails.fail_many(failing, "connection refused by mx.example.org");
-    const auto redriven =
+    const std::size_t redriven =
         co_await mails.dead_letters().redrive_many({.error_contains = "connection refused"});
-    std::cout << redriven.size() << " tried again\n";
+    std::cout << redriven << " tried again\n";
 }
 
 asio::awaitable<void> show(skein::database db)

@@ -42,7 +42,7 @@ namespace skein::inline v0_3 {
 /// `(T payload)`, `(skein::job& job)`, `(skein::job& job, T payload)`. `T` is `std::string_view`
 /// (valid until the coroutine ends) or `std::string` for the raw payload, or a type with a
 /// `payload_codec` (see <skein/json.hpp>). If `T` declares a `job_kind`, its time limit and backoff
-/// replace those of the options, and a job of another kind fails like an unknown one in `handlers`.
+/// replace those of the options, and a job of another kind is given back, as in `handlers`.
 ///
 /// `run` copies the handler and keeps the copy until its last call has
 /// ended; pass one that cannot be copied with `moved`. Use `handlers` for a handler per kind of

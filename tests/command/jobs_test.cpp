@@ -75,7 +75,7 @@ skein work q --until-empty -- false 2> /dev/null
 skein dead ls q --kind bill --json | wc -l
 skein dead redrive q --kind bill
 )"),
-              "ID KIND\n2 bill\n1\n{\"cancelled\":1}\n1\n2 is now job 4\n");
+              "ID KIND\n2 bill\n1\n{\"cancelled\":1}\n1\n1 redriven\n");
 }
 
 TEST_F(CommandJobs, AreFoundChangedAndCancelled)
@@ -148,7 +148,7 @@ TEST_F(CommandJobs, ThatAreDeadCanBeListedRedrivenAndRemoved)
               (script_end{0, "1\n2\n3\n"}));
     EXPECT_THAT(output_of("skein dead ls q --newest -n 1"), HasSubstr("exit code 3: broken  3\n"));
     EXPECT_THAT(output_of("skein dead show q 2"), HasSubstr("last_error\nexit code 3: broken\n"));
-    EXPECT_EQ(output_of("skein dead redrive q 2"), "2 is now job 4\n");
+    EXPECT_EQ(output_of("skein dead redrive q 2"), "1 redriven\n");
     EXPECT_EQ(run("skein dead redrive q 2").code, 1);
     EXPECT_EQ(
         output_of("skein dead purge q 3 99 --dry-run --json | wc -l; skein dead purge q 3 99"),

@@ -95,7 +95,7 @@ TEST_F(CommandLine, HelpsAndCompletes)
 {
     EXPECT_THAT(output_of("skein work --help"),
                 HasSubstr("Usage: skein work [OPTIONS] QUEUE -- COMMAND...\n"));
-    EXPECT_EQ(output_of("skein complete -- dead r"), "redrive\tMake new jobs of dead letters\n");
+    EXPECT_EQ(output_of("skein complete -- dead r"), "redrive\tTry dead letters again\n");
     EXPECT_EQ(output_of("skein complete -- --db x schedule add --miss | cut -f 1"), "--missed\n");
     EXPECT_EQ(run("skein complete -- --db ''").code, 1);
     EXPECT_EQ(output_of("skein enqueue mail 1; skein enqueue news 1; skein complete -- find m"),

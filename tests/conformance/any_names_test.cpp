@@ -101,7 +101,7 @@ TEST_P(AnyName, OfAQueueHasItsOwnDeadLetters)
     EXPECT_EQ(db_.run(letters.prune({.keep = 2})), 1U);
     EXPECT_EQ(db_.run(db_.database().maintain_once({.dead_letters = {.keep = 1}})).dead_letters,
               1U);
-    EXPECT_THAT(db_.run(letters.redrive_many({.all = true})), SizeIs(1));
+    EXPECT_EQ(db_.run(letters.redrive_many({.all = true})), 1U);
     EXPECT_TRUE(db_.run(claim().fail("why")));
     EXPECT_EQ(db_.run(letters.purge_many({.all = true})), 1U);
 }

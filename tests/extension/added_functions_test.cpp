@@ -40,16 +40,28 @@ TEST_F(DeadLetterFunctions, ListOldestFirst)
     EXPECT_EQ(call("skein_dead_letters('q', 1) ->> '$[0].last_error'"), "NULL");
 }
 
-TEST_F(DeadLetterFunctions, RedriveAsNewJobs)
+TEST_F(DeadLetterFunctions, RedriveUnderTheSameId)
 {
     EXPECT_EQ(call("skein_dead_letter_redrive('other', 1)"), "NULL");
     EXPECT_EQ(call("skein_dead_letter_redrive('q', 99)"), "NULL");
-    EXPECT_EQ(call("skein_dead_letter_redrive('q', 1)"), "5");
+    EXPECT_EQ(call("skein_dead_letter_redrive('q', 1)"), "1");
     EXPECT_EQ(value("SELECT state, attempts, priority, run_at FROM _honker_live"),
-              "pending|0|2|1004");
+              "pending|1|2|1004");
     EXPECT_EQ(call("skein_dead_letter_redrive_all('q')"), "3");
     EXPECT_EQ(call("skein_dead_letter_redrive_all('q')"), "0");
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "0");
+}
+
+TEST_F(DeadLetterFunctions, RedriveAMessageIntoItsGroup)
+{
+    call("skein_transport_bootstrap()");
+    sql("INSERT INTO _skein_message_letters (id, transport, group_id, priority)"
+        " VALUES (1, 'harel', 'g', 0)");
+    EXPECT_EQ(call("skein_dead_letters('q', 1) ->> '$[0].group'"), "g");
+    EXPECT_EQ(call("skein_dead_letter_redrive('q', 1)"), "1");
+    EXPECT_EQ(value("SELECT group_id, event FROM harel_transport_messages"), "g|{}");
+    EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_message_letters"), "0");
 }
 
 TEST_F(DeadLetterFunctions, Prune)

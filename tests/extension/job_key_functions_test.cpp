@@ -84,8 +84,8 @@ TEST_F(JobKeyFunctions, TakeHeadersAndShowThemWhereThereAreSome)
     claim("q", 1);
     EXPECT_EQ(call("honker_fail(1, 'w', 'no', 2)"), "1");
     EXPECT_EQ(call("skein_dead_letters('q', 9) ->> '$[0].headers.tenant'"), "7");
-    EXPECT_EQ(call("skein_dead_letter_redrive('q', 1)"), "3");
-    EXPECT_EQ(call("honker_get_job(3) ->> '$.headers.tenant'"), "7");
+    EXPECT_EQ(call("skein_dead_letter_redrive('q', 1)"), "1");
+    EXPECT_EQ(call("honker_get_job(1) ->> '$.headers.tenant'"), "7");
 }
 
 TEST_F(JobKeyFunctions, RefuseHeadersThatAreNoTexts)

@@ -214,8 +214,7 @@ void player::control_job()
         break;
     }
     default:
-        const std::optional<std::int64_t> new_id = run(jobs().dead_letters().redrive(id));
-        said_ << " redrive:" << (new_id ? job_name(*new_id) : " nothing");
+        said_ << " redrive: " << run(jobs().dead_letters().redrive(id));
     }
 }
 

@@ -127,10 +127,24 @@ TEST_F(PostgresTransfer, KeepsHowJobsHaveEnded)
         EXPECT_EQ(sync_wait(db.results().wait(2)).last_error, "broken");
         EXPECT_EQ(sync_wait(db.results().wait(3)).state, job_outcome::cancelled);
         EXPECT_EQ(sync_wait(db.results().wait(4)).state, job_outcome::unknown);
-        EXPECT_EQ(sync_wait(work.dead_letters().redrive(2)), 4);
+        EXPECT_TRUE(sync_wait(work.dead_letters().redrive(2)));
         job again = sync_wait(work.claim());
         EXPECT_EQ(again.payload(), "2");
-        EXPECT_EQ(sync_wait(work.find(4))->errors.front().text, "broken");
+        EXPECT_EQ(sync_wait(work.find(2))->errors.front().text, "broken");
+    });
+}
+
+TEST_F(PostgresTransfer, KeepsTheMessageBehindADeadLetter)
+{
+    const auto fill = [](const database& db) {
+        sync_wait(db.transport().publish("g", "no JSON", {.priority = 2}));
+        sync_wait(sync_wait(db.transport().claim()).fail("broken", to_dead_letters{"q"}));
+    };
+    expect_both_ways(fill, [](const auto& db, auto& /*time*/) {
+        EXPECT_TRUE(sync_wait(db.queue("q").dead_letters().redrive(1)));
+        const message again = sync_wait(db.transport().claim({.min_priority = 2}));
+        EXPECT_EQ(again.group(), "g");
+        EXPECT_EQ(again.payload(), "no JSON");
     });
 }
 

@@ -215,13 +215,13 @@ class Forms(Dashboard):
         self.enqueue("emails", "1", "2", attempts=1)
         self.fail_all("emails")
         self.assertIn("1 job redriven.", self.do("queue?name=emails&state=dead", do="redrive", id=1))
-        self.assertIn("This is the new job.", self.do("job?queue=emails&id=2", do="redrive"))
+        self.assertIn("The job is redriven.", self.do("job?queue=emails&id=2", do="redrive"))
         self.enqueue("emails", "3", delay="1h")
-        self.assertIn("1 job made due.", self.do("queue?name=emails", do="due", id=5))
-        self.do("job?queue=emails&id=5", do="change", priority=4, payload='{"new":true}')
+        self.assertIn("1 job made due.", self.do("queue?name=emails", do="due", id=3))
+        self.do("job?queue=emails&id=3", do="change", priority=4, payload='{"new":true}')
         changed = self.jobs("emails")[0]
         self.assertEqual((changed["priority"], changed["payload"]), (4, {"new": True}))
-        refused = self.post("job?queue=emails&id=5", {"do": "change", "payload": "{"})
+        refused = self.post("job?queue=emails&id=3", {"do": "change", "payload": "{"})
         self.assertEqual(refused.status, 400)
 
     def test_send_only_the_fields_that_were_edited(self):

@@ -43,7 +43,7 @@ void list_dead_letters(function_call& call)
         add_headers(object, store::find_job_metadata(db, job.id).headers);
         if (const auto origin = sqlite::sql::queue::dead_letters::find_origin(db, {.id = job.id})) {
             object["transport"] = origin->transport;
-            object["group_id"] = origin->group_id;
+            object["group"] = origin->group_id;
         }
         jobs.push_back(std::move(object));
     }

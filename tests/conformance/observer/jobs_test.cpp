@@ -35,8 +35,8 @@ TEST_F(ObservedJobs, AreToldWithTheirHeaders)
     static_cast<void>(take());
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
     transact([&](transaction& tx) { queue_.enqueue(tx, "3", {.headers = &about}); });
-    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#2 by dead letter with tenant=7",
-                                          "enqueued q#3 by program with tenant=7"));
+    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by dead letter with tenant=7",
+                                          "enqueued q#2 by program with tenant=7"));
 }
 
 TEST_F(ObservedJobs, AreToldWhenACheckpointComesTooLate)
@@ -216,10 +216,10 @@ TEST_F(ObservedJobs, AreToldWhenTheyComeFromDeadLetters)
         EXPECT_TRUE(db_.run(failing.fail("e")));
     }
     static_cast<void>(take());
-    EXPECT_EQ(db_.run(queue_.dead_letters().redrive(1)), 3);
-    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#3 by dead letter"));
-    EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})).size(), 1U);
-    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#4 by dead letter"));
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(1)));
+    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by dead letter"));
+    EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})), 1U);
+    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#2 by dead letter"));
 }
 
 TEST_F(ObservedJobs, AreToldWhenTheyComeFromSchedules)

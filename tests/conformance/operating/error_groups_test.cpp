@@ -56,7 +56,7 @@ TEST_F(ErrorGroups, AreRedrivenAndRemovedAcrossSlices)
     fail_jobs(400, "timeout 3");
     const std::vector<error_group> groups = db_.run(letters_.errors());
     EXPECT_EQ(db_.run(letters_.count({.error_group = groups.at(0).id})), 800U);
-    EXPECT_THAT(db_.run(letters_.redrive_many({.error_group = groups.at(0).id})), SizeIs(800));
+    EXPECT_EQ(db_.run(letters_.redrive_many({.error_group = groups.at(0).id})), 800U);
     EXPECT_EQ(db_.run(letters_.purge_many({.error_group = groups.at(1).id})), 700U);
     EXPECT_EQ(db_.run(letters_.purge_many({.error_group = "unknown"})), 0U);
     EXPECT_EQ(db_.run(letters_.count({.all = true})), 1U);

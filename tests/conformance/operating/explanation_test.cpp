@@ -120,10 +120,10 @@ TEST_F(ExplainJob, FollowsAJobToItsEnd)
     }
     db_.run(queue_.sweep_expired());
     EXPECT_EQ(kinds(id), "dead");
-    const std::int64_t again = *db_.run(queue_.dead_letters().redrive(id));
-    db_.run(queue_.cancel(again));
-    EXPECT_EQ(kinds(id), "ended");
-    EXPECT_EQ(reasons(again).at(0).what, "it was cancelled");
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
+    EXPECT_EQ(kinds(id), "no_worker queued");
+    db_.run(queue_.cancel(id));
+    EXPECT_EQ(reasons(id).at(0).what, "it was cancelled");
 }
 
 class ParkedGroup : public conformance::queue_fixture {

@@ -85,7 +85,7 @@ TEST_F(BulkOperation, RedrivesEachLetterOnceBesideAWorkerThatFailsThemAgain)
         co_return;
     };
     auto worker = db_.launch(run(queue_, fail, {.concurrency = 500}));
-    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 1600U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1600U);
     EXPECT_EQ(counts().dead, 1600U);
     worker.cancel();
     db_.settle();
@@ -119,7 +119,7 @@ TEST_F(BulkOperation, CancelsInSlicesOf500)
 TEST_F(BulkOperation, RedrivesInSlicesOf500)
 {
     add_dead_letters(1200);
-    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true}, record_)).size(), 1200U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true}, record_)), 1200U);
     EXPECT_THAT(reported_, ElementsAre(500, 1000, 1200));
 }
 
@@ -183,7 +183,7 @@ TEST_F(BulkOperation, WithIdsLeavesTheLettersThatDiedInTheSameSecond)
     const std::vector<std::int64_t> others{4, 3};
     EXPECT_THAT(conformance::ids_of(db_.run(letters_.list({.ids = others}))), ElementsAre(3, 4));
     EXPECT_EQ(db_.run(letters_.purge_many({.ids = ids})), 2U);
-    EXPECT_EQ(db_.run(letters_.redrive_many({.ids = others})).size(), 1U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.ids = others})), 1U);
     EXPECT_EQ(counts().dead, 597U);
 }
 

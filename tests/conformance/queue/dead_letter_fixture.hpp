@@ -90,7 +90,12 @@ protected:
         return db_.run(queue_.enqueue("2", {.unique = unique}));
     }
 
-    std::int64_t redrive(std::int64_t id) { return db_.run(letters_.redrive(id)).value_or(0); }
+    /// Returns the id.
+    std::int64_t redrive(std::int64_t id)
+    {
+        EXPECT_TRUE(db_.run(letters_.redrive(id)));
+        return id;
+    }
 };
 
 } // namespace skein::conformance

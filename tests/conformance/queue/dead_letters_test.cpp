@@ -82,7 +82,7 @@ TEST_F(DeadLetters, OfOtherQueuesAndLiveJobsAreNotFound)
     EXPECT_FALSE(db_.run(others.find(dead)));
     EXPECT_FALSE(db_.run(others.redrive(dead)));
     EXPECT_THAT(db_.run(others.list()), IsEmpty());
-    EXPECT_THAT(db_.run(others.redrive_many({.all = true})), IsEmpty());
+    EXPECT_EQ(db_.run(others.redrive_many({.all = true})), 0U);
     EXPECT_EQ(db_.run(others.purge_many({.all = true})), 0U);
     EXPECT_EQ(db_.run(others.prune({.older_than = 0s, .keep = 0})), 0U);
     EXPECT_THAT(left(), ElementsAre(dead));
@@ -224,7 +224,7 @@ TEST_F(DeadLetters, ArePurgedAndRedrivenByPartsOfTheirTexts)
     die("timeout after 9 s", "[\"bob\"]");
     EXPECT_EQ(
         db_.run(letters_.purge_many({.error_contains = "timeout", .payload_contains = "ann"})), 1U);
-    EXPECT_EQ(db_.run(letters_.redrive_many({.payload_contains = "bob"})).size(), 1U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.payload_contains = "bob"})), 1U);
     EXPECT_THAT(left(), ElementsAre(rejected));
     EXPECT_EQ(db_.run(letters_.purge_many({.died_since = at(101)})), 0U);
     EXPECT_EQ(db_.run(letters_.purge_many({.died_since = at(100)})), 1U);

@@ -81,9 +81,8 @@ TEST_F(JobHeaders, StayWithADeadLetterAndTheJobThatIsMadeOfIt)
     EXPECT_EQ(db_.run(letters_.find(id))->headers, trace_headers);
     EXPECT_EQ(db_.run(letters_.list()).at(0).headers, trace_headers);
 
-    const std::optional<std::int64_t> again = db_.run(letters_.redrive(id));
-    ASSERT_TRUE(again);
-    EXPECT_EQ(found(*again), trace_headers);
+    EXPECT_TRUE(db_.run(letters_.redrive(id)));
+    EXPECT_EQ(found(id), trace_headers);
     EXPECT_TRUE(db_.run(claim().fail("no")));
     db_.run(letters_.redrive_many({.all = true}));
     EXPECT_EQ(claim().headers(), trace_headers);

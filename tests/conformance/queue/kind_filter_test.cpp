@@ -110,11 +110,10 @@ TEST_F(JobKind, SelectsDeadLettersAmongPayloadsThatAreNotJson)
     }
     const dead_letter_filter filter{.kind = "a/é"};
     EXPECT_THAT(read_all(letters_, filter), SizeIs(4));
-    EXPECT_THAT(db_.run(letters_.redrive_many({.payload_contains = "more", .kind = "a/é"})),
-                SizeIs(1));
+    EXPECT_EQ(db_.run(letters_.redrive_many({.payload_contains = "more", .kind = "a/é"})), 1U);
     EXPECT_EQ(db_.run(letters_.purge_many(filter)), 3U);
 
-    EXPECT_THAT(db_.run(letters_.redrive_many({.all = true})), SizeIs(3));
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 3U);
     EXPECT_THAT(read_all(queue_, job_filter{.kind = "a/é"}), SizeIs(1));
     EXPECT_EQ(db_.run(queue_.cancel_many({.kind = "a/é"})), 1U);
     EXPECT_EQ(live_jobs(), 3U);
@@ -141,7 +140,7 @@ TEST_F(JobKind, SelectsAcrossSlicesAlsoAfterThoseWithoutAMatch)
     EXPECT_EQ(db_.run(queue_.change_many({.kind = "mail"}, {.priority = 1})), 1000U);
     db_.advance(2h);
     EXPECT_EQ(db_.run(queue_.sweep_expired()), 1900U);
-    EXPECT_THAT(db_.run(letters_.redrive_many({.kind = "mail"})), SizeIs(1000));
+    EXPECT_EQ(db_.run(letters_.redrive_many({.kind = "mail"})), 1000U);
     EXPECT_EQ(db_.run(queue_.cancel_many({.kind = "bill"})), 0U);
     EXPECT_EQ(db_.run(queue_.cancel_many({.kind = "mail"})), 1000U);
     EXPECT_EQ(db_.run(letters_.purge_many({.kind = "mail"})), 0U);
@@ -210,9 +209,9 @@ TEST_F(ObservedKind, IsInDeathsWithoutAWorkerAndInRedrives)
     EXPECT_THAT(take_deeds(), ElementsAre("lapsed q#1<mail> attempt 1", "died q#1<mail> abandoned",
                                           "died q#2<bill> expired"));
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(1)));
-    EXPECT_THAT(db_.run(queue_.dead_letters().redrive_many({.all = true})), SizeIs(1));
-    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#3<mail> by dead letter",
-                                          "enqueued q#4<bill> by dead letter"));
+    EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})), 1U);
+    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1<mail> by dead letter",
+                                          "enqueued q#2<bill> by dead letter"));
 }
 
 TEST_F(ObservedKind, IsInTheJobsOfSchedules)

@@ -1,9 +1,9 @@
 #include "conformance/queue/dead_letter_fixture.hpp"
 
 #include <skein/dead_letters.hpp>
+#include <skein/results.hpp>
 
 #include <chrono>
-#include <optional>
 
 namespace {
 
@@ -15,13 +15,12 @@ using ::testing::IsEmpty;
 
 class RedrivenJobs : public conformance::redrive_fixture {};
 
-TEST_F(RedrivenJobs, AreNewJobsWithAllTheirAttempts)
+TEST_F(RedrivenJobs, KeepTheirIdAndHaveAllTheirAttempts)
 {
-    const std::int64_t dead = die();
+    const std::int64_t id = die();
     db_.advance(7s);
-    const std::int64_t id = db_.run(letters_.redrive(dead)).value();
-    EXPECT_GT(id, dead);
-    EXPECT_EQ(state_of(dead), "gone");
+    EXPECT_TRUE(db_.run(letters_.redrive(id)));
+    EXPECT_THAT(left(), IsEmpty());
     const job_info redriven = db_.run(queue_.find(id)).value();
     EXPECT_EQ(redriven.state, job_state::pending);
     EXPECT_EQ(redriven.payload, "[1]");
@@ -29,23 +28,47 @@ TEST_F(RedrivenJobs, AreNewJobsWithAllTheirAttempts)
     EXPECT_EQ(redriven.attempts, 0);
     EXPECT_EQ(redriven.max_attempts, 5);
     EXPECT_EQ(redriven.run_at, at(107));
-    EXPECT_EQ(redriven.created_at, at(107));
+    EXPECT_EQ(redriven.created_at, at(100));
     EXPECT_FALSE(redriven.expires_at);
-    EXPECT_FALSE(db_.run(letters_.redrive(dead))) << "once";
+    EXPECT_FALSE(db_.run(letters_.redrive(id))) << "once";
     EXPECT_EQ(claim().id(), id);
+}
+
+TEST_F(RedrivenJobs, HaveOnlyTheAttemptsThatWereAskedFor)
+{
+    const std::int64_t id = enqueue("1", {.max_attempts = 2});
+    for (int round = 0; round != 2; ++round) {
+        EXPECT_TRUE(db_.run(claim().snooze(0s)));
+        EXPECT_EQ(db_.run(claim().retry({}, "first")), retry_outcome::waiting);
+        EXPECT_EQ(db_.run(claim().retry({}, "second")), retry_outcome::dead);
+        redrive(id);
+        EXPECT_EQ(db_.run(queue_.find(id))->max_attempts, 2);
+    }
+}
+
+TEST_F(RedrivenJobs, AreFollowedByAWaitForTheirEnd)
+{
+    const std::int64_t id = redrive(die());
+    auto waiting = db_.start(db_.database().results().wait(id));
+    job again = claim();
+    EXPECT_FALSE(waiting.is_done());
+    EXPECT_TRUE(db_.run(again.ack()));
+    ASSERT_TRUE(waiting.is_done());
+    EXPECT_EQ(waiting.result().state, job_outcome::finished);
 }
 
 TEST_F(RedrivenJobs, CannotBeFinishedByTheOldWorker)
 {
-    enqueue();
-    job failing = claim({.worker = "w"});
-    const std::int64_t id = failing.id();
-    EXPECT_TRUE(db_.run(failing.fail("e")));
-    const std::int64_t new_id = db_.run(letters_.redrive(id)).value();
-    const job again = claim({.worker = "w"});
-    EXPECT_EQ(again.id(), new_id);
-    EXPECT_FALSE(db_.run(queue_.attach(job_fence(id, "w", 1))));
-    EXPECT_EQ(state_of(new_id), "processing");
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    job late = claim({.worker = "w", .visibility = 1s});
+    EXPECT_TRUE(db_.run(queue_.request_stop(id)));
+    db_.advance(2s);
+    EXPECT_EQ(db_.run(queue_.sweep_expired()), 1U);
+    redrive(id);
+    job again = claim({.worker = "w"});
+    EXPECT_FALSE(db_.run(late.ack()));
+    EXPECT_TRUE(db_.run(again.extend(1min)));
+    EXPECT_FALSE(again.is_stop_requested());
 }
 
 TEST_F(RedrivenJobs, WakeAClaimThatWaits)
@@ -55,14 +78,14 @@ TEST_F(RedrivenJobs, WakeAClaimThatWaits)
     auto waiting = db_.start(queue_.claim());
     auto another = db_.launch(queue_choice{db_.database().queue("other"), queue_}.claim());
     EXPECT_FALSE(waiting.is_done());
-    const auto new_id = db_.run(letters_.redrive(first));
+    redrive(first);
     ASSERT_TRUE(waiting.is_done());
     const job claimed = waiting.result();
-    EXPECT_EQ(claimed.id(), new_id);
+    EXPECT_EQ(claimed.id(), first);
     EXPECT_FALSE(another.is_done());
-    const auto more = db_.run(letters_.redrive_many({.all = true}));
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1U);
     ASSERT_TRUE(another.is_done());
-    EXPECT_THAT(more, ElementsAre(::testing::Pair(second, another.result().id())));
+    EXPECT_EQ(another.result().id(), second);
 }
 
 TEST_F(RedrivenJobs, AreRedrivenIfAndWhenTheTransactionCommits)
@@ -78,10 +101,9 @@ TEST_F(RedrivenJobs, AreRedrivenIfAndWhenTheTransactionCommits)
     EXPECT_THAT(left(), ElementsAre(dead));
     EXPECT_FALSE(waiting.is_done());
 
-    std::optional<std::int64_t> new_id;
-    auto done = [&](transaction& tx) { new_id = letters_.redrive(tx, dead); };
+    auto done = [&](transaction& tx) { EXPECT_TRUE(letters_.redrive(tx, dead)); };
     db_.run(db_.database().transaction(done));
-    EXPECT_EQ(waiting.result().id(), new_id);
+    EXPECT_EQ(waiting.result().id(), dead);
     EXPECT_THAT(left(), IsEmpty());
 }
 
@@ -92,14 +114,12 @@ TEST_F(RedrivenJobs, AreRedrivenManyAtATimeByAgeAndError)
     const std::int64_t second = die("timeout");
     db_.advance(5s);
     const std::int64_t last = die("timeout");
-    const auto new_ids =
-        db_.run(letters_.redrive_many({.died_before = at(105), .last_error = "timeout"}));
-    ASSERT_EQ(new_ids.size(), 2U);
-    EXPECT_LT(new_ids.at(first), new_ids.at(second));
-    EXPECT_EQ(claim().id(), new_ids.at(first));
+    EXPECT_EQ(db_.run(letters_.redrive_many({.died_before = at(105), .last_error = "timeout"})),
+              2U);
+    EXPECT_EQ(state_of(first) + ' ' + state_of(second), "pending pending");
     EXPECT_THAT(left(), ElementsAre(rejected, last));
-    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 2U);
-    EXPECT_THAT(db_.run(letters_.redrive_many({.all = true})), IsEmpty());
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 2U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 0U);
 }
 
 TEST_F(RedrivenJobs, HaveTheirUniqueKeyAgain)
@@ -143,7 +163,7 @@ TEST_F(RedrivenJobs, HaveTheirLimitAgain)
     EXPECT_FALSE(db_.run(queue_.try_claim()));
 }
 
-TEST_F(RedrivenJobs, KnowWhyTheOldOnesFailed)
+TEST_F(RedrivenJobs, KnowWhyTheyHaveFailed)
 {
     const std::int64_t id = enqueue("1");
     EXPECT_EQ(db_.run(claim().retry({}, "first")), retry_outcome::waiting);
@@ -160,10 +180,9 @@ TEST_F(RedrivenJobs, KnowWhyTheOldOnesFailed)
 
 TEST_F(RedrivenJobs, KnowItWithoutAnyNotesBefore)
 {
-    die_with({});
-    const auto redriven = db_.run(letters_.redrive_many({.all = true}));
-    ASSERT_EQ(redriven.size(), 1U);
-    EXPECT_EQ(db_.run(queue_.find(redriven.begin()->second))->errors.at(0).text, "no");
+    const std::int64_t id = die_with({});
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1U);
+    EXPECT_EQ(db_.run(queue_.find(id))->errors.at(0).text, "no");
 }
 
 TEST_F(RedrivenJobs, GoOnFromTheirCheckpoint)

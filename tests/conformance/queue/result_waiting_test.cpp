@@ -100,13 +100,14 @@ TEST_F(ResultWaiting, TellsWhatIsDoneFromWhatWasTakenAway)
     EXPECT_TRUE(db_.run(held[2].fail("no")));
     EXPECT_TRUE(db_.run(held[3].ack()));
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(ids[2])));
+    EXPECT_TRUE(db_.run(claim().ack()));
     EXPECT_EQ(db_.run(queue_.dead_letters().purge_many({.all = true})), 1U);
     std::vector<std::string> outcomes;
     for (const std::int64_t id : ids) {
         auto wait = start_wait(id);
         outcomes.push_back(outcome(wait));
     }
-    EXPECT_THAT(outcomes, ElementsAre("done", "cancelled", "dead: NULL", "dead: NULL", "done"));
+    EXPECT_THAT(outcomes, ElementsAre("done", "cancelled", "done", "dead: NULL", "done"));
 }
 
 TEST_F(ResultWaiting, EndsWithTheResultThatIsSavedTogetherWithTheEnd)

@@ -32,8 +32,10 @@ protected:
     std::string redriven(std::string_view payload)
     {
         publish("g", payload);
-        EXPECT_TRUE(db_.run(claim().fail("no", to_dead_letters{"q"})));
-        EXPECT_THAT(db_.run(queue_.dead_letters().redrive_many({.all = true})), SizeIs(1));
+        EXPECT_TRUE(
+            db_.run(claim().fail("no", to_dead_letters{.queue = "q", .redrives_as_job = true})));
+        EXPECT_FALSE(db_.run(queue_.dead_letters().list()).at(0).origin);
+        EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})), 1U);
         job claimed_job = db_.run(queue_.claim());
         EXPECT_TRUE(db_.run(claimed_job.ack()));
         return std::string(claimed_job.payload());
@@ -57,6 +59,52 @@ TEST_F(FailedMessage, IsADeadLetterAndItsGroupGoesOn)
                 UnorderedElementsAre(Pair("skein-group", "g"), Pair("skein-seq", "1")));
     EXPECT_EQ(claim_payload(), "2");
     EXPECT_FALSE(db_.run(queue_.try_claim()));
+}
+
+TEST_F(FailedMessage, IsRedrivenToTheEndOfItsGroupAsItWas)
+{
+    const skein::headers about{{"tenant", "7"}};
+    const std::string bytes("\xff\0a", 3);
+    db_.run(transport_.publish("g", bytes, {.headers = &about}));
+    publish("g", "2");
+    publish("g", "3");
+    EXPECT_TRUE(db_.run(claim({.counts_attempt = true}).fail("no", to_dead_letters{"q"})));
+    EXPECT_TRUE(db_.run(claim().fail("no", to_dead_letters{"q"})));
+    EXPECT_EQ(db_.run(queue_.dead_letters().list()).at(0).origin, (message_origin{"harel", "g"}));
+
+    EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})), 2U);
+    EXPECT_THAT(db_.run(queue_.dead_letters().list()), IsEmpty());
+    EXPECT_FALSE(db_.run(queue_.try_claim()));
+    message next = claim();
+    EXPECT_EQ(next.payload(), "3");
+    EXPECT_TRUE(db_.run(next.ack()));
+    next = claim({.counts_attempt = true});
+    EXPECT_EQ(next.payload(), bytes);
+    EXPECT_EQ(next.headers(), about);
+    EXPECT_EQ(next.attempt(), 1);
+    EXPECT_TRUE(db_.run(next.ack()));
+    EXPECT_EQ(claim_payload(), "2");
+}
+
+TEST_F(FailedMessage, RecreatesItsGroupIfAndWhenItsRedriveCommits)
+{
+    const skein::transport orders = db_.database().transport({.prefix = "Orders"});
+    db_.run(orders.publish("g", "1", {.priority = 3, .routing_key = "eu"}));
+    EXPECT_TRUE(db_.run(db_.run(orders.claim()).fail("no", to_dead_letters{"q"})));
+    const std::int64_t id = db_.run(queue_.dead_letters().list()).at(0).id;
+    auto waiting = db_.start(orders.claim());
+    auto undone = [&](transaction& tx) {
+        EXPECT_TRUE(queue_.dead_letters().redrive(tx, id));
+        throw std::runtime_error("no");
+    };
+    EXPECT_THROW(db_.run(db_.database().transaction(undone)), std::runtime_error);
+    EXPECT_FALSE(waiting.is_done());
+
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
+    ASSERT_TRUE(waiting.is_done());
+    const transport_group group = db_.run(orders.groups()).at(0);
+    EXPECT_EQ(group.priority, 3);
+    EXPECT_EQ(group.routing_key, "eu");
 }
 
 TEST_F(FailedMessage, CanBeRedrivenAsAJobWhateverItsPayloadIs)
@@ -181,9 +229,10 @@ TEST_F(FailedMessage, NeedsADestinationThatIsNotItsGroup)
 TEST_F(FailedMessage, ThatIsNoJsonTellsItsEncodingWhenItIsRedriven)
 {
     publish("a", "no json");
-    EXPECT_TRUE(db_.run(claim().fail("why", to_dead_letters{"mail"})));
+    EXPECT_TRUE(
+        db_.run(claim().fail("why", to_dead_letters{.queue = "mail", .redrives_as_job = true})));
     const queue mail = db_.database().queue("mail");
-    EXPECT_EQ(db_.run(mail.dead_letters().redrive_many({.all = true})).size(), 1U);
+    EXPECT_EQ(db_.run(mail.dead_letters().redrive_many({.all = true})), 1U);
     const std::optional<job> redriven = db_.run(mail.try_claim());
     ASSERT_TRUE(redriven);
     EXPECT_EQ(redriven->payload(), R"("no json")");

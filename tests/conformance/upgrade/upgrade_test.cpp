@@ -270,6 +270,7 @@ TEST_P(StoredDatabase, RedrivesADeadLetterWithItsKeys)
     EXPECT_FALSE(db_.run(ended.enqueue("1", {.unique = {.key = "u"}})).is_created());
     db_.run(ended.enqueue("2", {.concurrency = {.key = "c"}}));
     const job redriven = claim("ended");
+    EXPECT_EQ(redriven.id(), id_of("dead"));
     EXPECT_EQ(redriven.headers(), tenant_);
     EXPECT_THAT(serve("ended"), IsEmpty());
 }

@@ -92,14 +92,6 @@ TEST_F(Handlers, ReadWhatOtherProgramsWrite)
     EXPECT_EQ(counts().dead, 0U);
 }
 
-TEST_F(Handlers, NameTheKnownKindsInTheErrorOfAnUnknownOne)
-{
-    const std::int64_t id = enqueue(R"({"kind":"sms","payload":1})", {.max_attempts = 1});
-    work();
-    EXPECT_EQ(state_of(id), "dead: there is no handler for the kind \"sms\"; known kinds are "
-                            "\"email\", \"invoice\", \"raw\"");
-}
-
 std::string refusal(const std::function<void()>& call, errc expected)
 {
     try {
@@ -216,20 +208,6 @@ TEST_F(Handlers, MayBeWrittenWhereTheyAreUsed)
     };
     db_.run(work());
     EXPECT_EQ(count.use_count(), 1) << "each copy is destroyed once";
-}
-
-TEST_F(Handlers, LeaveAnUnknownKindToANewerWorkerAndLogEachFailure)
-{
-    const std::int64_t id = enqueue(R"({"kind":"sms","payload":1})", {.max_attempts = 2});
-    const auto send = [](std::string_view) -> asio::awaitable<void> { co_return; };
-    auto run = start_retrying(handlers(on("email", send)));
-    EXPECT_NE(info_of(id).state, job_state::dead);
-    pass(2s);
-    EXPECT_EQ(info_of(id).state, job_state::dead);
-    const auto reason = HasSubstr(R"(no handler for the kind "sms")");
-    EXPECT_THAT(db_.warnings(), ElementsAre(AllOf(HasSubstr("failed in attempt 1 of 2"), reason),
-                                            AllOf(HasSubstr("is a dead letter"), reason)));
-    stop(run);
 }
 
 TEST(OfKind, IsAnEnvelopeOfJson)

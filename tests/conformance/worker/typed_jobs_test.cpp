@@ -254,22 +254,23 @@ TEST_F(TypedJobs, ReachAHandlerAloneAlsoWithoutAnEnvelopeButNoOtherKindDoes)
     stop(run);
     EXPECT_THAT(seen_, ElementsAre("8", "9"));
     EXPECT_EQ(state_of(other), "scheduled") << "a newer worker may know it";
-    EXPECT_THAT(info_of(other).errors.at(0).text, HasSubstr(R"(no handler for the kind "crop")"));
+    EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr(R"(no handler for the kind "crop")")));
 }
 
-TEST_F(TypedJobs, AreRetriedByAHandlerWhoseTypeHasNoKind)
+TEST_F(TypedJobs, AreGivenBackByAHandlerWhoseTypeHasNoKind)
 {
-    const auto expect_retried = [this](const auto& handler) {
+    const auto expect_given_back = [this](const auto& handler) {
         const std::int64_t id = add(resize_);
         auto run = start_retrying(handler);
         stop(run);
         ASSERT_EQ(state_of(id), "scheduled") << "a newer worker may know it";
-        EXPECT_THAT(info_of(id).errors.at(0).text, HasSubstr(R"(of the kind "resize")"));
+        EXPECT_EQ(info_of(id).attempts, 0);
+        EXPECT_THAT(db_.warnings().back(), HasSubstr(R"(of the kind "resize")"));
     };
-    expect_retried(failing<typed::old_resize>());
-    expect_retried(failing<int>());
-    expect_retried(failing<support::raw_bytes>());
-    expect_retried(handlers(failing<typed::eager>(), otherwise(failing<typed::old_resize>())));
+    expect_given_back(failing<typed::old_resize>());
+    expect_given_back(failing<int>());
+    expect_given_back(failing<support::raw_bytes>());
+    expect_given_back(handlers(failing<typed::eager>(), otherwise(failing<typed::old_resize>())));
     EXPECT_EQ(calls_, 0);
 }
 

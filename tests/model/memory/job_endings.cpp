@@ -239,36 +239,40 @@ std::vector<std::int64_t> kept_jobs::select_letters(const core::dead_letter_filt
     return selected;
 }
 
-std::optional<std::int64_t> kept_jobs::redrive(std::string_view queue, std::int64_t id,
-                                               std::int64_t now)
+bool kept_jobs::redrive(std::string_view queue, std::int64_t id, std::int64_t now)
 {
     const auto found = dead_.find(id);
     if (found == dead_.end() || found->second.queue != queue) {
-        return std::nullopt;
+        return false;
     }
     const kept_job letter = found->second;
-    remove_dead_letter(id);
+    dead_.erase(found);
     kept_job fresh;
+    fresh.id = id;
     fresh.queue = letter.queue;
     fresh.payload = letter.payload;
     fresh.priority = letter.priority;
     fresh.run_at = now;
-    fresh.max_attempts = std::max<std::int64_t>(letter.max_attempts, 1);
-    fresh.created_at = now;
+    fresh.attempts = letter.attempts;
+    fresh.uncounted_attempts = letter.attempts;
+    fresh.max_attempts =
+        saturating_add(letter.attempts,
+                       std::max<std::int64_t>(letter.max_attempts - letter.uncounted_attempts, 1));
+    fresh.created_at = letter.created_at;
     fresh.headers = letter.headers;
     fresh.errors = letter.errors;
     fresh.checkpoint = letter.checkpoint;
     if (letter.attempts > 0 && letter.last_error != core::expired_error) {
         fresh.add_error(letter.attempts, letter.ended_at, letter.last_error);
     }
-    kept_job& job = add(std::move(fresh));
+    if (letter.unique_key) {
+        take_key_again(fresh, letter, now);
+    }
+    kept_job& job = live_.emplace(id, std::move(fresh)).first->second;
     if (letter.limit) {
         limit_again(job, *letter.limit);
     }
-    if (letter.unique_key) {
-        take_key_again(job, letter, now);
-    }
-    return job.id;
+    return true;
 }
 
 void kept_jobs::remove_dead_letter(std::int64_t id)

@@ -131,10 +131,7 @@ void kept_jobs::take_key_again(kept_job& job, const kept_job& letter, std::int64
     }
     job.unique_key = letter.unique_key;
     job.is_unique_while_running = letter.is_unique_while_running;
-    key_holder& last = keys_[which];
-    if (last.id == letter.id) {
-        last.id = job.id; // the rest of its period continues
-    } else {
+    if (keys_[which].id != job.id) { // otherwise the rest of its period continues
         take_key(job, std::nullopt);
     }
 }

@@ -99,7 +99,7 @@ public:
     [[nodiscard]] std::vector<std::int64_t> select_letters(const core::dead_letter_filter& filter,
                                                            const core::retention_limits& limits,
                                                            std::int64_t now) const;
-    std::optional<std::int64_t> redrive(std::string_view queue, std::int64_t id, std::int64_t now);
+    bool redrive(std::string_view queue, std::int64_t id, std::int64_t now);
     void remove_dead_letter(std::int64_t id);
 
     // Outcomes.

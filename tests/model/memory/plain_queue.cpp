@@ -213,7 +213,7 @@ plain_queue::list_dead_letters(core::dead_letter_filter filter,
     });
 }
 
-runtime::request<std::optional<std::int64_t>> plain_queue::redrive(std::int64_t id) const
+runtime::request<bool> plain_queue::redrive(std::int64_t id) const
 {
     return make_step([of = self(), id] { return of->jobs().redrive(of->name(), id, of->now()); });
 }
@@ -224,7 +224,7 @@ backend::bulk_operation plain_queue::redrive_many(core::dead_letter_filter filte
     return all_at_once([of = self(), criteria = std::move(filter)] {
         backend::slice_result done;
         for (const std::int64_t id : of->jobs().select_letters(criteria, {}, of->now())) {
-            done.new_ids.emplace_back(id, of->jobs().redrive(of->name(), id, of->now()).value());
+            of->jobs().redrive(of->name(), id, of->now());
             ++done.count;
         }
         return done;

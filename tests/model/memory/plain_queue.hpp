@@ -79,7 +79,7 @@ public:
     list_dead_letters(core::dead_letter_filter filter,
                       const std::optional<backend::job_cursor>& after,
                       std::int64_t limit) const override;
-    runtime::request<std::optional<std::int64_t>> redrive(std::int64_t id) const override;
+    runtime::request<bool> redrive(std::int64_t id) const override;
     backend::bulk_operation redrive_many(core::dead_letter_filter filter) const override;
     runtime::request<bool> remove_dead_letter(std::int64_t id) const override;
     backend::bulk_operation remove_dead_letters(core::dead_letter_filter filter,

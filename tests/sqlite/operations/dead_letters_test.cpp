@@ -49,7 +49,7 @@ TEST_F(DeadLetters, WhoseTimeOfDeathIsATextAreTheNewest)
     EXPECT_THAT(db_.run(read_letter_pages(letters_, 1)), ElementsAre(78, dead, 77));
     EXPECT_EQ(db_.run(letters_.prune({.keep = 1})), 2U);
     EXPECT_THAT(left(), ElementsAre(77));
-    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 1U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1U);
 }
 
 TEST_F(DeadLetters, WrittenByAnotherProgramAreRedrivenAsTheyAre)
@@ -57,12 +57,23 @@ TEST_F(DeadLetters, WrittenByAnotherProgramAreRedrivenAsTheyAre)
     other_.sql("INSERT INTO _honker_dead (id, queue, payload, max_attempts) VALUES"
                " (-5, 'q', x'5b00', 0), (9223372036854775000, 'q', 'no json', -7)");
     EXPECT_TRUE(db_.run(letters_.redrive(-5)));
-    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 1U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1U);
     const auto jobs = db_.run(queue_.list({.state = live_state::pending}));
     ASSERT_EQ(jobs.size(), 2U);
     EXPECT_EQ(jobs[0].payload, std::string("[\0", 2));
     EXPECT_EQ(jobs[0].max_attempts, 1);
     EXPECT_EQ(jobs[1].payload, "no json");
+}
+
+TEST_F(DeadLetters, AreRedrivenUnderANewIdIfAnotherProgramHasRequeuedTheirJob)
+{
+    const std::int64_t id = die();
+    other_.sql("INSERT INTO _honker_live (id, queue, payload, run_at)"
+               " SELECT id, queue, '2', 0 FROM _honker_dead");
+    EXPECT_TRUE(db_.run(letters_.redrive(id)));
+    EXPECT_EQ(left().size(), 0U);
+    EXPECT_EQ(db_.run(queue_.find(id))->payload, "2");
+    EXPECT_EQ(db_.run(queue_.find(id + 1))->payload, "[1]");
 }
 
 TEST_F(DeadLetters, GiveTheirNumberToAJobThatDiesWithIt)
@@ -144,18 +155,12 @@ TEST_F(DeadLetterSlices, AreWalkedPastInSlicesToo)
     EXPECT_EQ(left().size(), 2277U);
 }
 
-TEST_F(DeadLetterSlices, AreRedrivenInSlicesInTheOrderOfTheirDeaths)
+TEST_F(DeadLetterSlices, AreRedrivenInSlices)
 {
     write_letters(1200);
-    const ids_type all = left();
     support::statement_counter statements(db_.handle());
-    const auto new_ids = db_.run(letters_.redrive_many({.all = true}));
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1200U);
     EXPECT_EQ(statements.count("COMMIT"), 4U) << "the bound, and three slices";
-    ASSERT_EQ(new_ids.size(), 1200U);
-    for (std::size_t index = 0; index != new_ids.size(); ++index) {
-        ASSERT_TRUE(new_ids.contains(all[index]));
-        ASSERT_TRUE(index == 0 || new_ids.at(all[index]) > new_ids.at(all[index - 1]));
-    }
 }
 
 TEST_F(DeadLetterSlices, ThatDieAgainAreNotRedrivenForEver)
@@ -168,10 +173,9 @@ TEST_F(DeadLetterSlices, ThatDieAgainAreNotRedrivenForEver)
                    " SELECT id, queue, payload, max_attempts, 100 FROM _honker_live;"
                    "DELETE FROM _honker_live");
     });
-    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 1200U);
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1200U);
     EXPECT_EQ(left().size(), 1200U);
-    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})).size(), 1200U)
-        << "all died in this second";
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1200U) << "all died in this second";
     EXPECT_EQ(left().size(), 1200U);
 }
 

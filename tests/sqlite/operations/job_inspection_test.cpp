@@ -203,7 +203,7 @@ TEST_F(QueueTables, AreMadeByWhatMayWrite)
     EXPECT_EQ(db_.run(queue_.sweep_expired()), 0U);
     EXPECT_FALSE(db_.run(db_.database().cancel_job(1)));
     EXPECT_FALSE(db_.run(queue_.dead_letters().redrive(1)));
-    EXPECT_THAT(db_.run(queue_.dead_letters().redrive_many({.all = true})), IsEmpty());
+    EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})), 0U);
     EXPECT_EQ(db_.run(queue_.dead_letters().purge_many({.all = true})), 0U);
     EXPECT_EQ(db_.run(queue_.dead_letters().prune({.keep = 0})), 0U);
     EXPECT_NE(objects(), "0");

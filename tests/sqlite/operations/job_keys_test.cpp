@@ -285,7 +285,7 @@ TEST_F(RedrivenJobs, LeaveAKeyToTheJobThatHasIt)
     const std::int64_t dead = die_with({.unique = {.key = "k"}});
     const enqueued_job other = add({.key = "k"});
     EXPECT_TRUE(other.is_created());
-    EXPECT_NE(redrive(dead), 0);
+    redrive(dead);
     EXPECT_EQ(add({.key = "k"}).id, other.id);
     EXPECT_EQ(value("SELECT count(*) FROM _skein_unique_letters"), "0");
 }

@@ -69,9 +69,10 @@ protected:
         return seen;
     }
 
-    std::optional<std::int64_t> redrive(std::string_view queue, std::int64_t id)
+    bool redrive(std::string_view queue, std::int64_t id)
     {
-        return client_.write([&] { return redrive_job(client_.db(), queue, id, now); });
+        return client_.write(
+            [&] { return redrive_letter(client_.db(), {}, queue, id, now).has_value(); });
     }
 
     skein::support::temporary_directory directory_;
@@ -124,25 +125,25 @@ TEST_F(DeadLetters, PageEndsAfterAThousandSkippedRows)
     EXPECT_THAT(listed(rare), ElementsAre(2200));
 }
 
-TEST_F(DeadLetters, RedriveWritesEveryColumnOfANewJob)
+TEST_F(DeadLetters, RedriveWritesEveryColumnOfTheJob)
 {
     const std::int64_t id = die(950);
-    const std::int64_t job = redrive("q", id).value();
-    EXPECT_GT(job, id);
-    EXPECT_EQ(client_.live(job, "queue, payload, state, priority, run_at, worker_id,"
-                                " claim_expires_at, attempts, max_attempts, created_at,"
-                                " expires_at, claimed_at"),
-              "q|[1]|pending|2|1000|NULL|NULL|0|5|1000|NULL|NULL");
+    EXPECT_TRUE(redrive("q", id));
+    EXPECT_EQ(client_.live(id, "queue, payload, state, priority, run_at, worker_id,"
+                               " claim_expires_at, attempts, max_attempts, created_at,"
+                               " expires_at, claimed_at"),
+              "q|[1]|pending|2|1000|NULL|NULL|1|6|900|NULL|NULL");
     EXPECT_THAT(left(), IsEmpty());
     EXPECT_FALSE(redrive("q", id));
+    EXPECT_EQ(client_.claim(now).value().fence.id, id);
     EXPECT_FALSE(client_.ack({id, "w", 1}, now));
-    EXPECT_EQ(client_.claim(now).value().fence.id, job);
 }
 
 TEST_F(DeadLetters, RedriveGivesAForeignRowAtLeastOneAttempt)
 {
     client_.file().sql("INSERT INTO _honker_dead (id, queue, payload) VALUES (7, 'q', '1')");
-    EXPECT_EQ(client_.live(redrive("q", 7).value(), "max_attempts"), "1");
+    EXPECT_TRUE(redrive("q", 7));
+    EXPECT_EQ(client_.live(7, "max_attempts"), "1");
 }
 
 TEST_F(DeadLetters, WalkReturnsSlicesOfTheRequestedSize)

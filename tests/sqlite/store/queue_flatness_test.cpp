@@ -201,7 +201,7 @@ private:
         const auto oldest = list(time_direction::ascending, {}).jobs;
         count("redrive", [&] {
             return client_.write(
-                [&] { return redrive_job(client_.db(), "q", oldest.at(0).id, now); });
+                [&] { return redrive_letter(client_.db(), {}, "q", oldest.at(0).id, now); });
         });
         const time_cursor last = newest_dead_job_but(client_.db(), "q", 0).value();
         count("slice of dead",
