@@ -38,7 +38,6 @@ struct slice_result {
     bool has_more = false;
     row_position end = {}; ///< the next slice starts after this position
 };
-};
 
 /// One scan over any number of rows. The engine provides its two atomic operations, and
 /// `api::run_bulk` runs the loop.
@@ -49,7 +48,6 @@ struct bulk_step {
     std::function<runtime::request<row_position>()> find_last = {};
     /// Processes one slice in one transaction.
     std::function<runtime::request<slice_result>(const slice_range&)> run_slice = {};
-};
 
 /// The scans of one bulk operation, which run one after the other.
 using bulk_operation = std::vector<bulk_step>;

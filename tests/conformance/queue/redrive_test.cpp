@@ -68,7 +68,7 @@ TEST_F(RedrivenJobs, CannotBeFinishedByTheOldWorker)
     job again = claim({.worker = "w"});
     EXPECT_FALSE(db_.run(late.ack()));
     EXPECT_TRUE(db_.run(again.extend(1min)));
-    EXPECT_FALSE(again.is_stop_requested());
+    EXPECT_FALSE(again.stop_requested());
 }
 
 TEST_F(RedrivenJobs, WakeAClaimThatWaits)

@@ -55,13 +55,6 @@ protected:
     }
 
     /// In steps, so that one thing follows the other.
-    void pass(duration time)
-    {
-        for (duration passed = 0s; passed < time; passed += 500ms) {
-            db_.advance(500ms);
-        }
-    }
-
     std::vector<std::string> seen_;
 };
 

@@ -24,6 +24,8 @@ protected:
     static auto old_handlers() { return handlers(on("email", send)); }
     static auto new_handlers() { return handlers(on("email", send), on("sms", send)); }
 
+    void pass(std::chrono::seconds length) { db_.pass(length, 500ms); }
+
     std::vector<std::string> findings_about_kinds()
     {
         std::vector<std::string> texts;
@@ -43,7 +45,6 @@ protected:
     }
 
     const std::string sms_ = of_kind("sms", "1");
-    const worker_options registered_{.registers = true};
 };
 
 TEST_F(UnknownKind, UsesNoAttemptAndIsLeftToANewerWorker)
@@ -60,7 +61,7 @@ TEST_F(UnknownKind, UsesNoAttemptAndIsLeftToANewerWorker)
     stop(old_run);
 
     auto new_run = start(new_handlers());
-    pass(30s);
+    pass(2s);
     EXPECT_EQ(counts().scheduled + counts().pending + counts().dead, 0U);
     stop(new_run);
 }
@@ -77,14 +78,14 @@ TEST_F(UnknownKind, LetsADrainEnd)
 TEST_F(UnknownKind, IsReportedWhileNoLiveWorkerKnowsIt)
 {
     const std::int64_t id = enqueue(sms_);
-    auto old_run = start(old_handlers(), registered_);
+    auto old_run = start(old_handlers());
     pass(3s);
     EXPECT_THAT(findings_about_kinds(),
                 ElementsAre(R"(no live worker of the queue "q" knows the kind "sms")"));
     EXPECT_TRUE(is_explained_by_kind(id));
 
     EXPECT_TRUE(db_.run(queue_.pause()));
-    auto new_run = start(new_handlers(), registered_);
+    auto new_run = start(new_handlers());
     pass(3s);
     EXPECT_THAT(findings_about_kinds(), IsEmpty());
     EXPECT_FALSE(is_explained_by_kind(id));
@@ -98,7 +99,6 @@ TEST_F(UnknownKind, OfAMessageUsesNoAttemptAndIsReported)
     db_.run(texts.publish("g", sms_));
     message_worker_options options;
     options.failures = {.destination = to_dead_letters{"q"}, .max_attempts = 1};
-    options.registers = true;
     auto old_run = db_.launch(run(texts, old_handlers(), options));
     pass(3s);
     EXPECT_THAT(findings_about_kinds(),
@@ -106,7 +106,7 @@ TEST_F(UnknownKind, OfAMessageUsesNoAttemptAndIsReported)
     stop(old_run);
 
     auto new_run = db_.launch(run(texts, new_handlers(), options));
-    pass(30s);
+    pass(2s);
     EXPECT_EQ(db_.run(texts.counts()).messages, 0U);
     EXPECT_EQ(counts().dead, 0U);
     stop(new_run);
