@@ -4,6 +4,7 @@
 #include "core/error.hpp"
 #include "core/json.hpp"
 #include "core/saturating.hpp"
+#include "core/true_time.hpp"
 
 #include <string>
 
@@ -186,6 +187,15 @@ std::optional<std::int64_t> first_unskipped(const occurrence_sequence& sequence,
     return sequence.first();
 }
 
+/// Whether `stored` lies too far behind the next two occurrences, `first` and `second`.
+bool is_out_of_reach(std::int64_t stored, std::int64_t first, std::int64_t second, std::int64_t now)
+{
+    constexpr std::int64_t hour = 3600;
+    const bool waits_for_true_time =
+        is_untrue_time(now, stored) && saturating_subtract(second, first) > hour;
+    return !waits_for_true_time && stored > saturating_add(second, max_clock_skew);
+}
+
 } // namespace
 
 std::string_view text_of(missed_moments missed) noexcept
@@ -362,6 +372,28 @@ due_occurrences find_due_occurrences(const schedule& stored, cron_grammar gramma
         result.next = sequence.after(due);
     }
     return result;
+}
+
+bool correct_next_occurrence(schedule& stored, cron_grammar grammar, std::int64_t now)
+{
+    const std::int64_t next = stored.next_fire_at.value_or(now);
+    const bool is_untrue = is_untrue_time(next, now);
+    if (!is_untrue && next <= saturating_add(now, max_clock_skew)) {
+        return false;
+    }
+    try {
+        const cron_expression expression = parse_cron(stored.expression, grammar);
+        const time_zone zone = find_time_zone(expression.zone);
+        const auto first = next_occurrence(expression, zone, now);
+        const auto second = first ? next_occurrence(expression, zone, *first) : std::nullopt;
+        if (!second || !(is_untrue || is_out_of_reach(next, *first, *second, now))) {
+            return false;
+        }
+        stored.next_fire_at = stored.ends_at && *first > *stored.ends_at ? std::nullopt : first;
+        return true;
+    } catch (const invalid_argument&) {
+        return false; // the tick reports it once the schedule is due
+    }
 }
 
 } // namespace skein::core

@@ -204,4 +204,14 @@ struct due_occurrences {
 [[nodiscard]] due_occurrences find_due_occurrences(const schedule& stored, cron_grammar grammar,
                                                    std::int64_t due);
 
+/// Sets `next_fire_at` to the first occurrence after `now` if a wrong clock has computed it, and
+/// returns whether it has done so. That is the case if the clock has been set since, or if more
+/// than one occurrence lies before the stored one. A single one may have fired already.
+///
+/// While the clock is not set, a schedule whose occurrences are more than an hour apart keeps a
+/// true time: a device that soon gets the time must not lose the occurrence that it has missed.
+///
+/// A schedule whose expression is invalid stays unchanged.
+bool correct_next_occurrence(schedule& stored, cron_grammar grammar, std::int64_t now);
+
 } // namespace skein::core

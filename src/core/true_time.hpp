@@ -1,6 +1,11 @@
 #pragma once
 
+#include "core/saturating.hpp"
+
 #include <cstdint>
+#include <limits>
+
+// How a stored time is recognized as one of a wrong clock. Times are epoch seconds.
 
 namespace skein::core {
 
@@ -16,5 +21,32 @@ inline constexpr std::int64_t earliest_true_time = 1'767'225'600;
 {
     return stored < earliest_true_time && now >= earliest_true_time;
 }
+
+/// How far the clocks of a database's clients may differ, in seconds. A row that was written
+/// further in the future shows that the clock has been set back. Both engines repeat the value in
+/// their `constants.sql`.
+inline constexpr std::int64_t max_clock_skew = 300;
+
+/// Says when to search for stored times of a wrong clock: at first, after the clock was set back,
+/// and whenever it has advanced by `max_clock_skew`.
+class clock_check {
+public:
+    [[nodiscard]] bool is_due(std::int64_t now) noexcept
+    {
+        if (now < last_seen_) {
+            due_at_ = at_once;
+        }
+        last_seen_ = now;
+        return now >= due_at_;
+    }
+
+    void note_done(std::int64_t now) noexcept { due_at_ = saturating_add(now, max_clock_skew); }
+
+private:
+    static constexpr std::int64_t at_once = std::numeric_limits<std::int64_t>::min();
+
+    std::int64_t last_seen_ = at_once;
+    std::int64_t due_at_ = at_once;
+};
 
 } // namespace skein::core

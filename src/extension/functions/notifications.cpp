@@ -6,6 +6,7 @@
 #include "core/saturating.hpp"
 #include "extension/host.hpp"
 #include "sqlite/sql/notifications.hpp"
+#include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/log.hpp"
 
 namespace skein::extension {
@@ -35,6 +36,8 @@ void prune_notifications(function_call& call)
         sqlite::session& db = call.host().prepared().tables.unchecked();
         std::int64_t count = 0;
         if (limits.older_than) {
+            sqlite::sql::wrong_clock::redate_notifications(db,
+                                                           {.now = call.now(), .limit = no_limit});
             const std::int64_t before = core::saturating_subtract(call.now(), *limits.older_than);
             count +=
                 notification_sql::delete_older(db, {.created_before = before, .limit = no_limit});

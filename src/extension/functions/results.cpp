@@ -4,6 +4,7 @@
 
 #include "core/json.hpp"
 #include "extension/host.hpp"
+#include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/queue/results.hpp"
 
 namespace skein::extension {
@@ -46,13 +47,14 @@ void prune_results(function_call& call)
     const retention limits = retention_of(call, 0);
     call.result(call.host().atomically(call, [&] {
         sqlite::session& db = call.host().tables();
+        sqlite::sql::wrong_clock::redate_results(db, {.now = call.now(), .limit = no_limit});
         std::int64_t count = 0;
         if (limits.older_than) {
             count += store::prune_old_job_results(db, *limits.older_than, no_limit, call.now());
         }
         if (limits.keep) {
             count += sqlite::sql::queue::results::prune_results_beyond(
-                db, {.keep = *limits.keep, .limit = no_limit});
+                db, {.keep = *limits.keep, .now = call.now(), .limit = no_limit});
         }
         return count;
     }));

@@ -100,7 +100,7 @@ void trim(function_call& call)
         std::int64_t count = 0;
         if (limits.older_than) {
             const std::int64_t before = core::saturating_subtract(call.now(), *limits.older_than);
-            count += store::trim_older(db, topic, before, no_limit);
+            count += store::trim_older(db, topic, before, no_limit, call.now());
         }
         if (limits.keep) {
             if (const auto last =

@@ -371,8 +371,9 @@ void extend(function_call& call)
     const json_options options = prefix_options_of(call, 4);
     host_connection& host = call.host();
     call.result(host.with_write_lock([&] {
+        const double now = host.read_exact_clock();
         return store::extend_message(transport_to_write(host, prefix_of(options)), fence,
-                                     host.read_exact_clock() + seconds);
+                                     now + seconds, now);
     }));
 }
 

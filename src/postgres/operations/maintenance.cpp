@@ -3,6 +3,7 @@
 #include "postgres/operations/bulk.hpp"
 #include "postgres/sql/maintenance.hpp"
 #include "postgres/sql/schema.hpp"
+#include "postgres/sql/wrong_clock.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -52,11 +53,16 @@ runtime::request<std::vector<std::string>> topics()
 
 backend::bulk_operation prune_finished_jobs(const std::shared_ptr<server_engine>& server)
 {
-    return {{.run_slice = [server](const backend::slice_range& /*range*/) {
+    const auto redate = [server](const backend::slice_range& /*range*/) {
+        return make_redating(nullptr, sql::wrong_clock::redate_finished_jobs.unprepared(
+                                          {.clock = server->clock_argument()}));
+    };
+    const auto remove = [server](const backend::slice_range& /*range*/) {
         return make_slice(
             nullptr, sql::maintenance::prune_finished_jobs.unprepared(
                          {.clock = server->clock_argument(), .max_count = backend::slice_size}));
-    }}};
+    };
+    return {{.run_slice = redate}, {.run_slice = remove}};
 }
 
 /// Claims prune the keys of their queue once a second, but some queues have no claims. This goes

@@ -21,12 +21,14 @@
 #include "postgres/sql/functions/queues/results.hpp"
 #include "postgres/sql/functions/queues/slots.hpp"
 #include "postgres/sql/functions/queues/sweep.hpp"
+#include "postgres/sql/functions/queues/wrong_clock.hpp"
 #include "postgres/sql/functions/rate_limits/rate_limits.hpp"
 #include "postgres/sql/functions/schedules/schedules.hpp"
 #include "postgres/sql/functions/transport/claim.hpp"
 #include "postgres/sql/functions/transport/finish.hpp"
 #include "postgres/sql/functions/transport/low_watermarks.hpp"
 #include "postgres/sql/functions/transport/publish.hpp"
+#include "postgres/sql/functions/transport/wrong_clock.hpp"
 #include "postgres/sql/lock.hpp"
 #include "postgres/sql/migrations/locks.hpp"
 #include "postgres/sql/migrations/logs.hpp"
@@ -97,7 +99,8 @@ const shared_module& queue_schema()
                        functions::keys::statements, functions::leases::statements,
                        functions::low_watermarks::statements, functions::passed_jobs::statements,
                        functions::results::statements, functions::slots::statements,
-                       functions::sweep::statements, sql::functions::interface::jobs::statements},
+                       functions::sweep::statements, functions::wrong_clock::statements,
+                       sql::functions::interface::jobs::statements},
          .encode_renewal = encode_job_renewal});
     return queues;
 }
@@ -149,7 +152,8 @@ shared_module transport_schema(const std::string& prefix)
         {.name = std::string(transport_module_start) + prefix + '_',
          .migrations = sql::migrations::transport::all,
          .functions = {functions::claim::statements, functions::finish::statements,
-                       functions::low_watermarks::statements, functions::publish::statements},
+                       functions::low_watermarks::statements, functions::publish::statements,
+                       functions::wrong_clock::statements},
          .prefix = prefix,
          .encode_renewal = encode_message_renewal});
 }

@@ -10,6 +10,9 @@ CREATE OR REPLACE FUNCTION skein_max_bigint() RETURNS BIGINT LANGUAGE sql IMMUTA
 -- The value of `core::earliest_true_time`: a clock that shows an earlier time has not been set.
 CREATE OR REPLACE FUNCTION skein_earliest_true_time() RETURNS BIGINT LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 1767225600';
 
+-- The value of `core::max_clock_skew`: the seconds by which the clocks of clients may differ.
+CREATE OR REPLACE FUNCTION skein_max_clock_skew() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 300';
+
 -- How many rows one transaction of a bulk operation changes.
 CREATE OR REPLACE FUNCTION skein_slice_size() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 500';
 

@@ -29,7 +29,7 @@ WHERE name = :name AND expires_at > skein_now(:clock);
 WITH moment AS MATERIALIZED (
     SELECT skein_instant(:clock) AS now
 ), renewed AS (
-    UPDATE skein_locks SET expires_at = (SELECT ceil(now + :length) FROM moment)
+    UPDATE skein_locks SET (renewed_at, expires_at) = (SELECT ceil(now), ceil(now + :length) FROM moment)
     WHERE name = ANY (ARRAY(
         SELECT l.name FROM skein_locks l, moment m
         WHERE :follows_step AND l.expires_at > m.now - :look_back AND l.expires_at < m.now + :length

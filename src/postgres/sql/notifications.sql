@@ -30,6 +30,7 @@ SELECT b.bound[1] AS time, b.bound[2] AS id FROM (SELECT greatest(
     CASE WHEN :older_than::bigint IS NOT NULL
         THEN ARRAY[skein_add(skein_now(:clock), -:older_than), 0] END,
     CASE WHEN :keep::bigint IS NOT NULL THEN (SELECT ARRAY[created_at, id] FROM skein_notifications
+        WHERE created_at <= (SELECT skein_now(:clock) + skein_max_clock_skew())
         ORDER BY created_at DESC, id DESC OFFSET :keep LIMIT 1) END) AS bound) AS b
 WHERE b.bound IS NOT NULL;
 

@@ -96,11 +96,19 @@ WHERE name = :name AND is_enabled RETURNING skein_wake('schedules');
 UPDATE skein_schedules SET version = DEFAULT, is_enabled = true
 WHERE name = :name AND NOT is_enabled RETURNING skein_wake('schedules');
 
--- name: find_due(clock: real?, last_tick: int?, refused_count: int?) -> many polled_row
+-- fragment: needs_check
+(floor(tick.now) - :checked_at::bigint BETWEEN 0 AND skein_max_clock_skew()) IS NOT TRUE
+
+-- name: find_due(clock: real?, last_tick: int?, refused_count: int?, checked_at: int?)
+--     -> many polled_row
 -- Returns the schedules that are due, or else one row with the seconds until the next one is.
 --
 -- If the previous tick refused schedules as invalid, it ran at `:last_tick` and refused
 -- `:refused_count` of them. While they are the only ones due by that time, they cause no new tick.
+--
+-- Unless the caller has checked them recently, at `:checked_at`, it also returns the schedules that
+-- are so far ahead that a wrong clock may have computed their time.
+--
 -- The concatenation in the ORDER BY keeps the plan from reading the whole primary key.
 SELECT (s.name IS NOT NULL)::int::bigint AS number,
     CASE WHEN s.name IS NULL THEN tick.due_at - tick.now END AS pause,
@@ -113,8 +121,13 @@ FROM (
                 WHERE is_enabled AND next_at > :last_tick)
             ELSE (SELECT min(next_at) FROM skein_schedules WHERE is_enabled) END AS due_at
 ) AS tick
-LEFT JOIN skein_schedules s
-    ON tick.due_at <= tick.now AND s.is_enabled AND s.next_at <= floor(tick.now)::bigint
+LEFT JOIN LATERAL (
+    SELECT * FROM skein_schedules
+    WHERE (tick.due_at <= tick.now OR {{needs_check}}) AND is_enabled AND next_at <= floor(tick.now)::bigint
+    UNION ALL
+    SELECT * FROM skein_schedules
+    WHERE {{needs_check}} AND is_enabled AND next_at > floor(tick.now)::bigint + skein_max_clock_skew()
+) AS s ON true
 ORDER BY s.name || '';
 
 -- name: fire(clock: real?, names: text[], versions: int[], job_counts: int[], next_times: int[],

@@ -87,4 +87,4 @@ SELECT 0 AS time, id FROM skein_events WHERE topic = :topic ORDER BY id DESC OFF
 --     passed_by_all: bool) -> one (count: int, time: int, id: int)
 -- The columns are those that `make_slice` reads.
 SELECT removed AS count, 0 AS time, last AS id FROM skein_prune_events(:topic, :after, :through,
-    skein_add(skein_now(:clock), -:older_than::bigint), :passed_by_all);
+    skein_add(skein_now(:clock), -:older_than::bigint), :passed_by_all, :clock);

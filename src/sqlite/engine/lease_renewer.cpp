@@ -15,6 +15,7 @@ namespace {
 /// In epoch seconds.
 struct renewal_times {
     double since = 0;
+    double now = 0;
     double new_end = 0;
 };
 
@@ -26,6 +27,7 @@ std::int64_t rounded_up(double time) noexcept
 void renew_job_leases(session& db, const renewal_times& times)
 {
     sql::lapsed_leases::renew_jobs(db, {.first_end = rounded_up(std::floor(times.since)),
+                                        .now = rounded_up(std::floor(times.now)),
                                         .new_end = rounded_up(times.new_end)});
 }
 
@@ -33,6 +35,8 @@ void renew_named_locks(session& db, const renewal_times& times)
 {
     sql::lapsed_leases::renew_locks(
         db, {.since = rounded_up(std::floor(times.since)), .new_end = rounded_up(times.new_end)});
+    sql::lapsed_leases::date_renewed_locks(
+        db, {.now = rounded_up(std::floor(times.now)), .new_end = rounded_up(times.new_end)});
 }
 
 void renew_message_leases(session& db, const renewal_times& times)
@@ -68,6 +72,7 @@ void lease_renewer::renew(const store::schema& target, const runtime::lease_rene
     }
     const double now = runtime::to_epoch(batch.now());
     const renewal_times times{.since = now - renewal.look_back.count(),
+                              .now = now,
                               .new_end = now + duration(runtime::lease_grace::length).count()};
     if (&target == &store::main_schema()) {
         renew_job_leases(file.to_write(target), times);

@@ -298,13 +298,6 @@ void wait_list::set_due_dirty(clock::wall_time now)
     }
 }
 
-void wait_list::set_scheduled_dirty()
-{
-    while (!scheduled_polls_.empty()) {
-        make_dirty(*scheduled_polls_.begin()->second);
-    }
-}
-
 std::optional<clock::wall_time> wait_list::next_due(store::file_tables& tables,
                                                     clock::wall_time now)
 {
@@ -409,7 +402,9 @@ bool poller::poll_or_fail(wait_queue& queue)
 bool poller::poll(wait_queue& queue)
 {
     const clock::wall_time now = clock_.wall_now();
-    const poll_result result = queue.waiters.front()->poll(tables_, now);
+    const poll_result result = queue.origin->needs_correction(tables_, runtime::to_seconds(now))
+                                   ? work_if(true)
+                                   : queue.waiters.front()->poll(tables_, now);
     if (result.what == poll_result::kind::nothing) {
         const auto unserved = waiters_.put_to_sleep(queue, now, result.next_poll);
         runtime::caller_group callers;
@@ -506,7 +501,7 @@ void wait_alarm::notice_clock_step()
     if (std::chrono::abs(offset - clock_offset_) > min_clock_step) {
         // Update this before the queues poll, so that another step meanwhile is noticed next time.
         clock_offset_ = offset;
-        waiters_.set_scheduled_dirty();
+        waiters_.set_all_dirty();
     }
 }
 

@@ -4,6 +4,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/sql/notifications.hpp"
+#include "sqlite/sql/wrong_clock.hpp"
 
 #include <utility>
 
@@ -57,6 +58,9 @@ backend::bulk_operation prune_notifications(core::retention_limits limits)
 {
     backend::bulk_operation steps;
     if (limits.older_than) {
+        steps.push_back(make_redating([](session& db, std::int64_t now, std::int64_t limit) {
+            return sql::wrong_clock::redate_notifications(db, {.now = now, .limit = limit});
+        }));
         steps.push_back(
             make_removal([age = *limits.older_than](engine::batch& batch, std::int64_t limit) {
                 const std::int64_t before =

@@ -234,9 +234,9 @@ namespace {
 backend::bulk_step removal_by_age(log_handle topic, std::int64_t age)
 {
     return make_removal([topic = std::move(topic), age](engine::batch& batch, std::int64_t limit) {
-        const std::int64_t before =
-            core::saturating_subtract(runtime::to_seconds(batch.now()), age);
-        return store::trim_older(batch.tables(), topic->id.name, before, limit);
+        const std::int64_t now = runtime::to_seconds(batch.now());
+        const std::int64_t before = core::saturating_subtract(now, age);
+        return store::trim_older(batch.tables(), topic->id.name, before, limit, now);
     });
 }
 

@@ -7,6 +7,9 @@
 -- The value of `core::earliest_true_time`: a clock that shows an earlier time has not been set.
 .parameter set :EARLIEST_TRUE_TIME 1767225600
 
+-- The value of `core::max_clock_skew`: the seconds by which the clocks of clients may differ.
+.parameter set :MAX_CLOCK_SKEW 300
+
 -- The due time of a job that awaits its turn: before the year 1, so that every program takes it.
 .parameter set :AWAITING_TURN -62135596801
 

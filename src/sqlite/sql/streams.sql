@@ -58,10 +58,28 @@ SELECT min(offset) FROM _honker_stream_consumers WHERE topic = :topic;
 -- The last event that is not among the `kept` newest. The cost grows with `kept`.
 SELECT offset FROM _honker_stream WHERE topic = :topic ORDER BY offset DESC LIMIT 1 OFFSET :kept;
 
--- name: scan_ages(topic: text, created_before: int, limit: int)
---     -> many (offset: int, is_older: bool)
-SELECT offset, created_at < :created_before AS is_older FROM _honker_stream WHERE topic = :topic
-ORDER BY offset LIMIT :limit;
+-- An earlier time was stored before the clock was set.
+-- fragment: first_true_time
+iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
+
+-- name: scan_ages(topic: text, created_before: int, now: int, limit: int)
+--     -> many (offset: int, has_true_time: bool, is_older: bool)
+SELECT offset, created_at BETWEEN {{first_true_time}} AND :now + :MAX_CLOCK_SKEW AS has_true_time,
+    created_at < :created_before AS is_older
+FROM _honker_stream WHERE topic = :topic ORDER BY offset LIMIT :limit;
+
+-- name: is_followed_by_older(topic: text, offset: int, created_before: int, now: int) -> exists
+-- Any number of events with wrong times may follow, so this checks only those at doubling
+-- distances, and the last.
+WITH RECURSIVE samples (distance) AS (
+    SELECT 1 UNION ALL SELECT distance * 2 FROM samples WHERE distance < 1 << 40)
+SELECT 1 FROM samples
+WHERE coalesce(
+        (SELECT created_at FROM _honker_stream WHERE topic = :topic AND offset >= :offset + distance
+            ORDER BY offset LIMIT 1),
+        (SELECT created_at FROM _honker_stream WHERE topic = :topic ORDER BY offset DESC LIMIT 1))
+    BETWEEN {{first_true_time}} AND :created_before - 1
+LIMIT 1;
 
 -- name: delete_through(topic: text, offset: int, limit: int)
 DELETE FROM _honker_stream WHERE offset IN (

@@ -3,7 +3,8 @@
 -- name: write_worker(id: text, description: text, started_at: int, now: int)
 INSERT INTO _skein_workers (id, description, started_at, reported_at)
 VALUES (:id, :description, :started_at, :now)
-ON CONFLICT (id) DO UPDATE SET description = excluded.description, reported_at = :now;
+ON CONFLICT (id) DO UPDATE SET description = excluded.description, reported_at = :now,
+    started_at = iif(abs(started_at - :started_at) > :MAX_CLOCK_SKEW, :started_at, started_at);
 
 -- name: remove_worker(id: text)
 DELETE FROM _skein_workers WHERE id = :id;
@@ -19,6 +20,14 @@ ON CONFLICT (is_transport, name) DO UPDATE SET reported_at = :now,
 -- name: write_error(transport: text, seq: int, error: text, expires_at: int)
 REPLACE INTO _skein_message_errors (transport, seq, error, expires_at)
 VALUES (:transport, :seq, :error, :expires_at);
+
+-- name: redate_workers(now: int)
+-- A worker that died before the clock was set back would otherwise seem alive until its time comes.
+UPDATE _skein_workers SET reported_at = :now WHERE reported_at > :now + :MAX_CLOCK_SKEW;
+
+-- name: redate_totals(now: int)
+UPDATE _skein_work_totals SET reported_at = :now
+WHERE :now >= :EARLIEST_TRUE_TIME AND reported_at < :EARLIEST_TRUE_TIME;
 
 -- name: prune_workers(before: int)
 DELETE FROM _skein_workers WHERE reported_at < :before;

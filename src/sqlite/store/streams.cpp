@@ -8,6 +8,35 @@
 
 namespace skein::sqlite::store {
 
+namespace {
+
+/// The offset up to which the first `limit` events of a topic were created `before`. An event whose
+/// time is wrong is as old as the next one whose time is true.
+std::optional<std::int64_t> last_older_event(session& db, std::string_view topic,
+                                             std::int64_t before, std::int64_t limit,
+                                             std::int64_t now)
+{
+    std::optional<std::int64_t> last_older;
+    std::optional<std::int64_t> last_read;
+    auto rows = sql::streams::scan_ages.open(
+        db, {.topic = topic, .created_before = before, .now = now, .limit = limit});
+    while (const auto row = rows.next()) {
+        if (row->has_true_time && !row->is_older) {
+            return last_older;
+        }
+        last_read = row->offset;
+        last_older = row->has_true_time ? last_read : last_older;
+    }
+    if (last_read != last_older &&
+        sql::streams::is_followed_by_older(
+            db, {.topic = topic, .offset = *last_read, .created_before = before, .now = now})) {
+        return last_read;
+    }
+    return last_older;
+}
+
+} // namespace
+
 event_page select_events(session& db, const sql::streams::select_since_parameters& selection,
                          std::int64_t limit)
 {
@@ -50,16 +79,10 @@ std::optional<std::int64_t> saved_offset(session& db, std::string_view consumer,
 }
 
 std::int64_t trim_older(session& db, std::string_view topic, std::int64_t created_before,
-                        std::int64_t limit)
+                        std::int64_t limit, std::int64_t now)
 {
-    std::optional<std::int64_t> last;
-    {
-        auto rows = sql::streams::scan_ages.open(
-            db, {.topic = topic, .created_before = created_before, .limit = limit});
-        for (auto row = rows.next(); row && row->is_older; row = rows.next()) {
-            last = row->offset;
-        }
-    }
+    const std::optional<std::int64_t> last =
+        last_older_event(db, topic, created_before, limit, now);
     if (!last) {
         return 0;
     }

@@ -32,10 +32,10 @@ struct event_page {
 [[nodiscard]] std::optional<std::int64_t> saved_offset(session& db, std::string_view consumer,
                                                        std::string_view topic);
 
-/// Removes the events that were created before this time, up to the first that was not. Older ones
-/// may follow that event if the clock was set back.
+/// Removes the events that were created before this time, up to the first that was not. An event
+/// that is dated in the future, or before the clock was set, is removed with a later one.
 std::int64_t trim_older(session& db, std::string_view topic, std::int64_t created_before,
-                        std::int64_t limit);
+                        std::int64_t limit, std::int64_t now);
 
 /// Removes the events that all consumers have passed. Without consumers it removes none, since a
 /// consumer may be added later.

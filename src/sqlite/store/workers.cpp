@@ -29,6 +29,8 @@ void write_report(session& db, const core::worker_report& report, std::int64_t n
                                        .error = error.text,
                                        .expires_at = core::saturating_add(now, error.retention)});
     }
+    sql::workers::redate_workers(db, {.now = now});
+    sql::workers::redate_totals(db, {.now = now});
     sql::workers::prune_workers(db, {.before = now - core::worker_retention});
     sql::workers::prune_totals(db, {.before = now - core::totals_retention});
     sql::workers::prune_errors(db, {.now = now});

@@ -205,8 +205,8 @@ TEST_P(StreamFlatness, DoesNotGrowWithWhatIsThere)
         });
         all.count("last_but",
                   [&] { return sql::streams::last_but(db, {.topic = "t", .kept = 10}); });
-        all.count("trim_older nothing", [&] { return trim_older(db, "t", -300'000, 10); });
-        all.count("trim_older", [&] { return trim_older(db, "t", now, 10); });
+        all.count("trim_older nothing", [&] { return trim_older(db, "t", -300'000, 10, now); });
+        all.count("trim_older", [&] { return trim_older(db, "t", now, 10, now); });
         all.count("trim_through", [&] {
             return sql::streams::delete_through(db, {.topic = "t", .offset = offset, .limit = 10});
         });

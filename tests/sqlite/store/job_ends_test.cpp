@@ -78,8 +78,8 @@ TEST_F(JobResults, PruningByCountKeepsTheLatestSaves)
     }
     const auto keep = [&](std::int64_t kept, std::int64_t max_count) {
         return client_.write([&] {
-            return results_sql::prune_results_beyond(client_.db(),
-                                                     {.keep = kept, .limit = max_count});
+            return results_sql::prune_results_beyond(
+                client_.db(), {.keep = kept, .now = 1'000'000, .limit = max_count});
         });
     };
     EXPECT_EQ(keep(10, all), 0);

@@ -247,7 +247,8 @@ private:
         save(4, 0);
         count("keep newest results", [&] {
             return client_.write([&] {
-                return results_sql::prune_results_beyond(client_.db(), {.keep = 1, .limit = 1});
+                return results_sql::prune_results_beyond(client_.db(),
+                                                         {.keep = 1, .now = 1'000'000, .limit = 1});
             });
         });
     }

@@ -56,7 +56,7 @@ protected:
                             std::int64_t max_count = all)
     {
         return tables_.write(
-            [&] { return skein::sqlite::store::trim_older(db_, topic, before, max_count); });
+            [&] { return skein::sqlite::store::trim_older(db_, topic, before, max_count, now); });
     }
 
     std::vector<std::int64_t> offsets(std::string_view topic, std::int64_t since = 0,

@@ -33,13 +33,16 @@ SELECT skein_remove_dead_letters(ARRAY(
 -- name: last_dead_letter(queue: text, clock: real?, older_than: int?, keep: int?)
 --     -> one (time: int, id: int?)
 -- Returns the upper bound of a bulk operation, as a time and an id. It covers the dead letters that
--- are older than `:older_than` seconds or not among the newest `:keep`; without either, all.
+-- are older than `:older_than` seconds or not among the newest `:keep`; without either, all. Those
+-- that a wrong clock has dated in the future do not count among the newest.
 SELECT bound.key[1] AS time, bound.key[2] AS id FROM (SELECT greatest(
     CASE WHEN :older_than::bigint IS NOT NULL
         THEN ARRAY[skein_add(skein_now(:clock), -:older_than), 0] END,
     CASE WHEN :older_than IS NULL OR :keep::bigint IS NOT NULL THEN (
         SELECT ARRAY[j.ended_at, j.id] FROM skein_jobs j
-        WHERE j.queue = :queue AND j.state = skein_dead()
+        WHERE j.queue = :queue AND j.state = skein_dead() AND j.ended_at <= (
+            SELECT CASE WHEN :keep IS NULL THEN skein_max_bigint()
+                ELSE skein_now(:clock) + skein_max_clock_skew() END)
         ORDER BY j.ended_at DESC, j.id DESC OFFSET coalesce(:keep, 0) LIMIT 1) END
 ) AS key) AS bound;
 

@@ -6,8 +6,11 @@ SELECT skein_save_results(skein_now(:clock), ARRAY[:id::bigint], ARRAY[:result::
     ARRAY[:ttl::bigint]), skein_wake('results');
 
 -- name: get(id: int, clock: real?) -> one text
+-- A result does not expire by a time from before the clock was set.
 SELECT result FROM skein_job_results
-WHERE id = :id AND (expires_at IS NULL OR expires_at > skein_now(:clock));
+WHERE id = :id AND (expires_at IS NULL OR expires_at > skein_now(:clock)
+    OR created_at < expires_at AND expires_at < skein_earliest_true_time()
+        AND skein_now(:clock) >= skein_earliest_true_time());
 
 -- name: find_end(clock: real?, id: int)
 --     -> one (number: int, pause: real?, outcome: int?, result: text?, last_error: text?,
@@ -25,7 +28,7 @@ ORDER BY number DESC;
 
 -- name: prune_slice(clock: real?, older_than: int?, keep: int?, limit: int) -> one int
 -- Removes results that have expired, are older than `:older_than` seconds, or are not among the
--- newest `:keep`. Returns how many it has removed.
+-- newest `:keep`, not counting those that are dated in the future. Returns how many it has removed.
 WITH removed AS (
     DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
         SELECT id FROM (
@@ -40,7 +43,8 @@ WITH removed AS (
         SELECT id FROM (
             SELECT id FROM skein_job_results
             WHERE :keep::bigint IS NOT NULL AND created_at IS NOT NULL AND (created_at, id) <= (
-                SELECT created_at, id FROM skein_job_results WHERE created_at IS NOT NULL
+                SELECT created_at, id FROM skein_job_results
+                WHERE created_at <= (SELECT skein_now(:clock) + skein_max_clock_skew())
                 ORDER BY created_at DESC, id DESC OFFSET :keep LIMIT 1)
             ORDER BY created_at, id LIMIT :limit FOR UPDATE SKIP LOCKED) AS too_many
         LIMIT :limit))

@@ -7,6 +7,7 @@
 #include "sqlite/operations/queue/job_info.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/operations/transport/events.hpp"
+#include "sqlite/sql/wrong_clock.hpp"
 
 #include <utility>
 
@@ -158,7 +159,16 @@ backend::bulk_operation file_queue::remove_dead_letters(core::dead_letter_filter
         remove_in(owner, batch, id);
         ++slice.count;
     };
-    return {for_dead_jobs(self(), std::move(filter), limits, action)};
+    const auto redate = [queue = name()](session& db, std::int64_t now, std::int64_t limit) {
+        return sql::wrong_clock::redate_dead_letters(db,
+                                                     {.queue = queue, .now = now, .limit = limit});
+    };
+    backend::bulk_operation steps;
+    if (limits.older_than || limits.keep) {
+        steps.push_back(make_redating(redate));
+    }
+    steps.push_back(for_dead_jobs(self(), std::move(filter), limits, action));
+    return steps;
 } // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
 
 } // namespace skein::sqlite::operations

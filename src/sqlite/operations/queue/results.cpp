@@ -6,6 +6,7 @@
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/job_info.hpp"
+#include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/queue/results.hpp"
 #include "sqlite/store/queue/sweep.hpp"
 
@@ -208,6 +209,9 @@ backend::bulk_operation file_results::prune(std::optional<std::int64_t> older_th
                                             std::optional<std::int64_t> keep) const
 {
     backend::bulk_operation steps;
+    steps.push_back(make_redating([](session& db, std::int64_t now, std::int64_t limit) {
+        return sql::wrong_clock::redate_results(db, {.now = now, .limit = limit});
+    }));
     if (older_than) {
         steps.push_back(make_removal([age = *older_than](engine::batch& batch, std::int64_t limit) {
             return store::prune_old_job_results(batch.tables(), age, limit,
@@ -216,8 +220,9 @@ backend::bulk_operation file_results::prune(std::optional<std::int64_t> older_th
     }
     if (keep) {
         steps.push_back(make_removal([kept = *keep](engine::batch& batch, std::int64_t limit) {
-            return sql::queue::results::prune_results_beyond(batch.tables(),
-                                                             {.keep = kept, .limit = limit});
+            return sql::queue::results::prune_results_beyond(
+                batch.tables(),
+                {.keep = kept, .now = runtime::to_seconds(batch.now()), .limit = limit});
         }));
     }
     steps.push_back(make_removal([](engine::batch& batch, std::int64_t limit) {

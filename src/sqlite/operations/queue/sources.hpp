@@ -47,6 +47,8 @@ public:
 
     std::optional<clock::wall_time> next_due(store::file_tables& file,
                                              clock::wall_time since) override;
+    bool has_wrong_times(store::file_tables& file, std::int64_t now) override;
+    void correct_times(engine::batch& batch) override;
 };
 
 // Each of these returns the engine's one instance, and creates it if necessary.

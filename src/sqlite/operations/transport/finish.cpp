@@ -66,7 +66,7 @@ bool run(engine::batch& batch, const held_message& claim, const message_action& 
     case action_kind::snooze:
         return store::nack_message(db, claim.fence, action.seconds, now);
     case action_kind::extend:
-        return store::extend_message(db, claim.fence, now + action.seconds);
+        return store::extend_message(db, claim.fence, now + action.seconds, now);
     case action_kind::fail:
         break;
     }

@@ -59,6 +59,10 @@ SELECT id, died_at AS time FROM _honker_dead WHERE queue = :queue;
 -- Dead jobs whose time of death is infinite or not a number. They count as the newest.
 SELECT count(*) FROM _honker_dead WHERE queue = :queue AND died_at >= :MAX_INTEGER;
 
+-- name: count_future(queue: text, now: int) -> one int
+SELECT count(*) FROM _honker_dead
+WHERE queue = :queue AND died_at > :now + :MAX_CLOCK_SKEW AND died_at < :MAX_INTEGER;
+
 -- name: find_nth_newest(queue: text, offset: int) -> one (id: int, died_at: time)
 SELECT id, died_at FROM _honker_dead WHERE queue = :queue AND died_at < :MAX_INTEGER
 ORDER BY died_at DESC, id DESC LIMIT 1 OFFSET :offset;

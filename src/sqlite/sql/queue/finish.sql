@@ -52,7 +52,9 @@ FROM _honker_live WHERE {{fence_may_end_job}};
 DELETE FROM _honker_live WHERE id = :id;
 
 -- name: extend(id: int, worker: text, attempt: int?, now: int, lease_end: int)
-UPDATE _honker_live SET claim_expires_at = :lease_end WHERE {{fence_holds}};
+-- After the clock was set back, the claim must not seem to lie in the future; see wrong_clock.sql.
+UPDATE _honker_live SET claim_expires_at = :lease_end, claimed_at = min(claimed_at, :now)
+WHERE {{fence_holds}};
 
 -- name: release(id: int, worker: text, attempt: int?, now: int)
 UPDATE _honker_live
@@ -106,8 +108,8 @@ SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL, run_at = :run_
 WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing'
     AND attempts < max_attempts AND id IN :ids;
 
--- name: extend_set(worker: text, attempt: int?, lease_end: int, ids: int[])
-UPDATE _honker_live SET claim_expires_at = :lease_end
+-- name: extend_set(worker: text, attempt: int?, now: int, lease_end: int, ids: int[])
+UPDATE _honker_live SET claim_expires_at = :lease_end, claimed_at = min(claimed_at, :now)
 WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing' AND id IN :ids;
 
 -- name: ack_json_list(list: text, worker: text, now: int)

@@ -1,6 +1,10 @@
 -- What remains of a job after it has ended: its result, a copy if its queue keeps finished jobs, or
 -- a record that it was removed. Times are epoch seconds. A negative :limit means no limit.
 
+-- An earlier time was stored before the clock was set, and ends nothing; see wrong_clock.sql.
+-- fragment: first_true_time
+iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
+
 -- ---- Results -----------------------------------------------------------------------------------
 
 -- name: save_result(id: int, value: text, now: int, expires_at: int?)
@@ -10,12 +14,19 @@ ON CONFLICT (job_id) DO UPDATE SET value = excluded.value, expires_at = excluded
 
 -- name: find_result(id: int, now: int) -> one (value: text?, type: text)
 SELECT value, typeof(value) AS type FROM _honker_results
-WHERE job_id = :id AND (expires_at IS NULL OR expires_at > :now);
+WHERE job_id = :id AND (expires_at IS NULL OR expires_at > :now
+    OR (created_at < expires_at AND expires_at < {{first_true_time}}));
 
 -- name: prune_expired_results(now: int, limit: int)
 DELETE FROM _honker_results
 WHERE job_id IN (
     SELECT job_id FROM _honker_results WHERE expires_at <= :now ORDER BY expires_at LIMIT :limit);
+
+-- name: prune_truly_expired_results like prune_expired_results
+DELETE FROM _honker_results
+WHERE job_id IN (
+    SELECT job_id FROM _honker_results WHERE expires_at BETWEEN {{first_true_time}} AND :now
+    ORDER BY expires_at LIMIT :limit);
 
 -- name: prune_results_before(saved_before: int, limit: int)
 DELETE FROM _honker_results
@@ -23,10 +34,11 @@ WHERE job_id IN (
     SELECT job_id FROM _honker_results WHERE created_at < :saved_before
     ORDER BY created_at LIMIT :limit);
 
--- name: prune_results_beyond(keep: int, limit: int)
+-- name: prune_results_beyond(keep: int, now: int, limit: int)
+-- Results that a wrong clock has dated in the future must not take the places of the newest.
 DELETE FROM _honker_results
 WHERE job_id IN (
-    SELECT job_id FROM _honker_results
+    SELECT job_id FROM _honker_results WHERE created_at <= :now + :MAX_CLOCK_SKEW
     ORDER BY created_at DESC, job_id DESC LIMIT :limit OFFSET :keep);
 
 -- ---- Finished jobs -----------------------------------------------------------------------------
@@ -68,7 +80,8 @@ DELETE FROM _skein_finished_jobs WHERE id = :id;
 -- name: prune_finished(now: int, limit: int)
 DELETE FROM _skein_finished_jobs
 WHERE id IN (
-    SELECT id FROM _skein_finished_jobs WHERE kept_until <= :now ORDER BY kept_until LIMIT :limit);
+    SELECT id FROM _skein_finished_jobs WHERE kept_until BETWEEN {{first_true_time}} AND :now
+    ORDER BY kept_until LIMIT :limit);
 
 -- ---- Removed jobs ------------------------------------------------------------------------------
 -- _skein_removed_jobs says nothing about ids below its smallest.

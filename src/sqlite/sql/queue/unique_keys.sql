@@ -13,12 +13,16 @@
 -- fragment: has_live_job
 EXISTS (SELECT 1 FROM _honker_live WHERE id = _skein_unique_jobs.id)
 
+-- A period that begins in the future was stored by a wrong clock, and would swallow jobs until then.
+-- fragment: is_in_period
+(ends_at > :now AND (taken_at > :now + :MAX_CLOCK_SKEW) IS NOT TRUE)
+
 -- name: find_holder(queue: text, key: text, now: int) -> one int
 -- The latest job of a key holds it during the key's period and while it is unclaimed. With
 -- while_running, it also holds the key while it is leased or can be claimed again.
 SELECT id FROM _skein_unique_jobs
 WHERE queue = :queue AND key = :key
-    AND (ends_at > :now OR EXISTS (
+    AND ({{is_in_period}} OR EXISTS (
         SELECT 1 FROM _honker_live AS live
         WHERE live.id = _skein_unique_jobs.id AND live.queue = :queue
             AND ({{is_unclaimed}} OR (while_running AND (
@@ -37,11 +41,13 @@ SELECT id, queue, key FROM _skein_unique_jobs
 WHERE queue = :queue AND key = :key AND {{has_live_job}}
 ON CONFLICT DO NOTHING;
 
--- name: acquire(queue: text, key: text, id: int, while_running: bool, ends_at: int?)
-INSERT INTO _skein_unique_jobs (queue, key, id, while_running, ends_at)
-VALUES (:queue, :key, :id, :while_running, :ends_at)
+-- name: acquire(queue: text, key: text, id: int, while_running: bool, now: int,
+--     ends_at: int?)
+INSERT INTO _skein_unique_jobs (queue, key, id, while_running, taken_at, ends_at)
+VALUES (:queue, :key, :id, :while_running, :now, :ends_at)
 ON CONFLICT (queue, key) DO UPDATE
-SET id = excluded.id, while_running = excluded.while_running, ends_at = excluded.ends_at;
+SET id = excluded.id, while_running = excluded.while_running, taken_at = excluded.taken_at,
+    ends_at = excluded.ends_at;
 
 -- name: find_dead_job_key(id: int) -> one (key: text, while_running: bool)
 SELECT key, while_running FROM _skein_unique_letters WHERE id = :id;

@@ -32,6 +32,15 @@ SELECT {{shared_columns}} FROM _honker_scheduler_tasks WHERE next_fire_at <= :no
 UNION ALL
 SELECT {{own_columns}} FROM _skein_schedules WHERE next_fire_at <= :now AND enabled;
 
+-- name: list_outside(first: int, last: int) -> many stored_row
+-- The schedules, enabled or not, whose next occurrence lies outside these times. Other programs
+-- store huge times for schedules that never fire, and those are left out.
+SELECT {{shared_columns}} FROM _honker_scheduler_tasks
+WHERE next_fire_at NOT BETWEEN :first AND :last AND next_fire_at < :HELD_UNTIL
+UNION ALL
+SELECT {{own_columns}} FROM _skein_schedules
+WHERE next_fire_at NOT BETWEEN :first AND :last AND next_fire_at < :HELD_UNTIL;
+
 -- name: count_due(now: int) -> one int
 SELECT (SELECT count(*) FROM _honker_scheduler_tasks WHERE enabled AND next_fire_at <= :now)
     + (SELECT count(*) FROM _skein_schedules WHERE enabled AND next_fire_at <= :now);

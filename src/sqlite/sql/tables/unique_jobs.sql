@@ -2,13 +2,14 @@
 
 -- The latest job of each key. Whether it still holds the key follows from the job's row and the
 -- clock, so claiming and finishing write nothing here. A row is removed with its job, but not
--- before ends_at, the end of the key's period.
+-- before ends_at, the end of the key's period. That period began at taken_at.
 CREATE TABLE IF NOT EXISTS _skein_unique_jobs (
     queue TEXT NOT NULL,
     key TEXT NOT NULL,
     id INTEGER NOT NULL,
     while_running INTEGER NOT NULL,
     ends_at INTEGER,
+    taken_at INTEGER,
     PRIMARY KEY (queue, key)
 ) WITHOUT ROWID;
 

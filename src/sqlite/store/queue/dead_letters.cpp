@@ -194,8 +194,14 @@ std::optional<time_cursor> newest_dead_job_but(session& db, std::string_view que
 time_cursor last_dead_job_to_prune(session& db, std::string_view queue,
                                    const core::retention_limits& limits, std::int64_t now)
 {
-    const time_cursor by_count =
-        newest_dead_job_but(db, queue, limits.keep.value_or(0)).value_or(time_cursor());
+    // Those that a wrong clock has dated in the future must not take the places of the newest.
+    const std::int64_t kept =
+        limits.keep
+            ? core::saturating_add(
+                  *limits.keep,
+                  dead_letters_sql::count_future(db, {.queue = queue, .now = now}).value_or(0))
+            : 0;
+    const time_cursor by_count = newest_dead_job_but(db, queue, kept).value_or(time_cursor());
     if (!limits.older_than) {
         return by_count;
     }

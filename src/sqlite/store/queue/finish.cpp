@@ -241,6 +241,7 @@ bool extend_jobs(session& db, job_fence_set fences, std::int64_t seconds, std::i
     return change_all(db, fences, [&](const core::job_fence& first, array_of<std::int64_t> ids) {
         return finish_sql::extend_set(db, {.worker = first.worker_id,
                                            .attempt = first.attempts,
+                                           .now = now,
                                            .lease_end = core::saturating_add(now, seconds),
                                            .ids = ids});
     });

@@ -61,7 +61,7 @@ void save_job_result_and_prune(session& db, std::int64_t job_id, std::string_vie
                                std::int64_t ttl, std::int64_t now)
 {
     save_job_result(db, job_id, value, ttl, now);
-    results_sql::prune_expired_results(db, {.now = now, .limit = 2});
+    results_sql::prune_truly_expired_results(db, {.now = now, .limit = 2});
 }
 
 std::optional<std::string> find_job_result(session& db, std::int64_t job_id, std::int64_t now)

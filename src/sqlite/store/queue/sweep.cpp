@@ -1,7 +1,9 @@
 #include "sqlite/store/queue/sweep.hpp"
 
+#include "core/true_time.hpp"
 #include "sqlite/sql/queue/claim.hpp"
 #include "sqlite/sql/queue/settings.hpp"
+#include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/slices.hpp"
 
@@ -28,6 +30,14 @@ swept_job swept_job_of(const Row& row, std::string_view lapse_error) noexcept
             .lapsed_attempt = row.lapsed_attempt};
 }
 
+/// Begins the lifetime of an expired job again if it was created before the clock was set. Returns
+/// whether it has done so.
+bool restart_lifetime(session& db, std::int64_t id, std::int64_t now)
+{
+    return now >= core::earliest_true_time &&
+           sql::wrong_clock::restart_lifetime(db, {.id = id, .now = now}) == 1;
+}
+
 /// Moves those of `jobs` that have this error.
 void dead_letter_with_error(session& db, std::span<const swept_job> jobs, std::string_view error,
                             std::int64_t now)
@@ -42,20 +52,24 @@ void dead_letter_with_error(session& db, std::span<const swept_job> jobs, std::s
     dead_letter_jobs(db, ids, error, now);
 }
 
-/// Dead-letters the jobs that `select` finds, and appends them to `swept`. Returns how many.
+/// Dead-letters the jobs that `select` finds, and appends them to `swept`. Returns how many it
+/// has found, including those whose lifetime begins again instead.
 std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expired)& select,
                                   const job_sweep& sweep, std::int64_t now, std::int64_t limit,
                                   std::vector<swept_job>& swept)
 {
     // Read all jobs before moving any: moving them changes the index that the statement scans.
     const std::size_t first = swept.size();
-    for (const auto& row : select(db, {.queue = sweep.queue, .now = now, .limit = limit})) {
-        swept.push_back(swept_job_of(row, sweep.lapse_error));
+    const auto rows = select(db, {.queue = sweep.queue, .now = now, .limit = limit});
+    for (const auto& row : rows) {
+        if (!row.has_expired || !restart_lifetime(db, row.id, now)) {
+            swept.push_back(swept_job_of(row, sweep.lapse_error));
+        }
     }
     const auto jobs = std::span<const swept_job>(swept).subspan(first);
     dead_letter_with_error(db, jobs, core::expired_error, now);
     dead_letter_with_error(db, jobs, sweep.lapse_error, now);
-    return std::ssize(jobs);
+    return std::ssize(rows);
 }
 
 } // namespace
@@ -118,7 +132,7 @@ std::optional<swept_job_in_queue> sweep_job(session& db, std::int64_t id,
                                             std::string_view lapse_error, std::int64_t now)
 {
     auto row = claim_sql::select_if_dead(db, {.id = id, .now = now});
-    if (!row) {
+    if (!row || (row->has_expired && restart_lifetime(db, id, now))) {
         return std::nullopt;
     }
     const swept_job job = swept_job_of(*row, lapse_error);

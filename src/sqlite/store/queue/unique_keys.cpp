@@ -34,6 +34,7 @@ void acquire_unique_key(session& db, std::string_view queue, std::int64_t id,
                                   .key = unique.key,
                                   .id = id,
                                   .while_running = unique.while_running,
+                                  .now = now,
                                   .ends_at = ends_at});
 }
 

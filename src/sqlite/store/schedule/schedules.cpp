@@ -2,6 +2,8 @@
 
 #include "core/cron_expression.hpp"
 #include "core/error.hpp"
+#include "core/saturating.hpp"
+#include "core/true_time.hpp"
 #include "sqlite/sql/schedule/jobs.hpp"
 #include "sqlite/sql/schedule/read.hpp"
 #include "sqlite/sql/schedule/write.hpp"
@@ -284,6 +286,21 @@ std::vector<schedule_row> list_due_schedules(session& db, std::int64_t time)
     std::ranges::sort(due, {},
                       [](const schedule_row& row) { return std::tie(row.stored.name, row.table); });
     return due;
+}
+
+std::vector<schedule_row> list_corrected_schedules(session& db, std::int64_t now)
+{
+    std::vector<schedule_row> corrected;
+    auto rows = sql::schedule::read::list_outside.open(
+        db, {.first = std::min(now, core::earliest_true_time),
+             .last = core::saturating_add(now, core::max_clock_skew)});
+    while (auto stored = rows.next()) {
+        schedule_row row = read_whole_schedule(db, *std::move(stored));
+        if (core::correct_next_occurrence(row.stored, row.grammar(), now)) {
+            corrected.push_back(std::move(row));
+        }
+    }
+    return corrected;
 }
 
 } // namespace skein::sqlite::store

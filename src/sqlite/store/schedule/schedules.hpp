@@ -28,6 +28,12 @@ struct schedule_row {
     std::int64_t rowid = 0;
     schedule_table table = schedule_table::shared;
     core::schedule stored;
+
+    [[nodiscard]] core::cron_grammar grammar() const noexcept
+    {
+        return table == schedule_table::shared ? core::cron_grammar::shared
+                                               : core::cron_grammar::extended;
+    }
 };
 
 struct schedule_page {
@@ -73,5 +79,8 @@ bool resume_schedule(session& db, std::string_view name);
 
 /// The enabled schedules that are due at `time`, by name.
 [[nodiscard]] std::vector<schedule_row> list_due_schedules(session& db, std::int64_t time);
+
+/// The schedules that `core::correct_next_occurrence` changes, with that change. Only reads.
+[[nodiscard]] std::vector<schedule_row> list_corrected_schedules(session& db, std::int64_t now);
 
 } // namespace skein::sqlite::store

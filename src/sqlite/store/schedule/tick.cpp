@@ -98,11 +98,7 @@ void enqueue_occurrences(session& db, core::schedule& schedule,
 core::due_occurrences occurrences_of(const schedule_row& row, std::int64_t due_at)
 {
     core::require_max_attempts(row.stored.max_attempts);
-    return core::find_due_occurrences(row.stored,
-                                      row.table == schedule_table::shared
-                                          ? core::cron_grammar::shared
-                                          : core::cron_grammar::extended,
-                                      due_at);
+    return core::find_due_occurrences(row.stored, row.grammar(), due_at);
 }
 
 void advance_schedule(session& db, const schedule_row& row)
@@ -155,6 +151,13 @@ tick_outcome tick_schedules(session& db, std::int64_t due_at, std::int64_t now)
         fire_schedule(db, row, due, now, outcome.fires);
     }
     return outcome;
+}
+
+void correct_schedules(session& db, std::int64_t now)
+{
+    for (const schedule_row& row : list_corrected_schedules(db, now)) {
+        advance_schedule(db, row);
+    }
 }
 
 void require_no_refusal(const tick_outcome& outcome)

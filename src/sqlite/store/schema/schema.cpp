@@ -7,6 +7,7 @@
 #include "sqlite/sql/tables/job_ends.hpp"
 #include "sqlite/sql/tables/job_notes.hpp"
 #include "sqlite/sql/tables/jobs.hpp"
+#include "sqlite/sql/tables/lock_renewals.hpp"
 #include "sqlite/sql/tables/locks.hpp"
 #include "sqlite/sql/tables/message_letters.hpp"
 #include "sqlite/sql/tables/message_notes.hpp"
@@ -49,6 +50,7 @@ const schema& main_schema()
                                              {table_sql::notifications::statements},
                                              script_of(notification_headers),
                                              {table_sql::locks::statements},
+                                             {table_sql::lock_renewals::statements},
                                              {table_sql::rate_limits::statements},
                                              {table_sql::schedules::statements},
                                              {table_sql::workers::statements}}};

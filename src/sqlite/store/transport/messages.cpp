@@ -18,6 +18,21 @@ namespace {
 
 namespace message_sql = sql::transport::messages;
 
+/// Extends a lease, or turns it into a park. Returns false if the fence does not hold.
+bool relock_message(session& db, const core::message_fence& fence, std::string_view locked_by,
+                    double end, double now)
+{
+    const bool is_held = message_sql::relock(db, {.seq = fence.seq,
+                                                  .group_id = fence.group_id,
+                                                  .locked_by = fence.locked_by,
+                                                  .new_locked_by = locked_by,
+                                                  .expires_at = end}) == 1;
+    if (is_held) {
+        sql::transport::groups::date_block(db, {.group_id = fence.group_id, .now = now});
+    }
+    return is_held;
+}
+
 } // namespace
 
 void publish_messages(session& db, std::span<const new_message> messages)
@@ -133,24 +148,16 @@ void forget_message_attempt(session& db, const core::message_fence& fence)
 bool nack_message(session& db, const core::message_fence& fence, double delay, double now)
 {
     if (delay > 0) {
-        return message_sql::relock(db, {.seq = fence.seq,
-                                        .group_id = fence.group_id,
-                                        .locked_by = fence.locked_by,
-                                        .new_locked_by = core::parked_marker,
-                                        .expires_at = now + delay}) == 1;
+        return relock_message(db, fence, core::parked_marker, now + delay, now);
     }
     const int released = message_sql::release(
         db, {.seq = fence.seq, .group_id = fence.group_id, .locked_by = fence.locked_by});
     return released == 1;
 }
 
-bool extend_message(session& db, const core::message_fence& fence, double end)
+bool extend_message(session& db, const core::message_fence& fence, double end, double now)
 {
-    return message_sql::relock(db, {.seq = fence.seq,
-                                    .group_id = fence.group_id,
-                                    .locked_by = fence.locked_by,
-                                    .new_locked_by = fence.locked_by,
-                                    .expires_at = end}) == 1;
+    return relock_message(db, fence, fence.locked_by, end, now);
 }
 
 bool unpark_group(session& db, std::string_view group_id, double now)

@@ -28,3 +28,11 @@ RETURNS BIGINT LANGUAGE sql IMMUTABLE AS $$
             THEN floor(instant)::bigint + greatest(ceil(length + (instant - floor(instant)) - 5e-7), 1)::bigint
         WHEN length <= 0 THEN floor(instant)::bigint + ceil(greatest(length, -9.2e18))::bigint END
 $$;
+
+-- The earliest stored time that is a basis for expiring or deleting anything; see
+-- core/true_time.hpp.
+CREATE OR REPLACE FUNCTION skein_first_true_time(now BIGINT) RETURNS BIGINT
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT CASE WHEN now >= skein_earliest_true_time() THEN skein_earliest_true_time()
+        ELSE skein_min_bigint() END
+$$;

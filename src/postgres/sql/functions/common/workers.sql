@@ -16,7 +16,9 @@ BEGIN
     ELSE
         INSERT INTO skein_workers (id, description, started_at, reported_at)
         VALUES (worker_id, new_description::jsonb, now - uptime, now)
-        ON CONFLICT (id) DO UPDATE SET description = excluded.description, reported_at = now;
+        ON CONFLICT (id) DO UPDATE SET description = excluded.description, reported_at = now,
+            started_at = CASE WHEN abs(skein_workers.started_at - excluded.started_at) > skein_max_clock_skew()
+                THEN excluded.started_at ELSE skein_workers.started_at END;
     END IF;
 
     INSERT INTO skein_work_totals AS stored (is_transport, name, counters, reported_at)
@@ -33,6 +35,12 @@ BEGIN
     ON CONFLICT (transport, seq) DO UPDATE
     SET error = excluded.error, expires_at = excluded.expires_at;
 
+    -- A worker that died before the clock was set back must not seem alive until its time comes, and
+    -- totals from before the clock was set must not be removed at once.
+    UPDATE skein_workers SET reported_at = now WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_workers
+        WHERE reported_at > now + skein_max_clock_skew() FOR UPDATE SKIP LOCKED));
+    UPDATE skein_work_totals SET reported_at = now WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_work_totals
+        WHERE reported_at < skein_first_true_time(now) FOR UPDATE SKIP LOCKED));
     DELETE FROM skein_workers WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_workers
         WHERE reported_at < now - worker_retention FOR UPDATE SKIP LOCKED));
     DELETE FROM skein_work_totals WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_work_totals

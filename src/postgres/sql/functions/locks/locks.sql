@@ -15,11 +15,17 @@ DECLARE
     now CONSTANT DOUBLE PRECISION := skein_instant(clock);
 BEGIN
     PERFORM skein_need_new_numbers();
-    INSERT INTO skein_locks AS l (name, owner, expires_at, fence)
-    SELECT lock_name, new_owner, skein_add(ceil(now)::bigint, ttl), 0
+    -- If the clock was set back, the lock begins again with its length, so its holder loses no time.
+    UPDATE skein_locks l
+    SET renewed_at = ceil(now), expires_at = ceil(now)::bigint + (l.expires_at - l.renewed_at)
+    WHERE l.name = lock_name AND l.renewed_at > now + skein_max_clock_skew()
+        AND l.expires_at < skein_max_bigint();
+    INSERT INTO skein_locks AS l (name, owner, renewed_at, expires_at, fence)
+    SELECT lock_name, new_owner, ceil(now), skein_add(ceil(now)::bigint, ttl), 0
     WHERE NOT EXISTS (SELECT FROM skein_locks h
         WHERE h.name = lock_name AND h.owner <> new_owner AND h.expires_at > now)
-    ON CONFLICT (name) DO UPDATE SET owner = EXCLUDED.owner, expires_at = EXCLUDED.expires_at
+    ON CONFLICT (name) DO UPDATE
+    SET owner = EXCLUDED.owner, renewed_at = EXCLUDED.renewed_at, expires_at = EXCLUDED.expires_at
     WHERE l.owner = new_owner OR l.expires_at <= now;
     IF FOUND THEN
         -- Draw the fence only now that the row is locked, so that earlier holders have lower ones.
@@ -47,7 +53,8 @@ BEGIN
     WITH request AS (
         SELECT * FROM unnest(names, owners, ttls) WITH ORDINALITY AS r (name, owner, ttl, number)
     ), renewed AS (
-        UPDATE skein_locks l SET expires_at = skein_add(ceil(now)::bigint, r.ttl) FROM request r
+        UPDATE skein_locks l SET renewed_at = ceil(now), expires_at = skein_add(ceil(now)::bigint, r.ttl)
+        FROM request r
         WHERE l.name = ANY (ARRAY[r.name]) AND l.owner = r.owner AND l.expires_at > now
         RETURNING l.owner, l.expires_at
     )

@@ -88,11 +88,49 @@ BEGIN
     END LOOP;
 END $$;
 
+-- The id up to which the slice of events after `since` was created before `created_before`, or NULL.
+-- An event that is dated in the future, or before the clock was set, is as old as the next one whose
+-- time is true. Any number of such events may follow the slice, so of the later ones this checks
+-- only those at doubling distances, and the last.
+CREATE OR REPLACE FUNCTION skein_last_older_event(its_topic TEXT, since BIGINT, created_before BIGINT,
+    now BIGINT)
+RETURNS BIGINT LANGUAGE plpgsql AS $$
+DECLARE
+    first_true_time CONSTANT BIGINT := skein_first_true_time(now);
+    event RECORD;
+    last_older BIGINT;
+    last_read BIGINT;
+BEGIN
+    FOR event IN SELECT e.id, e.created_at FROM skein_events e
+        WHERE e.topic = its_topic AND e.id > since ORDER BY e.id LIMIT skein_slice_size()
+    LOOP
+        last_read := event.id;
+        CONTINUE WHEN event.created_at NOT BETWEEN first_true_time AND now + skein_max_clock_skew();
+        IF event.created_at >= created_before THEN
+            RETURN last_older;
+        END IF;
+        last_older := event.id;
+    END LOOP;
+    IF last_read IS DISTINCT FROM last_older AND EXISTS (
+        SELECT FROM generate_series(0, 60) AS doublings, coalesce(
+            (SELECT e.created_at FROM skein_events e
+                WHERE e.topic = its_topic AND e.id >= last_read + (1::bigint << doublings)
+                ORDER BY e.id LIMIT 1),
+            (SELECT e.created_at FROM skein_events e WHERE e.topic = its_topic
+                ORDER BY e.id DESC LIMIT 1)) AS sample
+        WHERE sample >= first_true_time AND sample < created_before)
+    THEN
+        RETURN last_read;
+    END IF;
+    RETURN last_older;
+END $$;
+
 -- Removes one slice of the events after `since`, and stops at the first that must be kept. An event
 -- may go if its id is at most `through`, if it was created before `created_before`, or, with
 -- `or_passed_by_all`, if all consumers have passed it.
 CREATE OR REPLACE FUNCTION skein_prune_events(its_topic TEXT, since BIGINT, through BIGINT,
-    created_before BIGINT, or_passed_by_all BOOLEAN, OUT removed BIGINT, OUT last BIGINT)
+    created_before BIGINT, or_passed_by_all BOOLEAN, clock DOUBLE PRECISION = NULL,
+    OUT removed BIGINT, OUT last BIGINT)
 LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM pg_advisory_xact_lock(
@@ -101,14 +139,17 @@ BEGIN
         SELECT greatest(through, min(c.saved)) INTO through FROM skein_consumers c
         WHERE c.topic = its_topic;
     END IF;
+    IF created_before IS NOT NULL THEN
+        through := greatest(through, skein_last_older_event(its_topic,
+            greatest(since, through), created_before, skein_now(clock)));
+    END IF;
     WITH slice AS MATERIALIZED (
-        SELECT e.ctid AS tid, e.id, e.id <= through OR e.created_at < created_before AS may_go
-        FROM skein_events e WHERE e.topic = its_topic AND e.id > since
+        SELECT e.ctid AS tid FROM skein_events e
+        WHERE e.topic = its_topic AND e.id > since AND e.id <= through
         ORDER BY e.id LIMIT skein_slice_size()
     ), deleted AS (
         DELETE FROM skein_events e USING slice s
-        WHERE e.ctid = s.tid AND s.id < coalesce(
-            (SELECT min(kept.id) FROM slice kept WHERE kept.may_go IS NOT TRUE), skein_max_bigint())
+        WHERE e.ctid = s.tid
         RETURNING e.id
     )
     SELECT count(*), max(d.id) INTO removed, last FROM deleted d;

@@ -21,7 +21,8 @@ DECLARE
     removed_count BIGINT;
 BEGIN
     DELETE FROM skein_jobs WHERE id = ANY (ARRAY(
-        SELECT j.id FROM skein_jobs j WHERE j.state = skein_finished() AND j.kept_until <= now
+        SELECT j.id FROM skein_jobs j
+        WHERE j.state = skein_finished() AND j.kept_until BETWEEN skein_first_true_time(now) AND now
         ORDER BY j.kept_until LIMIT max_jobs FOR UPDATE SKIP LOCKED));
     GET DIAGNOSTICS removed_count = ROW_COUNT;
     RETURN removed_count;

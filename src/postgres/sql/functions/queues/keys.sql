@@ -33,6 +33,13 @@ BEGIN
     RETURN FOUND;
 END $$;
 
+-- Whether the period of a key lasts. One that begins in the future was stored by a wrong clock, and
+-- would swallow jobs until then.
+CREATE OR REPLACE FUNCTION skein_is_in_period(taken_at BIGINT, ends_at BIGINT, now BIGINT)
+RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
+    SELECT ends_at > now AND (taken_at > now + skein_max_clock_skew()) IS NOT TRUE
+$$;
+
 -- Locks a unique key, and returns the id of the job that holds it, or NULL. If that job is not
 -- claimed yet, it stays unclaimed until this transaction ends. A job that a claim has passed over
 -- counts as claimed; see passed_jobs.sql.
@@ -48,7 +55,7 @@ BEGIN
     VALUES (queue_name, key_name, 0, now + skein_key_lifetime())
     ON CONFLICT (queue, key) DO UPDATE SET id = k.id WHERE false;
     SELECT * INTO key_row FROM skein_job_keys k WHERE k.queue = queue_name AND k.key = key_name;
-    IF key_row.ends_at > now THEN
+    IF skein_is_in_period(key_row.taken_at, key_row.ends_at, now) THEN
         PERFORM skein_lock_unclaimed_job(key_row.id) WHERE NOT skein_is_passed_over(key_row.id, now);
         RETURN key_row.id;
     END IF;
@@ -78,7 +85,8 @@ RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN EXISTS (SELECT FROM skein_jobs j WHERE j.id = job_id AND j.is_unique_running)
         OR EXISTS (SELECT FROM skein_job_keys k
-            WHERE k.queue = queue_name AND k.key = key_name AND k.ends_at > now);
+            WHERE k.queue = queue_name AND k.key = key_name
+                AND skein_is_in_period(k.taken_at, k.ends_at, now));
 END $$;
 
 -- Gives a locked key to a new job.
@@ -87,7 +95,8 @@ CREATE OR REPLACE FUNCTION skein_give_key(queue_name TEXT, key_name TEXT, job_id
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE skein_job_keys k
-    SET id = job_id, ends_at = period_end, look_at = greatest(now + skein_key_lifetime(), period_end)
+    SET id = job_id, taken_at = now, ends_at = period_end,
+        look_at = greatest(now + skein_key_lifetime(), period_end)
     WHERE k.queue = queue_name AND k.key = key_name;
 END $$;
 

@@ -121,6 +121,7 @@ BEGIN
         OR job.must_change
     THEN
         UPDATE skein_jobs j SET state = skein_processing(), leased_until = lease_end,
+            claimed_at = least(j.claimed_at, now), -- if the clock was set back; see wrong_clock.sql
             progress = coalesce(new_progress, j.progress),
             progress_text = CASE WHEN new_progress IS NULL THEN j.progress_text ELSE new_progress_text END
         WHERE j.id = job_id;
@@ -194,7 +195,11 @@ DECLARE
     first_end CONSTANT BIGINT := floor(now - look_back);
 BEGIN
     IF has_table_privilege('skein_jobs', 'UPDATE') THEN
-        UPDATE skein_jobs j SET leased_until = new_end WHERE j.id = ANY (ARRAY(
+        -- After a long step, the claim is dated by the new clock, in case that is set back.
+        UPDATE skein_jobs j SET leased_until = new_end,
+            claimed_at = CASE WHEN skein_lease_end(j.id, j.attempts, j.leased_until)
+                < now - skein_max_clock_skew() THEN floor(now) ELSE j.claimed_at END
+        WHERE j.id = ANY (ARRAY(
             SELECT l.id FROM skein_jobs l
             WHERE l.state = skein_processing() AND l.leased_until < new_end
                 AND skein_shows_lease(l.id, l.attempts, l.leased_until, first_end)

@@ -12,7 +12,7 @@ BEGIN
     ON CONFLICT (id) DO UPDATE SET result = EXCLUDED.result, expires_at = EXCLUDED.expires_at;
 
     DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
-        SELECT id FROM skein_job_results WHERE expires_at <= now
+        SELECT id FROM skein_job_results WHERE expires_at BETWEEN skein_first_true_time(now) AND now
         ORDER BY expires_at LIMIT cardinality(ids) * 2 FOR UPDATE SKIP LOCKED));
 END $$;
 
@@ -106,7 +106,8 @@ BEGIN
 
     -- Read the result after the job, since an ack may commit between the two statements.
     SELECT r.result INTO result FROM skein_job_results r
-    WHERE r.id = job_id AND (r.expires_at IS NULL OR r.expires_at > now);
+    WHERE r.id = job_id AND (r.expires_at IS NULL OR r.expires_at > now
+        OR r.created_at < r.expires_at AND r.expires_at < skein_first_true_time(now));
     IF FOUND OR job.state = skein_finished() THEN
         outcome := skein_outcome_finished();
     ELSIF job.state = skein_dead() THEN

@@ -30,6 +30,8 @@ BEGIN
     ) AS dying;
     IF dead_ids IS NULL THEN
         RETURN '{}';
+    ELSIF skein_restart_lifetimes(queue_name, now) THEN
+        RETURN skein_dead_letter_expired(queue_name, since, now, max_jobs);
     END IF;
 
     WITH dead AS (
@@ -157,6 +159,7 @@ BEGIN
 
     IF last_sweep / repair_interval IS DISTINCT FROM now / repair_interval THEN
         PERFORM skein_repair_job_watermarks(queue_name);
+        PERFORM skein_restart_future_leases(queue_name, now);
     END IF;
     -- A sweep that has reached a limit is not recorded, so that the next claim continues it.
     IF NOT is_unfinished AND NOT has_more_heartbeats THEN

@@ -129,6 +129,7 @@ DECLARE
     tids TID[];
     names TEXT[];
     lapses BOOLEAN[];
+    last_seen CONSTANT DOUBLE PRECISION := (SELECT c.seen_at FROM skein_harel_clock c WHERE c.is_only);
     watermark RECORD;
     starts BIGINT[];
     most BIGINT;
@@ -139,6 +140,9 @@ DECLARE
 BEGIN
     PERFORM skein_need_new_numbers();
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
+    IF last_seen > moment + skein_max_clock_skew() THEN -- the clock was set back
+        PERFORM skein_harel_note_time(moment);
+    END IF;
     watermark := skein_read_watermark('transport harel_');
     starts := skein_harel_starts(watermark.ranges);
     LOOP
@@ -193,6 +197,9 @@ BEGIN
         is_unfinished := empty_count >= skein_slice_size() AND removed_count > 0;
         needs_message := empty_count >= skein_slice_size();
     END LOOP;
+    IF claimed > 0 AND last_seen < moment - 60 THEN
+        PERFORM skein_harel_note_time(moment);
+    END IF;
     -- Every 250 messages or so: often enough for short scans, and seldom enough for few writes.
     IF claimed > 0 AND (watermark.needs_merge
         OR skein_is_time_to_raise(pg_sequence_last_value('skein_harel_turns'), claimed, 250))

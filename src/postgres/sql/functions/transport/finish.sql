@@ -25,7 +25,8 @@ BEGIN
         PERFORM skein_record_extension(token, lease_end, moment);
         RETURN true;
     END IF;
-    UPDATE harel_transport_groups g SET lock_expiry = lease_end
+    UPDATE harel_transport_groups g SET lock_expiry = lease_end,
+        claimed_at = least(g.claimed_at, moment) -- if the clock was set back; see wrong_clock.sql
     WHERE g.group_id = name AND (g.locked_by = token) IS TRUE;
     IF NOT FOUND THEN
         RETURN false;
@@ -137,7 +138,8 @@ BEGIN
     END IF;
 
     IF 'park' = ANY (verbs) THEN
-        UPDATE harel_transport_groups g SET lock_expiry = moment + lengths[n], locked_by = '__parked__'
+        UPDATE harel_transport_groups g SET lock_expiry = moment + lengths[n], locked_by = '__parked__',
+            claimed_at = least(g.claimed_at, moment)
         FROM unnest(held, held_groups) AS h (n, tid) WHERE g.ctid = h.tid AND verbs[n] = 'park';
     END IF;
     UPDATE harel_transport_groups g SET locked_by = NULL, lock_expiry = moment

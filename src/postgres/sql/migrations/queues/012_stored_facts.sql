@@ -64,3 +64,6 @@ ALTER TABLE skein_jobs
     ADD COLUMN IF NOT EXISTS origin_routing_key TEXT,
     ADD COLUMN IF NOT EXISTS origin_payload TEXT,
     ADD COLUMN IF NOT EXISTS origin_headers TEXT;
+
+-- When the period of a unique key began.
+ALTER TABLE skein_job_keys ADD COLUMN IF NOT EXISTS taken_at BIGINT;

@@ -1,0 +1,22 @@
+#pragma once
+
+#include "sqlite/c_api/session.hpp"
+
+#include <cstdint>
+#include <string_view>
+
+// Leases and parks that have begun in the future, because the clock was set back since. They begin
+// again now and keep their length, so a healthy holder loses no time. Times are epoch seconds.
+
+namespace skein::sqlite::store {
+
+[[nodiscard]] bool has_future_job_leases(session& db, std::string_view queue, std::int64_t now);
+
+/// Restarts one slice of them. Needs a write transaction.
+void restart_future_job_leases(session& db, std::string_view queue, std::int64_t now);
+
+/// The same for the groups of a transport that are leased or parked.
+[[nodiscard]] bool has_future_blocks(session& db, double now);
+void restart_future_blocks(session& db, double now);
+
+} // namespace skein::sqlite::store
