@@ -48,6 +48,7 @@ struct bulk_step {
     std::function<runtime::request<row_position>()> find_last = {};
     /// Processes one slice in one transaction.
     std::function<runtime::request<slice_result>(const slice_range&)> run_slice = {};
+};
 
 /// The scans of one bulk operation, which run one after the other.
 using bulk_operation = std::vector<bulk_step>;

@@ -54,7 +54,6 @@ protected:
         stop(run);
     }
 
-    /// In steps, so that one thing follows the other.
     std::vector<std::string> seen_;
 };
 
