@@ -25,7 +25,7 @@ class SKEIN_EXPORT snooze : public std::exception {
 public:
     /// Makes the exception. Without `throw` it has no effect, so the compiler warns.
     ///
-    /// `delay`: zero or negative means at once. A queue rounds its end up to a whole second.
+    /// `delay`: zero or negative means at once.
     [[nodiscard]] explicit snooze(duration delay) noexcept : delay_(delay) {}
 
     /// Return the delay, and the text "snooze".

@@ -111,7 +111,7 @@ public:
 
     /// Gives the job back for another attempt or, if this was the last, makes it a dead letter.
     ///
-    /// `delay`: until it is due again, at the next whole second. Zero or negative: at once.
+    /// `delay`: until it is due again. Zero or negative: at once.
     /// `error`: the reason, made valid UTF-8. A dead letter keeps the first 4096 bytes; a job that
     /// waits for another attempt keeps the first 1024, see `job_info::errors`. If empty, a dead
     /// letter says "max attempts exceeded".

@@ -32,6 +32,7 @@ struct job_filter {
     std::optional<clock::wall_time> created_before = {};
 
     /// Due before this moment. A held job counts by when it would be due if nothing held it.
+    /// The due time of a scheduled job is rounded up to a whole second for this comparison.
     std::optional<clock::wall_time> due_before = {};
 
     /// A part of the payload as stored, byte for byte. Not empty.

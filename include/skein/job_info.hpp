@@ -33,7 +33,7 @@ struct message_origin {
     friend bool operator==(const message_origin&, const message_origin&) = default;
 };
 
-/// A job as stored in the file: live, finished or dead. All times are whole seconds.
+/// A job as stored in the file: live, finished or dead. Times are whole seconds, unless noted.
 struct job_info {
     std::int64_t id = 0;
     std::string queue;
@@ -43,7 +43,8 @@ struct job_info {
 
     job_state state = job_state::other;
     std::int64_t priority = 0;
-    clock::wall_time run_at; ///< when it is or was due
+    /// When it is or was due. The time is exact until the job is due, and rounded down afterwards.
+    clock::wall_time run_at;
     /// Whether something prevents its claim: its queue is paused, or too many jobs of its key run
     /// (see `enqueue_options::concurrency`).
     bool is_held = false;
@@ -97,7 +98,7 @@ struct queue_counts {
 
     /// When the pending job that has waited longest fell due.
     std::optional<clock::wall_time> oldest_ready;
-    /// When the first scheduled job that is not held is due.
+    /// When the first scheduled job that is not held is due, exactly.
     std::optional<clock::wall_time> next_due;
 };
 

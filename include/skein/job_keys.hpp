@@ -18,8 +18,12 @@ namespace skein::inline v0_3 {
 /// When a job is due: after a delay (`5min`), or at a moment of the wall clock.
 ///
 /// A delay counts from the commit; zero or negative means at once. A past moment means at once, and
-/// ahead of jobs that fell due later. Both are rounded up to a whole second: a job never comes
-/// early.
+/// ahead of jobs that fell due later. A job never comes early, and a waiting claim gets it within a
+/// few milliseconds. Jobs of one priority that have fallen due in the same second are claimed in
+/// the order of their ids.
+///
+/// A job without a delay is due whatever the clock says. A delay begins again when a claim finds
+/// that the clock was set back to before its start, or that it began on a clock that was not set.
 using due_time = std::variant<duration, clock::wall_time>;
 
 /// Allows at most one job of a queue per key.
@@ -52,6 +56,11 @@ struct unique_options {
 
     /// Whether a waiting job that holds the key becomes due when the new one would have been.
     bool moves_due_time = false;
+
+    /// With `moves_due_time`, the longest wait of a debounce: the job is due no later than this
+    /// long after the request that created it; more than zero. Absent: requests that keep coming
+    /// postpone the job forever. Schedules ignore it, because their jobs are due at once.
+    std::optional<duration> max_wait = {};
 };
 
 /// Limits how many jobs of a queue with the same key run at once.

@@ -67,15 +67,15 @@ struct job_event {
     struct retried {
         std::int64_t attempt = 0;
         held_time held;
-        std::chrono::seconds delay{}; ///< until it can be claimed again
-        std::string_view error;       ///< as it was given
+        duration delay{};       ///< until it can be claimed again
+        std::string_view error; ///< as it was given
     };
 
     /// It was given back without counting the attempt, as by `job::release` and `job::snooze`.
     struct released {
         std::int64_t attempt = 0;
         held_time held;
-        std::chrono::seconds delay{}; ///< until it can be claimed again
+        duration delay{}; ///< until it can be claimed again
     };
 
     /// It became a dead letter because its worker said so.

@@ -66,7 +66,7 @@ struct enqueue_options {
     /// have fallen due.) Absent: that of the payload's `job_kind`, or else 0.
     std::optional<std::int64_t> priority = {};
 
-    /// How long after the commit the job expires, rounded up like a delay. An expired job becomes a
+    /// How long after the commit the job expires, rounded up to a second. An expired job becomes a
     /// dead letter unless a worker holds it at that moment. Absent: never. Zero or negative: it is
     /// dead at once.
     std::optional<duration> expires_in = {};
@@ -126,8 +126,8 @@ private:
 ///
 /// To claim from several queues at once, see `queue_choice`.
 ///
-/// The file stores whole seconds of the wall clock. A delay ends at the next whole second, and
-/// leases and all other durations are rounded up, `500ms` to one second.
+/// Delays and due times count in milliseconds. Leases and all other durations are stored in whole
+/// seconds of the wall clock, and are rounded up: `500ms` to one second.
 ///
 /// A handle: cheap to copy, reference-counted, safe from any thread and executor. Made by
 /// `database::queue`; a moved-from one may only be assigned to or destroyed.

@@ -56,8 +56,7 @@ struct worker_options {
     std::optional<duration> visibility = {};
 
     /// The pause before another attempt. It grows with the failures, across all processes; snoozes,
-    /// releases and stops do not count. A queue rounds its end up to a whole second. A `job_kind`
-    /// may have its own.
+    /// releases and stops do not count. A `job_kind` may have its own.
     skein::backoff backoff = {};
 
     /// How long one call of the handler may take before it is cancelled and counts as failed; more

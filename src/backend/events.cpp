@@ -173,8 +173,7 @@ void emit_outcome(runtime::event_sink& sink, const reported_claim& claim, const 
         return emit_lease_lost(sink, claim, name_of(action.what));
     }
     const auto& [job, attempt, held] = claim;
-    const std::chrono::seconds delay{
-        std::max<std::int64_t>(runtime::whole_seconds(action.delay), 0)};
+    const duration delay = std::max(action.delay, duration::zero());
     switch (action.what) {
     case job_action::kind::ack:
         return emit_job(sink, job, job_event::acked{attempt, held});

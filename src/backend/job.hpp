@@ -24,16 +24,12 @@ struct job_request {
     std::optional<std::string> headers = {}; ///< see `header_text`
 
     // The exact durations that the user gave. `job` and `plain_keys` hold them in whole seconds.
-    std::optional<duration> delay = {};
     std::optional<duration> expires_in = {};
     std::optional<duration> unique_period = {};
 
     /// Recomputes the whole seconds for an enqueue at `now`; see `runtime::seconds_until`.
     void count_from(clock::wall_time now) noexcept
     {
-        if (delay) {
-            job.delay = runtime::seconds_until(now, *delay);
-        }
         if (expires_in) {
             job.expires_in = runtime::seconds_until(now, *expires_in);
         }

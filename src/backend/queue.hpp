@@ -59,15 +59,6 @@ struct job_update {
 };
 using job_updates = runtime::small_vector<job_update>;
 
-/// Returns the change with its delay in whole seconds, for a commit at `now`.
-[[nodiscard]] inline core::job_change counted_from(core::job_change change, clock::wall_time now)
-{
-    if (change.exact_delay) {
-        change.delay = runtime::seconds_until(now, *change.exact_delay);
-    }
-    return change;
-}
-
 /// The checked form of `queue_options`. Times are in seconds.
 struct queue_defaults {
     std::optional<std::int64_t> visibility;

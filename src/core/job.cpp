@@ -39,6 +39,9 @@ void require_unique_key(const unique_key& unique)
         throw invalid_argument("unique period must be at least 1 s, got " +
                                std::to_string(*unique.period) + " s");
     }
+    if (unique.max_wait && *unique.max_wait <= exact_length()) {
+        throw invalid_argument("the longest wait of a unique job must be more than zero");
+    }
 }
 
 void require_limit(const job_limit& limit)
@@ -79,6 +82,10 @@ void require_keys(const job_keys& keys)
 {
     if (keys.unique) {
         require_unique_key(*keys.unique);
+        if (keys.unique->max_wait && !moves_due_time(keys.on_conflict)) {
+            throw invalid_argument(
+                "the longest wait of a unique job needs requests that move its due time");
+        }
     }
     if (keys.limit) {
         require_limit(*keys.limit);

@@ -1,8 +1,9 @@
 #pragma once
 
+#include "core/job_due.hpp"
+
 #include <skein/job_state.hpp>
 
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -68,10 +69,10 @@ inline constexpr std::size_t max_prefetched_bytes = std::size_t{16} * 1024 * 102
 struct new_job {
     std::string_view queue;
     std::string_view payload; ///< JSON text, stored byte for byte
-    /// When the job is due; immediately if neither is given. `delay`, in seconds, takes precedence.
+    /// When the job is due; immediately if neither is given. `delay` takes precedence.
     /// A time in the past makes the job due immediately, but still determines its claim order.
-    std::optional<std::int64_t> run_at = std::nullopt;
-    std::optional<std::int64_t> delay = std::nullopt;
+    std::optional<exact_time> run_at = std::nullopt;
+    std::optional<exact_length> delay = std::nullopt;
     std::int64_t priority = 0; ///< highest first
     std::int64_t max_attempts = 3;
     /// Seconds from now until the job expires. If not positive, the job is dead at once.
@@ -91,6 +92,8 @@ struct unique_key {
     bool while_running = false; ///< whether a processing job still holds the key
     /// Seconds from now for which the key stays taken even if the job finishes.
     std::optional<std::int64_t> period = std::nullopt;
+    /// How long after its first request the job is due at the latest.
+    std::optional<exact_length> max_wait = std::nullopt;
 };
 
 /// Throws `invalid_argument`.
@@ -113,6 +116,11 @@ enum class on_conflict {
     move_due_time,    ///< make it due when the new one would be
     replace_and_move, ///< both
 };
+
+[[nodiscard]] constexpr bool moves_due_time(on_conflict conflict) noexcept
+{
+    return conflict == on_conflict::move_due_time || conflict == on_conflict::replace_and_move;
+}
 
 /// Convert to and from the name that is stored. An unknown name means `skip`.
 [[nodiscard]] std::string_view text_of(on_conflict conflict) noexcept;
@@ -137,10 +145,8 @@ struct job_change {
     std::optional<std::string> payload = std::nullopt; ///< JSON text
     std::optional<std::int64_t> priority = std::nullopt;
     /// When it is due, as in `new_job`.
-    std::optional<std::int64_t> run_at = std::nullopt;
-    std::optional<std::int64_t> delay = std::nullopt;
-    /// The delay as a C++ caller gave it. `delay` is derived from it once the commit time is known.
-    std::optional<std::chrono::duration<double>> exact_delay = std::nullopt;
+    std::optional<exact_time> run_at = std::nullopt;
+    std::optional<exact_length> delay = std::nullopt;
 };
 
 /// Throws `invalid_payload`.

@@ -6,6 +6,7 @@
 
 #include <skein/error.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -21,9 +22,8 @@ using action_kind = backend::job_action::kind;
 
 /// When a job is due, in the form that engines take. It has a delay or a moment, or neither.
 struct stored_due_time {
-    std::optional<std::int64_t> delay;
-    std::optional<duration> exact_delay;
-    std::optional<std::int64_t> run_at;
+    std::optional<core::exact_length> delay;
+    std::optional<core::exact_time> run_at;
 };
 
 stored_due_time checked_due_time(const std::optional<due_time>& due)
@@ -33,10 +33,13 @@ stored_due_time checked_due_time(const std::optional<due_time>& due)
         return stored;
     }
     if (const auto* const delay = std::get_if<duration>(&*due)) {
-        stored.delay = checked_seconds("due", *delay, accepted_length::any);
-        stored.exact_delay = *delay;
+        stored.delay =
+            core::length_of_seconds(checked_length("due", *delay, accepted_length::any).count());
     } else {
-        stored.run_at = runtime::to_seconds_or_later(std::get<clock::wall_time>(*due));
+        stored.run_at = core::exact_time::from_microseconds(
+            std::chrono::ceil<std::chrono::microseconds>(
+                std::get<clock::wall_time>(*due).time_since_epoch())
+                .count());
     }
     return stored;
 }
@@ -156,6 +159,11 @@ core::job_keys stored_keys(const unique_options& unique, const concurrency_optio
         if (unique.period) {
             keys.unique->period = checked_seconds("period", *unique.period, accepted_length::any);
         }
+        if (unique.max_wait) {
+            keys.unique->max_wait = core::length_of_seconds(
+                checked_length("max_wait", *unique.max_wait, accepted_length::more_than_zero)
+                    .count());
+        }
         keys.on_conflict = stored_conflict(unique);
     }
     if (concurrency.key) {
@@ -187,7 +195,6 @@ backend::job_request checked_job(std::string_view queue, std::string_view payloa
                                   .max_attempts = options.max_attempts.value_or(max_attempts)},
                                  stored_keys(options.unique, options.concurrency),
                                  backend::header_text(options.headers),
-                                 due.exact_delay,
                                  options.expires_in,
                                  options.unique.period};
     if (options.expires_in) {
@@ -234,7 +241,6 @@ core::job_change checked_change(const backend::queue& queue, const job_change& c
         change.payload = payload;
     }
     const stored_due_time due = checked_due_time(changes.due);
-    change.exact_delay = due.exact_delay;
     change.run_at = due.run_at;
     change.delay = due.delay;
     checked([&] { core::require_change(change); });

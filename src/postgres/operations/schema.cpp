@@ -11,6 +11,7 @@
 #include "postgres/sql/functions/queues/claim.hpp"
 #include "postgres/sql/functions/queues/control.hpp"
 #include "postgres/sql/functions/queues/dead_letters.hpp"
+#include "postgres/sql/functions/queues/due_times.hpp"
 #include "postgres/sql/functions/queues/enqueue.hpp"
 #include "postgres/sql/functions/queues/finish.hpp"
 #include "postgres/sql/functions/queues/inspect.hpp"
@@ -94,7 +95,7 @@ const shared_module& queue_schema()
          .migrations = sql::migrations::queues::all,
          // A function in the language SQL must come after those that it calls.
          .functions = {functions::claim::statements, functions::control::statements,
-                       functions::dead_letters::statements, functions::enqueue::statements,
+                       functions::dead_letters::statements, functions::due_times::statements, functions::enqueue::statements,
                        functions::finish::statements, functions::inspect::statements,
                        functions::keys::statements, functions::leases::statements,
                        functions::low_watermarks::statements, functions::passed_jobs::statements,

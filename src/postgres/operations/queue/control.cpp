@@ -66,9 +66,11 @@ void set_change(Parameters& arguments, const core::job_change& change)
 {
     arguments.payload = optional_view(change.payload);
     arguments.priority = change.priority;
-    arguments.run_at = change.run_at;
-    if (change.exact_delay) {
-        arguments.delay = change.exact_delay->count();
+    if (change.run_at) {
+        arguments.run_at = change.run_at->microseconds();
+    }
+    if (change.delay) {
+        arguments.delay = core::seconds_of_length(*change.delay);
     }
 }
 

@@ -20,10 +20,15 @@ std::optional<double> in_seconds(const std::optional<duration>& length)
     return length ? std::optional(length->count()) : std::nullopt;
 }
 
+std::optional<double> in_seconds(const std::optional<core::exact_length>& length) noexcept
+{
+    return length ? std::optional(core::seconds_of_length(*length)) : std::nullopt;
+}
+
 /// Whether `skein_enqueue_plain` can add the job.
 bool is_plain(const backend::job_request& request) noexcept
 {
-    return !request.job.run_at && !request.delay && !request.expires_in &&
+    return !request.job.run_at && !request.job.delay && !request.expires_in &&
            !request.plain_keys.unique && !request.plain_keys.limit;
 }
 
@@ -119,13 +124,16 @@ void add_new_job(sql::queue::enqueue::enqueue_parameters& arguments,
     arguments.queues.add(job.queue);
     arguments.payloads.add(job.payload);
     arguments.priorities.add(job.priority);
-    arguments.run_ats.add_optional(job.run_at);
+    arguments.exact_run_ats.add_optional(job.run_at ? std::optional(job.run_at->microseconds())
+                                                    : std::nullopt);
     arguments.max_attempts.add(job.max_attempts);
     arguments.headers.add_optional(optional_view(request.headers));
     add_keys(arguments, request.plain_keys);
-    arguments.exact_delays.add_optional(in_seconds(request.delay));
+    arguments.exact_delays.add_optional(in_seconds(job.delay));
     arguments.exact_lifetimes.add_optional(in_seconds(request.expires_in));
     arguments.exact_unique_periods.add_optional(in_seconds(request.unique_period));
+    const std::optional<core::unique_key>& unique = request.plain_keys.unique;
+    arguments.max_waits.add_optional(unique ? in_seconds(unique->max_wait) : std::nullopt);
 }
 
 enqueued_job to_enqueued_job(std::int64_t id, std::string_view outcome) noexcept

@@ -61,6 +61,19 @@ void add_last_error(job_info& info)
          core::storable_error_text(*info.last_error, core::max_attempt_error_bytes)});
 }
 
+/// A due time as users see it: exact until it has come, and rounded down afterwards. `due_at` is
+/// the exact form of `second`, if it has one. It and `now` are in microseconds.
+clock::wall_time shown_due_time(std::int64_t second, std::optional<std::int64_t> due_at,
+                                std::int64_t now) noexcept
+{
+    if (!due_at) {
+        return runtime::from_seconds(second);
+    }
+    return *due_at > now
+               ? runtime::from_microseconds(*due_at)
+               : runtime::from_seconds(core::exact_time::from_microseconds(*due_at).second);
+}
+
 job_info to_job_info(sql::queue::inspect::job_row&& row)
 {
     job_info info;
@@ -70,7 +83,7 @@ job_info to_job_info(sql::queue::inspect::job_row&& row)
     info.kind = core::kind_of(info.payload);
     info.state = static_cast<job_state>(row.shown);
     info.priority = row.priority;
-    info.run_at = runtime::from_seconds(row.run_at);
+    info.run_at = shown_due_time(row.run_at, row.due_at, row.exact_now);
     info.is_held = row.is_held;
     info.attempts = row.attempts;
     info.max_attempts = row.max_attempts;
@@ -127,8 +140,11 @@ queue_counts to_queue_counts(const sql::queue::inspect::counts_row& row)
     counts.lapsed = static_cast<std::size_t>(row.lapsed);
     counts.finished = static_cast<std::size_t>(row.finished);
     counts.dead = static_cast<std::size_t>(row.dead);
-    counts.oldest_ready = to_wall_time(row.oldest_pending);
-    counts.next_due = to_wall_time(row.next_due);
+    counts.oldest_ready = to_wall_time(
+        row.oldest_due_at ? core::exact_time::from_microseconds(*row.oldest_due_at).second
+                          : row.oldest_pending);
+    counts.next_due =
+        row.next_due_at ? runtime::from_microseconds(*row.next_due_at) : to_wall_time(row.next_due);
     return counts;
 }
 
@@ -308,9 +324,12 @@ runtime::request<bool> server_queue::is_paused() const
 
 runtime::request<std::optional<clock::wall_time>> server_queue::next_due() const
 {
-    return make_read(queue_schema(),
-                     sql::queue::inspect::next_due({.queue = name_, .clock = clock_argument()}),
-                     to_wall_time);
+    return make_read(
+        queue_schema(), sql::queue::inspect::next_due({.queue = name_, .clock = clock_argument()}),
+        [](std::optional<sql::queue::inspect::next_due_row> row) {
+            return row ? std::optional(shown_due_time(row->second, row->due_at, row->exact_now))
+                       : std::nullopt;
+        });
 }
 
 } // namespace skein::postgres

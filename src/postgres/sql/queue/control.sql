@@ -16,10 +16,10 @@ FROM skein_jobs j, skein_cancel(j.queue, ARRAY[j.id]) WHERE j.id = :id;
 
 -- name: change(queue: text, id: int, clock: real?, payload: text?, priority: int?, run_at: int?,
 --     delay: real?) -> one bool
--- Always returns a row, which says whether the job could be changed.
+-- Always returns a row, which says whether the job could be changed. `:run_at` is in microseconds.
 SELECT skein_change(:queue, :id, floor(now)::bigint, :payload, :priority,
-    coalesce(skein_end_of(now, :delay), :run_at), NULL)
-FROM skein_instant(:clock) AS now;
+    due.run_at, NULL, due.due_at, due.delayed_at)
+FROM skein_instant(:clock) AS now, skein_due_time(now, :delay, :run_at) AS due;
 
 -- name: request_stop(queue: text, id: int, clock: real?) -> exists
 UPDATE skein_jobs SET stopping_attempt = attempts
@@ -49,7 +49,10 @@ skein_shown_jobs j
 WHERE j.queue = :queue AND j.state < skein_finished()
     AND (:state::bigint IS NULL
         OR :state = CASE WHEN j.shown = skein_shown_scheduled() AND NOT j.is_held
-            AND j.run_at <= (SELECT skein_now(:clock)) THEN skein_shown_pending() ELSE j.shown END)
+            AND (j.run_at <= (SELECT skein_now(:clock)) OR j.run_at = (SELECT skein_now(:clock) + 1)
+                AND (SELECT e.due_at FROM skein_jobs e WHERE e.id = j.id)
+                    <= (SELECT round(skein_instant(:clock) * 1000000)::bigint))
+            THEN skein_shown_pending() ELSE j.shown END)
     AND (:unique_key::text IS NULL OR j.unique_key = :unique_key)
     AND (:limit_key::text IS NULL OR j.limit_key = :limit_key)
     AND (:min_priority::bigint IS NULL OR j.priority >= :min_priority)
@@ -102,5 +105,6 @@ WITH keys AS MATERIALIZED (
     ORDER BY j.id LIMIT :limit FOR UPDATE OF j
 )
 SELECT s.id, skein_change(:queue, s.id, floor(s.now)::bigint, :payload, :priority,
-    coalesce(skein_end_of(s.now, :delay), :run_at), NULL) AS is_changed
-FROM (SELECT id, now FROM slice, skein_instant(:clock) AS now ORDER BY limit_key, id) AS s;
+    due.run_at, NULL, due.due_at, due.delayed_at) AS is_changed
+FROM (SELECT id, now FROM slice, skein_instant(:clock) AS now ORDER BY limit_key, id) AS s
+CROSS JOIN LATERAL skein_due_time(s.now, :delay, :run_at) AS due;

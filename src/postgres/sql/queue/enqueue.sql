@@ -3,14 +3,16 @@
 -- row: enqueued_row(number: int, id: int, outcome: text)
 
 -- name: enqueue(clock: real?, queues: text[], payloads: text[], priorities: int[],
---     run_ats: int[], max_attempts: int[], headers: text[], unique_keys: text[],
+--     exact_run_ats: int[], max_attempts: int[], headers: text[], unique_keys: text[],
 --     are_unique_running: bool[], on_conflicts: text[], limit_keys: text[], limits: int[],
---     exact_delays: real[], exact_lifetimes: real[], exact_unique_periods: real[])
+--     exact_delays: real[], exact_lifetimes: real[], exact_unique_periods: real[],
+--     max_waits: real[])
 --     -> many enqueued_row
--- The NULLs are lengths of time in whole seconds, which only schedules pass.
-SELECT * FROM skein_enqueue_batch(:clock, :queues, :payloads, :priorities, :run_ats, NULL,
+-- The NULLs are times and lengths in whole seconds, which only schedules pass.
+SELECT * FROM skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL, NULL,
     :max_attempts, NULL, :headers, :unique_keys, :are_unique_running, NULL,
-    :on_conflicts, :limit_keys, :limits, :exact_delays, :exact_lifetimes, :exact_unique_periods);
+    :on_conflicts, :limit_keys, :limits, :exact_delays, :exact_lifetimes, :exact_unique_periods,
+    :exact_run_ats, :max_waits);
 
 -- name: enqueue_plain(clock: real?, queue: text, payload: text, priority: int,
 --     max_attempts: int, headers: text?) -> many enqueued_row

@@ -1,14 +1,37 @@
 -- Finds, lists and counts jobs, in the states that users see. `:clock` is the user's time in epoch
 -- seconds, or NULL for the server's. A condition of a filter is off if its parameter is NULL.
 
+-- fragment: exact_now
+(SELECT round(skein_instant(:clock) * 1000000)::bigint)
+
+-- fragment: without_due_at
+-- Reads also work on a schema that lacks the column `due_at`. A subquery then finds this one instead.
+(SELECT NULL::bigint AS due_at) AS older_schema
+
+-- fragment: due_at
+-- The exact due time of a scheduled job, in microseconds, or NULL.
+(SELECT (SELECT due_at FROM skein_jobs e WHERE e.id = j.id AND j.state = skein_scheduled())
+    FROM {{without_due_at}})
+
+-- fragment: first_due_at
+-- The first exact due time in the queue `span.queue` that is rounded up to `span.second`, and that is after
+-- `span.after`, if that is not NULL.
+(SELECT (SELECT due_at FROM skein_jobs e WHERE e.queue = span.queue AND e.state = skein_scheduled()
+            AND due_at > greatest(span.after, (least(greatest(span.second, -4e12), 4e12)::bigint - 1) * 1000000)
+            AND due_at <= least(greatest(span.second, -4e12), 4e12)::bigint * 1000000
+        ORDER BY 1 LIMIT 1)
+    FROM {{without_due_at}})
+
 -- fragment: is_due
 -- A job that has fallen due counts as pending, although only the next claim stores that state.
-(j.shown = skein_shown_scheduled() AND NOT j.is_held AND j.run_at <= (SELECT skein_now(:clock)))
+(j.shown = skein_shown_scheduled() AND NOT j.is_held AND (j.run_at <= (SELECT skein_now(:clock))
+    OR j.run_at = (SELECT skein_now(:clock) + 1) AND ({{due_at}} <= {{exact_now}}) IS TRUE))
 
 -- row: job_row(id: int, queue: text, payload: text, shown: int, priority: int, run_at: int,
 --     is_held: bool, worker: text?, leased_until: int?, claimed_at: int?, attempts: int,
 --     max_attempts: int, created_at: int, expires_at: int?, ended_at: int?, headers: text?,
 --     errors: text, progress: real?, progress_text: text?, last_error: text?, turn_priority: int,
+--     due_at: int?, exact_now: int,
 --     turn_time: int, origin_transport: text?, origin_group: text?, is_due: bool)
 
 -- fragment: origin_columns
@@ -22,7 +45,8 @@
 SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.worker, j.leased_until,
     CASE WHEN j.leased_until >= (SELECT skein_now(:clock)) THEN j.claimed_at END AS claimed_at,
     j.attempts, j.max_attempts, j.created_at, j.expires_at, j.ended_at, j.headers, j.errors,
-    j.progress, j.progress_text, j.last_error, j.turn_priority, j.turn_time,
+    j.progress, j.progress_text, j.last_error, j.turn_priority,
+    {{due_at}} AS due_at, {{exact_now}} AS exact_now, j.turn_time,
     {{origin_columns}}, {{is_due}} AS is_due
 FROM skein_shown_jobs j
 
@@ -35,7 +59,7 @@ FROM skein_shown_jobs j
 -- fragment: job_columns
 id, queue, payload, shown, priority, run_at, is_held, worker, leased_until, claimed_at, attempts,
     max_attempts, created_at, expires_at, ended_at, headers, errors, progress, progress_text,
-    last_error, turn_priority, turn_time, origin_transport, origin_group, is_due
+    last_error, turn_priority, due_at, exact_now, turn_time, origin_transport, origin_group, is_due
 
 -- fragment: bytes_before
 -- A page ends with the job whose payload makes it long enough. PostgreSQL knows the length of a
@@ -107,7 +131,9 @@ SELECT {{job_columns}} FROM (SELECT job.*, {{bytes_before}} AS bytes_before FROM
 WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
 
 -- row: counts_row(queue: text, pending: int, scheduled: int, held: int, processing: int,
---     lapsed: int, finished: int, dead: int, oldest_pending: int?, next_due: int?)
+--     lapsed: int, finished: int, dead: int, oldest_pending: int?, next_due: int?,
+--     oldest_due_at: int?, next_due_at: int?)
+-- The last two are the exact forms of the two before them, in microseconds, if they have any.
 
 -- fragment: select_counts
 SELECT j.queue,
@@ -124,11 +150,17 @@ SELECT j.queue,
         AND NOT {{is_due}}) AS next_due
 FROM skein_shown_jobs j
 
+-- fragment: exact_times_of_counts
+(SELECT {{first_due_at}} FROM (SELECT c.queue, c.oldest_pending, NULL::bigint)
+    AS span (queue, second, after)) AS oldest_due_at,
+(SELECT {{first_due_at}} FROM (SELECT c.queue, c.next_due, {{exact_now}})
+    AS span (queue, second, after)) AS next_due_at
+
 -- name: count_queue(clock: real?, queue: text) -> one counts_row
-{{select_counts}} WHERE j.queue = :queue GROUP BY j.queue;
+SELECT c.*, {{exact_times_of_counts}} FROM ({{select_counts}} WHERE j.queue = :queue GROUP BY j.queue) AS c;
 
 -- name: count_all_queues(clock: real?) -> many counts_row
-{{select_counts}} GROUP BY j.queue;
+SELECT c.*, {{exact_times_of_counts}} FROM ({{select_counts}} GROUP BY j.queue) AS c;
 
 -- name: standing(id: int, clock: real?) -> one (jobs_ahead: int, limit_key: text?, slots: int?)
 SELECT (SELECT count(*) FROM skein_shown_jobs j
@@ -139,22 +171,27 @@ SELECT (SELECT count(*) FROM skein_shown_jobs j
         AS slots
 FROM skein_jobs own WHERE own.id = :id;
 
--- name: next_due(queue: text, clock: real?) -> one int
+-- name: next_due(queue: text, clock: real?) -> one (second: int, due_at: int?, exact_now: int)
 -- Returns the earliest time at which a claim may get a job, or no row. If jobs are held, that
 -- includes each lapse of a lease and each expiry, since either may free a slot.
-SELECT greatest(earliest.due_at, earliest.now) FROM (
+SELECT greatest(earliest.second, earliest.now) AS second,
+    (SELECT {{first_due_at}} FROM (SELECT :queue::text, earliest.second, NULL::bigint)
+        AS span (queue, second, after) WHERE earliest.second > earliest.now) AS due_at,
+    {{exact_now}} AS exact_now
+FROM (
     SELECT now, least(
         min(free_at) FILTER (WHERE NOT j.is_held AND j.attempts < j.max_attempts
             AND (j.expires_at IS NULL OR j.expires_at > now)),
         CASE WHEN bool_or(j.is_held) THEN least(
             min(free_at) FILTER (WHERE j.is_claimed),
-            min(j.expires_at) FILTER (WHERE NOT j.is_claimed OR j.expires_at > now)) END) AS due_at
+            min(j.expires_at) FILTER (WHERE NOT j.is_claimed OR j.expires_at > now)) END) AS second
     FROM skein_now(:clock) AS now, skein_shown_jobs j,
-        LATERAL (SELECT CASE WHEN j.is_claimed THEN skein_add(j.leased_until, 1) ELSE j.run_at END)
+        LATERAL (SELECT CASE WHEN j.is_claimed THEN skein_add(j.leased_until, 1)
+            WHEN j.state = skein_pending() THEN now ELSE j.run_at END)
             AS free (free_at)
     WHERE j.queue = :queue AND j.state < skein_finished() GROUP BY now
 ) AS earliest
-WHERE earliest.due_at IS NOT NULL;
+WHERE earliest.second IS NOT NULL;
 
 -- name: uncounted_attempts(id: int) -> one int
 SELECT uncounted FROM skein_jobs WHERE id = :id;

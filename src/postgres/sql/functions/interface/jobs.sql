@@ -5,7 +5,8 @@ CREATE OR REPLACE FUNCTION skein_enqueue(queue TEXT, payload JSON, priority BIGI
     delay INTERVAL = NULL, run_at TIMESTAMPTZ = NULL, max_attempts BIGINT = 3,
     expires_in INTERVAL = NULL, headers JSON = NULL, unique_key TEXT = NULL,
     unique_while_running BOOLEAN = NULL, unique_period INTERVAL = NULL, on_conflict TEXT = NULL,
-    concurrency_key TEXT = NULL, concurrency_limit BIGINT = NULL, anchor REGCLASS = 'skein_parts')
+    concurrency_key TEXT = NULL, concurrency_limit BIGINT = NULL, unique_max_wait INTERVAL = NULL,
+    anchor REGCLASS = 'skein_parts')
 RETURNS BIGINT LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET jit = off AS $$
 DECLARE
@@ -18,7 +19,7 @@ BEGIN
     priority := skein_required('priority', priority);
     max_attempts := skein_checked_number('max_attempts', max_attempts, 1);
     IF num_nonnulls(delay, run_at, expires_in, unique_key, unique_while_running, unique_period,
-        on_conflict, concurrency_key, concurrency_limit) = 0
+        on_conflict, concurrency_key, concurrency_limit, unique_max_wait) = 0
     THEN
         RETURN skein_enqueue_plain(NULL, stored_queue, stored_payload, priority, max_attempts,
             stored_headers);
@@ -31,6 +32,9 @@ BEGIN
             'skip, replace_payload, move_due_time or replace_and_move');
     ELSIF unique_key IS NULL AND num_nonnulls(unique_while_running, unique_period, on_conflict) > 0 THEN
         PERFORM skein_refuse('unique_key', NULL, 'with the options of a unique key, only a text');
+    ELSIF unique_max_wait IS NOT NULL AND coalesce(on_conflict, 'skip') NOT LIKE '%move%' THEN
+        PERFORM skein_refuse('on_conflict', on_conflict,
+            'with a unique_max_wait, only move_due_time or replace_and_move');
     ELSIF concurrency_key IS NULL AND concurrency_limit IS NOT NULL THEN
         PERFORM skein_refuse('concurrency_key', NULL, 'with a concurrency_limit, only a text');
     END IF;
@@ -39,6 +43,9 @@ BEGIN
         priorities => ARRAY[priority], all_max_attempts => ARRAY[max_attempts],
         all_headers => ARRAY[stored_headers],
         run_ats => ARRAY[ceil(extract(epoch FROM run_at))::bigint],
+        exact_run_ats => ARRAY[CASE WHEN run_at < '100000-01-01'
+            THEN (extract(epoch FROM run_at) * 1000000)::bigint END],
+        max_waits => ARRAY[skein_checked_length('unique_max_wait', unique_max_wait)],
         delays => '{}', exact_delays => ARRAY[skein_checked_length('delay', delay, false)],
         lifetimes => '{}',
         exact_lifetimes => ARRAY[skein_checked_length('expires_in', expires_in, false)],

@@ -77,7 +77,8 @@ RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIG
 LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
-    now CONSTANT BIGINT := skein_now(clock);
+    exact_now CONSTANT BIGINT := skein_to_microseconds(skein_instant(clock));
+    now CONSTANT BIGINT := skein_to_seconds(exact_now);
     max_jobs BIGINT := cardinality(workers);
     are_alike CONSTANT BOOLEAN := workers[1] = ALL (workers)
         AND cardinality(lease_lengths) IN (0, max_jobs) AND lease_lengths[1] = ALL (lease_lengths);
@@ -109,7 +110,9 @@ BEGIN
         needs_sweep :=
             NOT EXISTS (SELECT FROM skein_sweeps s WHERE s.queue = queue_name AND s.swept_at = now);
         has_more_dead := false;
-        IF needs_sweep THEN
+        IF needs_sweep AND skein_restart_delays(queue_name, clock) THEN
+            is_unfinished := true; -- a sweep would take the remaining jobs for due
+        ELSIF needs_sweep THEN
             sweep := skein_sweep_slice(queue_name, now);
             has_more_dead := cardinality(sweep.dead_ids) >= skein_slice_size();
             is_unfinished := is_unfinished OR sweep.is_unfinished;
@@ -122,6 +125,7 @@ BEGIN
                 FROM skein_jobs j WHERE j.id = ANY (sweep.dead_ids) ORDER BY j.id;
             END IF;
         END IF;
+        is_unfinished := skein_promote_between_sweeps(queue_name, exact_now) OR is_unfinished;
         CONTINUE WHEN EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name);
         PERFORM skein_prepare_slots(queue_name);
 
@@ -210,11 +214,10 @@ BEGIN
         RETURN QUERY
         SELECT 0::BIGINT,
             CASE WHEN is_unfinished THEN skein_unfinished_pause()
-                ELSE min(n.next_change) - skein_instant(clock) END,
+                ELSE skein_pause_of_claim(queues, clock, exact_now) END,
             NULL::BIGINT, NULL::BIGINT,
             NULL, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL,
-            NULL::BOOLEAN, NULL::BIGINT, NULL::BIGINT
-        FROM unnest(queues) AS q CROSS JOIN LATERAL skein_next_change(q, now) AS n (next_change);
+            NULL::BOOLEAN, NULL::BIGINT, NULL::BIGINT;
     END IF;
 END $$;
 

@@ -2,12 +2,14 @@
 
 -- Changes a job that no worker holds and that can still run. Arguments that are NULL change
 -- nothing, and `delay` takes precedence over `new_run_at`. Returns whether there was such a job.
+-- `new_due_at` and `new_delayed_at` belong to `new_run_at`; see due_times.sql.
 CREATE OR REPLACE FUNCTION skein_change(queue_name TEXT, job_id BIGINT, now BIGINT,
-    new_payload TEXT, new_priority BIGINT, new_run_at BIGINT, delay BIGINT)
+    new_payload TEXT, new_priority BIGINT, new_run_at BIGINT, delay BIGINT,
+    new_due_at BIGINT = NULL, new_delayed_at BIGINT = NULL)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
-    due_at CONSTANT BIGINT :=
+    due_second CONSTANT BIGINT :=
         CASE WHEN delay IS NOT NULL THEN skein_add(now, delay) ELSE new_run_at END;
     key_name TEXT;
 BEGIN
@@ -29,9 +31,12 @@ BEGIN
             THEN skein_add(j.max_attempts, j.attempts - j.uncounted) ELSE j.max_attempts END,
         uncounted = CASE WHEN new_payload <> j.payload THEN j.attempts ELSE j.uncounted END,
         priority = coalesce(new_priority, j.priority),
-        run_at = coalesce(due_at, j.run_at),
+        run_at = coalesce(due_second, j.run_at),
+        due_at = CASE WHEN due_second IS NULL THEN j.due_at ELSE new_due_at END,
+        delayed_at = CASE WHEN due_second IS NULL THEN j.delayed_at ELSE new_delayed_at END,
         state = CASE
-            WHEN coalesce(due_at, CASE j.state WHEN skein_scheduled() THEN j.run_at END) > now
+            WHEN coalesce(due_second > now,
+                    j.state = skein_scheduled() AND (j.run_at > now OR j.due_at IS NOT NULL))
                 THEN skein_scheduled()
             WHEN j.state = skein_held() OR j.limit_key IS NOT NULL THEN skein_held()
             ELSE skein_pending() END,

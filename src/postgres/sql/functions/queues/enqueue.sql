@@ -46,11 +46,12 @@ END $$;
 
 -- Adds one job that may have a unique key or a concurrency key. If another job holds the unique
 -- key, `on_conflict` decides whether that job is changed. `outcome` is 'created', 'changed' or
--- 'skipped'. The caller assigns the slots.
+-- 'skipped'. The caller assigns the slots. due_times.sql describes the three parts of the due time.
 CREATE OR REPLACE FUNCTION skein_enqueue_keyed(now BIGINT, queue_name TEXT, new_payload TEXT,
-    new_priority BIGINT, due_at BIGINT, new_max_attempts BIGINT, new_expires_at BIGINT,
+    new_priority BIGINT, new_run_at BIGINT, new_max_attempts BIGINT, new_expires_at BIGINT,
     new_headers TEXT, unique_name TEXT, keeps_key_running BOOLEAN, unique_period BIGINT,
-    on_conflict TEXT, limit_name TEXT, OUT id BIGINT, OUT outcome TEXT)
+    on_conflict TEXT, limit_name TEXT, new_due_at BIGINT = NULL, new_delayed_at BIGINT = NULL,
+    max_wait DOUBLE PRECISION = NULL, instant DOUBLE PRECISION = NULL, OUT id BIGINT, OUT outcome TEXT)
 LANGUAGE plpgsql AS $$
 BEGIN
     IF unique_name IS NOT NULL THEN
@@ -61,9 +62,14 @@ BEGIN
                 AND skein_key_outlasts_claim(queue_name, unique_name, id, now)
             THEN
                 RETURN;
-            ELSIF skein_change(queue_name, id, now,
+            ELSIF max_wait IS NOT NULL THEN
+                SELECT * INTO new_run_at, new_due_at, new_delayed_at FROM skein_limit_wait(instant,
+                    skein_first_request(queue_name, unique_name, id, skein_to_microseconds(instant)),
+                    max_wait, new_run_at, new_due_at, new_delayed_at);
+            END IF;
+            IF skein_change(queue_name, id, now,
                 CASE WHEN on_conflict LIKE 'replace%' THEN new_payload END, NULL,
-                CASE WHEN on_conflict LIKE '%move%' THEN due_at END, NULL)
+                CASE WHEN on_conflict LIKE '%move%' THEN new_run_at END, NULL, new_due_at, new_delayed_at)
             THEN
                 outcome := 'changed';
                 UPDATE skein_jobs j SET
@@ -81,15 +87,16 @@ BEGIN
     END IF;
 
     INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts, created_at,
-        expires_at, headers, unique_key, is_unique_running, limit_key)
-    VALUES (queue_name, skein_first_state(due_at, now, limit_name),
-        new_payload, new_priority, due_at, new_max_attempts, now, new_expires_at, new_headers,
-        unique_name, keeps_key_running, limit_name)
+        expires_at, headers, unique_key, is_unique_running, limit_key, due_at, delayed_at)
+    VALUES (queue_name, skein_first_state(new_run_at, now, limit_name),
+        new_payload, new_priority, new_run_at, new_max_attempts, now, new_expires_at, new_headers,
+        unique_name, keeps_key_running, limit_name, new_due_at, new_delayed_at)
     RETURNING skein_jobs.id INTO id;
     outcome := 'created';
 
     IF unique_name IS NOT NULL THEN
-        PERFORM skein_pass_key(queue_name, unique_name, id, skein_add(now, unique_period), now);
+        PERFORM skein_pass_key(queue_name, unique_name, id, skein_add(now, unique_period), now,
+            CASE WHEN max_wait IS NOT NULL THEN skein_to_microseconds(instant) END);
     END IF;
 END $$;
 
@@ -98,12 +105,14 @@ END $$;
 --
 -- `delays`, `lifetimes` and `unique_periods` count from the start of the current second, as
 -- schedules do. Their exact forms count from the current instant, and take precedence.
+-- `exact_run_ats` is in microseconds.
 CREATE OR REPLACE FUNCTION skein_enqueue_batch(clock DOUBLE PRECISION, queues TEXT[], payloads TEXT[],
     priorities BIGINT[], run_ats BIGINT[], delays BIGINT[], all_max_attempts BIGINT[],
     lifetimes BIGINT[], all_headers TEXT[], unique_keys TEXT[], are_unique_running BOOLEAN[],
     unique_periods BIGINT[], on_conflicts TEXT[], limit_keys TEXT[], limits BIGINT[],
     exact_delays DOUBLE PRECISION[] = '{}', exact_lifetimes DOUBLE PRECISION[] = '{}',
-    exact_unique_periods DOUBLE PRECISION[] = '{}', anchor REGCLASS = 'skein_parts')
+    exact_unique_periods DOUBLE PRECISION[] = '{}', exact_run_ats BIGINT[] = '{}',
+    max_waits DOUBLE PRECISION[] = '{}', anchor REGCLASS = 'skein_parts')
 RETURNS TABLE (number BIGINT, id BIGINT, outcome TEXT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
@@ -118,6 +127,8 @@ DECLARE
     exact_now CONSTANT DOUBLE PRECISION := skein_instant(clock);
     now CONSTANT BIGINT := floor(exact_now);
     unique_count CONSTANT INT := coalesce(num_nonnulls(VARIADIC unique_keys), 0);
+    due_ats BIGINT[];
+    delayed_ats BIGINT[];
     expiries BIGINT[];
     job RECORD;
     first_id BIGINT;
@@ -125,54 +136,71 @@ DECLARE
     new_ids BIGINT[];
 BEGIN
     PERFORM skein_need_new_numbers();
-    -- Turn all lengths of time into `run_ats`, `expiries` and `unique_periods`.
-    IF num_nonnulls(VARIADIC delays || lifetimes) > 0
+    -- Turn all lengths of time into due times, `expiries` and `unique_periods`.
+    IF num_nonnulls(VARIADIC delays || lifetimes || exact_run_ats) > 0
         OR num_nonnulls(VARIADIC exact_delays || exact_lifetimes || exact_unique_periods) > 0
     THEN
-        SELECT array_agg(coalesce(skein_end_of(exact_now, n.exact_delay), skein_add(now, n.delay), n.run_at)),
+        SELECT array_agg(coalesce(due.run_at, skein_add(now, n.delay), n.run_at)),
+            array_agg(due.due_at), array_agg(due.delayed_at),
             array_agg(coalesce(skein_end_of(exact_now, n.exact_lifetime), skein_add(now, n.lifetime))),
             array_agg(coalesce(skein_end_of(exact_now, n.exact_period) - now, n.period))
-        INTO run_ats, expiries, unique_periods
+        INTO run_ats, due_ats, delayed_ats, expiries, unique_periods
         FROM unnest(run_ats, delays, exact_delays, lifetimes, exact_lifetimes, unique_periods,
-                exact_unique_periods)
-            AS n (run_at, delay, exact_delay, lifetime, exact_lifetime, period, exact_period);
+                exact_unique_periods, exact_run_ats)
+            AS n (run_at, delay, exact_delay, lifetime, exact_lifetime, period, exact_period,
+                exact_run_at),
+            skein_due_time(exact_now, n.exact_delay, n.exact_run_at) AS due;
+    END IF;
+    IF num_nonnulls(VARIADIC max_waits) > 0 THEN
+        SELECT array_agg(due.run_at), array_agg(due.due_at), array_agg(due.delayed_at)
+        INTO run_ats, due_ats, delayed_ats
+        FROM unnest(max_waits, run_ats, due_ats, delayed_ats) AS n (max_wait, run_at, due_at, delayed_at),
+            skein_limit_wait(exact_now, skein_to_microseconds(exact_now), n.max_wait, n.run_at, n.due_at,
+                n.delayed_at) AS due;
     END IF;
 
     IF unique_count = 0 OR skein_lock_keys(now, queues, unique_keys) = unique_count THEN
         -- No job conflicts with another, so one statement adds them all.
         WITH added AS (
             INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts,
-                created_at, expires_at, headers, unique_key, is_unique_running, limit_key)
+                created_at, expires_at, headers, unique_key, is_unique_running, limit_key, due_at,
+                delayed_at)
             SELECT j.queue, skein_first_state(j.run_at, now, j.limit_key), j.payload, j.priority,
                 coalesce(j.run_at, now), j.max_attempts, now, j.expires_at, j.headers, j.unique_key,
-                coalesce(j.is_unique_running, false), j.limit_key
+                coalesce(j.is_unique_running, false), j.limit_key, j.due_at, j.delayed_at
             FROM (SELECT unnest(queues) AS queue, unnest(payloads) AS payload,
                 unnest(priorities) AS priority, unnest(run_ats) AS run_at,
                 unnest(all_max_attempts) AS max_attempts, unnest(expiries) AS expires_at,
                 unnest(all_headers) AS headers, unnest(unique_keys) AS unique_key,
-                unnest(are_unique_running) AS is_unique_running, unnest(limit_keys) AS limit_key) AS j
+                unnest(are_unique_running) AS is_unique_running, unnest(limit_keys) AS limit_key,
+                unnest(due_ats) AS due_at, unnest(delayed_ats) AS delayed_at) AS j
             RETURNING id
         )
         SELECT array_agg(id), min(id) INTO ids, first_id FROM added;
         new_ids := ids;
         IF unique_count > 0 THEN
-            PERFORM skein_give_key(n.queue, n.key, n.id, skein_add(now, n.period), now)
-            FROM unnest(queues, unique_keys, ids, unique_periods) AS n (queue, key, id, period)
+            PERFORM skein_give_key(n.queue, n.key, n.id, skein_add(now, n.period), now,
+                CASE WHEN n.max_wait IS NOT NULL THEN skein_to_microseconds(exact_now) END)
+            FROM unnest(queues, unique_keys, ids, unique_periods, max_waits)
+                AS n (queue, key, id, period, max_wait)
             WHERE n.key IS NOT NULL;
         END IF;
         RETURN QUERY SELECT generate_subscripts(ids, 1)::bigint, unnest(ids), 'created';
     ELSE
         FOR job IN
             SELECT * FROM unnest(queues, payloads, priorities, run_ats, all_max_attempts, expiries,
-                all_headers, unique_keys, are_unique_running, unique_periods, on_conflicts, limit_keys)
+                all_headers, unique_keys, are_unique_running, unique_periods, on_conflicts, limit_keys,
+                due_ats, delayed_ats, max_waits)
             WITH ORDINALITY AS n (queue, payload, priority, run_at, max_attempts, expires_at, headers,
-                unique_key, is_unique_running, period, on_conflict, limit_key, number)
+                unique_key, is_unique_running, period, on_conflict, limit_key, due_at, delayed_at, max_wait,
+                number)
         LOOP
             number := job.number;
             SELECT k.id, k.outcome INTO id, outcome FROM skein_enqueue_keyed(now, job.queue,
                 job.payload, job.priority, coalesce(job.run_at, now), job.max_attempts,
                 job.expires_at, job.headers, job.unique_key, coalesce(job.is_unique_running, false),
-                job.period, job.on_conflict, job.limit_key) AS k;
+                job.period, job.on_conflict, job.limit_key, job.due_at, job.delayed_at, job.max_wait,
+                exact_now) AS k;
             ids[number] := id;
             IF outcome = 'created' THEN
                 first_id := least(first_id, id);

@@ -134,7 +134,8 @@ BEGIN
                     ELSE skein_pending() END,
                 run_at = CASE WHEN action = 'snooze'
                         OR action = 'retry' AND j.attempts < j.max_attempts
-                    THEN skein_end_of(exact_now, d.delay) ELSE j.run_at END,
+                    THEN due.run_at ELSE j.run_at END,
+                due_at = due.due_at, delayed_at = due.delayed_at,
                 worker = CASE WHEN action = 'lapse' THEN j.worker END,
                 claimed_at = CASE WHEN action = 'lapse' THEN j.claimed_at END,
                 leased_until = CASE WHEN action = 'lapse' THEN now - 1 END,
@@ -160,7 +161,8 @@ BEGIN
                 WHEN randoms[n] IS NULL THEN coalesce(delays[n], seconds[n])
                 ELSE randoms[n] * least(max_delays[n], delays[n] * power(2::float8, (
                     SELECT least(greatest(a.attempts - a.uncounted, 1), skein_max_doublings()) - 1
-                    FROM skein_jobs a WHERE a.id = ids[n]))) END AS delay) AS d
+                    FROM skein_jobs a WHERE a.id = ids[n]))) END AS delay OFFSET 0) AS d
+            CROSS JOIN LATERAL skein_due_time(exact_now, d.delay, NULL) AS due
             WHERE j.id = ANY (ARRAY[ids[n]]) AND (action <> 'ack' OR retentions[n] IS NOT NULL)
             RETURNING n, j.state = skein_dead() AS is_dead, j.leased_until,
                 j.stopping_attempt = j.attempts AS is_stopping

@@ -89,26 +89,26 @@ BEGIN
                 AND skein_is_in_period(k.taken_at, k.ends_at, now));
 END $$;
 
--- Gives a locked key to a new job.
+-- Gives a locked key to a new job. `first_request` is in microseconds.
 CREATE OR REPLACE FUNCTION skein_give_key(queue_name TEXT, key_name TEXT, job_id BIGINT,
-    period_end BIGINT, now BIGINT)
+    period_end BIGINT, now BIGINT, first_request BIGINT = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE skein_job_keys k
-    SET id = job_id, taken_at = now, ends_at = period_end,
+    SET id = job_id, taken_at = now, ends_at = period_end, requested_at = first_request,
         look_at = greatest(now + skein_key_lifetime(), period_end)
     WHERE k.queue = queue_name AND k.key = key_name;
 END $$;
 
 -- The same for a key that may have had a job before.
 CREATE OR REPLACE FUNCTION skein_pass_key(queue_name TEXT, key_name TEXT, job_id BIGINT,
-    period_end BIGINT, now BIGINT)
+    period_end BIGINT, now BIGINT, first_request BIGINT = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE skein_jobs j SET is_unique_running = false
     WHERE j.is_unique_running AND j.state <> skein_dead() AND j.id = (
         SELECT k.id FROM skein_job_keys k WHERE k.queue = queue_name AND k.key = key_name);
-    PERFORM skein_give_key(queue_name, key_name, job_id, period_end, now);
+    PERFORM skein_give_key(queue_name, key_name, job_id, period_end, now, first_request);
 END $$;
 
 -- Removes the rows of keys that have no jobs, and returns the number of unique keys removed.

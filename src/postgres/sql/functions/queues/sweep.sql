@@ -1,5 +1,6 @@
 -- The changes that time alone makes: jobs fall due, jobs expire, and leases lapse. No background
--- process makes them. Times are whole seconds, so the first claim of each second sweeps its queue.
+-- process makes them. The first claim of each second sweeps its queue. Only due times are more exact
+-- than that, and due_times.sql looks after them between two sweeps.
 
 -- Makes dead letters of the jobs that have expired, or whose lease has lapsed in their last
 -- attempt. It considers only times after `since`, and at most `max_jobs` of each kind. Returns the
@@ -66,8 +67,10 @@ BEGIN
 END $$;
 
 -- Makes claimable the jobs that have fallen due after `since`, and those whose lease has lapsed
--- since then with attempts left. Returns how many jobs it has changed.
-CREATE OR REPLACE FUNCTION skein_promote_due(queue_name TEXT, since BIGINT, now BIGINT)
+-- since then with attempts left. With `exact_now`, in microseconds, it also takes the jobs that have
+-- fallen due in the second before that. Returns how many jobs it has changed.
+CREATE OR REPLACE FUNCTION skein_promote_due(queue_name TEXT, since BIGINT, now BIGINT,
+    exact_now BIGINT = NULL)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
     is_paused CONSTANT BOOLEAN :=
@@ -80,6 +83,9 @@ BEGIN
         UPDATE skein_jobs j SET
             state = CASE WHEN j.state = skein_scheduled() AND j.limit_key IS NOT NULL
                 THEN skein_held() ELSE skein_pending() END,
+            run_at = CASE WHEN j.state = skein_scheduled() AND j.due_at IS NOT NULL
+                THEN skein_to_seconds(j.due_at) ELSE j.run_at END,
+            due_at = NULL, delayed_at = NULL,
             -- A lapsed job keeps its worker, except in a paused queue, which holds it like any job.
             worker = CASE WHEN NOT is_paused THEN j.worker END
         WHERE j.id = ANY (ARRAY(
@@ -89,6 +95,13 @@ BEGIN
                     AND s.run_at > since AND s.run_at <= now
                 ORDER BY s.run_at, s.id LIMIT skein_sweep_size()
                 FOR NO KEY UPDATE SKIP LOCKED) AS due
+            UNION ALL
+            SELECT just_due.id FROM (
+                SELECT s.id FROM skein_jobs s
+                WHERE s.queue = queue_name AND s.state = skein_scheduled()
+                    AND s.due_at > exact_now - 1000000 AND s.due_at <= exact_now
+                ORDER BY s.due_at LIMIT skein_sweep_size()
+                FOR NO KEY UPDATE SKIP LOCKED) AS just_due
             UNION ALL
             -- A lease lapses here.
             SELECT lapsed.id FROM (

@@ -67,3 +67,27 @@ ALTER TABLE skein_jobs
 
 -- When the period of a unique key began.
 ALTER TABLE skein_job_keys ADD COLUMN IF NOT EXISTS taken_at BIGINT;
+
+-- Exact due times; see functions/queues/due_times.sql.
+ALTER TABLE skein_jobs ADD COLUMN IF NOT EXISTS due_at BIGINT, ADD COLUMN IF NOT EXISTS delayed_at BIGINT;
+
+CREATE INDEX IF NOT EXISTS skein_jobs_due ON skein_jobs (queue, due_at)
+WHERE state = skein_scheduled() AND due_at IS NOT NULL;
+
+CREATE INDEX IF NOT EXISTS skein_jobs_delayed ON skein_jobs (queue, delayed_at)
+WHERE state = skein_scheduled() AND delayed_at IS NOT NULL;
+
+-- When the key's job was first requested, in microseconds, if that request had a longest wait.
+ALTER TABLE skein_job_keys ADD COLUMN IF NOT EXISTS requested_at BIGINT;
+
+-- These functions get more parameters.
+DROP FUNCTION IF EXISTS skein_promote_due(TEXT, BIGINT, BIGINT),
+    skein_change(TEXT, BIGINT, BIGINT, TEXT, BIGINT, BIGINT, BIGINT),
+    skein_give_key(TEXT, TEXT, BIGINT, BIGINT, BIGINT), skein_pass_key(TEXT, TEXT, BIGINT, BIGINT, BIGINT),
+    skein_enqueue_keyed(BIGINT, TEXT, TEXT, BIGINT, BIGINT, BIGINT, BIGINT, TEXT, TEXT, BOOLEAN, BIGINT,
+        TEXT, TEXT),
+    skein_enqueue_batch(DOUBLE PRECISION, TEXT[], TEXT[], BIGINT[], BIGINT[], BIGINT[], BIGINT[], BIGINT[],
+        TEXT[], TEXT[], BOOLEAN[], BIGINT[], TEXT[], TEXT[], BIGINT[], DOUBLE PRECISION[],
+        DOUBLE PRECISION[], DOUBLE PRECISION[], REGCLASS),
+    skein_enqueue(TEXT, JSON, BIGINT, INTERVAL, TIMESTAMPTZ, BIGINT, INTERVAL, JSON, TEXT, BOOLEAN,
+        INTERVAL, TEXT, TEXT, BIGINT, REGCLASS);

@@ -1,0 +1,134 @@
+-- When jobs are due; `core::job_due` has the same rules. A job has three columns for that:
+--
+--   run_at      The whole second. It is rounded up while the job is scheduled, and rounded down once
+--               the job is due.
+--   due_at      The exact time of a scheduled job, in microseconds. NULL means `run_at`.
+--   delayed_at  When the delay of a scheduled job began, in microseconds. NULL for a moment.
+--
+-- A pending job is due whatever the clock says.
+
+CREATE OR REPLACE FUNCTION skein_to_microseconds(seconds DOUBLE PRECISION) RETURNS BIGINT
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT round(seconds * 1000000)::bigint
+$$;
+
+-- Rounds down.
+CREATE OR REPLACE FUNCTION skein_to_seconds(microseconds BIGINT) RETURNS BIGINT
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT microseconds / 1000000 - (microseconds % 1000000 < 0)::int
+$$;
+
+-- The three columns for a job that is due after `delay` seconds, or else at `moment`, which is in
+-- microseconds. All are NULL without either. A delay of more than 30,000 years has no exact end.
+CREATE OR REPLACE FUNCTION skein_due_time(instant DOUBLE PRECISION, delay DOUBLE PRECISION, moment BIGINT)
+RETURNS TABLE (run_at BIGINT, due_at BIGINT, delayed_at BIGINT) LANGUAGE sql IMMUTABLE AS $$
+    SELECT CASE WHEN due.at > exact.now THEN skein_to_seconds(due.at + 999999)
+            ELSE coalesce(skein_end_of(instant, delay), skein_to_seconds(moment)) END,
+        CASE WHEN due.at > exact.now THEN due.at END,
+        CASE WHEN delay > 0 AND due.at IS NOT NULL THEN exact.now END
+    FROM (SELECT skein_to_microseconds(instant)) AS exact (now),
+        LATERAL (SELECT CASE WHEN delay IS NULL THEN moment
+            WHEN delay > 0 AND delay < 1e12
+                THEN exact.now + greatest(skein_to_microseconds(least(greatest(delay, 0), 1e12)), 1)
+            END) AS due (at)
+$$;
+
+-- Moves a due time forward if it is more than `max_wait` seconds after the first request, which is in
+-- microseconds. The rest of the wait then counts as a delay.
+CREATE OR REPLACE FUNCTION skein_limit_wait(instant DOUBLE PRECISION, first_request BIGINT,
+    max_wait DOUBLE PRECISION, INOUT run_at BIGINT, INOUT due_at BIGINT, INOUT delayed_at BIGINT)
+LANGUAGE plpgsql IMMUTABLE AS $$
+DECLARE
+    now CONSTANT BIGINT := skein_to_microseconds(instant);
+    latest CONSTANT BIGINT := first_request + greatest(skein_to_microseconds(least(max_wait, 1e12)), 1);
+BEGIN
+    IF max_wait < 1e12 AND coalesce(due_at > latest, run_at > skein_to_seconds(latest)) THEN
+        SELECT d.run_at, d.due_at, CASE WHEN latest > now THEN now END INTO run_at, due_at, delayed_at
+        FROM skein_due_time(instant, NULL, latest) AS d;
+    END IF;
+END $$;
+
+-- When the holder of a locked unique key was first requested, in microseconds. If the clock has been
+-- set since, the wait begins again.
+CREATE OR REPLACE FUNCTION skein_first_request(queue_name TEXT, key_name TEXT, job_id BIGINT, now BIGINT)
+RETURNS BIGINT LANGUAGE plpgsql AS $$
+DECLARE
+    true_start CONSTANT BIGINT := skein_earliest_true_time() * 1000000;
+    first_request CONSTANT BIGINT := coalesce(
+        (SELECT k.requested_at FROM skein_job_keys k
+        WHERE k.queue = queue_name AND k.key = key_name AND k.id = job_id),
+        (SELECT j.created_at * 1000000 FROM skein_jobs j WHERE j.id = job_id));
+BEGIN
+    IF first_request > now + 1000000 OR first_request < true_start AND now >= true_start THEN
+        UPDATE skein_job_keys k SET requested_at = now
+        WHERE k.queue = queue_name AND k.key = key_name AND k.id = job_id;
+        RETURN now;
+    END IF;
+    RETURN first_request;
+END $$;
+
+-- Begins the delays again that began before the clock was set; see `core::is_misdated`. Returns
+-- whether it has stopped at its limit. The statement reads the clock after it has taken its snapshot, so
+-- it cannot mistake a delay that has just begun for one from the future.
+CREATE OR REPLACE FUNCTION skein_restart_delays(queue_name TEXT, clock DOUBLE PRECISION)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    true_start CONSTANT BIGINT := skein_earliest_true_time() * 1000000;
+    restarted_count BIGINT;
+BEGIN
+    WITH exact AS MATERIALIZED (SELECT skein_to_microseconds(skein_instant(clock)) AS now)
+    UPDATE skein_jobs j SET delayed_at = exact.now, due_at = exact.now + j.due_at - j.delayed_at,
+        run_at = skein_to_seconds(exact.now + j.due_at - j.delayed_at + 999999)
+    FROM exact
+    WHERE j.id = ANY (ARRAY(
+        SELECT ahead.id FROM (
+            SELECT s.id FROM skein_jobs s
+            WHERE s.queue = queue_name AND s.state = skein_scheduled()
+                AND s.delayed_at > (SELECT now + 1000000 FROM exact)
+            ORDER BY s.delayed_at LIMIT skein_sweep_size() FOR NO KEY UPDATE SKIP LOCKED) AS ahead
+        UNION ALL
+        SELECT untrue.id FROM (
+            SELECT s.id FROM skein_jobs s
+            WHERE s.queue = queue_name AND s.state = skein_scheduled() AND s.delayed_at < true_start
+                AND (SELECT now >= true_start FROM exact)
+            ORDER BY s.delayed_at LIMIT skein_sweep_size() FOR NO KEY UPDATE SKIP LOCKED) AS untrue));
+    GET DIAGNOSTICS restarted_count = ROW_COUNT;
+    RETURN restarted_count >= skein_sweep_size();
+END $$;
+
+-- Makes claimable the jobs that have fallen due since the sweep of this second, or that were committed
+-- too late for it. `now` is in microseconds. Returns whether it has stopped at its limit.
+CREATE OR REPLACE FUNCTION skein_promote_between_sweeps(queue_name TEXT, now BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    promoted_count BIGINT;
+BEGIN
+    IF NOT EXISTS (SELECT FROM skein_jobs j WHERE j.queue = queue_name AND j.state = skein_scheduled()
+        AND j.due_at > now - 1000000 AND j.due_at <= now)
+    THEN
+        RETURN false;
+    END IF;
+    promoted_count := skein_promote_due(queue_name, skein_to_seconds(now), skein_to_seconds(now), now);
+    IF promoted_count > 1 THEN
+        PERFORM skein_wake('queue ' || queue_name); -- other claims may have skipped the locked rows
+    END IF;
+    RETURN promoted_count >= skein_sweep_size();
+END $$;
+
+-- The seconds from the current time until time alone changes one of the queues, or NULL. `now` is when
+-- the claim began, in microseconds.
+CREATE OR REPLACE FUNCTION skein_pause_of_claim(queues TEXT[], clock DOUBLE PRECISION, now BIGINT)
+RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
+DECLARE
+    queue_name TEXT;
+    next_change BIGINT;
+BEGIN
+    FOREACH queue_name IN ARRAY queues LOOP
+        next_change := least(next_change, skein_next_change(queue_name, skein_to_seconds(now)) * 1000000,
+            (SELECT min(j.due_at) FROM skein_jobs j
+            WHERE j.queue = queue_name AND j.state = skein_scheduled()
+                AND j.due_at > now AND j.due_at <= now + skein_poll_interval() * 1000000
+                AND NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name)));
+    END LOOP;
+    RETURN (next_change - skein_to_microseconds(skein_instant(clock))) / 1e6::float8;
+END $$;
