@@ -1,5 +1,6 @@
 #include "extension/options.hpp"
 
+#include "core/job_due.hpp"
 #include "core/json.hpp"
 
 #include <algorithm>
@@ -57,6 +58,18 @@ std::int64_t json_options::number(const char* name) const
         refuse(name, "must be a whole number");
     }
     return *value;
+}
+
+void json_options::read_seconds(const char* name, std::optional<core::exact_time>& target) const
+{
+    if (!has(name)) {
+        return;
+    }
+    const json& value = values_.at(name);
+    if (!value.is_number()) {
+        refuse(name, "must be a number");
+    }
+    target = value.is_number_float() ? core::length_of_seconds(value.get<double>()) : number(name);
 }
 
 const std::string& json_options::text(const char* name) const

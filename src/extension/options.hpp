@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "core/exact_time.hpp"
 #include "extension/call.hpp"
 
 #include <nlohmann/json.hpp>
@@ -93,6 +94,10 @@ public:
             target = number(name);
         }
     }
+
+    /// Assigns a time or a length to `target` if the option is given. It is a number of seconds,
+    /// and may have a fraction.
+    void read_seconds(const char* name, std::optional<core::exact_time>& target) const;
 
     /// Refuses two options that set the same thing.
     void refuse_together(const char* name, const char* other) const;

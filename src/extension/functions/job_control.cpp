@@ -26,11 +26,11 @@ void change_job(function_call& call)
     const json_options options(call, 3, change_options, R"({"priority":5,"delay_s":30})");
     options.refuse_together("run_at", "delay_s");
     options.read_number("priority", change.priority);
-    options.read_number("run_at", change.run_at);
-    options.read_number("delay_s", change.delay);
+    options.read_seconds("run_at", change.run_at);
+    options.read_seconds("delay_s", change.delay);
     core::require_change(change);
     call.result(call.host().atomically(call, [&] {
-        return store::change_job(call.host().tables(), queue, id, change, call.now());
+        return store::change_job(call.host().tables(), queue, id, change, call.exact_now());
     }));
 }
 

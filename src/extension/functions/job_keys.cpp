@@ -33,6 +33,7 @@ void read_unique(const json_options& options, core::job_keys& keys)
     if (options.has("unique_period_s")) {
         keys.unique->period = options.number("unique_period_s");
     }
+    options.read_seconds("unique_max_wait_s", keys.unique->max_wait);
     if (options.has("on_conflict")) {
         using enum core::on_conflict;
         keys.on_conflict = options.choice(
@@ -57,7 +58,8 @@ void require_with(const json_options& options, const char* key,
 
 core::job_keys read_keys(const json_options& options)
 {
-    require_with(options, "unique_key", {"unique_scope", "unique_period_s", "on_conflict"});
+    require_with(options, "unique_key",
+                 {"unique_scope", "unique_period_s", "unique_max_wait_s", "on_conflict"});
     require_with(options, "concurrency_key", {"concurrency_limit"});
     core::job_keys keys;
     if (options.has_value("unique_key")) {

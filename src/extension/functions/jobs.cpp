@@ -36,16 +36,17 @@ void enqueue(function_call& call)
                          [&] { return store::enqueue_job(host.tables(), job, call.now()); }));
 }
 
-constexpr std::array enqueue_options{"run_at",          "delay_s",           "priority",
-                                     "max_attempts",    "expires_s",         "unique_key",
-                                     "unique_scope",    "unique_period_s",   "on_conflict",
-                                     "concurrency_key", "concurrency_limit", "headers"};
+constexpr std::array enqueue_options{"run_at",           "delay_s",           "priority",
+                                     "max_attempts",     "expires_s",         "unique_key",
+                                     "unique_scope",     "unique_period_s",   "on_conflict",
+                                     "concurrency_key",  "concurrency_limit", "headers",
+                                     "unique_max_wait_s"};
 
 void read_job(const json_options& options, core::new_job& job)
 {
     options.refuse_together("run_at", "delay_s");
-    options.read_number("run_at", job.run_at);
-    options.read_number("delay_s", job.delay);
+    options.read_seconds("run_at", job.run_at);
+    options.read_seconds("delay_s", job.delay);
     options.read_number("priority", job.priority);
     options.read_number("max_attempts", job.max_attempts);
     options.read_number("expires_s", job.expires_in);
@@ -69,7 +70,7 @@ void enqueue_with_options(function_call& call)
     host_connection& host = call.host();
     const enqueued_job enqueued = host.atomically(call, [&] {
         host.require_room(job.payload.size());
-        return store::enqueue_job(host.tables(), job, keys, call.now());
+        return store::enqueue_job(host.tables(), job, keys, call.exact_now());
     });
     call.result(text_of(outcome_json(enqueued)));
 }
@@ -175,7 +176,7 @@ json to_json(const store::stored_counts& counts)
             {"finished", counts.finished},
             {"held", counts.held},
             {"lapsed", counts.lapsed},
-            {"next_due", or_null(counts.next_due)},
+            {"next_due", counts.next_due ? json(counts.next_due->rounded_up()) : json()},
             {"oldest_ready", or_null(counts.oldest_ready)},
             {"pending", counts.pending},
             {"processing", counts.processing},
@@ -185,7 +186,7 @@ json to_json(const store::stored_counts& counts)
 json counts_of(function_call& call, sqlite::session& db, std::string_view queue)
 {
     require_types(db, type_checks::due_times, {.queue = queue});
-    return to_json(store::count_jobs(db, queue, call.now()));
+    return to_json(store::count_jobs(db, queue, call.exact_now()));
 }
 
 void queue_counts(function_call& call)
@@ -283,9 +284,10 @@ void release(function_call& call)
 void snooze(function_call& call)
 {
     const core::job_fence fence = fence_of(call, 3);
-    const std::int64_t delay = call.integer(2);
-    finish(call,
-           [&](sqlite::session& db) { return store::snooze_job(db, fence, delay, call.now()); });
+    const core::exact_length delay = core::length_of_seconds(call.number(2));
+    finish(call, [&](sqlite::session& db) {
+        return store::snooze_job(db, fence, delay, call.exact_now());
+    });
 }
 
 } // namespace

@@ -169,24 +169,34 @@ public:
 
     void run(const engine::read_context& context) override
     {
-        result = read_(context.tables.to_read(schema_), runtime::to_seconds(engine_->wall_now()));
+        result = read_at(context.tables.to_read(schema_), engine_->wall_now());
     }
 
     void run_inside(engine::batch& batch) override
     {
-        result = read_(batch.tables_to_read(schema_), runtime::to_seconds(batch.now()));
+        result = read_at(batch.tables_to_read(schema_), batch.now());
     }
 
     std::invoke_result_t<Read&, session&, std::int64_t> result{};
 
 private:
+    decltype(result) read_at(session& db, clock::wall_time now)
+    {
+        if constexpr (std::is_invocable_v<Read&, session&, core::exact_time>) {
+            return read_(db, runtime::to_exact_time(now));
+        } else {
+            return read_(db, runtime::to_seconds(now));
+        }
+    }
+
     std::shared_ptr<runtime::engine> engine_;
     const store::schema& schema_;
     Read read_;
 };
 
 /// Reads from one snapshot of the file. The result is that of `read(db, now)`, with `now` in epoch
-/// seconds. Tables that the file lacks are empty. `read` is copied, and must keep `target` alive.
+/// seconds or as a `core::exact_time`, whichever it takes. Tables that the file lacks are empty.
+/// `read` is copied, and must keep `target` alive.
 ///
 /// It runs on the strand, so its cost must not depend on the amount of data.
 template <class Read>

@@ -194,7 +194,7 @@ std::vector<enqueued_job> write_jobs(sqlite::operations::outbox_state& state,
         for (backend::job_request& request : checked) {
             request.count_from(now);
             enqueued.push_back(sqlite::store::enqueue_job(db, request.job, request.keys(),
-                                                          runtime::to_seconds(now)));
+                                                          runtime::to_exact_time(now)));
         }
         return enqueued;
     });

@@ -27,7 +27,7 @@ backend::bulk_step for_live_jobs(const std::shared_ptr<const file_queue>& queue,
     const auto run_slice = [queue, filter = std::move(filter),
                             action](engine::batch& batch, const backend::slice_range& range) {
         session& db = batch.tables();
-        const std::int64_t now = runtime::to_seconds(batch.now());
+        const core::exact_time now = runtime::to_exact_time(batch.now());
         backend::slice_result slice{.end = range.after};
         store::run_slice(batch.connection(), range.max_rows, [&](std::int64_t limit) {
             const store::job_slice jobs = store::next_job_slice(
@@ -71,9 +71,8 @@ bool cancel_in_any_queue(engine::batch& batch, std::int64_t id)
 bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
                const core::job_change& changes)
 {
-    const bool is_changed = store::change_job(batch.tables(), queue.name(), id,
-                                              backend::counted_from(changes, batch.now()),
-                                              runtime::to_seconds(batch.now()));
+    const bool is_changed = store::change_job(batch.tables(), queue.name(), id, changes,
+                                              runtime::to_exact_time(batch.now()));
     if (is_changed) {
         batch.notify_waiters(*queue.source);
     }

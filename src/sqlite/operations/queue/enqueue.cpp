@@ -26,7 +26,7 @@ public:
     }
 
     /// Enqueues the collected jobs, and sets their results.
-    void flush(session& db, std::int64_t now)
+    void flush(session& db, core::exact_time now)
     {
         if (jobs_.empty()) {
             return;
@@ -68,7 +68,7 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
 {
     batch.note_addition();
     session& db = batch.tables();
-    const std::int64_t now = runtime::to_seconds(batch.now());
+    const core::exact_time now = runtime::to_exact_time(batch.now());
     plain_jobs plain;
     for (engine::write_op* const member : group) {
         auto& op = static_cast<enqueue_op&>(*member);

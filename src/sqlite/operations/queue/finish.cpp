@@ -8,6 +8,7 @@
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/queue.hpp"
+#include "sqlite/sql/queue/due_times.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/results.hpp"
@@ -47,8 +48,8 @@ retry_outcome apply_action(session& db, const core::job_fence& fence, const job_
     case action_kind::ack:
         return outcome_of(store::ack_job(db, fence, now));
     case action_kind::retry:
-        return store::retry_job(db, fence, runtime::seconds_until(time, action.delay), action.error,
-                                now);
+        return store::retry_job(db, fence, core::length_of_seconds(action.delay.count()),
+                                action.error, runtime::to_exact_time(time));
     case action_kind::fail:
         return outcome_of(store::fail_job(db, fence, action.error, now));
     case action_kind::extend:
@@ -57,8 +58,9 @@ retry_outcome apply_action(session& db, const core::job_fence& fence, const job_
         return outcome_of(action.stays_lapsed ? store::release_job_as_lapsed(db, fence, now)
                                               : store::release_job(db, fence, now));
     case action_kind::snooze:
-        return outcome_of(
-            store::snooze_job(db, fence, runtime::seconds_until(time, action.delay), now));
+        return outcome_of(store::snooze_job(db, fence,
+                                            core::length_of_seconds(action.delay.count()),
+                                            runtime::to_exact_time(time)));
     }
     return retry_outcome::stale;
 }
@@ -72,8 +74,8 @@ bool apply_action_to_set(session& db, store::job_fence_set fences, const job_act
     case action_kind::ack:
         return store::ack_jobs(db, fences);
     case action_kind::retry:
-        return store::requeue_jobs(db, fences, runtime::seconds_until(time, action.delay),
-                                   action.error, now);
+        return store::requeue_jobs(db, fences, core::length_of_seconds(action.delay.count()),
+                                   action.error, runtime::to_exact_time(time));
     case action_kind::fail:
         return store::fail_jobs(db, fences, action.error, now);
     case action_kind::extend:
@@ -195,8 +197,9 @@ void apply_set(engine::batch& batch, finish_items set)
     }
 }
 
-/// How many of the jobs have metadata. To spare plain jobs a statement, it looks only for those
-/// whose lease suggests some. A count that is too low merely wakes waiters needlessly.
+/// How many rows of metadata and of due times the jobs have. To spare plain jobs a statement, it
+/// looks only for those whose lease suggests some. A count that is too low merely wakes waiters
+/// needlessly.
 std::int64_t count_metadata_rows(session& db, finish_items set)
 {
     std::vector<std::int64_t> ids;
@@ -208,7 +211,9 @@ std::int64_t count_metadata_rows(session& db, finish_items set)
         }
     }
     std::ranges::sort(ids);
-    return ids.empty() ? 0 : std::ssize(sql::queue::metadata::select_ids(db, {.ids = ids}));
+    return ids.empty() ? 0
+                       : std::ssize(sql::queue::metadata::select_ids(db, {.ids = ids})) +
+                             std::ssize(sql::queue::due_times::select_ids(db, {.ids = ids}));
 }
 
 /// Like `apply_set`, for acks. An ack gives claims nothing to do, unless a trigger releases a held

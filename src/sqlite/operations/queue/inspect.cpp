@@ -61,7 +61,8 @@ backend::job_cursor to_job_cursor(const store::job_position& position)
 }
 
 /// Reads the listed jobs, and ends the page early if their payloads are large.
-list_page<job_info> read_page(session& db, const store::job_positions& positions, std::int64_t now)
+list_page<job_info> read_page(session& db, const store::job_positions& positions,
+                              core::exact_time now)
 {
     list_page<job_info> page;
     std::size_t bytes = 0;
@@ -97,7 +98,7 @@ queue_counts to_public_counts(const store::stored_counts& stored)
         counts.oldest_ready = runtime::from_seconds(*stored.oldest_ready);
     }
     if (stored.next_due) {
-        counts.next_due = runtime::from_seconds(*stored.next_due);
+        counts.next_due = runtime::from_exact_time(*stored.next_due);
     }
     return counts;
 }
@@ -106,7 +107,7 @@ queue_counts to_public_counts(const store::stored_counts& stored)
 
 runtime::request<std::optional<job_info>> file_queue::find(std::int64_t id) const
 {
-    const auto read = [queue = self(), id](session& db, std::int64_t now) {
+    const auto read = [queue = self(), id](session& db, core::exact_time now) {
         std::optional<job_info> job = make_info(db, store::find_job(db, id), now);
         return job && job->queue == queue->name() ? std::move(job) : std::nullopt;
     };
@@ -118,8 +119,8 @@ file_queue::list(core::job_filter filter, const std::optional<backend::job_curso
                  std::int64_t limit) const
 {
     const auto start = after ? to_job_position(*after, filter.state) : store::job_position();
-    const auto read = [queue = self(), filter = std::move(filter), start, limit](session& db,
-                                                                                 std::int64_t now) {
+    const auto read = [queue = self(), filter = std::move(filter), start,
+                       limit](session& db, core::exact_time now) {
         return read_page(db, store::list_jobs(db, queue->name(), filter, start, limit, now), now);
     };
     return make_scan_op(engine(), read);
@@ -148,7 +149,7 @@ file_queue::list_finished(const std::optional<backend::job_cursor>& after, std::
 
 runtime::request<queue_counts> file_queue::counts() const
 {
-    const auto read = [queue = self()](session& db, std::int64_t now) {
+    const auto read = [queue = self()](session& db, core::exact_time now) {
         return to_public_counts(store::count_jobs(db, queue->name(), now));
     };
     return make_scan_op(engine(), read);
@@ -156,8 +157,8 @@ runtime::request<queue_counts> file_queue::counts() const
 
 runtime::request<core::job_standing> file_queue::standing(std::int64_t id) const
 {
-    const auto read = [id](session& db, std::int64_t now) {
-        return store::find_job_standing(db, id, now);
+    const auto read = [id](session& db, core::exact_time now) {
+        return store::find_job_standing(db, id, now.second);
     };
     return make_scan_op(engine(), read);
 }
@@ -180,16 +181,18 @@ runtime::request<bool> file_queue::is_paused() const
 
 runtime::request<std::optional<clock::wall_time>> file_queue::next_due() const
 {
-    const auto read = [queue = self()](session& db, std::int64_t now) {
+    const auto read = [queue = self()](session& db, core::exact_time now) {
         const auto next = store::next_job_claim_at(db, queue->name(), now);
-        return next ? std::optional(runtime::from_exact_time(*next)) : std::nullopt;
+        // Like every time that has come, the present is rounded down.
+        return next ? std::optional(runtime::from_exact_time(*next > now ? *next : now.second))
+                    : std::nullopt;
     };
     return make_read_op(engine(), read);
 }
 
 runtime::request<std::optional<job_info>> find_job(engine::file_engine& engine, std::int64_t id)
 {
-    const auto read = [id](session& db, std::int64_t now) {
+    const auto read = [id](session& db, core::exact_time now) {
         return make_info(db, store::find_job(db, id), now);
     };
     return make_read_op(engine.shared_from_this(), read);
@@ -197,11 +200,11 @@ runtime::request<std::optional<job_info>> find_job(engine::file_engine& engine, 
 
 runtime::request<std::map<std::string, queue_counts>> count_queues(engine::file_engine& engine)
 {
-    const auto read = [](session& db, std::int64_t now) { return count_queues(db, now); };
+    const auto read = [](session& db, core::exact_time now) { return count_queues(db, now); };
     return make_scan_op(engine.shared_from_this(), read);
 }
 
-std::map<std::string, queue_counts> count_queues(session& db, std::int64_t now)
+std::map<std::string, queue_counts> count_queues(session& db, core::exact_time now)
 {
     std::map<std::string, queue_counts> counts;
     for (auto name = store::first_queue_name(db); name; name = store::next_queue_name(db, *name)) {

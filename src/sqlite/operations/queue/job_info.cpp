@@ -4,6 +4,7 @@
 #include "backend/job.hpp"
 #include "core/envelope.hpp"
 #include "runtime/time.hpp"
+#include "sqlite/store/queue/due_times.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -84,22 +85,24 @@ job_info common_info(StoredJob& job, job_state state, store::stored_metadata met
 
 } // namespace
 
-job_info make_info(session& db, store::live_job job, std::int64_t now)
+job_info make_info(session& db, store::live_job job, core::exact_time now)
 {
     const job_state stored_state = parse_state(job.state);
     const bool is_processing = stored_state == job_state::processing;
+    const bool is_scheduled = stored_state == job_state::scheduled;
+    const core::exact_time due =
+        is_scheduled ? store::exact_due_time(db, job.id, job.held_run_at.value_or(job.run_at))
+                     : job.run_at;
     // A job that is due counts as pending, although only a claim changes its stored state.
-    const bool is_due = stored_state == job_state::scheduled && job.run_at <= now;
+    const bool is_due = is_scheduled && !job.held_run_at && due <= now;
 
     job_info info = common_info(job, is_due ? job_state::pending : stored_state,
                                 store::find_job_metadata(db, job.id));
-    if (job.held_run_at) {
-        info.is_held = true;
-        info.run_at = runtime::from_seconds(*job.held_run_at);
-    }
+    info.is_held = job.held_run_at.has_value();
+    info.run_at = runtime::from_exact_time(due > now ? due : due.second);
     info.worker = std::move(job.worker_id);
     info.leased_until = optional_wall_time(job.claim_expires_at);
-    if (is_processing && job.claim_expires_at && *job.claim_expires_at >= now) {
+    if (is_processing && job.claim_expires_at && *job.claim_expires_at >= now.second) {
         info.claimed_at = optional_wall_time(job.claimed_at);
     }
     info.expires_at = optional_wall_time(job.expires_at);
@@ -148,7 +151,7 @@ job_info make_info(session& db, store::dead_job job)
     return info;
 }
 
-std::optional<job_info> make_info(session& db, store::found_job job, std::int64_t now)
+std::optional<job_info> make_info(session& db, store::found_job job, core::exact_time now)
 {
     if (auto* const live = std::get_if<store::live_job>(&job)) {
         return make_info(db, std::move(*live), now);

@@ -130,6 +130,6 @@ private:
 count_queues(engine::file_engine& engine);
 
 /// The same inside a read operation.
-[[nodiscard]] std::map<std::string, queue_counts> count_queues(session& db, std::int64_t now);
+[[nodiscard]] std::map<std::string, queue_counts> count_queues(session& db, core::exact_time now);
 
 } // namespace skein::sqlite::operations

@@ -16,14 +16,34 @@
 (attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now))
 
 -- In claim order. Programs without the state 'scheduled' store future jobs as 'pending', so
--- run_at must be checked here too.
+-- run_at must be checked here too. A job that is known to have no delay is due even if the clock has
+-- been set back; see tables/due_times.sql.
 -- fragment: pending_jobs
 _honker_live INDEXED BY _honker_live_ready
-WHERE state = 'pending' AND queue = :queue AND run_at <= :now
+WHERE state = 'pending' AND queue = :queue AND (run_at <= :now OR run_at = created_at OR EXISTS (
+    SELECT 1 FROM _skein_due_times AS due
+    WHERE due.id = _honker_live.id AND due.run_at = _honker_live.run_at AND due.due_at IS NULL))
 
 -- fragment: due_scheduled_jobs
 _honker_live INDEXED BY _honker_live_scheduled
 WHERE state = 'scheduled' AND queue = :queue AND run_at <= :now
+
+-- Whether a job has fallen due, or a delay has begun in the future. A queue without scheduled jobs
+-- pays for one lookup. :exact_now is in microseconds.
+-- fragment: has_due_jobs
+iif(
+    EXISTS (
+        SELECT 1 FROM _honker_live INDEXED BY _honker_live_scheduled
+        WHERE state = 'scheduled' AND queue = :queue),
+    EXISTS (
+        SELECT 1 FROM {{due_scheduled_jobs}}
+        UNION ALL
+        SELECT 1 FROM _skein_due_times INDEXED BY _skein_due_times_by_time
+        WHERE queue = :queue AND due_at <= :exact_now
+        UNION ALL
+        SELECT 1 FROM _skein_due_times INDEXED BY _skein_due_times_by_start
+        WHERE queue = :queue AND delayed_at > :exact_now + 1000000),
+    0)
 
 -- fragment: lapsed_jobs
 _honker_live INDEXED BY _honker_live_processing_deadline
@@ -54,14 +74,14 @@ iif(
 
 -- ---- Probes ------------------------------------------------------------------------------------
 
--- name: has_work(queue: text, now: int) -> exists
+-- name: has_work(queue: text, now: int, exact_now: int) -> exists
 -- Returns a row if a claim would change anything. The first test is the usual case and the
 -- cheapest. The last one may walk past many expired jobs.
 SELECT 1
 WHERE EXISTS (
         SELECT 1 FROM (SELECT attempts, max_attempts, expires_at FROM {{pending_jobs}} LIMIT 1)
         WHERE {{is_runnable}})
-    OR EXISTS (SELECT 1 FROM {{due_scheduled_jobs}})
+    OR {{has_due_jobs}}
     OR EXISTS (SELECT 1 FROM {{lapsed_jobs}})
     OR {{has_expired_jobs}}
     OR EXISTS (SELECT 1 FROM {{pending_jobs}} AND {{is_runnable}});
@@ -78,10 +98,10 @@ SELECT 1 WHERE {{has_expired_jobs}};
 
 -- ---- Before a claim: the effects of time -------------------------------------------------------
 
--- name: find_sweep_work(queue: text, now: int)
+-- name: find_sweep_work(queue: text, now: int, exact_now: int)
 --     -> one (has_due: bool, has_expired: bool, has_lapsed: bool, has_features: bool)
 SELECT
-    EXISTS (SELECT 1 FROM {{due_scheduled_jobs}}) AS has_due,
+    {{has_due_jobs}} AS has_due,
     {{has_expired_jobs}} AS has_expired,
     EXISTS (SELECT 1 FROM {{lapsed_jobs}}) AS has_lapsed,
     EXISTS (SELECT 1 FROM _skein_queue_features WHERE queue = :queue) AS has_features;

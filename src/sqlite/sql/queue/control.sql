@@ -28,11 +28,10 @@ WHERE id = :id AND queue = :queue
     AND state IN ('pending', 'scheduled', 'processing') AND NOT {{is_leased}}
     AND attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now);
 
--- name: reschedule(id: int, run_at: int, now: int)
+-- name: reschedule(id: int, run_at: int, state: text)
 -- Separate from change: run_at also marks a held job, and writing it makes the triggers of held
 -- jobs decide again.
-UPDATE _honker_live SET run_at = :run_at, state = iif(:run_at > :now, 'scheduled', 'pending')
-WHERE id = :id;
+UPDATE _honker_live SET run_at = :run_at, state = :state WHERE id = :id;
 
 -- name: has_other_payload(id: int, payload: text) -> exists
 SELECT 1 FROM _honker_live WHERE id = :id AND payload <> :payload;

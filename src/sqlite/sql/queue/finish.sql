@@ -27,10 +27,10 @@ max_attempts = min(max_attempts, :MAX_INTEGER - 1) + 1
 -- name: ack(id: int, worker: text, attempt: int?, now: int)
 DELETE FROM _honker_live WHERE {{fence_may_end_job}};
 
--- name: requeue(id: int, worker: text, attempt: int?, now: int, delay: int, run_at: int)
+-- name: requeue(id: int, worker: text, attempt: int?, now: int, state: text, run_at: int)
 UPDATE _honker_live
 SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL,
-    run_at = :run_at, state = iif(:delay > 0, 'scheduled', 'pending')
+    run_at = :run_at, state = :state
 WHERE {{fence_holds}} AND attempts < max_attempts;
 
 -- name: is_exhausted(id: int, worker: text, attempt: int?, now: int) -> exists
@@ -66,10 +66,10 @@ WHERE {{fence_holds}};
 UPDATE _honker_live SET claim_expires_at = :lease_end, {{allow_one_more_attempt}}
 WHERE {{fence_holds}};
 
--- name: snooze(id: int, worker: text, attempt: int?, now: int, delay: int, run_at: int)
+-- name: snooze(id: int, worker: text, attempt: int?, now: int, state: text, run_at: int)
 UPDATE _honker_live
 SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL,
-    run_at = :run_at, state = iif(:delay > 0, 'scheduled', 'pending'), {{allow_one_more_attempt}}
+    run_at = :run_at, state = :state, {{allow_one_more_attempt}}
 WHERE {{fence_holds}};
 
 -- name: find_lease_end(id: int, worker: text, attempt: int?) -> one (lease_end: int)

@@ -47,7 +47,15 @@ INSERT INTO _skein_unique_jobs (queue, key, id, while_running, taken_at, ends_at
 VALUES (:queue, :key, :id, :while_running, :now, :ends_at)
 ON CONFLICT (queue, key) DO UPDATE
 SET id = excluded.id, while_running = excluded.while_running, taken_at = excluded.taken_at,
-    ends_at = excluded.ends_at;
+    ends_at = excluded.ends_at, requested_at = NULL;
+
+-- name: find_first_request(id: int) -> one int
+-- In epoch microseconds.
+SELECT coalesce((SELECT requested_at FROM _skein_unique_jobs WHERE id = :id), created_at * 1000000)
+FROM _honker_live WHERE id = :id;
+
+-- name: set_first_request(id: int, requested_at: int)
+UPDATE _skein_unique_jobs SET requested_at = :requested_at WHERE id = :id;
 
 -- name: find_dead_job_key(id: int) -> one (key: text, while_running: bool)
 SELECT key, while_running FROM _skein_unique_letters WHERE id = :id;

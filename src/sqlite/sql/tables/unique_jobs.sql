@@ -3,6 +3,9 @@
 -- The latest job of each key. Whether it still holds the key follows from the job's row and the
 -- clock, so claiming and finishing write nothing here. A row is removed with its job, but not
 -- before ends_at, the end of the key's period. That period began at taken_at.
+--
+-- requested_at is when the job was first requested, in epoch microseconds, if that request had a
+-- longest wait.
 CREATE TABLE IF NOT EXISTS _skein_unique_jobs (
     queue TEXT NOT NULL,
     key TEXT NOT NULL,
@@ -10,6 +13,7 @@ CREATE TABLE IF NOT EXISTS _skein_unique_jobs (
     while_running INTEGER NOT NULL,
     ends_at INTEGER,
     taken_at INTEGER,
+    requested_at INTEGER,
     PRIMARY KEY (queue, key)
 ) WITHOUT ROWID;
 

@@ -5,6 +5,7 @@
 #include "sqlite/sql/queue/finish.hpp"
 #include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/sql/queue/next_due.hpp"
+#include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/settings.hpp"
 
@@ -240,7 +241,9 @@ optional_time next_ready_job_at(session& db, std::string_view queue, core::exact
     }
     optional_time next =
         first_runnable(next_due_sql::scan_scheduled.open(db, {.queue = queue, .now = now}));
-    if (!next) {
+    if (next) {
+        next = first_exact_due_time(db, queue, next->second);
+    } else {
         next = first_runnable(
             next_due_sql::scan_scheduled_after_held.open(db, {.queue = queue, .now = now}));
     }
@@ -266,7 +269,9 @@ optional_time next_change_while_open(session& db, std::string_view queue, core::
         return time;
     }
     optional_time next = next_due_sql::first_scheduled(db, {.queue = queue});
-    if (!next) {
+    if (next) {
+        next = first_exact_due_time(db, queue, next->second);
+    } else {
         next = next_due_sql::first_scheduled_after_held(db, {.queue = queue});
     }
     next = earlier(next, next_due_sql::first_pending(db, {.queue = queue, .now = now}));
@@ -294,7 +299,8 @@ bool has_claim_work(session& db, std::string_view queue, core::exact_time now)
     }
     return allowance.max_jobs == 0
                ? claim_sql::has_dead_job(db, {.queue = queue, .now = now.second})
-               : claim_sql::has_work(db, {.queue = queue, .now = now.second});
+               : claim_sql::has_work(
+                     db, {.queue = queue, .now = now.second, .exact_now = now.microseconds()});
 }
 
 std::vector<core::claimed_job> claim_jobs(session& db, const job_claim& claim, std::int64_t limit,

@@ -4,6 +4,7 @@
 #include "sqlite/sql/queue/control.hpp"
 #include "sqlite/sql/queue/finish.hpp"
 #include "sqlite/sql/queue/metadata.hpp"
+#include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
@@ -38,7 +39,7 @@ bool cancel_job(session& db, std::string_view queue, std::int64_t id)
 }
 
 bool change_job(session& db, std::string_view queue, std::int64_t id,
-                const core::job_change& change, std::int64_t now)
+                const core::job_change& change, core::exact_time now)
 {
     const bool is_new_payload = change.payload && control_sql::has_other_payload(
                                                       db, {.id = id, .payload = *change.payload});
@@ -46,14 +47,12 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
                                                  .queue = queue,
                                                  .payload = change.payload,
                                                  .priority = change.priority,
-                                                 .now = now});
+                                                 .now = now.second});
     if (changed != 1) {
         return false;
     }
     if (change.run_at || change.delay) {
-        const std::int64_t run_at =
-            change.delay ? core::saturating_add(now, *change.delay) : *change.run_at;
-        control_sql::reschedule(db, {.id = id, .run_at = avoid_held_marker(run_at), .now = now});
+        reschedule_job(db, id, core::due_of(change.run_at, change.delay, now));
     }
     if (is_new_payload) {
         sql::queue::metadata::clear_progress(db, {.id = id});

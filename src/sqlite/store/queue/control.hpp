@@ -25,7 +25,7 @@ bool cancel_job(session& db, std::string_view queue, std::int64_t id);
 ///
 /// `require_change` must accept `change`. Needs a savepoint.
 bool change_job(session& db, std::string_view queue, std::int64_t id,
-                const core::job_change& change, std::int64_t now);
+                const core::job_change& change, core::exact_time now);
 
 /// Stops counting the past attempts of an unclaimed job. From now on it has `allowed` attempts;
 /// by default, as many as it had when it was enqueued.

@@ -3,6 +3,7 @@
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
 #include "sqlite/store/queue/control.hpp"
+#include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
@@ -88,6 +89,7 @@ std::int64_t revive_job(session& db, dead_job dead, std::int64_t now)
     restore_job_metadata(db, dead);
     restore_unique_key(db, dead.queue, dead.id, now);
     dead_letters_sql::copy_to_live(db, {.id = dead.id, .now = now});
+    record_due_time(db, dead.id, {.run_at = now});
     dead_letters_sql::forget_removal(db, {.id = dead.id});
     renew_job_attempts(db, dead.id, std::max<std::int64_t>(allowed_attempts, 1));
     restore_concurrency_key(db, dead.queue, dead.id);

@@ -15,15 +15,15 @@
 namespace skein::sqlite::store {
 
 /// Adds a job without keys or headers. Returns its id, which is never reused.
-std::int64_t enqueue_job(session& db, const core::new_job& job, std::int64_t now);
+std::int64_t enqueue_job(session& db, const core::new_job& job, core::exact_time now);
 
 /// The same for many jobs, with few statements. Returns their ids, in order.
 [[nodiscard]] std::vector<std::int64_t>
-enqueue_jobs(session& db, std::span<const core::new_job* const> jobs, std::int64_t now);
+enqueue_jobs(session& db, std::span<const core::new_job* const> jobs, core::exact_time now);
 
 /// Adds a job with a unique key, a concurrency key or headers, which `require_keys` must accept.
 /// Needs a savepoint.
 enqueued_job enqueue_job(session& db, const core::new_job& job, const core::job_keys& keys,
-                         std::int64_t now);
+                         core::exact_time now);
 
 } // namespace skein::sqlite::store

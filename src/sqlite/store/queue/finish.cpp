@@ -4,6 +4,8 @@
 #include "core/saturating.hpp"
 #include "sqlite/sql/queue/finish.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
+#include "sqlite/store/queue/due_times.hpp"
+#include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 
@@ -69,29 +71,31 @@ bool ack_job(session& db, const core::job_fence& fence, std::int64_t now)
                                 .now = now}) == 1;
 }
 
-retry_outcome retry_job(session& db, const core::job_fence& fence, std::int64_t delay,
-                        std::string_view error, std::int64_t now)
+retry_outcome retry_job(session& db, const core::job_fence& fence, core::exact_length delay,
+                        std::string_view error, core::exact_time now)
 {
     if (requeue_job(db, fence, delay, error, now)) {
         return retry_outcome::waiting;
     }
     const std::string_view last_error = error.empty() ? core::exhausted_error : error;
-    return dead_letter_exhausted_job(db, fence, last_error, now) ? retry_outcome::dead
-                                                                 : retry_outcome::stale;
+    return dead_letter_exhausted_job(db, fence, last_error, now.second) ? retry_outcome::dead
+                                                                        : retry_outcome::stale;
 }
 
-bool requeue_job(session& db, const core::job_fence& fence, std::int64_t delay,
-                 std::string_view error, std::int64_t now)
+bool requeue_job(session& db, const core::job_fence& fence, core::exact_length delay,
+                 std::string_view error, core::exact_time now)
 {
+    const core::job_due due = core::due_after_delay(delay, now);
     const bool is_requeued =
         finish_sql::requeue(db, {.id = fence.id,
                                  .worker = fence.worker_id,
                                  .attempt = fence.attempts,
-                                 .now = now,
-                                 .delay = delay,
-                                 .run_at = core::saturating_add(now, delay)}) == 1;
+                                 .now = now.second,
+                                 .state = state_of(due),
+                                 .run_at = avoid_held_marker(due.run_at)}) == 1;
     if (is_requeued) {
-        add_job_error(db, fence.id, error, now);
+        record_due_time(db, fence.id, due);
+        add_job_error(db, fence.id, error, now.second);
     }
     return is_requeued;
 }
@@ -145,14 +149,20 @@ bool release_job_as_lapsed(session& db, const core::job_fence& fence, std::int64
     return is_released;
 }
 
-bool snooze_job(session& db, const core::job_fence& fence, std::int64_t delay, std::int64_t now)
+bool snooze_job(session& db, const core::job_fence& fence, core::exact_length delay,
+                core::exact_time now)
 {
-    return finish_sql::snooze(db, {.id = fence.id,
-                                   .worker = fence.worker_id,
-                                   .attempt = fence.attempts,
-                                   .now = now,
-                                   .delay = delay,
-                                   .run_at = core::saturating_add(now, delay)}) == 1;
+    const core::job_due due = core::due_after_delay(delay, now);
+    const bool is_snoozed = finish_sql::snooze(db, {.id = fence.id,
+                                                    .worker = fence.worker_id,
+                                                    .attempt = fence.attempts,
+                                                    .now = now.second,
+                                                    .state = state_of(due),
+                                                    .run_at = avoid_held_marker(due.run_at)}) == 1;
+    if (is_snoozed) {
+        record_due_time(db, fence.id, due);
+    }
+    return is_snoozed;
 }
 
 bool save_job_checkpoint(session& db, const core::job_fence& fence, std::string_view checkpoint,
@@ -201,21 +211,22 @@ bool ack_jobs(session& db, job_fence_set fences)
     });
 }
 
-bool requeue_jobs(session& db, job_fence_set fences, std::int64_t delay, std::string_view error,
-                  std::int64_t now)
+bool requeue_jobs(session& db, job_fence_set fences, core::exact_length delay,
+                  std::string_view error, core::exact_time now)
 {
-    const std::string_view state = delay > 0 ? "scheduled" : "pending";
+    const core::job_due due = core::due_after_delay(delay, now);
     const bool is_requeued =
         change_all(db, fences, [&](const core::job_fence& first, array_of<std::int64_t> ids) {
             return finish_sql::requeue_set(db, {.worker = first.worker_id,
                                                 .attempt = first.attempts,
-                                                .run_at = core::saturating_add(now, delay),
-                                                .state = state,
+                                                .run_at = avoid_held_marker(due.run_at),
+                                                .state = state_of(due),
                                                 .ids = ids});
         });
     if (is_requeued) {
         for (const core::job_fence* fence : fences) {
-            add_job_error(db, fence->id, error, now);
+            record_due_time(db, fence->id, due);
+            add_job_error(db, fence->id, error, now.second);
         }
     }
     return is_requeued;

@@ -19,17 +19,17 @@ namespace skein::sqlite::store {
 /// Deletes the job, which has finished.
 bool ack_job(session& db, const core::job_fence& fence, std::int64_t now);
 
-/// Makes the job due again in `delay` seconds, or at once if that is not positive, and adds `error`
+/// Makes the job due again after `delay`, or at once if that is not positive, and adds `error`
 /// to its history. If no attempt is left, dead-letters it with `error`, or with
 /// `core::exhausted_error` if that is empty. Needs a savepoint.
-retry_outcome retry_job(session& db, const core::job_fence& fence, std::int64_t delay,
-                        std::string_view error, std::int64_t now);
+retry_outcome retry_job(session& db, const core::job_fence& fence, core::exact_length delay,
+                        std::string_view error, core::exact_time now);
 
 // The two halves of `retry_job`, for callers that can open a savepoint only for the second.
 
 /// Acts only if attempts are left.
-bool requeue_job(session& db, const core::job_fence& fence, std::int64_t delay,
-                 std::string_view error, std::int64_t now);
+bool requeue_job(session& db, const core::job_fence& fence, core::exact_length delay,
+                 std::string_view error, core::exact_time now);
 
 /// Acts only if no attempt is left. Needs a savepoint.
 bool dead_letter_exhausted_job(session& db, const core::job_fence& fence, std::string_view error,
@@ -52,8 +52,9 @@ bool release_job(session& db, const core::job_fence& fence, std::int64_t now);
 /// Like `release_job`, but the next claim finds the job with a lapsed lease.
 bool release_job_as_lapsed(session& db, const core::job_fence& fence, std::int64_t now);
 
-/// Makes the job due again in `delay` seconds, without counting the attempt.
-bool snooze_job(session& db, const core::job_fence& fence, std::int64_t delay, std::int64_t now);
+/// Makes the job due again after `delay`, without counting the attempt.
+bool snooze_job(session& db, const core::job_fence& fence, core::exact_length delay,
+                core::exact_time now);
 
 bool save_job_checkpoint(session& db, const core::job_fence& fence, std::string_view checkpoint,
                          std::int64_t now);
@@ -81,8 +82,8 @@ using job_fence_set = std::span<const core::job_fence* const>;
 [[nodiscard]] bool ack_jobs(session& db, job_fence_set fences);
 
 /// Acts only if all jobs have attempts left.
-[[nodiscard]] bool requeue_jobs(session& db, job_fence_set fences, std::int64_t delay,
-                                std::string_view error, std::int64_t now);
+[[nodiscard]] bool requeue_jobs(session& db, job_fence_set fences, core::exact_length delay,
+                                std::string_view error, core::exact_time now);
 
 [[nodiscard]] bool fail_jobs(session& db, job_fence_set fences, std::string_view error,
                              std::int64_t now);

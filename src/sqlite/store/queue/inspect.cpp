@@ -1,6 +1,7 @@
 #include "sqlite/store/queue/inspect.hpp"
 
 #include "sqlite/sql/queue/inspect.hpp"
+#include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 
 #include <utility>
@@ -93,12 +94,22 @@ found_job find_job(session& db, std::int64_t id)
     return {};
 }
 
-stored_counts count_jobs(session& db, std::string_view queue, std::int64_t now)
+stored_counts count_jobs(session& db, std::string_view queue, core::exact_time time)
 {
+    const std::int64_t now = time.second;
     // An aggregate query always returns a row.
     const auto pending = inspect_sql::count_pending(db, {.queue = queue, .now = now}).value();
-    const auto scheduled = inspect_sql::count_scheduled(db, {.queue = queue, .now = now}).value();
+    auto scheduled = inspect_sql::count_scheduled(
+                         db, {.queue = queue, .now = now, .exact_now = time.microseconds()})
+                         .value();
     const auto processing = inspect_sql::count_processing(db, {.queue = queue, .now = now}).value();
+    if (scheduled.oldest_due) {
+        scheduled.oldest_due = first_exact_due_time(db, queue, *scheduled.oldest_due).second;
+    }
+    std::optional<core::exact_time> next_due;
+    if (scheduled.next_due) {
+        next_due = first_exact_due_time(db, queue, *scheduled.next_due, time);
+    }
     // A job that is due counts as pending, although only a claim changes its stored state.
     return {.pending = pending.count + scheduled.due,
             .scheduled = scheduled.not_due,
@@ -108,7 +119,7 @@ stored_counts count_jobs(session& db, std::string_view queue, std::int64_t now)
             .finished = results_sql::count_finished(db, {.queue = queue}).value_or(0),
             .dead = inspect_sql::count_dead(db, {.queue = queue}).value_or(0),
             .oldest_ready = first_of(pending.oldest_due, scheduled.oldest_due),
-            .next_due = scheduled.next_due};
+            .next_due = next_due};
 }
 
 core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t now)

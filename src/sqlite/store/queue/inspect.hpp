@@ -49,8 +49,8 @@ struct stored_counts {
     std::int64_t finished = 0;
     std::int64_t dead = 0;
     std::optional<std::int64_t> oldest_ready; ///< the earliest due time of a pending job
-    std::optional<std::int64_t>
-        next_due; ///< the earliest due time of a scheduled job that is not held
+    /// The earliest due time of a scheduled job that is not held.
+    std::optional<core::exact_time> next_due;
 };
 
 [[nodiscard]] std::optional<live_job> find_live_job(session& db, std::int64_t id);
@@ -59,7 +59,7 @@ struct stored_counts {
 [[nodiscard]] found_job find_job(session& db, std::int64_t id);
 
 /// Reads one index entry for each live, finished and dead job of the queue.
-[[nodiscard]] stored_counts count_jobs(session& db, std::string_view queue, std::int64_t now);
+[[nodiscard]] stored_counts count_jobs(session& db, std::string_view queue, core::exact_time now);
 
 /// Reads one index entry for each job that is due. Empty if there is no such live job.
 [[nodiscard]] core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t now);

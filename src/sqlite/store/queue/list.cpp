@@ -2,6 +2,7 @@
 
 #include "core/envelope.hpp"
 #include "sqlite/sql/queue/list.hpp"
+#include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/slices.hpp"
@@ -127,16 +128,23 @@ bool walk_state(session& db, std::string_view queue, const job_position& after,
 /// Of the jobs stored as scheduled, walks the due ones for a list of pending jobs, and the others
 /// for a list of scheduled jobs.
 bool walk_scheduled(session& db, std::string_view queue, const job_position& after,
-                    live_state listed_state, std::int64_t now, const position_visitor& visit)
+                    live_state listed_state, core::exact_time now, const position_visitor& visit)
 {
-    const time_cursor last_due{now, 0, std::numeric_limits<std::int64_t>::max()};
+    // Between these two, only the exact due time of a job tells whether it is due.
+    const time_cursor last_due{now.second, 0, std::numeric_limits<std::int64_t>::max()};
+    const time_cursor last_undecided{now.rounded_up(), 0, last_due.id};
+    const auto is_due = [&](const time_cursor& at) {
+        return at <= last_due || (at <= last_undecided && has_fallen_due(db, at.id, now));
+    };
     if (listed_state == live_state::scheduled) {
-        return walk_state(db, queue, {after.state, 0, std::max(after.at, last_due)}, visit);
+        return walk_state(
+            db, queue, {after.state, 0, std::max(after.at, last_due)},
+            [&](const job_position& position) { return is_due(position.at) || visit(position); });
     }
     bool is_beyond_due = false;
     const bool continues = walk_state(db, queue, after, [&](const job_position& position) {
-        is_beyond_due = position.at > last_due;
-        return !is_beyond_due && visit(position);
+        is_beyond_due = position.at > last_undecided;
+        return !is_beyond_due && (!is_due(position.at) || visit(position));
     });
     return continues || is_beyond_due;
 }
@@ -144,10 +152,14 @@ bool walk_scheduled(session& db, std::string_view queue, const job_position& aft
 } // namespace
 
 bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
-                     const core::job_filter& filter, std::optional<std::int64_t> now)
+                     const core::job_filter& filter, std::optional<core::exact_time> now)
 {
     if (!filter.ids.accepts(id)) {
         return false;
+    }
+    std::optional<std::int64_t> last_due_second;
+    if (now && filter.state) {
+        last_due_second = has_fallen_due(db, id, *now) ? now->rounded_up() : now->second;
     }
     const std::optional<list_sql::match_filter_row> job =
         list_sql::match_filter(db, {.id = id,
@@ -157,7 +169,7 @@ bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
                                     .created_before = filter.created_before,
                                     .due_before = filter.due_before,
                                     .payload_part = filter.payload_part,
-                                    .now = now});
+                                    .now = last_due_second});
     if (!job) {
         return false;
     }
@@ -182,7 +194,7 @@ std::int64_t last_live_job_id(session& db)
 
 job_slice next_job_slice(session& db, std::string_view queue, const core::job_filter& filter,
                          std::int64_t after, std::int64_t last, std::int64_t limit,
-                         std::optional<std::int64_t> now)
+                         std::optional<core::exact_time> now)
 {
     job_slice slice{{}, after, true};
     std::int64_t scanned = 0;
@@ -201,7 +213,7 @@ job_slice next_job_slice(session& db, std::string_view queue, const core::job_fi
 
 job_positions list_jobs(session& db, std::string_view queue, const core::job_filter& filter,
                         const job_position& after, std::int64_t limit,
-                        std::optional<std::int64_t> now)
+                        std::optional<core::exact_time> now)
 {
     const bool filters_only_state = filter == core::job_filter{.state = filter.state};
     job_positions page;

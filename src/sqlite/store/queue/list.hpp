@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-// Filtering and listing live jobs. Everything here only reads. Where a function gets `now`, in
-// epoch seconds, a scheduled job that is due counts as pending.
+// Filtering and listing live jobs. Everything here only reads. Where a function gets `now`, a
+// scheduled job that is due counts as pending.
 
 namespace skein::sqlite::store {
 
@@ -25,7 +25,7 @@ struct job_slice {
 /// Whether the queue has this live job and the filter selects it.
 [[nodiscard]] bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
                                    const core::job_filter& filter,
-                                   std::optional<std::int64_t> now = std::nullopt);
+                                   std::optional<core::exact_time> now = std::nullopt);
 
 /// The highest id of a live job; the smallest integer if there is none.
 [[nodiscard]] std::int64_t last_live_job_id(session& db);
@@ -35,7 +35,7 @@ struct job_slice {
 [[nodiscard]] job_slice next_job_slice(session& db, std::string_view queue,
                                        const core::job_filter& filter, std::int64_t after,
                                        std::int64_t last, std::int64_t limit,
-                                       std::optional<std::int64_t> now = std::nullopt);
+                                       std::optional<core::exact_time> now = std::nullopt);
 
 /// A position in the list of a queue's live jobs: after this job, as it was when it was listed.
 struct job_position {
@@ -59,6 +59,6 @@ struct job_positions {
 [[nodiscard]] job_positions list_jobs(session& db, std::string_view queue,
                                       const core::job_filter& filter, const job_position& after,
                                       std::int64_t limit,
-                                      std::optional<std::int64_t> now = std::nullopt);
+                                      std::optional<core::exact_time> now = std::nullopt);
 
 } // namespace skein::sqlite::store

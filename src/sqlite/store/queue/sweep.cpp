@@ -5,6 +5,7 @@
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
+#include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/slices.hpp"
 
 #include <algorithm>
@@ -72,13 +73,34 @@ std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expire
     return std::ssize(rows);
 }
 
+/// Makes scheduled jobs pending whose time has come. Returns whether more may be left.
+bool promote_due_jobs(session& db, std::string_view queue, core::exact_time now)
+{
+    const auto has_more = [&](const auto& step) {
+        return run_slice(db.connection(), max_jobs_per_claim, step).may_have_more;
+    };
+    // A delay that began in 1970 looks as if it were over, so all of them must begin again first.
+    if (has_more(
+            [&](std::int64_t limit) { return restart_misdated_delays(db, queue, now, limit); })) {
+        return true;
+    }
+    const bool has_more_to_round =
+        has_more([&](std::int64_t limit) { return round_down_due_jobs(db, queue, now, limit); });
+    const bool has_more_to_promote = has_more([&](std::int64_t limit) {
+        return claim_sql::promote_due(db, {.queue = queue, .now = now.second, .limit = limit});
+    });
+    return has_more_to_round || has_more_to_promote;
+}
+
 } // namespace
 
 sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact_time time)
 {
     const std::string_view queue = sweep.queue;
     const std::int64_t now = time.second;
-    const auto work = claim_sql::find_sweep_work(db, {.queue = queue, .now = now}).value();
+    const auto work = claim_sql::find_sweep_work(
+                          db, {.queue = queue, .now = now, .exact_now = time.microseconds()})
+                          .value();
     sweep_result result{.had_expired_jobs = work.has_expired,
                         .had_lapsed_leases = work.has_lapsed,
                         .has_features = work.has_features};
@@ -91,11 +113,7 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
             run_slice(db.connection(), max_jobs_per_claim, step).may_have_more;
     };
     if (work.has_due) {
-        const auto step = [&](std::int64_t limit) {
-            return claim_sql::promote_due(db, {.queue = queue, .now = now, .limit = limit});
-        };
-        result.may_have_more_due =
-            run_slice(db.connection(), max_jobs_per_claim, step).may_have_more;
+        result.may_have_more_due = promote_due_jobs(db, queue, time);
     }
     if (result.had_expired_jobs) {
         sweep_slice(claim_sql::select_expired);

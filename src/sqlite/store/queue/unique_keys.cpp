@@ -53,6 +53,22 @@ void restore_unique_key(session& db, std::string_view queue, std::int64_t id, st
     }
 }
 
+void record_first_request(session& db, std::int64_t holder, core::exact_time now)
+{
+    unique_keys_sql::set_first_request(db, {.id = holder, .requested_at = now.microseconds()});
+}
+
+core::exact_time first_request_of(session& db, std::int64_t holder, core::exact_time now)
+{
+    const auto first_request = core::exact_time::from_microseconds(
+        unique_keys_sql::find_first_request(db, {.id = holder}).value_or(now.microseconds()));
+    if (!core::is_misdated(first_request, now)) {
+        return first_request;
+    }
+    record_first_request(db, holder, now);
+    return now;
+}
+
 std::int64_t prune_unique_keys(session& db, std::int64_t limit, std::int64_t now)
 {
     const std::int64_t removed = unique_keys_sql::delete_ended(db, {.now = now, .limit = limit});

@@ -29,4 +29,11 @@ void restore_unique_key(session& db, std::string_view queue, std::int64_t id, st
 /// Returns how many it removed.
 std::int64_t prune_unique_keys(session& db, std::int64_t limit, std::int64_t now);
 
+/// Records when the holder of a key was first requested. Its longest wait counts from then.
+void record_first_request(session& db, std::int64_t holder, core::exact_time now);
+
+/// When the holder of a key was first requested. If the clock has been set since, the wait begins
+/// again at `now`.
+core::exact_time first_request_of(session& db, std::int64_t holder, core::exact_time now);
+
 } // namespace skein::sqlite::store

@@ -1,6 +1,7 @@
 #include "sqlite/store/schema/schema.hpp"
 
 #include "core/message.hpp"
+#include "sqlite/sql/tables/due_times.hpp"
 #include "sqlite/sql/tables/event_headers.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
 #include "sqlite/sql/tables/held_jobs.hpp"
@@ -45,6 +46,7 @@ const schema& main_schema()
                                              {table_sql::queue_settings::statements},
                                              script_of(stop_requests),
                                              script_of(job_notes),
+                                             script_of(due_times),
                                              {table_sql::streams::statements},
                                              script_of(event_headers),
                                              {table_sql::notifications::statements},
@@ -97,6 +99,8 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
         return {table_sql::stop_requests::statements, version_row{"stop_requests"}};
     case optional_triggers::job_notes:
         return {table_sql::job_notes::statements, version_row{"job_notes"}};
+    case optional_triggers::due_times:
+        return {table_sql::due_times::statements, version_row{"due_times"}};
     case optional_triggers::event_headers:
         return {table_sql::event_headers::statements, version_row{"event_headers"}};
     case optional_triggers::notification_headers:

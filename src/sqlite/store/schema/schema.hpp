@@ -63,6 +63,7 @@ enum class optional_triggers {
     held_jobs,
     stop_requests,
     job_notes,
+    due_times,
     event_headers,
     notification_headers,
     message_notes,

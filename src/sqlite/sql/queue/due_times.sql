@@ -1,0 +1,48 @@
+-- The exact due times of jobs; see tables/due_times.sql. run_at is in epoch seconds, and all other
+-- times are in epoch microseconds.
+
+-- name: store(id: int, run_at: int, due_at: int?, delayed_at: int?)
+-- Stores nothing if the job needs no row.
+INSERT OR REPLACE INTO _skein_due_times (id, queue, run_at, due_at, delayed_at)
+SELECT id, queue, :run_at, :due_at, :delayed_at FROM _honker_live
+WHERE id = :id AND (:due_at IS NOT NULL OR created_at <> :run_at);
+
+-- name: forget(id: int)
+DELETE FROM _skein_due_times WHERE id = :id;
+
+-- name: find(id: int, run_at: int) -> one int
+SELECT due_at FROM _skein_due_times WHERE id = :id AND run_at = :run_at AND due_at IS NOT NULL;
+
+-- name: has_fallen_due(id: int, now: int) -> exists
+SELECT 1 FROM _skein_due_times AS due CROSS JOIN _honker_live AS live
+WHERE due.id = :id AND due.due_at <= :now AND live.id = :id AND live.run_at = due.run_at;
+
+-- name: select_ids(ids: int[]) -> many int
+SELECT id FROM _skein_due_times WHERE id IN :ids;
+
+-- name: first_between(queue: text, after: int, last: int) -> one int
+SELECT due_at FROM _skein_due_times INDEXED BY _skein_due_times_by_time
+WHERE queue = :queue AND due_at > :after AND due_at <= :last ORDER BY due_at LIMIT 1;
+
+-- name: select_due(queue: text, now: int, limit: int) -> many (id: int, run_at: int, due_at: int)
+SELECT id, run_at, due_at FROM _skein_due_times INDEXED BY _skein_due_times_by_time
+WHERE queue = :queue AND due_at <= :now ORDER BY due_at LIMIT :limit;
+
+-- name: select_misdated(queue: text, now: int, limit: int) -> many (id: int, run_at: int, delay: int)
+-- The condition is that of `core::is_misdated`.
+SELECT id, run_at, due_at - delayed_at AS delay
+FROM _skein_due_times INDEXED BY _skein_due_times_by_start
+WHERE queue = :queue AND delayed_at > :now + 1000000
+UNION ALL
+SELECT id, run_at, due_at - delayed_at FROM _skein_due_times INDEXED BY _skein_due_times_by_start
+WHERE queue = :queue AND delayed_at < :EARLIEST_TRUE_TIME * 1000000
+    AND :now >= :EARLIEST_TRUE_TIME * 1000000
+LIMIT :limit;
+
+-- name: move_scheduled(id: int, old_run_at: int, run_at: int)
+UPDATE _honker_live SET run_at = :run_at
+WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at;
+
+-- name: move_paused like move_scheduled
+UPDATE _skein_paused_jobs SET run_at = :run_at
+WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at;
