@@ -11,20 +11,21 @@
 namespace skein::inline v0_3 {
 
 /// Identifies one claim of one job. `job::detach` returns it, and `queue::attach` takes it back.
-/// Each claim raises the job's attempt number and nothing lowers it, so fences of earlier claims
-/// are stale.
+/// The claims of a job are numbered from 1 for its whole life, so fences of earlier claims are
+/// stale. That number is not `job::attempt`: it also counts the claims that were given back, and
+/// those before a redrive.
 ///
-/// Its text can be stored or sent: `<id>:<attempt>:<worker>`, such as `17:1:mailer`. The numbers
-/// are decimal; the worker's name is the rest, whatever its bytes are.
+/// Its text can be stored or sent: `<id>:<claim number>:<worker>`, such as `17:1:mailer`. The
+/// numbers are decimal; the worker's name is the rest, whatever its bytes are.
 class SKEIN_EXPORT job_fence {
 public:
     /// Makes a fence that matches no claim.
     job_fence() = default;
 
     /// Makes the fence of a claim that was made in SQL, from the three parts that the SQL functions
-    /// take and return.
-    job_fence(std::int64_t id, std::string worker, std::int64_t attempt) noexcept
-        : id_(id), worker_(std::move(worker)), attempt_(attempt)
+    /// take and return. They call the claim number `attempt` or `attempts`.
+    job_fence(std::int64_t id, std::string worker, std::int64_t claim_number) noexcept
+        : id_(id), worker_(std::move(worker)), claim_number_(claim_number)
     {
     }
 
@@ -33,10 +34,10 @@ public:
     /// Throws: `errc::invalid_argument` for a text of another format.
     [[nodiscard]] static job_fence parse(std::string_view text);
 
-    /// Return the parts: `job::id`, the name of the worker that claimed, and `job::attempt`.
+    /// Return the parts: `job::id`, the name of the worker that claimed, and the claim's number.
     [[nodiscard]] std::int64_t id() const noexcept { return id_; }
     [[nodiscard]] const std::string& worker() const noexcept { return worker_; }
-    [[nodiscard]] std::int64_t attempt() const noexcept { return attempt_; }
+    [[nodiscard]] std::int64_t claim_number() const noexcept { return claim_number_; }
 
     /// Returns whether both name the same claim.
     [[nodiscard]] bool operator==(const job_fence& other) const = default;
@@ -44,7 +45,7 @@ public:
 private:
     std::int64_t id_ = 0;
     std::string worker_;
-    std::int64_t attempt_ = 0;
+    std::int64_t claim_number_ = 0;
 };
 
 /// Identifies one claim of one message. `message::detach` returns it, and `transport::attach` takes

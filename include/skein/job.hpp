@@ -88,7 +88,9 @@ public:
         return saved ? std::optional<Value>(decode_payload<Value>(*saved)) : std::nullopt;
     }
 
-    /// Returns the number of this attempt, counted from 1.
+    /// Returns the number of this attempt, counted from 1. A claim that ends with `release` or
+    /// `snooze` uses no attempt, so the next claim has the same number. After a redrive or a new
+    /// payload, attempts count from 1 again.
     [[nodiscard]] std::int64_t attempt() const noexcept;
     /// Returns how many attempts are allowed.
     [[nodiscard]] std::int64_t max_attempts() const noexcept;
@@ -162,8 +164,7 @@ public:
     /// last `extend`. The holder decides what to do; the lease goes on.
     [[nodiscard]] bool stop_requested() const noexcept;
 
-    /// Gives the job back at once, in its old place, without counting the attempt. Since `attempt`
-    /// never goes down, `max_attempts` rises by one instead.
+    /// Gives the job back at once, in its old place, without counting the attempt.
     ///
     /// Returns: whether the job was ours, see `ack`; the lease is over either way.
     /// Throws, cancellation: as `retry`.

@@ -22,6 +22,7 @@ enum class reason_kind {
     unknown_kind,   ///< its queue has live workers, but none of them knows its kind
     queued,         ///< it can be claimed, after the jobs ahead of it
     lease_lapsed,   ///< its worker no longer extends its lease
+    crash_suspect,  ///< it has lost a lease, and has one attempt left; see `run`
     expired,        ///< it is about to become a dead letter
     dead,           ///< it is a dead letter
     ended,          ///< it has finished, was cancelled, or is no longer stored

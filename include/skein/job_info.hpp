@@ -56,8 +56,12 @@ struct job_info {
     /// claimed it does not record this.
     std::optional<clock::wall_time> claimed_at;
 
-    std::int64_t attempts = 0; ///< claims so far
+    /// The attempts that it has used, including one that is running; see `job::attempt`.
+    std::int64_t attempts = 0;
     std::int64_t max_attempts = 0;
+    /// How many of those attempts have ended because their worker died or lost its lease. A lapsed
+    /// lease counts once it is taken from its worker, for example by the next claim.
+    std::int64_t lapses = 0;
     clock::wall_time created_at;
     std::optional<clock::wall_time>
         expires_at; ///< when it expires; not kept for finished and dead jobs

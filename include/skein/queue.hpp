@@ -339,7 +339,7 @@ public:
     /// has lapsed counts as waiting: its late worker can then no longer finish it.
     ///
     /// Another payload is other work: the checkpoint and the progress are removed, and earlier
-    /// attempts no longer count. Since `attempts` never goes down, `max_attempts` rises instead.
+    /// attempts no longer count.
     ///
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
     /// Nothing has changed then.

@@ -78,12 +78,20 @@ namespace skein::inline v0_3 {
 /// full, `run` gives up when the lease has run out. During a stop it gives up in either case, when
 /// the lease has run out or at `hard_deadline`. The job is then claimed and run once more.
 ///
-/// **If the process dies**, each job that it had claimed has used an attempt. A job whose lease has
-/// lapsed gets its last attempt alone: `run` waits for its other handlers, and claims nothing until
-/// that job has ended, for up to 5 minutes each. So a job that crashes its workers takes no others
-/// with it, provided that they have at least two attempts. Its dead letter says that its worker
-/// died. Other calls of `run` in the same process do not wait. A job does not run alone if another
-/// job of its concurrency key has overtaken it since its lease lapsed.
+/// **If the process dies**, each job that it had claimed has used an attempt. A job that has lost a
+/// lease and has one attempt left is a *crash suspect*. All calls of `run` on one `database` object
+/// together hold only one suspect at a time, and go on with other jobs meanwhile. So a job that
+/// crashes its workers never meets its former neighbours in their last attempt, and its dead letter
+/// says that its worker died. That has these limits:
+///
+/// - A job that is in its last attempt for other reasons when its process dies is a dead letter.
+///   Allow at least two attempts.
+/// - Other suspects wait for as long as the handler of one runs, unless another process takes them.
+///   So a suspect must not wait for another. A `drain` leaves them if another run holds one.
+/// - Claims by hand or in SQL take every job. A program that claims with its own statement does not
+///   record the lapse either.
+/// - A message is a suspect only if `message_failure_options::max_attempts` is set, and the lease
+///   before its last attempt has lapsed.
 ///
 /// **Leases** are extended together, three times per lease length, for as long as the handler runs,
 /// also after a stop. This happens on the database's executor: if that has its own thread, a

@@ -30,10 +30,10 @@ std::string to_string(enqueue_outcome outcome)
 
 std::string to_string(reason_kind kind)
 {
-    constexpr std::array<std::string_view, 13> names{
+    constexpr std::array<std::string_view, 15> names{
         "running",        "not_due",   "rate_limited", "paused", "key_full",
         "queue_at_limit", "no_worker", "unknown_kind", "queued", "lease_lapsed",
-        "expired",        "dead",      "ended",        "unknown"};
+        "crash_suspect",  "expired",   "dead",         "ended",  "unknown"};
     return std::string(names.at(static_cast<std::size_t>(kind)));
 }
 

@@ -101,7 +101,7 @@ lock_fence lock_fence::parse(std::string_view text)
 
 std::string to_string(const job_fence& fence)
 {
-    return std::to_string(fence.id()) + ':' + std::to_string(fence.attempt()) + ':' +
+    return std::to_string(fence.id()) + ':' + std::to_string(fence.claim_number()) + ':' +
            fence.worker();
 }
 

@@ -122,7 +122,7 @@ std::optional<std::string_view> job::checkpoint_text() const noexcept
 
 std::int64_t job::attempt() const noexcept
 {
-    return *lease_->fence.attempts;
+    return lease_->attempt;
 }
 
 std::int64_t job::max_attempts() const noexcept
@@ -240,7 +240,7 @@ bool job::save_checkpoint(transaction& tx, const new_payload& state)
 
 job_fence job::detach()
 {
-    job_fence fence(id(), lease_->fence.worker_id, attempt());
+    job_fence fence(id(), lease_->fence.worker_id, *lease_->fence.attempts);
     lease_->advance_to(backend::lease_stage::left);
     lease_.reset();
     return fence;

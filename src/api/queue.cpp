@@ -213,7 +213,7 @@ asio::awaitable<std::optional<job>> queue::attach(const job_fence& fence) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         return to_handle(runtime::await_request(
-            state_->engine(), state_->attach({fence.id(), fence.worker(), fence.attempt()})));
+            state_->engine(), state_->attach({fence.id(), fence.worker(), fence.claim_number()})));
     });
 }
 

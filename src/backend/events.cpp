@@ -86,8 +86,7 @@ reported_job::reported_job(const job_lease& lease)
 }
 
 reported_claim::reported_claim(const job_lease& lease)
-    : job(lease), attempt(*lease.fence.attempts),
-      held(time_since(*lease.queue->engine(), lease.held_since))
+    : job(lease), attempt(lease.attempt), held(time_since(*lease.queue->engine(), lease.held_since))
 {
 }
 
@@ -156,7 +155,7 @@ void emit_claimed(runtime::event_sink& sink, const job_lease& lease)
 {
     const std::int64_t waited = core::saturating_subtract(lease.claimed_at, lease.run_at);
     emit_job(sink, reported_job(lease),
-             job_event::claimed{.attempt = *lease.fence.attempts,
+             job_event::claimed{.attempt = lease.attempt,
                                 .max_attempts = lease.max_attempts,
                                 .worker = lease.fence.worker_id,
                                 .waited = std::chrono::seconds{std::max<std::int64_t>(waited, 0)},

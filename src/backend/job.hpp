@@ -112,9 +112,6 @@ struct job_action {
     /// `ack`: the result as JSON, and how many seconds to keep it. 0 keeps it until it is pruned.
     std::optional<std::string> result = {};
     std::int64_t result_ttl = 0;
-    /// `release`: leave the job with a lapsed lease, as the claim found it. The next worker can
-    /// then still tell that the job may have crashed a worker.
-    bool stays_lapsed = false;
     /// `extend`: it comes from a worker's heartbeat. If the fence is stale, only the heartbeat can
     /// tell whether the lease is lost or has just been settled, so the engine reports nothing.
     bool is_heartbeat = false;

@@ -2,6 +2,7 @@
 
 #include "backend/handler_state.hpp"
 #include "runtime/operation.hpp"
+#include "runtime/suspect_gate.hpp"
 #include "runtime/time.hpp"
 
 #include <skein/clock.hpp>
@@ -79,8 +80,13 @@ public:
     void advance_to(lease_stage next) noexcept
     {
         lease_stage current = stage_;
-        while (current < std::min(next, lease_stage::acked) &&
-               !stage_.compare_exchange_weak(current, next)) {
+        while (current < std::min(next, lease_stage::acked)) {
+            if (stage_.compare_exchange_weak(current, next)) {
+                if (next >= lease_stage::acked) {
+                    suspect_pass.reset(); // only one thread can end the lease
+                }
+                return;
+            }
         }
     }
 
@@ -113,6 +119,10 @@ public:
 
     /// Whether the claim took over a lapsed lease. Set before the handle exists.
     bool had_lapsed = false;
+
+    /// Set before the handle exists, if a worker has claimed a crash suspect. It is dropped when
+    /// the lease ends.
+    runtime::suspect_gate::pass suspect_pass;
 
     /// Used only while a worker runs a handler for it.
     handler_state handler;

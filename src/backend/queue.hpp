@@ -49,7 +49,9 @@ struct job_claim_request {
     /// and once its payloads reach `core::max_prefetched_bytes`. Such a claim must not wait, and
     /// shares no wait queue with others.
     bool is_prefetch = false;
-    bool has_heartbeats = false; ///< whether a worker extends the leases
+    /// Whether a worker claims. It extends the leases, and takes crash suspects only as
+    /// `runtime::suspect_gate` allows.
+    bool has_heartbeats = false;
 };
 
 /// An action, and the job that it applies to.
@@ -138,10 +140,6 @@ public:
     /// Reads the status of each lease, without writing.
     [[nodiscard]] virtual runtime::request<std::vector<lease_status>>
     check(std::vector<std::shared_ptr<job_lease>> leases) const = 0;
-    /// Reads how many attempts of a live job do not count as failures: those that were given back,
-    /// and those at an earlier payload.
-    [[nodiscard]] virtual runtime::request<std::int64_t>
-    uncounted_attempts(std::int64_t id) const = 0;
     /// Rebuilds the lease of an existing claim. The result is null if the fence is stale or the job
     /// is in another queue.
     [[nodiscard]] virtual runtime::request<std::shared_ptr<job_lease>>
@@ -260,9 +258,11 @@ struct job_lease final : lease {
           fence(std::move(claimed.fence)), payload(std::move(claimed.payload)),
           headers(claimed.metadata.headers ? read_headers(*claimed.metadata.headers)
                                            : skein::headers()),
-          checkpoint(std::move(claimed.metadata.checkpoint)), max_attempts(claimed.max_attempts),
-          run_at(claimed.run_at), claimed_at(claimed.claimed_at), visibility(lease_seconds),
-          leased_until(claimed.claim_expires_at)
+          checkpoint(std::move(claimed.metadata.checkpoint)),
+          attempt(claimed.history.attempts_of(*fence.attempts)),
+          max_attempts(claimed.history.max_attempts_of(claimed.max_attempts)),
+          lapses(claimed.history.lapses), run_at(claimed.run_at), claimed_at(claimed.claimed_at),
+          visibility(lease_seconds), leased_until(claimed.claim_expires_at)
     {
         had_lapsed = claimed.had_lapsed;
     }
@@ -280,6 +280,11 @@ struct job_lease final : lease {
 
     [[nodiscard]] runtime::engine& engine() const noexcept { return *queue->engine(); }
 
+    [[nodiscard]] bool is_crash_suspect() const noexcept
+    {
+        return core::is_crash_suspect(attempt, max_attempts, lapses);
+    }
+
     /// Returns the progress to write along with an action, or null if there is none or the action
     /// deletes the job.
     [[nodiscard]] pending_progress::value progress_for(const job_action& action) const
@@ -294,7 +299,9 @@ struct job_lease final : lease {
     const std::string payload;
     const skein::headers headers;
     const std::optional<std::string> checkpoint; ///< saved by an earlier attempt
+    const std::int64_t attempt; ///< as users see it; `fence` has the number of the claim
     const std::int64_t max_attempts;
+    const std::int64_t lapses;
     const std::int64_t run_at;              ///< when it was due, in epoch seconds
     const std::int64_t claimed_at;          ///< epoch seconds
     const std::int64_t visibility;          ///< seconds

@@ -49,6 +49,9 @@ struct message_claim_request {
     double visibility = 0; ///< seconds
     /// Whether the claim counts as an attempt.
     bool counts_attempt = false;
+    /// A worker's limit of attempts, or 0. With a limit, the claim takes crash suspects only as
+    /// `runtime::suspect_gate` allows; see `core::is_suspect_message`.
+    std::int64_t max_attempts = 0;
     core::claim_filter filter;
 };
 
@@ -230,6 +233,12 @@ struct message_lease final : lease {
     }
 
     [[nodiscard]] runtime::engine& engine() const noexcept { return *transport->engine(); }
+
+    /// `max_attempts` is that of the claim.
+    [[nodiscard]] bool is_crash_suspect(std::int64_t max_attempts) const noexcept
+    {
+        return core::is_suspect_message(attempt.value_or(0), max_attempts, had_lapsed);
+    }
 
     const std::shared_ptr<const backend::transport> transport;
     const core::message_fence fence;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/attempts.hpp"
 #include "core/job_due.hpp"
 
 #include <skein/job_state.hpp>
@@ -33,25 +34,27 @@ struct claim_metadata {
     std::optional<std::string> checkpoint;
 };
 
-/// What has become of the earlier claims of a job.
-struct attempt_history {
-    /// The claims that do not count as attempts: those that were given back, and all those before
-    /// a redrive or a new payload. Each has raised the stored `max_attempts` by one.
-    std::int64_t uncounted = 0;
-    std::int64_t lapses = 0; ///< the attempts whose lease has lapsed
-};
-
 /// A claimed job. Times are epoch seconds.
 struct claimed_job {
     job_fence fence;
     std::string payload;
-    std::int64_t max_attempts = 0; ///< at the last attempt, `fence.attempts` equals this
+    std::int64_t max_attempts = 0; ///< as stored; see core/attempts.hpp
     std::int64_t claimed_at = 0;
     std::int64_t claim_expires_at = 0; ///< the last second of the lease
     std::int64_t run_at = 0;           ///< when it was due
     bool had_lapsed = false;           ///< whether the claim took over a lapsed lease
     claim_metadata metadata = {};
-    attempt_history history = {};
+    attempt_history history = {}; ///< includes the lapse that this claim has ended
+
+    /// The number of this attempt, as users see it.
+    [[nodiscard]] std::int64_t attempt() const noexcept
+    {
+        return history.attempts_of(*fence.attempts);
+    }
+    [[nodiscard]] bool is_crash_suspect() const noexcept
+    {
+        return core::is_crash_suspect(*fence.attempts, max_attempts, history.lapses);
+    }
 };
 
 /// Whether a job may be leased before it has a slot. The crash of another job would cost it that

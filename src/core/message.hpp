@@ -33,6 +33,14 @@ struct claimed_message {
     message_metadata metadata;
 };
 
+/// Whether a message may have crashed a worker, and `attempt` is its last one. `max_attempts` is 0
+/// if there is no limit.
+[[nodiscard]] constexpr bool is_suspect_message(std::int64_t attempt, std::int64_t max_attempts,
+                                                bool had_lapsed) noexcept
+{
+    return had_lapsed && max_attempts != 0 && attempt == max_attempts;
+}
+
 /// Which groups a claim accepts.
 struct claim_filter {
     /// Accept no group below this priority; 0 to 4.

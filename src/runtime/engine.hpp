@@ -6,6 +6,7 @@
 #include "runtime/fork_detector.hpp"
 #include "runtime/lease_grace.hpp"
 #include "runtime/operation.hpp"
+#include "runtime/suspect_gate.hpp"
 #include "runtime/time.hpp"
 
 #include <skein/clock.hpp>
@@ -223,6 +224,7 @@ public:
 
     void log(log_level level, const std::string& text) const noexcept;
     [[nodiscard]] event_sink& events() noexcept { return events_; }
+    [[nodiscard]] suspect_gate& suspects() noexcept { return suspects_; }
 
     /// Gives the holder's overdue leases priority for as long as it exists; see
     /// `overdue_heartbeats`.
@@ -308,6 +310,7 @@ private:
     std::map<std::shared_ptr<local_operation>, std::unique_ptr<alarm>> timers_;
     std::vector<std::weak_ptr<lease_holder>> lease_holders_;
     lease_grace grace_{*clock_};
+    suspect_gate suspects_;
     // Both are null if the database has its own thread.
     std::shared_ptr<context_lifetime> user_context_;
     std::shared_ptr<const asio::any_io_executor> user_executor_;

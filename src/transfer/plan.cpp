@@ -176,6 +176,7 @@ void add_jobs(plan_builder steps)
     steps.copy("", "", source::removed_jobs, target::removed_jobs);
     steps.copy("", "_skein_uncounted_attempts", source::uncounted_attempts,
                target::uncounted_attempts);
+    steps.copy("", "_skein_job_lapses", source::lapses, target::lapses);
     steps.copy("", "_skein_job_notes", source::job_metadata, target::job_metadata,
                installing(optional_triggers::job_notes));
     continue_ids(steps, "_honker_live", steps.bind(source::last_of_column, "skein_jobs", "id"));

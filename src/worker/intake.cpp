@@ -42,6 +42,13 @@ void intake::begin_claim(std::size_t max_count, claim_kind kind)
                      });
 }
 
+void intake::look_again()
+{
+    if (claim_.op && kind_ == claim_kind::waiting) {
+        run_.engine().cancel(claim_.op); // its completion triggers another claim
+    }
+}
+
 void intake::stop()
 {
     is_stopped_ = true;

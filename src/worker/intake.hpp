@@ -31,6 +31,9 @@ public:
     /// can be prefetched.
     [[nodiscard]] bool should_prefetch() const noexcept { return should_prefetch_; }
 
+    /// Replaces a claim that waits, so that it looks at the database at once.
+    void look_again();
+
     /// Stops claiming. A claim that is in flight may still deliver tasks.
     void stop();
 

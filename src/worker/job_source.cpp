@@ -3,7 +3,6 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
 #include "core/json.hpp"
-#include "runtime/await.hpp"
 #include "runtime/time.hpp"
 #include "worker/kind_policy.hpp"
 
@@ -88,26 +87,7 @@ std::shared_ptr<task> job_source::make_task(job claimed) const
 
 asio::awaitable<handled> job_source::handle(task& claimed)
 {
-    auto& held = static_cast<job_task&>(claimed);
-    const job_kind* kind = held.declared_kind;
-    const bool needs_count =
-        kind != nullptr && kind->backoff.function() != nullptr && held.attempt() > 1;
-    return needs_count ? count_and_handle(&held) : handler_.call(held.handle());
-}
-
-/// A backoff that is a function needs the job's failures, which only the engine knows. They are
-/// read before the handler begins, because nothing can be awaited after its cancellation. The run
-/// keeps this source and the task alive.
-asio::awaitable<handled> job_source::count_and_handle(job_task* claimed)
-{
-    try {
-        const std::int64_t uncounted = co_await runtime::await_request(
-            engine(), claimed->held()->queue->uncounted_attempts(claimed->id()));
-        claimed->uncounted_attempts = uncounted;
-    } catch (const error&) { // NOLINT(bugprone-empty-catch): at worst, a pause is too long
-    }
-    handled outcome = co_await handler_.call(claimed->handle());
-    co_return outcome;
+    return handler_.call(static_cast<job_task&>(claimed).handle());
 }
 
 std::int64_t job_source::count_refusal(const task& refused)
@@ -115,7 +95,7 @@ std::int64_t job_source::count_refusal(const task& refused)
     return lease_of(refused)->fence.attempts.value_or(1);
 }
 
-backend::job_action job_source::action_for(const task& ended, const verdict& decision) const
+backend::job_action job_source::action_for(const verdict& decision) const
 {
     using kind = backend::job_action::kind;
     backend::job_action action;
@@ -139,7 +119,6 @@ backend::job_action job_source::action_for(const task& ended, const verdict& dec
         break;
     case verdict::kind::give_back:
         action.what = kind::release;
-        action.stays_lapsed = ended.is_crash_suspect();
         break;
     }
     return action;
@@ -153,7 +132,7 @@ finish_request job_source::finish(const std::vector<ended_task>& ended,
     jobs.reserve(ended.size());
     kinds.reserve(ended.size());
     for (const ended_task& entry : ended) {
-        jobs.emplace_back(lease_of(*entry.claimed), action_for(*entry.claimed, entry.decision));
+        jobs.emplace_back(lease_of(*entry.claimed), action_for(entry.decision));
         kinds.push_back(entry.decision.type);
     }
     const backend::queue& queue = *jobs.front().lease->queue;

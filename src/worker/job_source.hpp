@@ -8,7 +8,6 @@
 #include <skein/job.hpp>
 
 #include <algorithm>
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -30,24 +29,14 @@ public:
     {
         return {.source = held()->queue->name(), .id = id(), .attempt = attempt()};
     }
-    bool is_crash_suspect() const noexcept override
-    {
-        return held()->had_lapsed && attempt() >= held()->max_attempts;
-    }
+    bool is_crash_suspect() const noexcept override { return held()->is_crash_suspect(); }
     bool can_be_prefetched() const noexcept override
     {
         return core::can_be_prefetched(attempt(), held()->max_attempts, held()->had_lapsed);
     }
-    std::int64_t counted_attempt() const noexcept override
-    {
-        return std::max<std::int64_t>(attempt() - uncounted_attempts, 1);
-    }
+    std::int64_t attempt() const noexcept override { return held()->attempt; }
 
     [[nodiscard]] std::int64_t id() const noexcept { return held()->fence.id; }
-    [[nodiscard]] std::int64_t attempt() const noexcept { return *held()->fence.attempts; }
-
-    /// Set on the handler's strand. The run reads it on its own.
-    std::atomic<std::int64_t> uncounted_attempts = 0;
 };
 
 /// Supplies the jobs of one or more queues in one database.
@@ -83,8 +72,7 @@ public:
 
 private:
     [[nodiscard]] std::shared_ptr<task> make_task(job claimed) const;
-    [[nodiscard]] asio::awaitable<handled> count_and_handle(job_task* claimed);
-    [[nodiscard]] backend::job_action action_for(const task& ended, const verdict& decision) const;
+    [[nodiscard]] backend::job_action action_for(const verdict& decision) const;
 
     const std::shared_ptr<const backend::claim_source> source_;
     const run_settings settings_;

@@ -40,7 +40,7 @@ verdict with_backoff_of(const task& ended, verdict decision)
                    ended.declared_kind->backoff.function()) {
         try {
             // Without room to grow and without jitter, a backoff is exactly this pause.
-            const duration pause = capped_delay(function(ended.counted_attempt()));
+            const duration pause = capped_delay(function(ended.attempt()));
             decision.retry_policy = {pause, pause};
             decision.random = 1;
         } catch (...) { // NOLINT(bugprone-empty-catch): the worker's backoff applies

@@ -124,6 +124,7 @@ task_claim message_source::make_claim(std::size_t max_count, claim_kind kind)
 {
     backend::message_claim_request request = request_;
     request.max_count = max_count;
+    request.max_attempts = max_attempts_;
     const auto claim = source_->claim(std::move(request), timeout_of(kind));
     return {claim.op, [this, claim] {
                 return make_tasks(*claim.result, [this](message& claimed) {

@@ -63,11 +63,10 @@ public:
     }
     bool is_crash_suspect() const noexcept override
     {
-        return held()->had_lapsed && attempt_ == max_attempts_;
+        return held()->is_crash_suspect(max_attempts_);
     }
-    std::int64_t counted_attempt() const noexcept override { return attempt_; }
+    std::int64_t attempt() const noexcept override { return attempt_; }
 
-    [[nodiscard]] std::int64_t attempt() const noexcept { return attempt_; }
     [[nodiscard]] std::int64_t seq() const noexcept { return held()->fence.seq; }
     [[nodiscard]] bool can_be_moved() const noexcept { return destination_ != nullptr; }
 

@@ -94,8 +94,8 @@ public:
     /// Returns what identifies this attempt in the report of a drain.
     [[nodiscard]] virtual testing::failed_attempt identity() const = 0;
 
-    /// Whether the task may have crashed a worker, and one more crash would use up its attempts: it
-    /// is in its last attempt, and the lease of the previous one lapsed.
+    /// Whether the task may have crashed a worker, and one more crash would use up its attempts;
+    /// see `runtime::suspect_gate`.
     [[nodiscard]] virtual bool is_crash_suspect() const noexcept = 0;
 
     /// Whether it can spare the attempt that the crash of another task would cost it.
@@ -103,9 +103,8 @@ public:
 
     [[nodiscard]] virtual std::string_view payload() const noexcept = 0;
 
-    /// Returns the number of this attempt without those that were given back, and so how often the
-    /// task has failed if this attempt fails. A job knows it only if its backoff is a function.
-    [[nodiscard]] virtual std::int64_t counted_attempt() const noexcept = 0;
+    /// Returns the number of this attempt, and so how often the task has failed if this one fails.
+    [[nodiscard]] virtual std::int64_t attempt() const noexcept = 0;
 
     /// Call this before the verdict is written. If the work is done, dropping the task no longer
     /// gives it back, so that it is not repeated.

@@ -80,22 +80,14 @@ void worker_run::on_claimed(std::vector<std::shared_ptr<task>> claimed)
     if (claimed.empty() && settings.mode == run_mode::until_empty) {
         stop(engine().steady_now());
     }
-    const auto suspect = std::ranges::find_if(claimed, &task::is_crash_suspect);
-    const bool has_suspect = suspect != claimed.end();
-    quarantine_.on_claim(has_suspect);
-    std::shared_ptr<task> admitted;
-    if (has_suspect && is_working()) {
-        admitted = quarantine_.admits(handlers_.size()) ? *suspect : nullptr;
-        quarantine_.begin(admitted);
-        give_back_waiting_tasks();
-    }
     for (std::shared_ptr<task>& next : claimed) {
         // The aliasing pointer makes the heartbeat extend the lease for as long as the task exists.
         heartbeat_->add(std::shared_ptr<backend::lease>(next, &next->lease()),
                         source->has_growing_lease(*next));
-        if (is_working() && !has_suspect) {
+        if (is_working()) {
+            must_write_first_ = must_write_first_ || next->is_crash_suspect();
             start_or_queue(std::move(next));
-        } else if (next != admitted) {
+        } else {
             give_back(std::move(next));
         }
     }
@@ -136,7 +128,7 @@ void worker_run::give_back(std::shared_ptr<task> claimed)
 void worker_run::finish(std::shared_ptr<task> claimed, verdict decision)
 {
     if (decision.type == verdict::kind::give_back && claimed->is_crash_suspect()) {
-        stop_extending(*claimed); // a heartbeat would revive the lease that it leaves lapsed
+        stop_extending(*claimed); // a message is left lapsed, which a heartbeat would undo
     }
     if (claimed->declared_kind != nullptr) {
         decision = with_backoff_of(*claimed, std::move(decision));
@@ -225,8 +217,11 @@ verdict worker_run::decide_call(const task& claimed, handled& outcome, cancel_re
 void worker_run::on_recorded(const task& claimed, const verdict& decision, task_end end)
 {
     heartbeat_->remove(claimed.lease());
-    // Dropping a suspect must not release its lapsed lease.
+    // Dropping a suspect message must not release its lapsed lease.
     claimed.lease().advance_to(backend::lease_stage::left);
+    if (claimed.is_crash_suspect()) {
+        intake_.look_again(); // the claim that waits may have skipped the next suspect
+    }
     source->on_recorded(claimed, decision, end);
     if (reporter_) {
         reporter_->record(claimed, decision, end);
@@ -269,11 +264,6 @@ void worker_run::update()
 {
     is_update_posted_ = false;
     finisher_.flush();
-    if (std::shared_ptr<task> suspect =
-            quarantine_.advance(handlers_.size(), finisher_.is_idle())) {
-        handlers_.add(std::move(suspect));
-        handlers_.launch();
-    }
     start_due_tasks();
     if (may_launch()) {
         handlers_.launch();
@@ -300,12 +290,10 @@ bool worker_run::may_launch()
 void worker_run::claim_more()
 {
     // A server runs claims beside acks. If those are slower, their jobs must not pile up here.
-    if (quarantine_.is_active() ||
-        finisher_.unwritten() >= settings.concurrency + settings.prefetch) {
+    if (finisher_.unwritten() >= settings.concurrency + settings.prefetch) {
         return;
     }
-    const std::size_t max_count =
-        std::min(free_slots(), quarantine_.expects_suspects() ? 1 : settings.concurrency);
+    const std::size_t max_count = free_slots();
     const std::size_t ahead = prefetched_.refill_size();
     // A drain is not over while handlers or their outcomes can still make more tasks due.
     if (settings.mode == run_mode::until_empty && is_idle()) {
@@ -338,9 +326,6 @@ void worker_run::stop(runtime::steady_time at)
         intake_.stop();
         handlers_.withdraw_queued();
         give_back_waiting_tasks();
-        if (std::shared_ptr<task> suspect = quarantine_.lift()) {
-            give_back(std::move(suspect));
-        }
         set_deadline(settings.deadlines.soft, &worker_run::cancel_handlers);
         request_update();
     }

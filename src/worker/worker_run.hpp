@@ -5,7 +5,6 @@
 #include "worker/heartbeat.hpp"
 #include "worker/intake.hpp"
 #include "worker/prefetch_buffer.hpp"
-#include "worker/quarantine.hpp"
 #include "worker/reporter.hpp"
 #include "worker/run_context.hpp"
 #include "worker/running_handlers.hpp"
@@ -105,10 +104,9 @@ private:
     prefetch_buffer prefetched_{*this};
     finisher finisher_{*this};
     unknown_kinds unknown_kinds_{*this};
-    quarantine quarantine_{*this};
     run_stage stage_ = run_stage::working;
-    /// Whether a run that prefetches has yet to write the outcome of a task that must not be lost
-    /// to a crash. No handler starts meanwhile.
+    /// Whether no handler starts until the outcomes are written: because a crash suspect is about
+    /// to start, or because a run that prefetches has an outcome that must not be lost to a crash.
     bool must_write_first_ = false;
     testing::drain_counts counts_;
     std::vector<testing::failed_attempt> failures_;

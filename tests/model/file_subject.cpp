@@ -65,7 +65,7 @@ public:
         return !connection()
                     .sql("DELETE FROM _honker_live WHERE id = " + std::to_string(fence.id()) +
                          " AND state = 'processing' AND attempts = " +
-                         std::to_string(fence.attempt()) + " RETURNING id")
+                         std::to_string(fence.claim_number()) + " RETURNING id")
                     .empty();
     }
 

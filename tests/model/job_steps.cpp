@@ -27,11 +27,11 @@ std::string player::job_name(std::int64_t id)
 
 std::string player::describe(const job_info& info)
 {
-    std::string text = "\n   " + job_name(info.id) + ' ' + info.payload +
-                       " priority=" + std::to_string(info.priority) +
-                       " due=" + describe(info.run_at) +
-                       " attempts=" + std::to_string(info.attempts) + '/' +
-                       std::to_string(info.max_attempts) + " expires=" + describe(info.expires_at);
+    std::string text =
+        "\n   " + job_name(info.id) + ' ' + info.payload +
+        " priority=" + std::to_string(info.priority) + " due=" + describe(info.run_at) +
+        " attempts=" + std::to_string(info.attempts) + '/' + std::to_string(info.max_attempts) +
+        " lapses=" + std::to_string(info.lapses) + " expires=" + describe(info.expires_at);
     if (info.worker) {
         text += " worker=" + *info.worker + " from=" + describe(info.claimed_at) +
                 " until=" + describe(info.leased_until);

@@ -5,6 +5,7 @@
 #include "backend/driver.hpp"
 #include "backend/events.hpp"
 #include "backend/worker_registry.hpp"
+#include "core/attempts.hpp"
 #include "core/error.hpp"
 #include "core/turns.hpp"
 #include "runtime/await.hpp"
@@ -41,6 +42,11 @@ std::string excerpt_of(const std::string& error)
 std::string attempt_of(const job_info& job)
 {
     return "attempt " + std::to_string(job.attempts) + " of " + std::to_string(job.max_attempts);
+}
+
+std::string lapses_of(std::int64_t lapses)
+{
+    return "it has lost " + counted(static_cast<std::size_t>(lapses), "lease");
 }
 
 job_reason reason_for_end(job_outcome outcome)
@@ -91,8 +97,9 @@ job_reason reason_for_lease(const job_info& job, const std::vector<worker_info>&
     }
     const std::string since =
         job.claimed_at ? ", claimed " + text::distance(*job.claimed_at, now) : "";
-    const std::string what =
-        "it is running on the worker " + holder + ": " + attempt_of(job) + since;
+    const std::string what = "it is running on the worker " + holder + ": " + attempt_of(job) +
+                             since +
+                             (job.lapses == 0 ? "" : "; " + lapses_of(job.lapses) + " before");
     if (has_hung_handler(job, workers)) {
         return {reason_kind::running, what + "; its handler has not ended after its cancellation",
                 hung_handler_advice};
@@ -142,8 +149,7 @@ job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
     }
     std::string what = "it is not due for another " + wait;
     if (!job.errors.empty() && job.errors.back().attempt == job.attempts) {
-        what +=
-            ", because " + attempt_of(job) + " has failed: " + excerpt_of(job.errors.back().text);
+        what += ", and " + attempt_of(job) + " has failed: " + excerpt_of(job.errors.back().text);
     }
     return {reason_kind::not_due, what, "wait, or make it due now"};
 }
@@ -197,6 +203,20 @@ job_reason reason_for_position(const job_surroundings& facts)
                        : "wait, raise its priority, or add workers"};
 }
 
+/// For a job that no worker holds. Returns nothing unless its next claim needs the pass of a
+/// `runtime::suspect_gate`.
+std::optional<job_reason> reason_for_suspicion(const job_info& job)
+{
+    const std::int64_t lapses = job.lapses + (job.state == job_state::processing ? 1 : 0);
+    if (!core::is_crash_suspect(job.attempts + 1, job.max_attempts, lapses)) {
+        return std::nullopt;
+    }
+    return job_reason{reason_kind::crash_suspect,
+                      lapses_of(lapses) + " and has one attempt left, and each process runs only "
+                                          "one such job at a time",
+                      "wait for the other jobs of that crash, or start more processes"};
+}
+
 std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surroundings& facts)
 {
     const std::string queue = "its queue " + in_quotes(job.queue);
@@ -207,6 +227,9 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
                            "the worker " + in_quotes(job.worker.value_or("")) +
                                " has let its lease lapse in " + attempt_of(job),
                            "find out whether that worker has crashed or hangs"});
+    }
+    if (std::optional<job_reason> suspicion = reason_for_suspicion(job)) {
+        reasons.push_back(*std::move(suspicion));
     }
     if (facts.is_paused) {
         reasons.push_back({reason_kind::paused, queue + " is paused", "resume the queue"});

@@ -7,11 +7,12 @@ SELECT * FROM skein_harel_publish(:groups, :payloads, :priorities, :routing_keys
     :headers);
 
 -- name: claim(min_priority: int, routing_keys: text[]?, or_without_key: bool, clock: real?,
---     tokens: text[], lease_lengths: real[], count_attempt: bool[])
+--     tokens: text[], lease_lengths: real[], count_attempt: bool[], max_attempts: int,
+--     may_take_suspect: bool)
 --     -> many (number: index, pause: real?, seq: int, group_id: text, event: text,
 --     lease_end: real, had_lapsed: bool, headers: text?, attempts: int)
 SELECT * FROM skein_harel_claim(:min_priority, :routing_keys, :or_without_key, :clock, :tokens,
-    :lease_lengths, :count_attempt);
+    :lease_lengths, :count_attempt, :max_attempts, :may_take_suspect);
 
 -- name: finish(clock: real?, seqs: int[], groups: text[], tokens: text[], actions: text[],
 --     lengths: real[], unattempted: bool[], new_groups: text[], new_keys: text[],

@@ -45,6 +45,9 @@ markup facts(const job_info& job)
 {
     markup items = fact("Kind", html("{}", job.kind));
     items += fact("Attempts", html("{} of {}", job.attempts, job.max_attempts));
+    if (job.lapses != 0) {
+        items += fact("Lapsed leases", html("{}", job.lapses));
+    }
     items += fact("Priority", html("{}", job.priority));
     items += fact("Enqueued", time_element(job.created_at));
     items += fact("Due", time_element(job.run_at));

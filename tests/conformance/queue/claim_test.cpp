@@ -252,7 +252,7 @@ TEST_F(JobClaim, CountsAnAttemptThatNobodyFinished)
 {
     const std::int64_t id = enqueue("null", {.max_attempts = 2});
     for (int attempt = 1; attempt <= 2; ++attempt) {
-        EXPECT_EQ(claim({.visibility = 1s}).detach().attempt(), attempt);
+        EXPECT_EQ(claim({.visibility = 1s}).detach().claim_number(), attempt);
         db_.advance(2s);
     }
     EXPECT_FALSE(db_.run(queue_.try_claim()));

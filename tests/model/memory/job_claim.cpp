@@ -32,27 +32,38 @@ tried job_claim::attempt(plain_engine& engine)
             engine.try_again_at(runtime::from_seconds(*next));
         }
     }
+    if (wish_.has_heartbeats && !engine.suspects().is_open()) {
+        engine.try_again_at(engine.wall_now() + runtime::suspect_gate::poll_interval);
+    }
     return has_buried ? tried::changed : tried::waits;
 }
 
-/// Returns false if a prefetch has stopped.
+/// Returns false if the claim has stopped: as a prefetch, or with a crash suspect.
 bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
 {
     const std::int64_t length =
         wish_.visibility.value_or(queue->settings().lease_length(wish_.has_heartbeats));
+    runtime::suspect_gate& gate = queue->engine()->suspects();
+    const bool skips_suspects = wish_.has_heartbeats && !gate.is_open();
     while (result.size() < wish_.max_count) {
-        if (wish_.is_prefetch && (payload_bytes_ >= core::max_prefetched_bytes ||
-                                  queue->jobs().stops_prefetch(queue->name(), queue->now()))) {
+        if (wish_.is_prefetch &&
+            (payload_bytes_ >= core::max_prefetched_bytes ||
+             queue->jobs().stops_prefetch(queue->name(), queue->now(), skips_suspects))) {
             return false;
         }
         std::optional<core::claimed_job> claimed =
-            queue->jobs().claim(queue->name(), wish_.worker, length, queue->now());
+            queue->jobs().claim(queue->name(), wish_.worker, length, queue->now(), skips_suspects);
         if (!claimed) {
             break;
         }
         payload_bytes_ += claimed->payload.size();
         result.push_back(backend::job_lease::make_job(
             std::make_shared<backend::job_lease>(queue, *std::move(claimed), length)));
+        backend::job_lease& lease = *backend::job_lease::of(result.back());
+        if (wish_.has_heartbeats && lease.is_crash_suspect()) {
+            lease.suspect_pass = gate.enter();
+            return false;
+        }
     }
     return true;
 }

@@ -27,7 +27,7 @@ void give_back(kept_job& held, std::int64_t delay, std::int64_t now)
 void forget_attempt(kept_job& held)
 {
     held.max_attempts = saturating_add(held.max_attempts, 1);
-    ++held.uncounted_attempts;
+    ++held.history.uncounted;
 }
 
 bool selects(const core::dead_letter_filter& filter, const kept_job& letter)
@@ -84,8 +84,7 @@ retry_outcome kept_jobs::finish(kept_job& held, const backend::job_action& actio
         held.leased_until = saturating_add(now, action.seconds);
         break;
     case verb::release:
-        held.state = action.stays_lapsed ? job_state::processing : job_state::pending;
-        held.leased_until = now - 1;
+        held.state = job_state::pending;
         forget_attempt(held);
         break;
     case verb::snooze:
@@ -107,9 +106,9 @@ retry_outcome kept_jobs::retry(kept_job& held, const backend::job_action& action
         return retry_outcome::dead;
     }
     if (!action.error.empty()) {
-        held.add_error(held.attempts, now, action.error);
+        held.add_error(held.used_attempts(), now, action.error);
     }
-    const std::int64_t failures = held.attempts - held.uncounted_attempts;
+    const std::int64_t failures = held.used_attempts();
     give_back(held,
               runtime::seconds_until(time, action.backoff ? action.backoff->after(failures)
                                                           : action.delay),
@@ -156,6 +155,7 @@ bool kept_jobs::bury_if_over(std::int64_t id, std::int64_t now)
     if (!has_expired) {
         backend::log_lapsed_dead_letter(owner_, found->second.queue, id);
     }
+    found->second.end_lapsed_lease();
     dead_letter(found->second, has_expired ? core::expired_error : core::lapsed_error, now);
     return true;
 }
@@ -186,16 +186,14 @@ bool kept_jobs::change(std::string_view queue, std::int64_t id, const core::job_
     if (job == nullptr || job->is_leased(now) || !job->is_wanted(now)) {
         return false;
     }
-    if (job->state == job_state::processing) {
-        job->state = job_state::pending; // its late worker must not finish the changed job
-    }
+    job->end_lapsed_lease(); // its late worker must not finish the changed job
     if (requested.payload && *requested.payload != job->payload) {
         job->payload = *requested.payload;
         job->checkpoint.reset();
         job->progress.reset();
         job->max_attempts =
-            saturating_add(job->max_attempts, job->attempts - job->uncounted_attempts);
-        job->uncounted_attempts = job->attempts;
+            saturating_add(job->max_attempts, job->attempts - job->history.uncounted);
+        job->history = {.uncounted = job->attempts};
     }
     job->priority = requested.priority.value_or(job->priority);
     if (requested.run_at || requested.delay) {
@@ -254,16 +252,15 @@ bool kept_jobs::redrive(std::string_view queue, std::int64_t id, std::int64_t no
     fresh.priority = letter.priority;
     fresh.run_at = now;
     fresh.attempts = letter.attempts;
-    fresh.uncounted_attempts = letter.attempts;
-    fresh.max_attempts =
-        saturating_add(letter.attempts,
-                       std::max<std::int64_t>(letter.max_attempts - letter.uncounted_attempts, 1));
+    fresh.history.uncounted = letter.attempts;
+    fresh.max_attempts = saturating_add(
+        letter.attempts, std::max<std::int64_t>(letter.max_attempts - letter.history.uncounted, 1));
     fresh.created_at = letter.created_at;
     fresh.headers = letter.headers;
     fresh.errors = letter.errors;
     fresh.checkpoint = letter.checkpoint;
-    if (letter.attempts > 0 && letter.last_error != core::expired_error) {
-        fresh.add_error(letter.attempts, letter.ended_at, letter.last_error);
+    if (letter.used_attempts() > 0 && letter.last_error != core::expired_error) {
+        fresh.add_error(letter.used_attempts(), letter.ended_at, letter.last_error);
     }
     if (letter.unique_key) {
         take_key_again(fresh, letter, now);

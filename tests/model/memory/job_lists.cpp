@@ -32,8 +32,9 @@ job_info shown(const kept_job& job)
     info.state = job.state;
     info.priority = job.priority;
     info.run_at = from_seconds(job.run_at);
-    info.attempts = job.attempts;
-    info.max_attempts = job.max_attempts;
+    info.attempts = job.used_attempts();
+    info.max_attempts = job.history.max_attempts_of(job.max_attempts);
+    info.lapses = job.history.lapses;
     info.created_at = from_seconds(job.created_at);
     if (job.headers) {
         info.headers = backend::read_headers(*job.headers);
@@ -57,8 +58,8 @@ job_info shown_finished(const kept_job& job)
 job_info shown_dead(const kept_job& letter)
 {
     kept_job with_last_error = letter;
-    if (letter.attempts > 0 && letter.last_error != core::expired_error) {
-        with_last_error.add_error(letter.attempts, letter.ended_at, letter.last_error);
+    if (letter.used_attempts() > 0 && letter.last_error != core::expired_error) {
+        with_last_error.add_error(letter.used_attempts(), letter.ended_at, letter.last_error);
     }
     job_info info = shown(with_last_error);
     info.last_error = letter.last_error;
@@ -161,7 +162,7 @@ bool kept_jobs::meets(const kept_job& job, const core::job_filter& filter, std::
            (!filter.min_priority || job.priority >= *filter.min_priority) &&
            (!filter.created_before || job.created_at < *filter.created_before) &&
            (!filter.is_retrying ||
-            job.attempts - (job.state == job_state::processing ? 1 : 0) > job.uncounted_attempts) &&
+            job.attempts - (job.state == job_state::processing ? 1 : 0) > job.history.uncounted) &&
            (!filter.due_before || job.run_at < *filter.due_before) &&
            (!filter.kind || core::kind_of(job.payload) == *filter.kind) &&
            (!filter.payload_part || job.payload.find(*filter.payload_part) != std::string::npos);
@@ -221,12 +222,6 @@ list_page<job_info> kept_jobs::list_dead_letters(const core::dead_letter_filter&
                    [](const backend::job_cursor& one, const backend::job_cursor& other) {
                        return ended_first(other, one);
                    });
-}
-
-std::int64_t kept_jobs::uncounted_attempts(std::int64_t id) const
-{
-    const auto live = live_.find(id);
-    return live != live_.end() ? live->second.uncounted_attempts : 0;
 }
 
 std::optional<job_info> kept_jobs::find(std::string_view queue, std::int64_t id,

@@ -15,6 +15,7 @@ core::claimed_job kept_job::claimed() const
     job.claim_expires_at = leased_until;
     job.run_at = run_at;
     job.metadata = {headers, checkpoint};
+    job.history = history;
     return job;
 }
 

@@ -35,9 +35,10 @@ struct kept_job {
     // While it is processing.
     std::string worker = {};
     std::int64_t claimed_at = 0;
-    std::int64_t leased_until = 0;       ///< the last second in which the lease holds
-    std::int64_t stopping_attempt = 0;   ///< the attempt that was asked to stop
-    std::int64_t uncounted_attempts = 0; ///< attempts given back without a failure
+    std::int64_t leased_until = 0;     ///< the last second in which the lease holds
+    std::int64_t stopping_attempt = 0; ///< the attempt that was asked to stop
+
+    core::attempt_history history = {};
 
     std::optional<std::string> unique_key = {};
     bool is_unique_while_running = false;
@@ -52,6 +53,25 @@ struct kept_job {
     std::int64_t ended_at = 0;
     std::int64_t kept_until = 0; ///< if finished
     std::string last_error = {}; ///< if dead
+
+    /// The attempts that users see.
+    [[nodiscard]] std::int64_t used_attempts() const { return history.attempts_of(attempts); }
+
+    /// Whether its next claim is that of a crash suspect.
+    [[nodiscard]] bool is_suspect() const
+    {
+        return core::is_crash_suspect(attempts + 1, max_attempts,
+                                      history.lapses + (state == job_state::processing ? 1 : 0));
+    }
+
+    /// Takes the job from its worker, if it has one. The lease must have lapsed.
+    void end_lapsed_lease()
+    {
+        if (state == job_state::processing) {
+            state = job_state::pending;
+            ++history.lapses;
+        }
+    }
 
     /// Whether it can still be claimed, now or later.
     [[nodiscard]] bool is_wanted(std::int64_t now) const

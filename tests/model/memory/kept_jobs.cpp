@@ -107,7 +107,7 @@ enqueued_job kept_jobs::change_holder(std::int64_t id, const backend::job_reques
     if (different.payload) {
         holder.headers = request.headers;
         holder.max_attempts = saturating_add(holder.attempts, request.job.max_attempts);
-        holder.uncounted_attempts = holder.attempts;
+        holder.history = {.uncounted = holder.attempts};
     }
     return {.id = id, .outcome = enqueue_outcome::changed};
 }
@@ -196,6 +196,7 @@ bool kept_jobs::keep_house(std::string_view queue, std::int64_t now)
         const bool is_due = job.state == job_state::scheduled && job.run_at <= now && !is_paused;
         const bool has_lapsed = job.state == job_state::processing && !job.is_leased(now);
         if (is_due || (has_lapsed && is_paused)) {
+            job.end_lapsed_lease();
             job.state = job_state::pending;
         }
     }
@@ -219,36 +220,39 @@ void kept_jobs::free_overtaken(std::string_view queue, std::int64_t now)
         }
     }
     for (kept_job* const job : overtaken) {
-        job->state = job_state::pending;
+        job->end_lapsed_lease();
     }
 }
 
-kept_job* kept_jobs::first_claimable(std::string_view queue, std::int64_t now)
+kept_job* kept_jobs::first_claimable(std::string_view queue, std::int64_t now, bool skips_suspects)
 {
     kept_job* next = nullptr;
     for (auto& [id, job] : live_) {
-        if (job.queue == queue && is_claimable(job, now) && (!next || job.precedes(*next))) {
+        if (job.queue == queue && is_claimable(job, now) && !(skips_suspects && job.is_suspect()) &&
+            (!next || job.precedes(*next))) {
             next = &job;
         }
     }
     return next;
 }
 
-bool kept_jobs::stops_prefetch(std::string_view queue, std::int64_t now)
+bool kept_jobs::stops_prefetch(std::string_view queue, std::int64_t now, bool skips_suspects)
 {
-    const kept_job* const next = first_claimable(queue, now);
+    const kept_job* const next = first_claimable(queue, now, skips_suspects);
     return next != nullptr && !core::can_be_prefetched(next->attempts + 1, next->max_attempts,
                                                        next->state == job_state::processing);
 }
 
 std::optional<core::claimed_job> kept_jobs::claim(std::string_view queue, const std::string& worker,
-                                                  std::int64_t visibility, std::int64_t now)
+                                                  std::int64_t visibility, std::int64_t now,
+                                                  bool skips_suspects)
 {
-    kept_job* const next = first_claimable(queue, now);
+    kept_job* const next = first_claimable(queue, now, skips_suspects);
     if (next == nullptr) {
         return std::nullopt;
     }
     const bool had_lapsed = next->state == job_state::processing;
+    next->end_lapsed_lease();
     next->state = job_state::processing;
     next->worker = worker;
     next->claimed_at = now;

@@ -40,9 +40,11 @@ public:
     bool keep_house(std::string_view queue, std::int64_t now);
     [[nodiscard]] std::optional<core::claimed_job> claim(std::string_view queue,
                                                          const std::string& worker,
-                                                         std::int64_t visibility, std::int64_t now);
+                                                         std::int64_t visibility, std::int64_t now,
+                                                         bool skips_suspects);
     /// Whether the next job is one that cannot be prefetched.
-    [[nodiscard]] bool stops_prefetch(std::string_view queue, std::int64_t now);
+    [[nodiscard]] bool stops_prefetch(std::string_view queue, std::int64_t now,
+                                      bool skips_suspects);
     /// When time alone next changes what can be claimed.
     [[nodiscard]] std::optional<std::int64_t> next_change(std::string_view queue,
                                                           std::int64_t now) const;
@@ -83,7 +85,6 @@ public:
                                                     const std::optional<backend::job_cursor>& after,
                                                     std::int64_t limit) const;
     [[nodiscard]] queue_counts counts(std::string_view queue, std::int64_t now) const;
-    [[nodiscard]] std::int64_t uncounted_attempts(std::int64_t id) const;
 
     // Dead letters.
 
@@ -139,7 +140,8 @@ private:
     void free_overtaken(std::string_view queue, std::int64_t now);
     [[nodiscard]] bool is_blocked(const kept_job& job) const;
     [[nodiscard]] bool is_held(const kept_job& job) const;
-    [[nodiscard]] kept_job* first_claimable(std::string_view queue, std::int64_t now);
+    [[nodiscard]] kept_job* first_claimable(std::string_view queue, std::int64_t now,
+                                            bool skips_suspects);
     [[nodiscard]] bool is_claimable(const kept_job& job, std::int64_t now) const;
     [[nodiscard]] backend::job_cursor place_of(const kept_job& live) const;
     [[nodiscard]] job_state shown_state(const kept_job& live, std::int64_t now) const;

@@ -50,15 +50,22 @@ void message_groups::publish(backend::new_message message)
 }
 
 std::optional<core::claimed_message>
-message_groups::claim(const backend::message_claim_request& wish, double now)
+message_groups::claim(const backend::message_claim_request& wish, double now, bool skips_suspects)
 {
+    const auto is_skipped = [&](const group& candidate) {
+        return skips_suspects &&
+               core::is_suspect_message(candidate.messages.front().metadata.attempts + 1,
+                                        wish.max_attempts,
+                                        candidate.lock && !candidate.lock->name.empty());
+    };
     const auto turn_of = [](const group& candidate) {
         return std::tuple(candidate.last_claimed_at, candidate.number);
     };
     auto next = groups_.end();
     for (auto index = groups_.begin(); index != groups_.end(); ++index) {
         const group& which = index->second;
-        if (which.is_free(now) && accepts(wish.filter, which.priority, which.routing_key) &&
+        if (which.is_free(now) && !is_skipped(which) &&
+            accepts(wish.filter, which.priority, which.routing_key) &&
             (next == groups_.end() || turn_of(which) < turn_of(next->second))) {
             next = index;
         }

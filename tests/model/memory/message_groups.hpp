@@ -22,7 +22,7 @@ public:
 
     /// Leases the oldest message of the group whose turn it is.
     [[nodiscard]] std::optional<core::claimed_message>
-    claim(const backend::message_claim_request& wish, double now);
+    claim(const backend::message_claim_request& wish, double now, bool skips_suspects);
 
     /// The end of the earliest lease or delay that still holds.
     [[nodiscard]] std::optional<double> next_lapse(double now) const;

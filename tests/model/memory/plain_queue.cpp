@@ -115,11 +115,6 @@ runtime::request<queue_counts> plain_queue::counts() const
     return make_step([of = self()] { return of->jobs().counts(of->name(), of->now()); });
 }
 
-runtime::request<std::int64_t> plain_queue::uncounted_attempts(std::int64_t id) const
-{
-    return make_step([of = self(), id] { return of->jobs().uncounted_attempts(id); });
-}
-
 runtime::request<bool> plain_queue::is_paused() const
 {
     return make_step([of = self()] { return of->jobs().is_paused(of->name()); });

@@ -37,20 +37,29 @@ public:
     tried attempt(plain_engine& engine) override
     {
         const double now = from_->now();
+        runtime::suspect_gate& gate = engine.suspects();
         while (result.size() < wish_.max_count) {
-            std::optional<core::claimed_message> claimed = from_->groups().claim(wish_, now);
+            std::optional<core::claimed_message> claimed =
+                from_->groups().claim(wish_, now, !gate.is_open());
             if (!claimed) {
                 break;
             }
             result.push_back(
                 backend::message_lease::make_message(std::make_shared<backend::message_lease>(
                     from_, *std::move(claimed), wish_.visibility, wish_.counts_attempt)));
+            backend::message_lease& lease = *backend::message_lease::of(result.back());
+            if (lease.is_crash_suspect(wish_.max_attempts)) {
+                lease.suspect_pass = gate.enter();
+            }
         }
         if (!result.empty()) {
             return tried::done;
         }
         if (const std::optional<double> end = from_->groups().next_lapse(now)) {
             engine.try_again_at(runtime::from_epoch(*end + after_end));
+        }
+        if (!gate.is_open()) {
+            engine.try_again_at(engine.wall_now() + runtime::suspect_gate::poll_interval);
         }
         return tried::waits;
     }

@@ -7,6 +7,7 @@
 #include "core/error.hpp"
 #include "postgres/engine/op.hpp"
 #include "postgres/engine/query.hpp"
+#include "postgres/operations/claim_waiter.hpp"
 #include "postgres/operations/queue/dead_letters.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/scheduler.hpp"
@@ -22,12 +23,12 @@ namespace skein::postgres {
 namespace {
 
 /// Waits until it has leased at least one job.
-class job_claim final : public waiter {
+class job_claim final : public claim_waiter {
 public:
     /// `targets` is a member of `owner`.
     job_claim(std::shared_ptr<const backend::claim_source> owner, const claim_targets& targets,
               backend::job_claim_request request, runtime::timeout timeout)
-        : waiter(queue_schema(), timeout), owner_(std::move(owner)), targets_(targets),
+        : claim_waiter(queue_schema(), timeout), owner_(std::move(owner)), targets_(targets),
           request_(std::move(request)),
           worker_key_(request_.has_heartbeats
                           ? (request_.is_prefetch ? "prefetch " : "worker ") + targets_.wait_key
@@ -52,6 +53,12 @@ public:
     }
     std::size_t size() const noexcept override { return request_.max_count; }
 
+    std::optional<duration> poll_interval() const noexcept override
+    {
+        return skips_suspects() ? std::optional<duration>(runtime::suspect_gate::poll_interval)
+                                : std::nullopt;
+    }
+
     call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
     {
         if (owner_->engine()->has_observer()) {
@@ -64,12 +71,13 @@ public:
 
     bool decode(rows answer) override
     {
+        const runtime::suspect_gate::pass pass = take_pass();
         swept_.clear();
         for (auto& row : sql::queue::claim::claim.read(std::move(answer))) {
             const server_queue& queue =
                 *targets_.queues[static_cast<std::size_t>(row.queue_index) - 1];
             if (row.number != 0) {
-                add_job(queue, std::move(row));
+                add_job(queue, std::move(row), pass);
             } else { // a new dead letter, with its error in place of the payload
                 swept_.add({queue.name(), row.id, row.dead_payload.value_or("")}, row.attempts,
                            row.payload == core::expired_error);
@@ -86,7 +94,7 @@ public:
         for (const job& claimed : result) {
             const backend::job_lease& lease = *backend::job_lease::of(claimed);
             if (lease.had_lapsed) {
-                backend::emit_lapsed(sink, backend::reported_job(lease), *lease.fence.attempts - 1);
+                backend::emit_lapsed(sink, backend::reported_job(lease), lease.attempt - 1);
             }
         }
         for (const job& claimed : result) {
@@ -114,10 +122,18 @@ private:
             }
         }
         arguments.is_prefetch = request_.is_prefetch;
+        if (request_.has_heartbeats) {
+            // A prefetch stops before a suspect, and so needs no pass.
+            runtime::engine& database = *owner_->engine();
+            const bool is_open = request_.is_prefetch ? database.suspects().is_open()
+                                                      : reserve_pass(database, waiters);
+            arguments.max_suspects = is_open ? 1 : 0;
+        }
         return arguments;
     }
 
-    void add_job(const server_queue& queue, sql::queue::claim::claim_row&& row)
+    void add_job(const server_queue& queue, sql::queue::claim::claim_row&& row,
+                 const runtime::suspect_gate::pass& pass)
     {
         core::claimed_job claimed{.fence = {row.id, request_.worker, row.attempts},
                                   .payload = std::move(row.payload),
@@ -133,6 +149,9 @@ private:
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
         lease->note_grant(polled_at, duration(length));
         lease->held_since = queue.engine()->observed_now();
+        if (lease->is_crash_suspect()) {
+            lease->suspect_pass = pass;
+        }
         result.push_back(backend::job_lease::make_job(std::move(lease)));
     }
 
@@ -218,14 +237,14 @@ server_queue::attach(core::job_fence fence) const
         if (!row) {
             return std::shared_ptr<backend::job_lease>();
         }
-        core::claimed_job claimed{
-            .fence = job_fence,
-            .payload = std::move(row->payload),
-            .max_attempts = row->max_attempts,
-            .claimed_at = row->claimed_at,
-            .claim_expires_at = row->leased_until,
-            .run_at = row->run_at,
-            .metadata = {std::move(row->headers), std::move(row->checkpoint)}};
+        core::claimed_job claimed{.fence = job_fence,
+                                  .payload = std::move(row->payload),
+                                  .max_attempts = row->max_attempts,
+                                  .claimed_at = row->claimed_at,
+                                  .claim_expires_at = row->leased_until,
+                                  .run_at = row->run_at,
+                                  .metadata = {std::move(row->headers), std::move(row->checkpoint)},
+                                  .history = {.uncounted = row->uncounted}};
         return std::make_shared<backend::job_lease>(owner, std::move(claimed),
                                                     owner->settings().lease_length());
     };

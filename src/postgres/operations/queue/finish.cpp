@@ -33,7 +33,7 @@ void add_update(sql::queue::finish::finish_parameters& arguments, const backend:
     arguments.ids.add(fence.id);
     arguments.workers.add(fence.worker_id);
     arguments.attempts.add(*fence.attempts);
-    arguments.actions.add(action.stays_lapsed ? "lapse" : backend::name_of(action.what));
+    arguments.actions.add(backend::name_of(action.what));
     arguments.seconds.add_if(!is_ack, action.seconds);
     arguments.reasons.add_if(!is_ack, core::storable_error_text(action.error));
     const backend::retry_backoff backoff = action.backoff.value_or(backend::retry_backoff());

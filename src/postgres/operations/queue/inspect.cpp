@@ -85,8 +85,10 @@ job_info to_job_info(sql::queue::inspect::job_row&& row)
     info.priority = row.priority;
     info.run_at = shown_due_time(row.run_at, row.due_at, row.exact_now);
     info.is_held = row.is_held;
-    info.attempts = row.attempts;
-    info.max_attempts = row.max_attempts;
+    const core::attempt_history history{.uncounted = row.uncounted, .lapses = row.lapses};
+    info.attempts = history.attempts_of(row.attempts);
+    info.max_attempts = history.max_attempts_of(row.max_attempts);
+    info.lapses = history.lapses;
     info.created_at = runtime::from_seconds(row.created_at);
     if (row.headers) {
         info.headers = backend::read_headers(*row.headers);
@@ -309,12 +311,6 @@ runtime::request<core::job_standing> server_queue::standing(std::int64_t id) con
         queue_schema(),
         sql::queue::inspect::standing.unprepared({.id = id, .clock = clock_argument()}),
         to_standing);
-}
-
-runtime::request<std::int64_t> server_queue::uncounted_attempts(std::int64_t id) const
-{
-    return make_read(queue_schema(), sql::queue::inspect::uncounted_attempts({.id = id}),
-                     [](std::optional<std::int64_t> count) { return count.value_or(0); });
 }
 
 runtime::request<bool> server_queue::is_paused() const

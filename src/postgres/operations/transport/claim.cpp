@@ -1,5 +1,6 @@
 #include "backend/events.hpp"
 #include "backend/transport.hpp"
+#include "postgres/operations/claim_waiter.hpp"
 #include "postgres/operations/transport/transport.hpp"
 #include "postgres/sql/transport.hpp"
 
@@ -17,10 +18,11 @@ namespace skein::postgres {
 namespace {
 
 /// Equal for claims with the same filter.
-std::string wait_key_of(const std::string& source, const core::claim_filter& filter)
+std::string wait_key_of(const std::string& source, const backend::message_claim_request& request)
 {
-    std::string key =
-        absl::StrCat(source, " ", filter.min_priority, filter.or_without_key ? "+" : "");
+    const core::claim_filter& filter = request.filter;
+    std::string key = absl::StrCat(source, " ", request.max_attempts, " ", filter.min_priority,
+                                   filter.or_without_key ? "+" : "");
     if (filter.routing_keys) {
         for (const std::string& routing_key : *filter.routing_keys) {
             key += ' ' + std::to_string(routing_key.size()) + ':' + routing_key;
@@ -50,13 +52,13 @@ std::optional<array<std::string_view>> routing_keys_of(const core::claim_filter&
 }
 
 /// Waits until it can claim at least one message.
-class message_claim final : public waiter {
+class message_claim final : public claim_waiter {
 public:
     message_claim(std::shared_ptr<const server_transport> transport,
                   backend::message_claim_request request, runtime::timeout timeout)
-        : waiter(transport->statements->schema, timeout), transport_(std::move(transport)),
+        : claim_waiter(transport->statements->schema, timeout), transport_(std::move(transport)),
           request_(std::move(request)),
-          wait_key_(wait_key_of(transport_->statements->source, request_.filter))
+          wait_key_(wait_key_of(transport_->statements->source, request_))
     {
         result.reserve(1);
         for (std::size_t count = 0; count != request_.max_count; ++count) {
@@ -104,11 +106,15 @@ call message_claim::encode(std::span<const std::shared_ptr<waiter>> waiters) con
             arguments.count_attempt.add(claim.request_.counts_attempt);
         }
     }
+    arguments.max_attempts = request_.max_attempts;
+    arguments.may_take_suspect =
+        request_.max_attempts != 0 && reserve_pass(*transport_->engine(), waiters);
     return sql::transport::claim.with(transport_->statements->claim, arguments);
 }
 
 bool message_claim::decode(rows row)
 {
+    const runtime::suspect_gate::pass pass = take_pass();
     for (sql::transport::claim_row& found : sql::transport::claim.read(std::move(row))) {
         core::claimed_message claimed{
             .fence = {found.seq, std::move(found.group_id), tokens_[found.number]},
@@ -121,6 +127,9 @@ bool message_claim::decode(rows row)
             transport_, std::move(claimed), request_.visibility, request_.counts_attempt);
         lease->note_grant(polled_at, duration(request_.visibility));
         lease->held_since = transport_->engine()->observed_now();
+        if (lease->is_crash_suspect(request_.max_attempts)) {
+            lease->suspect_pass = pass;
+        }
         result.push_back(backend::message_lease::make_message(std::move(lease)));
     }
     return !result.empty();

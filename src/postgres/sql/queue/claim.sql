@@ -8,22 +8,24 @@
 -- `functions/queues/claim.sql` describes the rows.
 
 -- name: claim(clock: real?, queues: text[], visibilities: int[], workers: text[],
---     lease_lengths: int[], is_prefetch: bool) -> many claim_row
+--     lease_lengths: int[], is_prefetch: bool, max_suspects: int?) -> many claim_row
 SELECT c.*, NULL::text AS dead_payload
-FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch) AS c;
+FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch,
+    :max_suspects) AS c;
 
 -- name: claim_observed(clock: real?, queues: text[], visibilities: int[], workers: text[],
---     lease_lengths: int[], is_prefetch: bool) -> many claim_row
+--     lease_lengths: int[], is_prefetch: bool, max_suspects: int?) -> many claim_row
 -- The same with the payload of a new dead letter, whose kind an observer gets.
 SELECT c.*, CASE WHEN c.number = 0 THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = c.id) END
     AS dead_payload
-FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch) AS c;
+FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch,
+    :max_suspects) AS c;
 
 -- name: attach(queue: text, id: int, worker: text, attempt: int?)
 --     -> one (payload: text, max_attempts: int, leased_until: int, run_at: int, claimed_at: int,
---     headers: text?, checkpoint: text?)
+--     headers: text?, checkpoint: text?, uncounted: int)
 -- Reads a job that was claimed earlier, if its fence still holds.
-SELECT payload, max_attempts, leased_until, run_at, claimed_at, headers, checkpoint
+SELECT payload, max_attempts, leased_until, run_at, claimed_at, headers, checkpoint, uncounted
 FROM skein_shown_jobs
 WHERE queue = :queue AND id = :id AND worker = :worker AND attempts = :attempt
     AND state IN (skein_pending(), skein_processing());

@@ -27,12 +27,19 @@
 (j.shown = skein_shown_scheduled() AND NOT j.is_held AND (j.run_at <= (SELECT skein_now(:clock))
     OR j.run_at = (SELECT skein_now(:clock) + 1) AND ({{due_at}} <= {{exact_now}}) IS TRUE))
 
+-- fragment: lapses
+-- In a schema that does not have this column yet, the name refers to the outer one.
+CASE WHEN j.attempts = j.uncounted THEN 0 ELSE (
+    SELECT (SELECT lapses FROM skein_jobs own WHERE own.id = j.id)
+    FROM (SELECT 0::bigint AS lapses) AS missing) END
+
 -- row: job_row(id: int, queue: text, payload: text, shown: int, priority: int, run_at: int,
 --     is_held: bool, worker: text?, leased_until: int?, claimed_at: int?, attempts: int,
 --     max_attempts: int, created_at: int, expires_at: int?, ended_at: int?, headers: text?,
 --     errors: text, progress: real?, progress_text: text?, last_error: text?, turn_priority: int,
 --     due_at: int?, exact_now: int,
---     turn_time: int, origin_transport: text?, origin_group: text?, is_due: bool)
+--     turn_time: int, uncounted: int, lapses: int,
+--     origin_transport: text?, origin_group: text?, is_due: bool)
 
 -- fragment: origin_columns
 -- In a schema that is not upgraded, the names refer to the NULLs of the enclosing queries.
@@ -46,8 +53,8 @@ SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.wor
     CASE WHEN j.leased_until >= (SELECT skein_now(:clock)) THEN j.claimed_at END AS claimed_at,
     j.attempts, j.max_attempts, j.created_at, j.expires_at, j.ended_at, j.headers, j.errors,
     j.progress, j.progress_text, j.last_error, j.turn_priority,
-    {{due_at}} AS due_at, {{exact_now}} AS exact_now, j.turn_time,
-    {{origin_columns}}, {{is_due}} AS is_due
+    {{due_at}} AS due_at, {{exact_now}} AS exact_now, j.turn_time, j.uncounted,
+    {{lapses}} AS lapses, {{origin_columns}}, {{is_due}} AS is_due
 FROM skein_shown_jobs j
 
 -- name: find(queue: text, id: int, clock: real?) -> one job_row
@@ -59,7 +66,8 @@ FROM skein_shown_jobs j
 -- fragment: job_columns
 id, queue, payload, shown, priority, run_at, is_held, worker, leased_until, claimed_at, attempts,
     max_attempts, created_at, expires_at, ended_at, headers, errors, progress, progress_text,
-    last_error, turn_priority, due_at, exact_now, turn_time, origin_transport, origin_group, is_due
+    last_error, turn_priority, due_at, exact_now, turn_time, uncounted, lapses,
+    origin_transport, origin_group, is_due
 
 -- fragment: bytes_before
 -- A page ends with the job whose payload makes it long enough. PostgreSQL knows the length of a
@@ -192,9 +200,6 @@ FROM (
     WHERE j.queue = :queue AND j.state < skein_finished() GROUP BY now
 ) AS earliest
 WHERE earliest.second IS NOT NULL;
-
--- name: uncounted_attempts(id: int) -> one int
-SELECT uncounted FROM skein_jobs WHERE id = :id;
 
 -- name: is_paused(queue: text) -> exists
 SELECT 1 FROM skein_paused_queues WHERE queue = :queue;

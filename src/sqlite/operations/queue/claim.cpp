@@ -10,6 +10,7 @@
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/operations/scheduler.hpp"
 #include "sqlite/operations/workers.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/metadata.hpp"
@@ -35,7 +36,9 @@ public:
                      backend::job_claim_request&& request, runtime::timeout timeout)
         : waiter(kind::taker, timeout), owner_(std::move(owner)), target_(target),
           request_(std::move(request)),
-          prefetch_key_(request_.is_prefetch ? "prefetch " + target_.wait_key : std::string())
+          worker_key_(request_.has_heartbeats
+                          ? (request_.is_prefetch ? "prefetch " : "worker ") + target_.wait_key
+                          : std::string())
     {
         result.reserve(1);
     }
@@ -43,7 +46,7 @@ public:
     engine::wait_source& origin() const noexcept override { return *target_.source; }
     const std::string& wait_key() const noexcept override
     {
-        return request_.is_prefetch ? prefetch_key_ : target_.wait_key;
+        return request_.has_heartbeats ? worker_key_ : target_.wait_key;
     }
     engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
@@ -71,14 +74,16 @@ private:
                                             std::size_t max_per_waiter);
     [[nodiscard]] bool can_share_claim_with(const job_claim_waiter& other) const noexcept;
     [[nodiscard]] std::int64_t visibility_in(const file_queue& queue) const noexcept;
+    [[nodiscard]] core::suspect_rule rule_for_suspects() const noexcept;
     [[nodiscard]] group_claim claim(engine::batch& batch, std::size_t limit) const;
-    void make_leases(std::span<sourced_job> jobs);
+    void make_leases(engine::batch& batch, std::span<sourced_job> jobs);
     void emit_claimed(engine::batch& batch) const;
 
     const std::shared_ptr<const backend::claim_source> owner_;
     const claim_target& target_;
     const backend::job_claim_request request_;
-    const std::string prefetch_key_;
+    /// Only claims that take the same jobs share a wait queue.
+    const std::string worker_key_;
     lease_allocator<backend::job_lease> allocator_;
     runtime::small_vector<std::shared_ptr<backend::job_lease>> leases_;
 };
@@ -99,6 +104,7 @@ engine::serve_result job_claim_waiter::serve(std::span<waiter* const> waiters, e
     // Together the waiters may ask for more than the limit. Each still gets at least one job.
     const std::size_t max_per_waiter =
         std::max<std::size_t>(1, max_jobs_per_serve / waiters.size());
+    const bool skips_suspects = rule_for_suspects() == core::suspect_rule::skip;
     engine::serve_result total;
     while (total.served < waiters.size()) {
         const auto remaining = waiters.subspan(total.served);
@@ -111,6 +117,9 @@ engine::serve_result job_claim_waiter::serve(std::span<waiter* const> waiters, e
         if (part.served < group.size()) {
             break;
         }
+    }
+    if (skips_suspects || rule_for_suspects() == core::suspect_rule::skip) {
+        total.next_poll = tx->now() + runtime::suspect_gate::poll_interval;
     }
     return total;
 }
@@ -130,7 +139,7 @@ engine::serve_result job_claim_waiter::serve_group(engine::batch& batch,
         job_claim_waiter& recipient = downcast(group[outcome.served]);
         const std::size_t count =
             std::min({recipient.request_.max_count, max_per_waiter, remaining.size()});
-        recipient.make_leases(remaining.first(count));
+        recipient.make_leases(batch, remaining.first(count));
         recipient.emit_claimed(batch);
         remaining = remaining.subspan(count);
     }
@@ -152,6 +161,15 @@ std::int64_t job_claim_waiter::visibility_in(const file_queue& queue) const noex
     return request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
 }
 
+core::suspect_rule job_claim_waiter::rule_for_suspects() const noexcept
+{
+    if (!request_.has_heartbeats) {
+        return core::suspect_rule::take_all;
+    }
+    return owner_->engine()->suspects().is_open() ? core::suspect_rule::take_one
+                                                  : core::suspect_rule::skip;
+}
+
 /// Takes from the queues in order of preference, and goes on to the next only if one is exhausted.
 job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std::size_t limit) const
 {
@@ -168,7 +186,8 @@ job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std:
                                     .visibility = visibility_in(queue),
                                     .is_prefetch = request_.is_prefetch,
                                     .prefetched_bytes = prefetched_bytes,
-                                    .lapse_error = core::lapsed_error},
+                                    .lapse_error = core::lapsed_error,
+                                    .suspects = rule_for_suspects()},
                                    static_cast<std::int64_t>(limit - total.jobs.size()), now);
         if (claimed.sweep.had_expired_jobs || claimed.sweep.had_lapsed_leases) {
             batch.notify_waiters(*queue.source->ends); // those that wait for the end of a job
@@ -190,12 +209,19 @@ job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std:
 }
 
 /// Allocates everything that `committed` needs, since nothing may throw after the commit.
-void job_claim_waiter::make_leases(std::span<sourced_job> jobs)
+void job_claim_waiter::make_leases(engine::batch& batch, std::span<sourced_job> jobs)
 {
     leases_.clear();
     for (auto& [queue_index, job] : jobs) {
         const file_queue& queue = *target_.queues[queue_index];
         leases_.push_back(allocator_.make(queue.self(), std::move(job), visibility_in(queue)));
+        if (request_.has_heartbeats && leases_.back()->is_crash_suspect()) {
+            // Until the commit, the batch owns the pass, so that a rollback opens the gate again.
+            batch.after_commit(
+                [lease = leases_.back(), pass = owner_->engine()->suspects().enter()] {
+                    lease->suspect_pass = pass;
+                });
+        }
     }
     result.reserve(leases_.size());
 }
@@ -316,6 +342,7 @@ std::shared_ptr<backend::job_lease> read_lease(session& db, const file_queue& qu
     claimed.claimed_at = live->claimed_at.value_or(now); // not every program writes it
     claimed.claim_expires_at = *leased_until;
     claimed.run_at = live->run_at;
+    claimed.history = store::find_attempt_history(db, fence.id, live->attempts - 1);
     claimed.metadata = store::find_claim_metadata(db, fence.id);
     return std::make_shared<backend::job_lease>(queue.self(), std::move(claimed),
                                                 queue.settings().lease_length());

@@ -65,7 +65,7 @@ void emit_lapsed(engine::batch& batch, const queue_source& queue,
     for (const core::claimed_job& job : jobs) {
         if (job.had_lapsed && batch.is_observed()) {
             batch.record_event([job = backend::reported_job(queue.name, job.fence.id, job.payload),
-                                attempt = *job.fence.attempts - 1](runtime::event_sink& sink) {
+                                attempt = job.attempt() - 1](runtime::event_sink& sink) {
                 backend::emit_lapsed(sink, job, attempt);
             });
         }

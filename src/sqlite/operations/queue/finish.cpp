@@ -55,8 +55,7 @@ retry_outcome apply_action(session& db, const core::job_fence& fence, const job_
     case action_kind::extend:
         return outcome_of(store::extend_job(db, fence, action.seconds, now));
     case action_kind::release:
-        return outcome_of(action.stays_lapsed ? store::release_job_as_lapsed(db, fence, now)
-                                              : store::release_job(db, fence, now));
+        return outcome_of(store::release_job(db, fence, now));
     case action_kind::snooze:
         return outcome_of(store::snooze_job(db, fence,
                                             core::length_of_seconds(action.delay.count()),
@@ -106,10 +105,9 @@ void write_progress(engine::batch& batch, const std::shared_ptr<job_lease>& leas
 }
 
 /// Turns the backoff of a retry into a delay, from the number of attempts that count.
-job_action resolve_backoff(engine::batch& batch, const job_lease& lease, job_action action)
+job_action resolve_backoff(const job_lease& lease, job_action action)
 {
-    const std::int64_t uncounted = store::uncounted_attempts_of(batch.tables(), lease.fence.id);
-    action.delay = action.backoff->after(*lease.fence.attempts - uncounted);
+    action.delay = action.backoff->after(lease.attempt);
     action.backoff.reset();
     return action;
 }
@@ -266,7 +264,7 @@ void finish_set(engine::batch& batch, finish_items set)
     const auto [first, first_outcome] = set.front();
     const job_lease& lease = *first->lease;
     if (first->action.backoff) {
-        const job_action retry = resolve_backoff(batch, lease, first->action);
+        const job_action retry = resolve_backoff(lease, first->action);
         *first_outcome = apply_action(batch.tables(), lease.fence, retry, batch.now());
         follow_up(batch, lease, retry, *first_outcome);
         return;

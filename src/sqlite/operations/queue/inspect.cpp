@@ -163,14 +163,6 @@ runtime::request<core::job_standing> file_queue::standing(std::int64_t id) const
     return make_scan_op(engine(), read);
 }
 
-runtime::request<std::int64_t> file_queue::uncounted_attempts(std::int64_t id) const
-{
-    const auto read = [id](session& db, std::int64_t /*now*/) {
-        return store::uncounted_attempts_of(db, id);
-    };
-    return make_read_op(engine(), read);
-}
-
 runtime::request<bool> file_queue::is_paused() const
 {
     const auto read = [queue = self()](session& db, std::int64_t /*now*/) {

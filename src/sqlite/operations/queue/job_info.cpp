@@ -4,6 +4,7 @@
 #include "backend/job.hpp"
 #include "core/envelope.hpp"
 #include "runtime/time.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 
 #include <nlohmann/json.hpp>
@@ -60,7 +61,8 @@ std::vector<attempt_error> parse_errors(std::string_view text)
 
 /// The members that live, finished and dead jobs have in common. Moves the texts out of `job`.
 template <class StoredJob>
-job_info common_info(StoredJob& job, job_state state, store::stored_metadata metadata)
+job_info common_info(StoredJob& job, job_state state, store::stored_metadata metadata,
+                     core::attempt_history history)
 {
     job_info info;
     info.id = job.id;
@@ -70,8 +72,9 @@ job_info common_info(StoredJob& job, job_state state, store::stored_metadata met
     info.state = state;
     info.priority = job.priority;
     info.run_at = shown_time(job.run_at);
-    info.attempts = job.attempts;
-    info.max_attempts = job.max_attempts;
+    info.attempts = history.attempts_of(job.attempts);
+    info.max_attempts = history.max_attempts_of(job.max_attempts);
+    info.lapses = history.lapses;
     info.created_at = shown_time(job.created_at);
     if (metadata.headers) {
         info.headers = backend::read_headers(*metadata.headers);
@@ -97,7 +100,8 @@ job_info make_info(session& db, store::live_job job, core::exact_time now)
     const bool is_due = is_scheduled && !job.held_run_at && due <= now;
 
     job_info info = common_info(job, is_due ? job_state::pending : stored_state,
-                                store::find_job_metadata(db, job.id));
+                                store::find_job_metadata(db, job.id),
+                                store::find_attempt_history(db, job.id, job.attempts));
     info.is_held = job.held_run_at.has_value();
     info.run_at = runtime::from_exact_time(due > now ? due : due.second);
     info.worker = std::move(job.worker_id);
@@ -124,7 +128,8 @@ job_info make_info(store::finished_job job)
                                 {.headers = std::move(job.headers),
                                  .errors = std::move(job.errors),
                                  .progress = job.progress,
-                                 .progress_text = std::move(job.progress_text)});
+                                 .progress_text = std::move(job.progress_text)},
+                                {.uncounted = job.uncounted, .lapses = job.lapses});
     info.finished_at = runtime::from_seconds(job.finished_at);
     const backend::job_cursor cursor{.priority = job.priority,
                                      .time = job.finished_at,
@@ -136,7 +141,8 @@ job_info make_info(store::finished_job job)
 
 job_info make_info(session& db, store::dead_job job)
 {
-    job_info info = common_info(job, job_state::dead, store::find_dead_job_metadata(db, job));
+    job_info info = common_info(job, job_state::dead, store::find_dead_job_metadata(db, job),
+                                store::find_attempt_history(db, job.id, job.attempts));
     info.last_error = std::move(job.last_error);
     info.died_at = runtime::from_seconds(job.died_at.second);
     if (auto origin = sql::queue::dead_letters::find_origin(db, {.id = job.id})) {

@@ -77,7 +77,6 @@ public:
                   std::int64_t limit) const override;
     runtime::request<queue_counts> counts() const override;
     runtime::request<core::job_standing> standing(std::int64_t id) const override;
-    runtime::request<std::int64_t> uncounted_attempts(std::int64_t id) const override;
     runtime::request<bool> is_paused() const override;
     runtime::request<std::optional<clock::wall_time>> next_due() const override;
 

@@ -29,8 +29,8 @@ void job_end_source::notify_progress(engine::batch& batch, std::int64_t job_id)
 std::optional<clock::wall_time> queue_source::next_due(store::file_tables& file,
                                                        clock::wall_time since)
 {
-    const store::queue_forecast forecast =
-        store::forecast_queue(file.to_read(), name, runtime::to_exact_time(since));
+    const store::queue_forecast forecast = store::forecast_queue(
+        file.to_read(), name, runtime::to_exact_time(since), !suspects_->is_open());
     is_full = forecast.is_full;
     return forecast.next_change ? std::optional(runtime::from_exact_time(*forecast.next_change))
                                 : std::nullopt;
@@ -55,7 +55,8 @@ std::shared_ptr<queue_source> queue_source_of(engine::file_engine& engine, const
 {
     std::shared_ptr<queue_source> existing = engine.registry().find<queue_source>(name);
     return existing ? existing
-                    : engine.registry().share<queue_source>(name, job_end_source_of(engine), name);
+                    : engine.registry().share<queue_source>(name, job_end_source_of(engine), name,
+                                                            &engine.suspects());
 }
 
 } // namespace skein::sqlite::operations

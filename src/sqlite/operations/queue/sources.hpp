@@ -31,9 +31,10 @@ public:
 /// its jobs.
 class queue_source final : public engine::wait_source {
 public:
-    queue_source(std::shared_ptr<job_end_source> job_ends, std::string queue_name)
+    queue_source(std::shared_ptr<job_end_source> job_ends, std::string queue_name,
+                 const runtime::suspect_gate* suspects)
         : ends(std::move(job_ends)), name(std::move(queue_name)),
-          wait_key("queue " + std::to_string(name.size()) + ':' + name)
+          wait_key("queue " + std::to_string(name.size()) + ':' + name), suspects_(suspects)
     {
     }
 
@@ -49,6 +50,9 @@ public:
                                              clock::wall_time since) override;
     bool has_wrong_times(store::file_tables& file, std::int64_t now) override;
     void correct_times(engine::batch& batch) override;
+
+private:
+    const runtime::suspect_gate* const suspects_; ///< of its engine
 };
 
 // Each of these returns the engine's one instance, and creates it if necessary.

@@ -16,11 +16,15 @@ namespace {
 // Limits the messages claimed in one call, which holds the write lock throughout.
 constexpr std::size_t max_messages_per_call = 1000;
 
-/// Returns a wait key that is equal only for equal filters. The length precedes each key, which may
-/// contain any character.
-std::string wait_key_of(const std::string& source, const core::claim_filter& filter)
+/// Returns a wait key that is equal only for claims that take the same messages. The length
+/// precedes each key, which may contain any character.
+std::string wait_key_of(const std::string& source, const backend::message_claim_request& request)
 {
+    const core::claim_filter& filter = request.filter;
     std::string text = source;
+    if (request.max_attempts != 0) {
+        text += '#' + std::to_string(request.max_attempts);
+    }
     text += '/';
     text += static_cast<char>('0' + filter.min_priority);
     if (filter.routing_keys) {
@@ -37,7 +41,7 @@ std::string wait_key_of(const std::string& source, const core::claim_filter& fil
 claim_waiter::claim_waiter(std::shared_ptr<const file_transport> transport,
                            backend::message_claim_request&& request, runtime::timeout timeout)
     : waiter(kind::taker, timeout), transport_(std::move(transport)), request_(std::move(request)),
-      wait_key_(wait_key_of(transport_->name(), request_.filter))
+      wait_key_(wait_key_of(transport_->name(), request_))
 {
     result.reserve(1);
 }
@@ -62,8 +66,10 @@ engine::serve_result claim_waiter::serve(std::span<waiter* const> waiters, engin
     for (const waiter* member : waiters) {
         static_cast<const claim_waiter*>(member)->add_requests(share, requests);
     }
-    store::claim_result claimed = store::claim_messages(transport_->tables(batch), request_.filter,
-                                                        requests, runtime::to_epoch(batch.now()));
+    runtime::suspect_gate& gate = transport_->engine()->suspects();
+    store::claim_result claimed = store::claim_messages(
+        transport_->tables(batch), request_.filter, requests, runtime::to_epoch(batch.now()),
+        {.max_attempts = request_.max_attempts, .may_take_one = gate.is_open()});
     if (claimed.has_freed) {
         batch.notify_waiters(*transport_->source);
     }
@@ -73,6 +79,13 @@ engine::serve_result claim_waiter::serve(std::span<waiter* const> waiters, engin
     while (!remaining.empty()) {
         auto& taker = static_cast<claim_waiter&>(*waiters[served++]);
         remaining = taker.take_share(share, remaining);
+        for (const std::shared_ptr<backend::message_lease>& lease : taker.claimed_) {
+            if (lease->is_crash_suspect(request_.max_attempts)) {
+                // Until the commit, the batch owns the pass, so that a rollback opens the gate
+                // again.
+                batch.after_commit([lease, pass = gate.enter()] { lease->suspect_pass = pass; });
+            }
+        }
         if (batch.is_observed()) {
             batch.record_event([&taker](runtime::event_sink& sink) { taker.emit_claimed(sink); });
         }

@@ -15,6 +15,11 @@
 -- fragment: is_runnable
 (attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now))
 
+-- The same, and the claim does not skip the job as a crash suspect; see core/attempts.hpp.
+-- fragment: may_be_taken
+({{is_runnable}} AND NOT (:skips_suspects AND attempts + 1 >= max_attempts AND attempts > 0
+    AND (state = 'processing' OR EXISTS (SELECT 1 FROM _skein_job_lapses WHERE job_id = id))))
+
 -- In claim order. Programs without the state 'scheduled' store future jobs as 'pending', so
 -- run_at must be checked here too. A job that is known to have no delay is due even if the clock has
 -- been set back; see tables/due_times.sql.
@@ -90,8 +95,8 @@ WHERE EXISTS (
 -- The only work of a claim that the queue's settings allow no job.
 SELECT 1 WHERE {{has_expired_jobs}} OR EXISTS (SELECT 1 FROM {{lapsed_jobs}} AND NOT {{is_runnable}});
 
--- name: has_pending_job(queue: text, now: int) -> exists
-SELECT 1 FROM {{pending_jobs}} AND {{is_runnable}} LIMIT 1;
+-- name: has_pending_job(queue: text, now: int, skips_suspects: bool) -> exists
+SELECT 1 FROM {{pending_jobs}} AND {{may_be_taken}} LIMIT 1;
 
 -- name: has_expired_job(queue: text, now: int) -> exists
 SELECT 1 WHERE {{has_expired_jobs}};
@@ -147,7 +152,7 @@ WHERE id = :id
 -- name: has_limited_jobs() -> exists
 SELECT 1 FROM _skein_limited_jobs LIMIT 1;
 
--- name: release_overtaken(queue: text, now: int)
+-- name: release_overtaken(queue: text, now: int) -> many int
 -- A job whose lease has lapsed keeps the slot of its concurrency key, and its worker may still
 -- finish it, until a blocked job precedes it in claim order. Then it becomes pending, and the
 -- triggers of held jobs assign the slots again.
@@ -160,13 +165,15 @@ WHERE id IN (
             FROM _skein_limited_jobs AS blocked
             WHERE blocked.queue = :queue AND blocked.place = :SLOT_BLOCKED
                 AND blocked.key = (SELECT key FROM _skein_limited_jobs WHERE id = _honker_live.id)
-            ORDER BY blocked.priority DESC, blocked.run_at, blocked.id LIMIT 1));
+            ORDER BY blocked.priority DESC, blocked.run_at, blocked.id LIMIT 1))
+RETURNING id;
 
--- name: end_lapsed_leases(queue: text, now: int)
+-- name: end_lapsed_leases(queue: text, now: int) -> many int
 -- In a paused queue, whose triggers then hold the jobs.
 UPDATE _honker_live
 SET state = 'pending', worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL
-WHERE id IN (SELECT id FROM {{lapsed_jobs}} AND {{is_runnable}});
+WHERE id IN (SELECT id FROM {{lapsed_jobs}} AND {{is_runnable}})
+RETURNING id;
 
 -- ---- The claim: select the jobs, then lease them by id -----------------------------------------
 -- The two steps cost half as much as one UPDATE ... RETURNING.
@@ -175,12 +182,12 @@ WHERE id IN (SELECT id FROM {{lapsed_jobs}} AND {{is_runnable}});
 id, payload, attempts + 1 AS attempt, max_attempts, run_at, state = 'processing' AS had_lapsed,
     EXISTS (SELECT 1 FROM _skein_job_notes AS notes WHERE notes.id = _honker_live.id) AS has_metadata
 
--- name: select_pending(queue: text, now: int, limit: int)
+-- name: select_pending(queue: text, now: int, limit: int, skips_suspects: bool)
 --     -> many (id: int, payload: text, attempt: int, max_attempts: int, run_at: int,
 --     had_lapsed: bool, has_metadata: bool)
 -- The usual case: no lease has lapsed, so the index has the jobs in claim order.
 SELECT {{claimable_job}}
-FROM {{pending_jobs}} AND {{is_runnable}}
+FROM {{pending_jobs}} AND {{may_be_taken}}
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 
 -- name: select_pending_or_lapsed like select_pending
@@ -190,10 +197,10 @@ SELECT {{claimable_job}} FROM _honker_live
 WHERE id IN (
     SELECT id FROM (
         SELECT * FROM (
-            SELECT id, priority, run_at FROM {{pending_jobs}} AND {{is_runnable}}
+            SELECT id, priority, run_at FROM {{pending_jobs}} AND {{may_be_taken}}
             ORDER BY priority DESC, run_at, id LIMIT :limit)
         UNION ALL
-        SELECT id, priority, run_at FROM {{lapsed_jobs}} AND {{is_runnable}})
+        SELECT id, priority, run_at FROM {{lapsed_jobs}} AND {{may_be_taken}})
     ORDER BY priority DESC, run_at, id LIMIT :limit)
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 
@@ -204,17 +211,17 @@ SELECT {{claimable_job}}
 FROM (
     SELECT * FROM (
         SELECT id AS job_id, priority AS job_priority, run_at AS at, id AS at_id, 0 AS turn
-        FROM {{pending_jobs}} AND {{is_runnable}}
+        FROM {{pending_jobs}} AND {{may_be_taken}}
         ORDER BY priority DESC, run_at, id LIMIT :limit)
     UNION ALL
-    SELECT id, priority, run_at, id, 0 FROM {{lapsed_jobs}} AND {{is_runnable}}
+    SELECT id, priority, run_at, id, 0 FROM {{lapsed_jobs}} AND {{may_be_taken}}
     UNION ALL
     SELECT * FROM (
         SELECT id, priority, behind_run_at, behind_id, turn
         FROM _skein_limited_jobs AS jobs INDEXED BY _skein_limited_jobs_by_turn
         WHERE queue = :queue AND turn IS NOT NULL AND EXISTS (
             SELECT 1 FROM _honker_live
-            WHERE id = jobs.id AND run_at = :AWAITING_TURN AND {{is_runnable}})
+            WHERE id = jobs.id AND run_at = :AWAITING_TURN AND {{may_be_taken}})
         ORDER BY priority DESC, turn LIMIT :limit)
     ORDER BY job_priority DESC, at, at_id, turn LIMIT :limit)
 CROSS JOIN _honker_live ON id = job_id
@@ -233,30 +240,30 @@ WHERE id IN (
     SELECT id FROM (
         SELECT DISTINCT id, priority, run_at FROM (
             SELECT * FROM (
-                SELECT id, priority, run_at, attempts, max_attempts, expires_at
+                SELECT id, priority, run_at, state, attempts, max_attempts, expires_at
                 FROM {{pending_jobs}} ORDER BY priority DESC, run_at, id LIMIT 2000)
             UNION ALL
             SELECT * FROM (
-                SELECT id, priority, run_at, attempts, max_attempts, expires_at
+                SELECT id, priority, run_at, state, attempts, max_attempts, expires_at
                 FROM {{pending_jobs}} AND priority = (SELECT priority FROM last_expired)
                     AND run_at = (SELECT run_at FROM last_expired) AND id > (SELECT id FROM last_expired)
                 ORDER BY id LIMIT 1000)
             UNION ALL
             SELECT * FROM (
-                SELECT id, priority, run_at, attempts, max_attempts, expires_at
+                SELECT id, priority, run_at, state, attempts, max_attempts, expires_at
                 FROM {{pending_jobs}} AND priority = (SELECT priority FROM last_expired)
                     AND run_at > (SELECT run_at FROM last_expired)
                 ORDER BY run_at, id LIMIT 1000)
             UNION ALL
             SELECT * FROM (
-                SELECT id, priority, run_at, attempts, max_attempts, expires_at
+                SELECT id, priority, run_at, state, attempts, max_attempts, expires_at
                 FROM {{pending_jobs}} AND priority < (SELECT priority FROM last_expired)
                 ORDER BY priority DESC, run_at, id LIMIT 1000)
             UNION ALL
             SELECT * FROM (
-                SELECT id, priority, run_at, attempts, max_attempts, expires_at
+                SELECT id, priority, run_at, state, attempts, max_attempts, expires_at
                 FROM {{lapsed_jobs}} ORDER BY claim_expires_at LIMIT 1000))
-        WHERE {{is_runnable}})
+        WHERE {{may_be_taken}})
     ORDER BY priority DESC, run_at, id LIMIT :limit)
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 

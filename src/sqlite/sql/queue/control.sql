@@ -33,6 +33,9 @@ WHERE id = :id AND queue = :queue
 -- jobs decide again.
 UPDATE _honker_live SET run_at = :run_at, state = :state WHERE id = :id;
 
+-- name: is_processing(id: int) -> exists
+SELECT 1 FROM _honker_live WHERE id = :id AND state = 'processing';
+
 -- name: has_other_payload(id: int, payload: text) -> exists
 SELECT 1 FROM _honker_live WHERE id = :id AND payload <> :payload;
 

@@ -62,10 +62,6 @@ SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL, state = 'pendi
     {{allow_one_more_attempt}}
 WHERE {{fence_holds}};
 
--- name: release_as_lapsed(id: int, worker: text, attempt: int?, now: int, lease_end: int)
-UPDATE _honker_live SET claim_expires_at = :lease_end, {{allow_one_more_attempt}}
-WHERE {{fence_holds}};
-
 -- name: snooze(id: int, worker: text, attempt: int?, now: int, state: text, run_at: int)
 UPDATE _honker_live
 SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL,
@@ -83,13 +79,13 @@ SELECT id, :checkpoint FROM _honker_live WHERE {{fence_holds}}
 ON CONFLICT (id) DO UPDATE SET checkpoint = excluded.checkpoint;
 
 -- name: copy_to_finished(id: int, worker: text, attempt: int?, now: int, kept_until: int,
---     headers: text?, errors: text?, progress: real?, text: text)
+--     headers: text?, errors: text?, progress: real?, text: text, uncounted: int, lapses: int)
 -- Runs before the ack, in a queue that keeps finished jobs.
 INSERT OR REPLACE INTO _skein_finished_jobs (
     id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
-    finished_at, kept_until, headers, errors, progress, progress_text)
+    finished_at, kept_until, headers, errors, progress, progress_text, uncounted, lapses)
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
-    :now, :kept_until, :headers, :errors, :progress, :text
+    :now, :kept_until, :headers, :errors, :progress, :text, :uncounted, :lapses
 FROM _honker_live WHERE {{fence_may_end_job}};
 
 -- ---- Several jobs of one worker ----------------------------------------------------------------
@@ -127,12 +123,3 @@ WHERE id IN (SELECT id FROM listed) AND worker_id = :worker
         OR (state = 'processing' AND EXISTS (
             SELECT 1 FROM listed
             WHERE listed.id = _honker_live.id AND listed.attempt = _honker_live.attempts)));
-
--- ---- Attempts that do not count ----------------------------------------------------------------
-
--- name: find_uncounted(id: int) -> one int
-SELECT attempts FROM _skein_uncounted_attempts WHERE id = :id;
-
--- name: set_uncounted(id: int, attempts: int)
-INSERT INTO _skein_uncounted_attempts VALUES (:id, :attempts)
-ON CONFLICT (id) DO UPDATE SET attempts = excluded.attempts;

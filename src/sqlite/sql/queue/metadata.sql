@@ -24,8 +24,8 @@ SELECT json_insert(
     '$[#]', json_object('attempt', :attempt, 'at', :time, 'text', :text))
 FROM (SELECT iif(iif(json_valid(:errors), json_type(:errors), '') = 'array', :errors, '[]') AS errors);
 
--- name: find_errors(id: int) -> one (attempt: int, errors: text?)
-SELECT attempts AS attempt, errors FROM _honker_live LEFT JOIN _skein_job_notes USING (id)
+-- name: find_errors(id: int) -> one (claims: int, errors: text?)
+SELECT attempts AS claims, errors FROM _honker_live LEFT JOIN _skein_job_notes USING (id)
 WHERE id = :id;
 
 -- name: set_errors(id: int, errors: text)

@@ -22,21 +22,23 @@ FROM _honker_live INDEXED BY _honker_live_expiry
 WHERE queue = :queue AND expires_at > :now AND expires_at <= :MAX_INTEGER
 ORDER BY expires_at LIMIT 1;
 
--- name: first_lapse(queue: text) -> one int
+-- name: first_lapse(queue: text, earliest: int) -> one int
 SELECT claim_expires_at + 1 FROM _honker_live INDEXED BY _honker_live_processing_deadline
-WHERE queue = :queue AND state = 'processing' AND claim_expires_at < :MAX_INTEGER
+WHERE queue = :queue AND state = 'processing'
+    AND claim_expires_at >= :earliest AND claim_expires_at < :MAX_INTEGER
 ORDER BY claim_expires_at LIMIT 1;
 
 -- name: next_lapse(queue: text, now: int) -> one int
 SELECT claim_expires_at + 1 FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE queue = :queue AND state = 'processing'
-    AND claim_expires_at >= :now AND claim_expires_at < :MAX_INTEGER
+    AND claim_expires_at >= :now 
+    AND claim_expires_at >= :earliest AND claim_expires_at < :MAX_INTEGER
 ORDER BY claim_expires_at LIMIT 1;
 
--- name: first_scheduled(queue: text) -> one int
+-- name: first_scheduled(queue: text, earliest: int) -> one int
 SELECT run_at + (run_at > CAST(run_at AS INTEGER))
 FROM _honker_live INDEXED BY _honker_live_scheduled
-WHERE queue = :queue AND state = 'scheduled' AND run_at < :HELD_UNTIL
+WHERE queue = :queue AND state = 'scheduled' AND run_at >= :earliest AND run_at < :HELD_UNTIL
 ORDER BY run_at LIMIT 1;
 
 -- name: first_scheduled_after_held(queue: text) -> one int
@@ -49,7 +51,8 @@ ORDER BY run_at LIMIT 1;
 -- Programs without the state 'scheduled' store future jobs as 'pending'.
 SELECT min(run_at) + (min(run_at) > CAST(min(run_at) AS INTEGER))
 FROM _honker_live INDEXED BY _honker_live_ready
-WHERE state = 'pending' AND queue = :queue AND run_at <= :MAX_INTEGER AND {{is_runnable}};
+WHERE state = 'pending' AND queue = :queue AND run_at > :now AND run_at <= :MAX_INTEGER
+    AND {{is_runnable}};
 
 -- name: scan_leases(queue: text, now: int) -> many (time: int, is_runnable: bool)
 -- The caller of a scan stops at the first runnable job, or after a fixed number of rows.

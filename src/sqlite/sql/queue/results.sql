@@ -46,11 +46,12 @@ WHERE job_id IN (
 
 -- row: finished_job_row(id: int, queue: text, payload: text, priority: int, run_at: time,
 --     attempts: int, max_attempts: int, created_at: time, finished_at: int,
---     headers: text?, errors: text?, progress: real?, progress_text: text)
+--     headers: text?, errors: text?, progress: real?, progress_text: text, uncounted: int,
+--     lapses: int)
 
 -- fragment: finished_job_columns
 id, queue, payload, priority, run_at, attempts, max_attempts, created_at, finished_at,
-    headers, errors, progress, progress_text
+    headers, errors, progress, progress_text, uncounted, lapses
 
 -- name: find_finished(id: int) -> one finished_job_row
 SELECT {{finished_job_columns}} FROM _skein_finished_jobs WHERE id = :id;

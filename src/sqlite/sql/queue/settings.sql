@@ -40,7 +40,7 @@ UPDATE _skein_queue_settings SET next_key = :key WHERE queue = :queue;
 SELECT count(*) FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue AND (claim_expires_at < :now) IS NOT TRUE;
 
--- name: end_excess_leases(queue: text, concurrency: int, now: int)
+-- name: end_excess_leases(queue: text, concurrency: int, now: int) -> many int
 -- Ends lapsed leases whose places other jobs have taken, so that no late heartbeat revives them.
 UPDATE _honker_live
 SET state = 'pending', worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL
@@ -51,7 +51,8 @@ WHERE id IN (
     ORDER BY claim_expires_at
     LIMIT max(0, (
         SELECT count(*) FROM _honker_live INDEXED BY _honker_live_processing_deadline
-        WHERE state = 'processing' AND queue = :queue) - :concurrency));
+        WHERE state = 'processing' AND queue = :queue) - :concurrency))
+RETURNING id;
 
 -- ---- Keys --------------------------------------------------------------------------------------
 
@@ -81,7 +82,7 @@ DELETE FROM _skein_key_settings WHERE queue = :queue AND key = :key;
 -- name: set_key_arrival(queue: text, key: text, arrival: int)
 UPDATE _skein_key_settings SET arrival = :arrival WHERE queue = :queue AND key = :key;
 
--- name: end_lapsed_leases_with_rate(queue: text, now: int)
+-- name: end_lapsed_leases_with_rate(queue: text, now: int) -> many int
 -- Such a job needs a new permit. As a pending job, it is held until its key has one.
 UPDATE _honker_live
 SET state = 'pending', worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL
@@ -90,7 +91,8 @@ WHERE id IN (
     CROSS JOIN _skein_limited_jobs AS jobs ON jobs.id = live.id
     CROSS JOIN _skein_key_settings AS own ON own.queue = jobs.queue AND own.key = jobs.key
     WHERE live.state = 'processing' AND live.queue = :queue AND live.claim_expires_at < :now
-        AND live.attempts < live.max_attempts AND own.permits IS NOT NULL);
+        AND live.attempts < live.max_attempts AND own.permits IS NOT NULL)
+RETURNING id;
 
 -- ---- Reviews: the slots of a key follow its settings -------------------------------------------
 

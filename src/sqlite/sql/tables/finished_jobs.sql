@@ -1,5 +1,5 @@
 -- Copies of acknowledged jobs and their metadata, for queues that keep them. A copy is pruned after
--- kept_until. Times are epoch seconds.
+-- kept_until. Times are epoch seconds. See job_attempts.sql for uncounted and lapses.
 
 CREATE TABLE IF NOT EXISTS _skein_finished_jobs (
     id INTEGER PRIMARY KEY,
@@ -15,7 +15,9 @@ CREATE TABLE IF NOT EXISTS _skein_finished_jobs (
     headers TEXT,
     errors TEXT,
     progress REAL,
-    progress_text TEXT
+    progress_text TEXT,
+    uncounted INTEGER NOT NULL DEFAULT 0,
+    lapses INTEGER NOT NULL DEFAULT 0
 );
 
 CREATE INDEX IF NOT EXISTS _skein_finished_jobs_in_order

@@ -5,11 +5,13 @@
 #include "sqlite/sql/queue/finish.hpp"
 #include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/sql/queue/next_due.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/settings.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace skein::sqlite::store {
@@ -27,6 +29,8 @@ constexpr std::int64_t max_held_per_claim = 500;
 
 /// How many jobs that cannot run `next_job_claim_at` skips in each index.
 constexpr int max_skipped_jobs = 64;
+
+constexpr std::int64_t any_time = std::numeric_limits<std::int64_t>::min();
 
 optional_time earlier(optional_time a, optional_time b)
 {
@@ -51,13 +55,22 @@ optional_time first_runnable(cursor<next_due_sql::scan_leases_row> scan)
 
 /// When a sweep may next find a dead job. Every lapse counts, even of a job with attempts left, and
 /// so does every expiry, even of a leased job: a needless check costs less than telling them apart.
-optional_time next_sweep_at(session& db, std::string_view queue, std::int64_t now)
+optional_time next_sweep_at(session& db, std::string_view queue, std::int64_t now,
+                            bool has_skipped_jobs = false)
 {
     if (claim_sql::has_expired_job(db, {.queue = queue, .now = now})) {
         return now;
     }
-    return earlier(next_due_sql::first_lapse(db, {.queue = queue}),
+    return earlier(next_due_sql::first_lapse(
+                       db, {.queue = queue, .earliest = has_skipped_jobs ? now : any_time}),
                    next_due_sql::first_expiry(db, {.queue = queue, .now = now}));
+}
+
+bool has_pending_job(session& db, std::string_view queue, std::int64_t now,
+                     core::suspect_rule suspects = core::suspect_rule::take_all)
+{
+    return claim_sql::has_pending_job(
+        db, {.queue = queue, .now = now, .skips_suspects = suspects == core::suspect_rule::skip});
 }
 
 /// The cheapest statement that considers every job that can be claimed.
@@ -97,6 +110,16 @@ void lease_jobs(session& db, std::vector<core::claimed_job>& jobs, const job_cla
                 db, {.id = fence.id, .worker = fence.worker_id, .attempt = fence.attempts});
         });
     }
+    for (const core::claimed_job& job : jobs) {
+        if (job.had_lapsed) {
+            count_job_lapse(db, job.fence.id);
+        }
+    }
+}
+
+bool ends_claim(const core::claimed_job& job, const job_claim& claim) noexcept
+{
+    return job.is_crash_suspect() && claim.suspects == core::suspect_rule::take_one;
 }
 
 /// `ids` are those of the jobs that have metadata.
@@ -128,7 +151,10 @@ selection select_jobs(session& db, claim_query& select, const job_claim& claim, 
     job_claim_result& result = selected.result;
     result.prefetched_bytes = claim.prefetched_bytes;
     const std::int64_t lease_end = core::saturating_add(now, claim.visibility);
-    auto rows = select.open(db, {.queue = claim.queue, .now = now, .limit = limit});
+    auto rows = select.open(db, {.queue = claim.queue,
+                                 .now = now,
+                                 .limit = limit,
+                                 .skips_suspects = claim.suspects == core::suspect_rule::skip});
     while (auto row = rows.next()) {
         if (claim.is_prefetch &&
             !core::can_be_prefetched(row->attempt, row->max_attempts, row->had_lapsed)) {
@@ -148,8 +174,13 @@ selection select_jobs(session& db, claim_query& select, const job_claim& claim, 
             job.run_at = sql::queue::held_jobs::find_due_time(db, {.id = row->id}).value_or(now);
         }
         job.had_lapsed = row->had_lapsed;
+        job.history = find_attempt_history(db, row->id, row->attempt - 1);
+        job.history.lapses += row->had_lapsed ? 1 : 0;
         if (row->has_metadata) {
             selected.ids_with_metadata.push_back(row->id);
+        }
+        if (ends_claim(job, claim)) {
+            break;
         }
         result.prefetched_bytes += claim.is_prefetch ? job.payload.size() : 0;
         if (result.prefetched_bytes >= core::max_prefetched_bytes) {
@@ -191,7 +222,8 @@ job_claim_result claim_within_settings(session& db, claim_query& select, const j
     apply_settings(db, claim.queue, now);
     if (sql::queue::held_jobs::is_paused(db, {.queue = claim.queue})) {
         // The select would walk past all held jobs that await their turn.
-        claim_sql::end_lapsed_leases(db, {.queue = claim.queue, .now = now.second});
+        count_job_lapses(
+            db, claim_sql::end_lapsed_leases(db, {.queue = claim.queue, .now = now.second}));
         job_claim_result nothing;
         nothing.prefetched_bytes = claim.prefetched_bytes;
         nothing.is_finished = !move_paused_jobs(db, claim.queue, max_held_per_claim).may_have_more;
@@ -236,7 +268,7 @@ claim_allowance allowance_of(session& db, std::string_view queue, core::exact_ti
 optional_time next_ready_job_at(session& db, std::string_view queue, core::exact_time time)
 {
     const std::int64_t now = time.second;
-    if (claim_sql::has_pending_job(db, {.queue = queue, .now = now})) {
+    if (has_pending_job(db, queue, now)) {
         return time;
     }
     optional_time next =
@@ -259,16 +291,18 @@ optional_time next_ready_job_at(session& db, std::string_view queue, core::exact
 }
 
 /// The next change of a queue, if the settings allow a claim.
-optional_time next_change_while_open(session& db, std::string_view queue, core::exact_time time)
+optional_time next_change_while_open(session& db, std::string_view queue, core::exact_time time,
+                                     bool has_skipped_jobs)
 {
     const std::int64_t now = time.second;
     // This comes first, because the search for a pending job walks past every expired one.
-    const optional_time next_sweep = next_sweep_at(db, queue, now);
+    const optional_time next_sweep = next_sweep_at(db, queue, now, has_skipped_jobs);
     if ((next_sweep && *next_sweep <= time) ||
-        claim_sql::has_pending_job(db, {.queue = queue, .now = now})) {
+        (!has_skipped_jobs && has_pending_job(db, queue, now))) {
         return time;
     }
-    optional_time next = next_due_sql::first_scheduled(db, {.queue = queue});
+    optional_time next = next_due_sql::first_scheduled(
+        db, {.queue = queue, .earliest = has_skipped_jobs ? awaiting_turn + 1 : any_time});
     if (next) {
         next = first_exact_due_time(db, queue, next->second);
     } else {
@@ -317,6 +351,10 @@ job_claim_result claim_some_jobs(session& db, const job_claim& claim, std::int64
     claim_query& select = swept.may_have_more_dead ? claim_sql::select_bounded : full_select(swept);
     job_claim_result result = select_and_lease(db, select, claim, swept, limit, now);
     result.sweep = std::move(swept);
+    if (!result.jobs.empty() && ends_claim(result.jobs.back(), claim)) {
+        result.is_finished = false;
+        return result;
+    }
     if (result.has_stopped) {
         result.is_finished = true;
         return result;
@@ -327,7 +365,7 @@ job_claim_result claim_some_jobs(session& db, const job_claim& claim, std::int64
         std::cmp_equal(result.jobs.size(), limit) ||
         (result.is_finished && !result.sweep.may_have_more_dead && !result.sweep.may_have_more_due);
     if (result.jobs.empty() && result.is_finished && !result.is_limited &&
-        claim_sql::has_pending_job(db, {.queue = claim.queue, .now = now.second})) {
+        has_pending_job(db, claim.queue, now.second, claim.suspects)) {
         continue_pause(db, claim.queue);
         result.is_finished = false;
     }
@@ -349,13 +387,14 @@ optional_time next_job_claim_at(session& db, std::string_view queue, core::exact
     return not_before(allowance.next_permit.value_or(now), next);
 }
 
-queue_forecast forecast_queue(session& db, std::string_view queue, core::exact_time now)
+queue_forecast forecast_queue(session& db, std::string_view queue, core::exact_time now,
+                              bool has_skipped_jobs)
 {
     const claim_allowance allowance = allowance_of(db, queue, now);
     const optional_time next =
         allowance.max_jobs == 0
             ? earlier(next_change_while_closed(db, queue, now), allowance.next_permit)
-            : next_change_while_open(db, queue, now);
+            : next_change_while_open(db, queue, now, has_skipped_jobs);
     return {not_before(now, earlier(next, allowance.next_review)), allowance.is_full};
 }
 

@@ -27,6 +27,7 @@ struct job_claim {
     bool is_prefetch = false;
     std::size_t prefetched_bytes = 0; ///< of the payloads that it has taken from other queues
     std::string_view lapse_error = core::exhausted_error; ///< see `job_sweep`
+    core::suspect_rule suspects = core::suspect_rule::take_all;
 };
 
 struct job_claim_result {
@@ -75,7 +76,9 @@ struct queue_forecast {
     bool is_full = false; ///< whether the queue's stored limit lets a claim wait for any ack
 };
 
+/// With `has_skipped_jobs`, the jobs that can be claimed at `now` already do not count, because a
+/// claim has just left them.
 [[nodiscard]] queue_forecast forecast_queue(session& db, std::string_view queue,
-                                            core::exact_time now);
+                                            core::exact_time now, bool has_skipped_jobs = false);
 
 } // namespace skein::sqlite::store

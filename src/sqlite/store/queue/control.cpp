@@ -1,11 +1,11 @@
 #include "sqlite/store/queue/control.hpp"
 
 #include "core/saturating.hpp"
+#include "sqlite/sql/queue/attempts.hpp"
 #include "sqlite/sql/queue/control.hpp"
-#include "sqlite/sql/queue/finish.hpp"
 #include "sqlite/sql/queue/metadata.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/due_times.hpp"
-#include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 
@@ -43,6 +43,7 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
 {
     const bool is_new_payload = change.payload && control_sql::has_other_payload(
                                                       db, {.id = id, .payload = *change.payload});
+    const bool had_worker = control_sql::is_processing(db, {.id = id});
     const int changed = control_sql::change(db, {.id = id,
                                                  .queue = queue,
                                                  .payload = change.payload,
@@ -50,6 +51,9 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
                                                  .now = now.second});
     if (changed != 1) {
         return false;
+    }
+    if (had_worker) {
+        count_job_lapse(db, id);
     }
     if (change.run_at || change.delay) {
         reschedule_job(db, id, core::due_of(change.run_at, change.delay, now));
@@ -67,12 +71,14 @@ void renew_job_attempts(session& db, std::int64_t id, std::optional<std::int64_t
     const auto [attempts, max_attempts] =
         control_sql::find_attempts(db, {.id = id}).value_or(control_sql::find_attempts_row());
     const std::int64_t new_max_attempts = core::saturating_add(
-        attempts, allowed ? *allowed : max_attempts - uncounted_attempts_of(db, id));
+        attempts,
+        allowed ? *allowed : find_attempt_history(db, id, attempts).max_attempts_of(max_attempts));
     if (new_max_attempts != max_attempts) {
         control_sql::set_max_attempts(db, {.id = id, .max_attempts = new_max_attempts});
     }
     if (attempts != 0) {
-        sql::queue::finish::set_uncounted(db, {.id = id, .attempts = attempts});
+        sql::queue::attempts::set_uncounted(db, {.id = id, .attempts = attempts});
+        sql::queue::attempts::forget_lapses(db, {.id = id});
     }
 }
 

@@ -2,9 +2,9 @@
 
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/due_times.hpp"
-#include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/unique_keys.hpp"
@@ -84,7 +84,7 @@ std::int64_t for_each_dead_job(session& db, std::string_view queue,
 std::int64_t revive_job(session& db, dead_job dead, std::int64_t now)
 {
     const std::int64_t allowed_attempts =
-        core::saturating_subtract(dead.max_attempts, uncounted_attempts_of(db, dead.id));
+        find_attempt_history(db, dead.id, dead.attempts).max_attempts_of(dead.max_attempts);
     dead.id = resolve_id_collision(db, dead.id);
     restore_job_metadata(db, dead);
     restore_unique_key(db, dead.queue, dead.id, now);

@@ -3,6 +3,7 @@
 #include "core/error.hpp"
 #include "core/saturating.hpp"
 #include "sqlite/sql/queue/finish.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
@@ -134,21 +135,6 @@ bool release_job(session& db, const core::job_fence& fence, std::int64_t now)
                                     .now = now}) == 1;
 }
 
-bool release_job_as_lapsed(session& db, const core::job_fence& fence, std::int64_t now)
-{
-    const bool is_released = finish_sql::release_as_lapsed(db, {.id = fence.id,
-                                                                .worker = fence.worker_id,
-                                                                .attempt = fence.attempts,
-                                                                .now = now,
-                                                                .lease_end = now - 1}) == 1;
-    if (is_released) {
-        // The job stays `processing`, so the trigger does not count this attempt.
-        finish_sql::set_uncounted(
-            db, {.id = fence.id, .attempts = uncounted_attempts_of(db, fence.id) + 1});
-    }
-    return is_released;
-}
-
 bool snooze_job(session& db, const core::job_fence& fence, core::exact_length delay,
                 core::exact_time now)
 {
@@ -180,6 +166,7 @@ bool keep_finished_job(session& db, const core::job_fence& fence, std::int64_t s
                        std::int64_t now)
 {
     const stored_metadata metadata = find_job_metadata(db, fence.id);
+    const core::attempt_history history = find_attempt_history(db, fence.id, *fence.attempts - 1);
     return finish_sql::copy_to_finished(db, {.id = fence.id,
                                              .worker = fence.worker_id,
                                              .attempt = fence.attempts,
@@ -188,7 +175,9 @@ bool keep_finished_job(session& db, const core::job_fence& fence, std::int64_t s
                                              .headers = metadata.headers,
                                              .errors = metadata.errors,
                                              .progress = metadata.progress,
-                                             .text = metadata.progress_text}) == 1;
+                                             .text = metadata.progress_text,
+                                             .uncounted = history.uncounted,
+                                             .lapses = history.lapses}) == 1;
 }
 
 std::optional<std::int64_t> job_leased_until(session& db, const core::job_fence& fence)
@@ -196,11 +185,6 @@ std::optional<std::int64_t> job_leased_until(session& db, const core::job_fence&
     const auto row = finish_sql::find_lease_end(
         db, {.id = fence.id, .worker = fence.worker_id, .attempt = fence.attempts});
     return row ? std::optional(row->lease_end) : std::nullopt;
-}
-
-std::int64_t uncounted_attempts_of(session& db, std::int64_t id)
-{
-    return finish_sql::find_uncounted(db, {.id = id}).value_or(0);
 }
 
 bool ack_jobs(session& db, job_fence_set fences)

@@ -49,9 +49,6 @@ bool extend_job(session& db, const core::job_fence& fence, std::int64_t seconds,
 /// Makes the job pending in its old position, without counting the attempt.
 bool release_job(session& db, const core::job_fence& fence, std::int64_t now);
 
-/// Like `release_job`, but the next claim finds the job with a lapsed lease.
-bool release_job_as_lapsed(session& db, const core::job_fence& fence, std::int64_t now);
-
 /// Makes the job due again after `delay`, without counting the attempt.
 bool snooze_job(session& db, const core::job_fence& fence, core::exact_length delay,
                 core::exact_time now);
@@ -67,11 +64,6 @@ bool keep_finished_job(session& db, const core::job_fence& fence, std::int64_t s
 /// attempt.
 [[nodiscard]] std::optional<std::int64_t> job_leased_until(session& db,
                                                            const core::job_fence& fence);
-
-/// How many attempts of a job do not count, because the job was released or snoozed. A trigger
-/// counts them for all programs. About the newest 100,000 jobs keep their count; for older ones it
-/// is 0 again.
-[[nodiscard]] std::int64_t uncounted_attempts_of(session& db, std::int64_t id);
 
 // The same verbs for several jobs, at about half the cost. Each acts on all of the jobs, or on none
 // and returns false.

@@ -2,8 +2,8 @@
 
 #include "core/envelope.hpp"
 #include "sqlite/sql/queue/list.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/due_times.hpp"
-#include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/slices.hpp"
 
@@ -174,7 +174,7 @@ bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
         return false;
     }
     const std::int64_t attempts = job->ended_attempts;
-    if (filter.is_retrying && (attempts <= 0 || attempts <= uncounted_attempts_of(db, id))) {
+    if (filter.is_retrying && find_attempt_history(db, id, attempts).attempts_of(attempts) <= 0) {
         return false;
     }
     const bool is_due = !filter.due_before || !job->hides_due_time ||

@@ -1,6 +1,7 @@
 #include "sqlite/store/queue/metadata.hpp"
 
 #include "core/error.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 
 #include <span>
@@ -42,9 +43,11 @@ stored_metadata find_dead_job_metadata(session& db,
                                        const sql::queue::dead_letters::dead_job_row& job)
 {
     stored_metadata metadata = find_job_metadata(db, job.id);
-    if (job.attempts > 0 && job.last_error && *job.last_error != core::expired_error) {
+    const std::int64_t attempt =
+        find_attempt_history(db, job.id, job.attempts).attempts_of(job.attempts);
+    if (attempt > 0 && job.last_error && *job.last_error != core::expired_error) {
         metadata.errors =
-            with_error(db, metadata.errors, job.attempts, *job.last_error, job.died_at.second);
+            with_error(db, metadata.errors, attempt, *job.last_error, job.died_at.second);
     }
     return metadata;
 }
@@ -75,7 +78,9 @@ void add_job_error(session& db, std::int64_t id, std::string_view text, std::int
         return;
     }
     if (const auto job = metadata_sql::find_errors(db, {.id = id})) {
-        set_errors(db, id, with_error(db, job->errors, job->attempt, text, now));
+        const std::int64_t attempt =
+            find_attempt_history(db, id, job->claims - 1).attempts_of(job->claims);
+        set_errors(db, id, with_error(db, job->errors, attempt, text, now));
     }
 }
 

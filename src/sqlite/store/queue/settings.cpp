@@ -3,6 +3,7 @@
 #include "core/saturating.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 
 #include <algorithm>
 #include <map>
@@ -263,8 +264,9 @@ bool charge_jobs(session& db, std::string_view queue, std::span<const std::int64
             settings_sql::set_queue_arrival(db, {.queue = queue, .arrival = bucket->arrival});
         }
         if (row->concurrency) {
-            settings_sql::end_excess_leases(
-                db, {.queue = queue, .concurrency = *row->concurrency, .now = now.second});
+            count_job_lapses(
+                db, settings_sql::end_excess_leases(
+                        db, {.queue = queue, .concurrency = *row->concurrency, .now = now.second}));
         }
     }
     bool has_released = false;

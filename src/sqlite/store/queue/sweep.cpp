@@ -4,6 +4,7 @@
 #include "sqlite/sql/queue/claim.hpp"
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/sql/wrong_clock.hpp"
+#include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/slices.hpp"
@@ -23,12 +24,17 @@ namespace {
 constexpr std::int64_t max_jobs_per_claim = 1000;
 constexpr std::int64_t no_limit = -1;
 
+/// Describes a job that is about to become a dead letter, and counts its lapse if it has one.
 template <class Row>
-swept_job swept_job_of(const Row& row, std::string_view lapse_error) noexcept
+swept_job begin_sweep_of(session& db, const Row& row, std::string_view lapse_error)
 {
+    const core::attempt_history history = find_attempt_history(db, row.id, row.lapsed_attempt);
+    if (row.lapsed_attempt != 0) {
+        count_job_lapse(db, row.id);
+    }
     return {.id = row.id,
             .error = row.has_expired ? core::expired_error : lapse_error,
-            .lapsed_attempt = row.lapsed_attempt};
+            .lapsed_attempt = history.attempts_of(row.lapsed_attempt)};
 }
 
 /// Begins the lifetime of an expired job again if it was created before the clock was set. Returns
@@ -64,7 +70,7 @@ std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expire
     const auto rows = select(db, {.queue = sweep.queue, .now = now, .limit = limit});
     for (const auto& row : rows) {
         if (!row.has_expired || !restart_lifetime(db, row.id, now)) {
-            swept.push_back(swept_job_of(row, sweep.lapse_error));
+            swept.push_back(begin_sweep_of(db, row, sweep.lapse_error));
         }
     }
     const auto jobs = std::span<const swept_job>(swept).subspan(first);
@@ -121,8 +127,9 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
     if (result.had_lapsed_leases) {
         sweep_slice(claim_sql::select_lapsed_dead);
         if (claim_sql::has_limited_jobs(db)) {
-            claim_sql::release_overtaken(db, {.queue = queue, .now = now});
-            sql::queue::settings::end_lapsed_leases_with_rate(db, {.queue = queue, .now = now});
+            count_job_lapses(db, claim_sql::release_overtaken(db, {.queue = queue, .now = now}));
+            count_job_lapses(db, sql::queue::settings::end_lapsed_leases_with_rate(
+                                     db, {.queue = queue, .now = now}));
         }
     }
     return result;
@@ -153,7 +160,7 @@ std::optional<swept_job_in_queue> sweep_job(session& db, std::int64_t id,
     if (!row || (row->has_expired && restart_lifetime(db, id, now))) {
         return std::nullopt;
     }
-    const swept_job job = swept_job_of(*row, lapse_error);
+    const swept_job job = begin_sweep_of(db, *row, lapse_error);
     dead_letter_jobs(db, std::span(&id, 1), job.error, now);
     return swept_job_in_queue{std::move(row->queue), job};
 }

@@ -5,6 +5,7 @@
 #include "sqlite/sql/tables/event_headers.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
 #include "sqlite/sql/tables/held_jobs.hpp"
+#include "sqlite/sql/tables/job_attempts.hpp"
 #include "sqlite/sql/tables/job_ends.hpp"
 #include "sqlite/sql/tables/job_notes.hpp"
 #include "sqlite/sql/tables/jobs.hpp"
@@ -38,6 +39,7 @@ const schema& main_schema()
                                              {table_sql::retired::statements},
                                              {table_sql::jobs::statements},
                                              {table_sql::older_honker::statements},
+                                             {table_sql::job_attempts::statements},
                                              {table_sql::job_ends::statements},
                                              {table_sql::finished_jobs::statements},
                                              {table_sql::message_letters::statements},

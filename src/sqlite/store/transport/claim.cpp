@@ -1,5 +1,6 @@
 #include "sqlite/store/transport/claim.hpp"
 
+#include "core/saturating.hpp"
 #include "sqlite/sql/transport/groups.hpp"
 #include "sqlite/sql/transport/messages.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
@@ -23,6 +24,9 @@ namespace message_sql = sql::transport::messages;
 // How many groups one claim frees or corrects at most. Other programs may leave any number of them,
 // and the claim holds the write lock.
 constexpr std::size_t max_corrected_groups = 256;
+
+/// In seconds: how long the group of a crash suspect is blocked by a claim that may not take it.
+constexpr double suspect_pause = 1;
 
 /// The stamps of claims must rise strictly, even if the clock stands still or steps back; otherwise
 /// the same group would always be first. They then rise by the smallest step of a double.
@@ -72,7 +76,8 @@ void lease_messages(session& db, std::span<core::claimed_message> heads,
 /// rowids of those groups. If the message is missing or still leased, corrects the group's row
 /// instead, which another program may have left out of date.
 std::vector<std::int64_t> add_free_heads(session& db, std::vector<core::claimed_message>& heads,
-                                         const std::vector<group_candidate>& groups, double now)
+                                         const std::vector<group_candidate>& groups,
+                                         suspect_allowance& suspects, double now)
 {
     std::vector<std::int64_t> free_groups;
     if (groups.empty()) {
@@ -87,10 +92,15 @@ std::vector<std::int64_t> add_free_heads(session& db, std::vector<core::claimed_
     std::vector<std::int64_t> ghosts;
     std::vector<std::pair<std::int64_t, double>> blocked;
     for (auto rows = read_heads(db, ids, now); auto head = rows.next();) {
+        const bool had_lapsed = head->locked_by && *head->locked_by != core::parked_marker;
         if (!head->seq) {
             ghosts.push_back(head->group_rowid);
         } else if (head->blocked_until) {
             blocked.emplace_back(head->group_rowid, *head->blocked_until);
+        } else if (core::is_suspect_message(core::saturating_add(head->attempts, 1),
+                                            suspects.max_attempts, had_lapsed) &&
+                   !std::exchange(suspects.may_take_one, false)) {
+            blocked.emplace_back(head->group_rowid, now + suspect_pause);
         } else {
             free_groups.push_back(head->group_rowid);
             core::claimed_message& message = heads.emplace_back();
@@ -98,7 +108,7 @@ std::vector<std::int64_t> add_free_heads(session& db, std::vector<core::claimed_
             message.fence.seq = *head->seq;
             message.payload = std::move(head->payload);
             message.metadata = {std::move(head->headers), head->attempts};
-            message.had_lapsed = head->locked_by && *head->locked_by != core::parked_marker;
+            message.had_lapsed = had_lapsed;
         }
     }
     require_changed(message_sql::delete_groups(db, {.ids = ghosts}), ghosts.size());
@@ -112,10 +122,12 @@ std::vector<std::int64_t> add_free_heads(session& db, std::vector<core::claimed_
 /// the requests that they serve. Returns how many candidates were not free.
 std::size_t lease_heads(session& db, std::vector<core::claimed_message>& messages,
                         const std::vector<group_candidate>& candidates,
-                        std::span<const claim_request>& requests, double now)
+                        std::span<const claim_request>& requests, suspect_allowance& suspects,
+                        double now)
 {
     const std::size_t offset = messages.size();
-    const std::vector<std::int64_t> groups = add_free_heads(db, messages, candidates, now);
+    const std::vector<std::int64_t> groups =
+        add_free_heads(db, messages, candidates, suspects, now);
     const std::size_t taken = std::min(groups.size(), requests.size());
     messages.resize(offset + taken);
     for (std::size_t first = 0; first != taken;) {
@@ -134,7 +146,8 @@ std::size_t lease_heads(session& db, std::vector<core::claimed_message>& message
 } // namespace
 
 claim_result claim_messages(session& db, const core::claim_filter& filter,
-                            std::span<const claim_request> requests, double now)
+                            std::span<const claim_request> requests, double now,
+                            suspect_allowance suspects)
 {
     claim_result result;
     std::size_t corrected = 0;
@@ -146,7 +159,7 @@ claim_result claim_messages(session& db, const core::claim_filter& filter,
                 // Messages need not wait until all groups are corrected.
                 lease_heads(db, result.messages,
                             next_groups_by_message(db, filter, now, requests.size()), requests,
-                            now);
+                            suspects, now);
             }
             result.is_finished = requests.empty();
             return result;
@@ -154,7 +167,8 @@ claim_result claim_messages(session& db, const core::claim_filter& filter,
         const std::size_t freed = free_lapsed_groups(db, now);
         // Where one group had to be corrected, there may be many.
         const auto candidates = next_groups(db, filter, requests.size() + corrected);
-        const std::size_t not_free = lease_heads(db, result.messages, candidates, requests, now);
+        const std::size_t not_free =
+            lease_heads(db, result.messages, candidates, requests, suspects, now);
         outdated += not_free;
         corrected += freed + not_free;
         result.has_freed = result.has_freed || freed != 0;

@@ -3,6 +3,7 @@
 #include "core/message.hpp"
 #include "sqlite/c_api/session.hpp"
 
+#include <cstdint>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,13 @@ struct claim_request {
     bool counts_attempt = false;
 
     bool operator==(const claim_request&) const = default;
+};
+
+/// How a worker's claim treats crash suspects; see `core::is_suspect_message`. The group of one
+/// that it may not take is blocked for a moment, and its message keeps the lapsed lease.
+struct suspect_allowance {
+    std::int64_t max_attempts = 0; ///< 0: no message is a suspect
+    bool may_take_one = false;
 };
 
 struct claim_result {
@@ -34,6 +42,7 @@ struct claim_result {
 /// groups. Adjacent equal requests are cheapest. `now` is in epoch seconds. Needs a write
 /// transaction with a savepoint.
 [[nodiscard]] claim_result claim_messages(session& db, const core::claim_filter& filter,
-                                          std::span<const claim_request> requests, double now);
+                                          std::span<const claim_request> requests, double now,
+                                          suspect_allowance suspects = {});
 
 } // namespace skein::sqlite::store

@@ -24,7 +24,8 @@ FROM skein_jobs WHERE origin_transport IS NOT NULL ORDER BY id;
 
 -- text: finished_jobs
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
-    ended_at, coalesce(kept_until, ended_at), headers, nullif(errors, '[]'), progress, progress_text
+    ended_at, coalesce(kept_until, ended_at), headers, nullif(errors, '[]'), progress, progress_text,
+    uncounted, lapses
 FROM skein_jobs WHERE state = skein_finished() ORDER BY id;
 
 -- text: results
@@ -34,7 +35,11 @@ SELECT id, result, created_at, expires_at FROM skein_job_results ORDER BY id;
 SELECT id, died_at FROM skein_job_ends ORDER BY id;
 
 -- text: uncounted_attempts
-SELECT id, uncounted FROM skein_jobs WHERE state < skein_finished() AND uncounted > 0 ORDER BY id;
+SELECT id, uncounted FROM skein_jobs WHERE state <> skein_finished() AND uncounted + lapses > 0
+ORDER BY id;
+
+-- text: lapses
+SELECT id, lapses FROM skein_jobs WHERE state <> skein_finished() AND lapses > 0 ORDER BY id;
 
 -- text: job_metadata
 SELECT id, headers, nullif(errors, '[]'), progress, progress_text, checkpoint

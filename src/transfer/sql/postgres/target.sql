@@ -2,18 +2,19 @@
 
 -- text: jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
-    expires_at, worker, leased_until, claimed_at, uncounted, unique_key, is_unique_running, limit_key,
-    headers, errors, checkpoint, progress, progress_text) FROM STDIN;
+    expires_at, worker, leased_until, claimed_at, uncounted, lapses, unique_key, is_unique_running,
+    limit_key, headers, errors, checkpoint, progress, progress_text) FROM STDIN;
 
 -- text: dead_letters
-COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
+COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounted, lapses,
+    max_attempts, created_at,
     unique_key, is_unique_running, limit_key, headers, errors, checkpoint, progress, progress_text,
     ended_at, last_error, origin_transport, origin_group, origin_priority, origin_routing_key,
     origin_payload, origin_headers) FROM STDIN;
 
 -- text: finished_jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
-    headers, errors, progress, progress_text, ended_at, kept_until) FROM STDIN;
+    headers, errors, progress, progress_text, ended_at, kept_until, uncounted, lapses) FROM STDIN;
 
 -- text: results
 COPY skein_job_results (id, result, created_at, expires_at) FROM STDIN;

@@ -18,8 +18,8 @@ SELECT id, queue,
         WHEN due_at > unixepoch() OR slot = :SLOT_NONE THEN {{scheduled}}
         ELSE {{pending}} END,
     payload, priority, {{due_at}}, attempts, max_attempts, {{created_at}}, {{expires_at}},
-    worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, unique_key, while_running, limit_key,
-    headers, {{errors}}, checkpoint, progress, progress_text
+    worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key, while_running,
+    limit_key, headers, {{errors}}, checkpoint, progress, progress_text
 FROM (
     SELECT live.*, limited.place AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
@@ -27,7 +27,8 @@ FROM (
             ELSE coalesce(paused.run_at, live.run_at) END AS due_at,
         coalesce(latest.key, earlier.key) AS unique_key,
         coalesce(latest.while_running, 0) AS while_running,
-        coalesce(uncounted.attempts, 0) AS uncounted,
+        min(coalesce(uncounted.attempts, 0), max(live.attempts, 0)) AS uncounted,
+        coalesce(lapsed.lapses, 0) AS lapses,
         notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text
     FROM _honker_live live
     LEFT JOIN _skein_paused_jobs paused ON paused.id = live.id
@@ -35,16 +36,20 @@ FROM (
     LEFT JOIN _skein_unique_jobs latest ON latest.id = live.id
     LEFT JOIN _skein_earlier_unique_jobs earlier ON earlier.id = live.id
     LEFT JOIN _skein_uncounted_attempts uncounted ON uncounted.id = live.id
+    LEFT JOIN _skein_job_lapses lapsed ON lapsed.job_id = live.id
     LEFT JOIN _skein_job_notes notes ON notes.id = live.id)
 ORDER BY id;
 
 -- text: dead_letters
 SELECT dead.id, dead.queue, {{dead}}, dead.payload, dead.priority, {{run_at}}, dead.attempts,
+    min(coalesce(uncounted.attempts, 0), max(dead.attempts, 0)), coalesce(lapsed.lapses, 0),
     dead.max_attempts, {{created_at}}, keyed.key, coalesce(keyed.while_running, 0), limited.key,
     notes.headers, {{errors}}, notes.checkpoint, notes.progress, notes.progress_text, {{died_at}},
     dead.last_error, message.transport, message.group_id, message.priority, message.routing_key,
     message.payload, message.headers
 FROM _honker_dead dead
+LEFT JOIN _skein_uncounted_attempts uncounted ON uncounted.id = dead.id
+LEFT JOIN _skein_job_lapses lapsed ON lapsed.job_id = dead.id
 LEFT JOIN _skein_message_letters message ON message.id = dead.id
 LEFT JOIN _skein_unique_letters keyed ON keyed.id = dead.id
 LEFT JOIN _skein_limited_letters limited ON limited.id = dead.id
@@ -54,7 +59,7 @@ ORDER BY dead.id;
 -- text: finished_jobs
 -- Skips those that another program has enqueued again under the same id.
 SELECT id, queue, {{finished}}, payload, priority, {{run_at}}, attempts, max_attempts, {{created_at}},
-    headers, {{errors}}, progress, progress_text, finished_at, kept_until
+    headers, {{errors}}, progress, progress_text, finished_at, kept_until, uncounted, lapses
 FROM _skein_finished_jobs finished
 WHERE NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = finished.id)
     AND NOT EXISTS (SELECT 1 FROM _honker_dead WHERE id = finished.id)

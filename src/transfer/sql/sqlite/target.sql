@@ -16,11 +16,11 @@ VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :la
 INSERT INTO _skein_message_letters (id, transport, group_id, priority, routing_key, payload, headers)
 VALUES (:id, :transport, :group_id, :priority, :routing_key, :payload, :headers);
 
--- text: finished_jobs(id, queue, payload, priority, run_at, attempts, max_attempts, created_at, finished_at, kept_until, headers, errors, progress, progress_text)
+-- text: finished_jobs(id, queue, payload, priority, run_at, attempts, max_attempts, created_at, finished_at, kept_until, headers, errors, progress, progress_text, uncounted, lapses)
 INSERT INTO _skein_finished_jobs (id, queue, payload, priority, run_at, attempts, max_attempts,
-    created_at, finished_at, kept_until, headers, errors, progress, progress_text)
+    created_at, finished_at, kept_until, headers, errors, progress, progress_text, uncounted, lapses)
 VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :created_at,
-    :finished_at, :kept_until, :headers, :errors, :progress, :progress_text);
+    :finished_at, :kept_until, :headers, :errors, :progress, :progress_text, :uncounted, :lapses);
 
 -- text: results(job_id, value, created_at, expires_at)
 INSERT INTO _honker_results (job_id, value, created_at, expires_at)
@@ -33,6 +33,9 @@ VALUES (:id, iif(:died_at IS NULL, 'cancelled', 'dead'), :died_at);
 
 -- text: uncounted_attempts(id, attempts)
 INSERT INTO _skein_uncounted_attempts (id, attempts) VALUES (:id, :attempts);
+
+-- text: lapses(id, lapses)
+INSERT INTO _skein_job_lapses (job_id, lapses) VALUES (:id, :lapses);
 
 -- text: job_metadata(id, headers, errors, progress, progress_text, checkpoint)
 INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint)

@@ -1,5 +1,13 @@
 -- Leases jobs to workers.
 
+-- Whether the next claim of a pending job is that of a crash suspect; see core/attempts.hpp. A pending
+-- job that has a worker has a lapse that is not counted yet.
+CREATE OR REPLACE FUNCTION skein_is_suspect(attempts BIGINT, max_attempts BIGINT, lapses BIGINT,
+    worker TEXT)
+RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
+    SELECT (lapses > 0 OR worker IS NOT NULL) AND attempts + 1 >= max_attempts
+$$;
+
 -- Assigns the slots of concurrency keys where others have left that to claims.
 CREATE OR REPLACE FUNCTION skein_prepare_slots(queue_name TEXT) RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
@@ -60,7 +68,8 @@ END $$;
 -- Leases up to one job for each element of `workers`, from `queues` in order of preference. A lease
 -- lasts for the worker's element of `lease_lengths`, or else for the queue's of `visibilities`.
 -- With `is_prefetch`, it stops at the first job that `core::can_be_prefetched` refuses, and once
--- its payloads reach `skein_max_prefetched_bytes()`.
+-- its payloads reach `skein_max_prefetched_bytes()`. It skips crash suspects if `max_suspects` is 0,
+-- and ends with the first one if that is 1.
 --
 -- It returns three kinds of rows:
 -- * A leased job. `number` is its index in `workers`, and `queue_index` its index in `queues`.
@@ -70,7 +79,7 @@ END $$;
 --   time alone may make a job claimable, or `skein_unfinished_pause()` if a sweep or the
 --   assignment of slots has more to do.
 CREATE OR REPLACE FUNCTION skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT[], visibilities BIGINT[],
-    workers TEXT[], lease_lengths BIGINT[], is_prefetch BOOLEAN = false)
+    workers TEXT[], lease_lengths BIGINT[], is_prefetch BOOLEAN = false, max_suspects BIGINT = NULL)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
     attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT, claimed_at BIGINT,
     headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT, lapses BIGINT)
@@ -82,6 +91,7 @@ DECLARE
     max_jobs BIGINT := cardinality(workers);
     are_alike CONSTANT BOOLEAN := workers[1] = ALL (workers)
         AND cardinality(lease_lengths) IN (0, max_jobs) AND lease_lengths[1] = ALL (lease_lengths);
+    skips_suspects CONSTANT BOOLEAN := (max_suspects = 0) IS TRUE;
     queue_name TEXT;
     needs_sweep BOOLEAN;
     sweep RECORD;
@@ -119,7 +129,7 @@ BEGIN
             IF sweep.dead_ids <> '{}' THEN
                 RETURN QUERY
                 SELECT 0::BIGINT, NULL::DOUBLE PRECISION, queue_index, j.id, j.last_error,
-                    CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts END, NULL::BIGINT,
+                    CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts - j.uncounted END, NULL::BIGINT,
                     NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN,
                     j.uncounted, j.lapses
                 FROM skein_jobs j WHERE j.id = ANY (sweep.dead_ids) ORDER BY j.id;
@@ -143,12 +153,15 @@ BEGIN
             FOR job_row, job_priority, id, payload, attempts, max_attempts, run_at, headers,
                 checkpoint, had_lapsed, uncounted, lapses
             IN SELECT j.ctid, j.priority, j.id, j.payload, j.attempts + 1, j.max_attempts, j.run_at,
-                    j.headers, j.checkpoint, j.worker IS NOT NULL, j.uncounted, j.lapses
+                    j.headers, j.checkpoint, j.worker IS NOT NULL, j.uncounted,
+                    j.lapses + (j.worker IS NOT NULL)::int
                 FROM skein_jobs j
                 WHERE j.queue = queue_name AND j.state = skein_pending()
                     AND j.priority BETWEEN scan.low AND scan.high
                     AND (j.run_at, j.id) >= (scan.run_at, scan.id)
                     AND (j.expires_at IS NULL OR j.expires_at > now)
+                    AND NOT (skips_suspects
+                        AND skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker))
                 ORDER BY j.priority DESC, j.run_at, j.id
                 LIMIT CASE WHEN has_more_dead THEN 1 ELSE max_jobs - skein_claim_jobs.number END
                 FOR UPDATE SKIP LOCKED
@@ -172,6 +185,11 @@ BEGIN
                 last_run_at := run_at;
                 last_id := id;
                 RETURN NEXT;
+                IF lapses > 0 AND attempts >= max_attempts AND max_suspects = 1 THEN
+                    max_jobs := number;
+                    PERFORM skein_wake('queue ' || queue_name); -- others have skipped its locked rows
+                    EXIT;
+                END IF;
             END LOOP;
             EXIT WHEN number = max_jobs;
         END LOOP;
@@ -180,7 +198,7 @@ BEGIN
         END IF;
         IF chosen_rows = '{}' THEN
             -- Claims look for locked jobs once a second, and more often only after finding some.
-            PERFORM skein_record_passed_jobs(queue_name, watermark.ranges, NULL, now)
+            PERFORM skein_record_passed_jobs(queue_name, watermark.ranges, NULL, now, skips_suspects)
             WHERE number < max_jobs AND (needs_sweep OR EXISTS (SELECT FROM skein_passed_jobs p
                 WHERE p.passed_at > now - skein_poll_interval()));
             CONTINUE;
@@ -189,10 +207,12 @@ BEGIN
         -- Write the leases. The usual call needs no join, which costs a system call for each row.
         IF are_alike THEN
             UPDATE skein_jobs j SET state = skein_processing(), worker = workers[1],
+                lapses = j.lapses + (j.worker IS NOT NULL)::int,
                 claimed_at = now, attempts = j.attempts + 1, leased_until = skein_claim_jobs.leased_until
             WHERE j.ctid = ANY (chosen_rows);
         ELSE
             UPDATE skein_jobs j SET state = skein_processing(), worker = workers[c.number],
+                lapses = j.lapses + (j.worker IS NOT NULL)::int,
                 claimed_at = now, attempts = j.attempts + 1, leased_until =
                     skein_add(now, coalesce(lease_lengths[c.number], visibilities[queue_index]))
             FROM (SELECT unnest(chosen_rows) AS tid,
@@ -201,7 +221,7 @@ BEGIN
         END IF;
         IF needs_sweep THEN
             PERFORM skein_record_passed_jobs(queue_name, watermark.ranges,
-                skein_job_position(last_priority, last_run_at, last_id), now);
+                skein_job_position(last_priority, last_run_at, last_id), now, skips_suspects);
         END IF;
         IF watermark.needs_merge
             OR skein_is_time_to_raise(last_id, number - count_before, skein_jobs_per_watermark_step())
@@ -221,7 +241,7 @@ BEGIN
     END IF;
 END $$;
 
--- Only programs of 0.3 call this.
+-- Only programs of 0.3 call this. They recognize a crash suspect by `had_lapsed`.
 CREATE OR REPLACE FUNCTION skein_claim_batch(clock DOUBLE PRECISION, queues TEXT[], visibilities BIGINT[],
     workers TEXT[], lease_lengths BIGINT[], is_prefetch BOOLEAN = false)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
@@ -231,6 +251,7 @@ LANGUAGE plpgsql AS $$
 BEGIN
     RETURN QUERY
     SELECT c.number, c.pause, c.queue_index, c.id, c.payload, c.attempts, c.max_attempts,
-        c.leased_until, c.run_at, c.claimed_at, c.headers, c.checkpoint, c.had_lapsed
+        c.leased_until, c.run_at, c.claimed_at, c.headers, c.checkpoint,
+        c.had_lapsed OR c.lapses > 0 AND c.attempts >= c.max_attempts
     FROM skein_claim_jobs(clock, queues, visibilities, workers, lease_lengths, is_prefetch) AS c;
 END $$;

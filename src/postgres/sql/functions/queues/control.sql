@@ -30,6 +30,7 @@ BEGIN
         max_attempts = CASE WHEN new_payload <> j.payload
             THEN skein_add(j.max_attempts, j.attempts - j.uncounted) ELSE j.max_attempts END,
         uncounted = CASE WHEN new_payload <> j.payload THEN j.attempts ELSE j.uncounted END,
+        lapses = CASE WHEN new_payload <> j.payload THEN 0 ELSE j.lapses + (j.worker IS NOT NULL)::int END,
         priority = coalesce(new_priority, j.priority),
         run_at = coalesce(due_second, j.run_at),
         due_at = CASE WHEN due_second IS NULL THEN j.due_at ELSE new_due_at END,

@@ -42,8 +42,9 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_revive(job skein_jobs, now BIGINT) RETURNS VOID
 LANGUAGE plpgsql AS $$
 BEGIN
-    IF job.attempts > 0 AND job.last_error <> 'expired' THEN
-        job.errors := skein_add_error(job.errors, job.attempts, job.ended_at, job.last_error);
+    IF job.attempts > job.uncounted AND job.last_error <> 'expired' THEN
+        job.errors := skein_add_error(job.errors, job.attempts - job.uncounted, job.ended_at,
+            job.last_error);
     END IF;
     IF job.unique_key IS NOT NULL THEN
         IF skein_key_holder(job.queue, job.unique_key, now) <> job.id THEN

@@ -78,6 +78,7 @@ BEGIN
                         THEN skein_add(j.attempts, new_max_attempts) ELSE j.max_attempts END,
                     uncounted = CASE WHEN on_conflict LIKE 'replace%'
                         THEN j.attempts ELSE j.uncounted END,
+                    lapses = CASE WHEN on_conflict LIKE 'replace%' THEN 0 ELSE j.lapses END,
                     headers = CASE WHEN on_conflict LIKE 'replace%'
                         THEN new_headers ELSE j.headers END
                 WHERE j.id = skein_enqueue_keyed.id;

@@ -36,7 +36,7 @@ END $$;
 --   'fail'     Makes a dead letter.
 --   'snooze'   Schedules the job again. The attempt does not count.
 --   'release'  Gives the job back. The attempt does not count.
---   'lapse'    Is like 'release', but leaves the job as one whose lease has lapsed.
+--   'lapse'    Is how programs of 0.3 release a crash suspect.
 --   'extend'   Renews the lease for `seconds`. It never shares a call with other actions.
 --
 -- With `randoms`, the delay is that fraction of an exponential backoff, which starts at `delays`
@@ -128,7 +128,6 @@ BEGIN
                     WHEN action = 'ack' THEN skein_finished()
                     WHEN action = 'fail'
                         OR action = 'retry' AND j.attempts >= j.max_attempts THEN skein_dead()
-                    WHEN action = 'lapse' THEN skein_pending()
                     WHEN d.delay > 0 THEN skein_scheduled()
                     WHEN j.limit_key IS NOT NULL THEN skein_held()
                     ELSE skein_pending() END,
@@ -136,15 +135,14 @@ BEGIN
                         OR action = 'retry' AND j.attempts < j.max_attempts
                     THEN due.run_at ELSE j.run_at END,
                 due_at = due.due_at, delayed_at = due.delayed_at,
-                worker = CASE WHEN action = 'lapse' THEN j.worker END,
-                claimed_at = CASE WHEN action = 'lapse' THEN j.claimed_at END,
-                leased_until = CASE WHEN action = 'lapse' THEN now - 1 END,
+                worker = NULL, claimed_at = NULL, leased_until = NULL,
+                lapses = greatest(j.lapses, (action = 'lapse')::int),
                 max_attempts = CASE WHEN action IN ('release', 'snooze', 'lapse')
                     THEN skein_add(j.max_attempts, 1) ELSE j.max_attempts END,
                 uncounted = j.uncounted + (action IN ('release', 'snooze', 'lapse'))::int,
                 errors = CASE
                     WHEN action = 'retry' AND reasons[n] <> '' AND j.attempts < j.max_attempts
-                    THEN skein_add_error(j.errors, j.attempts, now, reasons[n])
+                    THEN skein_add_error(j.errors, j.attempts - j.uncounted, now, reasons[n])
                     ELSE j.errors END,
                 progress = coalesce(progresses[n], j.progress),
                 progress_text = CASE WHEN progresses[n] IS NULL
@@ -157,7 +155,7 @@ BEGIN
             -- A subscript walks through an array of texts, so OFFSET has it evaluated only once.
             FROM (SELECT n, actions[n] AS action FROM unnest(accepted) AS n OFFSET 0) AS request
             CROSS JOIN LATERAL (SELECT CASE
-                WHEN action = 'release' THEN 0
+                WHEN action IN ('release', 'lapse') THEN 0
                 WHEN randoms[n] IS NULL THEN coalesce(delays[n], seconds[n])
                 ELSE randoms[n] * least(max_delays[n], delays[n] * power(2::float8, (
                     SELECT least(greatest(a.attempts - a.uncounted, 1), skein_max_doublings()) - 1

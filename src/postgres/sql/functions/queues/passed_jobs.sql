@@ -18,9 +18,9 @@ END $$;
 
 -- Records the first jobs that a claim has left pending before the position `stopped_at`, which is
 -- NULL if the claim has searched all `ranges`. A job that another claim is taking needs no record;
--- only that claim's lock conflicts with the one here.
+-- only that claim's lock conflicts with the one here. Nor does a crash suspect that it has skipped.
 CREATE OR REPLACE FUNCTION skein_record_passed_jobs(queue_name TEXT, ranges skein_ranges,
-    stopped_at BIGINT[], now BIGINT)
+    stopped_at BIGINT[], now BIGINT, skips_suspects BOOLEAN = false)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     max_jobs CONSTANT BIGINT := 32;
@@ -31,7 +31,9 @@ BEGIN
         WHEN first.expires_at <= now THEN false
         WHEN skein_is_passed_over(first.id, now + skein_poll_interval()) THEN false -- recorded lately
         ELSE EXISTS (SELECT FROM skein_jobs j
-            WHERE j.id = first.id AND (j.state = skein_pending()) IS TRUE FOR KEY SHARE SKIP LOCKED) END
+            WHERE j.id = first.id AND (j.state = skein_pending()) IS TRUE
+                AND NOT (skips_suspects AND skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker))
+            FOR KEY SHARE SKIP LOCKED) END
     LOOP
         PERFORM skein_wake('queue ' || queue_name); -- others may have skipped it because of that lock
         -- A job that nobody else has locked was committed only after the claim's search.

@@ -281,7 +281,8 @@ DECLARE
 BEGIN
     WITH overtaken AS (
         UPDATE skein_jobs j
-        SET state = skein_held(), worker = NULL, leased_until = NULL, claimed_at = NULL
+        SET state = skein_held(), worker = NULL, leased_until = NULL, claimed_at = NULL,
+            lapses = j.lapses + 1
         WHERE j.id = ANY (ARRAY(
             SELECT lapsed.id FROM skein_jobs lapsed
             WHERE lapsed.queue = queue_name AND lapsed.state = skein_pending()

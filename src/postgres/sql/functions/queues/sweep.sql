@@ -37,6 +37,7 @@ BEGIN
 
     WITH dead AS (
         UPDATE skein_jobs j SET state = skein_dead(), ended_at = now,
+            lapses = j.lapses + (j.worker IS NOT NULL)::int,
             last_error = CASE WHEN j.expires_at <= now THEN 'expired'
                 ELSE 'max attempts exceeded: its worker died, or lost its lease' END
         WHERE j.id = ANY (dead_ids) AND (j.state <> skein_processing()
@@ -62,7 +63,8 @@ DECLARE
         skein_dead_letter_expired(queue_name, skein_min_bigint(), skein_now(clock), max_jobs);
 BEGIN
     RETURN QUERY
-    SELECT j.id, CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts END, j.last_error = 'expired'
+    SELECT j.id, CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts - j.uncounted END,
+        j.last_error = 'expired'
     FROM skein_jobs j WHERE j.id = ANY (dead_ids) ORDER BY j.id;
 END $$;
 
@@ -87,7 +89,8 @@ BEGIN
                 THEN skein_to_seconds(j.due_at) ELSE j.run_at END,
             due_at = NULL, delayed_at = NULL,
             -- A lapsed job keeps its worker, except in a paused queue, which holds it like any job.
-            worker = CASE WHEN NOT is_paused THEN j.worker END
+            worker = CASE WHEN NOT is_paused THEN j.worker END,
+            lapses = j.lapses + (is_paused AND j.worker IS NOT NULL)::int
         WHERE j.id = ANY (ARRAY(
             SELECT due.id FROM (
                 SELECT s.id FROM skein_jobs s

@@ -5,17 +5,34 @@
 
 DROP FUNCTION IF EXISTS skein_harel_choose(BIGINT, BIGINT, TEXT[], BOOLEAN, DOUBLE PRECISION);
 
+DROP FUNCTION IF EXISTS
+    skein_harel_choose(BIGINT, BIGINT, TEXT[], BOOLEAN, DOUBLE PRECISION, BIGINT[], BOOLEAN),
+    skein_harel_claim(BIGINT, TEXT[], BOOLEAN, DOUBLE PRECISION, TEXT[], DOUBLE PRECISION[], BOOLEAN[]);
+
 CREATE OR REPLACE FUNCTION skein_harel_has_message(name TEXT) RETURNS BOOLEAN
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN EXISTS (SELECT FROM harel_transport_messages m WHERE m.group_id = name);
 END $$;
 
+-- Whether a group whose lease or delay has ended begins with a crash suspect; see
+-- `core::is_suspect_message`.
+CREATE OR REPLACE FUNCTION skein_harel_is_suspect(name TEXT, holder TEXT, max_attempts BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    IF max_attempts = 0 OR holder = '__parked__' THEN
+        RETURN false;
+    END IF;
+    RETURN ((SELECT m.attempts FROM harel_transport_messages m WHERE m.group_id BETWEEN name AND name
+        ORDER BY m.group_id, m.seq LIMIT 1) = max_attempts - 1) IS TRUE;
+END $$;
+
 -- Locks and returns candidates for a claim: free groups, and groups whose lease or delay has ended.
 -- It skips locked rows, so it never waits for another transaction. With `needs_message`, it also
--- skips empty groups.
+-- skips empty groups. It returns one crash suspect if `may_take_suspect` is set, and otherwise none.
 CREATE OR REPLACE FUNCTION skein_harel_choose(most BIGINT, min_priority BIGINT, routing_keys TEXT[],
-    or_without_key BOOLEAN, moment DOUBLE PRECISION, starts BIGINT[], needs_message BOOLEAN)
+    or_without_key BOOLEAN, moment DOUBLE PRECISION, starts BIGINT[], needs_message BOOLEAN,
+    max_attempts BIGINT = 0, may_take_suspect BOOLEAN = false)
 RETURNS TABLE (place TID, group_id TEXT, turn BIGINT, had_lapsed BOOLEAN)
 LANGUAGE plpgsql AS $$
 DECLARE
@@ -67,14 +84,22 @@ BEGIN
     -- sorted: 256 more than are needed, as on SQLite.
     RETURN QUERY
     WITH lapsed AS (
-        SELECT g.ctid AS tid, g.turn FROM harel_transport_groups g
+        SELECT g.ctid AS tid, g.turn,
+            max_attempts > 0 AND skein_harel_is_suspect(g.group_id, g.locked_by, max_attempts) AS is_suspect
+        FROM harel_transport_groups g
         WHERE g.locked_by IS NOT NULL AND g.lock_expiry < moment AND g.priority >= min_priority
             AND g.lock_expiry >= starts[skein_blocked_level() + 1] AND (NOT needs_message OR skein_harel_has_message(g.group_id))
             AND (routing_keys IS NULL OR g.routing_key = ANY (routing_keys)
                 OR or_without_key AND g.routing_key IS NULL)
+            AND (max_attempts = 0 OR may_take_suspect
+                OR NOT skein_harel_is_suspect(g.group_id, g.locked_by, max_attempts))
         ORDER BY g.lock_expiry LIMIT most + 256
+    ), allowed AS (
+        SELECT * FROM lapsed l WHERE NOT l.is_suspect
+        UNION ALL
+        (SELECT * FROM lapsed l WHERE l.is_suspect ORDER BY l.turn LIMIT 1)
     )
-    SELECT f.* FROM (SELECT * FROM lapsed l ORDER BY l.turn) AS l CROSS JOIN LATERAL (
+    SELECT f.* FROM (SELECT * FROM allowed l ORDER BY l.turn) AS l CROSS JOIN LATERAL (
         SELECT g.ctid, g.group_id, g.turn, g.locked_by <> '__parked__' FROM harel_transport_groups g
         -- Another claim may just have taken it. IS TRUE keeps the planner from the index of leases.
         WHERE g.ctid = l.tid AND (g.locked_by IS NOT NULL AND g.lock_expiry < moment) IS TRUE
@@ -117,7 +142,7 @@ END $$;
 -- and reports `skein_unfinished_pause()` if there may be more.
 CREATE OR REPLACE FUNCTION skein_harel_claim(min_priority BIGINT, routing_keys TEXT[],
     or_without_key BOOLEAN, moment DOUBLE PRECISION, tokens TEXT[], lengths DOUBLE PRECISION[],
-    are_counted BOOLEAN[])
+    are_counted BOOLEAN[], max_attempts BIGINT = 0, may_take_suspect BOOLEAN = false)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, seq BIGINT, group_id TEXT, event TEXT,
     lease_end DOUBLE PRECISION, had_lapsed BOOLEAN, headers TEXT, attempts BIGINT)
 LANGUAGE plpgsql AS $$
@@ -155,7 +180,8 @@ BEGIN
             SELECT array_agg(c.place), array_agg(c.group_id), array_agg(c.had_lapsed)
             INTO tids, names, lapses
             FROM (SELECT * FROM skein_harel_choose(most, min_priority, routing_keys,
-                or_without_key, moment, starts, needs_message) ORDER BY turn LIMIT most) AS c;
+                or_without_key, moment, starts, needs_message, max_attempts, may_take_suspect)
+                ORDER BY turn LIMIT most) AS c;
         END IF;
         EXIT WHEN names IS NULL;
         PERFORM skein_harel_follow_clock(moment);
@@ -188,6 +214,7 @@ BEGIN
         GET DIAGNOSTICS claimed_now = ROW_COUNT;
 
         claimed := claimed + claimed_now;
+        may_take_suspect := may_take_suspect AND true <> ALL (lapses);
         EXIT WHEN claimed_now = cardinality(names) OR is_unfinished;
         -- Some groups had no messages. Remove them, and choose again. Those that a publisher has
         -- locked are still in their places afterwards; if there are only such groups, skip them.

@@ -3,6 +3,9 @@
 -- How many of a job's leases have lapsed since it last got its attempts anew.
 ALTER TABLE skein_jobs ADD COLUMN IF NOT EXISTS lapses BIGINT NOT NULL DEFAULT 0;
 
+-- It has a new parameter.
+DROP FUNCTION IF EXISTS skein_record_passed_jobs(TEXT, skein_ranges, BIGINT[], BIGINT);
+
 -- The turn of a pending job that its key has held; see functions/queues/turns.sql.
 ALTER TABLE skein_jobs ADD COLUMN IF NOT EXISTS released_at BIGINT,
     ADD COLUMN IF NOT EXISTS release_number BIGINT;

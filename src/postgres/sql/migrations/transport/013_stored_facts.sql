@@ -1,6 +1,7 @@
 -- compatible: the functions of 0.3 keep their parameters and results.
 --
 -- `skein_harel_finish` has the new verb `shelve`.
+-- `skein_harel_claim` can skip crash suspects.
 
 -- About the time of the last claim; see functions/transport/wrong_clock.sql. It has one row.
 CREATE TABLE IF NOT EXISTS skein_harel_clock (

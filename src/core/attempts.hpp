@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstdint>
+#include <limits>
+
+// The attempts of a job, as they are stored and as users see them.
+//
+// The stored `attempts` counts claims. It is part of the fence, so it never falls. A claim that
+// must not count raises the stored `max_attempts` instead, which programs that know only these two
+// columns understand. Their difference is always the number of attempts that are left.
+
+namespace skein::core {
+
+/// What has become of the earlier claims of a job.
+struct attempt_history {
+    /// The claims that do not count as attempts: those that were given back, and all those before
+    /// a redrive or a new payload.
+    std::int64_t uncounted = 0;
+    std::int64_t lapses = 0; ///< the attempts whose lease has lapsed
+
+    /// Converts the stored `attempts`.
+    [[nodiscard]] constexpr std::int64_t attempts_of(std::int64_t claims) const noexcept
+    {
+        return claims - uncounted;
+    }
+
+    /// Converts the stored `max_attempts`. The largest value cannot have been raised.
+    [[nodiscard]] constexpr std::int64_t max_attempts_of(std::int64_t max_claims) const noexcept
+    {
+        const bool is_largest = max_claims == std::numeric_limits<std::int64_t>::max();
+        return is_largest || max_claims < uncounted ? max_claims : max_claims - uncounted;
+    }
+};
+
+/// Whether a job may have crashed a worker, and one more crash would make it a dead letter.
+[[nodiscard]] constexpr bool is_crash_suspect(std::int64_t attempt, std::int64_t max_attempts,
+                                              std::int64_t lapses) noexcept
+{
+    return lapses > 0 && attempt >= max_attempts;
+}
+
+/// What a claim does with crash suspects; see `runtime::suspect_gate`.
+enum class suspect_rule {
+    take_all, ///< they are jobs like any other
+    take_one, ///< the claim ends with the first one
+    skip,
+};
+
+} // namespace skein::core

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "postgres/engine/op.hpp"
+#include "runtime/engine.hpp"
+#include "runtime/suspect_gate.hpp"
+
+#include <memory>
+#include <span>
+#include <utility>
+
+namespace skein::postgres {
+
+/// A claim of jobs or of messages. The server leases what it finds before the client sees it, so a
+/// worker's claim holds the pass of `runtime::suspect_gate` for as long as its call is under way.
+class claim_waiter : public waiter {
+public:
+    using waiter::waiter;
+
+protected:
+    /// Returns whether the call for `waiters`, of which this is the first, may take a crash
+    /// suspect. They share the pass, because any of them may get that suspect.
+    [[nodiscard]] bool reserve_pass(runtime::engine& database,
+                                    std::span<const std::shared_ptr<waiter>> waiters) const
+    {
+        // A call that is repeated keeps the pass that it has.
+        const runtime::suspect_gate::pass pass =
+            pass_ ? pass_ : database.suspects().try_reserve(wait_key(), database.steady_now());
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            const auto& claim = static_cast<const claim_waiter&>(*member);
+            claim.pass_ = pass;
+            claim.skips_suspects_ = pass == nullptr;
+        }
+        return pass != nullptr;
+    }
+
+    /// Call it for each result. Only the lease of a suspect keeps the pass.
+    [[nodiscard]] runtime::suspect_gate::pass take_pass() noexcept { return std::move(pass_); }
+
+    /// Whether its last call was refused the pass.
+    [[nodiscard]] bool skips_suspects() const noexcept { return skips_suspects_; }
+
+private:
+    mutable runtime::suspect_gate::pass pass_;
+    mutable bool skips_suspects_ = false;
+};
+
+} // namespace skein::postgres
