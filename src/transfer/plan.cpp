@@ -168,6 +168,8 @@ void continue_ids(plan_builder& steps, std::string_view table, statement last)
 void add_jobs(plan_builder steps)
 {
     steps.copy("jobs", "_honker_live", source::jobs, target::jobs);
+    steps.copy("", "_skein_due_times", source::due_times, target::due_times,
+               installing(optional_triggers::due_times));
     steps.copy("dead_letters", "_honker_dead", source::dead_letters, target::dead_letters);
     steps.copy("", "_skein_message_letters", source::message_letters, target::message_letters);
     steps.copy("finished_jobs", "_skein_finished_jobs", source::finished_jobs,

@@ -29,7 +29,7 @@ tried job_claim::attempt(plain_engine& engine)
     for (const std::shared_ptr<const plain_queue>& source_queue : from_) {
         if (const auto next =
                 engine.jobs().next_change(source_queue->name(), source_queue->now())) {
-            engine.try_again_at(runtime::from_seconds(*next));
+            engine.try_again_at(runtime::from_exact_time(*next));
         }
     }
     if (wish_.has_heartbeats && !engine.suspects().is_open()) {

@@ -17,10 +17,10 @@ using core::saturating_add;
 
 namespace {
 
-void give_back(kept_job& held, std::int64_t delay, std::int64_t now)
+void give_back(kept_job& held, duration delay, clock::wall_time now)
 {
-    held.run_at = saturating_add(now, delay);
-    held.state = delay > 0 ? job_state::scheduled : job_state::pending;
+    held.set_due(
+        core::due_after_delay(core::length_of_seconds(delay.count()), runtime::to_exact_time(now)));
 }
 
 /// The claim does not count as an attempt.
@@ -88,7 +88,7 @@ retry_outcome kept_jobs::finish(kept_job& held, const backend::job_action& actio
         forget_attempt(held);
         break;
     case verb::snooze:
-        give_back(held, runtime::seconds_until(time, action.delay), now);
+        give_back(held, action.delay, time);
         forget_attempt(held);
         break;
     }
@@ -109,10 +109,7 @@ retry_outcome kept_jobs::retry(kept_job& held, const backend::job_action& action
         held.add_error(held.used_attempts(), now, action.error);
     }
     const std::int64_t failures = held.used_attempts();
-    give_back(held,
-              runtime::seconds_until(time, action.backoff ? action.backoff->after(failures)
-                                                          : action.delay),
-              now);
+    give_back(held, action.backoff ? action.backoff->after(failures) : action.delay, time);
     return retry_outcome::waiting;
 }
 
@@ -197,7 +194,7 @@ bool kept_jobs::change(std::string_view queue, std::int64_t id, const core::job_
     }
     job->priority = requested.priority.value_or(job->priority);
     if (requested.run_at || requested.delay) {
-        set_due(*job, requested.run_at, requested.delay, now);
+        job->set_due(core::due_of(requested.run_at, requested.delay, exact_now()));
     }
     return true;
 }
@@ -256,6 +253,7 @@ bool kept_jobs::redrive(std::string_view queue, std::int64_t id, std::int64_t no
     fresh.max_attempts = saturating_add(
         letter.attempts, std::max<std::int64_t>(letter.max_attempts - letter.history.uncounted, 1));
     fresh.created_at = letter.created_at;
+    fresh.requested_at = letter.created_at;
     fresh.headers = letter.headers;
     fresh.errors = letter.errors;
     fresh.checkpoint = letter.checkpoint;

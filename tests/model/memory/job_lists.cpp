@@ -124,7 +124,8 @@ backend::job_cursor kept_jobs::place_of(const kept_job& live) const
 
 job_state kept_jobs::shown_state(const kept_job& live, std::int64_t now) const
 {
-    const bool is_due = live.state == job_state::scheduled && live.run_at <= now && !is_held(live);
+    const bool is_due =
+        live.state == job_state::scheduled && live.due_time(exact_now()) <= now && !is_held(live);
     return is_due ? job_state::pending : place_of(live).state;
 }
 
@@ -135,6 +136,7 @@ job_info kept_jobs::shown_live(const kept_job& job, std::int64_t now) const
     info.cursor = place.text();
     info.state = shown_state(job, now);
     info.is_held = is_held(job);
+    info.run_at = runtime::from_exact_time(job.due_time(exact_now()));
     if (job.expires_at) {
         info.expires_at = from_seconds(*job.expires_at);
     }
@@ -254,8 +256,10 @@ std::optional<job_progress> kept_jobs::progress(std::int64_t id) const
 queue_counts kept_jobs::counts(std::string_view queue, std::int64_t now) const
 {
     const auto is_here = [&](const auto& entry) { return entry.second.queue == queue; };
-    const auto keep_earlier = [](std::optional<clock::wall_time>& first, std::int64_t timestamp) {
-        first = std::min(from_seconds(timestamp), first.value_or(clock::wall_time::max()));
+    const auto keep_earlier = [](std::optional<clock::wall_time>& first,
+                                 core::exact_time timestamp) {
+        first =
+            std::min(runtime::from_exact_time(timestamp), first.value_or(clock::wall_time::max()));
     };
     queue_counts counts;
     counts.finished = static_cast<std::size_t>(std::ranges::count_if(finished_, is_here));
@@ -270,13 +274,13 @@ queue_counts kept_jobs::counts(std::string_view queue, std::int64_t now) const
             counts.lapsed += job.is_leased(now) ? 0 : 1;
         } else if (state == job_state::pending) {
             ++counts.pending;
-            keep_earlier(counts.oldest_ready, job.run_at);
+            keep_earlier(counts.oldest_ready, job.due_time(exact_now()));
         } else if (is_held(job)) {
             ++counts.scheduled;
             ++counts.held;
         } else {
             ++counts.scheduled;
-            keep_earlier(counts.next_due, job.run_at);
+            keep_earlier(counts.next_due, job.due_time(exact_now()));
         }
     }
     return counts;

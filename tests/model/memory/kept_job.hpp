@@ -32,6 +32,10 @@ struct kept_job {
     std::int64_t created_at = 0;
     std::optional<std::int64_t> expires_at = {};
 
+    // While it is scheduled; see `core::job_due`.
+    std::optional<core::exact_time> scheduled_for = {};
+    std::optional<core::exact_time> delayed_at = {};
+
     // While it is processing.
     std::string worker = {};
     std::int64_t claimed_at = 0;
@@ -42,6 +46,7 @@ struct kept_job {
 
     std::optional<std::string> unique_key = {};
     bool is_unique_while_running = false;
+    core::exact_time requested_at = {}; ///< its longest wait counts from then
     std::optional<kept_limit> limit = {};
 
     std::optional<std::string> headers = {}; ///< as the port stores them
@@ -71,6 +76,20 @@ struct kept_job {
             state = job_state::pending;
             ++history.lapses;
         }
+    }
+
+    void set_due(const core::job_due& due)
+    {
+        run_at = due.run_at;
+        scheduled_for = due.scheduled_for;
+        delayed_at = due.delayed_at;
+        state = scheduled_for ? job_state::scheduled : job_state::pending;
+    }
+    /// Exact until it has come, and rounded down afterwards.
+    [[nodiscard]] core::exact_time due_time(core::exact_time now) const
+    {
+        const core::exact_time due = scheduled_for.value_or(run_at);
+        return due > now ? due : due.second;
     }
 
     /// Whether it can still be claimed, now or later.

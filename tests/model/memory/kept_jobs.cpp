@@ -21,11 +21,30 @@ kept_job& kept_jobs::add(kept_job fresh)
     return live_.emplace(fresh.id, std::move(fresh)).first->second;
 }
 
-void kept_jobs::set_due(kept_job& job, const std::optional<std::int64_t>& run_at,
-                        const std::optional<std::int64_t>& delay, std::int64_t now) const
+void kept_jobs::set_requested_due(kept_job& job, const backend::job_request& request) const
 {
-    job.run_at = delay ? saturating_add(now, *delay) : run_at.value_or(now);
-    job.state = job.run_at > now ? job_state::scheduled : job_state::pending;
+    const core::exact_time now = exact_now();
+    core::job_due due = core::due_of(request.job.run_at, request.job.delay, now);
+    if (const auto& unique = request.plain_keys.unique; unique && unique->max_wait) {
+        if (core::is_misdated(job.requested_at, now)) {
+            job.requested_at = now;
+        }
+        due = core::no_later_than(due, core::time_after(job.requested_at, *unique->max_wait), now);
+    }
+    job.set_due(due);
+}
+
+/// Makes a job pending if its time has come. A delay from before the clock was set begins again.
+void kept_jobs::apply_clock(kept_job& scheduled) const
+{
+    const core::exact_time now = exact_now();
+    const core::exact_time due = scheduled.scheduled_for.value_or(scheduled.run_at);
+    if (scheduled.delayed_at && core::is_misdated(*scheduled.delayed_at, now)) {
+        scheduled.set_due(
+            core::due_after_delay(core::length_between(*scheduled.delayed_at, due), now));
+    } else if (due <= now && !is_paused(scheduled.queue)) {
+        scheduled.set_due({.run_at = due.second});
+    }
 }
 
 enqueued_job kept_jobs::enqueue(const backend::job_request& request, std::int64_t now)
@@ -45,7 +64,8 @@ enqueued_job kept_jobs::enqueue(const backend::job_request& request, std::int64_
     fresh.created_at = now;
     fresh.expires_at = core::expiry_of(request.job, now);
     fresh.headers = request.headers;
-    set_due(fresh, request.job.run_at, request.job.delay, now);
+    fresh.requested_at = keys.unique && keys.unique->max_wait ? exact_now() : now;
+    set_requested_due(fresh, request);
     kept_job& job = add(std::move(fresh));
     if (keys.unique) {
         job.unique_key = keys.unique->key;
@@ -94,15 +114,13 @@ enqueued_job kept_jobs::change_holder(std::int64_t id, const backend::job_reques
         conflict_rule == on_conflict::replace_and_move) {
         different.payload = request.job.payload;
     }
-    if (conflict_rule == on_conflict::move_due_time ||
-        conflict_rule == on_conflict::replace_and_move) {
-        different.delay = request.job.delay;
-        different.run_at = request.job.run_at.value_or(now);
-    }
     if (conflict_rule == on_conflict::skip || !change(request.job.queue, id, different, now)) {
         return {.id = id, .outcome = enqueue_outcome::skipped};
     }
     kept_job& holder = live_.at(id);
+    if (core::moves_due_time(conflict_rule)) {
+        set_requested_due(holder, request);
+    }
     holder.expires_at = core::expiry_of(request.job, now); // the job now stands for this request
     if (different.payload) {
         holder.headers = request.headers;
@@ -193,9 +211,11 @@ bool kept_jobs::keep_house(std::string_view queue, std::int64_t now)
             continue;
         }
         const bool is_paused = this->is_paused(job.queue);
-        const bool is_due = job.state == job_state::scheduled && job.run_at <= now && !is_paused;
+        if (job.state == job_state::scheduled) {
+            apply_clock(job);
+        }
         const bool has_lapsed = job.state == job_state::processing && !job.is_leased(now);
-        if (is_due || (has_lapsed && is_paused)) {
+        if (has_lapsed && is_paused) {
             job.end_lapsed_lease();
             job.state = job_state::pending;
         }
@@ -263,11 +283,12 @@ std::optional<core::claimed_job> kept_jobs::claim(std::string_view queue, const 
     return claimed;
 }
 
-std::optional<std::int64_t> kept_jobs::next_change(std::string_view queue, std::int64_t now) const
+std::optional<core::exact_time> kept_jobs::next_change(std::string_view queue,
+                                                       std::int64_t now) const
 {
-    std::optional<std::int64_t> next;
-    const auto consider = [&](std::int64_t timestamp) {
-        if (timestamp > now && (!next || timestamp < *next)) {
+    std::optional<core::exact_time> next;
+    const auto consider = [&](core::exact_time timestamp) {
+        if (timestamp > exact_now() && (!next || timestamp < *next)) {
             next = timestamp;
         }
     };
@@ -278,7 +299,7 @@ std::optional<std::int64_t> kept_jobs::next_change(std::string_view queue, std::
         if (job.state == job_state::processing) {
             consider(saturating_add(job.leased_until, 1));
         } else if (!is_held(job)) {
-            consider(job.run_at);
+            consider(job.due_time(exact_now()));
         }
         if (job.expires_at) {
             consider(*job.expires_at);
@@ -287,11 +308,11 @@ std::optional<std::int64_t> kept_jobs::next_change(std::string_view queue, std::
     return next;
 }
 
-std::optional<std::int64_t> kept_jobs::next_due(std::string_view queue, std::int64_t now) const
+std::optional<core::exact_time> kept_jobs::next_due(std::string_view queue, std::int64_t now) const
 {
-    std::optional<std::int64_t> next;
-    const auto consider = [&](std::int64_t timestamp) {
-        next = std::max(now, std::min(timestamp, next.value_or(timestamp)));
+    std::optional<core::exact_time> next;
+    const auto consider = [&](core::exact_time timestamp) {
+        next = std::max(core::exact_time(now), std::min(timestamp, next.value_or(timestamp)));
     };
     bool has_held = false;
     bool has_over = false;
@@ -303,11 +324,13 @@ std::optional<std::int64_t> kept_jobs::next_due(std::string_view queue, std::int
         has_over = has_over || job.is_over(now);
         if (!is_held(job) && job.is_wanted(now)) {
             consider(job.state == job_state::processing ? saturating_add(job.leased_until, 1)
-                                                        : job.run_at);
+                     : job.state == job_state::pending  ? now
+                                                        : job.due_time(exact_now()));
         }
     }
     // When a job ends, a held one may become claimable.
-    const std::optional<std::int64_t> end = has_over ? now : next_change(queue, now);
+    const std::optional<core::exact_time> end =
+        has_over ? core::exact_time(now) : next_change(queue, now);
     if (has_held && end) {
         consider(*end);
     }

@@ -46,11 +46,11 @@ public:
     [[nodiscard]] bool stops_prefetch(std::string_view queue, std::int64_t now,
                                       bool skips_suspects);
     /// When time alone next changes what can be claimed.
-    [[nodiscard]] std::optional<std::int64_t> next_change(std::string_view queue,
-                                                          std::int64_t now) const;
+    [[nodiscard]] std::optional<core::exact_time> next_change(std::string_view queue,
+                                                              std::int64_t now) const;
     /// When a claim can next succeed if nothing else happens.
-    [[nodiscard]] std::optional<std::int64_t> next_due(std::string_view queue,
-                                                       std::int64_t now) const;
+    [[nodiscard]] std::optional<core::exact_time> next_due(std::string_view queue,
+                                                           std::int64_t now) const;
 
     /// The job, if the fence still holds; else null.
     [[nodiscard]] kept_job* find_held(const core::job_fence& fence);
@@ -124,8 +124,12 @@ private:
 
     [[nodiscard]] kept_job* find_live(std::string_view queue, std::int64_t id);
     kept_job& add(kept_job fresh);
-    void set_due(kept_job& job, const std::optional<std::int64_t>& run_at,
-                 const std::optional<std::int64_t>& delay, std::int64_t now) const;
+    [[nodiscard]] core::exact_time exact_now() const
+    {
+        return runtime::to_exact_time(owner_.wall_now());
+    }
+    void set_requested_due(kept_job& job, const backend::job_request& request) const;
+    void apply_clock(kept_job& scheduled) const;
     void dead_letter(kept_job& live, std::string_view error, std::int64_t now);
     retry_outcome retry(kept_job& held, const backend::job_action& action, clock::wall_time time);
 

@@ -123,8 +123,8 @@ runtime::request<bool> plain_queue::is_paused() const
 runtime::request<std::optional<clock::wall_time>> plain_queue::next_due() const
 {
     return make_step([of = self()] {
-        const std::optional<std::int64_t> next = of->jobs().next_due(of->name(), of->now());
-        return next ? std::optional(runtime::from_seconds(*next)) : std::nullopt;
+        const auto next = of->jobs().next_due(of->name(), of->now());
+        return next ? std::optional(runtime::from_exact_time(*next)) : std::nullopt;
     });
 }
 
@@ -147,9 +147,7 @@ backend::bulk_operation plain_queue::cancel_many(core::job_filter filter) const
 runtime::request<bool> plain_queue::change(std::int64_t id, core::job_change requested) const
 {
     return make_step([of = self(), id, different = std::move(requested)] {
-        const clock::wall_time now = of->engine()->wall_now();
-        return of->jobs().change(of->name(), id, backend::counted_from(different, now),
-                                 runtime::to_seconds(now));
+        return of->jobs().change(of->name(), id, different, of->now());
     });
 }
 
@@ -159,11 +157,7 @@ backend::bulk_operation plain_queue::change_many(core::job_filter filter,
     return all_at_once([of = self(), chosen = std::move(filter), different = std::move(requested)] {
         std::size_t count = 0;
         for (const std::int64_t id : of->jobs().select(of->name(), chosen, of->now())) {
-            const clock::wall_time now = of->engine()->wall_now();
-            count += of->jobs().change(of->name(), id, backend::counted_from(different, now),
-                                       runtime::to_seconds(now))
-                         ? 1U
-                         : 0U;
+            count += of->jobs().change(of->name(), id, different, of->now()) ? 1U : 0U;
         }
         return count;
     });

@@ -12,6 +12,15 @@ SELECT id, queue, payload,
     priority, run_at, worker, leased_until, attempts, max_attempts, created_at, expires_at, claimed_at
 FROM skein_shown_jobs WHERE state < skein_finished() ORDER BY id;
 
+-- text: due_times
+-- The exact times of scheduled jobs, and the jobs that a file would not know to be due.
+SELECT id, queue, run_at, CASE WHEN state = skein_scheduled() THEN due_at END,
+    CASE WHEN state = skein_scheduled() THEN delayed_at END
+FROM skein_jobs
+WHERE state < skein_finished()
+    AND CASE WHEN state = skein_scheduled() THEN due_at IS NOT NULL ELSE run_at > created_at END
+ORDER BY id;
+
 -- text: dead_letters
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
     created_at, ended_at
@@ -50,7 +59,7 @@ ORDER BY id;
 
 -- text: unique_keys
 -- The keys that a live job holds, or that have a period.
-SELECT k.key, k.queue, k.id,
+SELECT k.key, k.queue, k.id, k.requested_at,
     coalesce(j.is_unique_running, false)::int, k.ends_at
 FROM skein_job_keys k
 LEFT JOIN skein_jobs j ON j.id = k.id AND j.state < skein_finished() AND j.unique_key = k.key

@@ -15,7 +15,8 @@
 SELECT id, queue,
     CASE WHEN state = 'processing' THEN {{processing}}
         WHEN slot = :SLOT_BLOCKED THEN {{held}}
-        WHEN due_at > unixepoch() OR slot = :SLOT_NONE THEN {{scheduled}}
+        WHEN (due_at > unixepoch() AND NOT has_no_delay) OR exact_due_at IS NOT NULL
+            OR slot = :SLOT_NONE THEN {{scheduled}}
         ELSE {{pending}} END,
     payload, priority, {{due_at}}, attempts, max_attempts, {{created_at}}, {{expires_at}},
     worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key, while_running,
@@ -25,6 +26,11 @@ FROM (
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
             WHEN limited.place = :SLOT_BLOCKED OR limited.turn IS NOT NULL THEN limited.run_at
             ELSE coalesce(paused.run_at, live.run_at) END AS due_at,
+        iif(coalesce(paused.state, live.state) = 'scheduled', exact.due_at, NULL) AS exact_due_at,
+        iif(coalesce(paused.state, live.state) = 'scheduled', exact.delayed_at, NULL) AS delayed_at,
+        coalesce(paused.state, live.state) = 'pending'
+            AND (coalesce(paused.run_at, live.run_at) = live.created_at
+                OR (exact.id IS NOT NULL AND exact.due_at IS NULL)) AS has_no_delay,
         coalesce(latest.key, earlier.key) AS unique_key,
         coalesce(latest.while_running, 0) AS while_running,
         min(coalesce(uncounted.attempts, 0), max(live.attempts, 0)) AS uncounted,
@@ -32,6 +38,8 @@ FROM (
         notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text
     FROM _honker_live live
     LEFT JOIN _skein_paused_jobs paused ON paused.id = live.id
+    LEFT JOIN _skein_due_times exact
+        ON exact.id = live.id AND exact.run_at = coalesce(paused.run_at, live.run_at)
     LEFT JOIN _skein_limited_jobs limited ON limited.id = live.id
     LEFT JOIN _skein_unique_jobs latest ON latest.id = live.id
     LEFT JOIN _skein_earlier_unique_jobs earlier ON earlier.id = live.id
@@ -75,7 +83,7 @@ FROM _skein_removed_jobs WHERE outcome IS NOT NULL ORDER BY id;
 
 -- text: unique_keys
 -- The last column is when the server next checks whether the key is still in use.
-SELECT key, queue, id, ends_at, max(unixepoch() + 60, ifnull(ends_at, 0))
+SELECT key, queue, id, requested_at, ends_at, max(unixepoch() + 60, ifnull(ends_at, 0))
 FROM _skein_unique_jobs
 WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;

@@ -6,6 +6,10 @@ INSERT INTO _honker_live (id, queue, payload, state, priority, run_at, worker_id
 VALUES (:id, :queue, :payload, :state, :priority, :run_at, :worker_id, :claim_expires_at, :attempts,
     :max_attempts, :created_at, :expires_at, :claimed_at);
 
+-- text: due_times(id, queue, run_at, due_at, delayed_at)
+INSERT INTO _skein_due_times (id, queue, run_at, due_at, delayed_at)
+VALUES (:id, :queue, :run_at, :due_at, :delayed_at);
+
 -- text: dead_letters(id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at)
 INSERT INTO _honker_dead (id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
     created_at, died_at)
@@ -41,9 +45,9 @@ INSERT INTO _skein_job_lapses (job_id, lapses) VALUES (:id, :lapses);
 INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint)
 VALUES (:id, :headers, :errors, :progress, :progress_text, :checkpoint);
 
--- text: unique_keys(key, queue, id, while_running, ends_at)
-INSERT INTO _skein_unique_jobs (key, queue, id, while_running, ends_at)
-VALUES (:key, :queue, :id, :while_running, :ends_at);
+-- text: unique_keys(key, queue, id, requested_at, while_running, ends_at)
+INSERT INTO _skein_unique_jobs (key, queue, id, requested_at, while_running, ends_at)
+VALUES (:key, :queue, :id, :requested_at, :while_running, :ends_at);
 
 -- text: earlier_unique_jobs(id, queue, key)
 INSERT INTO _skein_earlier_unique_jobs (id, queue, key) VALUES (:id, :queue, :key);
