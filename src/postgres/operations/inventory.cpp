@@ -128,6 +128,24 @@ asio::awaitable<void> inspect_queues(shared_engine engine, inventory* contents)
     contents->last_job = co_await fetch_last_serial(engine, "skein_jobs", "id");
 }
 
+asio::awaitable<void> inspect_settings(shared_engine engine, inventory* contents)
+{
+    const bool has_settings = co_await fetch(engine, sql::inventory::has_settings);
+    if (!has_settings) {
+        co_return;
+    }
+    const auto configured = co_await fetch(engine, sql::inventory::configured_queues);
+    for (const auto& row : configured) {
+        queue_settings& settings = contents->configured_queues[row.queue];
+        settings.concurrency = row.concurrency;
+        settings.key_concurrency = row.key_concurrency;
+        if (row.permits) {
+            settings.rate = backend::public_pace({*row.permits, row.per, row.burst});
+        }
+        contents->queues.try_emplace(row.queue);
+    }
+}
+
 asio::awaitable<void> inspect_logs(shared_engine engine, inventory* contents)
 {
     const auto streams = co_await fetch(engine, sql::inventory::streams);
@@ -221,6 +239,7 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
     }
     if (contents.additions.contains("queues")) {
         co_await inspect_queues(engine, &contents);
+        co_await inspect_settings(engine, &contents);
     }
     if (contents.additions.contains("logs")) {
         co_await inspect_logs(engine, &contents);

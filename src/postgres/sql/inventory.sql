@@ -18,6 +18,14 @@ FROM pg_get_serial_sequence(:table_name::text, :column_name::text) AS s;
 -- name: paused_queues() -> many text
 SELECT queue FROM skein_paused_queues;
 
+-- name: has_settings() -> exists
+SELECT 1 WHERE to_regclass('skein_queue_settings') IS NOT NULL;
+
+-- name: configured_queues()
+--     -> many (queue: text, concurrency: int?, key_concurrency: int?, permits: int?, per: int, burst: int)
+SELECT queue, concurrency, key_concurrency, permits, per, burst FROM skein_queue_settings
+WHERE num_nonnulls(concurrency, key_concurrency, permits) > 0;
+
 -- name: streams() -> many (topic: text, first_offset: int, last_offset: int, consumers: int)
 -- Finds each topic with one index lookup.
 WITH RECURSIVE topics (topic) AS (

@@ -15,6 +15,7 @@
 #include "sqlite/sql/locks.hpp"
 #include "sqlite/sql/notifications.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
+#include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/sql/rate_limits.hpp"
 #include "sqlite/sql/schedule/read.hpp"
 #include "sqlite/sql/streams.hpp"
@@ -101,6 +102,10 @@ private:
         for (const std::string& name : sql::queue::held_jobs::list_paused(db)) {
             inventory_.queues.try_emplace(name);
             inventory_.paused_queues.insert(name);
+        }
+        for (const std::string& name : sql::queue::settings::list_configured_queues(db)) {
+            inventory_.queues.try_emplace(name);
+            inventory_.configured_queues[name] = read_queue_settings(db, name);
         }
     }
 

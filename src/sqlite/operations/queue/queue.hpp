@@ -131,4 +131,6 @@ count_queues(engine::file_engine& engine);
 /// The same inside a read operation.
 [[nodiscard]] std::map<std::string, queue_counts> count_queues(session& db, core::exact_time now);
 
+[[nodiscard]] queue_settings read_queue_settings(session& db, std::string_view queue);
+
 } // namespace skein::sqlite::operations

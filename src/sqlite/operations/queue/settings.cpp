@@ -30,6 +30,14 @@ key_settings public_key_settings(const store::stored_settings& stored)
 
 } // namespace
 
+queue_settings read_queue_settings(session& db, std::string_view queue)
+{
+    const store::stored_settings stored = store::find_queue_settings(db, queue);
+    return {.concurrency = stored.concurrency,
+            .key_concurrency = stored.key_concurrency,
+            .rate = public_rate(stored.rate)};
+}
+
 runtime::request<bool> file_queue::configure(queue_settings settings) const
 {
     const store::stored_settings stored{.concurrency = settings.concurrency,
@@ -56,10 +64,7 @@ runtime::request<bool> file_queue::configure_key(std::string key, key_settings s
 runtime::request<queue_settings> file_queue::find_settings() const
 {
     const auto read = [queue = self()](session& db, std::int64_t /*now*/) {
-        const store::stored_settings stored = store::find_queue_settings(db, queue->name());
-        return queue_settings{.concurrency = stored.concurrency,
-                              .key_concurrency = stored.key_concurrency,
-                              .rate = public_rate(stored.rate)};
+        return read_queue_settings(db, queue->name());
     };
     return make_read_op(engine(), read);
 }

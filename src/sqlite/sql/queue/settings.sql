@@ -12,6 +12,10 @@
 SELECT concurrency, key_concurrency, permits, per, burst, arrival, next_key
 FROM _skein_queue_settings WHERE queue = :queue;
 
+-- name: list_configured_queues() -> many text
+SELECT queue FROM _skein_queue_settings
+WHERE coalesce(concurrency, key_concurrency, permits) IS NOT NULL;
+
 -- name: set_for_queue(queue: text, concurrency: int?, key_concurrency: int?, permits: int?,
 --     per: int?, burst: int?)
 INSERT INTO _skein_queue_settings (
