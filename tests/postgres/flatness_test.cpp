@@ -295,6 +295,31 @@ TEST_F(PostgresFlatness, OfJobsHoldsBesideThoseThatCannotBeClaimed)
     EXPECT_LT(growth(before, cost_of(job_claim)), slack);
 }
 
+TEST_F(PostgresFlatness, OfJobsHoldsBesideManyKeysWithHeldAndReleasedJobs)
+{
+    sync_wait(jobs_.configure(
+        {.concurrency = 1'000, .key_concurrency = 1, .rate = paced(1'000'000, 1s, 1'000)}));
+    std::int64_t priority = 0;
+    const auto add_keys = [&](int count) {
+        ++priority; // so that the first jobs of these keys pass
+        std::vector<new_job> added;
+        for (int index = 0; index != count; ++index) {
+            const std::string key = std::to_string(priority) + ' ' + std::to_string(index);
+            if (index % 10 == 0) {
+                sync_wait(jobs_.configure(key, {.rate = paced(1, 1h)}));
+            }
+            added.insert(added.end(), 3,
+                         new_job{"1", {.priority = priority, .concurrency = {.key = key}}});
+        }
+        sync_wait(jobs_.enqueue_many(added));
+        pass(jobs_, static_cast<std::size_t>(count));
+    };
+    add_keys(few / 10);
+    const claim_cost before = cost_of(job_claim);
+    add_keys(3 * few);
+    EXPECT_LT(growth(before, cost_of(job_claim)), slack);
+}
+
 TEST_F(PostgresFlatness, OfHeartbeatsHoldsBesideFinishedJobsThatAreKept)
 {
     enqueue(1);

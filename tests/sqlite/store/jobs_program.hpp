@@ -4,6 +4,7 @@
 #include "sqlite/c_api/session.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/settings.hpp"
 #include "support/plain_connection.hpp"
 
 #include <cstdint>
@@ -90,6 +91,9 @@ public:
                 std::int64_t now);
     bool release(const core::job_fence& fence, std::int64_t now);
     bool snooze(const core::job_fence& fence, std::int64_t delay, std::int64_t now);
+    bool configure(std::string_view queue, const stored_settings& settings, std::int64_t now);
+    bool configure(std::string_view queue, std::string_view key, const stored_settings& settings,
+                   std::int64_t now);
     bool pause(std::string_view queue);
     bool resume(std::string_view queue);
     std::int64_t move_slice(std::string_view queue, std::int64_t max_count);

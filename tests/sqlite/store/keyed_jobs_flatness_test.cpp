@@ -70,6 +70,19 @@ void fill_key(keyed_jobs_program& program, int count)
     add(program, count, of_queue, full);
 }
 
+/// Each key has had two jobs, of which the first has ended.
+void pass_a_job_of_each_key(keyed_jobs_program& program, int count)
+{
+    const job_keys limited{.limit = job_limit{"", 1}};
+    for (int iteration = 0; iteration < 2; ++iteration) {
+        add_with_own_keys(program, count, of_queue, limited);
+    }
+    add(program, 1, of_queue); // released jobs go behind it
+    for (const job_fence& fence : program.claim("q", "w", 30, count, now)) {
+        program.ack(fence, now);
+    }
+}
+
 const keyed_crowd keyed_crowds[] = {
     {"PausedElsewhere",
      [](keyed_jobs_program& program, int count) {
@@ -95,6 +108,17 @@ const keyed_crowd keyed_crowds[] = {
              add_with_own_keys(program, count, of_queue, limited);
          }
          program.claim("q", "holder", 100'000, count, now);
+     }},
+    {"AwaitingTheirTurns", pass_a_job_of_each_key},
+    {"HeldByTheRatesOfTheirKeys",
+     [](keyed_jobs_program& program, int count) {
+         program.configure(
+             "q", {.concurrency = 50'000, .key_concurrency = 1, .rate = pace{1, 1, 50'000}}, now);
+         for (int index = 0; index < count; ++index) {
+             program.configure("q", "crowd " + std::to_string(index),
+                               {.rate = pace{1, 3'600'000'000, 1}}, now);
+         }
+         pass_a_job_of_each_key(program, count);
      }},
     {"LimitedAndDelayed",
      [](keyed_jobs_program& program, int count) { add(program, count, delayed, full); }},
