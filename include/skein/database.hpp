@@ -228,7 +228,7 @@ public:
     /// Says in words why a job of any queue is not running, and what would change that. Only reads.
     ///
     /// Returns: at least one reason, also for an id that no job has had.
-    /// Cost: for a job that waits, that of `queue::counts`, and a step for each throttled job.
+    /// Cost: for a job that waits, that of `queue::counts`.
     [[nodiscard]] asio::awaitable<job_explanation> explain_job(std::int64_t id) const;
 
     /// Lists the workers of all processes, including idle ones, with the jobs that they hold. Only

@@ -142,6 +142,12 @@ public:
         return names;
     }
 
+    void list_limits(std::vector<rate_limit>& limits) const
+    {
+        std::apply([&](const auto&... entry) { (list_limits_of(entry.handler, limits), ...); },
+                   entries_);
+    }
+
     template <class Held>
     raw_handler<Held> into_raw() &&
     {

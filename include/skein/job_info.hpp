@@ -18,6 +18,25 @@ namespace skein::inline v0_3 {
 [[nodiscard]] SKEIN_EXPORT std::string to_string(job_state state);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(job_outcome outcome);
 
+/// What can keep a job from being claimed, apart from its due time.
+enum class hold_reason {
+    pause,           ///< its queue is paused
+    concurrency_key, ///< its key has no slot or no permit; see `enqueue_options::concurrency`
+    rate_limit,      ///< it waits for a permit; see `throttled`
+};
+
+/// Returns the name of the enumerator, such as "concurrency_key".
+[[nodiscard]] SKEIN_EXPORT std::string to_string(hold_reason reason);
+
+/// One reason for which a job is held.
+struct job_hold {
+    hold_reason reason = hold_reason::pause;
+    /// The concurrency key, or the name of the rate limit with its key. Empty for a pause.
+    std::string name = {};
+
+    friend bool operator==(const job_hold&, const job_hold&) = default;
+};
+
 /// Why an attempt failed.
 struct attempt_error {
     std::int64_t attempt = 0; ///< counted from 1
@@ -45,9 +64,10 @@ struct job_info {
     std::int64_t priority = 0;
     /// When it is or was due. The time is exact until the job is due, and rounded down afterwards.
     clock::wall_time run_at;
-    /// Whether something prevents its claim: its queue is paused, or too many jobs of its key run
-    /// (see `enqueue_options::concurrency`).
+    /// Whether something other than its due time prevents its claim.
     bool is_held = false;
+    /// Why it is held, in the order of `hold_reason`. A job of a paused queue may have two reasons.
+    std::vector<job_hold> holds;
 
     /// The current or lapsed claim: the worker, and the last second in which the lease holds.
     std::optional<std::string> worker;

@@ -18,6 +18,7 @@ public:
     explicit moved_handler(Handler&& handler) : handler_(std::move(handler)) {}
 
     [[nodiscard]] std::vector<std::string> kind_names() const { return kind_names_of(handler_); }
+    void list_limits(std::vector<rate_limit>& limits) const { list_limits_of(handler_, limits); }
 
     template <class Held>
     raw_handler<Held> into_raw() &&

@@ -76,6 +76,9 @@ struct job_event {
         std::int64_t attempt = 0;
         held_time held;
         duration delay{}; ///< until it can be claimed again
+        /// If `throttled` holds the job, the name of the limit with its key; the delay is then
+        /// unknown, and zero. Otherwise empty.
+        std::string_view rate_limit = {};
     };
 
     /// It became a dead letter because its worker said so.

@@ -21,7 +21,7 @@
 
 namespace skein::detail {
 
-/// Returns with a permit for this job or message, or throws `snooze` with the time until its turn.
+/// Returns with a permit for this job or message, or throws a `snooze` that makes it wait for one.
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<void>
 await_turn(const rate_limit& limit, const std::optional<std::string>& key, const job& held);
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<void>
@@ -123,6 +123,12 @@ public:
 
     [[nodiscard]] std::vector<std::string> kind_names() const { return kind_names_of(handler_); }
 
+    void list_limits(std::vector<rate_limit>& limits) const
+    {
+        limits.push_back(limit_);
+        list_limits_of(handler_, limits);
+    }
+
     template <class Held>
     raw_handler<Held> into_raw([[maybe_unused]] std::vector<start_gate<Held>> gates = {}) &&
     {
@@ -174,36 +180,39 @@ namespace skein::inline v0_3 {
 /// `handler`: whatever `run` takes. Each attempt needs a permit.
 /// Returns: a handler for `run`, `testing::drain`, `handlers` or `around`.
 ///
-/// **Waiting.** Each job is given a turn of its own, behind the other jobs of its key, and is
-/// snoozed until then. So it holds no slot, uses no attempt and no time limit, and delays no other
-/// key. Like every snooze, a wait raises both `job::attempt` and `job::max_attempts` by one. A
-/// message keeps its group waiting.
+/// For a rate that operators can change while workers run, see `queue::configure`.
 ///
-/// Since due times are whole seconds, a worker keeps the lease, but not the slot, for the last
-/// fraction of a second, of up to 1000 jobs. If it is killed, each of them loses an attempt. So a
-/// job in its **last attempt** is snoozed until the first second after its turn instead, and if no
-/// permit is free then, it waits in its slot for less than a second. No more last attempts than
-/// `concurrency` are ever at stake, as without a limit. Where several permits come in a second,
-/// such waits fill slots and delay other keys; allow those jobs more than one attempt.
+/// **Waiting.** A job without a permit is held in its queue, in the *waiting list* of its limit and
+/// key; see `job_info::holds`. So it has no lease and no slot, not even one of its concurrency key.
+/// It uses no attempt and no time limit, and delays no other key. The claims of workers release the
+/// jobs of a list as fast as the limit allows. Cancelled jobs leave no gaps.
 ///
-/// **The limit always holds**, because a job also takes a permit when its turn has come. One that
-/// finds none soon gets a new turn at the end, as most do after all workers were down. While
-/// workers keep up, a job is claimed twice, however long the backlog. Without a burst, each delay
-/// in taking a permit is lost, which lowers the rate and causes more claims. So give a burst to a
-/// limit of more than about ten a second: `paced(100, 1s, 10)`.
+/// **The limit always holds**, because a job that is released still has to take its permit. It
+/// waits in its slot for up to 50 ms, and otherwise returns to its place in the list. While workers
+/// keep up, a job is claimed twice, however long the backlog. Without a burst, each delay in taking
+/// a permit is lost, which lowers the rate. So give a burst to a limit of more than about ten a
+/// second: `paced(100, 1s, 10)`.
 ///
-/// **Turns** follow the order of claims: a later job with a higher priority does not overtake, nor
-/// does one that is made due early. The turns of cancelled jobs pass unused. Once no job of a key
-/// has run for twice the time between two permits (or windows) plus five seconds, its turns are
-/// forgotten: neither new jobs nor those that `queue::change` makes due wait behind them.
+/// **The order** of a list is that of the claims: a new job goes behind those that wait, whatever
+/// its priority. So does each further attempt, and a job that a stopping worker gives back. Each
+/// queue has lists of its own, which compete for the permits of a limit that they share.
+///
+/// **A new rate** applies as soon as a worker starts with it, also to the jobs that wait. While
+/// workers with the earlier rate still run, each rate has permits of its own, and those workers can
+/// slow a list down for up to 30 seconds at a time.
+///
+/// **A message** without a permit is parked with its group, and uses no attempt either. Groups that
+/// share a key take turns within each run, but a new message may overtake them. None is parked for
+/// more than a minute, so a group that waits longer is claimed once or twice a minute.
 ///
 /// **A plain function** takes its permit once it has a thread, so that a busy pool cannot bunch the
 /// calls. For that, `throttled` goes directly around `blocking`, whose executor should run no
 /// database. If it runs that of the jobs, the permit is taken before the wait for a thread.
 ///
-/// **Middleware** outside `throttled` sees each wait as a `snooze`; inside, it runs only with the
-/// permit. If one `throttled` is inside another, a job that waits for the inner permit wastes the
-/// outer one, so put the stricter limit outside.
+/// **Middleware** outside `throttled` sees each wait as a `snooze`, whose delay is only an
+/// estimate of the time until the next permit; rethrow it with `throw;`. Inside, middleware runs
+/// only with the permit. If one `throttled` is inside another, a job that waits for the inner
+/// permit wastes the outer one, so put the stricter limit outside.
 ///
 /// **Failures** of the limit's database are logged, and snooze the job for a second. Maintenance
 /// and `database::prune_rate_limits` remove the rows of idle keys.

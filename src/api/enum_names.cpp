@@ -22,6 +22,12 @@ std::string to_string(job_outcome outcome)
     return std::string(text::name_of(outcome));
 }
 
+std::string to_string(hold_reason reason)
+{
+    constexpr std::array<std::string_view, 3> names{"pause", "concurrency_key", "rate_limit"};
+    return std::string(names.at(static_cast<std::size_t>(reason)));
+}
+
 std::string to_string(enqueue_outcome outcome)
 {
     constexpr std::array<std::string_view, 3> names{"created", "changed", "skipped"};

@@ -109,9 +109,6 @@ public:
     /// Leaves out workers, totals, backlogs and overdue schedules, which api/inspection.cpp adds.
     [[nodiscard]] virtual asio::awaitable<inventory> inspect() const = 0;
     [[nodiscard]] virtual asio::awaitable<storage_check> check() const = 0;
-    /// Returns the name of a rate limit that has a row with this `core::ticket_label`.
-    [[nodiscard]] virtual runtime::request<std::optional<std::string>>
-    find_ticket(std::string label) const = 0;
 
     // Operations for maintenance. Times are in seconds.
 

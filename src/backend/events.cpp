@@ -32,6 +32,11 @@ std::string_view name_of(message_action::kind type) noexcept
     return "fail";
 }
 
+std::string_view awaited_limit(const job_action& action) noexcept
+{
+    return action.permit_wait ? std::string_view(action.permit_wait->list) : std::string_view();
+}
+
 const headers* headers_or_null(const headers& values) noexcept
 {
     return values.empty() ? nullptr : &values;
@@ -186,7 +191,8 @@ void emit_outcome(runtime::event_sink& sink, const reported_claim& claim, const 
         return emit_job(sink, job, job_event::failed{attempt, held, action.error});
     case job_action::kind::release:
     case job_action::kind::snooze:
-        return emit_job(sink, job, job_event::released{attempt, held, delay});
+        return emit_job(sink, job,
+                        job_event::released{attempt, held, delay, awaited_limit(action)});
     case job_action::kind::extend:
         return;
     }

@@ -2,6 +2,7 @@
 
 #include "backend/lease.hpp"
 #include "core/job.hpp"
+#include "core/waiting_list.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
@@ -10,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -109,6 +111,9 @@ struct job_action {
     /// `retry`: replaces `delay`. The engine applies it, because only the engine knows how often
     /// the job has failed.
     std::optional<retry_backoff> backoff = {};
+    /// `snooze`: replaces `delay`. The job is held in a waiting list: at its end, or at the place
+    /// that the job had if that list has released it for this claim.
+    std::shared_ptr<const core::permit_wait> permit_wait = {};
     /// `ack`: the result as JSON, and how many seconds to keep it. 0 keeps it until it is pruned.
     std::optional<std::string> result = {};
     std::int64_t result_ttl = 0;
@@ -124,6 +129,24 @@ struct job_action {
                                      : lease_stage::left;
     }
 };
+
+/// Returns `job_info::holds` for the facts that an engine has stored.
+[[nodiscard]] inline std::vector<job_hold> holds_of(bool is_paused,
+                                                    const std::optional<std::string>& key,
+                                                    const std::optional<std::string>& list)
+{
+    std::vector<job_hold> holds;
+    if (is_paused) {
+        holds.push_back({hold_reason::pause});
+    }
+    if (key) {
+        holds.push_back({hold_reason::concurrency_key, *key});
+    }
+    if (list) {
+        holds.push_back({hold_reason::rate_limit, *list});
+    }
+    return holds;
+}
 
 /// A position in a list of jobs. It stays valid whatever happens to the job at that position.
 struct job_cursor {

@@ -148,6 +148,14 @@ public:
     [[nodiscard]] virtual runtime::request<bool> save_checkpoint(std::shared_ptr<job_lease> lease,
                                                                  std::string state) const = 0;
 
+    // Waiting lists; see core/waiting_list.hpp. `finish` adds jobs to them, and claims serve them.
+
+    [[nodiscard]] virtual runtime::request<core::list_standing>
+    standing_at_list(std::string list, core::job_fence fence) const = 0;
+    /// Gives a rate to one slice of the lists of its limit that are slower, and makes them due. The
+    /// result says whether there may be more.
+    [[nodiscard]] virtual runtime::request<bool> speed_up_lists(core::list_rate rate) const = 0;
+
     // Reading.
 
     [[nodiscard]] virtual runtime::request<std::optional<job_info>> find(std::int64_t id) const = 0;

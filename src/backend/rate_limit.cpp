@@ -38,9 +38,4 @@ rate_limit::rate_limit(std::shared_ptr<runtime::engine> engine, rate_limit_setti
 {
 }
 
-std::string rate_limit::turn_tag(std::string_view label) const
-{
-    return "0/" + pace_text(settings_) + '/' + std::string(label);
-}
-
 } // namespace skein::backend

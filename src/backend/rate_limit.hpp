@@ -28,21 +28,6 @@ struct rate_limit_settings {
 [[nodiscard]] paced public_pace(const core::pace& pace);
 [[nodiscard]] core::pace stored_pace(const paced& rate);
 
-/// What `rate_limit::read_turn_times` has found, in epoch microseconds. A missing row is absent.
-struct turn_times {
-    std::int64_t now = 0;
-    std::optional<std::int64_t> ticket;
-    std::optional<std::int64_t> line;
-    std::optional<std::int64_t> lifeline;
-};
-
-/// Where a slot may begin, and its length, in microseconds. `earliest` is not after `latest`.
-struct slot_range {
-    std::int64_t earliest = 0;
-    std::int64_t latest = 0;
-    std::int64_t spacing = 0;
-};
-
 /// The object behind a `rate_limit` handle.
 class rate_limit : public std::enable_shared_from_this<rate_limit> {
 public:
@@ -84,31 +69,8 @@ public:
         return take({runtime::steady_time::duration::zero()});
     }
 
-    // The turns of throttled jobs; see worker/throttle.cpp. Each row has a label of digits and
-    // slashes, and a time in epoch microseconds. It is stored among the paced limits, so it is
-    // moved with them, and pruned once its time has passed.
-
-    /// Reads the rows with these labels from one snapshot.
-    [[nodiscard]] virtual runtime::request<turn_times>
-    read_turn_times(std::string_view ticket, std::string_view line,
-                    std::string_view lifeline) const = 0;
-
-    /// Sets a row, or removes it if `time` is absent. The result says whether it is set.
-    [[nodiscard]] virtual runtime::request<bool>
-    write_turn_time(std::string_view label, std::optional<std::int64_t> time) const = 0;
-
-    /// Books the slot that begins at the row's time, or at `slots.earliest` if that is later, and
-    /// sets the row to its end. The result is its beginning. If that would be after `slots.latest`,
-    /// it is absent and nothing is written.
-    [[nodiscard]] virtual runtime::request<std::optional<std::int64_t>>
-    book_slot(std::string_view label, slot_range slots) const = 0;
-
 protected:
     rate_limit(std::shared_ptr<runtime::engine> engine, rate_limit_settings settings);
-
-    /// What a row of turns has in its key where a paced limit has its pace. It begins with "0/",
-    /// which no pace does.
-    [[nodiscard]] std::string turn_tag(std::string_view label) const;
 
 private:
     const std::shared_ptr<runtime::engine> engine_;

@@ -122,6 +122,19 @@ template <std::integral Number = std::int64_t>
 }
 
 /// Returns the label of a finding's severity.
+/// Returns, for example: held by a pause and the rate limit hosts/a.org
+[[nodiscard]] inline std::string describe_holds(const job_info& job)
+{
+    constexpr std::array<std::string_view, 3> words{"a pause", "the key ", "the rate limit "};
+    std::string text = "held";
+    for (const job_hold& hold : job.holds) {
+        text += &hold == &job.holds.front() ? " by " : " and ";
+        text += words.at(static_cast<std::size_t>(hold.reason));
+        text += hold.name;
+    }
+    return text;
+}
+
 [[nodiscard]] inline std::string_view name_of(log_level level)
 {
     constexpr std::array<std::string_view, 3> names{"note", "warning", "error"};

@@ -81,6 +81,7 @@ void add_jobs(plan_builder steps)
     steps.copy("", "skein_job_limits", source::concurrency_limits, target::concurrency_limits);
     steps.copy("settings", "skein_queue_settings", source::queue_settings, target::queue_settings);
     steps.copy("settings", "skein_key_settings", source::key_settings, target::key_settings);
+    steps.copy("", "skein_waiting_lists", source::waiting_lists, target::waiting_lists);
     steps.copy("paused_queues", "skein_paused_queues", source::paused_queues,
                target::paused_queues);
     steps.finish(steps.bind(target::advance_column, "skein_jobs", "id"),
@@ -201,6 +202,15 @@ void add_settings(plan_builder steps)
     steps.copy("", "", source::queue_features, target::queue_features);
 }
 
+/// These jobs are held before the others, so that they get no slots.
+void add_waiting_lists(plan_builder steps)
+{
+    steps.copy("", "_skein_waiting_lists", source::waiting_lists, target::waiting_lists);
+    steps.copy("", "_skein_holds", source::holds, target::holds,
+               installing(optional_triggers::holds));
+    steps.copy("", "", source::waiting_jobs, target::waiting_jobs);
+}
+
 /// The file's triggers hold the jobs whose key is full or whose queue is paused.
 void add_held_jobs(plan_builder steps)
 {
@@ -267,6 +277,7 @@ plan plan_to_sqlite(const std::vector<std::string>& prefixes)
     to_sqlite::add_jobs(plan_builder(steps));
     to_sqlite::add_unique_keys(plan_builder(steps));
     to_sqlite::add_settings(plan_builder(steps));
+    to_sqlite::add_waiting_lists(plan_builder(steps));
     to_sqlite::add_held_jobs(plan_builder(steps));
     to_sqlite::add_events(plan_builder(steps));
     to_sqlite::add_schedules_and_limits(plan_builder(steps));

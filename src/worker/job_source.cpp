@@ -5,6 +5,7 @@
 #include "core/json.hpp"
 #include "runtime/time.hpp"
 #include "worker/kind_policy.hpp"
+#include "worker/throttle.hpp"
 
 #include <string>
 #include <utility>
@@ -116,6 +117,7 @@ backend::job_action job_source::action_for(const verdict& decision) const
     case verdict::kind::snooze:
         action.what = kind::snooze;
         action.delay = capped_delay(decision.delay);
+        action.permit_wait = decision.permit_wait;
         break;
     case verdict::kind::give_back:
         action.what = kind::release;
@@ -144,6 +146,17 @@ finish_request job_source::finish(const std::vector<ended_task>& ended,
                 }
                 return ends;
             }};
+}
+
+std::vector<throttled_queue> job_source::throttled_queues() const
+{
+    std::vector<throttled_queue> pairs;
+    for (const rate_limit& limit : handler_.limits) {
+        for (const backend::queue* const queue : source_->queues()) {
+            pairs.push_back({queue, list_rate_of(limit)});
+        }
+    }
+    return pairs;
 }
 
 void job_source::check_result(const std::string& result) const

@@ -67,6 +67,7 @@ public:
     std::int64_t count_refusal(const task& refused) override;
     finish_request finish(const std::vector<ended_task>& ended,
                           backend::lock_wait waiting) const override;
+    std::vector<throttled_queue> throttled_queues() const override;
     void check_result(const std::string& result) const override;
     void on_recorded(const task& ended, const verdict& decision, task_end end) override;
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "backend/transport.hpp"
+#include "worker/parking_plan.hpp"
 #include "worker/run_settings.hpp"
 #include "worker/task.hpp"
 
@@ -115,6 +116,10 @@ public:
     std::int64_t count_refusal(const task& refused) override;
     finish_request finish(const std::vector<ended_task>& ended,
                           backend::lock_wait waiting) const override;
+    duration delay_for(const core::permit_wait& wait, double random) override
+    {
+        return parking_.book(wait, engine()->steady_now().time_since_epoch(), random);
+    }
     void on_recorded(const task& ended, const verdict& decision, task_end end) override;
 
 private:
@@ -128,6 +133,7 @@ private:
     const backend::message_claim_request request_; ///< each claim sets its own `max_count`
     failure_counts failures_;
     failure_counts refusals_; ///< of messages whose kind the handler does not know
+    parking_plan parking_;
 };
 
 } // namespace skein::worker

@@ -1,6 +1,7 @@
 #include "worker/task.hpp"
 
 #include "runtime/errors.hpp"
+#include "worker/throttle.hpp"
 #include "worker/unknown_kinds.hpp"
 
 #include <nlohmann/json.hpp>
@@ -14,6 +15,9 @@ handled handled_failure(const std::exception_ptr& failure)
     handled outcome;
     try {
         std::rethrow_exception(failure);
+    } catch (const worker::no_permit& refusal) {
+        outcome.how = handled::way::snoozed;
+        outcome.permit_wait = refusal.wait;
     } catch (const snooze& request) {
         outcome.how = handled::way::snoozed;
         outcome.delay = request.delay();
@@ -106,6 +110,7 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
     case handled::way::kind_unknown:
         decision.type = verdict::kind::snooze;
         decision.delay = outcome.delay;
+        decision.permit_wait = std::move(outcome.permit_wait);
         return decision;
     case handled::way::failed_for_good:
         decision.type = verdict::kind::dead_letter;

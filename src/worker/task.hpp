@@ -4,6 +4,7 @@
 #include "backend/scheduler.hpp"
 #include "backend/worker_registry.hpp"
 #include "core/error.hpp"
+#include "core/waiting_list.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
@@ -25,6 +26,10 @@
 #include <utility>
 #include <vector>
 
+namespace skein::backend {
+class queue;
+} // namespace skein::backend
+
 namespace skein::worker {
 
 using detail::handled;
@@ -44,7 +49,8 @@ struct verdict {
     std::string reason; ///< the error, or why the result of a finished task is not stored
     std::optional<std::string> result;
     backoff retry_policy;
-    double random = 0; ///< the jitter; see `backoff::delay`
+    double random = 0;                                    ///< the jitter; see `backoff::delay`
+    std::shared_ptr<const core::permit_wait> permit_wait; ///< of a snooze by `throttled`
 
     /// Returns the delay of a retry after this many failures.
     [[nodiscard]] duration pause_after(std::int64_t failures) const noexcept
@@ -188,6 +194,12 @@ std::vector<std::shared_ptr<task>> make_tasks(std::vector<Claimed>& claimed, con
     return tasks;
 }
 
+/// A queue, and one of the limits under which its jobs are handled.
+struct throttled_queue {
+    const backend::queue* queue = nullptr;
+    core::list_rate rate;
+};
+
 /// Adapts queues or a transport, together with the user's handler, to a run. Used on the run's
 /// strand.
 class task_source {
@@ -225,6 +237,14 @@ public:
     /// Writes the verdicts in one transaction; see `backend::queue::finish`.
     [[nodiscard]] virtual finish_request finish(const std::vector<ended_task>& ended,
                                                 backend::lock_wait waiting) const = 0;
+
+    /// Returns each pair of a queue and a limit. The queues live as long as this source.
+    [[nodiscard]] virtual std::vector<throttled_queue> throttled_queues() const { return {}; }
+    /// Returns the delay of a task without a permit. A job has none, because it is held.
+    [[nodiscard]] virtual duration delay_for(const core::permit_wait& /*wait*/, double /*random*/)
+    {
+        return duration::zero();
+    }
 
     /// Throws if a handler's result cannot be stored.
     virtual void check_result(const std::string& /*result*/) const {}

@@ -26,6 +26,7 @@ void worker_run::start(std::unique_ptr<runtime::caller> caller)
         run->caller_ = std::move(caller);
         run->register_worker();
         run->listen_to_heartbeat();
+        run->list_pacer_.start();
         run->request_update();
     });
 }
@@ -211,6 +212,9 @@ verdict worker_run::decide_call(const task& claimed, handled& outcome, cancel_re
             outcome.result.reset();
         }
     }
+    if (outcome.permit_wait) {
+        outcome.delay = source->delay_for(*outcome.permit_wait, random());
+    }
     return decide(std::move(outcome), reason, settings.retry_policy, random());
 }
 
@@ -289,6 +293,9 @@ bool worker_run::may_launch()
 
 void worker_run::claim_more()
 {
+    if (settings.mode == run_mode::until_empty && !list_pacer_.is_idle()) {
+        return; // a higher rate may make jobs due
+    }
     // A server runs claims beside acks. If those are slower, their jobs must not pile up here.
     if (finisher_.unwritten() >= settings.concurrency + settings.prefetch) {
         return;
@@ -324,6 +331,7 @@ void worker_run::stop(runtime::steady_time at)
         stopped_at_ = at;
         is_stop_requested = true;
         intake_.stop();
+        list_pacer_.stop();
         handlers_.withdraw_queued();
         give_back_waiting_tasks();
         set_deadline(settings.deadlines.soft, &worker_run::cancel_handlers);

@@ -4,6 +4,7 @@
 #include "worker/finisher.hpp"
 #include "worker/heartbeat.hpp"
 #include "worker/intake.hpp"
+#include "worker/list_pacer.hpp"
 #include "worker/prefetch_buffer.hpp"
 #include "worker/reporter.hpp"
 #include "worker/run_context.hpp"
@@ -100,6 +101,7 @@ private:
         std::make_shared<heartbeat>(source->engine(), source->shortest_lease());
     std::shared_ptr<reporter> reporter_; ///< null unless the worker is registered
     intake intake_{*this};
+    list_pacer list_pacer_{*this};
     running_handlers handlers_{*this};
     prefetch_buffer prefetched_{*this};
     finisher finisher_{*this};

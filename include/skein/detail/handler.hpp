@@ -10,6 +10,7 @@
 #include <skein/job.hpp>
 #include <skein/message.hpp>
 #include <skein/payload.hpp>
+#include <skein/rate_limit.hpp>
 
 #include <concepts>
 #include <exception>
@@ -24,6 +25,10 @@
 #include <utility>
 #include <vector>
 
+namespace skein::core {
+struct permit_wait;
+} // namespace skein::core
+
 // How `run` calls handlers. Internal: to write a handler, see <skein/worker.hpp>.
 namespace skein::detail {
 
@@ -35,6 +40,8 @@ struct handled {
     std::string reason;                ///< why it failed, or why it has no result
     std::optional<std::string> result; ///< the JSON text of the returned value
     duration delay{0};                 ///< how long it is snoozed
+    /// What it waits for instead, if `throttled` has snoozed it.
+    std::shared_ptr<const core::permit_wait> permit_wait;
 };
 
 /// The outcome that a handler's exception stands for.
@@ -58,6 +65,7 @@ template <class Held>
 struct handler_function {
     std::function<asio::awaitable<handled>(Held&)> call; ///< throws nothing
     handler_kinds kinds;
+    std::vector<rate_limit> limits = {}; ///< of each `throttled` in it
 };
 
 /// The part of a payload that a handler gets; absent: all of it. A job's payload is not read before
@@ -74,7 +82,7 @@ using raw_handler = std::function<asio::awaitable<handled>(Held&, payload_part)>
 ///     using payload_type = …; // what the innermost handler takes
 ///
 /// and a constructor, so that g++ 12 destroys a temporary only once. Those that may contain
-/// `handlers` also have `kind_names()`; see `kind_names_of`.
+/// others also have `kind_names` and `list_limits`; see `kind_names_of` and `list_limits_of`.
 class composed_handler {};
 
 template <class Handler>
@@ -394,6 +402,15 @@ raw_handler<Held> make_raw(Handler handler)
     }
 }
 
+/// Appends the limit of each `throttled` in a handler.
+template <class Handler>
+void list_limits_of(const Handler& handler, std::vector<rate_limit>& limits)
+{
+    if constexpr (composed<Handler> && requires { handler.list_limits(limits); }) {
+        handler.list_limits(limits);
+    }
+}
+
 /// Converts the argument of `run`.
 template <class Held, class Argument>
 handler_function<Held> make_handler(Argument&& handler)
@@ -402,9 +419,11 @@ handler_function<Held> make_handler(Argument&& handler)
     using type = std::decay_t<Argument>;
     handler_kinds kinds = kinds_of_payload<typename payload_type_of<type>::type>();
     kinds.names = kind_names_of<type>(handler);
+    std::vector<rate_limit> limits;
+    list_limits_of(handler, limits);
     auto raw = make_raw<Held, type>(std::forward<Argument>(handler));
     return {[raw = std::move(raw)](Held& held) { return outcome_of(raw(held, std::nullopt)); },
-            std::move(kinds)};
+            std::move(kinds), std::move(limits)};
 }
 
 } // namespace skein::detail

@@ -84,7 +84,7 @@ namespace skein::testing {
 /// Failed jobs are due again after their pause: advance the clock (see `manual_clock`) and drain
 /// again. A handler that always snoozes its job for zero time is called forever.
 ///
-/// A `throttled` job without a permit is snoozed until a later second. `rate_limit::take` advances
+/// A `throttled` job without a permit is held, and counts as `snoozed`. `rate_limit::take` advances
 /// a `manual_clock` to its permit, so jobs that fall due meanwhile run, too. Nothing else moves
 /// that clock: a time limit does not pass, and a handler that waits for time, as in
 /// `results::wait_all_within(2s, ids)`, keeps the drain from ending. Let such a handler wait for

@@ -7,7 +7,6 @@
 #include "backend/worker_registry.hpp"
 #include "core/attempts.hpp"
 #include "core/error.hpp"
-#include "core/turns.hpp"
 #include "runtime/await.hpp"
 
 #include <skein/database.hpp>
@@ -30,7 +29,6 @@ struct job_surroundings {
     bool is_paused = false;
     core::job_standing standing;
     std::vector<job_info> key_holders;
-    std::optional<std::string> rate_limit; ///< at which it has a turn
 };
 
 std::string excerpt_of(const std::string& error)
@@ -141,12 +139,6 @@ reason_for_state(const job_info& job, const std::vector<worker_info>& workers, c
 job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
 {
     const std::string wait = format_duration(runtime::time_between(facts.now, job.run_at));
-    if (facts.rate_limit) {
-        return {reason_kind::rate_limited,
-                "it is rate limited by " + in_quotes(*facts.rate_limit) + ", and has its turn in " +
-                    wait,
-                "wait, or raise the limit"};
-    }
     std::string what = "it is not due for another " + wait;
     if (!job.errors.empty() && job.errors.back().attempt == job.attempts) {
         what += ", and " + attempt_of(job) + " has failed: " + excerpt_of(job.errors.back().text);
@@ -237,11 +229,14 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
     if (!is_due) {
         reasons.push_back(reason_for_delay(job, facts));
     }
-    // A pause holds a job too, so then only the holders show whether the key is full.
-    const bool is_blocked = job.is_held && (!facts.is_paused || std::ssize(facts.key_holders) >=
-                                                                    facts.standing.key_slots);
-    if (is_blocked && facts.standing.concurrency_key) {
-        reasons.push_back(reason_for_key(*facts.standing.concurrency_key, facts));
+    for (const job_hold& hold : job.holds) {
+        if (hold.reason == hold_reason::concurrency_key) {
+            reasons.push_back(reason_for_key(hold.name, facts));
+        } else if (hold.reason == hold_reason::rate_limit) {
+            reasons.push_back({reason_kind::rate_limited,
+                               "it waits for a permit of the rate limit " + in_quotes(hold.name),
+                               "wait, or start workers with a higher rate"});
+        }
     }
     if (facts.capacity.workers == 0) {
         reasons.push_back({reason_kind::no_worker, "no live worker is registered for " + queue,
@@ -252,7 +247,7 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
                            "no live worker of " + queue + " knows its kind " + excerpt_of(job.kind),
                            unknown_kind_advice});
     }
-    if (is_due && !facts.is_paused && !(is_blocked && facts.standing.concurrency_key)) {
+    if (is_due && !facts.is_paused && !job.is_held) {
         reasons.push_back(reason_for_position(facts));
     }
     return reasons;
@@ -292,10 +287,6 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     facts.standing = co_await runtime::await_request(driver->engine(), standing);
     if (job->is_held && facts.standing.concurrency_key) {
         facts.key_holders = co_await read_key_holders(queue, facts.standing);
-    }
-    if (job->state == job_state::scheduled && job->attempts != 0) {
-        const auto ticket = driver->find_ticket(core::ticket_label(job->queue, job->id));
-        facts.rate_limit = co_await runtime::await_request(driver->engine(), ticket);
     }
     co_return facts;
 }

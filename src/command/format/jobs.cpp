@@ -25,6 +25,15 @@ nlohmann::ordered_json errors_of(const job_info& job)
     return errors;
 }
 
+nlohmann::ordered_json holds_of(const job_info& job)
+{
+    nlohmann::ordered_json holds = nlohmann::ordered_json::array();
+    for (const job_hold& hold : job.holds) {
+        holds.push_back({{"reason", to_string(hold.reason)}, {"name", hold.name}});
+    }
+    return holds;
+}
+
 /// Returns the DETAIL column: the most useful fact about a job in its state.
 std::string detail_of(const job_info& job)
 {
@@ -38,7 +47,7 @@ std::string detail_of(const job_info& job)
                          widest_error);
     }
     if (job.is_held) {
-        return "held";
+        return shortened(without_controls(text::describe_holds(job)), widest_error);
     }
     if (!job.finished_at && !job.errors.empty()) {
         return distance(job.run_at) +
@@ -75,7 +84,7 @@ json_object object_of(const job_info& job)
         object.add("transport", job.origin->transport).add("group", job.origin->group);
     }
     if (job.is_held) {
-        object.add("is_held", true);
+        object.add("is_held", true).add("holds", holds_of(job));
     }
     if (job.progress) {
         object.add("progress",

@@ -161,11 +161,6 @@ public:
 
     asio::awaitable<backend::storage_check> check() const override { return check_server(server_); }
 
-    runtime::request<std::optional<std::string>> find_ticket(std::string label) const override
-    {
-        return postgres::find_ticket(label);
-    }
-
     runtime::request<bool> has_tables(backend::feature tables) const override
     {
         return postgres::has_tables(tables);

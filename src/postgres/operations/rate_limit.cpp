@@ -64,14 +64,6 @@ private:
     const std::shared_ptr<const backend::rate_limit> limit_;
 };
 
-backend::turn_times to_turn_times(const std::optional<sql::rate_limit::read_turn_times_row>& row)
-{
-    if (!row) {
-        return {};
-    }
-    return {.now = row->now, .ticket = row->ticket, .line = row->line, .lifeline = row->lifeline};
-}
-
 } // namespace
 
 std::shared_ptr<const backend::rate_limit>
@@ -86,43 +78,6 @@ runtime::request<permit_outcome> server_rate_limit::take(runtime::timeout timeou
     return std::make_shared<permit_wait>(shared_from_this(), timeout);
 }
 
-std::string server_rate_limit::turn_key(std::string_view label) const
-{
-    return "permit " + turn_tag(label) + ' ' + settings().name;
-}
-
-runtime::request<backend::turn_times>
-server_rate_limit::read_turn_times(std::string_view ticket, std::string_view line,
-                                   std::string_view lifeline) const
-{
-    const auto now = static_cast<const server_engine&>(*engine()).clock_argument();
-    // It is no `make_read`, which would return no time while the tables are missing.
-    return make_query(rate_limit_schema(),
-                      sql::rate_limit::read_turn_times({.clock = now,
-                                                        .ticket = turn_key(ticket),
-                                                        .line = turn_key(line),
-                                                        .lifeline = turn_key(lifeline)}),
-                      to_turn_times);
-}
-
-runtime::request<bool> server_rate_limit::write_turn_time(std::string_view label,
-                                                          std::optional<std::int64_t> time) const
-{
-    const std::string key = turn_key(label);
-    return make_query(rate_limit_schema(),
-                      time ? sql::rate_limit::write_turn_time({.key = key, .time = *time})
-                           : sql::rate_limit::remove_turn_time({.key = key}));
-}
-
-runtime::request<std::optional<std::int64_t>>
-server_rate_limit::book_slot(std::string_view label, backend::slot_range slots) const
-{
-    return make_query(rate_limit_schema(), sql::rate_limit::book_slot({.key = turn_key(label),
-                                                                       .earliest = slots.earliest,
-                                                                       .latest = slots.latest,
-                                                                       .spacing = slots.spacing}));
-}
-
 backend::bulk_operation prune_rate_limits(const std::shared_ptr<server_engine>& server,
                                           std::int64_t older_than)
 {
@@ -132,19 +87,6 @@ backend::bulk_operation prune_rate_limits(const std::shared_ptr<server_engine>& 
                           sql::rate_limit::prune_slice(
                               {.clock = server->clock_argument(), .older_than = older_than}));
     }}};
-}
-
-runtime::request<std::optional<std::string>> find_ticket(std::string_view label)
-{
-    const auto name_of_limit =
-        [](const std::optional<std::string>& key) -> std::optional<std::string> {
-        if (!key) {
-            return std::nullopt;
-        }
-        return key->substr(key->find(' ', key->find(' ') + 1) + 1); // see `turn_key`
-    };
-    return make_read(rate_limit_schema(), sql::rate_limit::find_ticket.unprepared({.label = label}),
-                     name_of_limit);
 }
 
 } // namespace skein::postgres

@@ -22,6 +22,7 @@
 #include "postgres/sql/functions/queues/results.hpp"
 #include "postgres/sql/functions/queues/slots.hpp"
 #include "postgres/sql/functions/queues/sweep.hpp"
+#include "postgres/sql/functions/queues/waiting_lists.hpp"
 #include "postgres/sql/functions/queues/wrong_clock.hpp"
 #include "postgres/sql/functions/rate_limits/rate_limits.hpp"
 #include "postgres/sql/functions/schedules/schedules.hpp"
@@ -95,12 +96,13 @@ const shared_module& queue_schema()
          .migrations = sql::migrations::queues::all,
          // A function in the language SQL must come after those that it calls.
          .functions = {functions::claim::statements, functions::control::statements,
-                       functions::dead_letters::statements, functions::due_times::statements, functions::enqueue::statements,
-                       functions::finish::statements, functions::inspect::statements,
-                       functions::keys::statements, functions::leases::statements,
-                       functions::low_watermarks::statements, functions::passed_jobs::statements,
-                       functions::results::statements, functions::slots::statements,
-                       functions::sweep::statements, functions::wrong_clock::statements,
+                       functions::dead_letters::statements, functions::due_times::statements,
+                       functions::enqueue::statements, functions::finish::statements,
+                       functions::inspect::statements, functions::keys::statements,
+                       functions::leases::statements, functions::low_watermarks::statements,
+                       functions::passed_jobs::statements, functions::results::statements,
+                       functions::slots::statements, functions::sweep::statements,
+                       functions::waiting_lists::statements, functions::wrong_clock::statements,
                        sql::functions::interface::jobs::statements},
          .encode_renewal = encode_job_renewal});
     return queues;

@@ -58,7 +58,7 @@ FROM (SELECT name, max(starts_at) AS last FROM skein_rate_windows
 JOIN skein_rate_windows w ON w.name = l.name AND w.starts_at = l.last ORDER BY w.name;
 
 -- name: paced_limits() -> many (name: text, arrival: int)
--- Skips the turns of throttled jobs.
+-- Skips the rows in which skein 0.3 keeps the turns of throttled jobs.
 SELECT key AS name, arrival FROM skein_paced_limits WHERE key NOT LIKE 'permit 0/%'
 ORDER BY key LIMIT 1000;
 

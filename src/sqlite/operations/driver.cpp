@@ -193,11 +193,6 @@ public:
         return runtime::await_request(file_, operations::check_file(file_));
     }
 
-    runtime::request<std::optional<std::string>> find_ticket(std::string label) const override
-    {
-        return operations::find_ticket(std::move(label));
-    }
-
     runtime::request<bool> has_tables(backend::feature tables) const override
     {
         return operations::make_write_op(

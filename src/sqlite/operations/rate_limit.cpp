@@ -103,52 +103,6 @@ runtime::request<permit_outcome> file_rate_limit::take(runtime::timeout timeout)
         std::static_pointer_cast<const file_rate_limit>(shared_from_this()), timeout);
 }
 
-std::string file_rate_limit::turn_key(std::string_view label) const
-{
-    return settings().name + ' ' + turn_tag(label);
-}
-
-runtime::request<backend::turn_times>
-file_rate_limit::read_turn_times(std::string_view ticket, std::string_view line,
-                                 std::string_view lifeline) const
-{
-    // It runs in a batch, which creates the tables. A write always follows it anyway.
-    return make_write_op([ticket_key = turn_key(ticket), line_key = turn_key(line),
-                          lifeline_key = turn_key(lifeline)](engine::batch& batch) {
-        session& db = batch.tables();
-        return backend::turn_times{runtime::to_microseconds(batch.now()),
-                                   sql::rate_limits::read_arrival(db, {.key = ticket_key}),
-                                   sql::rate_limits::read_arrival(db, {.key = line_key}),
-                                   sql::rate_limits::read_arrival(db, {.key = lifeline_key})};
-    });
-}
-
-runtime::request<bool> file_rate_limit::write_turn_time(std::string_view label,
-                                                        std::optional<std::int64_t> time) const
-{
-    return make_write_op([key = turn_key(label), time](engine::batch& batch) {
-        store::store_arrival(batch.tables(), key, time);
-        return time.has_value();
-    });
-}
-
-runtime::request<std::optional<std::int64_t>>
-file_rate_limit::book_slot(std::string_view label, backend::slot_range slots) const
-{
-    return make_write_op(
-        [key = turn_key(label), slots](engine::batch& batch) -> std::optional<std::int64_t> {
-            session& db = batch.tables();
-            const std::int64_t slot =
-                std::max(sql::rate_limits::read_arrival(db, {.key = key}).value_or(slots.earliest),
-                         slots.earliest);
-            if (slot > slots.latest) {
-                return std::nullopt;
-            }
-            store::store_arrival(db, key, slot + slots.spacing);
-            return slot;
-        });
-}
-
 std::optional<clock::wall_time> file_rate_limit::next_permit_time(session& db,
                                                                   clock::wall_time now) const
 {
@@ -197,14 +151,6 @@ backend::bulk_operation prune_rate_limits(engine::file_engine& engine, std::int6
             batch.tables(), {.now = runtime::to_microseconds(batch.now()), .limit = limit});
     };
     return {make_removal(remove_windows), make_removal(remove_paced)};
-}
-
-runtime::request<std::optional<std::string>> find_ticket(std::string label)
-{
-    const auto find = [label = std::move(label)](const engine::read_context& context) {
-        return store::find_ticket(context.tables.to_read(), label);
-    };
-    return make_file_read_op(engine::read_length::scan, find);
 }
 
 } // namespace skein::sqlite::operations

@@ -25,13 +25,6 @@ public:
     std::shared_ptr<const backend::rate_limit>
     sibling(backend::rate_limit_settings settings) const override;
     runtime::request<permit_outcome> take(runtime::timeout timeout) const override;
-    runtime::request<backend::turn_times> read_turn_times(std::string_view ticket,
-                                                          std::string_view line,
-                                                          std::string_view lifeline) const override;
-    runtime::request<bool> write_turn_time(std::string_view label,
-                                           std::optional<std::int64_t> time) const override;
-    runtime::request<std::optional<std::int64_t>>
-    book_slot(std::string_view label, backend::slot_range slots) const override;
 
     // For operations, on the strand.
 
@@ -46,8 +39,6 @@ public:
     [[nodiscard]] permit_result take_in(engine::batch& batch) const;
 
 private:
-    [[nodiscard]] std::string turn_key(std::string_view label) const;
-
     const std::shared_ptr<engine::wait_source> source_;
 };
 
@@ -55,8 +46,5 @@ private:
 /// their full burst.
 [[nodiscard]] backend::bulk_operation prune_rate_limits(engine::file_engine& engine,
                                                         std::int64_t older_than);
-
-/// See `backend::driver::find_ticket`.
-[[nodiscard]] runtime::request<std::optional<std::string>> find_ticket(std::string label);
 
 } // namespace skein::sqlite::operations

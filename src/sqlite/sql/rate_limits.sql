@@ -35,20 +35,14 @@ SELECT arrival FROM _skein_rate_limits WHERE name = :key;
 INSERT INTO _skein_rate_limits (name, arrival) VALUES (:key, :arrival)
 ON CONFLICT (name) DO UPDATE SET arrival = excluded.arrival;
 
--- name: remove_arrival(key: text)
-DELETE FROM _skein_rate_limits WHERE name = :key;
-
 -- name: list_paced(limit: int) -> many (key: text, arrival: int)
--- Skips the turns of throttled jobs, whose keys end in a blank, "0/", and more digits and slashes.
+-- Skips the rows in which skein 0.3 keeps the turns of throttled jobs. Their keys end in a blank,
+-- "0/", and more digits and slashes.
 SELECT name AS key, arrival FROM _skein_rate_limits
 WHERE name < x''
     AND substr(CAST(name AS BLOB), length(CAST(rtrim(name, '0123456789/') AS BLOB)) + 1, 2)
         <> CAST('0/' AS BLOB)
 ORDER BY name LIMIT :limit;
-
--- name: find_ticket(label: text) -> one text
-SELECT name FROM _skein_rate_limits
-WHERE substr(CAST(name AS BLOB), -length(:label) - 1) = CAST('/' || :label AS BLOB) LIMIT 1;
 
 -- name: prune_paced(now: int, limit: int)
 -- Removes limits whose full burst is available again.

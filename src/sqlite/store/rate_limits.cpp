@@ -84,8 +84,10 @@ permit_attempt take_paced_permit(session& db, std::string_view name, const core:
     // Store a clamped arrival even if no permit was taken. Otherwise every attempt would clamp it
     // to a later time, and the permit would never become free.
     const bool is_clamped = !is_taken && stored > bucket.arrival;
-    if (is_taken || is_clamped) {
-        store_arrival(db, key, bucket.arrival);
+    if ((is_taken || is_clamped) &&
+        sql::rate_limits::write_arrival(db, {.key = key, .arrival = bucket.arrival}) == 0) {
+        throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
+                                "a trigger on _skein_rate_limits ignores the permit");
     }
     return {is_taken, bucket.free_at()};
 }
@@ -112,25 +114,6 @@ std::vector<paced_limit> list_paced_limits(session& db, std::int64_t max_rows, s
         }
     }
     return limits;
-}
-
-void store_arrival(session& db, std::string_view key, std::optional<std::int64_t> arrival)
-{
-    if (!arrival) {
-        sql::rate_limits::remove_arrival(db, {.key = key});
-    } else if (sql::rate_limits::write_arrival(db, {.key = key, .arrival = *arrival}) == 0) {
-        throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
-                                "a trigger on _skein_rate_limits ignores the permit");
-    }
-}
-
-std::optional<std::string> find_ticket(session& db, std::string_view label)
-{
-    const std::optional<std::string> key = sql::rate_limits::find_ticket(db, {.label = label});
-    if (!key) {
-        return std::nullopt;
-    }
-    return key->substr(0, key->rfind(' '));
 }
 
 } // namespace skein::sqlite::store

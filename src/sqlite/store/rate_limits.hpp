@@ -84,12 +84,4 @@ struct paced_limit {
 [[nodiscard]] std::vector<paced_limit> list_paced_limits(session& db, std::int64_t max_rows,
                                                          std::int64_t now);
 
-/// Writes one row by its key, or removes the row if `arrival` is empty. The turns of throttled jobs
-/// are kept in such rows, too.
-void store_arrival(session& db, std::string_view key, std::optional<std::int64_t> arrival);
-
-/// Returns the name of a limit that has a row with this `core::ticket_label`. It scans all paced
-/// limits and turns.
-[[nodiscard]] std::optional<std::string> find_ticket(session& db, std::string_view label);
-
 } // namespace skein::sqlite::store

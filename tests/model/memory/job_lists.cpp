@@ -137,6 +137,11 @@ job_info kept_jobs::shown_live(const kept_job& job, std::int64_t now) const
     info.state = shown_state(job, now);
     info.is_held = is_held(job);
     info.run_at = runtime::from_exact_time(job.due_time(exact_now()));
+    if (info.is_held) {
+        info.holds = backend::holds_of(
+            is_paused(job.queue), is_blocked(job) ? std::optional(job.limit->key) : std::nullopt,
+            std::nullopt);
+    }
     if (job.expires_at) {
         info.expires_at = from_seconds(*job.expires_at);
     }

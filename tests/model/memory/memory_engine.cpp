@@ -82,10 +82,6 @@ public:
     asio::awaitable<inventory> inspect() const override { refuse(); }
     asio::awaitable<backend::storage_check> check() const override { refuse(); }
     std::shared_ptr<const backend::worker_registry> make_registry() const override { refuse(); }
-    runtime::request<std::optional<std::string>> find_ticket(std::string /*label*/) const override
-    {
-        refuse();
-    }
     runtime::request<bool> has_tables(backend::feature /*tables*/) const override { refuse(); }
     runtime::request<std::vector<std::string>> queues_with_dead_letters() const override
     {

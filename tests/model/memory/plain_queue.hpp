@@ -39,6 +39,15 @@ public:
     {
         throw std::logic_error("the model does not explain jobs");
     }
+    runtime::request<core::list_standing> standing_at_list(std::string /*list*/,
+                                                           core::job_fence /*fence*/) const override
+    {
+        throw std::logic_error("the model has no rate limits");
+    }
+    runtime::request<bool> speed_up_lists(core::list_rate /*rate*/) const override
+    {
+        throw std::logic_error("the model has no rate limits");
+    }
     std::shared_ptr<const backend::scheduler> make_scheduler() const override { return nullptr; }
     bool is_same_as(const backend::queue& other) const noexcept override;
     std::shared_ptr<const backend::claim_source>

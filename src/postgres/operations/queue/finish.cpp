@@ -14,6 +14,8 @@
 
 #include <skein/observer.hpp>
 
+#include <algorithm>
+#include <concepts>
 #include <span>
 #include <utility>
 
@@ -23,8 +25,25 @@ namespace {
 
 using action_kind = backend::job_action::kind;
 
+using parameters_with_lists = sql::queue::finish::finish_with_lists_parameters;
+
+/// Adds the waiting list of an update, or NULL if it has none.
+void add_list(parameters_with_lists& arguments, const backend::job_update& update)
+{
+    const bool is_held = update.action.permit_wait != nullptr;
+    const core::permit_wait wait = is_held ? *update.action.permit_wait : core::permit_wait();
+    arguments.queues.add_if(is_held, update.lease->queue->name());
+    arguments.lists.add_if(is_held, wait.list);
+    arguments.limit_names.add_if(is_held, wait.rate.limit);
+    arguments.spacings.add_if(is_held, wait.rate.rule.spacing);
+    arguments.batches.add_if(is_held, wait.rate.rule.batch);
+    arguments.slacks.add_if(is_held, wait.rate.rule.slack);
+    arguments.until_permits.add_optional(wait.until_permit);
+}
+
 /// Adds an update to the arrays of a call.
-void add_update(sql::queue::finish::finish_parameters& arguments, const backend::job_update& update,
+template <class Parameters>
+void add_update(Parameters& arguments, const backend::job_update& update,
                 const backend::pending_progress::value& progress)
 {
     const backend::job_action& action = update.action;
@@ -33,7 +52,7 @@ void add_update(sql::queue::finish::finish_parameters& arguments, const backend:
     arguments.ids.add(fence.id);
     arguments.workers.add(fence.worker_id);
     arguments.attempts.add(*fence.attempts);
-    arguments.actions.add(backend::name_of(action.what));
+    arguments.actions.add(action.permit_wait ? "hold" : backend::name_of(action.what));
     arguments.seconds.add_if(!is_ack, action.seconds);
     arguments.reasons.add_if(!is_ack, core::storable_error_text(action.error));
     const backend::retry_backoff backoff = action.backoff.value_or(backend::retry_backoff());
@@ -48,6 +67,9 @@ void add_update(sql::queue::finish::finish_parameters& arguments, const backend:
     arguments.progresses.add_optional(progress ? std::optional(progress->fraction) : std::nullopt);
     arguments.progress_texts.add_optional(progress ? std::optional<std::string_view>(progress->text)
                                                    : std::nullopt);
+    if constexpr (std::same_as<Parameters, parameters_with_lists>) {
+        add_list(arguments, update);
+    }
 }
 
 /// Ends jobs or extends their leases. The jobs may belong to different queues.
@@ -61,6 +83,7 @@ public:
     {
         for (const auto& [lease, action] : updates_) {
             progress_.push_back(lease->progress_for(action));
+            has_lists_ = has_lists_ || action.permit_wait != nullptr;
         }
     }
 
@@ -87,15 +110,15 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        sql::queue::finish::finish_parameters arguments{};
-        arguments.clock = engine_.clock_argument();
-        for (const std::shared_ptr<command>& member : commands) {
-            const auto& finish = static_cast<const job_finish&>(*member);
-            for (std::size_t index = 0; index != finish.updates_.size(); ++index) {
-                add_update(arguments, finish.updates_[index], finish.progress_[index]);
-            }
+        const auto has_lists = [](const std::shared_ptr<command>& member) {
+            return static_cast<const job_finish&>(*member).has_lists_;
+        };
+        if (std::ranges::any_of(commands, has_lists)) {
+            return sql::queue::finish::finish_with_lists(
+                arguments_for<parameters_with_lists>(commands));
         }
-        return sql::queue::finish::finish(arguments);
+        return sql::queue::finish::finish(
+            arguments_for<sql::queue::finish::finish_parameters>(commands));
     }
 
     void decode(rows answer) override
@@ -146,6 +169,20 @@ private:
         bool is_stopping = false;
     };
 
+    template <class Parameters>
+    Parameters arguments_for(std::span<const std::shared_ptr<command>> commands) const
+    {
+        Parameters arguments{};
+        arguments.clock = engine_.clock_argument();
+        for (const std::shared_ptr<command>& member : commands) {
+            const auto& finish = static_cast<const job_finish&>(*member);
+            for (std::size_t index = 0; index != finish.updates_.size(); ++index) {
+                add_update(arguments, finish.updates_[index], finish.progress_[index]);
+            }
+        }
+        return arguments;
+    }
+
     [[nodiscard]] bool was_extended(std::size_t index) const noexcept
     {
         return updates_[index].action.what == action_kind::extend &&
@@ -153,6 +190,7 @@ private:
     }
 
     const server_engine& engine_; ///< used only by `encode`, which the engine itself calls
+    bool has_lists_ = false;
     // Both have one element for each update.
     runtime::small_vector<backend::pending_progress::value> progress_;
     runtime::small_vector<extension> extensions_;

@@ -97,6 +97,11 @@ public:
     backend::bulk_operation remove_dead_letters(core::dead_letter_filter filter,
                                                 core::retention_limits limits) const override;
 
+    // waiting_lists.cpp
+    runtime::request<core::list_standing> standing_at_list(std::string list,
+                                                           core::job_fence fence) const override;
+    runtime::request<bool> speed_up_lists(core::list_rate rate) const override;
+
     // inspect.cpp
     runtime::request<std::optional<job_info>> find(std::int64_t id) const override;
     runtime::request<std::optional<job_info>> find_dead_letter(std::int64_t id) const override;

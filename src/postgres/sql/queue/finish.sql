@@ -11,6 +11,16 @@
 SELECT * FROM skein_finish(:clock, :ids, :workers, :attempts, :actions, :seconds, :reasons, :delays,
     :max_delays, :randoms, :retentions, :results, :result_ttls, :progresses, :progress_texts);
 
+-- name: finish_with_lists(clock: real?, ids: int[], workers: text[], attempts: int[],
+--     actions: text[], seconds: int[], reasons: text[], delays: real[], max_delays: real[],
+--     randoms: real[], retentions: int[], results: text[], result_ttls: int[], progresses: real[],
+--     progress_texts: text[], queues: text[], lists: text[], limit_names: text[], spacings: int[],
+--     batches: int[], slacks: int[], until_permits: int[])
+--     -> many (number: index, is_dead: bool, lease_end: int, is_stopping: bool)
+SELECT * FROM skein_finish_with_lists(:clock, :ids, :workers, :attempts, :actions, :seconds, :reasons,
+    :delays, :max_delays, :randoms, :retentions, :results, :result_ttls, :progresses, :progress_texts,
+    :queues, :lists, :limit_names, :spacings, :batches, :slacks, :until_permits);
+
 -- name: check_leases(ids: int[], workers: text[], attempts: int[])
 --     -> many (number: index, is_stopping: bool)
 -- Returns a row for each fence that holds.

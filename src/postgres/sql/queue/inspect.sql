@@ -39,7 +39,8 @@ CASE WHEN j.attempts = j.uncounted THEN 0 ELSE (
 --     errors: text, progress: real?, progress_text: text?, last_error: text?, turn_priority: int,
 --     due_at: int?, exact_now: int,
 --     turn_time: int, uncounted: int, lapses: int,
---     origin_transport: text?, origin_group: text?, is_due: bool)
+--     origin_transport: text?, origin_group: text?, is_due: bool,
+--     is_paused: bool, holding_key: text?, list: text?)
 
 -- fragment: origin_columns
 -- In a schema that is not upgraded, the names refer to the NULLs of the enclosing queries.
@@ -48,13 +49,24 @@ CASE WHEN j.attempts = j.uncounted THEN 0 ELSE (
     (SELECT (SELECT origin_group FROM skein_jobs o WHERE o.id = j.id AND j.state = skein_dead())
         FROM (SELECT NULL::text AS origin_group) AS missing) AS origin_group
 
+-- fragment: list
+-- This and the next fragment work like the one above.
+(SELECT (SELECT hold_subject FROM skein_jobs w WHERE w.id = j.id AND j.state = skein_waiting())
+        FROM (SELECT NULL::text AS hold_subject) AS missing)
+
+-- fragment: list_due_at
+(SELECT (SELECT list_due_at FROM skein_shown_jobs w WHERE w.id = j.id)
+        FROM (SELECT NULL::bigint AS list_due_at) AS missing)
+
 -- fragment: select_job_info
 SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.worker, j.leased_until,
     CASE WHEN j.leased_until >= (SELECT skein_now(:clock)) THEN j.claimed_at END AS claimed_at,
     j.attempts, j.max_attempts, j.created_at, j.expires_at, j.ended_at, j.headers, j.errors,
     j.progress, j.progress_text, j.last_error, j.turn_priority,
     {{due_at}} AS due_at, {{exact_now}} AS exact_now, j.turn_time, j.uncounted,
-    {{lapses}} AS lapses, {{origin_columns}}, {{is_due}} AS is_due
+    {{lapses}} AS lapses, {{origin_columns}}, {{is_due}} AS is_due,
+    j.is_held AND EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = j.queue) AS is_paused,
+    CASE WHEN j.state = skein_held() THEN j.limit_key END AS holding_key, {{list}} AS list
 FROM skein_shown_jobs j
 
 -- name: find(queue: text, id: int, clock: real?) -> one job_row
@@ -67,7 +79,7 @@ FROM skein_shown_jobs j
 id, queue, payload, shown, priority, run_at, is_held, worker, leased_until, claimed_at, attempts,
     max_attempts, created_at, expires_at, ended_at, headers, errors, progress, progress_text,
     last_error, turn_priority, due_at, exact_now, turn_time, uncounted, lapses,
-    origin_transport, origin_group, is_due
+    origin_transport, origin_group, is_due, is_paused, holding_key, list
 
 -- fragment: bytes_before
 -- A page ends with the job whose payload makes it long enough. PostgreSQL knows the length of a
@@ -190,6 +202,8 @@ FROM (
     SELECT now, least(
         min(free_at) FILTER (WHERE NOT j.is_held AND j.attempts < j.max_attempts
             AND (j.expires_at IS NULL OR j.expires_at > now)),
+        min({{list_due_at}}) FILTER (WHERE j.state = skein_waiting()
+            AND NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = :queue)),
         CASE WHEN bool_or(j.is_held) THEN least(
             min(free_at) FILTER (WHERE j.is_claimed),
             min(j.expires_at) FILTER (WHERE NOT j.is_claimed OR j.expires_at > now)) END) AS second

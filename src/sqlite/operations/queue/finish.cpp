@@ -12,6 +12,7 @@
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/results.hpp"
+#include "sqlite/store/queue/waiting_lists.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -57,6 +58,10 @@ retry_outcome apply_action(session& db, const core::job_fence& fence, const job_
     case action_kind::release:
         return outcome_of(store::release_job(db, fence, now));
     case action_kind::snooze:
+        if (action.permit_wait) {
+            return outcome_of(store::hold_job_in_list(db, fence, *action.permit_wait,
+                                                      runtime::to_exact_time(time)));
+        }
         return outcome_of(store::snooze_job(db, fence,
                                             core::length_of_seconds(action.delay.count()),
                                             runtime::to_exact_time(time)));

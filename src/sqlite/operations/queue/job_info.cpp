@@ -4,6 +4,7 @@
 #include "backend/job.hpp"
 #include "core/envelope.hpp"
 #include "runtime/time.hpp"
+#include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 
@@ -103,6 +104,11 @@ job_info make_info(session& db, store::live_job job, core::exact_time now)
                                 store::find_job_metadata(db, job.id),
                                 store::find_attempt_history(db, job.id, job.attempts));
     info.is_held = job.held_run_at.has_value();
+    if (info.is_held) {
+        const auto reasons =
+            sql::queue::held_jobs::find_reasons(db, {.id = job.id, .queue = info.queue}).value();
+        info.holds = backend::holds_of(reasons.is_paused, reasons.key, reasons.list);
+    }
     info.run_at = runtime::from_exact_time(due > now ? due : due.second);
     info.worker = std::move(job.worker_id);
     info.leased_until = optional_wall_time(job.claim_expires_at);

@@ -67,6 +67,11 @@ public:
     backend::bulk_operation sweep() const override;
     runtime::request<std::size_t> sweep_at_once() const override;
 
+    // waiting_lists.cpp
+    runtime::request<core::list_standing> standing_at_list(std::string list,
+                                                           core::job_fence fence) const override;
+    runtime::request<bool> speed_up_lists(core::list_rate rate) const override;
+
     // inspect.cpp
     runtime::request<std::optional<job_info>> find(std::int64_t id) const override;
     runtime::request<list_page<job_info>> list(core::job_filter filter,

@@ -68,6 +68,17 @@ SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL,
     run_at = :run_at, state = :state, {{allow_one_more_attempt}}
 WHERE {{fence_holds}};
 
+-- name: find_queue(id: int, worker: text, attempt: int?) -> one text
+SELECT queue FROM _honker_live
+WHERE id = :id AND worker_id = :worker AND attempts = :attempt AND state = 'processing';
+
+-- name: hold(id: int)
+-- For a job that find_queue has found, and that has its row in _skein_holds.
+UPDATE _honker_live
+SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL,
+    run_at = :HELD_UNTIL, state = 'scheduled', {{allow_one_more_attempt}}
+WHERE id = :id;
+
 -- name: find_lease_end(id: int, worker: text, attempt: int?) -> one (lease_end: int)
 -- Returns a row even for a claim without claim_expires_at, as some programs write it.
 SELECT claim_expires_at AS lease_end FROM _honker_live

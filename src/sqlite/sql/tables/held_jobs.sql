@@ -1,4 +1,4 @@
--- Held jobs: due jobs that a pause or a concurrency key keeps back.
+-- Held jobs: due jobs that a pause or a concurrency key keeps back. holds.sql has the others.
 --
 -- A held job is an ordinary 'scheduled' row whose run_at is HELD_UNTIL, late in the year 9999.
 -- Every program can see, cancel and expire it, and no claim takes it or has to walk past it. Its
@@ -445,6 +445,7 @@ WHERE id NOT IN (SELECT id FROM _honker_live)
 UPDATE _honker_live SET state = 'pending', run_at = created_at
 WHERE state = 'scheduled' AND run_at = 253402300797 /* HELD_UNTIL */
     AND id NOT IN (SELECT id FROM _skein_paused_jobs)
+    AND id NOT IN (SELECT id FROM _skein_holds WHERE NOT is_released)
     AND id NOT IN (SELECT id FROM _skein_limited_jobs WHERE place = 2 /* SLOT_BLOCKED */);
 
 UPDATE _honker_live SET state = 'pending', run_at = created_at

@@ -9,6 +9,7 @@
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/settings.hpp"
+#include "sqlite/store/queue/waiting_lists.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -229,6 +230,7 @@ job_claim_result claim_within_settings(session& db, claim_query& select, const j
         nothing.is_finished = !move_paused_jobs(db, claim.queue, max_held_per_claim).may_have_more;
         return nothing;
     }
+    serve_waiting_lists(db, claim.queue, now);
     const claim_allowance allowance = find_allowance(db, claim.queue, now);
     const std::int64_t max_jobs =
         limit < 0 ? allowance.max_jobs : std::min(limit, allowance.max_jobs);

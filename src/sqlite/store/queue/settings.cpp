@@ -4,6 +4,7 @@
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/queue/attempts.hpp"
+#include "sqlite/store/queue/waiting_lists.hpp"
 
 #include <algorithm>
 #include <map>
@@ -203,6 +204,9 @@ claim_allowance find_allowance(session& db, std::string_view queue, core::exact_
     claim_allowance allowance;
     if (const auto review_at = settings_sql::first_review(db, {.queue = queue})) {
         allowance.next_review = core::exact_time::from_microseconds(*review_at);
+    }
+    if (const auto release_at = next_list_release(db, queue, now)) {
+        allowance.next_review = std::min(*release_at, allowance.next_review.value_or(*release_at));
     }
     const auto row = settings_sql::find_for_queue(db, {.queue = queue});
     if (!row) {

@@ -56,7 +56,8 @@ struct claim_allowance {
     bool is_full = false;
     /// When its rate allows the next job, if it allows none now.
     std::optional<core::exact_time> next_permit = {};
-    /// When `apply_settings` next has something to do; it may be in the past.
+    /// When `apply_settings` or `serve_waiting_lists` next has something to do; it may be in the
+    /// past.
     std::optional<core::exact_time> next_review = {};
 };
 

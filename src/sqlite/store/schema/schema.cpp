@@ -5,6 +5,7 @@
 #include "sqlite/sql/tables/event_headers.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
 #include "sqlite/sql/tables/held_jobs.hpp"
+#include "sqlite/sql/tables/holds.hpp"
 #include "sqlite/sql/tables/job_attempts.hpp"
 #include "sqlite/sql/tables/job_ends.hpp"
 #include "sqlite/sql/tables/job_notes.hpp"
@@ -44,6 +45,7 @@ const schema& main_schema()
                                              {table_sql::finished_jobs::statements},
                                              {table_sql::message_letters::statements},
                                              script_of(unique_jobs),
+                                             script_of(holds), // held_jobs reads its table
                                              script_of(held_jobs),
                                              {table_sql::queue_settings::statements},
                                              script_of(stop_requests),
@@ -97,6 +99,8 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
         return {table_sql::unique_jobs::statements, version_row{"unique_jobs"}};
     case optional_triggers::held_jobs:
         return {table_sql::held_jobs::statements, version_row{"held_jobs", 2}};
+    case optional_triggers::holds:
+        return {table_sql::holds::statements, version_row{"holds"}};
     case optional_triggers::stop_requests:
         return {table_sql::stop_requests::statements, version_row{"stop_requests"}};
     case optional_triggers::job_notes:

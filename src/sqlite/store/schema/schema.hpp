@@ -61,6 +61,7 @@ struct schema {
 enum class optional_triggers {
     unique_jobs,
     held_jobs,
+    holds,
     stop_requests,
     job_notes,
     due_times,

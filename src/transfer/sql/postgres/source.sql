@@ -88,7 +88,19 @@ SELECT key, queue, concurrency, permits, per, burst, arrival
 FROM skein_key_settings ORDER BY queue, key;
 
 -- text: queue_features
-SELECT queue FROM skein_queue_settings UNION SELECT queue FROM skein_key_settings ORDER BY queue;
+SELECT queue FROM skein_queue_settings UNION SELECT queue FROM skein_key_settings
+UNION SELECT queue FROM skein_waiting_lists ORDER BY queue;
+
+-- text: waiting_lists
+SELECT name, queue, limit_name, spacing, batch, slack, release_at, set_at
+FROM skein_waiting_lists ORDER BY queue, name;
+
+-- text: holds
+SELECT id, queue, hold_reason, hold_subject, hold_place, run_at, hold_attempt
+FROM skein_jobs WHERE state = skein_waiting() ORDER BY id;
+
+-- text: waiting_jobs
+SELECT id FROM skein_jobs WHERE state = skein_waiting() ORDER BY id;
 
 -- text: concurrency_limits
 -- The limit of a new key may still be a request that was left to the next claim.

@@ -3,7 +3,8 @@
 -- text: jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     expires_at, worker, leased_until, claimed_at, uncounted, lapses, unique_key, is_unique_running,
-    limit_key, headers, errors, checkpoint, progress, progress_text) FROM STDIN;
+    limit_key, headers, errors, checkpoint, progress, progress_text,
+    hold_reason, hold_subject, hold_place, hold_attempt) FROM STDIN;
 
 -- text: dead_letters
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounted, lapses,
@@ -34,6 +35,9 @@ COPY skein_queue_settings (queue, concurrency, key_concurrency, permits, per, bu
 
 -- text: key_settings
 COPY skein_key_settings (key, queue, concurrency, permits, per, burst, arrival) FROM STDIN;
+
+-- text: waiting_lists
+COPY skein_waiting_lists (name, queue, limit_name, spacing, batch, slack, release_at, set_at) FROM STDIN;
 
 -- text: paused_queues
 COPY skein_paused_queues (queue) FROM STDIN;

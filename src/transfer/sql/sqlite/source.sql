@@ -15,17 +15,21 @@
 SELECT id, queue,
     CASE WHEN state = 'processing' THEN {{processing}}
         WHEN slot = :SLOT_BLOCKED THEN {{held}}
+        WHEN hold_reason IS NOT NULL THEN {{waiting}}
         WHEN (due_at > unixepoch() AND NOT has_no_delay) OR exact_due_at IS NOT NULL
             OR slot = :SLOT_NONE THEN {{scheduled}}
         ELSE {{pending}} END,
     payload, priority, {{due_at}}, attempts, max_attempts, {{created_at}}, {{expires_at}},
     worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key, while_running,
-    limit_key, headers, {{errors}}, checkpoint, progress, progress_text
+    limit_key, headers, {{errors}}, checkpoint, progress, progress_text,
+    hold_reason, hold_subject, hold_place, hold_attempt
 FROM (
     SELECT live.*, limited.place AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
             WHEN limited.place = :SLOT_BLOCKED OR limited.turn IS NOT NULL THEN limited.run_at
-            ELSE coalesce(paused.run_at, live.run_at) END AS due_at,
+            ELSE coalesce(hold.run_at, paused.run_at, live.run_at) END AS due_at,
+        hold.reason AS hold_reason, hold.subject AS hold_subject, hold.place AS hold_place,
+        hold.attempt AS hold_attempt,
         iif(coalesce(paused.state, live.state) = 'scheduled', exact.due_at, NULL) AS exact_due_at,
         iif(coalesce(paused.state, live.state) = 'scheduled', exact.delayed_at, NULL) AS delayed_at,
         coalesce(paused.state, live.state) = 'pending'
@@ -38,6 +42,7 @@ FROM (
         notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text
     FROM _honker_live live
     LEFT JOIN _skein_paused_jobs paused ON paused.id = live.id
+    LEFT JOIN _skein_holds hold ON hold.id = live.id AND NOT hold.is_released
     LEFT JOIN _skein_due_times exact
         ON exact.id = live.id AND exact.run_at = coalesce(paused.run_at, live.run_at)
     LEFT JOIN _skein_limited_jobs limited ON limited.id = live.id
@@ -111,6 +116,10 @@ FROM _skein_queue_settings ORDER BY queue;
 -- text: key_settings
 SELECT key, queue, concurrency, permits, per, burst, arrival
 FROM _skein_key_settings ORDER BY queue, key;
+
+-- text: waiting_lists
+SELECT name, queue, limit_name, spacing, batch, slack, release_at, set_at
+FROM _skein_waiting_lists ORDER BY queue, name;
 
 -- text: paused_queues
 SELECT queue FROM _skein_paused_queues ORDER BY queue;
@@ -210,6 +219,9 @@ SELECT coalesce(max(seq), 0) FROM sqlite_sequence WHERE name = :table COLLATE NO
 
 -- fragment: held
 3
+
+-- fragment: waiting
+-1
 
 -- fragment: finished
 4

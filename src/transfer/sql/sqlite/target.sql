@@ -66,6 +66,17 @@ VALUES (:key, :queue, :concurrency, :permits, :per, :burst, :arrival);
 -- text: queue_features(queue)
 INSERT INTO _skein_queue_features (queue) VALUES (:queue) ON CONFLICT DO NOTHING;
 
+-- text: waiting_lists(name, queue, limit_name, spacing, batch, slack, release_at, set_at)
+INSERT INTO _skein_waiting_lists (name, queue, limit_name, spacing, batch, slack, release_at, set_at)
+VALUES (:name, :queue, :limit_name, :spacing, :batch, :slack, :release_at, :set_at);
+
+-- text: holds(id, queue, reason, subject, place, run_at, attempt)
+INSERT INTO _skein_holds (id, queue, reason, subject, place, run_at, attempt)
+VALUES (:id, :queue, :reason, :subject, :place, :run_at, :attempt);
+
+-- text: waiting_jobs(id)
+UPDATE _honker_live SET state = 'scheduled', run_at = :HELD_UNTIL WHERE id = :id;
+
 -- text: concurrency_limits(key, queue, most)
 -- :most is the producer's limit, and the settings have arrived already. A key with a rate gets no
 -- slots until the first claim has reviewed it.

@@ -96,6 +96,7 @@ DECLARE
     needs_sweep BOOLEAN;
     sweep RECORD;
     has_more_dead BOOLEAN;
+    has_lists BOOLEAN := false;
     is_unfinished BOOLEAN := false;
     watermark RECORD;
     scan RECORD;
@@ -137,6 +138,10 @@ BEGIN
         END IF;
         is_unfinished := skein_promote_between_sweeps(queue_name, exact_now) OR is_unfinished;
         CONTINUE WHEN EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name);
+        IF EXISTS (SELECT FROM skein_waiting_lists l WHERE l.queue = queue_name) THEN
+            is_unfinished := skein_serve_lists(queue_name, clock) OR is_unfinished;
+            has_lists := true;
+        END IF;
         PERFORM skein_prepare_slots(queue_name);
 
         -- Lock and return the first pending jobs, range by range. The index yields them in order,
@@ -234,7 +239,8 @@ BEGIN
         RETURN QUERY
         SELECT 0::BIGINT,
             CASE WHEN is_unfinished THEN skein_unfinished_pause()
-                ELSE skein_pause_of_claim(queues, clock, exact_now) END,
+                ELSE least(skein_pause_of_claim(queues, clock, exact_now),
+                    CASE WHEN has_lists THEN skein_pause_until_release(queues, clock) END) END,
             NULL::BIGINT, NULL::BIGINT,
             NULL, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL,
             NULL::BOOLEAN, NULL::BIGINT, NULL::BIGINT;

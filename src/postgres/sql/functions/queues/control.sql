@@ -36,6 +36,7 @@ BEGIN
         due_at = CASE WHEN due_second IS NULL THEN j.due_at ELSE new_due_at END,
         delayed_at = CASE WHEN due_second IS NULL THEN j.delayed_at ELSE new_delayed_at END,
         state = CASE
+            WHEN j.state = skein_waiting() AND due_second IS NULL THEN j.state
             WHEN coalesce(due_second > now,
                     j.state = skein_scheduled() AND (j.run_at > now OR j.due_at IS NOT NULL))
                 THEN skein_scheduled()

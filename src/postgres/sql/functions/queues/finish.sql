@@ -36,6 +36,7 @@ END $$;
 --   'fail'     Makes a dead letter.
 --   'snooze'   Schedules the job again. The attempt does not count.
 --   'release'  Gives the job back. The attempt does not count.
+--   'hold'     Is like 'release', but leaves the job waiting; see `skein_finish_with_lists`.
 --   'lapse'    Is how programs of 0.3 release a crash suspect.
 --   'extend'   Renews the lease for `seconds`. It never shares a call with other actions.
 --
@@ -128,6 +129,7 @@ BEGIN
                     WHEN action = 'ack' THEN skein_finished()
                     WHEN action = 'fail'
                         OR action = 'retry' AND j.attempts >= j.max_attempts THEN skein_dead()
+                    WHEN action = 'hold' THEN skein_waiting()
                     WHEN d.delay > 0 THEN skein_scheduled()
                     WHEN j.limit_key IS NOT NULL THEN skein_held()
                     ELSE skein_pending() END,
@@ -137,9 +139,9 @@ BEGIN
                 due_at = due.due_at, delayed_at = due.delayed_at,
                 worker = NULL, claimed_at = NULL, leased_until = NULL,
                 lapses = greatest(j.lapses, (action = 'lapse')::int),
-                max_attempts = CASE WHEN action IN ('release', 'snooze', 'lapse')
+                max_attempts = CASE WHEN action IN ('release', 'snooze', 'hold', 'lapse')
                     THEN skein_add(j.max_attempts, 1) ELSE j.max_attempts END,
-                uncounted = j.uncounted + (action IN ('release', 'snooze', 'lapse'))::int,
+                uncounted = j.uncounted + (action IN ('release', 'snooze', 'hold', 'lapse'))::int,
                 errors = CASE
                     WHEN action = 'retry' AND reasons[n] <> '' AND j.attempts < j.max_attempts
                     THEN skein_add_error(j.errors, j.attempts - j.uncounted, now, reasons[n])

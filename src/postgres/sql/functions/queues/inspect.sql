@@ -1,9 +1,10 @@
 -- The jobs as users see them. The view adds these columns to those of `skein_jobs`:
 --
 --   is_claimed  Whether the job has a worker, even if its lease has lapsed.
---   is_held     Whether a concurrency key or a pause keeps the job back.
+--   is_held     Whether a concurrency key, a waiting list or a pause keeps the job back.
 --   shown       Its public state. A held job is scheduled, and a claimed job is processing.
 --   turn, turn_priority, turn_time  Its sort key in lists.
+--   list_due_at  The second in which the waiting list that holds it next releases a job.
 --
 -- The end of the lease and the progress include the job's heartbeat; see leases.sql.
 
@@ -18,7 +19,10 @@ SELECT s.*,
     CASE WHEN s.is_held THEN skein_max_bigint()
         WHEN s.shown = skein_shown_processing() THEN s.leased_until
         WHEN s.shown >= skein_shown_finished() THEN s.ended_at
-        ELSE s.run_at END AS turn_time
+        ELSE s.run_at END AS turn_time,
+    (SELECT l.release_at / 1000000 FROM skein_jobs w, skein_waiting_lists l
+        WHERE s.state = skein_waiting() AND w.id = s.id AND l.queue = w.queue
+            AND l.name = w.hold_subject) AS list_due_at
 FROM (
     SELECT h.*,
         CASE WHEN h.state = skein_dead() THEN skein_shown_dead()
@@ -28,7 +32,7 @@ FROM (
             ELSE skein_shown_pending() END AS shown
     FROM (
         SELECT c.*,
-            NOT c.is_claimed AND c.state < skein_finished() AND (c.state = skein_held()
+            NOT c.is_claimed AND c.state < skein_finished() AND (c.state IN (skein_held(), skein_waiting())
                 OR EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = c.queue)) AS is_held
         FROM (
             -- Not `j.*`: a view cannot be replaced by one with a new column in its middle.

@@ -28,7 +28,8 @@ CREATE OR REPLACE FUNCTION skein_lock_unclaimed_job(job_id BIGINT) RETURNS BOOLE
 LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM FROM skein_jobs j
-    WHERE j.id = job_id AND (j.state IN (skein_pending(), skein_scheduled(), skein_held())) IS TRUE
+    WHERE j.id = job_id
+        AND (j.state IN (skein_pending(), skein_scheduled(), skein_held(), skein_waiting())) IS TRUE
     FOR KEY SHARE;
     RETURN FOUND;
 END $$;

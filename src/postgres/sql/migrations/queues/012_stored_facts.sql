@@ -94,3 +94,39 @@ DROP FUNCTION IF EXISTS skein_promote_due(TEXT, BIGINT, BIGINT),
         DOUBLE PRECISION[], DOUBLE PRECISION[], REGCLASS),
     skein_enqueue(TEXT, JSON, BIGINT, INTERVAL, TIMESTAMPTZ, BIGINT, INTERVAL, JSON, TEXT, BOOLEAN,
         INTERVAL, TEXT, TEXT, BIGINT, REGCLASS);
+
+-- A job in the state `skein_waiting()` waits for a subject, whose kind is the reason. With the reason
+-- 'rate_limit', the subject is the name of a waiting list. The place orders the jobs of one subject.
+-- The columns stay when the job is released, so that it can return to its place in the claim that
+-- follows `hold_attempt`.
+ALTER TABLE skein_jobs ADD COLUMN IF NOT EXISTS hold_reason TEXT,
+    ADD COLUMN IF NOT EXISTS hold_subject TEXT,
+    ADD COLUMN IF NOT EXISTS hold_place BIGINT,
+    ADD COLUMN IF NOT EXISTS hold_attempt BIGINT;
+
+CREATE INDEX IF NOT EXISTS skein_jobs_waiting
+ON skein_jobs (queue COLLATE "C", hold_reason, hold_subject, hold_place, id) WHERE state = skein_waiting();
+
+-- See functions/queues/waiting_lists.sql. `set_at` is when `release_at` was written, and so shows
+-- whether the clock has been set back. Both are epoch microseconds.
+CREATE TABLE IF NOT EXISTS skein_waiting_lists (
+    queue TEXT,
+    name TEXT,
+    limit_name TEXT NOT NULL,
+    spacing BIGINT NOT NULL,
+    batch BIGINT NOT NULL,
+    slack BIGINT NOT NULL,
+    release_at BIGINT NOT NULL,
+    set_at BIGINT NOT NULL,
+    PRIMARY KEY (queue, name)
+);
+
+CREATE INDEX IF NOT EXISTS skein_waiting_lists_due ON skein_waiting_lists (queue COLLATE "C", release_at);
+
+CREATE INDEX IF NOT EXISTS skein_waiting_lists_set ON skein_waiting_lists (queue COLLATE "POSIX", set_at);
+
+CREATE INDEX IF NOT EXISTS skein_waiting_lists_by_rate
+ON skein_waiting_lists (limit_name, queue COLLATE "C", (spacing / batch));
+
+SELECT skein_copy_grants('skein_job_limits', 'skein_waiting_lists'),
+    skein_vacuum_early('skein_waiting_lists');

@@ -1,0 +1,85 @@
+-- The waiting lists of throttled jobs; see tables/holds.sql. :time is in epoch microseconds.
+
+-- fragment: jobs_of_list
+_skein_holds
+WHERE queue = :queue AND reason = 'rate_limit' AND subject = :list AND NOT is_released
+
+-- The clock has been set back since the list got its time. Such a list is due. A small difference
+-- may come from a reader whose snapshot is newer than its time, and means nothing.
+-- fragment: is_from_the_future
+set_at > :time + 1000000
+
+-- ---- Joining a list ----------------------------------------------------------------------------
+
+-- name: find_standing(queue: text, list: text, id: int, attempt: int?)
+--     -> one (is_released: bool, has_list: bool)
+SELECT EXISTS (SELECT 1 FROM _skein_holds WHERE id = :id AND attempt + 1 = :attempt) AS is_released,
+    EXISTS (SELECT 1 FROM _skein_waiting_lists WHERE queue = :queue AND name = :list) AS has_list;
+
+-- name: open_list(queue: text, list: text, limit_name: text, spacing: int, batch: int, slack: int,
+--     time: int, until_permit: int?)
+INSERT INTO _skein_waiting_lists (queue, name, limit_name, spacing, batch, slack, release_at, set_at)
+VALUES (:queue, :list, :limit_name, :spacing, :batch, :slack, :time + coalesce(:until_permit, 0), :time)
+ON CONFLICT (queue, name) DO UPDATE
+SET limit_name = excluded.limit_name, spacing = excluded.spacing, batch = excluded.batch,
+    slack = excluded.slack, release_at = excluded.release_at, set_at = excluded.set_at
+WHERE :until_permit IS NOT NULL;
+
+-- name: add_job(queue: text, list: text, id: int, time: int)
+-- A place is at least the time, so a new job also goes behind released ones that may return.
+INSERT INTO _skein_holds (id, queue, reason, subject, place, run_at, attempt)
+SELECT id, :queue, 'rate_limit', :list,
+    max(:time, coalesce((SELECT max(place) + 1 FROM {{jobs_of_list}}), :time)), run_at, attempts
+FROM _honker_live WHERE id = :id
+ON CONFLICT (id) DO UPDATE
+SET place = iif(subject = excluded.subject AND attempt + 1 = excluded.attempt, place, excluded.place),
+    reason = excluded.reason, subject = excluded.subject, run_at = excluded.run_at,
+    attempt = excluded.attempt, is_released = 0;
+
+-- name: give_up_slot(id: int)
+UPDATE _skein_limited_jobs SET place = :SLOT_NONE WHERE id = :id;
+
+-- ---- Serving the lists -------------------------------------------------------------------------
+
+-- name: find_due_list(queue: text, time: int)
+--     -> one (name: text, spacing: int, batch: int, slack: int, release_at: int)
+SELECT * FROM (
+    SELECT name, spacing, batch, slack, release_at
+    FROM _skein_waiting_lists INDEXED BY _skein_waiting_lists_due
+    WHERE queue = :queue AND release_at <= :time ORDER BY release_at LIMIT 1)
+UNION ALL
+SELECT name, spacing, batch, slack, release_at
+FROM _skein_waiting_lists INDEXED BY _skein_waiting_lists_set
+WHERE queue = :queue AND {{is_from_the_future}}
+LIMIT 1;
+
+-- name: release_jobs(queue: text, list: text, now: int, limit: int)
+-- The jobs have been due before, so a clock that was set back must not delay them.
+UPDATE _honker_live
+SET state = 'pending', run_at = min(:now, (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id))
+WHERE id IN (SELECT id FROM {{jobs_of_list}} ORDER BY place, id LIMIT :limit);
+
+-- name: set_time(queue: text, list: text, release_at: int, time: int)
+UPDATE _skein_waiting_lists SET release_at = :release_at, set_at = :time
+WHERE queue = :queue AND name = :list;
+
+-- name: remove_list(queue: text, list: text)
+DELETE FROM _skein_waiting_lists WHERE queue = :queue AND name = :list;
+
+-- name: next_release(queue: text, time: int) -> one int
+SELECT iif(
+    EXISTS (
+        SELECT 1 FROM _skein_waiting_lists INDEXED BY _skein_waiting_lists_set
+        WHERE queue = :queue AND {{is_from_the_future}}),
+    :time, release_at)
+FROM _skein_waiting_lists INDEXED BY _skein_waiting_lists_due
+WHERE queue = :queue ORDER BY release_at LIMIT 1;
+
+-- name: speed_up(queue: text, limit_name: text, spacing: int, batch: int, slack: int, time: int,
+--     limit: int)
+UPDATE _skein_waiting_lists
+SET spacing = :spacing, batch = :batch, slack = :slack, release_at = :time, set_at = :time
+WHERE queue = :queue AND name IN (
+    SELECT name FROM _skein_waiting_lists INDEXED BY _skein_waiting_lists_by_rate
+    WHERE queue = :queue AND limit_name = :limit_name AND spacing / batch > :spacing / :batch
+    LIMIT :limit);
