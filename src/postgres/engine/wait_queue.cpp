@@ -183,8 +183,10 @@ void wait_list::distribute(const waiters& polled, const shared_result& result, t
     const bool is_unfinished = pause && *pause <= double{sql::constants::unfinished_pause};
     if (!is_unfinished && (pause || first.poll_interval())) {
         const duration longest = first.poll_interval().value_or(fallback_poll_interval);
-        queue.next_poll = now + std::chrono::duration_cast<time_point::duration>(
-                                    pause ? std::min(duration(*pause), longest) : longest);
+        // The server has measured the pause during the poll, so a slow answer must not add to it.
+        queue.next_poll =
+            first.polled_at.steady + std::chrono::duration_cast<time_point::duration>(
+                                         pause ? std::min(duration(*pause), longest) : longest);
     }
     // If decoding has added a source, its notification may have been missed.
     const std::vector<std::string> old_sources = std::exchange(queue.sources, first.sources());

@@ -306,6 +306,19 @@ TEST_F(Scheduler, GoesOnAfterARestart)
     EXPECT_EQ(jobs(), 2U);
 }
 
+TEST_F(Scheduler, FiresOnTimeThoughTimePassesWhileItAsksTheDatabase)
+{
+    add("s", "@every 1s"); // more often than waiters poll without a reason
+    for (int steps = 1; steps <= 16; ++steps) {
+        auto running = db_.start(scheduler_.run());
+        db_.poll(steps);
+        db_.advance(1s);
+        ASSERT_EQ(jobs(), steps);
+        running.cancel();
+        db_.settle();
+    }
+}
+
 TEST_F(Scheduler, MayBeEditedWhileOthersTick)
 {
     add("s", "@every 1s");
