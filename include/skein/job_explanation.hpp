@@ -14,7 +14,7 @@ namespace skein::inline v0_3 {
 enum class reason_kind {
     running,        ///< a worker holds it
     not_due,        ///< it was delayed, or waits for its next attempt
-    rate_limited,   ///< it waits for a permit under `throttled`
+    rate_limited,   ///< it needs a permit: of its queue's or its key's rate, or under `throttled`
     paused,         ///< its queue is paused
     key_full,       ///< other jobs have all slots of its concurrency key
     queue_at_limit, ///< its queue runs as many jobs as `queue_settings::concurrency` allows

@@ -29,6 +29,9 @@ struct job_surroundings {
     bool is_paused = false;
     core::job_standing standing;
     std::vector<job_info> key_holders;
+    queue_settings settings;
+    std::optional<paced> key_rate;
+    std::size_t running_jobs = 0; ///< only counted if the queue has a limit
 };
 
 std::string excerpt_of(const std::string& error)
@@ -167,17 +170,44 @@ std::string describe_key_holder(const job_info& holder, const job_surroundings& 
 
 job_reason reason_for_key(const std::string& key, const job_surroundings& facts)
 {
+    if (facts.key_rate && std::ssize(facts.key_holders) < facts.standing.key_slots) {
+        return {reason_kind::rate_limited,
+                "its concurrency key " + in_quotes(key) + " has a rate of " +
+                    text::rate_in_words(*facts.key_rate),
+                "wait, or configure a higher rate for the key"};
+    }
     job_reason reason{
         reason_kind::key_full,
         "its concurrency key " + in_quotes(key) + " is full, with a limit of " +
             std::to_string(facts.standing.key_slots),
-        "wait for the jobs that hold the key, stop them, or enqueue one with a higher limit"};
+        "wait for the jobs that hold the key, stop them, or configure a higher limit for the key"};
     for (const job_info& holder : facts.key_holders) {
         reason.what += reason.blocking_jobs.empty() ? ": it is held by " : ", ";
         reason.what += describe_key_holder(holder, facts);
         reason.blocking_jobs.push_back(holder.id);
     }
     return reason;
+}
+
+/// Adds the queue's own settings that delay a job which is ready. A job whose lease has lapsed
+/// needs no place besides its own.
+void add_queue_settings(const job_info& job, const job_surroundings& facts,
+                        std::vector<job_reason>& reasons)
+{
+    const std::string queue = "its queue " + in_quotes(job.queue);
+    const std::optional<std::int64_t> limit = facts.settings.concurrency;
+    if (limit && std::cmp_greater_equal(facts.running_jobs, *limit) &&
+        job.state != job_state::processing) {
+        reasons.push_back({reason_kind::queue_at_limit,
+                           queue + " runs " + counted(facts.running_jobs, "job") +
+                               ", with a limit of " + std::to_string(*limit),
+                           "wait, or configure a higher limit"});
+    }
+    if (facts.settings.rate) {
+        reasons.push_back({reason_kind::rate_limited,
+                           queue + " has a rate of " + text::rate_in_words(*facts.settings.rate),
+                           "wait, or configure a higher rate"});
+    }
 }
 
 job_reason reason_for_position(const job_surroundings& facts)
@@ -190,6 +220,10 @@ job_reason reason_for_position(const job_surroundings& facts)
         return {reason_kind::queued, what, ahead == 0 ? "" : "raise its priority"};
     }
     what += " (" + format_capacity(facts.capacity) + ')';
+    const bool has_limits = facts.settings.concurrency || facts.settings.rate;
+    if (has_limits && facts.capacity.busy_slots < facts.capacity.slots) {
+        return {reason_kind::queued, what, ahead == 0 ? "" : "wait, or raise its priority"};
+    }
     return {reason_kind::queued, what,
             ahead == 0 ? "wait for a free slot, or add workers"
                        : "wait, raise its priority, or add workers"};
@@ -248,6 +282,7 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
                            unknown_kind_advice});
     }
     if (is_due && !facts.is_paused && !job.is_held) {
+        add_queue_settings(job, facts, reasons);
         reasons.push_back(reason_for_position(facts));
     }
     return reasons;
@@ -287,6 +322,16 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     facts.standing = co_await runtime::await_request(driver->engine(), standing);
     if (job->is_held && facts.standing.concurrency_key) {
         facts.key_holders = co_await read_key_holders(queue, facts.standing);
+        const auto find_own = queue->find_key_settings(*facts.standing.concurrency_key);
+        const key_settings own = co_await runtime::await_request(driver->engine(), find_own);
+        facts.key_rate = own.rate;
+    }
+    const auto find_settings = queue->find_settings();
+    facts.settings = co_await runtime::await_request(driver->engine(), find_settings);
+    if (facts.settings.concurrency) {
+        const auto count = queue->counts();
+        const queue_counts counts = co_await runtime::await_request(driver->engine(), count);
+        facts.running_jobs = counts.processing;
     }
     co_return facts;
 }

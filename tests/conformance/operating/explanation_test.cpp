@@ -107,6 +107,25 @@ TEST_F(ExplainJob, NamesTheRateLimit)
     stop(run);
 }
 
+TEST_F(ExplainJob, NamesTheStoredSettingsThatDelayIt)
+{
+    db_.run(queue_.configure({.concurrency = 1, .key_concurrency = 2}));
+    db_.run(queue_.configure("slow", {.rate = paced(1, 1h)}));
+    for (const char* const key : {"slow", "slow", "other", "other", "other"}) {
+        enqueue("1", {.concurrency = {.key = key}});
+    }
+    job first = claim();
+    EXPECT_EQ(kinds(3), "no_worker queue_at_limit queued");
+    EXPECT_THAT(reasons(5).at(0).what, HasSubstr("\"other\" is full, with a limit of 2"));
+    EXPECT_EQ(kinds(2), "rate_limited no_worker");
+    EXPECT_EQ(reasons(2).at(0).what, "its concurrency key \"slow\" has a rate of 1 in 3600 s");
+    db_.run(first.ack());
+    EXPECT_EQ(kinds(3), "no_worker queued");
+    db_.run(queue_.configure({.rate = paced(1, 1h)}));
+    db_.run(claim().ack());
+    EXPECT_EQ(kinds(4), "no_worker rate_limited queued");
+}
+
 TEST_F(ExplainJob, FollowsAJobToItsEnd)
 {
     const std::int64_t id = enqueue();

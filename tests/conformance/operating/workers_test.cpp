@@ -232,6 +232,27 @@ TEST_F(Thresholds, TellABacklogFromAQueueThatNobodyWorksOn)
     stop(run);
 }
 
+TEST_F(Thresholds, CountABacklogBehindASettingOneLevelLess)
+{
+    db_.run(queue_.configure({.concurrency = 1}));
+    enqueue();
+    enqueue();
+    const auto handler = [this](job&) { return gate_.pass(); };
+    auto run = db_.launch(skein::run(queue_, handler, {.concurrency = 4}));
+    db_.pass(10s, 1s);
+    EXPECT_THAT(check({.max_job_age = 5s}),
+                ElementsAre("info: the queue \"q\" has a backlog of 1 job behind its limit of 1: a "
+                            "job has waited for 10 s"));
+    db_.run(queue_.configure({.rate = paced(1, 1h)}));
+    enqueue();
+    db_.pass(11s, 1s);
+    EXPECT_THAT(check({.max_job_age = 1s}),
+                ElementsAre(HasSubstr("warning: the queue \"q\" has a backlog of 1 job behind its "
+                                      "rate of 1 in 3600 s")));
+    gate_.open();
+    stop(run);
+}
+
 TEST_F(Thresholds, ApplyToSchedulesConsumersAndDeadLetters)
 {
     const skein::stream events = db_.database().stream("t");
