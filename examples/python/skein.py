@@ -283,8 +283,8 @@ class _Claimed:
 
 
 class Job(_Claimed):
-    """`id`, `attempt` (counted from 1), `payload`; `stop_requested`: somebody has asked its worker to
-    stop."""
+    """`id`, `attempt` (counts every claim from 1, also those that were given back), `payload`;
+    `stop_requested`: somebody has asked its worker to stop."""
 
     def __init__(self, source, row):
         super().__init__(source, row)

@@ -190,10 +190,13 @@ public:
     [[nodiscard]] bool snooze(transaction& tx, duration delay);
     [[nodiscard]] bool save_checkpoint(transaction& tx, const new_payload& state);
 
+    /// Returns the fence, which identifies this claim. Its text can be stored or sent.
+    [[nodiscard]] job_fence fence() const;
+
     /// Gives up the handle but keeps the lease. `queue::attach` resumes the claim, here or in
     /// another process; otherwise the job comes back when the lease ends.
     ///
-    /// Returns: the fence, which identifies this claim. Its text can be stored or sent.
+    /// Returns: the fence of the claim.
     [[nodiscard]] job_fence detach();
 
 private:

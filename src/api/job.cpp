@@ -238,12 +238,17 @@ bool job::save_checkpoint(transaction& tx, const new_payload& state)
                            save_request(lease_, state.text(encoded)));
 }
 
+job_fence job::fence() const
+{
+    return {id(), lease_->fence.worker_id, *lease_->fence.attempts};
+}
+
 job_fence job::detach()
 {
-    job_fence fence(id(), lease_->fence.worker_id, *lease_->fence.attempts);
+    job_fence detached = fence();
     lease_->advance_to(backend::lease_stage::left);
     lease_.reset();
-    return fence;
+    return detached;
 }
 
 } // namespace skein::inline v0_3

@@ -151,7 +151,8 @@ answer request_stop(session& with, words arguments)
 
 std::string keep(session& with, skein::job job)
 {
-    const std::string text = std::to_string(job.id()) + " " + std::to_string(job.attempt()) + " " +
+    const std::string text = std::to_string(job.id()) + " " +
+                             std::to_string(job.fence().claim_number()) + " " +
                              std::string(job.payload());
     const std::int64_t id = job.id();
     with.jobs[id] = job.detach();

@@ -40,7 +40,7 @@ protected:
     /// Heartbeats go through a second handle, as if from another process.
     std::function<void()> heartbeat_of(job& held) const
     {
-        return [this, fence = job_fence(held.id(), "w", held.attempt())] {
+        return [this, fence = held.fence()] {
             job same = sync_wait(jobs_.attach(fence)).value();
             same.set_progress(0.5, "half");
             EXPECT_TRUE(sync_wait(same.extend(60s)));

@@ -107,6 +107,32 @@ TEST_F(PostgresTransfer, KeepsJobsWithTheirAttemptsErrorsAndCheckpoints)
     });
 }
 
+TEST_F(PostgresTransfer, KeepsTheUncountedAttemptsAndTheLapsesOfJobsInEveryState)
+{
+    const auto fill = [](const database& db) {
+        const queue mail = db.queue("mail", {.keep_finished = 1h});
+        const auto claim_after_a_lapse = [&] {
+            sync_wait(mail.enqueue("1"));
+            sync_wait(sync_wait(mail.claim()).release());
+            job lapsing = sync_wait(mail.claim());
+            sync_wait(lapsing.extend(-5s));
+            static_cast<void>(lapsing.detach());
+            return sync_wait(mail.claim());
+        };
+        sync_wait(claim_after_a_lapse().ack());
+        sync_wait(claim_after_a_lapse().fail("no"));
+        sync_wait(claim_after_a_lapse().retry(1h));
+    };
+    expect_both_ways(fill, [](const auto& db, auto& /*time*/) {
+        for (const std::int64_t id : {1, 2, 3}) {
+            const job_info info = sync_wait(db.find_job(id)).value();
+            EXPECT_EQ(info.attempts, 2);
+            EXPECT_EQ(info.max_attempts, 3);
+            EXPECT_EQ(info.lapses, 1);
+        }
+    });
+}
+
 TEST_F(PostgresTransfer, KeepsHowJobsHaveEnded)
 {
     const auto fill = [](const database& db) {

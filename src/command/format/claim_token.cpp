@@ -14,7 +14,7 @@ namespace skein::command {
 std::string text_of(const claim_token& claim)
 {
     return text::percent_encoded(claim.queue) + ':' + std::to_string(claim.id) + ':' +
-           std::to_string(claim.attempt) + ':' + text::percent_encoded(claim.worker);
+           std::to_string(claim.number) + ':' + text::percent_encoded(claim.worker);
 }
 
 claim_token parse_claim(std::string_view claim)
@@ -26,13 +26,13 @@ claim_token parse_claim(std::string_view claim)
         rest.remove_prefix(std::min(rest.size(), part.size() + 1));
     }
     const std::optional<std::int64_t> id = text::parse_number(parts[1]);
-    const std::optional<std::int64_t> attempt = text::parse_number(parts[2]);
-    if (!id || !attempt || !rest.empty()) {
+    const std::optional<std::int64_t> number = text::parse_number(parts[2]);
+    if (!id || !number || !rest.empty()) {
         throw failure(exit_code::misuse, "'" + std::string(claim) +
                                              "' is no claim. `skein claim` prints one in its "
                                              "first line, such as emails:17:1:shell");
     }
-    return {text::percent_decoded(parts[0]), *id, *attempt, text::percent_decoded(parts[3])};
+    return {text::percent_decoded(parts[0]), *id, *number, text::percent_decoded(parts[3])};
 }
 
 } // namespace skein::command

@@ -10,7 +10,7 @@ namespace skein::command {
 struct claim_token {
     std::string queue;
     std::int64_t id = 0;
-    std::int64_t attempt = 0;
+    std::int64_t number = 0; ///< see `job_fence::claim_number`
     std::string worker;
 };
 

@@ -55,7 +55,8 @@ asio::awaitable<exit_code> claim(session ctx, claim_arguments args)
         co_return exit_code::nothing;
     }
     // Print before detaching, so that the job is given back if the output is closed.
-    print(ctx.out, *job, text_of({args.queue, job->id(), job->attempt(), args.worker}));
+    print(ctx.out, *job,
+          text_of({args.queue, job->id(), job->fence().claim_number(), args.worker}));
     static_cast<void>(job->detach());
     co_return exit_code::done;
 }
@@ -64,7 +65,7 @@ asio::awaitable<exit_code> claim(session ctx, claim_arguments args)
 asio::awaitable<skein::job> claimed_job(skein::database db, std::string text)
 {
     const claim_token claim = parse_claim(text);
-    const job_fence fence(claim.id, claim.worker, claim.attempt);
+    const job_fence fence(claim.id, claim.worker, claim.number);
     std::optional<skein::job> job = co_await db.queue(claim.queue).attach(fence);
     if (!job) {
         throw failure(exit_code::nothing, "the claim is over: the job is done, was cancelled, or "

@@ -126,7 +126,7 @@ TEST_F(ObservedJobs, AreToldWhenTheyAreReleasedOrSnoozed)
     job again = claim();
     static_cast<void>(take());
     EXPECT_TRUE(db_.run(again.snooze(9s)));
-    EXPECT_THAT(take_deeds(), ElementsAre("released q#1 attempt 2 held 0 ms for 9 s"));
+    EXPECT_THAT(take_deeds(), ElementsAre("released q#1 attempt 1 held 0 ms for 9 s"));
 }
 
 TEST_F(ObservedJobs, AreToldWhenTheirHandleIsDropped)
@@ -142,7 +142,7 @@ TEST_F(ObservedJobs, AreToldWhenTheirHandleIsDropped)
         EXPECT_EQ(read.payload(), "null");
     }
     db_.settle();
-    EXPECT_THAT(take_deeds(), ElementsAre("retried q#1 attempt 2 held 0 ms in 0 s: "));
+    EXPECT_THAT(take_deeds(), ElementsAre("retried q#1 attempt 1 held 0 ms in 0 s: "));
 }
 
 TEST_F(ObservedJobs, AreToldWhenAWorkerComesTooLate)

@@ -86,8 +86,9 @@ TEST_F(JobEnding, ByASnoozeDoesNotCount)
     EXPECT_EQ(info_of(id).state, job_state::scheduled);
     db_.advance(5s);
     job next = claim();
-    EXPECT_EQ(next.attempt(), 2) << "a fence is never used twice";
-    EXPECT_EQ(next.max_attempts(), 2);
+    EXPECT_EQ(next.attempt(), 1);
+    EXPECT_EQ(next.max_attempts(), 1);
+    EXPECT_EQ(next.fence().claim_number(), 2) << "a fence is never used twice";
 }
 
 TEST_F(JobEnding, OfNoJobsDoesNothing)

@@ -53,7 +53,7 @@ TEST_F(JobHeaders, DoNotMakeTheAttemptCount)
         EXPECT_EQ(dropped.headers(), trace_headers);
     }
     db_.settle();
-    EXPECT_EQ(db_.run(queue_.find(id))->max_attempts, 4) << "the attempt was made good";
+    EXPECT_EQ(db_.run(queue_.find(id))->attempts, 0);
     EXPECT_EQ(claim().headers(), trace_headers);
 }
 

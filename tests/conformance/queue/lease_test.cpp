@@ -32,7 +32,7 @@ TEST_F(JobLease, ThatIsDroppedUnseenIsGivenBackUncounted)
         const job dropped = claim();
     }
     db_.settle();
-    EXPECT_EQ(attempts(), "pending 1 of 2");
+    EXPECT_EQ(attempts(), "pending 0 of 1");
 }
 
 TEST_F(JobLease, ThatIsDroppedAfterALookIsGivenBackCounted)
@@ -141,7 +141,7 @@ TEST_F(JobLease, OfACoroutineThatIsDestroyedIsFreeAtOnce)
         EXPECT_EQ(attempts(), "processing 1 of 3");
     }
     db_.settle();
-    EXPECT_EQ(attempts(), "pending 1 of 4");
+    EXPECT_EQ(attempts(), "pending 0 of 3");
 }
 
 TEST_F(JobLease, ThatWasNotDeliveredIsFreeAtOnce)
@@ -155,7 +155,7 @@ TEST_F(JobLease, ThatWasNotDeliveredIsFreeAtOnce)
         EXPECT_EQ(attempts(), "processing 1 of 3") << "the result is on its way";
     }
     db_.settle();
-    EXPECT_EQ(attempts(), "pending 1 of 4");
+    EXPECT_EQ(attempts(), "pending 0 of 3");
 }
 
 TEST_F(JobLease, OutlivesTheDatabase)

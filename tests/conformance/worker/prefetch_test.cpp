@@ -27,7 +27,7 @@ protected:
     {
         return [this](job& held) {
             started_.push_back(held.id());
-            claims_.push_back(held.attempt());
+            claims_.push_back(held.fence().claim_number());
             return gate_.pass();
         };
     }
@@ -140,7 +140,7 @@ TEST_F(Prefetch, PutsNoLastAttemptAtStakeWhileAnotherJobRuns)
 {
     add(20, {.max_attempts = 1});
     const auto handler = [this](job& held) -> asio::awaitable<void> {
-        claims_.push_back(held.attempt());
+        claims_.push_back(held.fence().claim_number());
         const queue_counts jobs = co_await queue_.counts();
         EXPECT_EQ(jobs.processing, 1U);
     };

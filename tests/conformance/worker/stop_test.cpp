@@ -150,8 +150,8 @@ TEST_F(WorkerStop, CancelsTheHandlersAtItsSoftDeadline)
     EXPECT_NO_THROW(run.result());
     EXPECT_EQ(counts().pending, 3U) << "given back, and due at once";
     for (const job_info& returned : db_.run(queue_.list())) {
-        EXPECT_EQ(returned.attempts, 1);
-        EXPECT_EQ(returned.max_attempts, 4) << "the attempt does not count";
+        EXPECT_EQ(returned.attempts, 0) << "the attempt does not count";
+        EXPECT_EQ(returned.max_attempts, 3);
     }
 }
 

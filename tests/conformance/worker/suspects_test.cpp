@@ -2,8 +2,6 @@
 
 #include <skein/json.hpp>
 
-#include <algorithm>
-
 namespace {
 
 using namespace std::chrono_literals;
@@ -11,20 +9,11 @@ using namespace skein;
 using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+using ::testing::UnorderedElementsAre;
 
 /// Jobs and messages that a worker held when it died.
 class WorkerAfterACrash : public conformance::worker_fixture {
 protected:
-    /// A failed job is due again after one second: random pauses are rounded up to whole seconds.
-    static constexpr backoff short_pauses{.initial = 1s, .max = 1s};
-
-    template <class Handler>
-    support::operation<void> start_retrying(const Handler& handler, worker_options options = {})
-    {
-        options.backoff = short_pauses;
-        return db_.launch(skein::run(queue_, handler, options));
-    }
-
     /// As a worker that claims these jobs and dies.
     void crash_with(std::size_t count)
     {
@@ -34,88 +23,123 @@ protected:
         db_.advance(11s);
     }
 
+    void enqueue_suspects(std::size_t count)
+    {
+        for (std::size_t number = 1; number <= count; ++number) {
+            enqueue(std::to_string(number), {.max_attempts = 2});
+        }
+        crash_with(count);
+    }
+
+    /// Jobs with the payload 0 end at once, and the others wait at the gate.
+    auto handler()
+    {
+        return [this](job& held) -> asio::awaitable<void> {
+            seen_.emplace_back(held.payload());
+            if (held.payload() != "0") {
+                co_await gate_.pass();
+            }
+        };
+    }
+
     std::vector<std::string> seen_;
 };
 
-TEST_F(WorkerAfterACrash, RunsEachJobAloneThatMayHaveCrashedAWorkerAndHasOneAttemptLeft)
+TEST_F(WorkerAfterACrash, LeasesOneSuspectAtATimeAndGoesOnWithOtherJobs)
 {
-    for (const char* payload : {"1", "2", "3"}) {
-        enqueue(payload, {.max_attempts = 2});
-    }
-    crash_with(3);
-    enqueue("4");
-    enqueue("5");
-    int most_beside_a_suspect = 0;
-    int running = 0;
-    const auto handler = [&](job& held) -> asio::awaitable<void> {
-        seen_.emplace_back(held.payload());
-        ++running;
-        const queue_counts counts = co_await queue_.counts();
-        if (held.payload() <= "3") {
-            most_beside_a_suspect = std::max(most_beside_a_suspect, running - 1);
-            EXPECT_EQ(counts.processing - counts.lapsed, 1U) << "no other job is at stake";
-        }
-        --running;
-    };
-    auto run = start_retrying(handler);
-    db_.settle();
-    EXPECT_THAT(seen_, ::testing::UnorderedElementsAre("1", "2", "3", "4", "5"));
-    EXPECT_EQ(most_beside_a_suspect, 0);
-    EXPECT_EQ(db_.run(queue_.counts()).dead, 0U);
-    stop(run);
-}
+    enqueue_suspects(3);
+    enqueue("0");
+    auto run = start(handler());
+    EXPECT_THAT(seen_, ElementsAre("1", "0"));
+    db_.pass(5s, 1s);
+    enqueue("0", {.due = 200ms});
+    db_.advance(200ms);
+    EXPECT_THAT(seen_, ElementsAre("1", "0", "0"));
+    EXPECT_EQ(info_of(2).attempts, 1);
+    EXPECT_EQ(db_.run(db_.database().explain_job(2)).reasons.at(1).kind,
+              reason_kind::crash_suspect);
 
-TEST_F(WorkerAfterACrash, LeavesTheLastAttemptOfOtherSuspectsToThemWhileOneRuns)
-{
-    const std::int64_t first = enqueue("1", {.max_attempts = 2});
-    const std::int64_t second = enqueue("2", {.max_attempts = 2});
-    crash_with(2);
-    const auto handler = [this](job& /*held*/) { return gate_.pass(); };
-    auto run = start_retrying(handler);
-    EXPECT_EQ(gate_.waiting(), 1);
-    EXPECT_EQ(info_of(first).attempts, info_of(first).max_attempts);
-    EXPECT_EQ(info_of(second).max_attempts - info_of(second).attempts, 1);
-    db_.advance(4min);
-    EXPECT_EQ(gate_.waiting(), 1);
-    db_.advance(1min);
-    EXPECT_EQ(gate_.waiting(), 2) << "it does not wait forever";
-    gate_.open();
-    stop(run);
-}
-
-TEST_F(WorkerAfterACrash, PutsTheLastAttemptOfASuspectAtNoRiskWhileOtherHandlersRun)
-{
-    const std::int64_t suspect = enqueue("1", {.max_attempts = 2});
-    static_cast<void>(claim({.visibility = 10s}).detach());
-    enqueue("2");
-    const auto handler = [this](job& held) {
-        seen_.emplace_back(held.payload());
-        return gate_.pass();
-    };
-    auto run = start_retrying(handler);
-    db_.advance(11s);
-    enqueue("3");
-    EXPECT_THAT(seen_, ElementsAre("2"));
-    EXPECT_EQ(info_of(suspect).max_attempts - info_of(suspect).attempts, 1);
     gate_.open();
     db_.settle();
-    EXPECT_THAT(seen_, ElementsAre("2", "1", "3"));
+    EXPECT_THAT(seen_, ElementsAre("1", "0", "0", "2", "3")) << "no time has to pass";
+    EXPECT_EQ(counts().dead, 0U);
     stop(run);
 }
 
-TEST_F(WorkerAfterACrash, DoesNotCountTheAttemptOfASuspectThatItGivesBack)
+TEST_F(WorkerAfterACrash, StartsASuspectBesideHandlersThatAreRunning)
 {
     enqueue("1", {.max_attempts = 2});
-    const std::int64_t id = enqueue("2", {.max_attempts = 2});
-    crash_with(2);
-    auto run = start_retrying([this](job& /*held*/) { return gate_.pass(); });
-    EXPECT_TRUE(db_.run(queue_.change(id, {.payload = "3"})));
-    EXPECT_EQ(info_of(id).max_attempts - info_of(id).attempts, 2);
+    static_cast<void>(claim({.visibility = 10s}).detach());
+    enqueue("2");
+    auto run = start(handler());
+    db_.advance(11s);
+    enqueue("0");
+    EXPECT_THAT(seen_, ElementsAre("2", "1", "0"));
     gate_.open();
     stop(run);
 }
 
-TEST_F(WorkerAfterACrash, RunsEachMessageAloneThatMayHaveCrashedAWorkerAndHasOneAttemptLeft)
+TEST_F(WorkerAfterACrash, KnowsASuspectAfterAPauseAChangeOrARelease)
+{
+    enqueue_suspects(3);
+    EXPECT_TRUE(db_.run(claim().release()));
+    EXPECT_TRUE(db_.run(queue_.change(2, {.priority = 1})));
+    db_.run(queue_.pause());
+    EXPECT_TRUE(is_empty());
+    db_.run(queue_.resume());
+    auto run = start(handler(), {.prefetch = 5});
+    db_.pass(2s, 1s);
+    EXPECT_THAT(seen_, ElementsAre("2"));
+    EXPECT_EQ(counts().processing, 1U);
+    gate_.open();
+    db_.settle();
+    EXPECT_EQ(live_jobs(), 0U);
+    stop(run);
+}
+
+TEST_F(WorkerAfterACrash, KnowsASuspectThatAwaitsTheTurnOfItsKey)
+{
+    enqueue("1", {.max_attempts = 2});
+    enqueue("2", {.max_attempts = 2, .concurrency = {.key = "k"}});
+    crash_with(2);
+    enqueue("0", {.priority = 1, .concurrency = {.key = "k"}});
+    auto run = start(handler());
+    db_.pass(2s, 1s);
+    EXPECT_THAT(seen_, ElementsAre("0", "1"));
+    gate_.open();
+    db_.settle();
+    EXPECT_THAT(seen_, ElementsAre("0", "1", "2"));
+    stop(run);
+}
+
+TEST_F(WorkerAfterACrash, SharesItsOneSuspectWithTheOtherRunsOfItsDatabaseObject)
+{
+    const queue other = db_.database().queue("other");
+    db_.run(other.enqueue("2", {.max_attempts = 2}));
+    static_cast<void>(db_.run(other.claim({.visibility = 10s})).detach());
+    enqueue_suspects(1);
+    auto first = start(handler());
+    auto second = db_.launch(skein::run(other, handler()));
+    db_.pass(2s, 1s);
+    EXPECT_THAT(seen_, ElementsAre("1"));
+    gate_.open();
+    db_.settle();
+    db_.pass(3s, 1s);
+    EXPECT_THAT(seen_, ElementsAre("1", "2"));
+    stop(first);
+    stop(second);
+}
+
+TEST_F(WorkerAfterACrash, LeavesSuspectsToClaimsByHand)
+{
+    enqueue_suspects(3);
+    auto run = start(handler());
+    EXPECT_EQ(db_.run(queue_.claim_many_within(0s, 3)).size(), 2U);
+    gate_.open();
+    stop(run);
+}
+
+TEST_F(WorkerAfterACrash, LeasesOneSuspectMessageAtATimeAndGoesOnWithOtherGroups)
 {
     const transport mails = db_.database().transport();
     for (const char* group : {"a", "b", "c"}) {
@@ -126,18 +150,20 @@ TEST_F(WorkerAfterACrash, RunsEachMessageAloneThatMayHaveCrashedAWorkerAndHasOne
         static_cast<void>(claimed.detach());
     }
     db_.advance(11s);
-    const auto handler = [this](message& held) {
+    const auto handle_message = [this](message& held) {
         seen_.emplace_back(held.group());
         return gate_.pass();
     };
     const message_worker_options twice{
         .failures = {.destination = to_dead_letters{"q"}, .max_attempts = 2}};
-    auto run = db_.launch(skein::run(mails, handler, twice));
-    EXPECT_EQ(gate_.waiting(), 1);
+    auto run = db_.launch(skein::run(mails, handle_message, twice));
+    db_.pass(2s, 1s);
+    db_.run(mails.publish("d", "1"));
+    EXPECT_THAT(seen_, ElementsAre("a", "d"));
     gate_.open();
-    db_.settle();
-    EXPECT_THAT(seen_, ::testing::UnorderedElementsAre("a", "b", "c"));
-    EXPECT_EQ(db_.run(queue_.counts()).dead, 0U);
+    db_.pass(5s, 1s);
+    EXPECT_THAT(seen_, UnorderedElementsAre("a", "b", "c", "d"));
+    EXPECT_EQ(counts().dead, 0U);
     stop(run);
 }
 
