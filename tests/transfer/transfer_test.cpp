@@ -109,14 +109,14 @@ TEST_F(PostgresTransfer, KeepsJobsWithTheirAttemptsErrorsAndCheckpoints)
 
 TEST_F(PostgresTransfer, KeepsTheUncountedAttemptsAndTheLapsesOfJobsInEveryState)
 {
-    const auto fill = [](const database& db) {
+    const auto fill = [this](const database& db) {
+        const support::plain_connection other(folder_ / "app.db");
         const queue mail = db.queue("mail", {.keep_finished = 1h});
         const auto claim_after_a_lapse = [&] {
             sync_wait(mail.enqueue("1"));
             sync_wait(sync_wait(mail.claim()).release());
-            job lapsing = sync_wait(mail.claim());
-            sync_wait(lapsing.extend(-5s));
-            static_cast<void>(lapsing.detach());
+            static_cast<void>(sync_wait(mail.claim()).detach());
+            other.sql("UPDATE _honker_live SET claim_expires_at = unixepoch() - 60");
             return sync_wait(mail.claim());
         };
         sync_wait(claim_after_a_lapse().ack());

@@ -22,17 +22,15 @@ FROM _honker_live INDEXED BY _honker_live_expiry
 WHERE queue = :queue AND expires_at > :now AND expires_at <= :MAX_INTEGER
 ORDER BY expires_at LIMIT 1;
 
--- name: first_lapse(queue: text, earliest: int) -> one int
+-- name: first_lapse(queue: text) -> one int
 SELECT claim_expires_at + 1 FROM _honker_live INDEXED BY _honker_live_processing_deadline
-WHERE queue = :queue AND state = 'processing'
-    AND claim_expires_at >= :earliest AND claim_expires_at < :MAX_INTEGER
+WHERE queue = :queue AND state = 'processing' AND claim_expires_at < :MAX_INTEGER
 ORDER BY claim_expires_at LIMIT 1;
 
 -- name: next_lapse(queue: text, now: int) -> one int
 SELECT claim_expires_at + 1 FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE queue = :queue AND state = 'processing'
-    AND claim_expires_at >= :now 
-    AND claim_expires_at >= :earliest AND claim_expires_at < :MAX_INTEGER
+    AND claim_expires_at >= :now AND claim_expires_at < :MAX_INTEGER
 ORDER BY claim_expires_at LIMIT 1;
 
 -- name: first_scheduled(queue: text, earliest: int) -> one int

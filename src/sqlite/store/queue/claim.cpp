@@ -62,9 +62,10 @@ optional_time next_sweep_at(session& db, std::string_view queue, std::int64_t no
     if (claim_sql::has_expired_job(db, {.queue = queue, .now = now})) {
         return now;
     }
-    return earlier(next_due_sql::first_lapse(
-                       db, {.queue = queue, .earliest = has_skipped_jobs ? now : any_time}),
-                   next_due_sql::first_expiry(db, {.queue = queue, .now = now}));
+    const optional_time lapse = has_skipped_jobs
+                                    ? next_due_sql::next_lapse(db, {.queue = queue, .now = now})
+                                    : next_due_sql::first_lapse(db, {.queue = queue});
+    return earlier(lapse, next_due_sql::first_expiry(db, {.queue = queue, .now = now}));
 }
 
 bool has_pending_job(session& db, std::string_view queue, std::int64_t now,
