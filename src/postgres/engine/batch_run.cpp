@@ -145,8 +145,11 @@ asio::awaitable<void> server_engine::complete_reads_without_tables(shared_batch 
         const std::optional<runtime::steady_time> started_at = observed_now();
         bool has_tables = true;
         if (group->only_reads()) {
-            has_tables = co_await migrator_.can_read(current->link,
-                                                     group->commands.front()->required_schema());
+            const std::shared_ptr<command> reader = group->commands.front();
+            has_tables = co_await migrator_.can_read(current->link, reader->required_schema());
+            if (std::ranges::count(migrator_.unchecked(reader->required_schema()), reader->required_schema()) != 0) {
+                reader->note_older_schema();
+            }
         }
         if (has_tables) {
             ++group;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -35,8 +36,9 @@ public:
     std::size_t bytes() const noexcept override { return call_.bytes(); }
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
     {
-        return call_;
+        return has_older_schema_ ? call_for_older_schema.value_or(call_) : call_;
     }
+    void note_older_schema() noexcept override { has_older_schema_ = true; }
     void decode(rows row) override { result = read_(std::move(row)); }
 
     void report(runtime::event_sink& sink) const override
@@ -51,12 +53,16 @@ public:
     bool checks_leases = false;
     std::string own_lane;
 
+    /// For a read whose call needs tables or functions that an older schema lacks.
+    std::optional<call> call_for_older_schema;
+
     /// Reports the result to the observer; may be empty.
     std::function<void(runtime::event_sink&, const result_type&)> on_report;
 
 private:
     const call call_;
     Read read_;
+    bool has_older_schema_ = false;
 };
 
 template <class Read>

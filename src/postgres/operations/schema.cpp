@@ -8,7 +8,11 @@
 #include "postgres/sql/functions/locks/locks.hpp"
 #include "postgres/sql/functions/logs/events.hpp"
 #include "postgres/sql/functions/logs/notifications.hpp"
+#include "postgres/sql/functions/queues/admission.hpp"
 #include "postgres/sql/functions/queues/claim.hpp"
+#include "postgres/sql/functions/queues/permits.hpp"
+#include "postgres/sql/functions/queues/settings.hpp"
+#include "postgres/sql/functions/queues/turns.hpp"
 #include "postgres/sql/functions/queues/control.hpp"
 #include "postgres/sql/functions/queues/dead_letters.hpp"
 #include "postgres/sql/functions/queues/due_times.hpp"
@@ -95,12 +99,12 @@ const shared_module& queue_schema()
         {.name = "queues",
          .migrations = sql::migrations::queues::all,
          // A function in the language SQL must come after those that it calls.
-         .functions = {functions::claim::statements, functions::control::statements,
+         .functions = {functions::turns::statements, functions::claim::statements, functions::admission::statements, functions::control::statements,
                        functions::dead_letters::statements, functions::due_times::statements,
                        functions::enqueue::statements, functions::finish::statements,
                        functions::inspect::statements, functions::keys::statements,
                        functions::leases::statements, functions::low_watermarks::statements,
-                       functions::passed_jobs::statements, functions::results::statements,
+                       functions::passed_jobs::statements, functions::permits::statements, functions::results::statements, functions::settings::statements,
                        functions::slots::statements, functions::sweep::statements,
                        functions::waiting_lists::statements, functions::wrong_clock::statements,
                        sql::functions::interface::jobs::statements},
@@ -154,7 +158,7 @@ shared_module transport_schema(const std::string& prefix)
     return make_module(
         {.name = std::string(transport_module_start) + prefix + '_',
          .migrations = sql::migrations::transport::all,
-         .functions = {functions::claim::statements, functions::finish::statements,
+         .functions = {functions::turns::statements, functions::admission::statements, functions::claim::statements, functions::finish::statements,
                        functions::low_watermarks::statements, functions::publish::statements,
                        functions::wrong_clock::statements},
          .prefix = prefix,

@@ -23,8 +23,8 @@ namespace {
 /// Cancels a job whose queue is known only from the result.
 class job_cancel final : public command {
 public:
-    job_cancel(std::int64_t id, bool is_observed)
-        : command(queue_schema()), id_(id), is_observed_(is_observed)
+    job_cancel(std::int64_t id, std::optional<double> clock, bool is_observed)
+        : command(queue_schema()), id_(id), clock_(clock), is_observed_(is_observed)
     {
     }
 
@@ -33,7 +33,7 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
     {
-        return sql::queue::control::cancel_in_any_queue({.id = id_, .is_observed = is_observed_});
+        return sql::queue::control::cancel_in_any_queue({.id = id_, .clock = clock_, .is_observed = is_observed_});
     }
 
     void decode(rows answer) override
@@ -56,6 +56,7 @@ public:
 
 private:
     const std::int64_t id_;
+    const std::optional<double> clock_;
     const bool is_observed_;
     std::optional<backend::reported_job> job_;
 };
@@ -157,7 +158,7 @@ runtime::request<bool> server_queue::cancel(std::int64_t id) const
     const auto cancellation =
         make_query(queue_schema(),
                    sql::queue::control::cancel(
-                       {.queue = name_, .id = id, .is_observed = engine()->has_observer()}),
+                       {.queue = name_, .id = id, .clock = clock_argument(), .is_observed = engine()->has_observer()}),
                    to_job);
     cancellation->on_report = [queue = self(), id](runtime::event_sink& sink,
                                                    const cancelled_job& job) {
@@ -170,7 +171,7 @@ runtime::request<bool> server_queue::cancel(std::int64_t id) const
 
 runtime::request<bool> cancel_job(runtime::engine& engine, std::int64_t id)
 {
-    return std::make_shared<job_cancel>(id, engine.has_observer());
+    return std::make_shared<job_cancel>(id, static_cast<const server_engine&>(engine).clock_argument(), engine.has_observer());
 }
 
 backend::bulk_operation server_queue::cancel_many(core::job_filter filter) const

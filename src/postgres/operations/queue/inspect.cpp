@@ -19,6 +19,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <utility>
 
 namespace skein::postgres {
@@ -155,6 +156,28 @@ auto find_call(const server_queue& queue, std::int64_t id)
 {
     return sql::queue::inspect::find(
         {.queue = queue.name(), .id = id, .clock = queue.clock_argument()});
+}
+
+/// The first time at which a job is due, and the settings of its key and its queue admit it.
+std::optional<clock::wall_time> to_next_due(std::optional<sql::queue::inspect::next_due_row> row)
+{
+    if (!row || (!row->second && !row->key_permit_at)) {
+        return std::nullopt;
+    }
+    clock::wall_time due = clock::wall_time::max();
+    if (row->second) {
+        due = shown_due_time(*row->second, row->due_at, row->exact_now);
+    }
+    if (row->key_permit_at) {
+        due = std::min(due, shown_due_time(0, std::max(*row->key_permit_at, row->exact_now), row->exact_now));
+    }
+    if (row->queue_permit_at) {
+        due = std::max(due, runtime::from_microseconds(*row->queue_permit_at));
+    }
+    if (row->place_at) {
+        due = std::max(due, runtime::from_seconds(*row->place_at));
+    }
+    return due;
 }
 
 /// Where the jobs of a live state come in a list.
@@ -308,10 +331,9 @@ runtime::request<core::job_standing> server_queue::standing(std::int64_t id) con
         return core::job_standing{row->jobs_ahead, std::move(row->limit_key),
                                   row->slots.value_or(0)};
     };
-    return make_read(
-        queue_schema(),
-        sql::queue::inspect::standing.unprepared({.id = id, .clock = clock_argument()}),
-        to_standing);
+    const auto reader = make_read(queue_schema(), sql::queue::inspect::standing.unprepared({.id = id, .clock = clock_argument()}), to_standing);
+    reader->call_for_older_schema = sql::queue::inspect::standing_without_settings.unprepared({.id = id, .clock = clock_argument()});
+    return reader;
 }
 
 runtime::request<bool> server_queue::is_paused() const
@@ -321,12 +343,9 @@ runtime::request<bool> server_queue::is_paused() const
 
 runtime::request<std::optional<clock::wall_time>> server_queue::next_due() const
 {
-    return make_read(
-        queue_schema(), sql::queue::inspect::next_due({.queue = name_, .clock = clock_argument()}),
-        [](std::optional<sql::queue::inspect::next_due_row> row) {
-            return row ? std::optional(shown_due_time(row->second, row->due_at, row->exact_now))
-                       : std::nullopt;
-        });
+    const auto reader = make_read(queue_schema(), sql::queue::inspect::next_due({.queue = name_, .clock = clock_argument()}), to_next_due);
+    reader->call_for_older_schema = sql::queue::inspect::next_due_without_settings.unprepared({.queue = name_, .clock = clock_argument()});
+    return reader;
 }
 
 } // namespace skein::postgres

@@ -7,12 +7,13 @@
 CASE WHEN :is_observed::bool THEN (SELECT old.payload FROM skein_jobs old WHERE old.id = c.id) END
     AS payload
 
--- name: cancel(queue: text, id: int, is_observed: bool) -> one (payload: text?)
-SELECT {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY[:id::bigint]) AS c (id);
+-- name: cancel(queue: text, id: int, clock: real?, is_observed: bool) -> one (payload: text?)
+SELECT {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY[:id::bigint], skein_instant(:clock)) AS c (id);
 
--- name: cancel_in_any_queue(id: int, is_observed: bool) -> one (queue: text, payload: text?)
+-- name: cancel_in_any_queue(id: int, clock: real?, is_observed: bool)
+--     -> one (queue: text, payload: text?)
 SELECT j.queue, CASE WHEN :is_observed::bool THEN j.payload END AS payload
-FROM skein_jobs j, skein_cancel(j.queue, ARRAY[j.id]) WHERE j.id = :id;
+FROM skein_jobs j, skein_cancel(j.queue, ARRAY[j.id], skein_instant(:clock)) WHERE j.id = :id;
 
 -- name: change(queue: text, id: int, clock: real?, payload: text?, priority: int?, run_at: int?,
 --     delay: real?) -> one bool
@@ -82,7 +83,8 @@ WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
 --     clock: real?, is_observed: bool) -> many (id: int, payload: text?)
 -- Returns the cancelled jobs. The lock keeps them matching the filter until the commit.
 SELECT c.id, {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY(
-    SELECT j.id FROM {{jobs_in_slice}} ORDER BY j.id LIMIT :limit FOR UPDATE OF j)) AS c (id);
+    SELECT j.id FROM {{jobs_in_slice}} ORDER BY j.id LIMIT :limit FOR UPDATE OF j),
+    skein_instant(:clock)) AS c (id);
 
 -- name: change_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
 --     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,

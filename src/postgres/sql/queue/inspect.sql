@@ -182,18 +182,40 @@ SELECT c.*, {{exact_times_of_counts}} FROM ({{select_counts}} WHERE j.queue = :q
 -- name: count_all_queues(clock: real?) -> many counts_row
 SELECT c.*, {{exact_times_of_counts}} FROM ({{select_counts}} GROUP BY j.queue) AS c;
 
--- name: standing(id: int, clock: real?) -> one (jobs_ahead: int, limit_key: text?, slots: int?)
-SELECT (SELECT count(*) FROM skein_shown_jobs j
-        WHERE j.queue = own.queue AND (j.shown = skein_shown_pending() OR {{is_due}})
-            AND (own.priority, j.run_at, j.id) < (j.priority, own.run_at, own.id)) AS jobs_ahead,
+-- row: standing_row(jobs_ahead: int, limit_key: text?, slots: int?)
+
+-- fragment: count_ready_jobs
+SELECT count(*) FROM skein_shown_jobs j
+WHERE j.queue = own.queue AND (j.shown = skein_shown_pending() OR {{is_due}})
+
+-- fragment: producers_limit
+(SELECT l.most FROM skein_job_limits l WHERE l.queue = own.queue AND l.key = own.limit_key)
+
+-- name: standing(id: int, clock: real?) -> one standing_row
+SELECT ({{count_ready_jobs}}
+        AND coalesce((SELECT skein_ready_position(r) FROM skein_jobs r
+                WHERE r.id = j.id AND j.state = skein_pending() AND j.limit_key IS NOT NULL),
+            skein_job_position(j.priority, j.run_at, j.id))
+        < CASE WHEN own.state = skein_pending() THEN skein_ready_position(own)
+            ELSE skein_job_position(own.priority, own.run_at, own.id) END) AS jobs_ahead,
     own.limit_key,
-    (SELECT l.most FROM skein_job_limits l WHERE l.queue = own.queue AND l.key = own.limit_key)
-        AS slots
+    coalesce(
+        (SELECT s.concurrency FROM skein_key_settings s WHERE s.queue = own.queue AND s.key = own.limit_key),
+        (SELECT s.key_concurrency FROM skein_queue_settings s
+        WHERE s.queue = own.queue AND own.limit_key IS NOT NULL),
+        {{producers_limit}}) AS slots
 FROM skein_jobs own WHERE own.id = :id;
 
--- name: next_due(queue: text, clock: real?) -> one (second: int, due_at: int?, exact_now: int)
--- Returns the earliest time at which a claim may get a job, or no row. If jobs are held, that
--- includes each lapse of a lease and each expiry, since either may free a slot.
+-- name: standing_without_settings(id: int, clock: real?) -> one standing_row
+-- For a schema from before the turns and the settings.
+SELECT ({{count_ready_jobs}} AND (own.priority, j.run_at, j.id) < (j.priority, own.run_at, own.id))
+        AS jobs_ahead,
+    own.limit_key, {{producers_limit}} AS slots
+FROM skein_jobs own WHERE own.id = :id;
+
+-- fragment: next_due_job
+-- The earliest time at which a job is claimable, or no row. If jobs are held, that includes each lapse
+-- of a lease and each expiry, since either may free a slot.
 SELECT greatest(earliest.second, earliest.now) AS second,
     (SELECT {{first_due_at}} FROM (SELECT :queue::text, earliest.second, NULL::bigint)
         AS span (queue, second, after) WHERE earliest.second > earliest.now) AS due_at,
@@ -213,7 +235,31 @@ FROM (
             AS free (free_at)
     WHERE j.queue = :queue AND j.state < skein_finished() GROUP BY now
 ) AS earliest
-WHERE earliest.second IS NOT NULL;
+WHERE earliest.second IS NOT NULL
+
+-- row: next_due_row(second: int?, due_at: int?, exact_now: int, key_permit_at: int?,
+--     queue_permit_at: int?, place_at: int?)
+
+-- name: next_due(queue: text, clock: real?) -> one next_due_row
+-- Adds the microseconds at which a held key and the queue get a permit that they lack, and the second
+-- in which a lapse frees a place of a full queue.
+SELECT job.second, job.due_at, exact.now AS exact_now,
+    (SELECT min(l.wakes_at) FROM skein_job_limits l WHERE l.queue COLLATE "POSIX" = :queue
+        AND l.wakes_at IS NOT NULL
+        AND NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = :queue)) AS key_permit_at,
+    (SELECT b.next_permit_at
+    FROM skein_queue_settings s, skein_bucket(s.arrival, s.spacing, s.burst, exact.now) AS b
+    WHERE s.queue = :queue AND b.permits = 0) AS queue_permit_at,
+    (SELECT skein_add(min(j.leased_until), 1) FROM skein_queue_settings s, skein_shown_jobs j
+    WHERE s.queue = :queue AND s.concurrency IS NOT NULL AND j.queue = :queue
+        AND j.state = skein_processing() AND j.leased_until >= skein_to_seconds(exact.now)
+    HAVING count(*) >= min(s.concurrency)) AS place_at
+FROM (SELECT {{exact_now}}) AS exact (now) LEFT JOIN ({{next_due_job}}) AS job ON true;
+
+-- name: next_due_without_settings(queue: text, clock: real?) -> one next_due_row
+-- For a schema from before the settings.
+SELECT job.*, NULL::bigint AS key_permit_at, NULL::bigint AS queue_permit_at, NULL::bigint AS place_at
+FROM ({{next_due_job}}) AS job;
 
 -- name: is_paused(queue: text) -> exists
 SELECT 1 FROM skein_paused_queues WHERE queue = :queue;

@@ -9,15 +9,14 @@ RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
 $$;
 
 -- Assigns the slots of concurrency keys where others have left that to claims.
-CREATE OR REPLACE FUNCTION skein_prepare_slots(queue_name TEXT) RETURNS VOID LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION skein_prepare_slots(queue_name TEXT, clock DOUBLE PRECISION = NULL)
+RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     IF EXISTS (SELECT FROM skein_slot_requests r WHERE r.queue = queue_name AND r.is_for_claims) THEN
-        PERFORM skein_take_slot_requests(queue_name);
+        PERFORM skein_take_slot_requests(queue_name, clock);
     END IF;
-    IF EXISTS (SELECT FROM skein_jobs j WHERE j.queue = queue_name AND j.state = skein_pending()
-        AND j.worker IS NOT NULL AND j.limit_key IS NOT NULL)
-    THEN
-        PERFORM skein_hold_overtaken(queue_name);
+    IF EXISTS (SELECT FROM skein_lapsed_jobs(queue_name) AS j WHERE j.limit_key IS NOT NULL) THEN
+        PERFORM skein_hold_overtaken(queue_name, clock);
     END IF;
 END $$;
 
@@ -40,20 +39,20 @@ CREATE OR REPLACE FUNCTION skein_lock_among_expired(queue_name TEXT, ranges skei
 RETURNS skein_ranges LANGUAGE plpgsql AS $$
 DECLARE
     last_expired CONSTANT BIGINT[] := (
-        SELECT skein_job_position(j.priority, j.run_at, j.id) FROM skein_jobs j
+        SELECT skein_ready_position(j) FROM skein_jobs j
         WHERE j.queue = queue_name AND j.state < skein_finished() AND j.expires_at <= now
         ORDER BY j.expires_at DESC LIMIT 1);
     candidate RECORD;
     job_position BIGINT[];
     locked skein_ranges := '{}';
 BEGIN
-    FOR candidate IN SELECT DISTINCT job.priority, job.run_at, job.id
+    FOR candidate IN SELECT DISTINCT job.job_position, job.id
         FROM (VALUES (ranges), (ranges * skein_ranges(skein_range(last_expired, NULL)))) AS part (ranges),
             skein_first_jobs(queue_name, part.ranges, 2 * skein_sweep_size()) AS job
         WHERE job.expires_at IS NULL OR job.expires_at > now
-        ORDER BY job.priority DESC, job.run_at, job.id
+        ORDER BY job.job_position
     LOOP
-        SELECT skein_job_position(j.priority, j.run_at, j.id) INTO job_position FROM skein_jobs j
+        SELECT skein_ready_position(j) INTO job_position FROM skein_jobs j
         WHERE j.id = candidate.id
             AND (j.state = skein_pending() AND (j.expires_at IS NULL OR j.expires_at > now)) IS TRUE
         FOR UPDATE SKIP LOCKED;
@@ -98,13 +97,21 @@ DECLARE
     has_more_dead BOOLEAN;
     has_lists BOOLEAN := false;
     is_unfinished BOOLEAN := false;
+    is_paused BOOLEAN;
+    serves_lists BOOLEAN;
+    has_settings BOOLEAN;
+    preparation RECORD;
+    admission RECORD;
+    retry_at BIGINT; -- the microsecond at which the settings may admit another job
     watermark RECORD;
     scan RECORD;
-    job_priority BIGINT;
+    job_priority BIGINT; -- these three are the position of a job
+    job_second BIGINT;
+    job_number BIGINT;
     first_priority BIGINT;
     last_priority BIGINT;
-    last_run_at BIGINT;
-    last_id BIGINT;
+    last_second BIGINT;
+    last_number BIGINT;
     chosen_rows TID[]; -- indexed by `number`; the rows are locked, so they do not move
     job_row TID;
     count_before BIGINT;
@@ -137,12 +144,19 @@ BEGIN
             END IF;
         END IF;
         is_unfinished := skein_promote_between_sweeps(queue_name, exact_now) OR is_unfinished;
-        CONTINUE WHEN EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name);
-        IF EXISTS (SELECT FROM skein_waiting_lists l WHERE l.queue = queue_name) THEN
+        SELECT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name),
+            EXISTS (SELECT FROM skein_waiting_lists l WHERE l.queue = queue_name), is_needed
+        INTO is_paused, serves_lists, has_settings FROM skein_needs_admission(queue_name) AS is_needed;
+        CONTINUE WHEN is_paused;
+        IF serves_lists THEN
             is_unfinished := skein_serve_lists(queue_name, clock) OR is_unfinished;
             has_lists := true;
         END IF;
-        PERFORM skein_prepare_slots(queue_name);
+        PERFORM skein_prepare_slots(queue_name, clock);
+        IF has_settings THEN
+            preparation := skein_prepare_admission(queue_name, clock);
+            is_unfinished := is_unfinished OR preparation.is_unfinished;
+        END IF;
 
         -- Lock and return the first pending jobs, range by range. The index yields them in order,
         -- whereas the rows that an UPDATE returns would need a sort.
@@ -154,21 +168,30 @@ BEGIN
             watermark.ranges :=
                 skein_lock_among_expired(queue_name, watermark.ranges, now, max_jobs - number);
         END IF;
+        IF has_settings THEN
+            admission := skein_admit_jobs(queue_name, watermark.ranges, clock, now, max_jobs - number,
+                skips_suspects, has_more_dead, preparation.checks_keys);
+            watermark.ranges := admission.ranges;
+            retry_at := least(retry_at, admission.retry_at);
+        END IF;
         FOR scan IN SELECT * FROM skein_job_scans(watermark.ranges) LOOP
-            FOR job_row, job_priority, id, payload, attempts, max_attempts, run_at, headers,
+            FOR job_row, job_priority, job_second, job_number,
+                id, payload, attempts, max_attempts, run_at, headers,
                 checkpoint, had_lapsed, uncounted, lapses
-            IN SELECT j.ctid, j.priority, j.id, j.payload, j.attempts + 1, j.max_attempts, j.run_at,
+            IN SELECT j.ctid, j.priority, coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id),
+                    j.id, j.payload, j.attempts + 1, j.max_attempts, j.run_at,
                     j.headers, j.checkpoint, j.worker IS NOT NULL, j.uncounted,
                     j.lapses + (j.worker IS NOT NULL)::int
                 FROM skein_jobs j
                 WHERE j.queue = queue_name AND j.state = skein_pending()
                     AND j.priority BETWEEN scan.low AND scan.high
-                    AND (j.run_at, j.id) >= (scan.run_at, scan.id)
+                    AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id))
+                        >= (scan.run_at, scan.id)
                     AND (j.expires_at IS NULL OR j.expires_at > now)
                     AND NOT (skips_suspects
                         AND skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker))
-                ORDER BY j.priority DESC, j.run_at, j.id
-                LIMIT CASE WHEN has_more_dead THEN 1 ELSE max_jobs - skein_claim_jobs.number END
+                ORDER BY 2 DESC, 3, 4
+                LIMIT CASE WHEN has_more_dead OR has_settings THEN 1 ELSE max_jobs - skein_claim_jobs.number END
                 FOR UPDATE SKIP LOCKED
             LOOP
                 IF is_prefetch THEN
@@ -187,8 +210,8 @@ BEGIN
                 chosen_rows[number] := job_row;
                 first_priority := coalesce(first_priority, job_priority);
                 last_priority := job_priority;
-                last_run_at := run_at;
-                last_id := id;
+                last_second := job_second;
+                last_number := job_number;
                 RETURN NEXT;
                 IF lapses > 0 AND attempts >= max_attempts AND max_suspects = 1 THEN
                     max_jobs := number;
@@ -213,25 +236,31 @@ BEGIN
         IF are_alike THEN
             UPDATE skein_jobs j SET state = skein_processing(), worker = workers[1],
                 lapses = j.lapses + (j.worker IS NOT NULL)::int,
+                released_at = NULL, release_number = NULL,
                 claimed_at = now, attempts = j.attempts + 1, leased_until = skein_claim_jobs.leased_until
             WHERE j.ctid = ANY (chosen_rows);
         ELSE
             UPDATE skein_jobs j SET state = skein_processing(), worker = workers[c.number],
                 lapses = j.lapses + (j.worker IS NOT NULL)::int,
+                released_at = NULL, release_number = NULL,
                 claimed_at = now, attempts = j.attempts + 1, leased_until =
                     skein_add(now, coalesce(lease_lengths[c.number], visibilities[queue_index]))
             FROM (SELECT unnest(chosen_rows) AS tid,
                 generate_subscripts(chosen_rows, 1) AS number) AS c
             WHERE j.ctid = c.tid;
         END IF;
+        IF has_settings THEN
+            PERFORM skein_take_permits(queue_name, admission.ids, admission.paced_keys, clock);
+            retry_at := least(retry_at, skein_next_key_wake(queue_name, exact_now));
+        END IF;
         IF needs_sweep THEN
             PERFORM skein_record_passed_jobs(queue_name, watermark.ranges,
-                skein_job_position(last_priority, last_run_at, last_id), now, skips_suspects);
+                skein_job_position(last_priority, last_second, last_number), now, skips_suspects);
         END IF;
         IF watermark.needs_merge
-            OR skein_is_time_to_raise(last_id, number - count_before, skein_jobs_per_watermark_step())
+            OR skein_is_time_to_raise(last_number, number - count_before, skein_jobs_per_watermark_step())
         THEN
-            PERFORM skein_raise_job_watermark(queue_name, now, first_priority, last_priority, last_id);
+            PERFORM skein_raise_job_watermark(queue_name, now, first_priority, last_priority, last_number);
         END IF;
     END LOOP;
 
@@ -240,6 +269,7 @@ BEGIN
         SELECT 0::BIGINT,
             CASE WHEN is_unfinished THEN skein_unfinished_pause()
                 ELSE least(skein_pause_of_claim(queues, clock, exact_now),
+                    (retry_at - skein_microsecond(clock)) / 1e6::float8,
                     CASE WHEN has_lists THEN skein_pause_until_release(queues, clock) END) END,
             NULL::BIGINT, NULL::BIGINT,
             NULL, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL,

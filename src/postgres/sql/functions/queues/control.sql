@@ -51,15 +51,16 @@ BEGIN
         RETURN false;
     END IF;
     IF key_name IS NOT NULL THEN
-        PERFORM skein_assign_slots(ARRAY[queue_name], ARRAY[key_name], ARRAY[job_id]);
+        PERFORM skein_assign_slots(ARRAY[queue_name], ARRAY[key_name], ARRAY[job_id], instant => now);
     END IF;
     PERFORM skein_wake('queue ' || queue_name), skein_wake('jobs of ' || queue_name);
     RETURN true;
 END $$;
 
--- Removes those of the jobs that are live, and returns their ids.
-CREATE OR REPLACE FUNCTION skein_cancel(queue_name TEXT, ids BIGINT[]) RETURNS SETOF BIGINT
-LANGUAGE plpgsql
+-- Removes those of the jobs that are live, and returns their ids. Programs of 0.3 pass no `instant`, and
+-- may have a clock of their own, so the time of the queue's last claim then stands in for it.
+CREATE OR REPLACE FUNCTION skein_cancel(queue_name TEXT, ids BIGINT[], instant DOUBLE PRECISION = NULL)
+RETURNS SETOF BIGINT LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     removed_ids BIGINT[];
@@ -76,7 +77,9 @@ BEGIN
     END IF;
     PERFORM skein_record_ends(removed_ids,
         array_fill(NULL::BIGINT, ARRAY[cardinality(removed_ids)]));
-    PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys);
-    PERFORM skein_wake('jobs of ' || queue_name);
+    PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys,
+        instant => coalesce(instant,
+            (SELECT nullif(s.swept_at, skein_min_bigint()) FROM skein_sweeps s WHERE s.queue = queue_name)));
+    PERFORM skein_announce_ends(ARRAY[queue_name]);
     RETURN QUERY SELECT unnest(removed_ids);
 END $$;

@@ -64,7 +64,7 @@ BEGIN
     PERFORM skein_lower_watermark('queue ' || job.queue,
         skein_rest_of_priority(job.priority, now, job.id));
     IF job.limit_key IS NOT NULL THEN
-        PERFORM skein_assign_slots(ARRAY[job.queue], ARRAY[job.limit_key], ARRAY[job.id]);
+        PERFORM skein_assign_slots(ARRAY[job.queue], ARRAY[job.limit_key], ARRAY[job.id], instant => now);
     END IF;
     PERFORM skein_wake('queue ' || job.queue);
 END $$;

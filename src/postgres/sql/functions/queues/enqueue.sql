@@ -219,7 +219,7 @@ BEGIN
         END IF;
     END IF;
     IF num_nonnulls(VARIADIC limit_keys) > 0 THEN
-        PERFORM skein_assign_slots(queues, limit_keys, ids, limits, now);
+        PERFORM skein_assign_slots(queues, limit_keys, ids, limits, exact_now);
     END IF;
     PERFORM skein_wake_queues('queue ', queues);
 END $$;

@@ -180,7 +180,7 @@ BEGIN
     END IF;
 
     IF num_nonnulls(VARIADIC keys) > 0 THEN
-        PERFORM skein_assign_slots(queues, keys, changed_ids);
+        PERFORM skein_assign_slots(queues, keys, changed_ids, instant => exact_now);
     END IF;
-    PERFORM skein_wake_queues('jobs of ', queues);
+    PERFORM skein_announce_ends(queues);
 END $$;

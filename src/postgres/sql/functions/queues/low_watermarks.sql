@@ -1,8 +1,8 @@
 -- The low watermarks of queues; `functions/common/low_watermarks.sql` explains how they move.
 --
--- A position is `(~priority, run_at, id)`, which sorts like the index of pending jobs. Each range
--- ends with a whole priority. A queue in steady use has these ranges, however many priorities it has
--- had:
+-- A position is `(~priority, run_at, id)`, which sorts like the index of pending jobs. A job's turn
+-- replaces the last two; see turns.sql. Each range ends with a whole priority. A queue in steady use
+-- has these ranges, however many priorities it has had:
 --
 -- * the priorities above and below all that were claimed;
 -- * what is enqueued from now on with the priority 0;
@@ -33,25 +33,30 @@ RETURNS TABLE (high BIGINT, low BIGINT, run_at BIGINT, id BIGINT) LANGUAGE sql I
     WHERE scan.high >= scan.low
 $$;
 
--- The first pending job of such a scan.
+-- The position of the first pending job of such a scan.
 CREATE OR REPLACE FUNCTION skein_first_pending(queue_name TEXT, high BIGINT, low BIGINT,
     first_run_at BIGINT, first_id BIGINT)
 RETURNS TABLE (priority BIGINT, run_at BIGINT, id BIGINT) LANGUAGE sql STABLE AS $$
-    SELECT j.priority, j.run_at, j.id FROM skein_jobs j
+    SELECT j.priority, coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id) FROM skein_jobs j
     WHERE j.queue = queue_name AND j.state = skein_pending() AND j.priority BETWEEN low AND high
-        AND (j.run_at, j.id) >= (first_run_at, first_id)
-    ORDER BY j.priority DESC, j.run_at, j.id LIMIT 1
+        AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)) >= (first_run_at, first_id)
+    ORDER BY 1 DESC, 2, 3 LIMIT 1
 $$;
 
 -- The first pending jobs in some ranges, in claim order, including those that have expired.
 CREATE OR REPLACE FUNCTION skein_first_jobs(queue_name TEXT, ranges skein_ranges, max_jobs BIGINT)
-RETURNS TABLE (priority BIGINT, run_at BIGINT, id BIGINT, attempts BIGINT, expires_at BIGINT)
+RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
+    is_lapsed BOOLEAN, is_suspect BOOLEAN)
 LANGUAGE sql STABLE AS $$
     SELECT job.* FROM skein_job_scans(ranges) AS scan CROSS JOIN LATERAL (
-        SELECT j.priority, j.run_at, j.id, j.attempts, j.expires_at FROM skein_jobs j
+        SELECT skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key, j.worker IS NOT NULL,
+            skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
+        FROM skein_jobs j
         WHERE j.queue = queue_name AND j.state = skein_pending()
-            AND j.priority BETWEEN scan.low AND scan.high AND (j.run_at, j.id) >= (scan.run_at, scan.id)
-        ORDER BY j.priority DESC, j.run_at, j.id LIMIT max_jobs) AS job
+            AND j.priority BETWEEN scan.low AND scan.high
+            AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)) >= (scan.run_at, scan.id)
+        ORDER BY j.priority DESC, coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)
+        LIMIT max_jobs) AS job
     LIMIT max_jobs
 $$;
 
@@ -82,7 +87,8 @@ DECLARE
         set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
 BEGIN
     PERFORM skein_lower_watermark('queue ' || NEW.queue,
-        skein_rest_of_priority(NEW.priority, NEW.run_at, NEW.id));
+        skein_rest_of_priority(NEW.priority, coalesce(NEW.released_at, NEW.run_at),
+            coalesce(NEW.release_number, NEW.id)));
     RETURN NULL;
 END $$;
 

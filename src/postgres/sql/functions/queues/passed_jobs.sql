@@ -27,7 +27,7 @@ DECLARE
     job RECORD;
 BEGIN
     FOR job IN SELECT * FROM skein_first_jobs(queue_name, ranges, max_jobs) AS first WHERE CASE
-        WHEN skein_job_position(first.priority, first.run_at, first.id) > stopped_at THEN false
+        WHEN first.job_position > stopped_at THEN false
         WHEN first.expires_at <= now THEN false
         WHEN skein_is_passed_over(first.id, now + skein_poll_interval()) THEN false -- recorded lately
         ELSE EXISTS (SELECT FROM skein_jobs j

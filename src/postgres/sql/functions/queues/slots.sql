@@ -2,7 +2,8 @@
 --
 -- A key has a number of slots. Its pending and processing jobs each occupy one, and its other due
 -- jobs are held. So claims need not know about keys: they take any pending job. Whoever adds, changes
--- or ends a job of a key calls `skein_assign_slots` afterwards.
+-- or ends a job of a key calls `skein_assign_slots` afterwards. The number of slots is the producer's
+-- limit, unless settings.sql says otherwise.
 --
 -- Assigning slots locks the key's row in `skein_job_limits`, and every ack of the key needs that lock.
 -- So who does it depends on the caller:
@@ -34,10 +35,11 @@ RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[]) LANGUAGE sql STABL
     LIMIT max_jobs
 $$;
 
--- Locks the row of a key, applies a request to it, and returns it. The row is NULL if the key's first
--- request is still to be served.
-CREATE OR REPLACE FUNCTION skein_lock_limit(request skein_slot_requests) RETURNS skein_job_limits
-LANGUAGE plpgsql AS $$
+-- Locks the row of a key, applies a request to it, and returns it with the key's present number of
+-- slots in `most`. The row is NULL if the key's first request is still to be served.
+CREATE OR REPLACE FUNCTION skein_lock_limit(request skein_slot_requests, instant DOUBLE PRECISION,
+    has_settings BOOLEAN)
+RETURNS skein_job_limits LANGUAGE plpgsql AS $$
 DECLARE
     stored skein_job_limits;
     is_lowered BOOLEAN;
@@ -59,9 +61,12 @@ BEGIN
             look_at = CASE WHEN l.look_at < request.enqueued_at + skein_key_lifetime() / 2
                 THEN request.enqueued_at + skein_key_lifetime() ELSE l.look_at END
         WHERE l.queue = request.queue AND l.key = request.key RETURNING * INTO stored;
-        IF is_lowered THEN
-            PERFORM skein_hold_displaced(stored);
-        END IF;
+    END IF;
+    IF has_settings OR stored.wakes_at IS NOT NULL THEN
+        stored.most := skein_slots_by_settings(stored, instant, request.has_new_settings);
+    END IF;
+    IF is_lowered OR request.has_new_settings THEN
+        PERFORM skein_hold_displaced(stored);
     END IF;
     RETURN stored;
 END $$;
@@ -89,17 +94,20 @@ END $$;
 
 -- Gives the slot of a held job that another transaction has locked to a later job of its key. If
 -- there is none, the next claim tries again, since that transaction may roll back.
-CREATE OR REPLACE FUNCTION skein_grant_stand_in(queue_name TEXT, key_name TEXT) RETURNS VOID
-LANGUAGE plpgsql AS $$
-BEGIN
-    UPDATE skein_jobs SET state = skein_pending() WHERE id = ANY (ARRAY(
+CREATE OR REPLACE FUNCTION skein_grant_stand_in(queue_name TEXT, key_name TEXT, arrivals BIGINT[],
+    now BIGINT)
+RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    stand_in CONSTANT BIGINT := (
         SELECT j.id FROM skein_jobs j
         WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = skein_held()
             AND skein_job_position(j.priority, j.run_at, j.id) >= (
                 SELECT l.first FROM skein_job_limits l WHERE l.queue = queue_name AND l.key = key_name)
-        ORDER BY j.priority DESC, j.run_at, j.id LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED));
-    IF FOUND THEN
-        PERFORM skein_wake('queue ' || queue_name);
+        ORDER BY j.priority DESC, j.run_at, j.id LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED);
+BEGIN
+    IF stand_in IS NOT NULL THEN
+        PERFORM skein_release_jobs(ARRAY[stand_in], CASE WHEN stand_in <> ALL (arrivals) THEN now END),
+            skein_wake('queue ' || queue_name);
     ELSE
         INSERT INTO skein_slot_requests (queue, key, is_for_claims) VALUES (queue_name, key_name, true);
     END IF;
@@ -107,38 +115,45 @@ END $$;
 
 -- Gives the slots of locked keys to their first jobs in claim order, and holds the others. All keys
 -- share the statements, and one without held jobs costs a single lookup.
-CREATE OR REPLACE FUNCTION skein_grant_slots(limits skein_job_limits[]) RETURNS VOID
-LANGUAGE plpgsql AS $$
+--
+-- `arrivals` are the jobs that have only just become held. They have not waited, so they get no turn.
+-- If a higher limit would release more than a slice of other jobs, claims release the rest.
+CREATE OR REPLACE FUNCTION skein_grant_slots(limits skein_job_limits[], arrivals BIGINT[], now BIGINT)
+RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
+    max_jobs CONSTANT BIGINT := skein_slice_size() + cardinality(limits) - 1 + cardinality(arrivals);
     next RECORD;
-    granted RECORD;
+    granted_ids BIGINT[];
 BEGIN
-    SELECT array_agg(job.id) AS ids, array_agg(l.queue) AS queues, array_agg(l.key) AS keys INTO next
-    FROM unnest(limits) AS l,
-        skein_jobs_of_key(l.queue, l.key, l.first, skein_held(), 1) AS first_held,
-        LATERAL (SELECT l.most - count(*) + CASE WHEN count(*) > l.most OR EXISTS (SELECT
-                    FROM skein_jobs_of_key(l.queue, l.key, first_held.job_position, skein_pending(), 1))
-                THEN skein_hold_displaced(l) ELSE 0 END AS free
-            FROM (VALUES (skein_pending()), (skein_processing())) AS s (state),
-                skein_jobs_of_key(l.queue, l.key, l.first, s.state, NULL) AS holder) AS slots,
-        skein_jobs_of_key(l.queue, l.key, first_held.job_position, skein_held(),
-            greatest(slots.free, 0)) AS job;
+    SELECT array_agg(id) AS ids, array_agg(queue) AS queues, array_agg(key) AS keys INTO next FROM (
+        SELECT job.id, l.queue, l.key FROM unnest(limits) AS l,
+            skein_jobs_of_key(l.queue, l.key, l.first, skein_held(), 1) AS first_held,
+            LATERAL (SELECT l.most - count(*) + CASE WHEN count(*) > l.most OR EXISTS (SELECT
+                        FROM skein_jobs_of_key(l.queue, l.key, first_held.job_position, skein_pending(), 1))
+                    THEN skein_hold_displaced(l) ELSE 0 END AS free
+                FROM (VALUES (skein_pending()), (skein_processing())) AS s (state),
+                    skein_jobs_of_key(l.queue, l.key, l.first, s.state, NULL) AS holder) AS slots,
+            skein_jobs_of_key(l.queue, l.key, first_held.job_position, skein_held(),
+                greatest(slots.free, 0)) AS job
+        LIMIT max_jobs) AS with_slots;
     IF next.ids IS NULL THEN
         RETURN;
     END IF;
 
-    WITH pending AS (
-        UPDATE skein_jobs SET state = skein_pending() WHERE ctid = ANY (ARRAY(
-            SELECT j.ctid FROM skein_jobs j WHERE j.id = ANY (next.ids) AND (j.state = skein_held()) IS TRUE
-            FOR NO KEY UPDATE SKIP LOCKED))
-        RETURNING id, queue
-    )
-    SELECT coalesce(array_agg(id), '{}') AS ids, array_agg(queue) AS queues INTO granted FROM pending;
-    PERFORM skein_wake_queues('queue ', granted.queues);
-    IF cardinality(granted.ids) < cardinality(next.ids) THEN
-        PERFORM skein_grant_stand_in(n.queue, n.key)
+    SELECT skein_release_jobs(ARRAY(SELECT unnest(next.ids) INTERSECT SELECT unnest(arrivals)), NULL)
+        || skein_release_jobs(ARRAY(SELECT unnest(next.ids) EXCEPT SELECT unnest(arrivals)), now)
+    INTO granted_ids;
+    IF granted_ids <> '{}' THEN
+        PERFORM skein_wake_queues('queue ', next.queues);
+    END IF;
+    IF cardinality(granted_ids) < cardinality(next.ids) THEN
+        PERFORM skein_grant_stand_in(n.queue, n.key, arrivals, now)
         FROM unnest(next.ids, next.queues, next.keys) AS n (id, queue, key)
-        WHERE n.id <> ALL (granted.ids);
+        WHERE n.id <> ALL (granted_ids);
+    END IF;
+    IF cardinality(next.ids) = max_jobs THEN
+        INSERT INTO skein_slot_requests (queue, key, is_for_claims)
+        SELECT l.queue, l.key, true FROM unnest(limits) AS l WHERE l.key IS NOT NULL;
     END IF;
     IF skein_is_time_to_raise(next.ids[1], cardinality(next.ids),
         cardinality(limits) * skein_jobs_per_watermark_step())
@@ -162,10 +177,20 @@ BEGIN
 END $$;
 
 -- Serves one request for each of some keys, which must be in the order of their names.
-CREATE OR REPLACE FUNCTION skein_serve_slot_requests(requests skein_slot_requests[]) RETURNS VOID
-LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
+CREATE OR REPLACE FUNCTION skein_serve_slot_requests(requests skein_slot_requests[],
+    clock DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
+DECLARE
+    queues TEXT[];
 BEGIN
-    PERFORM skein_grant_slots(ARRAY(SELECT skein_lock_limit(r) FROM unnest(requests) AS r));
+    SELECT array_agg(r.queue) INTO queues FROM unnest(requests) AS r
+    WHERE pg_advisory_xact_lock_shared(skein_keys_lock(r.queue)) IS NOT NULL;
+    PERFORM skein_grant_slots(
+        ARRAY(SELECT skein_lock_limit(r, clock,
+                EXISTS (SELECT FROM skein_queue_settings s WHERE s.queue = ANY (queues))
+                OR EXISTS (SELECT FROM skein_key_settings s WHERE s.queue = ANY (queues)))
+            FROM unnest(requests) AS r),
+        ARRAY(SELECT unnest(r.arrivals) FROM unnest(requests) AS r), skein_now(clock));
 END $$;
 
 -- Whether the role that will commit has the privileges of the current one. Inside a SECURITY DEFINER
@@ -178,35 +203,50 @@ BEGIN
 END $$;
 
 -- Serves such requests now, or records them for later.
-CREATE OR REPLACE FUNCTION skein_submit_slot_requests(requests skein_slot_requests[]) RETURNS VOID
-LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION skein_submit_slot_requests(requests skein_slot_requests[],
+    clock DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     are_for_claims BOOLEAN;
 BEGIN
     IF current_setting('skein.commits_at_once', true) = 'on' THEN
-        PERFORM skein_serve_slot_requests(requests);
+        PERFORM skein_serve_slot_requests(requests, clock);
     ELSE
         are_for_claims :=
             current_setting('transaction_isolation') <> 'read committed' OR NOT skein_can_defer();
-        INSERT INTO skein_slot_requests (queue, key, slots, first, enqueued_at, is_for_claims)
-        SELECT r.queue, r.key, r.slots, r.first, r.enqueued_at, are_for_claims FROM unnest(requests) AS r;
+        INSERT INTO skein_slot_requests (queue, key, slots, first, enqueued_at, arrivals,
+            has_new_settings, instant, is_for_claims)
+        SELECT r.queue, r.key, r.slots, r.first, r.enqueued_at, r.arrivals, r.has_new_settings,
+            clock, are_for_claims
+        FROM unnest(requests) AS r;
         PERFORM skein_wake('queue ' || r.queue) FROM unnest(requests) AS r WHERE are_for_claims;
     END IF;
 END $$;
 
 -- Assigns the slots of each key that is not NULL, now or later. The arrays have an element for each
 -- job. `ids` only matter for jobs that the caller has made held. An enqueue also passes the keys'
--- `limits`, and its time.
+-- `limits`. `instant` is the caller's time, or NULL for the server's.
 CREATE OR REPLACE FUNCTION skein_assign_slots(queues TEXT[], keys TEXT[], ids BIGINT[] = '{}',
-    limits BIGINT[] = '{}', now BIGINT = NULL)
+    limits BIGINT[] = '{}', instant DOUBLE PRECISION = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM skein_submit_slot_requests(ARRAY(
         SELECT ROW(NULL, n.queue, n.key, (max(ARRAY[n.number, n.slots]))[2],
             min((SELECT skein_job_position(j.priority, j.run_at, j.id) FROM skein_jobs j
-                WHERE j.id = n.id)), now, NULL, NULL, NULL)::skein_slot_requests
+                WHERE j.id = n.id)), CASE WHEN count(n.slots) > 0 THEN floor(instant) END,
+            NULL, NULL, NULL, array_remove(array_agg(n.id), NULL), false, NULL)::skein_slot_requests
         FROM unnest(queues, keys, ids, limits) WITH ORDINALITY AS n (queue, key, id, slots, number)
-        WHERE n.key IS NOT NULL GROUP BY n.queue, n.key ORDER BY n.queue, n.key));
+        WHERE n.key IS NOT NULL GROUP BY n.queue, n.key ORDER BY n.queue, n.key), instant);
+END $$;
+
+-- Requests for keys of one queue whose jobs have not changed, in the order of their names.
+CREATE OR REPLACE FUNCTION skein_requests_for(queue_name TEXT, keys TEXT[], has_new_settings BOOLEAN)
+RETURNS skein_slot_requests[] LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN ARRAY(
+        SELECT ROW(NULL, queue_name, n.key, NULL, NULL, NULL, NULL, NULL, NULL, NULL, has_new_settings,
+            NULL)::skein_slot_requests
+        FROM unnest(keys) AS n (key) GROUP BY n.key ORDER BY n.key);
 END $$;
 
 -- Merges recorded requests into one for each key, in the order of their names. Their times advance by
@@ -218,8 +258,10 @@ BEGIN
         SELECT ROW(NULL, r.queue, r.key,
             (array_agg(r.slots ORDER BY r.slots IS NULL, r.requested_at DESC))[1], min(r.first),
             max(r.enqueued_at + extract(epoch FROM clock_timestamp() - r.requested_at)::bigint),
-            NULL, NULL, NULL)::skein_slot_requests
-        FROM unnest(requests) AS r GROUP BY r.queue, r.key ORDER BY r.queue, r.key);
+            NULL, NULL, NULL, array_remove(array_agg(arrival), NULL), bool_or(r.has_new_settings),
+            NULL)::skein_slot_requests
+        FROM unnest(requests) AS r LEFT JOIN LATERAL unnest(r.arrivals) AS arrival ON true
+        GROUP BY r.queue, r.key ORDER BY r.queue, r.key);
 END $$;
 
 -- The first call serves all requests of the transaction, so that commits lock keys in the same order.
@@ -236,8 +278,8 @@ BEGIN
             DELETE FROM skein_slot_requests r
             WHERE r.transaction_id = NEW.transaction_id AND NOT r.is_for_claims RETURNING r
         )
-        SELECT array_agg(r) AS requests INTO own FROM taken;
-        PERFORM skein_serve_slot_requests(skein_merge_slot_requests(own.requests));
+        SELECT array_agg(r) AS requests, max((r).instant) AS instant INTO own FROM taken;
+        PERFORM skein_serve_slot_requests(skein_merge_slot_requests(own.requests), own.instant);
     END IF;
     RETURN NULL;
 END $$;
@@ -251,10 +293,21 @@ EXCEPTION WHEN duplicate_object THEN
     NULL; -- such a trigger cannot be replaced
 END $$;
 
--- Takes up the requests that were left to claims. A claim that cannot defer them serves them at once,
--- because the next claim may be no better off.
-CREATE OR REPLACE FUNCTION skein_take_slot_requests(queue_name TEXT) RETURNS VOID
-LANGUAGE plpgsql AS $$
+-- Submits the requests of a claim. A claim that cannot defer them serves them at once, because the next
+-- claim may be no better off.
+CREATE OR REPLACE FUNCTION skein_serve_in_claim(requests skein_slot_requests[], clock DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    IF current_setting('transaction_isolation') = 'read committed' AND NOT skein_can_defer() THEN
+        PERFORM skein_serve_slot_requests(requests, clock);
+    ELSE
+        PERFORM skein_submit_slot_requests(requests, clock);
+    END IF;
+END $$;
+
+-- Takes up the requests that were left to claims.
+CREATE OR REPLACE FUNCTION skein_take_slot_requests(queue_name TEXT, clock DOUBLE PRECISION = NULL)
+RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     requests skein_slot_requests[];
 BEGIN
@@ -265,18 +318,15 @@ BEGIN
         RETURNING skein_slot_requests AS r
     )
     SELECT array_agg(r) INTO requests FROM taken;
-    IF current_setting('transaction_isolation') = 'read committed' AND NOT skein_can_defer() THEN
-        PERFORM skein_serve_slot_requests(skein_merge_slot_requests(requests));
-    ELSE
-        PERFORM skein_submit_slot_requests(skein_merge_slot_requests(requests));
-    END IF;
+    PERFORM skein_serve_in_claim(skein_merge_slot_requests(requests), clock);
 END $$;
 
 -- A job whose lease has lapsed keeps its slot and its worker until a held job comes before it in
 -- claim order. This takes both from such jobs, and holds them.
-CREATE OR REPLACE FUNCTION skein_hold_overtaken(queue_name TEXT) RETURNS VOID
-LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION skein_hold_overtaken(queue_name TEXT, clock DOUBLE PRECISION = NULL)
+RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
+    ids BIGINT[];
     keys TEXT[];
 BEGIN
     WITH overtaken AS (
@@ -285,7 +335,7 @@ BEGIN
             lapses = j.lapses + 1
         WHERE j.id = ANY (ARRAY(
             SELECT lapsed.id FROM skein_jobs lapsed
-            WHERE lapsed.queue = queue_name AND lapsed.state = skein_pending()
+            WHERE lapsed.queue COLLATE "POSIX" = queue_name AND lapsed.state = skein_pending()
                 AND lapsed.worker IS NOT NULL AND lapsed.limit_key IS NOT NULL
                 AND (-lapsed.priority::numeric, lapsed.run_at, lapsed.id) > (
                     SELECT -held.priority::numeric, held.run_at, held.id FROM skein_jobs held
@@ -293,10 +343,11 @@ BEGIN
                         AND held.state = skein_held()
                     ORDER BY held.priority DESC, held.run_at, held.id LIMIT 1)
             FOR UPDATE SKIP LOCKED))
-        RETURNING j.limit_key
+        RETURNING j.id, j.limit_key
     )
-    SELECT array_agg(o.limit_key) INTO keys FROM overtaken o;
+    SELECT array_agg(o.id), array_agg(o.limit_key) INTO ids, keys FROM overtaken o;
     IF keys IS NOT NULL THEN
-        PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys);
+        PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys, ids,
+            instant => clock);
     END IF;
 END $$;

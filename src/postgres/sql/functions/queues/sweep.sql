@@ -47,9 +47,9 @@ BEGIN
     SELECT coalesce(array_agg(d.id), '{}'), array_agg(d.limit_key) FILTER (WHERE d.limit_key IS NOT NULL)
     INTO dead_ids, keys FROM dead d;
     IF keys IS NOT NULL THEN
-        PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys);
+        PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys, instant => now);
     END IF;
-    PERFORM skein_wake('jobs of ' || queue_name);
+    PERFORM skein_announce_ends(ARRAY[queue_name]);
     RETURN dead_ids;
 END $$;
 
@@ -124,7 +124,7 @@ BEGIN
     INTO promoted_count, keys, held_ids FROM promoted p;
     IF keys IS NOT NULL THEN
         PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys,
-            held_ids);
+            held_ids, instant => coalesce(exact_now / 1e6::float8, now));
     END IF;
     RETURN promoted_count;
 END $$;

@@ -136,7 +136,8 @@ BEGIN
         released_ids := released_ids || skein_serve_list(list, microsecond);
     END LOOP;
     IF released_ids <> '{}' THEN
-        PERFORM skein_assign_slots(array_agg(j.queue), array_agg(j.limit_key), array_agg(j.id))
+        PERFORM skein_assign_slots(array_agg(j.queue), array_agg(j.limit_key), array_agg(j.id),
+            instant => clock)
         FROM skein_jobs j WHERE j.id = ANY (released_ids) AND (j.limit_key IS NOT NULL) IS TRUE
         HAVING count(*) > 0;
         PERFORM skein_wake('queue ' || queue_name);

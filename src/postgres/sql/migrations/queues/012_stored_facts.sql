@@ -10,6 +10,38 @@ DROP FUNCTION IF EXISTS skein_record_passed_jobs(TEXT, skein_ranges, BIGINT[], B
 ALTER TABLE skein_jobs ADD COLUMN IF NOT EXISTS released_at BIGINT,
     ADD COLUMN IF NOT EXISTS release_number BIGINT;
 
+DO $$
+BEGIN
+    IF pg_get_indexdef('skein_jobs_ready'::regclass) NOT LIKE '%released_at%' THEN
+        DROP INDEX skein_jobs_ready;
+        CREATE INDEX skein_jobs_ready ON skein_jobs
+            (queue, priority DESC, coalesce(released_at, run_at), coalesce(release_number, id))
+        WHERE state = skein_pending();
+    END IF;
+END $$;
+
+-- A limit on a whole queue also counts the lapsed jobs that have no key.
+DROP INDEX IF EXISTS skein_jobs_lapsed_limited;
+
+CREATE INDEX IF NOT EXISTS skein_jobs_lapsed ON skein_jobs (queue COLLATE "POSIX", limit_key COLLATE "POSIX")
+WHERE state = skein_pending() AND worker IS NOT NULL;
+
+-- The jobs that a request has made held, whether the key's settings have changed, and the time of
+-- the caller, which is NULL for that of the server.
+ALTER TABLE skein_slot_requests ADD COLUMN IF NOT EXISTS arrivals BIGINT[],
+    ADD COLUMN IF NOT EXISTS has_new_settings BOOLEAN NOT NULL DEFAULT false,
+    ADD COLUMN IF NOT EXISTS instant DOUBLE PRECISION;
+
+-- These have new parameters or results. Those that 0.3 calls take its arguments as before.
+DO $$
+BEGIN
+    IF EXISTS (SELECT FROM skein_parts WHERE name = 'queues' AND version < 12) THEN
+        DROP FUNCTION IF EXISTS skein_assign_slots, skein_cancel, skein_first_jobs, skein_grant_slots,
+            skein_grant_stand_in, skein_hold_overtaken, skein_lock_limit, skein_prepare_slots,
+            skein_serve_slot_requests, skein_submit_slot_requests, skein_take_slot_requests;
+    END IF;
+END $$;
+
 -- The stored settings; see functions/queues/settings.sql. NULL is no limit, and a row is removed
 -- once it holds nothing. A rate is `permits` in `per` microseconds, with a `burst`. Its `arrival` is
 -- the epoch microsecond from which the whole burst is available, or NULL if no permit was taken.

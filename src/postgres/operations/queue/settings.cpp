@@ -1,0 +1,113 @@
+// Writes and reads the stored settings of a queue and of its concurrency keys.
+
+#include "postgres/sql/queue/settings.hpp"
+
+#include "backend/rate_limit.hpp"
+#include "core/saturating.hpp"
+#include "postgres/engine/query.hpp"
+#include "postgres/operations/queue/queue.hpp"
+#include "postgres/operations/schema.hpp"
+
+#include <utility>
+
+namespace skein::postgres {
+
+namespace {
+
+namespace settings_sql = sql::queue::settings;
+
+/// Sets the arguments that `configure_queue` and `configure_key` have in common.
+template <class Parameters, class Settings>
+Parameters configure_arguments(const server_queue& queue, const Settings& settings)
+{
+    Parameters arguments{};
+    arguments.clock = queue.clock_argument();
+    arguments.queue = queue.name();
+    arguments.concurrency = settings.concurrency;
+    if (settings.rate) {
+        const core::pace rate = backend::stored_pace(*settings.rate);
+        arguments.permits = rate.permits;
+        arguments.per = rate.per;
+        arguments.burst = rate.burst;
+    }
+    return arguments;
+}
+
+template <class Row>
+std::optional<paced> rate_in(const Row& row)
+{
+    if (!row.permits) {
+        return std::nullopt;
+    }
+    return backend::public_pace({*row.permits, row.per, row.burst});
+}
+
+key_settings to_key_settings(const settings_sql::key_row& row)
+{
+    return {.concurrency = row.concurrency, .rate = rate_in(row)};
+}
+
+template <class Result, class Convert>
+auto make_settings_read(typed_call<Result> request, Convert convert)
+{
+    auto reader = make_read(queue_schema(), std::move(request), std::move(convert));
+    reader->call_for_older_schema = settings_sql::find_nothing();
+    return reader;
+}
+
+} // namespace
+
+runtime::request<bool> server_queue::configure(queue_settings settings) const
+{
+    auto arguments = configure_arguments<settings_sql::configure_queue_parameters>(*this, settings);
+    arguments.key_concurrency = settings.key_concurrency;
+    return make_query(queue_schema(), settings_sql::configure_queue(arguments));
+}
+
+runtime::request<bool> server_queue::configure_key(std::string key, key_settings settings) const
+{
+    auto arguments = configure_arguments<settings_sql::configure_key_parameters>(*this, settings);
+    arguments.key = key;
+    return make_query(queue_schema(), settings_sql::configure_key(arguments));
+}
+
+runtime::request<queue_settings> server_queue::find_settings() const
+{
+    const auto to_settings = [](const std::optional<settings_sql::find_for_queue_row>& row) {
+        return row ? queue_settings{.concurrency = row->concurrency,
+                                    .key_concurrency = row->key_concurrency,
+                                    .rate = rate_in(*row)}
+                   : queue_settings();
+    };
+    return make_settings_read(settings_sql::find_for_queue({.queue = name_}), to_settings);
+}
+
+runtime::request<key_settings> server_queue::find_key_settings(std::string key) const
+{
+    return make_settings_read(settings_sql::find_for_key({.queue = name_, .key = key}),
+                              [](const std::optional<settings_sql::key_row>& row) {
+                                  return row ? to_key_settings(*row) : key_settings();
+                              });
+}
+
+runtime::request<list_page<configured_key>>
+server_queue::configured_keys(std::optional<std::string> after, std::int64_t limit) const
+{
+    const auto to_page = [limit](const std::vector<settings_sql::key_row>& keys) {
+        list_page<configured_key> page;
+        for (const settings_sql::key_row& row : keys) {
+            if (std::ssize(page) == limit) {
+                page.next = page.back().key;
+                break;
+            }
+            page.push_back({row.key, to_key_settings(row)});
+        }
+        return page;
+    };
+    return make_settings_read(settings_sql::list_keys({.queue = name_,
+                                                       .after = optional_view(after),
+                                                       .limit = core::saturating_add(limit, 1)}),
+                              to_page);
+}
+
+} // namespace skein::postgres

@@ -1,0 +1,140 @@
+-- The stored rates of queues and of concurrency keys. Each is a `core::token_bucket`, and each
+-- claimed job takes a permit of both. Unless they are a `clock` or an `instant`, the times here are
+-- epoch microseconds.
+--
+-- A key with a rate has only as many slots as it has processing jobs and permits at hand. Its other
+-- jobs are held, and only the key has a time: `wakes_at`, at which a claim assigns its slots again.
+
+-- The time at which a bucket had no permit, if it has been filling ever since. A later time than `now`
+-- was stored before the clock went back.
+CREATE OR REPLACE FUNCTION skein_empty_at(arrival BIGINT, spacing BIGINT, burst BIGINT, now BIGINT)
+RETURNS BIGINT LANGUAGE sql IMMUTABLE AS $$
+    SELECT least(greatest(arrival, now) - spacing * burst, now)
+$$;
+
+-- The permits at hand, and when one more arrives if the bucket has room. Both are NULL without a rate.
+CREATE OR REPLACE FUNCTION skein_bucket(arrival BIGINT, spacing BIGINT, burst BIGINT, now BIGINT)
+RETURNS TABLE (permits BIGINT, next_permit_at BIGINT) LANGUAGE sql IMMUTABLE AS $$
+    SELECT filling / spacing, now + spacing - filling % spacing
+    FROM (SELECT now - skein_empty_at(arrival, spacing, burst, now)) AS bucket (filling)
+$$;
+
+-- The arrival of a bucket after some of its permits are taken.
+CREATE OR REPLACE FUNCTION skein_arrival_after(taken BIGINT, arrival BIGINT, spacing BIGINT,
+    burst BIGINT, now BIGINT)
+RETURNS BIGINT LANGUAGE sql IMMUTABLE AS $$
+    SELECT skein_empty_at(arrival, spacing, burst, now) + spacing * burst + spacing * taken
+$$;
+
+-- The slots of a locked key with a rate, and when a held job gets a permit. The function is STABLE, so
+-- it sees both or neither of a claim's jobs and permits.
+--
+-- Only `has_new_settings` takes slots away, because other callers may know only an earlier time. A
+-- claim checks the permits again in any case.
+CREATE OR REPLACE FUNCTION skein_paced_slots(stored skein_job_limits, key_limit BIGINT, now BIGINT,
+    has_new_settings BOOLEAN, OUT slots BIGINT, OUT wakes_at BIGINT)
+LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    processing_count CONSTANT BIGINT := (SELECT count(*)
+        FROM skein_jobs_of_key(stored.queue, stored.key, stored.first, skein_processing(), NULL));
+    holder_count CONSTANT BIGINT := processing_count + (SELECT count(*)
+        FROM skein_jobs_of_key(stored.queue, stored.key, stored.first, skein_pending(), NULL));
+    bucket RECORD;
+BEGIN
+    SELECT b.*, b.permits = s.burst AS is_full INTO bucket
+    FROM skein_key_settings s, skein_bucket(s.arrival, s.spacing, s.burst, now) AS b
+    WHERE s.queue = stored.queue AND s.key = stored.key;
+    slots := least(key_limit, greatest(skein_add(processing_count, bucket.permits),
+        CASE WHEN NOT has_new_settings THEN holder_count END));
+    IF slots < key_limit AND NOT bucket.is_full AND slots < holder_count + (
+        SELECT count(*) FROM skein_jobs_of_key(stored.queue, stored.key, stored.first, skein_held(),
+            greatest(slots - holder_count + 1, 0)))
+    THEN
+        wakes_at := bucket.next_permit_at;
+    END IF;
+END $$;
+
+-- Assigns the slots of keys whose permits have changed. A claim may have locked other keys before, and
+-- waiting for these could deadlock, so it leaves a locked key to the next claim.
+CREATE OR REPLACE FUNCTION skein_assign_paced_slots(queue_name TEXT, keys TEXT[],
+    clock DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    own_keys TEXT[] := keys;
+BEGIN
+    IF current_setting('skein.commits_at_once', true) = 'on' THEN
+        own_keys := ARRAY(SELECT l.key FROM skein_job_limits l
+            WHERE l.queue = queue_name AND l.key = ANY (keys) FOR NO KEY UPDATE SKIP LOCKED);
+        INSERT INTO skein_slot_requests (queue, key, is_for_claims)
+        SELECT queue_name, others.key, true
+        FROM (SELECT unnest(keys) EXCEPT SELECT unnest(own_keys)) AS others (key);
+    END IF;
+    PERFORM skein_serve_in_claim(skein_requests_for(queue_name, own_keys, false), clock);
+END $$;
+
+-- Releases the jobs of one slice of the keys whose next permit has come, and corrects the buckets that
+-- were used before the clock went back. Returns whether the next claim can go on with more.
+CREATE OR REPLACE FUNCTION skein_wake_paced_keys(queue_name TEXT, clock DOUBLE PRECISION)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    now CONSTANT BIGINT := skein_microsecond(clock);
+    keys TEXT[];
+BEGIN
+    WITH corrected AS (
+        UPDATE skein_key_settings s
+        SET arrival = skein_arrival_after(0, s.arrival, s.spacing, s.burst, skein_microsecond(clock))
+        WHERE s.ctid = ANY (ARRAY(
+            SELECT ahead.ctid FROM skein_key_settings ahead
+            WHERE ahead.queue COLLATE "POSIX" = queue_name AND ahead.permits IS NOT NULL
+                AND ahead.arrival - ahead.spacing * ahead.burst > now
+            ORDER BY ahead.arrival - ahead.spacing * ahead.burst LIMIT skein_slice_size()
+            FOR NO KEY UPDATE SKIP LOCKED))
+        RETURNING s.key
+    )
+    SELECT ARRAY(SELECT c.key FROM corrected c) || ARRAY(
+        SELECT l.key FROM skein_job_limits l WHERE l.queue COLLATE "POSIX" = queue_name AND l.wakes_at <= now
+        ORDER BY l.wakes_at LIMIT skein_slice_size())
+    INTO keys;
+    IF keys = '{}' THEN
+        RETURN false;
+    END IF;
+    PERFORM skein_assign_paced_slots(queue_name, keys, clock);
+    RETURN cardinality(keys) >= skein_slice_size() AND NOT EXISTS (SELECT FROM skein_job_limits l
+        WHERE l.queue = queue_name AND l.key = keys[1] AND (l.wakes_at <= now) IS TRUE);
+END $$;
+
+-- When a claim should look again for the keys of a queue, or NULL. A time that has passed belongs to a
+-- key that another transaction is serving.
+CREATE OR REPLACE FUNCTION skein_next_key_wake(queue_name TEXT, now BIGINT) RETURNS BIGINT
+LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    pause_for_others CONSTANT BIGINT := 100000;
+BEGIN
+    RETURN (SELECT CASE WHEN l.wakes_at > now THEN l.wakes_at ELSE now + pause_for_others END
+        FROM skein_job_limits l WHERE l.queue COLLATE "POSIX" = queue_name AND l.wakes_at IS NOT NULL
+        ORDER BY l.wakes_at LIMIT 1);
+END $$;
+
+-- Takes the permits for those of the admitted jobs that the claim has leased. `paced_keys` has the key
+-- of each job if the claim has locked its bucket, and NULL otherwise.
+CREATE OR REPLACE FUNCTION skein_take_permits(queue_name TEXT, ids BIGINT[], paced_keys TEXT[],
+    clock DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    now CONSTANT BIGINT := skein_microsecond(clock);
+    taken_keys CONSTANT TEXT[] := ARRAY(
+        SELECT n.key FROM unnest(ids, paced_keys) AS n (id, key)
+        WHERE (SELECT j.state FROM skein_jobs j WHERE j.id = n.id) = skein_processing());
+    keys CONSTANT TEXT[] := array_remove(taken_keys, NULL);
+BEGIN
+    UPDATE skein_queue_settings s
+    SET arrival = skein_arrival_after(cardinality(taken_keys), s.arrival, s.spacing, s.burst, now)
+    WHERE s.queue = queue_name AND s.permits IS NOT NULL;
+    IF keys <> '{}' THEN
+        UPDATE skein_key_settings s SET arrival = skein_arrival_after(
+            cardinality(array_positions(keys, s.key)), s.arrival, s.spacing, s.burst, now)
+        WHERE s.queue = queue_name AND s.key = ANY (keys);
+        PERFORM skein_assign_paced_slots(queue_name, keys, clock);
+        PERFORM skein_wake('queue ' || queue_name); -- others may have skipped the locked buckets
+    END IF;
+END $$;

@@ -1,0 +1,117 @@
+-- The stored settings of queues and of concurrency keys. admission.sql applies them to claims.
+--
+-- Each queue has two advisory locks, which end with their transaction:
+--
+--     its turn    A claim takes it if the queue has a limit or a rate, and so does a change of those.
+--     its keys    Whoever assigns slots shares it, and a change of the keys' settings takes it alone.
+--                 So no key keeps slots by old settings, not even one that is being created.
+
+CREATE OR REPLACE FUNCTION skein_turn_lock(queue_name TEXT) RETURNS BIGINT LANGUAGE sql STABLE AS $$
+    SELECT hashtextextended(queue_name, 'skein_queue_settings'::regclass::oid::bigint)
+$$;
+
+CREATE OR REPLACE FUNCTION skein_keys_lock(queue_name TEXT) RETURNS BIGINT LANGUAGE sql STABLE AS $$
+    SELECT hashtextextended(queue_name, 'skein_key_settings'::regclass::oid::bigint)
+$$;
+
+-- The slots that the settings give to a locked key at present. It also stores when the key wakes.
+CREATE OR REPLACE FUNCTION skein_slots_by_settings(stored skein_job_limits, instant DOUBLE PRECISION,
+    has_new_settings BOOLEAN)
+RETURNS BIGINT LANGUAGE plpgsql AS $$
+DECLARE
+    own skein_key_settings;
+    slots BIGINT;
+    new_wakes_at BIGINT;
+BEGIN
+    SELECT * INTO own FROM skein_key_settings s WHERE s.queue = stored.queue AND s.key = stored.key;
+    slots := coalesce(own.concurrency,
+        (SELECT s.key_concurrency FROM skein_queue_settings s WHERE s.queue = stored.queue), stored.most);
+    IF own.permits IS NOT NULL THEN
+        SELECT * INTO slots, new_wakes_at
+        FROM skein_paced_slots(stored, slots, skein_microsecond(instant), has_new_settings);
+    END IF;
+    IF new_wakes_at IS DISTINCT FROM stored.wakes_at THEN
+        UPDATE skein_job_limits l SET wakes_at = new_wakes_at
+        WHERE l.queue = stored.queue AND l.key = stored.key;
+        PERFORM skein_wake('queue ' || stored.queue) WHERE new_wakes_at IS NOT NULL;
+    END IF;
+    RETURN slots;
+END $$;
+
+-- Applies a new `key_concurrency` to the next slice of keys, and removes the row of a queue that has
+-- nothing left in it. The caller has the queue's turn. Returns whether more keys follow.
+CREATE OR REPLACE FUNCTION skein_apply_key_concurrency(queue_name TEXT, clock DOUBLE PRECISION)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    first_key CONSTANT TEXT := (SELECT s.next_key FROM skein_queue_settings s WHERE s.queue = queue_name);
+    keys CONSTANT TEXT[] := ARRAY(SELECT l.key FROM skein_job_limits l
+        WHERE l.queue = queue_name AND l.key >= first_key ORDER BY l.key LIMIT skein_slice_size() + 1);
+BEGIN
+    UPDATE skein_queue_settings s SET next_key = keys[skein_slice_size() + 1] WHERE s.queue = queue_name;
+    DELETE FROM skein_queue_settings s WHERE s.queue = queue_name
+        AND num_nonnulls(s.concurrency, s.key_concurrency, s.permits, s.next_key) = 0;
+    PERFORM skein_serve_in_claim(skein_requests_for(queue_name, keys[:skein_slice_size()], true), clock);
+    RETURN cardinality(keys) > skein_slice_size();
+END $$;
+
+-- Replaces the settings of a queue, and returns whether they have changed.
+CREATE OR REPLACE FUNCTION skein_configure_queue(clock DOUBLE PRECISION, queue_name TEXT,
+    new_concurrency BIGINT, new_key_concurrency BIGINT, new_permits BIGINT, new_per BIGINT,
+    new_burst BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    old skein_queue_settings;
+    keeps_rate BOOLEAN;
+BEGIN
+    PERFORM pg_advisory_xact_lock(skein_turn_lock(queue_name));
+    SELECT * INTO old FROM skein_queue_settings s WHERE s.queue = queue_name;
+    keeps_rate := (old.permits, old.per, old.burst) IS NOT DISTINCT FROM (new_permits, new_per, new_burst);
+    IF old.key_concurrency IS DISTINCT FROM new_key_concurrency THEN
+        PERFORM pg_advisory_xact_lock(skein_keys_lock(queue_name));
+        old.next_key := '';
+    ELSIF keeps_rate AND old.concurrency IS NOT DISTINCT FROM new_concurrency THEN
+        RETURN false;
+    END IF;
+    INSERT INTO skein_queue_settings (queue) VALUES (queue_name) ON CONFLICT DO NOTHING;
+    UPDATE skein_queue_settings s SET concurrency = new_concurrency, key_concurrency = new_key_concurrency,
+        permits = new_permits, per = new_per, burst = new_burst,
+        arrival = CASE WHEN keeps_rate THEN s.arrival END, next_key = old.next_key
+    WHERE s.queue = queue_name;
+    PERFORM skein_apply_key_concurrency(queue_name, clock), skein_wake('queue ' || queue_name);
+    RETURN true;
+END $$;
+
+-- The same for one key.
+CREATE OR REPLACE FUNCTION skein_configure_key(clock DOUBLE PRECISION, queue_name TEXT, key_name TEXT,
+    new_concurrency BIGINT, new_permits BIGINT, new_per BIGINT, new_burst BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+BEGIN
+    IF new_concurrency IS NULL AND new_permits IS NULL THEN
+        DELETE FROM skein_key_settings s WHERE s.queue = queue_name AND s.key = key_name;
+    ELSE
+        INSERT INTO skein_key_settings AS s (queue, key, concurrency, permits, per, burst)
+        VALUES (queue_name, key_name, new_concurrency, new_permits, new_per, new_burst)
+        ON CONFLICT (queue, key) DO UPDATE SET concurrency = new_concurrency,
+            permits = new_permits, per = new_per, burst = new_burst,
+            arrival = CASE WHEN (s.permits, s.per, s.burst) = (new_permits, new_per, new_burst)
+                THEN s.arrival END
+        WHERE (s.concurrency, s.permits, s.per, s.burst)
+            IS DISTINCT FROM (new_concurrency, new_permits, new_per, new_burst);
+    END IF;
+    IF NOT FOUND THEN
+        RETURN false;
+    END IF;
+    PERFORM pg_advisory_xact_lock(skein_keys_lock(queue_name));
+    PERFORM skein_serve_in_claim(skein_requests_for(queue_name, ARRAY[key_name], true), clock),
+        skein_wake('queue ' || queue_name);
+    RETURN true;
+END $$;
+
+-- Wakes those who wait for the end of a job of these queues, and the claims that wait for a place.
+CREATE OR REPLACE FUNCTION skein_announce_ends(queues TEXT[]) RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM skein_wake_queues('jobs of ', queues), (SELECT count(skein_wake('queue ' || s.queue))
+        FROM skein_queue_settings s WHERE s.queue = ANY (queues) AND s.concurrency IS NOT NULL);
+END $$;

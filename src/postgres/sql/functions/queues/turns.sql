@@ -1,0 +1,51 @@
+-- Lets concurrency keys take turns.
+--
+-- A job that its key has held goes behind the jobs that are ready when it gets a slot. Its turn is
+-- the second of that release, and a number from the sequence of job ids. In the index of pending
+-- jobs, the two take the place of `run_at` and `id`. So the job sorts as if it had just been
+-- enqueued, even while the clock stands still.
+--
+-- Only the turn of a pending job counts. Each release writes it anew, and a claim removes it. The
+-- order within a key ignores turns.
+
+-- The position of a pending job among those of its queue.
+CREATE OR REPLACE FUNCTION skein_ready_position(job skein_jobs) RETURNS BIGINT[]
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT ARRAY[~job.priority, coalesce(job.released_at, job.run_at),
+        coalesce(job.release_number, job.id)]
+$$;
+
+-- Draws ascending numbers, which no job then gets as its id. Returns NULL to a role that may not use
+-- the sequence; its turns are exact only to the second.
+CREATE OR REPLACE FUNCTION skein_draw_turns(turn_count INTEGER) RETURNS BIGINT[]
+LANGUAGE plpgsql AS $$
+BEGIN
+    IF NOT has_sequence_privilege('skein_jobs_id_seq'::regclass, 'USAGE, UPDATE') THEN
+        RETURN NULL;
+    END IF;
+    PERFORM skein_need_new_numbers();
+    RETURN ARRAY(SELECT nextval('skein_jobs_id_seq') FROM generate_series(1, turn_count));
+END $$;
+
+-- Makes held jobs pending, except those that another transaction has locked, and returns their ids.
+-- They get turns in the second `turn_second`, or keep their own positions if that is NULL.
+CREATE OR REPLACE FUNCTION skein_release_jobs(ids BIGINT[], turn_second BIGINT) RETURNS BIGINT[]
+LANGUAGE plpgsql AS $$
+DECLARE
+    locked_ids BIGINT[];
+    numbers BIGINT[];
+BEGIN
+    IF ids = '{}' THEN
+        RETURN ids;
+    END IF;
+    locked_ids := ARRAY(
+        SELECT j.id FROM skein_jobs j WHERE j.id = ANY (ids) AND (j.state = skein_held()) IS TRUE
+        ORDER BY j.priority DESC, j.run_at, j.id FOR NO KEY UPDATE SKIP LOCKED);
+    IF turn_second IS NOT NULL THEN
+        numbers := skein_draw_turns(cardinality(locked_ids));
+    END IF;
+    UPDATE skein_jobs j SET state = skein_pending(), released_at = turn_second,
+        release_number = numbers[array_position(locked_ids, j.id)]
+    WHERE j.id = ANY (locked_ids);
+    RETURN locked_ids;
+END $$;

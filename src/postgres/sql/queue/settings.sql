@@ -1,0 +1,30 @@
+-- Writes and reads the stored settings of queues and keys. `:clock` is the user's time in epoch
+-- seconds, or NULL for the server's. `per` is in microseconds.
+
+-- name: configure_queue(clock: real?, queue: text, concurrency: int?, key_concurrency: int?,
+--     permits: int?, per: int?, burst: int?) -> exists
+-- Returns a row if the settings have changed.
+SELECT 1 WHERE skein_configure_queue(:clock, :queue, :concurrency, :key_concurrency, :permits, :per, :burst);
+
+-- name: configure_key(clock: real?, queue: text, key: text, concurrency: int?, permits: int?,
+--     per: int?, burst: int?) -> exists
+SELECT 1 WHERE skein_configure_key(:clock, :queue, :key, :concurrency, :permits, :per, :burst);
+
+-- name: find_for_queue(queue: text)
+--     -> one (concurrency: int?, key_concurrency: int?, permits: int?, per: int, burst: int)
+SELECT concurrency, key_concurrency, permits, per, burst FROM skein_queue_settings WHERE queue = :queue;
+
+-- row: key_row(key: text, concurrency: int?, permits: int?, per: int, burst: int)
+
+-- name: find_for_key(queue: text, key: text) -> one key_row
+SELECT key, concurrency, permits, per, burst FROM skein_key_settings WHERE queue = :queue AND key = :key;
+
+-- name: list_keys(queue: text, after: text?, limit: int) -> many key_row
+SELECT key, concurrency, permits, per, burst FROM skein_key_settings
+WHERE queue COLLATE "C" = :queue AND key COLLATE "C" >= coalesce(:after::text, '')
+    AND key IS DISTINCT FROM :after
+ORDER BY key COLLATE "C" LIMIT :limit;
+
+-- name: find_nothing()
+-- What these reads send to a schema from before the settings.
+SELECT WHERE false;
