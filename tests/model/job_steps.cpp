@@ -49,7 +49,7 @@ std::string player::describe_jobs()
     const bool shows_states = compared_ == engine_kind::sqlite || has_claimed_jobs_;
     std::vector<job_info> live = run(jobs().list({}, {.limit = 1000}));
     live_jobs_.at(queue_) = live.size();
-    if (!shows_states) {
+    if (!shows_states || has_concurrency_keys()) {
         std::ranges::sort(live, {}, &job_info::id);
     }
     std::string text;
@@ -84,7 +84,7 @@ void player::choose_keys(enqueue_options& options)
             options.unique.period = pick_seconds("period", 1, 9);
         }
     }
-    if (pick(3) != 0) {
+    if (has_concurrency_keys() && pick(3) != 0) {
         options.concurrency.key = pick_name("key", 2);
         const int usual_limit = options.concurrency.key == "0" ? 1 : 2;
         options.concurrency.limit = pick(4) == 0 ? pick("limit", 1, 3) : usual_limit;
@@ -144,11 +144,17 @@ void player::claim_jobs()
         return; // an engine may or may not end lapsed leases here
     }
     said_ << "claim";
-    const auto max_count = static_cast<std::size_t>(pick(2) == 0 ? 1 : pick("most", 2, 4));
+    const auto max_count = has_concurrency_keys()
+                               ? 1000
+                               : static_cast<std::size_t>(pick(2) == 0 ? 1 : pick("most", 2, 4));
     const claim_options options{.worker = pick_name("worker", 2),
                                 .visibility = pick_seconds("lease", 0, 8)};
     said_ << ':';
-    for (job& claimed : run(jobs().claim_many_within(duration::zero(), max_count, options))) {
+    std::vector<job> batch = run(jobs().claim_many_within(duration::zero(), max_count, options));
+    if (has_concurrency_keys()) {
+        std::ranges::sort(batch, {}, &job::id);
+    }
+    for (job& claimed : batch) {
         said_ << job_name(claimed.id()) << " (" << claimed.payload() << ", attempt "
               << claimed.attempt() << '/' << claimed.max_attempts() << ", from "
               << describe(claimed.claimed_at()) << " until " << describe(claimed.leased_until())
@@ -243,6 +249,19 @@ void player::pause_or_resume()
     } else {
         said_ << "resume: " << run(jobs().resume());
     }
+}
+
+void player::configure_keys()
+{
+    said_ << "configure";
+    std::optional<std::int64_t> limit;
+    if (pick(2) == 0) {
+        limit = pick("limit", 1, 3);
+    }
+    const bool is_changed =
+        pick(3) == 0 ? run(jobs().configure({.key_concurrency = limit}))
+                     : run(jobs().configure(pick_name("key", 2), {.concurrency = limit}));
+    said_ << ": " << is_changed;
 }
 
 void player::sweep_and_count()

@@ -22,19 +22,13 @@ std::string player::play(step next, std::string_view expected)
 {
     // Each verb with its weight.
     using choices = std::vector<std::pair<verb, int>>;
-    static const choices of_jobs{{&player::enqueue, 24},
-                                 {&player::claim_jobs, 14},
-                                 {&player::finish_jobs, 16},
-                                 {&player::move_clock, 10},
-                                 {&player::control_job, 10},
-                                 {&player::control_many_jobs, 1},
-                                 {&player::pause_or_resume, 5},
-                                 {&player::sweep_and_count, 3},
-                                 {&player::schedule, 3},
-                                 {&player::roll_back_jobs, 2},
-                                 {&player::use_jobs_as_stranger, 3},
-                                 {&player::wait_for_jobs, 4},
-                                 {&player::restart, 1}};
+    static const choices of_jobs{{&player::enqueue, 24},        {&player::claim_jobs, 14},
+                                 {&player::finish_jobs, 16},    {&player::move_clock, 10},
+                                 {&player::control_job, 10},    {&player::control_many_jobs, 1},
+                                 {&player::pause_or_resume, 5}, {&player::configure_keys, 2},
+                                 {&player::sweep_and_count, 3}, {&player::schedule, 3},
+                                 {&player::roll_back_jobs, 2},  {&player::use_jobs_as_stranger, 3},
+                                 {&player::wait_for_jobs, 4},   {&player::restart, 1}};
     static const choices of_messages{{&player::publish, 22},
                                      {&player::claim_messages, 24},
                                      {&player::finish_messages, 24},
@@ -49,7 +43,7 @@ std::string player::play(step next, std::string_view expected)
     said_.str("");
     expected_ = expected;
     has_claimed_jobs_ = false;
-    queue_ = pick(5) == 0 ? 1 : 0;
+    queue_ = pick(3) == 0 ? 1 : 0;
     const bool uses_jobs = features_ == features::both ? pick(2) == 0 : features_ == features::jobs;
     const choices& verbs = uses_jobs ? of_jobs : of_messages;
     int total = 0;

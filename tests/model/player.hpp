@@ -80,6 +80,7 @@ private:
     void control_job();
     void control_many_jobs();
     void pause_or_resume();
+    void configure_keys();
     void sweep_and_count();
     void schedule();
     void roll_back_jobs();
@@ -97,6 +98,9 @@ private:
     void wait_for_messages();
 
     [[nodiscard]] queue jobs() const { return subject_->jobs(queue_names.at(queue_)); }
+    /// The model does not say in which order keys take their turns, which the conformance tests
+    /// check. So only the first queue has concurrency keys, and only the second shows an order.
+    [[nodiscard]] bool has_concurrency_keys() const { return queue_ == 0; }
     void choose_keys(enqueue_options& options);
     [[nodiscard]] job_change choose_change();
     [[nodiscard]] message_claim_options choose_message_claim();

@@ -4,6 +4,7 @@
 #include "core/saturating.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace skein::memory {
 
@@ -188,7 +189,27 @@ bool kept_jobs::is_blocked(const kept_job& job) const
                (other.state == job_state::processing ||
                 (other.state == job_state::pending && other.precedes(job)));
     };
-    return std::ranges::count_if(live_, comes_first) >= job.limit->max_concurrent;
+    return std::ranges::count_if(live_, comes_first) >= slots_of(job);
+}
+
+std::int64_t kept_jobs::slots_of(const kept_job& job) const
+{
+    for (const auto& name : {std::optional(job.limit->key), std::optional<std::string>()}) {
+        if (const auto stored = stored_limits_.find({job.queue, name});
+            stored != stored_limits_.end()) {
+            return stored->second;
+        }
+    }
+    return job.limit->max_concurrent;
+}
+
+bool kept_jobs::store_limit(const std::string& queue, const std::optional<std::string>& name,
+                            std::optional<std::int64_t> slots)
+{
+    if (!slots) {
+        return stored_limits_.erase({queue, name}) == 1;
+    }
+    return std::exchange(stored_limits_[{queue, name}], *slots) != *slots;
 }
 
 bool kept_jobs::is_held(const kept_job& job) const

@@ -67,6 +67,9 @@ public:
     bool pause(const std::string& queue) { return paused_.insert(queue).second; }
     bool resume(const std::string& queue) { return paused_.erase(queue) == 1; }
     [[nodiscard]] bool is_paused(const std::string& queue) const { return paused_.contains(queue); }
+    /// Stores or lifts the limit of a key, or without a name the default of the queue's keys.
+    bool store_limit(const std::string& queue, const std::optional<std::string>& name,
+                     std::optional<std::int64_t> slots);
     /// Turn jobs that are over into dead letters. Return whether it was over, and how many were.
     bool bury_if_over(std::int64_t id, std::int64_t now);
     std::size_t bury_all(std::string_view queue, std::int64_t now);
@@ -142,6 +145,7 @@ private:
     void limit_again(kept_job& job, kept_limit new_limit);
 
     void free_overtaken(std::string_view queue, std::int64_t now);
+    [[nodiscard]] std::int64_t slots_of(const kept_job& job) const;
     [[nodiscard]] bool is_blocked(const kept_job& job) const;
     [[nodiscard]] bool is_held(const kept_job& job) const;
     [[nodiscard]] kept_job* first_claimable(std::string_view queue, std::int64_t now,
@@ -159,6 +163,7 @@ private:
     jobs dead_;
     std::int64_t last_id_ = 0;
     std::set<std::string> paused_;
+    std::map<std::pair<std::string, std::optional<std::string>>, std::int64_t> stored_limits_;
     std::map<key, key_holder> keys_;
     std::set<std::int64_t> cancelled_;
     std::map<std::int64_t, std::int64_t> died_; ///< when removed letters died

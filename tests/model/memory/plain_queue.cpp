@@ -176,6 +176,26 @@ backend::bulk_operation plain_queue::set_paused(bool is_paused) const
     });
 }
 
+runtime::request<bool> plain_queue::configure(queue_settings stored) const
+{
+    if (stored.concurrency || stored.rate) {
+        refuse_settings();
+    }
+    return make_step([of = self(), slots = stored.key_concurrency] {
+        return of->jobs().store_limit(of->name(), std::nullopt, slots);
+    });
+}
+
+runtime::request<bool> plain_queue::configure_key(std::string key, key_settings stored) const
+{
+    if (stored.rate) {
+        refuse_settings();
+    }
+    return make_step([of = self(), key = std::move(key), slots = stored.concurrency] {
+        return of->jobs().store_limit(of->name(), key, slots);
+    });
+}
+
 backend::bulk_operation plain_queue::sweep() const
 {
     return all_at_once([of = self()] { return of->jobs().bury_all(of->name(), of->now()); });

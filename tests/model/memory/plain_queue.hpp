@@ -80,6 +80,18 @@ public:
                                         core::job_change changes) const override;
     runtime::request<bool> request_stop(std::int64_t id) const override;
     backend::bulk_operation set_paused(bool is_paused) const override;
+    runtime::request<bool> configure(queue_settings stored) const override;
+    runtime::request<bool> configure_key(std::string key, key_settings stored) const override;
+    runtime::request<queue_settings> find_settings() const override { refuse_settings(); }
+    runtime::request<key_settings> find_key_settings(std::string /*key*/) const override
+    {
+        refuse_settings();
+    }
+    runtime::request<list_page<configured_key>>
+    configured_keys(std::optional<std::string> /*after*/, std::int64_t /*limit*/) const override
+    {
+        refuse_settings();
+    }
     backend::bulk_operation sweep() const override;
     runtime::request<std::size_t> sweep_at_once() const override;
     runtime::request<std::optional<job_info>> find_dead_letter(std::int64_t id) const override;
@@ -94,6 +106,11 @@ public:
                                                 core::retention_limits limits) const override;
 
 private:
+    [[noreturn]] static void refuse_settings()
+    {
+        throw std::logic_error("of the stored settings, the model only applies the limits of keys");
+    }
+
     [[nodiscard]] std::shared_ptr<const plain_queue> self() const
     {
         return std::static_pointer_cast<const plain_queue>(shared_from_this());
