@@ -10,9 +10,9 @@
 namespace skein::inline v0_3 {
 
 /// The type of all durations in this library. Every `std::chrono` duration converts to it (`500ms`,
-/// `5min`), and even the longest does not overflow. Where the file stores whole seconds (queues,
-/// locks, results, schedules, removal by age), values are rounded up; a transport keeps fractions.
-/// NaN is refused with `errc::invalid_argument`.
+/// `5min`), and even the longest does not overflow. Where the file stores whole seconds (the leases
+/// and expiry of jobs, locks, results, schedules, removal by age), values are rounded up; delays
+/// and transports keep fractions. NaN is refused with `errc::invalid_argument`.
 using duration = std::chrono::duration<double>;
 
 /// A timer that fires once. All calls are made on the executor that the alarm was made for.

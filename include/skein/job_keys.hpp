@@ -24,6 +24,7 @@ namespace skein::inline v0_3 {
 ///
 /// A job without a delay is due whatever the clock says. A delay begins again when a claim finds
 /// that the clock was set back to before its start, or that it began on a clock that was not set.
+/// Any other step forward counts as time that has passed.
 using due_time = std::variant<duration, clock::wall_time>;
 
 /// Allows at most one job of a queue per key.

@@ -143,9 +143,9 @@ asio::awaitable<void> enqueue_with_keys(skein::queue jobs, std::string payload)
     // Throttle: at most one job an hour.
     co_await jobs.enqueue(payload, {.unique = {.key = "remind-7", .period = 1h}});
 
-    // Debounce: one job, 30 s after the last request, with the last payload.
+    // Debounce: one job with the last payload, 30 s after the last request, but within 5 minutes.
     const skein::unique_options latest{
-        .key = "index-7", .replaces_payload = true, .moves_due_time = true};
+        .key = "index-7", .replaces_payload = true, .moves_due_time = true, .max_wait = 5min};
     co_await jobs.enqueue(payload, {.due = 30s, .unique = latest});
 }
 

@@ -80,6 +80,9 @@ void player::choose_keys(enqueue_options& options)
         const int conflict = pick("conflict", 0, 3);
         options.unique.replaces_payload = conflict % 2 == 1;
         options.unique.moves_due_time = conflict >= 2;
+        if (options.unique.moves_due_time && pick(2) == 0) {
+            options.unique.max_wait = pick_seconds("max_wait", 1, 6);
+        }
         if (pick(4) == 0) {
             options.unique.period = pick_seconds("period", 1, 9);
         }

@@ -64,7 +64,8 @@ live_state checked_state(live_state state)
     throw error(errc::invalid_argument, "state: pending, scheduled and processing are accepted");
 }
 
-/// Job times are whole seconds, so comparing them with a time that is rounded up is exact.
+/// Filters compare the stored whole seconds, so comparing them with a time that is rounded up is
+/// exact.
 std::optional<std::int64_t> seconds_of(const std::optional<clock::wall_time>& time)
 {
     return time ? std::optional(runtime::to_seconds_or_later(*time)) : std::nullopt;

@@ -46,11 +46,12 @@ TEST_F(QueueEnqueue, TakesTheQueuesNumberOfAttempts)
     EXPECT_EQ(row(db_.run(patient.enqueue("0")).id), "q 0 pending 0 100 11 100 -");
 }
 
-TEST_F(QueueEnqueue, RoundsAMomentUp)
+TEST_F(QueueEnqueue, RoundsAMomentUpToAMicrosecond)
 {
     constexpr clock::wall_time::duration tick{1};
-    EXPECT_EQ(row(enqueue("0", {.due = clock::wall_time(100s + tick)})),
-              "q 0 scheduled 0 101 3 100 -");
+    const std::int64_t id = enqueue("0", {.due = clock::wall_time(100s + tick)});
+    EXPECT_EQ(state_of(id), "scheduled");
+    EXPECT_EQ(info_of(id).run_at, clock::wall_time(100s + 1us));
     EXPECT_EQ(row(enqueue("0", {.due = clock::wall_time(-tick)})), "q 0 pending 0 0 3 100 -");
 }
 

@@ -143,28 +143,19 @@ TEST_F(QueueLengths, ARetryOrSnoozeThatIsNotPositiveIsAtOnce)
     }
 }
 
-TEST_F(QueueLengths, OfFractionsAreRoundedUpToWholeSeconds)
+TEST_F(QueueLengths, OfLeasesAndLifetimesAreRoundedUpToWholeSeconds)
 {
-    const std::int64_t id = enqueue("null", {.due = 500ms, .expires_in = 1001ms});
-    EXPECT_EQ(info_of(id).run_at, support::at(101));
+    const std::int64_t id = enqueue("null", {.expires_in = 1001ms});
     EXPECT_EQ(info_of(id).expires_at, support::at(102));
-    EXPECT_TRUE(db_.run(queue_.change(id, {.due = 1500ms})));
-    EXPECT_EQ(info_of(id).run_at, support::at(102));
-    EXPECT_EQ(info_of(id).expires_at, support::at(102));
-    EXPECT_TRUE(db_.run(queue_.cancel(id)));
 
-    enqueue();
     job claimed = claim({.visibility = 100ms});
     const clock::wall_time now = db_.now();
     EXPECT_EQ(claimed.leased_until(), now + 1s);
     EXPECT_TRUE(db_.run(claimed.extend(1500ms)));
     EXPECT_EQ(claimed.leased_until(), now + 2s);
-    EXPECT_EQ(db_.run(claimed.retry(500ms)), retry_outcome::waiting);
-    EXPECT_FALSE(db_.run(queue_.try_claim()));
-    db_.advance(1s);
-    claimed = claim();
-    EXPECT_TRUE(db_.run(claimed.snooze(0.5min + 1us)));
-    EXPECT_EQ(info_of(claimed.id()).run_at, support::at(132));
+
+    db_.advance(700ms);
+    EXPECT_EQ(info_of(enqueue("null", {.expires_in = 1s})).expires_at, support::at(102));
 }
 
 TEST_F(QueueLengths, ThatAreNoNumberAreRefused)
@@ -197,38 +188,6 @@ TEST_F(QueueLengths, PrioritiesAreOfSixtyFourBits)
     enqueue("1", {.priority = INT64_MIN});
     enqueue("2", {.priority = INT64_MAX});
     EXPECT_EQ(claim().payload(), "2");
-}
-
-TEST_F(QueueLengths, NoDelayEndsEarly)
-{
-    db_.advance(700ms);
-    const std::int64_t retried = enqueue();
-    db_.run(claim().retry(1s));
-    const std::int64_t snoozed = enqueue();
-    db_.run(claim().snooze(1s));
-    const std::int64_t changed = enqueue();
-    db_.run(queue_.change(changed, {.due = 1s}));
-    const std::int64_t delayed = enqueue("1", {.due = 1s});
-    const std::int64_t short_lived = enqueue("1", {.due = 1h, .expires_in = 1s});
-    const clock::wall_time next_but_one(102s);
-    for (const std::int64_t id : {retried, snoozed, changed, delayed}) {
-        EXPECT_EQ(info_of(id).run_at, next_but_one) << id;
-    }
-    EXPECT_EQ(info_of(short_lived).expires_at, next_but_one);
-    db_.advance(999ms);
-    EXPECT_TRUE(is_empty());
-    db_.advance(301ms);
-    EXPECT_EQ(serve().size(), 4U);
-}
-
-TEST_F(QueueLengths, NothingIsPutOffMoreThanItMust)
-{
-    db_.advance(700ms);
-    const std::int64_t id = enqueue("1", {.due = 200ms});
-    EXPECT_EQ(info_of(id).run_at, clock::wall_time(101s));
-    enqueue("2", {.due = 0s});
-    db_.run(claim().retry(0s));
-    EXPECT_EQ(serve().size(), 1U);
 }
 
 } // namespace

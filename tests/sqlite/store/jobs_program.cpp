@@ -54,7 +54,7 @@ void shared_tables_program::dead_letter(const std::string& condition, const std:
 
 std::int64_t shared_tables_program::enqueue(const core::new_job& job, std::int64_t now)
 {
-    const std::int64_t run_at = now + job.delay.value_or(0);
+    const std::int64_t run_at = now + job.delay.value_or(0).second;
     const std::string expiry = job.expires_in ? std::to_string(now + *job.expires_in) : "NULL";
     return std::stoll(
         run("INSERT INTO _honker_live (queue, payload, state, priority, run_at, max_attempts,"

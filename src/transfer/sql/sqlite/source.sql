@@ -21,7 +21,7 @@ SELECT id, queue,
         ELSE {{pending}} END,
     payload, priority, {{due_at}}, attempts, max_attempts, {{created_at}}, {{expires_at}},
     worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key, while_running,
-    limit_key, headers, {{errors}}, checkpoint, progress, progress_text,
+    limit_key, exact_due_at, delayed_at, headers, {{errors}}, checkpoint, progress, progress_text,
     hold_reason, hold_subject, hold_place, hold_attempt
 FROM (
     SELECT live.*, limited.place AS slot, limited.key AS limit_key,
