@@ -171,7 +171,9 @@ public:
     /// It sleeps until the next moment, or until any process changes the schedules. Moments missed
     /// while nothing ran come first, see `missed_moments`. A moment fires as soon as the wall clock
     /// reaches it, or within a minute if the clock is set forward. It fires once, even if the clock
-    /// is set back behind it.
+    /// is set back behind it, unless the clock goes back by more than five minutes and behind the
+    /// previous moment, too. Then the schedule begins again from the new time. It also does when a
+    /// clock that showed a time before 2026 is set, and no moment counts as missed.
     ///
     /// A database failure (locked for too long, disk full, I/O errors, missing tables) does not end
     /// it: the failure is logged as a warning (see `database_options::log`) and retried after 1 s,

@@ -202,8 +202,8 @@ public:
     ///
     /// `limits`: an event is removed if it meets any of these conditions; give at least one. Age
     /// counts from when it was published, and removes only from the front: the first younger event
-    /// keeps all behind it, whatever their age, which matters if the clock was set back. `keep`
-    /// counts the events of this topic.
+    /// keeps all behind it, whatever their age. An event that a wrong clock has dated before 2026
+    /// or in the future is removed with a later one. `keep` counts the events of this topic.
     /// Returns: how many were removed.
     /// Throws: `errc::invalid_argument` for a negative age, and when no condition is given.
     /// Cancellation, errors: also between two slices. Earlier slices stay removed; their number is

@@ -7,6 +7,7 @@
 #include "api/bulk.hpp"
 #include "core/error_pattern.hpp"
 #include "core/saturating.hpp"
+#include "core/true_time.hpp"
 #include "runtime/await.hpp"
 
 #include <skein/dead_letters.hpp>
@@ -120,17 +121,25 @@ asio::awaitable<prunable_events> find_prunable(std::shared_ptr<const backend::to
     const std::int64_t now = runtime::to_seconds(topic->engine()->wall_now());
     std::int64_t total = 0;
     std::int64_t leading = 0; // those before the first event that is both young and unread
+    bool is_at_front = true;
     std::vector<std::int64_t> first_offsets;
     std::optional<std::int64_t> after = 0;
-    while (after && (limits.keep || leading == total)) {
+    while (after && (limits.keep || is_at_front)) {
         const auto request = topic->read_since(*after, page_size);
         const auto page = co_await runtime::await_request(topic->engine(), request);
         for (const stream_event& event : page) {
-            const std::int64_t age =
-                core::saturating_subtract(now, runtime::to_seconds(event.created_at));
-            const bool may_go = event.offset <= passed || age > limits.older_than.value_or(age);
-            leading += leading == total && may_go ? 1 : 0;
+            const std::int64_t created_at = runtime::to_seconds(event.created_at);
+            const std::int64_t age = core::saturating_subtract(now, created_at);
+            // An event whose time is wrong is as old as the next one whose time is true.
+            const bool has_true_time =
+                !core::is_untrue_time(created_at, now) && age >= -core::max_clock_skew;
+            const bool is_old = has_true_time && age > limits.older_than.value_or(age);
             ++total;
+            if (is_at_front && (is_old || event.offset <= passed)) {
+                leading = total;
+            } else if (has_true_time || !limits.older_than) {
+                is_at_front = false;
+            }
             if (first_offsets.size() < cap.value_or(0)) {
                 first_offsets.push_back(event.offset);
             }

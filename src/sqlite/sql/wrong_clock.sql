@@ -48,7 +48,7 @@ WHERE locked_by IS NOT NULL AND seq = (
 iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 
 -- name: restart_lifetime(id: int, now: int)
-UPDATE _honker_live SET created_at = :now, expires_at = :now + (expires_at - created_at)
+UPDATE _honker_live SET expires_at = :now + (expires_at - created_at)
 WHERE id = :id AND created_at < expires_at AND created_at < {{first_true_time}}
     AND expires_at < :EARLIEST_TRUE_TIME;
 

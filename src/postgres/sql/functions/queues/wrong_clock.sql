@@ -26,7 +26,7 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_restart_lifetimes(queue_name TEXT, now BIGINT) RETURNS BOOLEAN
 LANGUAGE plpgsql AS $$
 BEGIN
-    UPDATE skein_jobs j SET created_at = now, expires_at = now + (j.expires_at - j.created_at)
+    UPDATE skein_jobs j SET expires_at = now + (j.expires_at - j.created_at)
     WHERE j.id = ANY (ARRAY(
         SELECT e.id FROM skein_jobs e
         WHERE e.queue = queue_name AND e.state < skein_finished()

@@ -1,0 +1,270 @@
+// A device boots in 1970 and then gets the time, or its clock was a year ahead. Each test runs
+// with a process that works through the step, and with one that starts after it.
+
+#include "conformance/queue_fixture.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+using support::at;
+
+enum class process_kind { runs_on, restarts };
+
+class wrong_clock_fixture : public conformance::queue_fixture,
+                            public ::testing::WithParamInterface<process_kind> {
+protected:
+    /// Sets the clock to the true time. If the process restarts, it first drops what it waits for.
+    template <class... Waits>
+    void correct_clock(Waits&... waits)
+    {
+        if (restarts()) {
+            (waits.reset(), ...);
+            db_.reopen();
+            queue_ = db().queue("q");
+        }
+        db_.clock().set_wall(true_time_);
+    }
+
+    [[nodiscard]] static bool restarts() { return GetParam() == process_kind::restarts; }
+
+    database& db() { return db_.database(); }
+
+    /// Stores one row of each kind that maintenance removes.
+    void store_history()
+    {
+        enqueue();
+        EXPECT_TRUE(db_.run(claim().fail("no")));
+        const queue keeping = db().queue("kept", {.keep_finished = 1h});
+        db_.run(keeping.enqueue("1"));
+        EXPECT_TRUE(db_.run(db_.run(keeping.claim()).ack()));
+        db_.run(db().results().save(++last_result_, "1", 1h));
+        db_.run(db().channel("c").notify("1"));
+        db_.run(db().stream("t").publish("1"));
+    }
+
+    maintenance_report remove_older_than_an_hour()
+    {
+        return db_.run(db().maintain_once({.dead_letters = {.older_than = 1h},
+                                           .notifications = {.older_than = 1h},
+                                           .events = {.older_than = 1h}}));
+    }
+
+    /// Adds a schedule, lets it fire once, and corrects the clock. Returns how many jobs it
+    /// enqueues in the next two and a half intervals.
+    std::size_t jobs_scheduled_after_correction()
+    {
+        db_.run(db().scheduler().add("s", "q", "@every 1m", "null"));
+        std::optional running = db_.launch(db().scheduler().run());
+        db_.advance(1min);
+        EXPECT_EQ(live_jobs(), 1U);
+        correct_clock(running);
+        if (!running) {
+            running.emplace(db_.launch(db().scheduler().run()));
+        }
+        db_.pass(150s, 10s);
+        return live_jobs() - 1;
+    }
+
+    const clock::wall_time true_time_ = at(1'800'000'000);
+    std::int64_t last_result_ = 1000;
+};
+
+class UnsetClock : public wrong_clock_fixture {};
+
+class ClockAhead : public wrong_clock_fixture {
+protected:
+    ClockAhead() { db_.clock().set_wall(true_time_ + std::chrono::days{365}); }
+
+    /// Another process, whose clock stands still, so that it renews nothing.
+    support::manual_database dead_{
+        db_.storage(), support::manual_database::quick(),
+        std::make_shared<skein::testing::manual_clock>(true_time_ + std::chrono::days{365})};
+};
+
+TEST_P(UnsetClock, LetsNoJobExpire)
+{
+    const std::int64_t claimed = enqueue("1", {.expires_in = 1h});
+    const std::int64_t left = enqueue("2", {.expires_in = 1h});
+    correct_clock();
+    job first = claim();
+    EXPECT_EQ(first.id(), claimed);
+    EXPECT_TRUE(db_.run(first.ack()));
+    EXPECT_EQ(info_of(left).expires_at, true_time_ + 1h);
+    db_.advance(1h);
+    EXPECT_TRUE(is_empty());
+    EXPECT_EQ(state_of(left), "dead: expired");
+}
+
+TEST_P(UnsetClock, MakesMaintenanceRemoveNothingEarly)
+{
+    store_history();
+    correct_clock();
+    store_history(); // which also removes results and finished jobs whose time is over
+    EXPECT_TRUE(db_.run(db().results().get(last_result_ - 1)));
+    EXPECT_EQ(db_.run(db().stream("t").count_prunable({.older_than = 1h})), 0U);
+    EXPECT_EQ(remove_older_than_an_hour(), maintenance_report());
+    db_.advance(61min);
+    EXPECT_EQ(db_.run(db().stream("t").count_prunable({.older_than = 1h})), 2U);
+    const maintenance_report all{
+        .dead_letters = 2, .results = 2, .finished_jobs = 2, .notifications = 2, .events = 2};
+    EXPECT_EQ(remove_older_than_an_hour(), all);
+}
+
+TEST_P(UnsetClock, KeepsNoLongRunOfEventsForever)
+{
+    db_.run(db().transaction([events = db().stream("t")](transaction& tx) {
+        for (int count = 0; count < 600; ++count) {
+            events.publish(tx, "1");
+        }
+    }));
+    correct_clock();
+    db_.run(db().stream("t").publish("2"));
+    EXPECT_EQ(remove_older_than_an_hour().events, 0U);
+    db_.advance(61min);
+    EXPECT_EQ(remove_older_than_an_hour().events, 601U);
+}
+
+TEST_P(UnsetClock, MakesNoScheduleCatchUp)
+{
+    EXPECT_EQ(jobs_scheduled_after_correction(), 2U);
+}
+
+TEST_P(UnsetClock, LosesNoDailyMomentThatTheDeviceHasMissed)
+{
+    db_.clock().set_wall(true_time_ - 25h);
+    db_.run(db().scheduler().add("s", "q", "@every 24h", "null"));
+    db_.clock().set_wall(at(100));
+    std::optional running = db_.launch(db().scheduler().run());
+    correct_clock(running);
+    if (!running) {
+        running.emplace(db_.launch(db().scheduler().run()));
+    }
+    db_.advance(1min);
+    EXPECT_EQ(live_jobs(), 1U);
+}
+
+TEST_P(ClockAhead, KeepsNoLeaseOfADeadHolder)
+{
+    enqueue();
+    db_.run(db().transport().publish("g", "1"));
+    database& holder = dead_.database();
+    const job lost_job = dead_.run(holder.queue("q").claim({.visibility = 30s}));
+    const message lost_message = dead_.run(holder.transport().claim({.visibility = 30s}));
+    std::optional next_job = db_.launch(queue_.claim());
+    std::optional next_message = db_.launch(db().transport().claim());
+    correct_clock(next_job, next_message);
+    if (restarts()) {
+        next_job.emplace(db_.launch(queue_.claim()));
+        next_message.emplace(db_.launch(db().transport().claim()));
+    }
+    db_.pass(25s, 5s);
+    EXPECT_FALSE(next_job->is_done());
+    EXPECT_FALSE(next_message->is_done());
+    db_.pass(20s, 5s);
+    EXPECT_TRUE(next_job->is_done());
+    EXPECT_TRUE(next_message->is_done());
+}
+
+TEST_P(ClockAhead, TakesNothingFromAHealthyHolder)
+{
+    enqueue();
+    db_.run(db().transport().publish("g", "1"));
+    support::manual_database other = db_.beside();
+    job held_job = other.run(other.database().queue("q").claim({.visibility = 30s}));
+    message held_message = other.run(other.database().transport().claim({.visibility = 30s}));
+    const lock_guard guard = other.run(other.database().lock("l").acquire());
+    correct_clock();
+    for (int beat = 0; beat < 5; ++beat) {
+        EXPECT_TRUE(is_empty());
+        EXPECT_FALSE(db_.run(db().transport().try_claim()));
+        EXPECT_FALSE(db_.run(db().lock("l").try_acquire()));
+        other.advance(10s);
+        EXPECT_TRUE(other.run(held_job.extend(30s)));
+        EXPECT_TRUE(other.run(held_message.extend(30s)));
+    }
+    EXPECT_TRUE(guard.is_held());
+}
+
+TEST_P(ClockAhead, ParksAMessageOnlyForItsDelay)
+{
+    db_.run(db().transport().publish("g", "1"));
+    EXPECT_TRUE(db_.run(db_.run(db().transport().claim()).nack(1h)));
+    correct_clock();
+    EXPECT_FALSE(db_.run(db().transport().try_claim()));
+    db_.advance(59min);
+    EXPECT_FALSE(db_.run(db().transport().try_claim()));
+    db_.advance(2min);
+    EXPECT_TRUE(db_.run(db().transport().try_claim()));
+}
+
+TEST_P(ClockAhead, StopsNoRelay)
+{
+    const auto relayed = std::make_shared<int>(0);
+    const auto sink = [relayed](std::string_view, const stream_event&) -> asio::awaitable<void> {
+        ++*relayed;
+        co_return;
+    };
+    const auto lost = dead_.launch(dead_.database().stream("t").relay("r", sink));
+    db_.run(db().stream("t").publish("1"));
+    std::optional standby = db_.launch(db().stream("t").relay("r", sink));
+    correct_clock(standby);
+    if (!standby) {
+        standby.emplace(db_.launch(db().stream("t").relay("r", sink)));
+    }
+    EXPECT_EQ(*relayed, 0);
+    db_.pass(1min, 5s);
+    EXPECT_EQ(*relayed, 1);
+}
+
+TEST_P(ClockAhead, StopsNoSchedule)
+{
+    EXPECT_EQ(jobs_scheduled_after_correction(), 2U);
+}
+
+TEST_P(ClockAhead, LetsNoUniquePeriodSwallowJobs)
+{
+    const enqueue_options once_an_hour{.unique = {.key = "k", .period = 1h}};
+    const std::int64_t first = enqueue("1", once_an_hour);
+    EXPECT_TRUE(db_.run(claim().ack()));
+    correct_clock();
+    const std::int64_t second = enqueue("2", once_an_hour);
+    EXPECT_NE(second, first);
+    EXPECT_TRUE(db_.run(claim().ack()));
+    EXPECT_EQ(enqueue("3", once_an_hour), second);
+}
+
+TEST_P(ClockAhead, LeavesNoRowsThatBlockRetentionOrDisplaceFreshOnes)
+{
+    store_history();
+    correct_clock();
+    store_history();
+    const maintenance_options newest{.dead_letters = {.keep = 1}, .results = {.keep = 1}};
+    EXPECT_EQ(db_.run(db().maintain_once(newest)), maintenance_report());
+    db_.advance(61min);
+    const maintenance_report old{
+        .dead_letters = 1, .results = 1, .finished_jobs = 1, .notifications = 1, .events = 2};
+    EXPECT_EQ(remove_older_than_an_hour(), old);
+}
+
+std::string name_of_process(const ::testing::TestParamInfo<process_kind>& test)
+{
+    return test.param == process_kind::restarts ? "Restarts" : "RunsOn";
+}
+
+INSTANTIATE_TEST_SUITE_P(, UnsetClock,
+                         ::testing::Values(process_kind::runs_on, process_kind::restarts),
+                         name_of_process);
+INSTANTIATE_TEST_SUITE_P(, ClockAhead,
+                         ::testing::Values(process_kind::runs_on, process_kind::restarts),
+                         name_of_process);
+
+} // namespace
