@@ -244,6 +244,30 @@ TEST_F(PostgresTransfer, KeepsSettingsAndReleasedJobs)
     });
 }
 
+TEST_F(PostgresTransfer, KeepsThrottledJobsWaitingForTheirPermits)
+{
+    const auto fill = [](const database& db) {
+        const queue jobs = db.queue("q");
+        sync_wait(jobs.enqueue_many(std::vector<new_job>(3, new_job{"1"})));
+        const auto do_nothing = [](job& /*held*/) -> asio::awaitable<void> { co_return; };
+        const auto handler = throttled(db.rate_limit("api", paced(1, 10h)), do_nothing);
+        const std::jthread worker([&](const std::stop_token& stop) {
+            sync_wait(skein::run(jobs, handler, {.concurrency = 1}, stop));
+        });
+        support::wait_until([&] { return sync_wait(jobs.counts()).held == 2; });
+    };
+    expect_both_ways(fill, [](const auto& db, auto& time) {
+        const queue jobs = db.queue("q");
+        EXPECT_THAT(sync_wait(jobs.find(3))->holds,
+                    ::testing::ElementsAre(job_hold{hold_reason::rate_limit, "api"}));
+        EXPECT_FALSE(sync_wait(jobs.try_claim()));
+        time.advance(10h + 1s);
+        const job next = sync_wait(jobs.try_claim()).value();
+        EXPECT_EQ(next.id(), 2);
+        EXPECT_EQ(next.attempt(), 1);
+    });
+}
+
 TEST_F(PostgresTransfer, KeepsTheOrderOfMessagesAndTheTurnsOfGroups)
 {
     const headers about{{"tenant", "7"}};

@@ -126,6 +126,11 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
     EXPECT_EQ(db_.run(database_.results().get(id_of("kept"))), "42");
     EXPECT_EQ(db_.run(database_.transport().groups()).size(), 5U);
     EXPECT_EQ(db_.run(database_.scheduler().list()).size(), 3U);
+    EXPECT_EQ(db_.run(database_.queue("limited").settings()), queue_settings());
+    EXPECT_THAT(db_.run(database_.queue("limited").configured_keys()), IsEmpty());
+    const job_info held =
+        db_.run(database_.queue("limited").list({.state = live_state::scheduled})).at(0);
+    EXPECT_FALSE(db_.run(database_.explain_job(held.id)).reasons.empty());
     static_cast<void>(db_.run(database_.check()));
 
     EXPECT_EQ(stored_->schema(), schema);
@@ -239,7 +244,8 @@ TEST_P(StoredDatabase, RetriesAJobAfterItsDelay)
     EXPECT_THAT(serve("retried"), IsEmpty());
     db_.advance(10min);
     const job retried = claim("retried");
-    EXPECT_EQ(retried.max_attempts() - retried.attempt(), 1) << "the release did not count";
+    EXPECT_EQ(retried.attempt(), 2) << "the release did not count";
+    EXPECT_EQ(retried.max_attempts(), 3);
     EXPECT_THAT(db_.run(database_.find_job(retried.id())).value().errors,
                 ElementsAre(::testing::Field(&attempt_error::text, "timeout")));
 }
@@ -302,6 +308,18 @@ TEST_P(StoredDatabase, HoldsJobsUntilTheirKeyHasRoom)
     EXPECT_TRUE(db_.run(second.ack()));
     db_.advance(1h);
     EXPECT_THAT(serve("limited"), ElementsAre("5"));
+}
+
+TEST_P(StoredDatabase, AppliesNewSettingsToTheJobsThatItHolds)
+{
+    const queue limited = database_.queue("limited");
+    db_.run(limited.configure({.key_concurrency = 1}));
+    EXPECT_THAT(serve("limited"), IsEmpty());
+    db_.run(limited.configure({}));
+    const job second = claim("limited");
+    EXPECT_THAT(serve("limited"), IsEmpty()) << "the producer's limit applies again";
+    db_.run(limited.configure("c", {.concurrency = 3}));
+    EXPECT_THAT(serve("limited"), ElementsAre("3", "4"));
 }
 
 TEST_P(StoredDatabase, HoldsAPausedQueueUntilItIsResumed)

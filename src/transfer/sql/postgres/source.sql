@@ -59,7 +59,7 @@ ORDER BY id;
 
 -- text: unique_keys
 -- The keys that a live job holds, or that have a period.
-SELECT k.key, k.queue, k.id, k.requested_at,
+SELECT k.key, k.queue, k.id, k.requested_at, k.taken_at,
     coalesce(j.is_unique_running, false)::int, k.ends_at
 FROM skein_job_keys k
 LEFT JOIN skein_jobs j ON j.id = k.id AND j.state < skein_finished() AND j.unique_key = k.key

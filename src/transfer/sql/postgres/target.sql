@@ -24,7 +24,7 @@ COPY skein_job_results (id, result, created_at, expires_at) FROM STDIN;
 COPY skein_job_ends (id, died_at) FROM STDIN;
 
 -- text: unique_keys
-COPY skein_job_keys (key, queue, id, requested_at, ends_at, look_at) FROM STDIN;
+COPY skein_job_keys (key, queue, id, requested_at, taken_at, ends_at, look_at) FROM STDIN;
 
 -- text: concurrency_limits
 COPY skein_job_limits (key, queue, most, look_at, wakes_at) FROM STDIN;

@@ -88,7 +88,7 @@ FROM _skein_removed_jobs WHERE outcome IS NOT NULL ORDER BY id;
 
 -- text: unique_keys
 -- The last column is when the server next checks whether the key is still in use.
-SELECT key, queue, id, requested_at, ends_at, max(unixepoch() + 60, ifnull(ends_at, 0))
+SELECT key, queue, id, requested_at, taken_at, ends_at, max(unixepoch() + 60, ifnull(ends_at, 0))
 FROM _skein_unique_jobs
 WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;

@@ -45,9 +45,9 @@ INSERT INTO _skein_job_lapses (job_id, lapses) VALUES (:id, :lapses);
 INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint)
 VALUES (:id, :headers, :errors, :progress, :progress_text, :checkpoint);
 
--- text: unique_keys(key, queue, id, requested_at, while_running, ends_at)
-INSERT INTO _skein_unique_jobs (key, queue, id, requested_at, while_running, ends_at)
-VALUES (:key, :queue, :id, :requested_at, :while_running, :ends_at);
+-- text: unique_keys(key, queue, id, requested_at, taken_at, while_running, ends_at)
+INSERT INTO _skein_unique_jobs (key, queue, id, requested_at, taken_at, while_running, ends_at)
+VALUES (:key, :queue, :id, :requested_at, :taken_at, :while_running, :ends_at);
 
 -- text: earlier_unique_jobs(id, queue, key)
 INSERT INTO _skein_earlier_unique_jobs (id, queue, key) VALUES (:id, :queue, :key);
