@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <ranges>
 #include <utility>
 
 namespace skein::simulation {
@@ -19,24 +18,74 @@ bool has_passed_time_limit(const call& running, instant now)
     return running.time_limit && now - running.began_at >= *running.time_limit;
 }
 
+/// Begins the delay and the lifetime that a request asks for.
+void set_times(item_record& job, const job_order& order, const world& clocks)
+{
+    countdown& delay = job.delay = countdown::from_now(clocks, order.delay);
+    if (order.longest_wait) {
+        const countdown& first = job.since_enqueue;
+        delay.earliest_end = std::min(delay.earliest_end, first.earliest_end + *order.longest_wait);
+        if (clocks.stepped_at() < first.began_at) {
+            delay.length =
+                std::min(delay.length, first.began_at + *order.longest_wait - clocks.now());
+        }
+    }
+    job.lifetime.reset();
+    if (order.lifetime) {
+        job.lifetime = countdown::from_now(clocks, *order.lifetime);
+    }
+}
+
 } // namespace
 
-std::string name_of_job(std::int64_t id)
+// What producers, operators and other programs have done.
+
+void ledger::on_enqueued(std::int64_t id, const job_order& order)
 {
-    return "job " + std::to_string(id);
+    item_record& added = job(id);
+    if (std::exchange(added.id, id) == 0) {
+        job_ids.push_back(id);
+    }
+    added.order = order;
+    added.since_enqueue = countdown::from_now(world_, instant::zero());
+    set_times(added, order, world_);
+    follow(added);
+    turns_.on_added(added);
 }
 
-std::string name_of_message(std::int64_t seq)
+void ledger::on_debounced(std::int64_t id, const job_order& order)
 {
-    return "message " + std::to_string(seq);
+    item_record& moved = job(id);
+    set_times(moved, order, world_);
+    turns_.forget(moved);
 }
 
-bool item_record::had_impaired_holder(const process* holder) const
+void ledger::on_changed(std::int64_t id, std::int64_t priority, instant delay)
 {
-    return std::ranges::any_of(claims, [&](const claim& past) {
-        return (holder == nullptr ? !past.has_outcome : past.holder == holder) &&
-               past.holder->was_impaired_since(past.at);
-    });
+    item_record& changed = job(id);
+    changed.order.priority = priority;
+    changed.delay = countdown::from_now(world_, delay);
+    turns_.forget(changed);
+}
+
+void ledger::on_done_in_sql(std::int64_t id)
+{
+    item_record& done = job(id);
+    done.has_succeeded = true;
+    done.is_acknowledged = true;
+    done.is_held = false;
+    follow(done);
+}
+
+void ledger::follow(const item_record& job)
+{
+    rules.follow(job);
+    if (job.has_ended()) {
+        live_jobs_.erase(job.id);
+        turns_.forget(job);
+    } else {
+        live_jobs_.emplace(job.id, &job);
+    }
 }
 
 // What handlers do.
@@ -53,6 +102,8 @@ ledger::running_call ledger::begin(call started)
     }
     started.places.insert(started.places.begin(), started.item);
     started.began_at = world_.now();
+    const item_record::claim* const own = items_[started.item].claim_of(*runner.host);
+    started.is_of_suspect = own != nullptr && own->is_of_suspect;
     return calls_.insert(calls_.end(), std::move(started));
 }
 
@@ -77,6 +128,39 @@ void ledger::end(running_call ended, ending how)
     calls_.erase(ended);
 }
 
+/// A worker may give a job back at once if it has cancelled the handler.
+void ledger::on_snooze(const call& running, instant length)
+{
+    item_record::claim* const own = items_[running.item].claim_of(*running.runner->host);
+    if (own != nullptr && !running.stop.stop_requested()) {
+        own->snooze = length;
+    }
+}
+
+void ledger::check_attempt(const skein::job& held, const process& host)
+{
+    item_record& begun = job(held.id());
+    const item_record::claim* const own = begun.claim_of(host);
+    if (own == nullptr || held.attempt() != own->attempt ||
+        held.max_attempts() != begun.order.max_attempts) {
+        const std::string name = name_of_job(held.id());
+        world_.fail("the handler of " + name + " sees attempt " + std::to_string(held.attempt()) +
+                        " of " + std::to_string(held.max_attempts()),
+                    {name});
+    }
+}
+
+/// A message is a suspect only if the lease just before its last attempt has lapsed.
+void ledger::on_last_attempt(const std::string& message)
+{
+    item_record& begun = items_[message];
+    std::vector<item_record::claim>& claims = begun.claims;
+    if (claims.size() >= 2 && !claims[claims.size() - 2].has_outcome) {
+        claims.back().is_of_suspect = true;
+        suspects_.emplace(message, &begun);
+    }
+}
+
 /// A locked file and a step of the clock are no reasons.
 bool ledger::had_reason_to_cancel(const call& ended)
 {
@@ -93,9 +177,12 @@ bool ledger::is_running(const std::string& item) const
 
 // What must not overlap.
 
-void ledger::set_limit(const std::string& place, std::size_t limit)
+void ledger::check_tick()
 {
-    limits_[place] = std::max(limits_[place], limit);
+    check_places();
+    check_suspects();
+    rules.check_claims();
+    turns_.check();
 }
 
 /// These are the limits of the promise that nothing overlaps.
@@ -109,21 +196,51 @@ bool ledger::is_beyond_control(const call& running)
     return is_blind || was_told_of_lapse || item.is_cancelled;
 }
 
+/// A lower limit stops no handler, so this checks only the highest one that a key has had.
 void ledger::check_places()
 {
     std::map<std::string, std::vector<std::string>> occupants;
     for (const call& running : calls_) {
-        if (!is_beyond_control(running)) {
-            for (const std::string& place : running.places) {
-                occupants[place].push_back(running.item);
+        if (is_beyond_control(running)) {
+            continue;
+        }
+        const item_record& occupant = items_[running.item];
+        for (const std::string& place : running.places) {
+            if (occupant.lacks_unique_key && place == occupant.order.unique_key) {
+                continue;
+            }
+            std::vector<std::string>& items = occupants[place];
+            items.push_back(running.item);
+            if (std::ssize(items) >
+                (place == occupant.order.key ? rules.highest_limit(occupant.order) : 1)) {
+                world_.fail(place + " has " + std::to_string(items.size()) + " handlers at once",
+                            items);
             }
         }
     }
-    for (const auto& [place, items] : occupants) {
-        const std::size_t limit = limits_.contains(place) ? limits_.at(place) : 1;
-        if (items.size() > limit) {
-            world_.fail(place + " has " + std::to_string(items.size()) + " handlers at once",
-                        items);
+}
+
+void ledger::check_suspects()
+{
+    std::erase_if(suspects_, [](const auto& named) {
+        return !named.second->is_held || !named.second->claims.back().is_of_suspect;
+    });
+    std::map<std::string, std::vector<std::string>> by_process;
+    for (const auto& [name, suspect] : suspects_) {
+        process& holder = *suspect->claims.back().holder;
+        holder.had_suspect_at = world_.now();
+        if (suspect->has_safe_lease()) {
+            by_process[holder.name].push_back(name);
+        }
+    }
+    for (const call& running : calls_) {
+        if (running.is_of_suspect) {
+            running.runner->host->had_suspect_at = world_.now();
+        }
+    }
+    for (const auto& [holder, names] : by_process) {
+        if (names.size() > 1) {
+            world_.fail(holder + " holds two crash suspects", names);
         }
     }
 }
@@ -138,122 +255,12 @@ void ledger::check_order(const std::string& group, std::int64_t seq)
     last = seq;
 }
 
-void ledger::check_rate(std::size_t allowed)
-{
-    throttled_starts_.push_back(world_.now());
-    while (throttled_starts_.front() <= world_.now() - 1s) {
-        throttled_starts_.pop_front();
-    }
-    if (throttled_starts_.size() > allowed) {
-        world_.fail("the rate limit is exceeded", {});
-    }
-}
-
 void ledger::on_relayed(std::int64_t offset)
 {
     if (offset > relayed_offset + 1) {
         world_.fail("the relay has skipped the event before " + std::to_string(offset), {});
     }
     relayed_offset = std::max(relayed_offset, offset);
-}
-
-// What observers are told.
-
-class ledger::process_observer final : public observer {
-public:
-    process_observer(ledger& owner, process& host) : owner_(owner), host_(host) {}
-
-    void on_job(const job_event& event) override { owner_.on_job(host_, event); }
-    void on_message(const message_event& event) override { owner_.on_message(host_, event); }
-    void on_event(const topic_event& event) override { owner_.published_offset = event.offset; }
-
-private:
-    ledger& owner_;
-    process& host_;
-};
-
-std::shared_ptr<observer> ledger::make_observer(process& host)
-{
-    return std::make_shared<process_observer>(*this, host);
-}
-
-void ledger::on_job(process& host, const job_event& event)
-{
-    const std::string what = to_string(event.what);
-    if (what == "enqueued" || what == "scheduled" || what == "redriven") {
-        job_ids.push_back(event.id);
-        scheduled_jobs += what == "scheduled" ? 1U : 0U;
-    }
-    const auto* const claimed = std::get_if<job_event::claimed>(&event.what);
-    if (claimed != nullptr && claimed->attempt >= claimed->max_attempts &&
-        job(event.id).has_lapsed) {
-        suspect_claimed_at = world_.now();
-    }
-    on_event(host, name_of_job(event.id), what);
-}
-
-void ledger::on_message(process& host, const message_event& event)
-{
-    const auto follow = [&](const auto& details) {
-        if constexpr (requires { details.seq; }) {
-            on_event(host, name_of_message(details.seq), to_string(event.what));
-        } else {
-            ++published_messages;
-        }
-    };
-    std::visit(follow, event.what);
-}
-
-void ledger::on_event(process& host, const std::string& name, const std::string& what)
-{
-    world_.note(name, what + ", as " + host.name + " is told");
-    item_record& item = items_[name];
-    if (!is_true(what, item, host)) {
-        world_.fail("nothing accounts for the event " + what + " of " + name, {name});
-    }
-    if (what == "claimed") {
-        item.claims.push_back({&host, world_.now()});
-    } else if (what == "lease_lapsed") {
-        item.has_lapsed = true;
-    } else if (what == "cancelled") {
-        item.is_cancelled = true;
-    } else if (what == "abandoned" || what == "expired") {
-        item.is_dead = true;
-    } else if (what != "lease_lost") {
-        item.is_acknowledged = item.is_acknowledged || what == "acked";
-        item.is_dead = item.is_dead || what == "failed" || what == "exhausted";
-        const auto latest_first = item.claims | std::views::reverse;
-        const auto own = std::ranges::find(latest_first, &host, &item_record::claim::holder);
-        if (own != latest_first.end()) {
-            own->has_outcome = true;
-        }
-    }
-}
-
-/// Also checks that an item dies only for its own failures, and that a healthy holder keeps its
-/// lease.
-bool ledger::is_true(const std::string& what, item_record& item, const process& host)
-{
-    if (what == "acked") {
-        return item.has_succeeded && !item.is_acknowledged;
-    }
-    if (what == "retried" || what == "exhausted") {
-        return ++item.charged_failures <= item.own_failures;
-    }
-    if (what == "failed") { // for a message, this is also the end of its last attempt
-        return item.has_failed_for_good || item.is_asked_to_stop || item.own_failures != 0 ||
-               item.has_lapsed;
-    }
-    if (what == "lease_lapsed") {
-        // A process that dies during a claim or an outcome leaves a lease that nobody was told of.
-        const bool is_known = !item.claims.empty() && !item.claims.back().has_outcome;
-        return !is_known || item.had_impaired_holder();
-    }
-    if (what == "lease_lost") {
-        return item.is_cancelled || item.had_impaired_holder(&host);
-    }
-    // A process that is cut off may hear of its claim late.
-    return what != "claimed" || !item.has_ended() || host.state() == condition::cut_off;
 }
 
 } // namespace skein::simulation

@@ -1,38 +1,15 @@
 #include "simulation/liveness.hpp"
 
+#include "simulation/explanations.hpp"
+
 #include <skein/dead_letters.hpp>
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 #include <vector>
 
 namespace skein::simulation {
-
-namespace {
-
-using namespace std::chrono_literals;
-
-/// A worker waits for a crash suspect, and for the handlers before it; see README.md.
-constexpr instant longest_quarantine = 90s;
-
-/// Returns the oldest and the newest jobs that have neither ended nor are running.
-std::vector<std::int64_t> sample_waiting_jobs(ledger& book)
-{
-    constexpr std::size_t from_each_end = 3;
-    std::vector<std::int64_t> ids;
-    const auto add_from = [&](auto&& all_ids, std::size_t until_size) {
-        for (auto id = all_ids.begin(); id != all_ids.end() && ids.size() < until_size; ++id) {
-            if (!book.job(*id).has_ended() && !book.is_running(name_of_job(*id))) {
-                ids.push_back(*id);
-            }
-        }
-    };
-    add_from(book.job_ids, from_each_end);
-    add_from(book.job_ids | std::views::reverse, 2 * from_each_end);
-    return ids;
-}
-
-} // namespace
 
 void liveness::watch_slots()
 {
@@ -40,54 +17,129 @@ void liveness::watch_slots()
     for (worker& runner : workers_) {
         const bool can_claim =
             runner.running < runner.concurrency && runner.host->state() == condition::healthy &&
-            runner.host->backs_off_until < now && !runner.stopper.stop_requested() &&
-            stage_.book.suspect_claimed_at + longest_quarantine < now;
+            runner.host->backs_off_until < now && !runner.stopper.stop_requested();
         runner.full_at = can_claim ? runner.full_at : now;
     }
 }
 
-bool liveness::has_idle_worker(const std::string& queue) const
+/// Returns the oldest and the newest live jobs that no handler is running.
+std::vector<const item_record*> liveness::sample_waiting_jobs() const
 {
-    return std::ranges::any_of(workers_, [&](const worker& runner) {
-        return runner.queue == queue && stage_.surroundings.now() - runner.full_at >= patience;
+    constexpr std::size_t from_each_end = 4;
+    std::vector<const item_record*> jobs;
+    const auto add_from = [&](auto&& all_jobs, std::size_t until_size) {
+        for (const auto& [id, job] : all_jobs) {
+            if (jobs.size() == until_size || std::ranges::count(jobs, job) != 0) {
+                break;
+            }
+            if (!job->has_safe_lease() || !stage_.book.is_running(name_of_job(id))) {
+                jobs.push_back(job);
+            }
+        }
+    };
+    add_from(stage_.book.live_jobs(), from_each_end);
+    add_from(stage_.book.live_jobs() | std::views::reverse, 2 * from_each_end);
+    return jobs;
+}
+
+/// Returns since when a worker that would run the job has had a free slot.
+std::optional<instant> liveness::slot_free_since(const item_record& job) const
+{
+    const instant now = stage_.surroundings.now();
+    instant earliest = now;
+    for (const worker& runner : workers_) {
+        if (runner.full_at < earliest && runner.queue == job.order.queue &&
+            (runner.knows_novel_jobs || !job.order.is_novel)) {
+            // A suspect that waits for its process keeps the slot of its key from other jobs.
+            const bool may_await_suspect =
+                job.is_suspect() || !stage_.book.rules.is_alone_in_key(job);
+            const instant busy_at = may_await_suspect ? runner.host->had_suspect_at : long_ago;
+            earliest = std::min(earliest, std::max(runner.full_at, busy_at));
+        }
+    }
+    return earliest == now ? std::nullopt : std::optional(earliest);
+}
+
+bool liveness::is_claimable(const item_record& job) const
+{
+    const world& clocks = stage_.surroundings;
+    const limits& rules = stage_.book.rules;
+    if (job.may_have_expired(clocks) || rules.may_keep_back(job) ||
+        (job.order.queue == throttled_queue && rules.is_throttle_busy(stage_.plan.rate))) {
+        return false;
+    }
+    if (job.has_safe_lease()) { // a worker has prefetched it
+        return job.claims.back().holder->backs_off_until < clocks.now();
+    }
+    const auto explained = explained_as_claimable_.find(job.id);
+    return (!job.is_held && job.delay.is_over(clocks)) ||
+           (explained != explained_as_claimable_.end() && explained->second == job.claims.size() &&
+            (job.is_held || job.delay.began_at <= clocks.stepped_at()));
+}
+
+/// A due time that is further ahead than the whole delay is no reason to wait.
+bool liveness::is_claimable_by(const job_explanation& explanation) const
+{
+    return std::ranges::any_of(explanation.reasons, [&](const job_reason& reason) {
+        return reason.kind == reason_kind::queued ||
+               (reason.kind == reason_kind::not_due &&
+                explanation.job->run_at > stage_.surroundings.clock()->wall_now() + tick +
+                                              stage_.book.job(explanation.job->id).delay.length);
     });
 }
 
-/// That is a job which could be claimed, or one which a healthy worker holds without running it.
-bool liveness::waits_without_reason(const job_explanation& explanation) const
+instant liveness::patience_with(const item_record& job) const
 {
-    if (!explanation.job) {
-        return false;
+    const world& clocks = stage_.surroundings;
+    const bool is_calm = !job.is_held && job.delay.is_over(clocks) &&
+                         clocks.stepped_at() + patience < clocks.now() &&
+                         job.order.queue != throttled_queue &&
+                         !stage_.book.rules.has_rate(job.order);
+    return is_calm ? short_patience : patience;
+}
+
+const item_record* liveness::find_late_job()
+{
+    const instant now = stage_.surroundings.now();
+    std::map<std::int64_t, wait> earlier = std::exchange(waits_, {});
+    const item_record* late_job = nullptr;
+    for (const item_record* const job : sample_waiting_jobs()) {
+        const std::optional<instant> free_since = slot_free_since(*job);
+        if (!free_since || !is_claimable(*job)) {
+            continue;
+        }
+        const std::size_t claims = job->claims.size();
+        const bool goes_on = earlier.contains(job->id) && earlier[job->id].claims == claims;
+        const wait& current = waits_[job->id] = goes_on ? earlier[job->id] : wait{claims, now};
+        if (now - std::max(current.since, *free_since) >= patience_with(*job)) {
+            late_job = job;
+        }
     }
-    const item_record& item = stage_.book.job(explanation.job->id);
-    const bool is_hoarded = !item.claims.empty() && !item.claims.back().has_outcome &&
-                            !item.had_impaired_holder() &&
-                            item.claims.back().holder->backs_off_until < stage_.surroundings.now();
-    return std::ranges::any_of(explanation.reasons, [&](const job_reason& reason) {
-        return reason.kind == reason_kind::queued ||
-               (reason.kind == reason_kind::running && is_hoarded);
-    });
+    return late_job;
 }
 
 asio::awaitable<void> liveness::inspect(database db)
 {
-    std::map<std::int64_t, wait> earlier = std::exchange(waits_, {});
-    late_job_.reset();
-    if (!has_idle_worker(plain_queue) && !has_idle_worker(throttled_queue)) {
-        co_return;
+    world& chance = stage_.surroundings;
+    const std::vector<std::int64_t>& all_ids = stage_.book.job_ids;
+    const std::vector<const item_record*> waiting = sample_waiting_jobs();
+    std::vector<std::int64_t> ids{waiting.empty() || chance.one_in(3)
+                                      ? all_ids[chance.below(all_ids.size())]
+                                      : waiting[chance.below(waiting.size())]->id};
+    for (const item_record* const job : waiting) {
+        const bool is_uncertain = job->is_held ? !job->has_safe_lease()
+                                               : !job->delay.is_over(chance) &&
+                                                     job->delay.began_at <= chance.stepped_at();
+        if (is_uncertain && slot_free_since(*job)) {
+            ids.push_back(job->id);
+        }
     }
-    const std::vector<std::int64_t> ids = sample_waiting_jobs(stage_.book);
+    explained_as_claimable_.clear();
     for (const std::int64_t id : ids) {
         const job_explanation explanation = co_await db.explain_job(id);
-        if (!waits_without_reason(explanation) || !has_idle_worker(explanation.job->queue)) {
-            continue;
-        }
-        const instant now = stage_.surroundings.now();
-        const std::int64_t attempts = explanation.job->attempts;
-        const bool goes_on = earlier.contains(id) && earlier[id].attempts == attempts;
-        waits_[id] = goes_on ? earlier[id] : wait{attempts, now};
-        if (now - waits_[id].since >= patience) {
-            late_job_ = explanation;
+        check_explanation(stage_, workers_, id, explanation);
+        if (is_claimable_by(explanation)) {
+            explained_as_claimable_[id] = stage_.book.job(id).claims.size();
         }
     }
 }
@@ -109,22 +161,24 @@ asio::awaitable<void> liveness::look_for_work(database db)
 asio::awaitable<void> liveness::check_nothing_is_lost(database db)
 {
     ledger& book = stage_.book;
-    // An end that no observer was told of is that of a process which died at that moment.
     for (const std::int64_t id : book.job_ids) {
-        if (!book.job(id).has_ended() && !book.job(id).has_succeeded) {
-            const std::optional<job_info> dead_letter = co_await db.find_job(id);
-            if (!dead_letter) {
-                stage_.surroundings.fail(name_of_job(id) + " is lost", {name_of_job(id)});
-            }
+        const item_record& job = book.job(id);
+        std::optional<job_info> dead_letter;
+        if (job.is_dead) {
+            dead_letter = co_await db.find_job(id);
+        }
+        if (!job.is_acknowledged && !job.is_cancelled && !dead_letter) {
+            stage_.surroundings.fail(name_of_job(id) + " is lost", {name_of_job(id)});
         }
     }
-    const dead_letters letters = db.queue("dead messages").dead_letters();
+    const dead_letters letters = db.queue(dead_message_queue).dead_letters();
     const dead_letter_filter everything{.all = true};
     const std::size_t dead_messages = co_await letters.count(everything);
     const auto handled_messages = std::ranges::count_if(book.items(), [](const auto& named) {
         return named.first.starts_with("message") && named.second.has_succeeded;
     });
-    if (dead_messages + static_cast<std::size_t>(handled_messages) < book.published_messages) {
+    if (dead_messages + book.redriven_messages + static_cast<std::size_t>(handled_messages) <
+        book.published_messages) {
         stage_.surroundings.fail("a message is lost", {});
     }
 }

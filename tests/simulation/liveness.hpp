@@ -9,27 +9,33 @@
 #include <list>
 #include <map>
 #include <optional>
-#include <string>
+#include <vector>
 
 namespace skein::simulation {
 
-/// Checks that work gets done, by asking the database as an operator would.
+/// Checks that work gets done: by the ledger, and by asking the database as an operator would.
 class liveness {
 public:
     /// How long a job may wait beside a free slot without a reason. A claim that waits on a server
     /// notices a step of the clock only at its next poll, within 5 s.
     static constexpr instant patience = std::chrono::seconds{6};
 
+    /// The same if no rate, crash or step of the clock is involved. A process looks every 100 ms
+    /// for what others have written to a file.
+    static constexpr instant short_patience = 4 * tick;
+
     liveness(const stage& parts, std::list<worker>& workers) : stage_(parts), workers_(workers) {}
 
     /// Notes which workers could take a job. Called at the end of each tick.
     void watch_slots();
 
-    /// Asks why some of the waiting jobs do not run, if a slot has been free for long.
-    [[nodiscard]] asio::awaitable<void> inspect(database db);
+    /// Returns a job that has waited beside a free slot for too long, or null. Called after
+    /// `watch_slots`, and may be repeated.
+    [[nodiscard]] const item_record* find_late_job();
 
-    /// A job that has waited for longer than `patience`, as of the last inspection.
-    [[nodiscard]] const std::optional<job_explanation>& late_job() const { return late_job_; }
+    /// Asks why some jobs do not run, and checks the answers. Those also tell `find_late_job` what
+    /// the ledger cannot: when a lease has lapsed, and when a delay ends after a step of the clock.
+    [[nodiscard]] asio::awaitable<void> inspect(database db);
 
     /// Finds out whether all jobs, messages and events have been handled.
     [[nodiscard]] asio::awaitable<void> look_for_work(database db);
@@ -40,17 +46,21 @@ public:
 
 private:
     struct wait {
-        std::int64_t attempts = 0;
+        std::size_t claims = 0;
         instant since{};
     };
 
-    [[nodiscard]] bool has_idle_worker(const std::string& queue) const;
-    [[nodiscard]] bool waits_without_reason(const job_explanation& explanation) const;
+    [[nodiscard]] std::vector<const item_record*> sample_waiting_jobs() const;
+    [[nodiscard]] std::optional<instant> slot_free_since(const item_record& job) const;
+    [[nodiscard]] bool is_claimable(const item_record& job) const;
+    [[nodiscard]] bool is_claimable_by(const job_explanation& explanation) const;
+    [[nodiscard]] instant patience_with(const item_record& job) const;
 
     const stage stage_;
     std::list<worker>& workers_;
     std::map<std::int64_t, wait> waits_; ///< by job id
-    std::optional<job_explanation> late_job_;
+    /// The jobs that were claimable by their latest explanation, with the number of their claims.
+    std::map<std::int64_t, std::size_t> explained_as_claimable_;
     bool has_work_ = true;
 };
 

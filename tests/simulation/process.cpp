@@ -137,7 +137,7 @@ bool process::settle()
     bool has_run = false;
     std::size_t known_events = world_.events();
     std::size_t idle_handlers = 0;
-    while (condition_ == condition::healthy || condition_ == condition::cut_off) {
+    while (condition_ != condition::frozen && condition_ != condition::killed) {
         context_->restart();
         if (context_->poll_one() == 0) {
             if (!awaits_server()) {
@@ -167,7 +167,8 @@ bool process::settle()
 bool process::awaits_server() const
 {
     const std::shared_ptr<runtime::engine> engine = engine_.lock();
-    return condition_ == condition::healthy && engine && !engine->is_idle();
+    const bool has_server = condition_ == condition::healthy || condition_ == condition::closing;
+    return has_server && engine && !engine->is_idle();
 }
 
 /// A context destroys its handlers without running them, so no lease is given back.

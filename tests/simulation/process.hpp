@@ -25,6 +25,7 @@ enum class condition {
     healthy,
     frozen,  ///< it runs nothing, as after SIGSTOP
     cut_off, ///< it runs, but cannot use its database
+    closing, ///< it runs, but has closed its database
     killed,
 };
 
@@ -48,6 +49,7 @@ public:
 
     /// Runs handlers until none is ready, and the server has answered. Returns whether any ran.
     bool settle();
+    [[nodiscard]] bool awaits_server() const;
 
     /// Ends the sleeps that are over, or whose stop token has fired.
     void wake_sleepers();
@@ -70,6 +72,8 @@ public:
     instant blind_until = long_ago;
     /// Until this time it may be pausing after failures of its database.
     instant backs_off_until = long_ago;
+    /// The last time at which it held or ran a crash suspect.
+    instant had_suspect_at = long_ago;
 
 private:
     class plain_thread;
@@ -80,7 +84,6 @@ private:
         std::function<void()> wake;
     };
 
-    [[nodiscard]] bool awaits_server() const;
     void destroy();
 
     world& world_;

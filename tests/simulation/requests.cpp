@@ -12,51 +12,124 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Marks the payloads of a large burst. As a place, it has no limit.
-const std::string burst_place = "burst";
+/// The jobs of a burst carry this text, by which they are cancelled.
+const std::string burst_note = "burst";
 
-queue choose_queue(const stage& parts, const database& db)
+std::string choose_queue(const stage& parts)
 {
-    const bool is_throttled = parts.plan.has_throttling && parts.surroundings.one_in(3);
-    return db.queue(is_throttled ? throttled_queue : plain_queue);
+    if (parts.plan.has_throttling && parts.surroundings.one_in(3)) {
+        return throttled_queue;
+    }
+    return parts.plan.has_novel_jobs && parts.surroundings.one_in(2) ? mixed_queue : plain_queue;
 }
 
-/// Makes a job with random options. Giving a concurrency key another limit changes that limit.
-new_job choose_job(const stage& parts, const queue& target, bool is_burst)
+std::string choose_key(const stage& parts, const std::string& queue)
+{
+    const std::size_t keys = parts.plan.has_tenants ? 6 : 2;
+    return "key " + std::to_string(1 + parts.surroundings.below(keys)) + " of " + queue;
+}
+
+/// A job as it is enqueued, and as the ledger is told of it.
+struct job_request {
+    new_job job;
+    job_order order;
+};
+
+job_order choose_order(const stage& parts, const std::string& queue, bool is_burst)
 {
     world& chance = parts.surroundings;
-    const std::string suffix = chance.one_of({"a of ", "b of "}) + std::string(target.name());
-    const std::string key = "key " + suffix;
-    const std::string unique_key = "unique key " + suffix;
+    const scenario& plan = parts.plan;
+    job_order order{.queue = queue};
+    order.is_novel = queue == mixed_queue && !is_burst && chance.one_in(2);
+    order.priority = chance.one_of<std::int64_t>({0, 0, 0, 1});
+    order.max_attempts = chance.one_of<std::int64_t>({1, 2, 3, 6});
+    if ((plan.has_delays || is_burst) && chance.one_in(2)) {
+        order.delay = chance.milliseconds_up_to(chance.one_of<instant>({500ms, 5s}));
+    }
+    if (plan.has_expiry && chance.one_in(3)) {
+        order.lifetime = chance.one_of<instant>({1500ms, 10s, std::chrono::days{30}});
+    }
+    if ((plan.has_keys || plan.has_tenants || is_burst) && !chance.one_in(3)) {
+        order.key = choose_key(parts, queue);
+        order.key_limit = chance.one_in(8) ? 2 : 1;
+    }
+    if (plan.has_unique_keys && !is_burst && chance.one_in(3)) {
+        order.unique_key = chance.one_of({"unique key a of ", "unique key b of "}) + queue;
+        if (chance.one_in(3)) {
+            order.delay = chance.milliseconds_up_to(3s);
+            order.longest_wait = 4s;
+        }
+    }
+    return order;
+}
+
+/// Chooses what the ledger need not know, such as the kind of a job that every worker knows.
+job_request to_request(world& chance, const job_order& order, const std::string& note)
+{
     std::vector<std::string> places;
     enqueue_options options;
-    options.priority = chance.one_of<std::int64_t>({0, 0, 0, 1});
-    options.max_attempts = chance.one_of<std::int64_t>({1, 3, 6});
-    if ((parts.plan.has_delays || is_burst) && chance.one_in(2)) {
-        options.due = duration(chance.up_to(5s));
+    options.priority = order.priority;
+    options.max_attempts = order.max_attempts;
+    options.expires_in = order.lifetime;
+    if (order.delay != instant::zero()) {
+        options.due = duration(order.delay);
     }
-    if ((parts.plan.has_keys || is_burst) && !chance.one_in(3)) {
-        options.concurrency = {.key = key, .limit = chance.one_in(8) ? 2 : 1};
-        parts.book.set_limit(key, static_cast<std::size_t>(options.concurrency.limit));
-        places.push_back(key);
+    if (!order.key.empty()) {
+        options.concurrency = {.key = order.key, .limit = order.key_limit};
+        places.push_back(order.key);
     }
-    if (is_burst) {
-        places.push_back(burst_place);
-    } else if (parts.plan.has_unique_keys && chance.one_in(3)) {
-        options.unique = {
-            .key = unique_key, .holds_while_running = true, .moves_due_time = chance.one_in(4)};
-        places.push_back(unique_key);
+    if (!order.unique_key.empty()) {
+        options.unique = {.key = order.unique_key,
+                          .holds_while_running = true,
+                          .moves_due_time = order.longest_wait || chance.one_in(4),
+                          .max_wait = order.longest_wait};
+        places.push_back(order.unique_key);
     }
-    if (target.name() == plain_queue && chance.one_in(5)) {
-        return {brief_job{places}, options};
+    if (order.is_novel) {
+        return {{novel_job{places, note}, options}, order};
     }
-    return {plain_job{places}, options};
+    if (order.queue == mixed_queue || (order.queue == plain_queue && chance.one_in(5))) {
+        return {{brief_job{places, note}, options}, order};
+    }
+    return {{plain_job{places, note}, options}, order};
+}
+
+std::string describe(const job_order& order)
+{
+    return "is in " + order.queue + " with priority " + std::to_string(order.priority) + ", " +
+           std::to_string(order.max_attempts) + " attempts, a delay of " + in_seconds(order.delay) +
+           (order.longest_wait ? ", a longest wait" : "") +
+           (order.lifetime ? ", a lifetime of " + in_seconds(*order.lifetime) : "") +
+           (order.key.empty() ? "" : ", " + order.key) +
+           (order.unique_key.empty() ? "" : ", " + order.unique_key);
+}
+
+/// All requests are for one queue.
+asio::awaitable<void> enqueue(stage parts, database db, std::vector<job_request> requests)
+{
+    std::vector<new_job> jobs;
+    for (job_request& request : requests) {
+        parts.book.rules.on_request(request.order);
+        jobs.push_back(std::move(request.job));
+    }
+    const queue target = db.queue(requests.front().order.queue);
+    const std::vector<enqueued_job> outcomes = co_await target.enqueue_many(jobs);
+    for (std::size_t index = 0; index != outcomes.size(); ++index) {
+        const auto [id, outcome] = outcomes[index];
+        const job_order& order = requests[index].order;
+        if (outcome == enqueue_outcome::created) {
+            parts.surroundings.note(name_of_job(id), describe(order));
+            parts.book.on_enqueued(id, order);
+        } else if (outcome == enqueue_outcome::changed) {
+            parts.surroundings.note(name_of_job(id), "is moved by one that " + describe(order));
+            parts.book.on_debounced(id, order);
+        }
+    }
 }
 
 asio::awaitable<void> produce(stage parts, database db)
 {
     world& chance = parts.surroundings;
-    const queue target = choose_queue(parts, db);
     const auto count = chance.one_of<std::size_t>({1, 1, 1, 3, 10});
     if (parts.plan.has_messages && chance.one_in(2)) {
         const std::vector<publication> messages(
@@ -67,26 +140,97 @@ asio::awaitable<void> produce(stage parts, database db)
         const stream events = db.stream("events");
         co_await events.publish("{}");
     } else {
-        std::vector<new_job> jobs;
-        while (jobs.size() != count) {
-            jobs.push_back(choose_job(parts, target, false));
+        const std::string queue = choose_queue(parts);
+        std::vector<job_request> requests;
+        while (requests.size() != count) {
+            requests.push_back(to_request(chance, choose_order(parts, queue, false), ""));
         }
-        co_await target.enqueue_many(jobs);
+        auto work = enqueue(parts, db, std::move(requests));
+        co_await std::move(work);
     }
+}
+
+asio::awaitable<void> enqueue_equal_jobs(const stage& parts, const database& db, std::size_t count,
+                                         const job_order& order)
+{
+    parts.surroundings.note("",
+                            std::to_string(count) + " equal jobs are enqueued in " + order.queue);
+    const job_request request = to_request(parts.surroundings, order, burst_note);
+    return enqueue(parts, db, std::vector(count, request));
 }
 
 /// Adds many equal jobs, unless those of an earlier burst are still there: then it cancels them.
 asio::awaitable<void> burst(stage parts, database db)
 {
-    const queue target = db.queue(plain_queue);
-    const job_filter of_bursts{.payload_contains = burst_place};
+    const bool is_throttled = parts.plan.has_throttling && parts.surroundings.one_in(2);
+    const std::string name = is_throttled ? throttled_queue : plain_queue;
+    const queue target = db.queue(name);
+    const job_filter of_bursts{.payload_contains = burst_note};
     const std::size_t cancelled = co_await target.cancel_many(of_bursts);
     if (cancelled == 0) {
-        const auto count = parts.surroundings.one_of<std::size_t>({50, 50, 500, 20'000});
-        parts.surroundings.note("", "a burst of " + std::to_string(count) + " jobs is enqueued");
-        const std::vector<new_job> jobs(count, choose_job(parts, target, true));
-        co_await target.enqueue_many(jobs);
+        const std::size_t largest = is_throttled ? 500 : 20'000;
+        const auto count = parts.surroundings.one_of<std::size_t>({50, 50, 500, largest});
+        auto work = enqueue_equal_jobs(parts, db, count, choose_order(parts, name, true));
+        co_await std::move(work);
     }
+}
+
+asio::awaitable<void> add_backlog_of_tenant(const stage& parts, const database& db)
+{
+    const job_order order{.key = choose_key(parts, plain_queue)};
+    return enqueue_equal_jobs(parts, db, 30, order);
+}
+
+std::string describe(std::optional<std::int64_t> limit)
+{
+    return limit ? std::to_string(*limit) : "none";
+}
+
+/// Sets, raises, lowers or lifts the stored settings of a queue or of a key.
+asio::awaitable<void> configure(stage parts, database db)
+{
+    world& chance = parts.surroundings;
+    const auto choose_limit = [&chance] {
+        return chance.one_of<std::optional<std::int64_t>>({1, 3, std::nullopt, std::nullopt});
+    };
+    const std::string name = choose_queue(parts);
+    const queue target = db.queue(name);
+    const std::optional<std::int64_t> limit = choose_limit();
+    const std::optional<paced> rate =
+        chance.one_in(3) ? std::optional(choose_rate(chance)) : std::nullopt;
+    const std::string change = " has the limit " + describe(limit) + " and the rate " +
+                               (rate ? std::to_string(rate->permits) : "none");
+    if (chance.one_in(2)) {
+        const std::string key = choose_key(parts, name);
+        const key_settings settings{limit, rate};
+        co_await target.configure(key, settings);
+        chance.note("", key + change);
+        parts.book.rules.configure(key, settings);
+    } else {
+        const queue_settings settings{limit, choose_limit(), rate};
+        co_await target.configure(settings);
+        chance.note("", name + change + ", and for keys " + describe(settings.key_concurrency));
+        parts.book.rules.configure(name, settings);
+    }
+}
+
+asio::awaitable<void> redrive_all(stage parts, database db)
+{
+    const bool is_for_messages = parts.plan.has_messages && parts.surroundings.one_in(2);
+    const std::string name = is_for_messages ? dead_message_queue : choose_queue(parts);
+    const dead_letters letters = db.queue(name).dead_letters();
+    const dead_letter_filter everything{.all = true};
+    const std::size_t count = co_await letters.redrive_many(everything);
+    parts.book.redriven_messages += is_for_messages ? count : 0;
+}
+
+asio::awaitable<void> set_paused(stage parts, queue target, bool is_paused)
+{
+    const std::string name(target.name());
+    auto toggle = is_paused ? target.pause() : target.resume();
+    co_await std::move(toggle);
+    parts.surroundings.note("", "the queue " + name + (is_paused ? " is paused" : " is resumed"));
+    parts.book.rules.set_paused(name, is_paused);
 }
 
 /// Acts on one of the latest jobs, or on its queue.
@@ -103,26 +247,25 @@ asio::awaitable<void> intervene(stage parts, database db)
     const queue target = db.queue(found->queue);
     const bool is_paused = co_await target.is_paused();
     if (is_paused || chance.one_in(8)) {
-        chance.note("", "the queue " + found->queue + (is_paused ? " is resumed" : " is paused"));
-        auto toggle = is_paused ? target.resume() : target.pause();
+        auto toggle = set_paused(parts, target, !is_paused);
         co_await std::move(toggle);
     } else if (found->state == job_state::dead) {
-        parts.book.job(id).is_dead = true;
-        // A redriven job runs even if another one has taken its unique key.
-        if (found->payload.find("unique") == std::string::npos) {
-            const dead_letters letters = target.dead_letters();
-            co_await letters.redrive(id);
-        }
+        const dead_letters letters = target.dead_letters();
+        co_await letters.redrive(id);
     } else if (chance.one_in(3)) {
         co_await target.cancel(id);
-    } else if (found->state == job_state::processing) {
+    } else if (found->state == job_state::processing && !chance.one_in(4)) {
         chance.note(name_of_job(id), "is asked to stop");
         parts.book.job(id).is_asked_to_stop = true;
         co_await target.request_stop(id);
     } else {
-        chance.note(name_of_job(id), "is changed");
-        const job_change changes{.priority = 2, .due = duration(chance.one_of({0s, 2s}))};
-        co_await target.change(id, changes);
+        const auto delay = chance.one_of<instant>({0s, 1250ms});
+        const job_change changes{.priority = 2, .due = duration(delay)};
+        const bool is_changed = co_await target.change(id, changes);
+        if (is_changed) {
+            chance.note(name_of_job(id), "is changed, with a delay of " + in_seconds(delay));
+            parts.book.on_changed(id, *changes.priority, delay);
+        }
     }
 }
 
@@ -131,8 +274,21 @@ asio::awaitable<void> intervene(stage parts, database db)
 asio::awaitable<void> make_request(stage parts, database db)
 {
     world& chance = parts.surroundings;
-    if (parts.plan.has_bursts && chance.one_in(1 + 800 / parts.plan.ticks_per_request)) {
+    const auto about_every = [&](instant interval) {
+        const auto ticks = static_cast<std::size_t>(interval / tick);
+        return chance.one_in(2 + ticks / parts.plan.ticks_per_request);
+    };
+    if (parts.plan.has_bursts && about_every(30s)) {
         return burst(parts, std::move(db));
+    }
+    if (parts.plan.has_settings && about_every(6s)) {
+        return configure(parts, std::move(db));
+    }
+    if (parts.plan.has_tenants && about_every(15s)) {
+        return add_backlog_of_tenant(parts, db);
+    }
+    if (about_every(30s) && chance.one_in(2)) {
+        return redrive_all(parts, std::move(db));
     }
     if (!parts.book.job_ids.empty() && chance.one_in(4)) {
         return intervene(parts, std::move(db));
@@ -142,7 +298,6 @@ asio::awaitable<void> make_request(stage parts, database db)
 
 asio::awaitable<void> set_up(stage parts, database db)
 {
-    parts.book.set_limit(burst_place, SIZE_MAX);
     const plain_job payload;
     const queue first = db.queue(plain_queue);
     co_await first.enqueue(payload);
@@ -154,15 +309,19 @@ asio::awaitable<void> set_up(stage parts, database db)
     }
 }
 
-asio::awaitable<void> wind_down(database db)
+asio::awaitable<void> wind_down(stage parts, database db)
 {
     const scheduler schedules = db.scheduler();
     co_await schedules.remove("tick");
-    const job_filter of_bursts{.payload_contains = burst_place};
+    const job_filter of_bursts{.payload_contains = burst_note};
     for (const std::string& name : all_queues) {
         const queue target = db.queue(name);
         co_await target.cancel_many(of_bursts);
-        co_await target.resume();
+        const queue_settings unlimited;
+        co_await target.configure(unlimited);
+        parts.book.rules.configure(name, unlimited);
+        auto resumption = set_paused(parts, target, false);
+        co_await std::move(resumption);
     }
 }
 

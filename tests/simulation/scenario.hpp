@@ -6,10 +6,10 @@
 
 #include <skein/job_kind.hpp>
 #include <skein/json.hpp>
+#include <skein/rate_limit.hpp>
 
 #include <nlohmann/json.hpp>
 
-#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -21,24 +21,38 @@ namespace skein::simulation {
 /// The payload of a job. It names the keys of the job, which a handler cannot ask for.
 struct plain_job {
     std::vector<std::string> places;
+    std::string note;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(plain_job, places)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(plain_job, places, note)
 
 /// The same with a kind.
 struct brief_job {
     static constexpr std::chrono::seconds time_limit{2};
     static constexpr job_kind kind{.name = "brief", .time_limit = time_limit};
     std::vector<std::string> places;
+    std::string note;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(brief_job, places)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(brief_job, places, note)
 
-inline const std::string plain_queue = "plain";
-inline const std::string throttled_queue = "throttled";
-inline const std::array all_queues{plain_queue, throttled_queue};
+/// A kind that only some workers know.
+struct novel_job {
+    static constexpr job_kind kind{.name = "novel"};
+    std::vector<std::string> places;
+    std::string note;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(novel_job, places, note)
+
+inline const std::string dead_message_queue = "dead messages";
+inline constexpr std::int64_t max_message_attempts = 4;
+
+[[nodiscard]] inline paced choose_rate(world& chance)
+{
+    const auto permits = chance.one_of<std::int64_t>({1, 4, 20});
+    return {permits, std::chrono::seconds{1}, 1 + permits / 10};
+}
 
 /// What a seed chooses once for a whole run. It switches about half of the features off, since a
-/// fault that needs calm or only two features would hide in a run that has them all. README.md
-/// lists what is never chosen.
+/// fault that needs calm or only two features would hide in a run that has them all.
 struct scenario {
     explicit scenario(world& chance)
         : processes(1 + chance.below(3)), has_throttling(chance.one_in(3)),
@@ -47,7 +61,8 @@ struct scenario {
           has_unique_keys(chance.one_in(3)), has_delays(chance.one_in(2)),
           has_bursts(chance.one_in(3)), has_failures(chance.one_in(2)),
           has_stubborn_handlers(chance.one_in(2)), has_busy_handlers(chance.one_in(2)),
-          rate(chance.one_of<std::int64_t>({1, 4, 20})),
+          has_settings(chance.one_in(2)), has_tenants(chance.one_in(3)),
+          has_expiry(chance.one_in(3)), has_novel_jobs(chance.one_in(4)), rate(choose_rate(chance)),
           longest_work(chance.one_of<instant>({instant{200}, instant{3'000}, instant{40'000}})),
           ticks_per_request(chance.one_of<std::size_t>({3, 20, 200})),
           ticks_per_fault(chance.one_of<std::size_t>({60, 200, 100'000}))
@@ -66,8 +81,12 @@ struct scenario {
     bool has_failures;          ///< handlers throw, snooze, and kill their processes
     bool has_stubborn_handlers; ///< handlers ignore their cancellation
     bool has_busy_handlers;     ///< handlers extend, enqueue, and settle in transactions
-    std::int64_t rate;          ///< of the throttled queue, for each second
-    instant longest_work;       ///< of a handler
+    bool has_settings;          ///< an operator stores limits and rates
+    bool has_tenants;           ///< many keys, some of them with backlogs
+    bool has_expiry;
+    bool has_novel_jobs;  ///< the mixed queue is in use
+    paced rate;           ///< of the throttled queue; a deployment changes it
+    instant longest_work; ///< of a handler
     std::size_t ticks_per_request;
     std::size_t ticks_per_fault;
 

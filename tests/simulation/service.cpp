@@ -7,6 +7,7 @@
 
 #include <stdexcept>
 #include <utility>
+#include <vector>
 
 namespace skein::simulation {
 
@@ -56,6 +57,10 @@ public:
     /// Ends the call in the ledger. Returns only if it succeeds.
     void conclude()
     {
+        // The ledger would never hear what has become of a call that the server has yet to answer.
+        if (intent_ == ending::is_killed && host_.awaits_server()) {
+            intent_ = ending::fails;
+        }
         if (intent_ == ending::is_killed && !heeded_stop().stop_requested()) {
             chance_.note("", "a handler kills " + host_.name);
             host_.set_condition(condition::killed);
@@ -66,15 +71,18 @@ public:
         if (gives_up || host_.state() == condition::killed) {
             throw std::runtime_error("interrupted");
         }
+        if (intent_ == ending::snoozes) {
+            const instant length = chance_.milliseconds_up_to(3s);
+            book_.on_snooze(*call_, length);
+            end(intent_);
+            throw snooze(length);
+        }
         end(intent_);
         if (intent_ == ending::fails) {
             throw std::runtime_error("broken");
         }
         if (intent_ == ending::fails_for_good) {
             throw permanent_failure("hopeless");
-        }
-        if (intent_ == ending::snoozes) {
-            throw snooze(chance_.up_to(3s));
         }
     }
 
@@ -157,17 +165,13 @@ void perform_blocking(const stage& parts, const call& started)
     act.conclude();
 }
 
-std::int64_t burst_of(const scenario& plan)
-{
-    return 1 + plan.rate / 10;
-}
-
 template <class Payload>
 call call_for(const stage& parts, worker& runner, const job& held, const Payload& payload,
               const std::stop_token& stop)
 {
-    if (runner.queue == throttled_queue) {
-        parts.book.check_rate(static_cast<std::size_t>(parts.plan.rate + burst_of(parts.plan)));
+    parts.book.check_attempt(held, *runner.host);
+    if (runner.rate) {
+        parts.book.rules.on_permit(*runner.rate, name_of_job(held.id()));
     }
     return {&runner, name_of_job(held.id()), payload.places, stop,
             std::same_as<Payload, brief_job> ? brief_job::time_limit : runner.time_limit};
@@ -177,6 +181,9 @@ call call_for(const stage& parts, worker& runner, const message& held, const std
 {
     const std::string group(held.group());
     parts.book.check_order(group, held.seq());
+    if (held.attempt() == max_message_attempts) {
+        parts.book.on_last_attempt(name_of_message(held.seq()));
+    }
     return {&runner, name_of_message(held.seq()), {group}, stop, runner.time_limit};
 }
 
@@ -205,7 +212,7 @@ Options choose_options(world& chance, const worker& runner)
     options.concurrency = runner.concurrency;
     options.worker = runner.name;
     options.visibility = chance.one_of<std::optional<duration>>({1s, 2s, 3s, 10s, std::nullopt});
-    options.backoff = {.initial = 200ms, .max = 2s};
+    options.backoff = {.initial = first_backoff, .max = longest_backoff};
     options.time_limit = runner.time_limit;
     options.soft_deadline = chance.one_of<duration>({0s, 2s});
     options.hard_deadline = options.soft_deadline + chance.one_of<duration>({1s, 5s});
@@ -227,13 +234,17 @@ asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
         return run(db.queue(runner.queue), std::move(handler), options, runner.stopper.get_token());
     };
     const bool blocks = chance.one_in(3);
-    if (runner.queue == throttled_queue) {
-        const rate_limit limit =
-            db.rate_limit("rate", paced(parts.plan.rate, 1s, burst_of(parts.plan)));
+    if (runner.rate) {
+        const rate_limit limit = db.rate_limit("rate", *runner.rate);
         return blocks ? run_with(throttled(limit, blocking_handler<plain_job>(parts, runner)))
                       : run_with(throttled(limit, coroutine_handler<plain_job>(parts, runner)));
     }
     const auto brief = coroutine_handler<brief_job>(parts, runner);
+    if (runner.queue == mixed_queue) {
+        return runner.knows_novel_jobs
+                   ? run_with(handlers(brief, coroutine_handler<novel_job>(parts, runner)))
+                   : run_with(brief);
+    }
     return blocks
                ? run_with(handlers(brief, otherwise(blocking_handler<plain_job>(parts, runner))))
                : run_with(handlers(brief, otherwise(coroutine_handler<plain_job>(parts, runner))));
@@ -242,7 +253,8 @@ asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
 asio::awaitable<void> run_messages(const stage& parts, worker& runner)
 {
     auto options = choose_options<message_worker_options>(parts.surroundings, runner);
-    options.failures = {.destination = to_dead_letters{"dead messages"}, .max_attempts = 4};
+    options.failures = {.destination = to_dead_letters{dead_message_queue},
+                        .max_attempts = max_message_attempts};
     const auto coroutine = [parts, &runner](message& held, const std::stop_token& stop) {
         return perform(parts, call_for(parts, runner, held, stop), &held);
     };
@@ -263,6 +275,9 @@ void service::start(process& host)
     start_worker(host, plain_queue);
     if (stage_.plan.has_throttling) {
         start_worker(host, throttled_queue);
+    }
+    if (stage_.plan.has_novel_jobs) {
+        start_worker(host, mixed_queue);
     }
     if (stage_.plan.has_messages) {
         start_worker(host, "");
@@ -288,6 +303,22 @@ void service::restart(worker& old)
     start_worker(*old.host, old.queue);
 }
 
+void service::upgrade()
+{
+    std::vector<worker*> outdated;
+    for (worker& runner : workers_) {
+        const bool has_old_rate = runner.rate && runner.rate != stage_.plan.rate;
+        const bool lacks_kind = !runner.knows_novel_jobs && stage_.plan.is_winding_down;
+        if ((has_old_rate || lacks_kind) && runner.host->state() == condition::healthy &&
+            !runner.stopper.stop_requested()) {
+            outdated.push_back(&runner);
+        }
+    }
+    for (worker* const runner : outdated) {
+        restart(*runner);
+    }
+}
+
 void service::start_worker(process& host, const std::string& queue)
 {
     world& chance = stage_.surroundings;
@@ -298,6 +329,9 @@ void service::start_worker(process& host, const std::string& queue)
         .queue = queue,
         .concurrency = chance.one_of<std::size_t>({1, 2, 8}),
         .time_limit = chance.one_of<std::optional<instant>>({1s, 5s, std::nullopt, std::nullopt}),
+        .rate = queue == throttled_queue ? std::optional(stage_.plan.rate) : std::nullopt,
+        .knows_novel_jobs = queue != mixed_queue || stage_.plan.is_winding_down || chance.one_in(2),
+        .started_at = chance.now(),
         .full_at = chance.now()});
     host.spawn(queue.empty() ? run_messages(stage_, runner) : run_jobs(stage_, runner));
 }

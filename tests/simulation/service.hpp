@@ -21,6 +21,10 @@ public:
     /// Stops a worker gracefully, and starts another one in the same process.
     void restart(worker& old);
 
+    /// Restarts the workers that have an earlier rate. At the end of a run, also restarts those
+    /// that do not know all kinds.
+    void upgrade();
+
     /// Includes those that have been stopped or killed.
     [[nodiscard]] std::list<worker>& workers() { return workers_; }
 

@@ -53,6 +53,9 @@ private:
     {
         world_.advance();
         recover();
+        if (!world_.is_clock_set() && world_.one_in(600)) {
+            step_clock();
+        }
         if (!plan_.is_winding_down && world_.one_in(plan_.ticks_per_fault)) {
             cause_fault();
         }
@@ -64,11 +67,13 @@ private:
             host->blind_until = is_blind(*host) ? world_.now() : host->blind_until;
         }
         settle();
-        book_.check_places();
+        book_.check_tick();
         liveness_.watch_slots();
         if (world_.now() % 1s == 0s) {
-            check_liveness();
+            client_.spawn(liveness_.inspect(client_.db()));
+            client_.settle();
         }
+        check_liveness();
     }
 
     /// Runs the processes in a random order, until none has anything to do.
@@ -112,13 +117,13 @@ private:
                 client_.spawn(await_request());
             }
         } else if (world_.one_in(2)) {
-            book_.job_ids.push_back(
-                storage_->enqueue_in_sql(plain_queue, R"({"places": []})", wall_now()));
-            world_.note(name_of_job(book_.job_ids.back()), "is enqueued in SQL");
+            const std::int64_t added =
+                storage_->enqueue_in_sql(plain_queue, R"({"places": [], "note": ""})", wall_now());
+            world_.note(name_of_job(added), "is enqueued in SQL");
+            book_.on_enqueued(added, {});
         } else if (const std::int64_t id = storage_->work_in_sql(plain_queue, wall_now())) {
             world_.note(name_of_job(id), "is done in SQL");
-            book_.job(id).has_succeeded = true;
-            book_.job(id).is_acknowledged = true;
+            book_.on_done_in_sql(id);
         }
     }
 
@@ -137,6 +142,8 @@ private:
             step_clock();
         } else if (world_.one_in(4)) {
             block_everyone();
+        } else if (plan_.has_throttling && world_.one_in(5)) {
+            change_rate();
         } else if (victim != nullptr && victim->state() == condition::healthy) {
             const instant length = world_.up_to(longest_fault);
             const auto fault = world_.one_of({&simulation_run::kill, &simulation_run::freeze,
@@ -148,12 +155,27 @@ private:
 
     void step_clock()
     {
-        const auto step = world_.one_of<instant>({2s, 20s, 1h});
-        world_.note("", "the wall clock steps " + in_seconds(step) + " ahead");
-        world_.step_wall_clock(step);
+        if (world_.is_clock_set()) {
+            constexpr instant year = std::chrono::days{365};
+            world_.step_wall_clock(world_.one_of<instant>({2s, 20s, 1h, -2s, -20s, -year}));
+        } else {
+            world_.set_wall_clock();
+        }
         wall_steps_ += 1;
-        book_.forget_rate();
         disturbed_at_ = world_.now();
+    }
+
+    /// Deploys another rate to all processes at once, so none of them may be impaired.
+    void change_rate()
+    {
+        const auto is_healthy = [](const process* host) {
+            return host->state() == condition::healthy;
+        };
+        if (std::ranges::all_of(living(), is_healthy)) {
+            plan_.rate = choose_rate(world_);
+            world_.note("", "the rate becomes " + std::to_string(plan_.rate.permits));
+            service_.upgrade();
+        }
     }
 
     /// Another program holds the write lock of the file, or the server is away.
@@ -213,7 +235,7 @@ private:
     {
         world_.note("", victim.name + " closes its database");
         victim.spawn(victim.db().close());
-        victim.set_condition(condition::cut_off);
+        victim.set_condition(condition::closing);
         after(length, [this, &victim] { kill(victim, 0s); });
     }
 
@@ -281,26 +303,34 @@ private:
         // A server's notifications, and the connection for them, come in real time.
         const bool is_server = support::tested_engine() == engine_kind::postgres;
         const auto real_deadline = std::chrono::steady_clock::now() + (is_server ? 5s : 0s);
-        while (true) {
-            client_.spawn(liveness_.inspect(client_.db()));
-            client_.settle();
-            if (!liveness_.late_job() || std::chrono::steady_clock::now() >= real_deadline) {
-                break;
-            }
-            std::this_thread::sleep_for(20ms);
+        const item_record* late = liveness_.find_late_job();
+        while (late != nullptr && std::chrono::steady_clock::now() < real_deadline) {
+            std::this_thread::sleep_for(1ms);
             settle();
+            liveness_.watch_slots();
+            late = liveness_.find_late_job();
         }
-        if (const std::optional<job_explanation>& late = liveness_.late_job()) {
-            const std::string name = name_of_job(late->job->id);
-            world_.note(name, late->reasons.back().what);
-            world_.fail(name + " waits beside a free slot", {name});
+        if (late != nullptr) {
+            client_.spawn(report_late_job(late->id));
+            client_.settle();
         }
+    }
+
+    asio::awaitable<void> report_late_job(std::int64_t id)
+    {
+        const std::string name = name_of_job(id);
+        const job_explanation explanation = co_await client_.db().explain_job(id);
+        for (const job_reason& reason : explanation.reasons) {
+            world_.note(name, reason.what);
+        }
+        world_.fail(name + " waits beside a free slot", {name});
     }
 
     void finish_all_work()
     {
         world_.note("", "the faults stop");
-        client_.spawn(wind_down(client_.db()));
+        service_.upgrade();
+        client_.spawn(wind_down(stage_, client_.db()));
         const instant deadline = world_.now() + time_to_finish;
         while (liveness_.has_work() && !world_.failure()) {
             pass_tick();

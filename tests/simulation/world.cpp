@@ -16,6 +16,9 @@ namespace {
 
 std::atomic<unsigned> next_jitter_seed = 0;
 
+/// Later than the real time, by which a server stamps the jobs of SQL callers.
+constexpr std::chrono::sys_days true_start = std::chrono::year{2090} / 1 / 1;
+
 } // namespace
 
 #ifdef __GLIBCXX__
@@ -42,9 +45,7 @@ public:
 
     wall_time wall_now() const noexcept override
     {
-        // Later than the real time, so that jobs which a server stamps by its own clock are due.
-        constexpr std::chrono::sys_days start = std::chrono::year{2090} / 1 / 1;
-        return start + now.load() + wall_steps.load();
+        return wall_time(now.load() + wall_offset.load());
     }
 
     std::chrono::steady_clock::time_point steady_now() const noexcept override
@@ -71,7 +72,7 @@ public:
     }
 
     std::atomic<instant> now{};
-    std::atomic<instant> wall_steps{};
+    std::atomic<instant> wall_offset{};
 
 private:
     class simulated_alarm final : public alarm {
@@ -126,6 +127,10 @@ private:
 world::world(unsigned seed) : clock_(std::make_shared<simulated_clock>()), random_(seed)
 {
     next_jitter_seed = seed << 16U;
+    is_clock_set_ = !one_in(6);
+    if (is_clock_set_) {
+        clock_->wall_offset = true_start.time_since_epoch();
+    }
 }
 
 std::shared_ptr<skein::clock> world::clock() const
@@ -148,9 +153,25 @@ void world::ring_short_alarms()
     clock_->advance(instant{1}, true);
 }
 
+void world::set_wall_clock()
+{
+    note("", "the wall clock, which has started in 1970, is set");
+    clock_->wall_offset = true_start.time_since_epoch();
+    is_clock_set_ = true;
+    stepped_at_ = now();
+}
+
 void world::step_wall_clock(instant step)
 {
-    clock_->wall_steps = clock_->wall_steps.load() + step;
+    note("", "the wall clock steps by " + in_seconds(step));
+    clock_->wall_offset = clock_->wall_offset.load() + step;
+    steps_ahead_ += std::max(step, instant::zero());
+    stepped_at_ = now();
+}
+
+instant world::milliseconds_up_to(instant longest)
+{
+    return instant(1 + below(static_cast<std::size_t>(longest.count())));
 }
 
 instant world::up_to(instant longest)

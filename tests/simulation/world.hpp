@@ -34,7 +34,17 @@ public:
     /// Lets a millisecond pass, and rings only the alarms that were set for so short a time. Those
     /// are the attempts to take the lock of a file.
     void ring_short_alarms();
+
+    // The wall clock. In some runs it starts in 1970, as on a device without a battery.
+
+    [[nodiscard]] bool is_clock_set() const { return is_clock_set_; }
+    void set_wall_clock();
+    /// A negative step sets it back.
     void step_wall_clock(instant step);
+    /// When it was last stepped or set.
+    [[nodiscard]] instant stepped_at() const { return stepped_at_; }
+    /// `now` plus all steps ahead, which nobody can tell from time that has passed.
+    [[nodiscard]] instant apparent_now() const { return now() + steps_ahead_; }
 
     // Choices.
 
@@ -47,6 +57,8 @@ public:
     }
     /// Returns a number of ticks up to `longest`, at least one.
     [[nodiscard]] instant up_to(instant longest);
+    /// The same in milliseconds.
+    [[nodiscard]] instant milliseconds_up_to(instant longest);
 
     // History.
 
@@ -72,6 +84,9 @@ private:
 
     std::shared_ptr<simulated_clock> clock_;
     std::mt19937 random_;
+    bool is_clock_set_ = false;
+    instant stepped_at_ = long_ago;
+    instant steps_ahead_{};
     std::vector<entry> history_;
     std::optional<std::string> failure_;
 };

@@ -1,0 +1,107 @@
+#include "simulation/explanations.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace skein::simulation {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A worker reports 2 s after its start, and then every 30 s. A step of the clock may make it look
+/// dead until its next report.
+bool is_surely_registered(const worker& runner, const world& clocks)
+{
+    return clocks.now() >= runner.started_at + 3s && clocks.now() > clocks.stepped_at() + 31s &&
+           !runner.stopper.stop_requested() && runner.host->backs_off_until < runner.started_at &&
+           !runner.host->was_impaired_since(runner.started_at);
+}
+
+bool has_registered_worker(const stage& parts, const std::list<worker>& workers,
+                           const std::string& queue, bool needs_novel_jobs)
+{
+    return std::ranges::any_of(workers, [&](const worker& runner) {
+        return runner.queue == queue && (runner.knows_novel_jobs || !needs_novel_jobs) &&
+               is_surely_registered(runner, parts.surroundings);
+    });
+}
+
+/// A lease may look lapsed while a locked file or a step of the clock keeps its holder late.
+bool may_have_lapsed(const item_record& job, const world& clocks)
+{
+    return job.is_held &&
+           (!job.has_safe_lease() || job.claims.back().holder->backs_off_until >= clocks.now() ||
+            clocks.stepped_at() + 2s >= clocks.now());
+}
+
+bool may_be_claimable(const stage& parts, const item_record& job)
+{
+    const world& clocks = parts.surroundings;
+    const limits& rules = parts.book.rules;
+    // Only a claim notices that a delay has to begin again.
+    const bool may_be_due =
+        job.delay.may_be_over(clocks) || job.delay.began_at <= clocks.stepped_at();
+    return may_be_due && !rules.is_paused(job.order) &&
+           (job.is_held || !rules.is_key_full(job.order));
+}
+
+bool is_true(const stage& parts, const std::list<worker>& workers, const item_record& job,
+             reason_kind reason)
+{
+    const world& clocks = parts.surroundings;
+    const limits& rules = parts.book.rules;
+    const bool may_wait = !job.has_ended() && (!job.is_held || may_have_lapsed(job, clocks));
+    switch (reason) {
+    case reason_kind::running:
+        return job.is_held;
+    case reason_kind::not_due:
+        return may_wait && !job.delay.is_over(clocks);
+    case reason_kind::rate_limited:
+        return may_wait && (job.order.queue == throttled_queue || rules.has_rate(job.order));
+    case reason_kind::paused:
+        return may_wait && rules.is_paused(job.order);
+    case reason_kind::key_full:
+        return may_wait && rules.may_key_hold(job);
+    case reason_kind::queue_at_limit:
+        return may_wait && rules.may_queue_be_full(job.order);
+    case reason_kind::no_worker:
+        return may_wait && !has_registered_worker(parts, workers, job.order.queue, false);
+    case reason_kind::unknown_kind:
+        return may_wait && job.order.is_novel &&
+               !has_registered_worker(parts, workers, job.order.queue, true);
+    case reason_kind::queued:
+        return may_wait && may_be_claimable(parts, job);
+    case reason_kind::lease_lapsed:
+        return may_have_lapsed(job, clocks);
+    case reason_kind::crash_suspect:
+        return may_wait && job.is_suspect();
+    case reason_kind::expired:
+        return may_wait &&
+               (job.may_have_expired(clocks) || job.next_attempt() > job.order.max_attempts);
+    case reason_kind::dead:
+        return job.is_dead;
+    case reason_kind::ended:
+        return job.is_acknowledged || job.is_cancelled;
+    case reason_kind::unknown:
+        break;
+    }
+    return false;
+}
+
+} // namespace
+
+void check_explanation(const stage& parts, const std::list<worker>& workers, std::int64_t id,
+                       const job_explanation& explanation)
+{
+    for (const job_reason& reason : explanation.reasons) {
+        if (!is_true(parts, workers, parts.book.job(id), reason.kind)) {
+            const std::string name = name_of_job(id);
+            parts.surroundings.note(name, reason.what);
+            parts.surroundings.fail(
+                "the reason " + to_string(reason.kind) + " is false for " + name, {name});
+        }
+    }
+}
+
+} // namespace skein::simulation

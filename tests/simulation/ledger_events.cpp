@@ -1,0 +1,196 @@
+// The part of the ledger that follows what observers are told.
+
+#include "simulation/ledger.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <variant>
+
+namespace skein::simulation {
+
+namespace {
+
+/// A pause with jitter is no whole number of milliseconds.
+countdown delay_from_now(const world& clocks, duration length)
+{
+    return {clocks.now(), std::chrono::ceil<instant>(length),
+            clocks.apparent_now() + std::chrono::floor<instant>(length)};
+}
+
+} // namespace
+
+class ledger::process_observer final : public observer {
+public:
+    process_observer(ledger& owner, process& host) : owner_(owner), host_(host) {}
+
+    void on_job(const job_event& event) override { owner_.on_job(host_, event); }
+    void on_message(const message_event& event) override { owner_.on_message(host_, event); }
+    void on_event(const topic_event& event) override { owner_.published_offset = event.offset; }
+
+private:
+    ledger& owner_;
+    process& host_;
+};
+
+std::shared_ptr<observer> ledger::make_observer(process& host)
+{
+    return std::make_shared<process_observer>(*this, host);
+}
+
+void ledger::on_job(process& host, const job_event& event)
+{
+    const std::string name = name_of_job(event.id);
+    const std::string what = to_string(event.what);
+    item_record& subject = items_[name];
+    const std::int64_t expected_attempt = subject.next_attempt();
+    const bool is_suspect = subject.is_suspect();
+    on_event(host, name, what);
+    if (what == "enqueued" || what == "scheduled") {
+        on_enqueued(event.id, {.queue = std::string(event.queue)});
+        scheduled_jobs += what == "scheduled" ? 1U : 0U;
+    } else if (what == "redriven") {
+        on_job_redriven(subject);
+    } else if (const auto* const claim = std::get_if<job_event::claimed>(&event.what)) {
+        subject.claims.back().attempt = expected_attempt;
+        subject.claims.back().is_of_suspect = is_suspect;
+        on_job_claimed(subject, *claim);
+    } else if (const auto* const retry = std::get_if<job_event::retried>(&event.what)) {
+        on_job_retried(subject, retry->delay);
+    } else if (const auto* const release = std::get_if<job_event::released>(&event.what)) {
+        on_job_released(subject, release->delay);
+    }
+    follow(subject);
+}
+
+void ledger::on_job_claimed(item_record& job, const job_event::claimed& claim)
+{
+    const std::string name = name_of_job(job.id);
+    const item_record::claim& expected = job.claims.back();
+    if (claim.attempt != expected.attempt || claim.max_attempts != job.order.max_attempts ||
+        claim.attempt > claim.max_attempts) {
+        world_.fail(name + " is claimed for attempt " + std::to_string(claim.attempt) + " of " +
+                        std::to_string(claim.max_attempts) + " instead of " +
+                        std::to_string(expected.attempt) + " of " +
+                        std::to_string(job.order.max_attempts),
+                    {name});
+    }
+    if (!job.delay.may_be_over(world_)) {
+        world_.fail(name + " is claimed early", {name});
+    }
+    if (expected.is_of_suspect) {
+        suspects_.emplace(name, &job);
+    }
+    job.delay = {};
+    rules.on_claimed(job);
+    turns_.on_claimed(job);
+}
+
+void ledger::on_job_retried(item_record& job, duration delay)
+{
+    ++job.retries;
+    const std::int64_t doublings = job.retries + job.lost_claims - 1;
+    if (delay > std::min<instant>(first_backoff * (1 << doublings), longest_backoff)) {
+        world_.fail(name_of_job(job.id) + " backs off for too long", {name_of_job(job.id)});
+    }
+    job.delay = delay_from_now(world_, delay);
+}
+
+void ledger::on_job_released(item_record& job, duration delay)
+{
+    const std::optional<instant> snooze = job.claims.back().snooze;
+    if (snooze && std::chrono::round<instant>(delay) != *snooze) {
+        world_.fail(name_of_job(job.id) + " is snoozed for another time", {name_of_job(job.id)});
+    }
+    job.delay = delay_from_now(world_, delay);
+}
+
+void ledger::on_job_redriven(item_record& job)
+{
+    const std::string& unique_key = job.order.unique_key;
+    job.lacks_unique_key =
+        !unique_key.empty() && std::ranges::any_of(live_jobs_, [&](const auto& numbered) {
+            return numbered.second->order.unique_key == unique_key;
+        });
+    job.retries = 0;
+    job.lost_claims = 0;
+    job.delay = {};
+    job.lifetime.reset();
+    follow(job);
+    turns_.on_added(job);
+}
+
+void ledger::on_message(process& host, const message_event& event)
+{
+    const auto record = [&](const auto& details) {
+        if constexpr (requires { details.seq; }) {
+            on_event(host, name_of_message(details.seq), to_string(event.what));
+        } else {
+            ++published_messages;
+        }
+    };
+    std::visit(record, event.what);
+}
+
+void ledger::on_event(process& host, const std::string& name, const std::string& what)
+{
+    world_.note(name, what + ", as " + host.name + " is told");
+    item_record& subject = items_[name];
+    if (!is_true(what, subject, host)) {
+        world_.fail("nothing accounts for the event " + what + " of " + name, {name});
+    }
+    if (what == "claimed") {
+        subject.lost_claims += subject.is_held ? 1 : 0;
+        subject.claims.push_back({&host, world_.now()});
+        subject.is_held = true;
+    } else if (what == "lease_lapsed") {
+        subject.has_lapsed = true;
+    } else if (what == "cancelled") {
+        subject.is_cancelled = true;
+    } else if (what == "abandoned" || what == "expired" || what == "redriven") {
+        subject.is_dead = what != "redriven";
+    } else if (what != "lease_lost") {
+        subject.is_acknowledged = subject.is_acknowledged || what == "acked";
+        subject.is_dead = subject.is_dead || what == "failed" || what == "exhausted";
+        subject.is_held = false;
+        if (item_record::claim* const own = subject.claim_of(host)) {
+            own->has_outcome = true;
+        }
+    }
+    subject.is_held = subject.is_held && !subject.has_ended();
+}
+
+/// Also checks that an item dies only for its own failures, and that a healthy holder keeps its
+/// lease.
+bool ledger::is_true(const std::string& what, item_record& item, const process& host)
+{
+    if (what == "acked") {
+        return item.has_succeeded && !item.is_acknowledged;
+    }
+    if (what == "retried" || what == "exhausted") {
+        const bool was_last = item.next_attempt() > item.order.max_attempts;
+        return ++item.charged_failures <= item.own_failures && was_last == (what == "exhausted");
+    }
+    if (what == "abandoned") {
+        return item.is_held && !item.has_safe_lease() &&
+               item.next_attempt() > item.order.max_attempts;
+    }
+    if (what == "expired") {
+        return item.may_have_expired(world_) && !item.has_safe_lease();
+    }
+    if (what == "redriven") {
+        return item.is_dead;
+    }
+    if (what == "failed") { // for a message, this is also the end of its last attempt
+        return item.has_failed_for_good || item.is_asked_to_stop || item.own_failures != 0 ||
+               item.has_lapsed;
+    }
+    if (what == "lease_lapsed") {
+        return item.had_impaired_holder();
+    }
+    if (what == "lease_lost") {
+        return item.is_cancelled || item.had_impaired_holder(&host);
+    }
+    return what != "claimed" || (!item.has_ended() && !item.has_safe_lease());
+}
+
+} // namespace skein::simulation

@@ -1,0 +1,157 @@
+#pragma once
+
+#include "simulation/process.hpp"
+#include "simulation/world.hpp"
+
+#include <skein/rate_limit.hpp>
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+// What the simulation knows by itself of workers, jobs and messages.
+
+namespace skein::simulation {
+
+inline const std::string plain_queue = "plain";
+inline const std::string throttled_queue = "throttled";
+inline const std::string mixed_queue = "mixed"; ///< some of its workers do not know all its kinds
+inline const std::array all_queues{plain_queue, throttled_queue, mixed_queue};
+
+/// The longest pauses of all workers, after the first failure and after many.
+inline constexpr instant first_backoff{200};
+inline constexpr instant longest_backoff{2'000};
+
+/// One call of `skein::run`.
+struct worker {
+    process* host = nullptr;
+    std::string name;
+    std::string queue; ///< empty for a worker on messages
+    std::size_t concurrency = 1;
+    std::optional<instant> time_limit;
+    std::optional<paced> rate; ///< if its handler is throttled
+    bool knows_novel_jobs = true;
+    instant started_at{};
+    std::stop_source stopper = {};
+    instant stopped_at = long_ago;
+    std::size_t running = 0;    ///< handlers
+    instant full_at = long_ago; ///< the last time at which it had no free slot, or had not started
+};
+
+/// One call of a handler.
+struct call {
+    worker* runner = nullptr;
+    std::string item; ///< such as "job 3"
+    /// What only a limited number of calls may have at once: a key, a group, and the item itself.
+    std::vector<std::string> places;
+    std::stop_token stop;
+    std::optional<instant> time_limit;
+    instant began_at{};
+    bool is_of_suspect = false;
+};
+
+/// How a handler ends.
+enum class ending { succeeds, fails, fails_for_good, snoozes, is_interrupted, is_killed };
+
+/// What a producer has asked for. The defaults are those of a job without options.
+struct job_order {
+    std::string queue = plain_queue;
+    std::string key = {}; ///< its concurrency key; empty if it has none
+    std::int64_t key_limit = 1;
+    std::string unique_key = {};
+    bool is_novel = false;
+    std::int64_t priority = 0;
+    std::int64_t max_attempts = 3;
+    instant delay{};
+    std::optional<instant> longest_wait = {}; ///< of a debounce
+    std::optional<instant> lifetime = {};
+};
+
+/// A delay or a lifetime that has begun. A step of the wall clock makes its end uncertain: a step
+/// ahead may shorten it by as much, and after any other step it may begin again.
+struct countdown {
+    instant began_at = long_ago;
+    instant length{};
+    instant earliest_end{}; ///< see `world::apparent_now`
+
+    [[nodiscard]] static countdown from_now(const world& clocks, instant length)
+    {
+        return {clocks.now(), length, clocks.apparent_now() + length};
+    }
+
+    [[nodiscard]] bool may_be_over(const world& clocks) const
+    {
+        return clocks.apparent_now() >= earliest_end;
+    }
+
+    [[nodiscard]] bool is_over(const world& clocks) const
+    {
+        return length <= instant::zero() ||
+               (clocks.stepped_at() < began_at && clocks.now() >= began_at + length);
+    }
+};
+
+/// What is known of one job or message.
+struct item_record {
+    struct claim {
+        process* holder = nullptr;
+        instant at{};
+        bool has_outcome = false;
+        std::int64_t attempt = 0;           ///< of a job
+        bool is_of_suspect = false;         ///< see `is_suspect`
+        std::optional<instant> snooze = {}; ///< what its handler has asked for
+    };
+
+    std::vector<claim> claims;
+    bool is_held = false;     ///< the latest claim has not ended, although its lease may have
+    int own_failures = 0;     ///< of its handlers
+    int charged_failures = 0; ///< according to the observer
+    bool has_succeeded = false;
+    bool has_failed_for_good = false;
+    bool has_lapsed = false;
+    bool is_acknowledged = false;
+    bool is_dead = false;
+    bool is_cancelled = false;
+    bool is_asked_to_stop = false;
+
+    // Jobs only.
+    std::int64_t id = 0;
+    job_order order;
+    countdown since_enqueue; ///< its length is zero
+    countdown delay;
+    std::optional<countdown> lifetime;
+    std::int64_t retries = 0;     ///< since the latest redrive
+    std::int64_t lost_claims = 0; ///< likewise: those that have ended without an outcome
+    bool lacks_unique_key = false;
+
+    [[nodiscard]] bool has_ended() const { return is_acknowledged || is_dead || is_cancelled; }
+
+    /// Whether `holder`, or any holder if that is null, was impaired after it had claimed the item.
+    [[nodiscard]] bool had_impaired_holder(const process* holder = nullptr) const;
+
+    /// Whether it is held by a process that has had no reason to lose its lease.
+    [[nodiscard]] bool has_safe_lease() const;
+
+    /// Returns the latest claim of that process, or null.
+    [[nodiscard]] claim* claim_of(const process& holder);
+
+    /// The attempt of a job's next claim. If the job is still held, that lease lapses first.
+    [[nodiscard]] std::int64_t next_attempt() const;
+
+    /// Whether a job has lost a lease by its next claim, which is its last attempt.
+    [[nodiscard]] bool is_suspect() const;
+
+    [[nodiscard]] bool may_have_expired(const world& clocks) const
+    {
+        return lifetime && lifetime->may_be_over(clocks);
+    }
+};
+
+[[nodiscard]] std::string name_of_job(std::int64_t id);
+[[nodiscard]] std::string name_of_message(std::int64_t seq);
+
+} // namespace skein::simulation
