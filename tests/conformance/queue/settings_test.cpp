@@ -146,7 +146,7 @@ TEST_F(QueueLimit, ThatIsReachedOnlyLetsLapsedJobsBeTakenOver)
     configure({.concurrency = 1});
     add_plain(1, {.max_attempts = 2});
     EXPECT_EQ(take(), "p1");
-    add_plain(1, {.priority = 1});
+    add_plain(1);
     db_.advance(31s);
     EXPECT_EQ(take(), "p1");
     db_.advance(31s);
