@@ -15,7 +15,8 @@ namespace {
 
 using namespace skein;
 
-/// What the calls work on: jobs 1 to 4 are claimed, 5 is dead, 6 is due and 7 is held.
+/// What the calls work on: jobs 1 to 4 are claimed, 5 is dead, 6 is due and 7 is held. The
+/// queue `s` has all kinds of settings, and the permit of its key has come.
 constexpr const char* few_rows = R"sql(
 SELECT skein_need_new_numbers();
 INSERT INTO skein_jobs (queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
@@ -24,6 +25,11 @@ SELECT 'q', state, '1', 0, 900, 1, 3, 900, CASE state WHEN 2 THEN 'w' END, 2000,
     CASE WHEN n >= 4 THEN 'tenant' END, CASE n WHEN 5 THEN 'dead' END, 900, 'why'
 FROM unnest('{2,2,2,2,5,1,3}'::int[]) WITH ORDINALITY AS s (state, n);
 INSERT INTO skein_job_limits VALUES ('q', 'tenant', 1, 5000), ('q', 'forgotten', 1, 900);
+INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts, created_at, limit_key)
+SELECT 's', 3, '1', 0, 900, 3, 900, 'tenant' FROM generate_series(1, 3);
+INSERT INTO skein_job_limits (queue, key, most, look_at, wakes_at) VALUES ('s', 'tenant', 5, 5000, 0);
+INSERT INTO skein_queue_settings VALUES ('s', 1, 5, 1, 1000000, 5);
+INSERT INTO skein_key_settings VALUES ('s', 'tenant', 5, 1, 1000000, 2);
 INSERT INTO skein_job_keys VALUES ('q', 'forgotten', 0, NULL, 900);
 INSERT INTO skein_job_results VALUES (100, '1', 900, 950);
 INSERT INTO harel_transport_groups VALUES ('g', 'w', 2000), ('h', 'w', 2000), ('free', NULL, NULL);
@@ -42,6 +48,14 @@ SELECT -(n * 6 + state), 'q', state, '1', -1, 5000, 3, 900, 5000, 5000, 0,
     CASE WHEN state IN (1, 3) THEN 'tenant' END
 FROM crowd, generate_series(0, 5) AS state;
 INSERT INTO skein_job_limits SELECT 'q', name, 1, 5000 FROM crowd;
+INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, max_attempts, created_at,
+    limit_key)
+SELECT -(n * 6 + state) - 1000000, 's', state, '1', -1, 900, 3, 900, name
+FROM crowd, unnest('{0,3}'::int[]) AS state;
+INSERT INTO skein_job_limits (queue, key, most, look_at, wakes_at)
+SELECT 's', name, 1, 5000, 5000000000 FROM crowd;
+INSERT INTO skein_queue_settings SELECT name, 1 FROM crowd;
+INSERT INTO skein_key_settings SELECT 's', name, 1, 1, 1000000, 1, 1000000000 FROM crowd;
 INSERT INTO skein_job_keys SELECT 'q', name, 0, NULL, 5000 FROM crowd;
 INSERT INTO skein_job_results SELECT -n, '1', 0, 5000 FROM crowd;
 INSERT INTO skein_watermarks (list) SELECT name FROM crowd;
@@ -82,6 +96,8 @@ constexpr std::array calls_in_transactions{
 
 constexpr std::array other_calls{
     "skein_claim_jobs(1000, '{q}', '{300}', '{w}', '{}')",
+    "skein_claim_jobs(1000, '{s}', '{300}', '{w,w}', '{}')",
+    "skein_configure_key(1000, 's', 'tenant', 2, NULL, NULL, NULL)",
     "skein_remove_dead_letters('{5}')",
     "skein_find_end(1000, 1)",
     "skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",

@@ -134,6 +134,18 @@ TEST_F(PostgresRoles, ThatMayOnlyCallAWrapperCanClaimAndFinishJobsWithKeys)
     EXPECT_EQ(other_.sql("SELECT string_agg(key, ' ') FROM skein_job_limits"), "ann");
 }
 
+TEST_F(PostgresRoles, ThatMayUseNoSequenceCanReleaseAHeldJob)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_) +
+                 "REVOKE ALL ON SEQUENCE skein_jobs_id_seq FROM " + role_);
+    const database db = open_as(role_);
+    const queue jobs = db.queue("q");
+    sync_wait(jobs.enqueue("1", {.concurrency = {.key = "k"}}));
+    sync_wait(jobs.enqueue("2", {.concurrency = {.key = "k"}}));
+    EXPECT_TRUE(sync_wait(sync_wait(jobs.claim()).ack()));
+    EXPECT_TRUE(sync_wait(jobs.try_claim()));
+}
+
 /// The server warns of each literal whose meaning depends on the setting.
 TEST_F(PostgresRoles, WithoutStandardStringsGetTheSameFunctions)
 {

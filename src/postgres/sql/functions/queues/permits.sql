@@ -63,8 +63,9 @@ DECLARE
     own_keys TEXT[] := keys;
 BEGIN
     IF current_setting('skein.commits_at_once', true) = 'on' THEN
-        own_keys := ARRAY(SELECT l.key FROM skein_job_limits l
-            WHERE l.queue = queue_name AND l.key = ANY (keys) FOR NO KEY UPDATE SKIP LOCKED);
+        own_keys := ARRAY(SELECT unlocked.key FROM unnest(keys) AS n (key), LATERAL (
+            SELECT l.key FROM skein_job_limits l WHERE l.queue = queue_name AND l.key = n.key
+            FOR NO KEY UPDATE SKIP LOCKED) AS unlocked);
         INSERT INTO skein_slot_requests (queue, key, is_for_claims)
         SELECT queue_name, others.key, true
         FROM (SELECT unnest(keys) EXCEPT SELECT unnest(own_keys)) AS others (key);
@@ -126,14 +127,17 @@ DECLARE
         SELECT n.key FROM unnest(ids, paced_keys) AS n (id, key)
         WHERE (SELECT j.state FROM skein_jobs j WHERE j.id = n.id) = skein_processing());
     keys CONSTANT TEXT[] := array_remove(taken_keys, NULL);
+    taken RECORD;
 BEGIN
     UPDATE skein_queue_settings s
     SET arrival = skein_arrival_after(cardinality(taken_keys), s.arrival, s.spacing, s.burst, now)
     WHERE s.queue = queue_name AND s.permits IS NOT NULL;
     IF keys <> '{}' THEN
-        UPDATE skein_key_settings s SET arrival = skein_arrival_after(
-            cardinality(array_positions(keys, s.key)), s.arrival, s.spacing, s.burst, now)
-        WHERE s.queue = queue_name AND s.key = ANY (keys);
+        FOR taken IN SELECT n.key, count(*) FROM unnest(keys) AS n (key) GROUP BY n.key LOOP
+            UPDATE skein_key_settings s
+            SET arrival = skein_arrival_after(taken.count, s.arrival, s.spacing, s.burst, now)
+            WHERE s.queue = queue_name AND s.key = taken.key;
+        END LOOP;
         PERFORM skein_assign_paced_slots(queue_name, keys, clock);
         PERFORM skein_wake('queue ' || queue_name); -- others may have skipped the locked buckets
     END IF;

@@ -183,12 +183,13 @@ RETURNS VOID LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
 DECLARE
     queues TEXT[];
 BEGIN
-    SELECT array_agg(r.queue) INTO queues FROM unnest(requests) AS r
+    SELECT array_agg(DISTINCT r.queue) INTO queues FROM unnest(requests) AS r
     WHERE pg_advisory_xact_lock_shared(skein_keys_lock(r.queue)) IS NOT NULL;
     PERFORM skein_grant_slots(
-        ARRAY(SELECT skein_lock_limit(r, clock,
-                EXISTS (SELECT FROM skein_queue_settings s WHERE s.queue = ANY (queues))
-                OR EXISTS (SELECT FROM skein_key_settings s WHERE s.queue = ANY (queues)))
+        ARRAY(SELECT skein_lock_limit(r, clock, EXISTS (SELECT FROM unnest(queues) AS q
+                WHERE EXISTS (SELECT FROM skein_queue_settings s WHERE s.queue = q OFFSET 0)
+                    OR EXISTS (SELECT FROM skein_key_settings s -- its test rules out a whole index-only scan
+                        WHERE s.queue = q AND num_nonnulls(s.concurrency, s.permits) > 0 OFFSET 0)))
             FROM unnest(requests) AS r),
         ARRAY(SELECT unnest(r.arrivals) FROM unnest(requests) AS r), skein_now(clock));
 END $$;
