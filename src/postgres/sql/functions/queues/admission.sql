@@ -145,14 +145,15 @@ END $$;
 
 -- Locks up to `max_jobs` of the jobs in `scanned` that the settings admit, and returns a range for each,
 -- which begins with that job. `ids` and `paced_keys` are for `skein_take_permits`. `retry_at` is the
--- microsecond at which time alone may admit another job.
+-- microsecond at which time alone may admit another job, and `began_at` that in which the claim began.
 --
 -- With `has_more_dead` or `checks_keys`, any number of jobs may be refused, so it stops after some.
 CREATE OR REPLACE FUNCTION skein_admit_jobs(queue_name TEXT, scanned skein_ranges,
-    clock DOUBLE PRECISION, now BIGINT, max_jobs BIGINT, skips_suspects BOOLEAN, has_more_dead BOOLEAN,
+    clock DOUBLE PRECISION, began_at BIGINT, max_jobs BIGINT, skips_suspects BOOLEAN, has_more_dead BOOLEAN,
     checks_keys BOOLEAN, OUT ranges skein_ranges, OUT ids BIGINT[], OUT paced_keys TEXT[], OUT retry_at BIGINT)
 LANGUAGE plpgsql AS $$
 DECLARE
+    now CONSTANT BIGINT := skein_to_seconds(began_at);
     allowance RECORD;
     candidates REFCURSOR;
     is_full BOOLEAN := false;
@@ -160,7 +161,7 @@ DECLARE
     permit RECORD;
     started_keys TEXT[] := '{}'; -- of the admitted jobs that were not running before
 BEGIN
-    SELECT '{}', '{}', '{}', skein_next_key_wake(queue_name, skein_microsecond(clock))
+    SELECT '{}', '{}', '{}', skein_next_key_wake(queue_name, began_at)
     INTO ranges, ids, paced_keys, retry_at;
     IF NOT EXISTS (SELECT FROM skein_first_jobs(queue_name, scanned, 1)) THEN
         RETURN; -- without the turn, which others would have to wait for

@@ -169,8 +169,8 @@ BEGIN
                 skein_lock_among_expired(queue_name, watermark.ranges, now, max_jobs - number);
         END IF;
         IF has_settings THEN
-            admission := skein_admit_jobs(queue_name, watermark.ranges, clock, now, max_jobs - number,
-                skips_suspects, has_more_dead, preparation.checks_keys);
+            admission := skein_admit_jobs(queue_name, watermark.ranges, clock, exact_now,
+                max_jobs - number, skips_suspects, has_more_dead, preparation.checks_keys);
             watermark.ranges := admission.ranges;
             retry_at := least(retry_at, admission.retry_at);
         END IF;

@@ -104,8 +104,8 @@ BEGIN
         WHERE l.queue = queue_name AND l.key = keys[1] AND (l.wakes_at <= now) IS TRUE);
 END $$;
 
--- When a claim should look again for the keys of a queue, or NULL. A time that has passed belongs to a
--- key that another transaction is serving.
+-- When a claim should look again for the keys of a queue, or NULL. `now` is when the claim began,
+-- so a key with an earlier time is being served by another transaction, or in this one's commit.
 CREATE OR REPLACE FUNCTION skein_next_key_wake(queue_name TEXT, now BIGINT) RETURNS BIGINT
 LANGUAGE plpgsql STABLE AS $$
 DECLARE
