@@ -10,9 +10,6 @@
 #include "postgres/sql/functions/logs/notifications.hpp"
 #include "postgres/sql/functions/queues/admission.hpp"
 #include "postgres/sql/functions/queues/claim.hpp"
-#include "postgres/sql/functions/queues/permits.hpp"
-#include "postgres/sql/functions/queues/settings.hpp"
-#include "postgres/sql/functions/queues/turns.hpp"
 #include "postgres/sql/functions/queues/control.hpp"
 #include "postgres/sql/functions/queues/dead_letters.hpp"
 #include "postgres/sql/functions/queues/due_times.hpp"
@@ -23,9 +20,12 @@
 #include "postgres/sql/functions/queues/leases.hpp"
 #include "postgres/sql/functions/queues/low_watermarks.hpp"
 #include "postgres/sql/functions/queues/passed_jobs.hpp"
+#include "postgres/sql/functions/queues/permits.hpp"
 #include "postgres/sql/functions/queues/results.hpp"
+#include "postgres/sql/functions/queues/settings.hpp"
 #include "postgres/sql/functions/queues/slots.hpp"
 #include "postgres/sql/functions/queues/sweep.hpp"
+#include "postgres/sql/functions/queues/turns.hpp"
 #include "postgres/sql/functions/queues/waiting_lists.hpp"
 #include "postgres/sql/functions/queues/wrong_clock.hpp"
 #include "postgres/sql/functions/rate_limits/rate_limits.hpp"
@@ -95,20 +95,32 @@ call encode_message_renewal(const schema_module& self, std::optional<double> clo
 const shared_module& queue_schema()
 {
     namespace functions = sql::functions::queues;
-    static const shared_module queues = make_module(
-        {.name = "queues",
-         .migrations = sql::migrations::queues::all,
-         // A function in the language SQL must come after those that it calls.
-         .functions = {functions::turns::statements, functions::claim::statements, functions::admission::statements, functions::control::statements,
-                       functions::dead_letters::statements, functions::due_times::statements,
-                       functions::enqueue::statements, functions::finish::statements,
-                       functions::inspect::statements, functions::keys::statements,
-                       functions::leases::statements, functions::low_watermarks::statements,
-                       functions::passed_jobs::statements, functions::permits::statements, functions::results::statements, functions::settings::statements,
-                       functions::slots::statements, functions::sweep::statements,
-                       functions::waiting_lists::statements, functions::wrong_clock::statements,
-                       sql::functions::interface::jobs::statements},
-         .encode_renewal = encode_job_renewal});
+    static const shared_module queues =
+        make_module({.name = "queues",
+                     .migrations = sql::migrations::queues::all,
+                     // A function in the language SQL must come after those that it calls.
+                     .functions = {functions::turns::statements,
+                                   functions::claim::statements,
+                                   functions::admission::statements,
+                                   functions::control::statements,
+                                   functions::dead_letters::statements,
+                                   functions::due_times::statements,
+                                   functions::enqueue::statements,
+                                   functions::finish::statements,
+                                   functions::inspect::statements,
+                                   functions::keys::statements,
+                                   functions::leases::statements,
+                                   functions::low_watermarks::statements,
+                                   functions::passed_jobs::statements,
+                                   functions::permits::statements,
+                                   functions::results::statements,
+                                   functions::settings::statements,
+                                   functions::slots::statements,
+                                   functions::sweep::statements,
+                                   functions::waiting_lists::statements,
+                                   functions::wrong_clock::statements,
+                                   sql::functions::interface::jobs::statements},
+                     .encode_renewal = encode_job_renewal});
     return queues;
 }
 
@@ -158,7 +170,7 @@ shared_module transport_schema(const std::string& prefix)
     return make_module(
         {.name = std::string(transport_module_start) + prefix + '_',
          .migrations = sql::migrations::transport::all,
-         .functions = {functions::turns::statements, functions::admission::statements, functions::claim::statements, functions::finish::statements,
+         .functions = {functions::claim::statements, functions::finish::statements,
                        functions::low_watermarks::statements, functions::publish::statements,
                        functions::wrong_clock::statements},
          .prefix = prefix,
