@@ -406,7 +406,8 @@ public:
     /// that producers give.
     ///
     /// `key`: up to 1,000 bytes.
-    /// Cost: a higher limit releases up to 500 jobs at once, and claims release the others.
+    /// Cost: a higher limit releases up to 500 jobs at once, and claims release the others. A lower
+    /// one holds the key's ready jobs in one commit.
     [[nodiscard]] asio::awaitable<bool> configure(std::string_view key,
                                                   key_settings settings) const;
 

@@ -15,9 +15,9 @@ namespace skein::inline v0_3 {
 /// functions. A program that claims with a statement of its own, or with honker's own code, obeys
 /// only the limits of keys. Its jobs count towards `concurrency`, but it takes no permits.
 struct queue_settings {
-    /// How many jobs of the queue run at once, across all workers; at least 1. A job runs for as
-    /// long as it would occupy a slot of its key; see `concurrency_options`. Each claim counts the
-    /// jobs that run, and on a server the claims of the queue take turns.
+    /// How many jobs of the queue run at once, across all workers; at least 1. A job whose lease
+    /// has lapsed keeps its place until a claim needs it. Each claim counts the jobs that run, and
+    /// on a server the claims of the queue wait for each other.
     std::optional<std::int64_t> concurrency = {};
 
     /// How many jobs with the same concurrency key run at once, unless the key has a limit of its
