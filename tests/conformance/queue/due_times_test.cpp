@@ -166,6 +166,19 @@ TEST_F(DueTimesUnderAWrongClock, BeginADelayAgainWhenTheClockIsSetBack)
     EXPECT_EQ(info_of(dated).run_at, true_time + std::chrono::years{1} + 1s);
 }
 
+TEST_F(DueTimesUnderAWrongClock, BeginADelayAgainForAClaimThatIsWaiting)
+{
+    set_clock(true_time + std::chrono::years{1});
+    enqueue("1", {.due = 1min});
+    auto waiting = db_.launch(queue_.claim());
+    db_.advance(1s);
+    set_clock(true_time);
+    db_.advance(10s); // the claim notices the step
+    EXPECT_FALSE(waiting.is_done());
+    db_.advance(1min);
+    EXPECT_TRUE(waiting.is_done());
+}
+
 TEST_F(DueTimesUnderAWrongClock, BeginADelayAgainWhenADeviceLearnsTheTime)
 {
     const enqueue_options debounce{

@@ -4,6 +4,7 @@
 #include "sqlite/sql/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
+#include "sqlite/store/slices.hpp"
 
 #include <algorithm>
 
@@ -12,6 +13,8 @@ namespace skein::sqlite::store {
 namespace due_times_sql = sql::queue::due_times;
 
 namespace {
+
+constexpr std::int64_t max_restarted_delays = 1000;
 
 std::optional<std::int64_t> stored_microseconds(const std::optional<core::exact_time>& time)
 {
@@ -41,10 +44,11 @@ void move_scheduled_job(session& db, std::int64_t id, std::int64_t old_run_at,
 
 void record_due_time(session& db, std::int64_t id, const core::job_due& due)
 {
-    const int stored = due_times_sql::store(db, {.id = id,
-                                                 .run_at = avoid_held_marker(due.run_at),
-                                                 .due_at = stored_microseconds(due.scheduled_for),
-                                                 .delayed_at = stored_microseconds(due.delayed_at)});
+    const int stored =
+        due_times_sql::store(db, {.id = id,
+                                  .run_at = avoid_held_marker(due.run_at),
+                                  .due_at = stored_microseconds(due.scheduled_for),
+                                  .delayed_at = stored_microseconds(due.delayed_at)});
     if (stored == 0) {
         due_times_sql::forget(db, {.id = id});
     } else {
@@ -59,16 +63,25 @@ void reschedule_job(session& db, std::int64_t id, const core::job_due& due)
     record_due_time(db, id, due);
 }
 
-std::int64_t restart_misdated_delays(session& db, std::string_view queue, core::exact_time now,
-                                     std::int64_t limit)
+bool has_misdated_delays(session& db, std::string_view queue, core::exact_time now)
 {
-    const auto jobs = due_times_sql::select_misdated(
-        db, {.queue = queue, .now = now.microseconds(), .limit = limit});
-    for (const auto& job : jobs) {
-        const auto delay = core::exact_length::from_microseconds(job.delay);
-        move_scheduled_job(db, job.id, job.run_at, core::due_after_delay(delay, now));
-    }
-    return std::ssize(jobs);
+    return !due_times_sql::select_misdated(db,
+                                           {.queue = queue, .now = now.microseconds(), .limit = 1})
+                .empty();
+}
+
+bool restart_misdated_delays(session& db, std::string_view queue, core::exact_time now)
+{
+    const auto restart = [&](std::int64_t limit) -> std::int64_t {
+        const auto jobs = due_times_sql::select_misdated(
+            db, {.queue = queue, .now = now.microseconds(), .limit = limit});
+        for (const auto& job : jobs) {
+            const auto delay = core::exact_length::from_microseconds(job.delay);
+            move_scheduled_job(db, job.id, job.run_at, core::due_after_delay(delay, now));
+        }
+        return std::ssize(jobs);
+    };
+    return run_slice(db.connection(), max_restarted_delays, restart).may_have_more;
 }
 
 std::int64_t round_down_due_jobs(session& db, std::string_view queue, core::exact_time now,
@@ -98,10 +111,10 @@ core::exact_time first_exact_due_time(session& db, std::string_view queue, std::
 {
     const std::int64_t last = core::exact_time(run_at).microseconds();
     const std::int64_t second_before = last - core::exact_time::microseconds_per_second;
-    return exact_form_of(
-        run_at, due_times_sql::first_between(db, {.queue = queue,
-                                                  .after = std::max(second_before, after.microseconds()),
-                                                  .last = last}));
+    return exact_form_of(run_at, due_times_sql::first_between(
+                                     db, {.queue = queue,
+                                          .after = std::max(second_before, after.microseconds()),
+                                          .last = last}));
 }
 
 } // namespace skein::sqlite::store

@@ -25,9 +25,11 @@ void record_due_time(session& db, std::int64_t id, const core::job_due& due);
 /// Gives an unclaimed job another due time.
 void reschedule_job(session& db, std::int64_t id, const core::job_due& due);
 
-/// Begins at most `limit` delays again that `core::is_misdated` rejects. Returns how many.
-std::int64_t restart_misdated_delays(session& db, std::string_view queue, core::exact_time now,
-                                     std::int64_t limit);
+/// Whether a delay has a start that `core::is_misdated` rejects.
+[[nodiscard]] bool has_misdated_delays(session& db, std::string_view queue, core::exact_time now);
+
+/// Begins one slice of such delays again. Returns whether more may be left.
+bool restart_misdated_delays(session& db, std::string_view queue, core::exact_time now);
 
 /// Rounds down the `run_at` of at most `limit` scheduled jobs whose exact time has come, so that
 /// they are due for every program. Returns how many.

@@ -86,8 +86,7 @@ bool promote_due_jobs(session& db, std::string_view queue, core::exact_time now)
         return run_slice(db.connection(), max_jobs_per_claim, step).may_have_more;
     };
     // A delay that began in 1970 looks as if it were over, so all of them must begin again first.
-    if (has_more(
-            [&](std::int64_t limit) { return restart_misdated_delays(db, queue, now, limit); })) {
+    if (restart_misdated_delays(db, queue, now)) {
         return true;
     }
     const bool has_more_to_round =
