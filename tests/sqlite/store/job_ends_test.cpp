@@ -187,6 +187,19 @@ TEST_F(RemovedJobs, RecordKeepsOnlyTheNewestJobs)
     EXPECT_EQ(find(2), "gone") << "nobody knows any longer";
 }
 
+TEST_F(RemovedJobs, LoseTheirCountsOfAttemptsWhileLiveJobsKeepTheirs)
+{
+    for (int number = 0; number != 300; ++number) {
+        const std::string id = std::to_string(client_.enqueue("1", now));
+        client_.file().sql("INSERT INTO _skein_job_lapses VALUES (" + id + ", 1);" +
+                           "DELETE FROM _honker_live WHERE id > 20");
+    }
+    const std::string count = "SELECT count(*) FROM _skein_job_lapses"
+                              " JOIN _skein_uncounted_attempts ON id = job_id";
+    EXPECT_EQ(client_.file().value(count + " WHERE id <= 20"), "20");
+    EXPECT_LE(std::stoi(client_.file().value(count)), 40);
+}
+
 TEST_F(RemovedJobs, JobThatEndedBeforeTheRecordBeganIsGone)
 {
     client_.file().sql("DROP TABLE _skein_removed_jobs");
