@@ -95,11 +95,11 @@ ORDER BY queue, key;
 
 -- text: concurrency_limits
 -- The producers' limits. That of a dead letter's key counts only if no live job has that key. The
--- last column makes the first claim on the server review the keys to which settings apply.
+-- last column makes the first claim on the server review the keys that have a rate.
 SELECT key, queue, most, unixepoch() + 60, wakes_at
 FROM (
-    SELECT queue, key, coalesce(asked, most) AS most, iif(asked IS NULL, NULL, 0) AS wakes_at
-    FROM _skein_job_limits
+    SELECT queue, key, coalesce(asked, most) AS most, iif(permits IS NULL, NULL, 0) AS wakes_at
+    FROM _skein_job_limits LEFT JOIN _skein_key_settings USING (queue, key)
     UNION ALL
     SELECT dead.queue, limited.key, max(limited.most), NULL
     FROM _skein_limited_letters limited JOIN _honker_dead dead ON dead.id = limited.id
