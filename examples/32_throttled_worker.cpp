@@ -1,4 +1,4 @@
-// A rate limit for each host. Jobs that wait for their turn hold no slot, so the backlog of one
+// A rate limit for each host. Jobs that wait for a permit hold no slot, so the backlog of one
 // host does not delay another, even with a single slot.
 
 #include "rethrow.hpp"

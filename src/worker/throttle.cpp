@@ -13,7 +13,6 @@
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/standing_clock.hpp"
-#include "runtime/time.hpp"
 
 #include <skein/throttled.hpp>
 
@@ -74,9 +73,10 @@ asio::awaitable<void> take_permit(keyed_limit limit, std::chrono::microseconds p
             co_return;
         }
     }
-    const std::int64_t until_permit =
-        std::min(runtime::to_microseconds(permit.retry_after), core::release_rule::max_length);
-    throw no_permit({limit.name(), limit.rate, until_permit});
+    const duration longest = std::chrono::microseconds(core::release_rule::max_length);
+    const auto until_permit =
+        std::chrono::round<std::chrono::microseconds>(std::min(permit.retry_after, longest));
+    throw no_permit({limit.name(), limit.rate, until_permit.count()});
 }
 
 /// A job that any list has released may try every limit. With one `throttled` inside another, it

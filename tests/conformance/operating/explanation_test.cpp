@@ -102,8 +102,7 @@ TEST_F(ExplainJob, NamesTheRateLimit)
     const rate_limit limit = db_.database().rate_limit("mail server", paced(1, 1h));
     auto run = start(throttled(limit, conformance::act), {.concurrency = 1});
     EXPECT_EQ(kinds(id), "rate_limited");
-    EXPECT_THAT(reasons(id).at(0).what,
-                HasSubstr("by \"mail server\", and has its turn in 60 min"));
+    EXPECT_THAT(reasons(id).at(0).what, HasSubstr("of the rate limit \"mail server\""));
     stop(run);
 }
 

@@ -3,6 +3,7 @@
 #include "sqlite/store/queue/claim.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
+#include "sqlite/store/queue/waiting_lists.hpp"
 #include "sqlite/store/queue_client.hpp"
 #include "support/write_transaction.hpp"
 
@@ -284,6 +285,12 @@ bool keyed_jobs_program::configure(std::string_view queue, std::string_view key,
                                    const stored_settings& settings, std::int64_t now)
 {
     return write([&] { return set_key_settings(db_, queue, key, settings, now); });
+}
+
+bool keyed_jobs_program::hold(const core::job_fence& fence, const core::permit_wait& wait,
+                              std::int64_t now)
+{
+    return write([&] { return hold_job_in_list(db_, fence, wait, now); });
 }
 
 bool keyed_jobs_program::pause(std::string_view queue)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/job.hpp"
+#include "core/waiting_list.hpp"
 #include "sqlite/c_api/session.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/queue/finish.hpp"
@@ -94,6 +95,7 @@ public:
     bool configure(std::string_view queue, const stored_settings& settings, std::int64_t now);
     bool configure(std::string_view queue, std::string_view key, const stored_settings& settings,
                    std::int64_t now);
+    bool hold(const core::job_fence& fence, const core::permit_wait& wait, std::int64_t now);
     bool pause(std::string_view queue);
     bool resume(std::string_view queue);
     std::int64_t move_slice(std::string_view queue, std::int64_t max_count);

@@ -83,6 +83,21 @@ void pass_a_job_of_each_key(keyed_jobs_program& program, int count)
     }
 }
 
+permit_wait wait_for(std::string list, std::int64_t microseconds)
+{
+    return {std::move(list), {"hosts", {.spacing = 3'600'000'000}}, microseconds};
+}
+
+/// Half of the jobs share the list "long", and each of the others has its own.
+void fill_waiting_lists(keyed_jobs_program& program, int count)
+{
+    add(program, count, of_queue);
+    for (const job_fence& fence : program.claim("q", "w", 30, count, now)) {
+        const std::string list = fence.id % 2 == 0 ? "long" : std::to_string(fence.id);
+        program.hold(fence, wait_for(list, 3'600'000'000), now);
+    }
+}
+
 const keyed_crowd keyed_crowds[] = {
     {"PausedElsewhere",
      [](keyed_jobs_program& program, int count) {
@@ -120,6 +135,7 @@ const keyed_crowd keyed_crowds[] = {
          }
          pass_a_job_of_each_key(program, count);
      }},
+    {"InWaitingLists", fill_waiting_lists},
     {"LimitedAndDelayed",
      [](keyed_jobs_program& program, int count) { add(program, count, delayed, full); }},
     {"UniqueAndDelayed", [](keyed_jobs_program& program,
@@ -160,6 +176,7 @@ public:
             measure_plain();
             measure_unique();
             measure_limited();
+            measure_waiting();
             measure_holding();
         }
     }
@@ -245,6 +262,15 @@ private:
         EXPECT_TRUE(cancel("blocked", second));
         ack("limited", claim("limited again"));
         ack("limited and last", claim("limited and last"));
+    }
+
+    /// The job has a list of its own, which is due at once.
+    void measure_waiting()
+    {
+        enqueue("to be throttled");
+        const job_fence fence = claim("to be throttled");
+        EXPECT_TRUE(count("hold", [&] { return program_.hold(fence, wait_for("own", 0), now); }));
+        ack("released from its list", claim("released from its list"));
     }
 
     /// In the crowd's key, if it has one.
