@@ -15,6 +15,8 @@ using namespace std::chrono_literals;
 /// The jobs of a burst carry this text, by which they are cancelled.
 const std::string burst_note = "burst";
 
+constexpr std::size_t max_described_jobs = 50; ///< of one burst, in the history
+
 std::string choose_queue(const stage& parts)
 {
     if (parts.plan.has_throttling && parts.surroundings.one_in(3)) {
@@ -118,7 +120,9 @@ asio::awaitable<void> enqueue(stage parts, database db, std::vector<job_request>
         const auto [id, outcome] = outcomes[index];
         const job_order& order = requests[index].order;
         if (outcome == enqueue_outcome::created) {
-            parts.surroundings.note(name_of_job(id), describe(order));
+            if (index < max_described_jobs) {
+                parts.surroundings.note(name_of_job(id), describe(order));
+            }
             parts.book.on_enqueued(id, order);
         } else if (outcome == enqueue_outcome::changed) {
             parts.surroundings.note(name_of_job(id), "is moved by one that " + describe(order));
