@@ -121,11 +121,12 @@ TEST_P(UnsetClock, MakesMaintenanceRemoveNothingEarly)
 
 TEST_P(UnsetClock, KeepsNoLongRunOfEventsForever)
 {
-    db_.run(db().transaction([events = db().stream("t")](transaction& tx) {
+    const auto publish_many = [events = db().stream("t")](transaction& tx) {
         for (int count = 0; count < 600; ++count) {
             events.publish(tx, "1");
         }
-    }));
+    };
+    db_.run(db().transaction(publish_many));
     correct_clock();
     db_.run(db().stream("t").publish("2"));
     EXPECT_EQ(remove_older_than_an_hour().events, 0U);
