@@ -27,8 +27,7 @@ tried job_claim::attempt(plain_engine& engine)
         return tried::done;
     }
     for (const std::shared_ptr<const plain_queue>& source_queue : from_) {
-        if (const auto next =
-                engine.jobs().next_change(source_queue->name(), source_queue->now())) {
+        if (const auto next = engine.jobs().next_change(source_queue->name())) {
             engine.try_again_at(runtime::from_exact_time(*next));
         }
     }

@@ -304,8 +304,7 @@ std::optional<core::claimed_job> kept_jobs::claim(std::string_view queue, const 
     return claimed;
 }
 
-std::optional<core::exact_time> kept_jobs::next_change(std::string_view queue,
-                                                       std::int64_t now) const
+std::optional<core::exact_time> kept_jobs::next_change(std::string_view queue) const
 {
     std::optional<core::exact_time> next;
     const auto consider = [&](core::exact_time timestamp) {
@@ -351,7 +350,7 @@ std::optional<core::exact_time> kept_jobs::next_due(std::string_view queue, std:
     }
     // When a job ends, a held one may become claimable.
     const std::optional<core::exact_time> end =
-        has_over ? core::exact_time(now) : next_change(queue, now);
+        has_over ? core::exact_time(now) : next_change(queue);
     if (has_held && end) {
         consider(*end);
     }

@@ -46,8 +46,7 @@ public:
     [[nodiscard]] bool stops_prefetch(std::string_view queue, std::int64_t now,
                                       bool skips_suspects);
     /// When time alone next changes what can be claimed.
-    [[nodiscard]] std::optional<core::exact_time> next_change(std::string_view queue,
-                                                              std::int64_t now) const;
+    [[nodiscard]] std::optional<core::exact_time> next_change(std::string_view queue) const;
     /// When a claim can next succeed if nothing else happens.
     [[nodiscard]] std::optional<core::exact_time> next_due(std::string_view queue,
                                                            std::int64_t now) const;
