@@ -30,7 +30,7 @@ protected:
     }
 
     /// Claims up to that many jobs for 30 s, keeps them, and returns their names.
-    std::string take(std::size_t max_count = 10'000)
+    std::string take(std::size_t max_count = 1000)
     {
         using namespace std::chrono_literals;
         std::string names;
