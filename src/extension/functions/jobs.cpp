@@ -10,6 +10,7 @@
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/forecast.hpp"
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/sweep.hpp"

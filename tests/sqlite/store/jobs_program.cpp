@@ -2,6 +2,7 @@
 
 #include "sqlite/store/queue/claim.hpp"
 #include "sqlite/store/queue/control.hpp"
+#include "sqlite/store/queue/forecast.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/waiting_lists.hpp"
 #include "sqlite/store/queue_client.hpp"

@@ -5,6 +5,7 @@
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/forecast.hpp"
 #include "sqlite/store/queue/sweep.hpp"
 #include "support/plain_connection.hpp"
 #include "support/write_transaction.hpp"

@@ -12,6 +12,7 @@
 #include "sqlite/operations/workers.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/forecast.hpp"
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 

@@ -7,8 +7,8 @@
 #include "sqlite/operations/queue/job_info.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
-#include "sqlite/store/queue/claim.hpp"
 #include "sqlite/store/queue/finish.hpp"
+#include "sqlite/store/queue/forecast.hpp"
 #include "sqlite/store/queue/list.hpp"
 
 #include <cstddef>

@@ -1,8 +1,8 @@
 #include "sqlite/operations/queue/sources.hpp"
 
 #include "runtime/time.hpp"
-#include "sqlite/store/queue/claim.hpp"
 #include "sqlite/store/queue/due_times.hpp"
+#include "sqlite/store/queue/forecast.hpp"
 #include "sqlite/store/wrong_clock.hpp"
 
 namespace skein::sqlite::operations {
