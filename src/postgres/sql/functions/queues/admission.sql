@@ -1,8 +1,8 @@
 -- Decides which pending jobs a claim may take from a queue with stored settings.
 --
 -- Other claims cannot see the jobs and permits that a claim has taken until it commits. So the claims of
--- a queue with a limit or a rate take turns, and a claim locks the bucket of each key that has a rate.
--- It may be part of a long transaction, so the others wait only briefly for the turn, and not at all
+-- a queue with a limit or a rate wait for each other, and a claim locks the bucket of each key that has a rate.
+-- It may be part of a long transaction, so the others wait only briefly for the queue, and not at all
 -- for a bucket. They then return without those jobs, and look again after `skein_locked_pause`.
 
 -- In microseconds.
@@ -37,21 +37,21 @@ BEGIN
     checks_keys := EXISTS (SELECT FROM skein_queue_settings s
         WHERE s.queue = queue_name AND s.next_key IS NOT NULL);
     is_unfinished := false;
-    IF checks_keys AND pg_try_advisory_xact_lock(skein_turn_lock(queue_name)) THEN
+    IF checks_keys AND pg_try_advisory_xact_lock(skein_claims_lock(queue_name)) THEN
         is_unfinished := skein_apply_key_concurrency(queue_name, clock);
     END IF;
     is_unfinished := skein_wake_paced_keys(queue_name, clock) OR is_unfinished;
 END $$;
 
--- Takes the turn of a queue, and returns false if another transaction keeps it for too long.
-CREATE OR REPLACE FUNCTION skein_take_turn(queue_name TEXT) RETURNS BOOLEAN
+-- Takes the lock of a queue's claims, and returns false if another transaction keeps it for too long.
+CREATE OR REPLACE FUNCTION skein_lock_claims(queue_name TEXT) RETURNS BOOLEAN
 LANGUAGE plpgsql SET lock_timeout = '150ms' AS $$
 BEGIN
-    IF pg_try_advisory_xact_lock(skein_turn_lock(queue_name)) THEN
+    IF pg_try_advisory_xact_lock(skein_claims_lock(queue_name)) THEN
         RETURN true;
     END IF;
     BEGIN
-        PERFORM pg_advisory_xact_lock(skein_turn_lock(queue_name));
+        PERFORM pg_advisory_xact_lock(skein_claims_lock(queue_name));
         RETURN true;
     EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
         RETURN false;
@@ -70,7 +70,7 @@ BEGIN
     SELECT * INTO settings FROM skein_queue_settings s WHERE s.queue = queue_name;
     IF settings.concurrency IS NULL AND settings.permits IS NULL AND NOT checks_keys THEN
         RETURN;
-    ELSIF NOT skein_take_turn(queue_name) THEN
+    ELSIF NOT skein_lock_claims(queue_name) THEN
         permits := 0;
         retry_at := skein_microsecond(clock) + skein_locked_pause();
         RETURN;
@@ -164,7 +164,7 @@ BEGIN
     SELECT '{}', '{}', '{}', skein_next_key_wake(queue_name, began_at)
     INTO ranges, ids, paced_keys, retry_at;
     IF NOT EXISTS (SELECT FROM skein_first_jobs(queue_name, scanned, 1)) THEN
-        RETURN; -- without the turn, which others would have to wait for
+        RETURN; -- without the lock, which others would have to wait for
     END IF;
     allowance := skein_queue_allowance(queue_name, clock, checks_keys);
     OPEN candidates FOR SELECT * FROM skein_first_jobs(queue_name, scanned,

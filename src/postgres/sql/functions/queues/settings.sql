@@ -2,11 +2,11 @@
 --
 -- Each queue has two advisory locks, which end with their transaction:
 --
---     its turn    A claim takes it if the queue has a limit or a rate, and so does a change of those.
+--     its claims  A claim takes it if the queue has a limit or a rate, and so does a change of those.
 --     its keys    Whoever assigns slots shares it, and a change of the keys' settings takes it alone.
 --                 So no key keeps slots by old settings, not even one that is being created.
 
-CREATE OR REPLACE FUNCTION skein_turn_lock(queue_name TEXT) RETURNS BIGINT LANGUAGE sql STABLE AS $$
+CREATE OR REPLACE FUNCTION skein_claims_lock(queue_name TEXT) RETURNS BIGINT LANGUAGE sql STABLE AS $$
     SELECT hashtextextended(queue_name, 'skein_queue_settings'::regclass::oid::bigint)
 $$;
 
@@ -39,7 +39,7 @@ BEGIN
 END $$;
 
 -- Applies a new `key_concurrency` to the next slice of keys, and removes the row of a queue that has
--- nothing left in it. The caller has the queue's turn. Returns whether more keys follow.
+-- nothing left in it. The caller has the lock of the queue's claims. Returns whether more keys follow.
 CREATE OR REPLACE FUNCTION skein_apply_key_concurrency(queue_name TEXT, clock DOUBLE PRECISION)
 RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 DECLARE
@@ -64,7 +64,7 @@ DECLARE
     old skein_queue_settings;
     keeps_rate BOOLEAN;
 BEGIN
-    PERFORM pg_advisory_xact_lock(skein_turn_lock(queue_name));
+    PERFORM pg_advisory_xact_lock(skein_claims_lock(queue_name));
     SELECT * INTO old FROM skein_queue_settings s WHERE s.queue = queue_name;
     keeps_rate := (old.permits, old.per, old.burst) IS NOT DISTINCT FROM (new_permits, new_per, new_burst);
     IF old.key_concurrency IS DISTINCT FROM new_key_concurrency THEN
