@@ -158,12 +158,12 @@ TEST_F(Heartbeat, ExtendsALeaseThatIsOverBeforeTheWorkerGetsIt)
     struct jump_at_claim final : observer {
         void on_job(const job_event& event) override
         {
-            const auto* claimed = std::get_if<job_event::claimed>(&event.what);
-            if (claimed != nullptr && claimed->attempt == 1) {
+            if (std::holds_alternative<job_event::claimed>(event.what) && ++claims == 1) {
                 time->set_wall(time->wall_now() + 1h);
             }
             lapses += std::holds_alternative<job_event::lease_lapsed>(event.what) ? 1 : 0;
         }
+        int claims = 0;
         int lapses = 0;
         support::manual_database::shared_clock time;
     };

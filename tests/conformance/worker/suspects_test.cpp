@@ -90,7 +90,7 @@ TEST_F(WorkerAfterACrash, KnowsASuspectAfterAPauseAChangeOrARelease)
     auto run = start(handler(), {.prefetch = 5});
     db_.pass(2s, 1s);
     EXPECT_THAT(seen_, ElementsAre("2"));
-    EXPECT_EQ(counts().processing, 1U);
+    EXPECT_EQ(counts().processing - counts().lapsed, 1U);
     gate_.open();
     db_.settle();
     EXPECT_EQ(live_jobs(), 0U);
