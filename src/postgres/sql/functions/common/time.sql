@@ -13,12 +13,6 @@ LANGUAGE sql AS $$
     SELECT coalesce(given, extract(epoch FROM clock_timestamp()))
 $$;
 
--- The current time in epoch microseconds, unless the caller has a clock of its own.
-CREATE OR REPLACE FUNCTION skein_microsecond(clock DOUBLE PRECISION) RETURNS BIGINT
-LANGUAGE sql AS $$
-    SELECT round(coalesce(clock, extract(epoch FROM clock_timestamp())) * 1e6)::bigint
-$$;
-
 -- Saturating addition.
 CREATE OR REPLACE FUNCTION skein_add(a BIGINT, b BIGINT) RETURNS BIGINT
 LANGUAGE sql IMMUTABLE AS $$

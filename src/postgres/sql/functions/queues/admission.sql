@@ -72,12 +72,12 @@ BEGIN
         RETURN;
     ELSIF NOT skein_lock_claims(queue_name) THEN
         permits := 0;
-        retry_at := skein_microsecond(clock) + skein_locked_pause();
+        retry_at := skein_exact_now(clock) + skein_locked_pause();
         RETURN;
     END IF;
 
     SELECT * INTO settings FROM skein_queue_settings s WHERE s.queue = queue_name;
-    now := skein_microsecond(clock);
+    now := skein_exact_now(clock);
     SELECT * INTO permits, retry_at
     FROM skein_bucket(settings.arrival, settings.spacing, settings.burst, now);
     IF settings.arrival - settings.spacing * settings.burst > now THEN -- the clock has gone back
@@ -105,7 +105,7 @@ BEGIN
     IF has_rate THEN
         SELECT * INTO settings FROM skein_key_settings s
         WHERE s.queue = queue_name AND s.key = key_name FOR NO KEY UPDATE SKIP LOCKED;
-        now := skein_microsecond(clock);
+        now := skein_exact_now(clock);
         retry_at := CASE WHEN NOT FOUND THEN now + skein_locked_pause() ELSE (
             SELECT b.next_permit_at
             FROM skein_bucket(settings.arrival, settings.spacing, settings.burst, now) AS b

@@ -85,7 +85,7 @@ RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIG
 LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
-    exact_now CONSTANT BIGINT := skein_to_microseconds(skein_instant(clock));
+    exact_now CONSTANT BIGINT := skein_exact_now(clock);
     now CONSTANT BIGINT := skein_to_seconds(exact_now);
     max_jobs BIGINT := cardinality(workers);
     are_alike CONSTANT BOOLEAN := workers[1] = ALL (workers)
@@ -269,7 +269,7 @@ BEGIN
         SELECT 0::BIGINT,
             CASE WHEN is_unfinished THEN skein_unfinished_pause()
                 ELSE least(skein_pause_of_claim(queues, clock, exact_now),
-                    (retry_at - skein_microsecond(clock)) / 1e6::float8,
+                    (retry_at - skein_exact_now(clock)) / 1e6::float8,
                     CASE WHEN has_lists THEN skein_pause_until_release(queues, clock) END) END,
             NULL::BIGINT, NULL::BIGINT,
             NULL, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL,

@@ -12,6 +12,11 @@ LANGUAGE sql IMMUTABLE AS $$
     SELECT round(seconds * 1000000)::bigint
 $$;
 
+-- The current microsecond.
+CREATE OR REPLACE FUNCTION skein_exact_now(clock DOUBLE PRECISION) RETURNS BIGINT LANGUAGE sql AS $$
+    SELECT skein_to_microseconds(skein_instant(clock))
+$$;
+
 -- Rounds down.
 CREATE OR REPLACE FUNCTION skein_to_seconds(microseconds BIGINT) RETURNS BIGINT
 LANGUAGE sql IMMUTABLE AS $$
@@ -76,7 +81,7 @@ DECLARE
     true_start CONSTANT BIGINT := skein_earliest_true_time() * 1000000;
     restarted_count BIGINT;
 BEGIN
-    WITH exact AS MATERIALIZED (SELECT skein_to_microseconds(skein_instant(clock)) AS now)
+    WITH exact AS MATERIALIZED (SELECT skein_exact_now(clock) AS now)
     UPDATE skein_jobs j SET delayed_at = exact.now, due_at = exact.now + j.due_at - j.delayed_at,
         run_at = skein_to_seconds(exact.now + j.due_at - j.delayed_at + 999999)
     FROM exact
@@ -130,5 +135,5 @@ BEGIN
                 AND j.due_at > now AND j.due_at <= now + skein_poll_interval() * 1000000
                 AND NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name)));
     END LOOP;
-    RETURN (next_change - skein_to_microseconds(skein_instant(clock))) / 1e6::float8;
+    RETURN (next_change - skein_exact_now(clock)) / 1e6::float8;
 END $$;

@@ -78,12 +78,12 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_wake_paced_keys(queue_name TEXT, clock DOUBLE PRECISION)
 RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 DECLARE
-    now CONSTANT BIGINT := skein_microsecond(clock);
+    now CONSTANT BIGINT := skein_exact_now(clock);
     keys TEXT[];
 BEGIN
     WITH corrected AS (
         UPDATE skein_key_settings s
-        SET arrival = skein_arrival_after(0, s.arrival, s.spacing, s.burst, skein_microsecond(clock))
+        SET arrival = skein_arrival_after(0, s.arrival, s.spacing, s.burst, skein_exact_now(clock))
         WHERE s.ctid = ANY (ARRAY(
             SELECT ahead.ctid FROM skein_key_settings ahead
             WHERE ahead.queue COLLATE "POSIX" = queue_name AND ahead.permits IS NOT NULL
@@ -122,7 +122,7 @@ CREATE OR REPLACE FUNCTION skein_take_permits(queue_name TEXT, ids BIGINT[], pac
     clock DOUBLE PRECISION)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
-    now CONSTANT BIGINT := skein_microsecond(clock);
+    now CONSTANT BIGINT := skein_exact_now(clock);
     taken_keys CONSTANT TEXT[] := ARRAY(
         SELECT n.key FROM unnest(ids, paced_keys) AS n (id, key)
         WHERE (SELECT j.state FROM skein_jobs j WHERE j.id = n.id) = skein_processing());

@@ -28,7 +28,7 @@ BEGIN
         (SELECT s.key_concurrency FROM skein_queue_settings s WHERE s.queue = stored.queue), stored.most);
     IF own.permits IS NOT NULL THEN
         SELECT * INTO slots, new_wakes_at
-        FROM skein_paced_slots(stored, slots, skein_microsecond(instant), has_new_settings);
+        FROM skein_paced_slots(stored, slots, skein_exact_now(instant), has_new_settings);
     END IF;
     IF new_wakes_at IS DISTINCT FROM stored.wakes_at THEN
         UPDATE skein_job_limits l SET wakes_at = new_wakes_at

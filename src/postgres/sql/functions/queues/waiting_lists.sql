@@ -60,7 +60,7 @@ RETURNS TABLE (number BIGINT, is_dead BOOLEAN, lease_end BIGINT, is_stopping BOO
 LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
-    microsecond CONSTANT BIGINT := skein_to_microseconds(skein_instant(clock));
+    microsecond CONSTANT BIGINT := skein_exact_now(clock);
     wait RECORD;
 BEGIN
     FOR wait IN SELECT DISTINCT ON (w.queue, w.list) *
@@ -114,7 +114,7 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_serve_lists(queue_name TEXT, clock DOUBLE PRECISION) RETURNS BOOLEAN
 LANGUAGE plpgsql AS $$
 DECLARE
-    microsecond CONSTANT BIGINT := skein_to_microseconds(skein_instant(clock));
+    microsecond CONSTANT BIGINT := skein_exact_now(clock);
     list skein_waiting_lists;
     list_count INTEGER := 0;
     released_ids BIGINT[] := '{}';
@@ -159,7 +159,7 @@ BEGIN
     IF first_release IS NULL OR current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
         RETURN NULL;
     END IF;
-    RETURN greatest((first_release - skein_to_microseconds(skein_instant(clock))) / 1e6, 0.001);
+    RETURN greatest((first_release - skein_exact_now(clock)) / 1e6, 0.001);
 END $$;
 
 -- Gives a rate to a slice of the lists of a limit that are slower, and makes them due. Returns whether
@@ -168,7 +168,7 @@ CREATE OR REPLACE FUNCTION skein_speed_up_lists(clock DOUBLE PRECISION, queue_na
     name_of_limit TEXT, new_spacing BIGINT, new_batch BIGINT, new_slack BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 DECLARE
-    microsecond CONSTANT BIGINT := skein_to_microseconds(skein_instant(clock));
+    microsecond CONSTANT BIGINT := skein_exact_now(clock);
     changed_count BIGINT;
 BEGIN
     UPDATE skein_waiting_lists

@@ -4,6 +4,12 @@
 -- a last row with the `number` 0 has the seconds until the next permit. When no permit is left they
 -- only read, which costs no commit.
 
+-- The current time in epoch microseconds, unless the caller has a clock of its own.
+CREATE OR REPLACE FUNCTION skein_microsecond(clock DOUBLE PRECISION) RETURNS BIGINT
+LANGUAGE sql AS $$
+    SELECT round(coalesce(clock, extract(epoch FROM clock_timestamp())) * 1e6)::bigint
+$$;
+
 -- Takes permits of a limit that allows `permits` in each window of `window_length` seconds.
 CREATE OR REPLACE FUNCTION skein_take_in_window(clock DOUBLE PRECISION, limit_name TEXT,
     permits BIGINT, window_length BIGINT, requested BIGINT)

@@ -1,1 +1,1 @@
--- compatible: it only adds functions, such as `skein_microsecond`, which the rate limits had before.
+-- compatible: it only adds constants.
