@@ -1,1 +1,1 @@
--- compatible: it only adds constants.
+-- compatible: it adds functions and constants, and those that 0.3 calls keep their parameters and results.
