@@ -168,6 +168,16 @@ TEST_F(Throttle, LetsABurstRunAtOnce)
     stop(run);
 }
 
+TEST_F(Throttle, MakesUpForALateClaimWithinItsBurst)
+{
+    add("a", 60);
+    auto run = start(limited(paced(1000, 1s, 20)));
+    db_.pass(40ms, 10ms);
+    EXPECT_THAT(hosts_["a"].claims, SizeIs(60));
+    EXPECT_THAT(hosts_["a"].claims, Each(Le(2)));
+    stop(run);
+}
+
 TEST_F(Throttle, FillsEachFixedWindow)
 {
     db_.advance(7s);
