@@ -224,7 +224,7 @@ BEGIN
         is_unfinished := empty_count >= skein_slice_size() AND removed_count > 0;
         needs_message := empty_count >= skein_slice_size();
     END LOOP;
-    IF claimed > 0 AND last_seen < moment - 60 THEN
+    IF claimed > 0 AND (last_seen IS NULL OR last_seen < moment - 60) THEN
         PERFORM skein_harel_note_time(moment);
     END IF;
     -- Every 250 messages or so: often enough for short scans, and seldom enough for few writes.

@@ -17,6 +17,10 @@ BEGIN
     END IF;
     SELECT c.seen_at INTO last_seen FROM skein_harel_clock c WHERE c.is_only FOR UPDATE SKIP LOCKED;
     IF NOT FOUND THEN
+        INSERT INTO skein_harel_clock (seen_at) SELECT moment
+        WHERE NOT EXISTS (SELECT FROM skein_harel_clock c WHERE c.is_only)
+            AND skein_may_create_row('skein_harel_clock', '')
+        ON CONFLICT DO NOTHING;
         RETURN;
     END IF;
     UPDATE skein_harel_clock c SET seen_at = moment WHERE c.is_only;

@@ -3,10 +3,8 @@
 -- `skein_harel_finish` has the new verb `shelve`.
 -- `skein_harel_claim` can skip crash suspects.
 
--- About the time of the last claim; see functions/transport/wrong_clock.sql. It has one row.
+-- About the time of the last claim; see functions/transport/wrong_clock.sql. It has at most one row.
 CREATE TABLE IF NOT EXISTS skein_harel_clock (
     is_only BOOLEAN PRIMARY KEY DEFAULT true CHECK (is_only),
-    seen_at DOUBLE PRECISION NOT NULL DEFAULT '-Infinity'
+    seen_at DOUBLE PRECISION NOT NULL
 );
-
-INSERT INTO skein_harel_clock DEFAULT VALUES ON CONFLICT DO NOTHING;
