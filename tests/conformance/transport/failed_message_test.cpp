@@ -88,11 +88,10 @@ TEST_F(FailedMessage, IsRedrivenToTheEndOfItsGroupAsItWas)
 
 TEST_F(FailedMessage, RecreatesItsGroupIfAndWhenItsRedriveCommits)
 {
-    const skein::transport orders = db_.database().transport({.prefix = "Orders"});
-    db_.run(orders.publish("g", "1", {.priority = 3, .routing_key = "eu"}));
-    EXPECT_TRUE(db_.run(db_.run(orders.claim()).fail("no", to_dead_letters{"q"})));
+    db_.run(transport_.publish("g", "1", {.priority = 3, .routing_key = "eu"}));
+    EXPECT_TRUE(db_.run(db_.run(transport_.claim()).fail("no", to_dead_letters{"q"})));
     const std::int64_t id = db_.run(queue_.dead_letters().list()).at(0).id;
-    auto waiting = db_.start(orders.claim());
+    auto waiting = db_.start(transport_.claim());
     auto undone = [&](transaction& tx) {
         EXPECT_TRUE(queue_.dead_letters().redrive(tx, id));
         throw std::runtime_error("no");
@@ -102,7 +101,7 @@ TEST_F(FailedMessage, RecreatesItsGroupIfAndWhenItsRedriveCommits)
 
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
     ASSERT_TRUE(waiting.is_done());
-    const transport_group group = db_.run(orders.groups()).at(0);
+    const transport_group group = db_.run(transport_.groups()).at(0);
     EXPECT_EQ(group.priority, 3);
     EXPECT_EQ(group.routing_key, "eu");
 }

@@ -66,6 +66,25 @@ TEST_F(UnknownKind, UsesNoAttemptAndIsLeftToANewerWorker)
     stop(new_run);
 }
 
+TEST_F(UnknownKind, ReachesTheOneNewWorkerAmongOldOnes)
+{
+    std::vector<support::operation<void>> runs;
+    for (int count = 0; count != 3; ++count) {
+        runs.push_back(start(old_handlers()));
+    }
+    runs.push_back(start(new_handlers()));
+    for (int count = 0; count != 100; ++count) {
+        enqueue(sms_);
+    }
+    for (int second = 0; second != 60 && counts().scheduled != 0; ++second) {
+        pass(1s);
+    }
+    EXPECT_EQ(counts().scheduled + counts().pending + counts().dead, 0U);
+    for (support::operation<void>& run : runs) {
+        stop(run);
+    }
+}
+
 TEST_F(UnknownKind, LetsADrainEnd)
 {
     enqueue(sms_, {.priority = 1});
