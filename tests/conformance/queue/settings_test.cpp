@@ -39,7 +39,7 @@ protected:
 
 class StoredSettings : public settings_fixture {};
 
-TEST_F(StoredSettings, AreEmptyAtFirstAndReadingThemCreatesNothing)
+TEST_F(StoredSettings, AreEmptyAtFirstAndReadingThemCreatesNoTables)
 {
     EXPECT_EQ(db_.run(queue_.settings()), queue_settings());
     EXPECT_EQ(db_.run(queue_.settings("a")), key_settings());

@@ -2,7 +2,8 @@
 -- seconds, or NULL for the server's. A condition of a filter is off if its parameter is NULL.
 
 -- fragment: exact_now
-(SELECT round(skein_instant(:clock) * 1000000)::bigint)
+-- A schema of 0.2 lacks `skein_instant`.
+(SELECT round(coalesce(:clock::float8, extract(epoch FROM clock_timestamp())) * 1000000)::bigint)
 
 -- fragment: without_due_at
 -- Reads also work on a schema that lacks the column `due_at`. A subquery then finds this one instead.
