@@ -149,7 +149,7 @@ TEST_P(UnsetClock, LosesNoDailyMomentThatTheDeviceHasMissed)
     if (!running) {
         running.emplace(db_.launch(db().scheduler().run()));
     }
-    db_.advance(1min);
+    db_.pass(1min, 10s);
     EXPECT_EQ(live_jobs(), 1U);
 }
 
