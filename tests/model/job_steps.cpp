@@ -27,9 +27,11 @@ std::string player::job_name(std::int64_t id)
 
 std::string player::describe(const job_info& info)
 {
+    // A job may expire before or after a claim has rounded its due time down.
+    const std::string due = info.last_error == "expired" ? "past" : describe(info.run_at);
     std::string text =
         "\n   " + job_name(info.id) + ' ' + info.payload +
-        " priority=" + std::to_string(info.priority) + " due=" + describe(info.run_at) +
+        " priority=" + std::to_string(info.priority) + " due=" + due +
         " attempts=" + std::to_string(info.attempts) + '/' + std::to_string(info.max_attempts) +
         " lapses=" + std::to_string(info.lapses) + " expires=" + describe(info.expires_at);
     if (info.worker) {

@@ -62,17 +62,18 @@ ON CONFLICT (queue, key) DO UPDATE SET most = excluded.most, asked = NULL
 WHERE most <> excluded.most OR asked IS NOT NULL;
 
 -- name: set_limit_below_settings(queue: text, key: text, slots: int)
--- Changes no row unless stored settings apply to the key. The next claim reviews a key whose rate
--- or changed limit may give it another number of slots.
-INSERT INTO _skein_job_limits (queue, key, most, asked)
+-- Changes no row unless stored settings apply to the key. If they give it only a rate, the producer's
+-- limit still counts, so the next claim reviews the key.
+INSERT INTO _skein_job_limits (queue, key, most, asked, review_at)
 SELECT :queue, :key,
     min(coalesce(own.concurrency, common.key_concurrency, :slots), coalesce(own.burst, :MAX_INTEGER)),
-    :slots
+    :slots, iif(coalesce(own.concurrency, common.key_concurrency) IS NULL, :MIN_INTEGER, NULL)
 FROM _skein_queue_features AS features
 LEFT JOIN _skein_key_settings AS own ON own.queue = :queue AND own.key = :key
 LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue
 WHERE features.queue = :queue AND coalesce(own.key, common.key_concurrency) IS NOT NULL
-ON CONFLICT (queue, key) DO UPDATE SET asked = excluded.asked, review_at = 0;
+ON CONFLICT (queue, key) DO UPDATE
+SET asked = excluded.asked, review_at = coalesce(excluded.review_at, review_at);
 
 -- name: has_limit(queue: text, key: text) -> exists
 SELECT 1 FROM _skein_job_limits WHERE queue = :queue AND key = :key;
