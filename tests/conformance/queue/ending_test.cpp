@@ -49,12 +49,12 @@ TEST_F(JobEnding, ByARetryComesAgainWithItsError)
     EXPECT_EQ(db_.run(held.retry(1500ms, "no luck")), retry_outcome::waiting);
     const job_info info = info_of(id);
     EXPECT_EQ(info.state, job_state::scheduled);
-    EXPECT_EQ(info.run_at, db_.now() + 2s);
+    EXPECT_EQ(info.run_at, db_.now() + 1500ms);
     ASSERT_EQ(info.errors.size(), 1U);
     EXPECT_EQ(info.errors[0].attempt, 1);
     EXPECT_EQ(info.errors[0].text, "no luck");
     EXPECT_TRUE(is_empty());
-    db_.advance(2s);
+    db_.advance(1500ms);
     EXPECT_EQ(claim().attempt(), 2);
 }
 

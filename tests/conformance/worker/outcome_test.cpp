@@ -91,9 +91,11 @@ TEST_F(Outcome, OfAnExceptionIsAnotherAttemptAfterThePause)
     const std::int64_t id =
         work(handler, {.max_attempts = 5}, {.backoff = {.initial = 1s, .max = 1s}});
     EXPECT_EQ(state_of(id), "scheduled");
-    EXPECT_EQ(info_of(id).run_at, support::at(101));
+    const clock::wall_time due = info_of(id).run_at;
+    EXPECT_GT(due, support::at(100));
+    EXPECT_LE(due, support::at(101));
     EXPECT_EQ(info_of(id).attempts, 1);
-    db_.advance(1s);
+    db_.advance(due - db_.now());
     EXPECT_EQ(info_of(id).attempts, 2);
 }
 
@@ -105,13 +107,11 @@ TEST_F(Outcome, OfAnExceptionComesBackWithinItsGrowingPause)
     };
     const std::int64_t id =
         work(handler, {.max_attempts = 20}, {.backoff = {.initial = 2s, .max = 60s}});
-    int at = 100;
-    for (int cap = 2; cap <= 64; cap *= 2) {
-        const auto due = static_cast<int>(support::second_of(info_of(id).run_at));
-        EXPECT_GT(due, at);
-        EXPECT_LE(due, at + std::min(cap, 60));
-        db_.advance(std::chrono::seconds{due - at});
-        at = due;
+    for (std::chrono::seconds cap = 2s; cap <= 64s; cap *= 2) {
+        const clock::wall_time due = info_of(id).run_at;
+        EXPECT_GT(due, db_.now());
+        EXPECT_LE(due, db_.now() + std::min(cap, 60s));
+        db_.advance(due - db_.now());
     }
     EXPECT_EQ(info_of(id).attempts, 7);
 }
@@ -188,7 +188,7 @@ TEST_F(Outcome, OfASnoozeIsPutOffAndNotCounted)
     };
     const std::int64_t id = work(handler, {.max_attempts = 1});
     EXPECT_EQ(state_of(id), "scheduled");
-    EXPECT_EQ(info_of(id).run_at, support::at(102)) << "whole seconds, rounded up";
+    EXPECT_EQ(info_of(id).run_at, db_.now() + 1500ms);
     for (int i = 1; i < 100; ++i) {
         db_.advance(2s);
     }
