@@ -193,7 +193,10 @@ struct job_filter {
 struct job_standing {
     std::int64_t jobs_ahead = 0; ///< those that are due, not held, and claimed before it
     std::optional<std::string> concurrency_key = std::nullopt;
-    std::int64_t key_slots = 0; ///< the limit of that key
+    std::int64_t key_slots = 0;      ///< the limit of that key
+    std::int64_t claimed_of_key = 0; ///< the jobs of that key that are processing
+    /// Whether its due time decides when it is ready. Otherwise it is due whatever the clock says.
+    bool is_delayed = false;
 };
 
 /// Selects dead letters of one queue that meet every given condition.

@@ -24,7 +24,10 @@ void set_times(item_record& job, const job_order& order, const world& clocks)
     countdown& delay = job.delay = countdown::from_now(clocks, order.delay);
     if (order.longest_wait) {
         const countdown& first = job.since_enqueue;
-        delay.earliest_end = std::min(delay.earliest_end, first.earliest_end + *order.longest_wait);
+        // Only a request with a longest wait stores its exact time.
+        const instant rounding = job.order.longest_wait && job.claims.empty() ? 0s : 1s;
+        delay.earliest_end =
+            std::min(delay.earliest_end, first.earliest_end + *order.longest_wait - rounding);
         if (clocks.stepped_at() < first.began_at) {
             delay.length =
                 std::min(delay.length, first.began_at + *order.longest_wait - clocks.now());

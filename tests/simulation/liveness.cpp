@@ -108,10 +108,12 @@ const item_record* liveness::find_late_job()
         if (!free_since || !is_claimable(*job)) {
             continue;
         }
-        const std::size_t claims = job->claims.size();
-        const bool goes_on = earlier.contains(job->id) && earlier[job->id].claims == claims;
-        const wait& current = waits_[job->id] = goes_on ? earlier[job->id] : wait{claims, now};
-        if (now - std::max(current.since, *free_since) >= patience_with(*job)) {
+        wait& current = waits_[job->id] = {job->claims.size(), patience_with(*job), now};
+        const wait& before = earlier[job->id];
+        if (before.claims == current.claims && before.patience == current.patience) {
+            current.since = before.since;
+        }
+        if (now - std::max(current.since, *free_since) >= current.patience) {
             late_job = job;
         }
     }

@@ -47,6 +47,7 @@ public:
 private:
     struct wait {
         std::size_t claims = 0;
+        instant patience{};
         instant since{};
     };
 

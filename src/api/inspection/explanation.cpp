@@ -7,6 +7,7 @@
 #include "backend/worker_registry.hpp"
 #include "core/attempts.hpp"
 #include "core/error.hpp"
+#include "core/true_time.hpp"
 #include "runtime/await.hpp"
 
 #include <skein/database.hpp>
@@ -129,7 +130,10 @@ reason_for_state(const job_info& job, const std::vector<worker_info>& workers, c
     if (job.state == job_state::processing && job.leased_until.value_or(now) >= now) {
         return reason_for_lease(job, workers, now);
     }
-    const bool has_expired = job.expires_at && *job.expires_at <= now;
+    // A lifetime that began before the clock was set begins again instead.
+    const bool has_expired =
+        job.expires_at && *job.expires_at <= now &&
+        !core::is_untrue_time(runtime::to_seconds(*job.expires_at), runtime::to_seconds(now));
     if (has_expired || job.attempts >= job.max_attempts) {
         return job_reason{reason_kind::expired,
                           has_expired ? "it has expired"
@@ -243,10 +247,18 @@ std::optional<job_reason> reason_for_suspicion(const job_info& job)
                       "wait for the other jobs of that crash, or start more processes"};
 }
 
+/// A job that has fallen due counts as pending, but only the next claim finds that its key is full.
+bool will_key_hold(const job_info& job, const core::job_standing& standing)
+{
+    return job.state == job_state::pending && standing.concurrency_key &&
+           standing.claimed_of_key >= standing.key_slots;
+}
+
 std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surroundings& facts)
 {
     const std::string queue = "its queue " + in_quotes(job.queue);
-    const bool is_due = job.run_at <= facts.now;
+    const bool is_due = !facts.standing.is_delayed || job.run_at <= facts.now;
+    const bool will_be_held = is_due && will_key_hold(job, facts.standing);
     std::vector<job_reason> reasons;
     if (job.state == job_state::processing) {
         reasons.push_back({reason_kind::lease_lapsed,
@@ -272,6 +284,9 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
                                "wait, or start workers with a higher rate"});
         }
     }
+    if (will_be_held) {
+        reasons.push_back(reason_for_key(*facts.standing.concurrency_key, facts));
+    }
     if (facts.capacity.workers == 0) {
         reasons.push_back({reason_kind::no_worker, "no live worker is registered for " + queue,
                            "start a worker, unless a program claims from it without registering"});
@@ -281,7 +296,7 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
                            "no live worker of " + queue + " knows its kind " + excerpt_of(job.kind),
                            unknown_kind_advice});
     }
-    if (is_due && !facts.is_paused && !job.is_held) {
+    if (is_due && !facts.is_paused && !job.is_held && !will_be_held) {
         add_queue_settings(job, facts, reasons);
         reasons.push_back(reason_for_position(facts));
     }
@@ -320,7 +335,7 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     job_surroundings facts;
     facts.is_paused = co_await runtime::await_request(driver->engine(), is_paused);
     facts.standing = co_await runtime::await_request(driver->engine(), standing);
-    if (job->is_held && facts.standing.concurrency_key) {
+    if ((job->is_held && facts.standing.concurrency_key) || will_key_hold(*job, facts.standing)) {
         facts.key_holders = co_await read_key_holders(queue, facts.standing);
         const auto find_own = queue->find_key_settings(*facts.standing.concurrency_key);
         const key_settings own = co_await runtime::await_request(driver->engine(), find_own);

@@ -80,6 +80,24 @@ TEST_F(ExplainJob, NamesTheHoldersOfAFullKey)
                 HasSubstr("\"tenant\" is full, with a limit of 2: it is held by job 1 on \"w\""));
 }
 
+TEST_F(ExplainJob, NamesTheFullKeyOfAJobThatHasJustFallenDue)
+{
+    enqueue("1", {.concurrency = {.key = "tenant"}});
+    const std::int64_t id = enqueue("1", {.due = 1s, .concurrency = {.key = "tenant"}});
+    const job holder = claim({.worker = "w"});
+    db_.advance(1s);
+    EXPECT_EQ(kinds(id), "key_full no_worker");
+}
+
+TEST_F(ExplainJob, KnowsThatAJobWithoutADelayIsDueAfterTheClockIsSetBack)
+{
+    const std::int64_t id = enqueue();
+    db_.clock().set_wall(db_.now() - 1min);
+    EXPECT_EQ(kinds(id), "no_worker queued");
+    db_.run(queue_.pause());
+    EXPECT_EQ(kinds(id), "paused no_worker");
+}
+
 TEST_F(ExplainJob, SaysWhenTheLeaseOfAKeyHolderEndsAndThatItsWorkerIsDead)
 {
     for (int count = 0; count != 2; ++count) {

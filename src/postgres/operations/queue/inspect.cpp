@@ -169,7 +169,8 @@ std::optional<clock::wall_time> to_next_due(std::optional<sql::queue::inspect::n
         due = shown_due_time(*row->second, row->due_at, row->exact_now);
     }
     if (row->key_permit_at) {
-        due = std::min(due, shown_due_time(0, std::max(*row->key_permit_at, row->exact_now), row->exact_now));
+        due = std::min(
+            due, shown_due_time(0, std::max(*row->key_permit_at, row->exact_now), row->exact_now));
     }
     if (row->queue_permit_at) {
         due = std::max(due, runtime::from_microseconds(*row->queue_permit_at));
@@ -329,10 +330,14 @@ runtime::request<core::job_standing> server_queue::standing(std::int64_t id) con
             return core::job_standing();
         }
         return core::job_standing{row->jobs_ahead, std::move(row->limit_key),
-                                  row->slots.value_or(0)};
+                                  row->slots.value_or(0), row->claimed_of_key, row->is_delayed};
     };
-    const auto reader = make_read(queue_schema(), sql::queue::inspect::standing.unprepared({.id = id, .clock = clock_argument()}), to_standing);
-    reader->call_for_older_schema = sql::queue::inspect::standing_without_settings.unprepared({.id = id, .clock = clock_argument()});
+    const auto reader =
+        make_read(queue_schema(),
+                  sql::queue::inspect::standing.unprepared({.id = id, .clock = clock_argument()}),
+                  to_standing);
+    reader->call_for_older_schema = sql::queue::inspect::standing_without_settings.unprepared(
+        {.id = id, .clock = clock_argument()});
     return reader;
 }
 
@@ -343,8 +348,11 @@ runtime::request<bool> server_queue::is_paused() const
 
 runtime::request<std::optional<clock::wall_time>> server_queue::next_due() const
 {
-    const auto reader = make_read(queue_schema(), sql::queue::inspect::next_due({.queue = name_, .clock = clock_argument()}), to_next_due);
-    reader->call_for_older_schema = sql::queue::inspect::next_due_without_settings.unprepared({.queue = name_, .clock = clock_argument()});
+    const auto reader = make_read(
+        queue_schema(), sql::queue::inspect::next_due({.queue = name_, .clock = clock_argument()}),
+        to_next_due);
+    reader->call_for_older_schema = sql::queue::inspect::next_due_without_settings.unprepared(
+        {.queue = name_, .clock = clock_argument()});
     return reader;
 }
 

@@ -183,7 +183,8 @@ SELECT c.*, {{exact_times_of_counts}} FROM ({{select_counts}} WHERE j.queue = :q
 -- name: count_all_queues(clock: real?) -> many counts_row
 SELECT c.*, {{exact_times_of_counts}} FROM ({{select_counts}} GROUP BY j.queue) AS c;
 
--- row: standing_row(jobs_ahead: int, limit_key: text?, slots: int?)
+-- row: standing_row(jobs_ahead: int, limit_key: text?, slots: int?, claimed_of_key: int,
+--     is_delayed: bool)
 
 -- fragment: count_ready_jobs
 SELECT count(*) FROM skein_shown_jobs j
@@ -191,6 +192,12 @@ WHERE j.queue = own.queue AND (j.shown = skein_shown_pending() OR {{is_due}})
 
 -- fragment: producers_limit
 (SELECT l.most FROM skein_job_limits l WHERE l.queue = own.queue AND l.key = own.limit_key)
+
+-- fragment: claims_and_delay
+(SELECT count(*) FROM skein_jobs j
+        WHERE j.queue = own.queue AND j.limit_key = own.limit_key AND j.state = skein_processing())
+        AS claimed_of_key,
+    own.state = skein_scheduled() AS is_delayed
 
 -- name: standing(id: int, clock: real?) -> one standing_row
 SELECT ({{count_ready_jobs}}
@@ -204,14 +211,15 @@ SELECT ({{count_ready_jobs}}
         (SELECT s.concurrency FROM skein_key_settings s WHERE s.queue = own.queue AND s.key = own.limit_key),
         (SELECT s.key_concurrency FROM skein_queue_settings s
         WHERE s.queue = own.queue AND own.limit_key IS NOT NULL),
-        {{producers_limit}}) AS slots
+        {{producers_limit}}) AS slots,
+    {{claims_and_delay}}
 FROM skein_jobs own WHERE own.id = :id;
 
 -- name: standing_without_settings(id: int, clock: real?) -> one standing_row
 -- For a schema from before the turns and the settings.
 SELECT ({{count_ready_jobs}} AND (own.priority, j.run_at, j.id) < (j.priority, own.run_at, own.id))
         AS jobs_ahead,
-    own.limit_key, {{producers_limit}} AS slots
+    own.limit_key, {{producers_limit}} AS slots, {{claims_and_delay}}
 FROM skein_jobs own WHERE own.id = :id;
 
 -- fragment: next_due_job

@@ -57,6 +57,10 @@ WHERE queue = :queue AND turn IS NOT NULL
 SELECT count(*) FROM _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue
 
+-- name: is_paused_with_delay(id: int) -> exists
+-- Keys and waiting lists hold only jobs that are due.
+SELECT 1 FROM _skein_paused_jobs WHERE id = :id AND state = 'scheduled' AND run_at <> :AWAITING_TURN;
+
 -- name: find_concurrency_key(id: int) -> one (key: text, slots: int)
 -- The limit that applies, and not the slots that a rate leaves at present.
 SELECT jobs.key, coalesce(own.concurrency, common.key_concurrency, limits.asked, limits.most) AS slots

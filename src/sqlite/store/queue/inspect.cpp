@@ -1,6 +1,7 @@
 #include "sqlite/store/queue/inspect.hpp"
 
 #include "sqlite/sql/queue/inspect.hpp"
+#include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 
@@ -127,10 +128,15 @@ core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t 
     core::job_standing result;
     if (const std::optional<live_job> job = find_live_job(db, id)) {
         result.jobs_ahead = count_jobs_ahead(db, *job, now);
-    }
-    if (auto limit = inspect_sql::find_concurrency_key(db, {.id = id})) {
-        result.concurrency_key = std::move(limit->key);
-        result.key_slots = limit->slots;
+        result.is_delayed = job->held_run_at ? inspect_sql::is_paused_with_delay(db, {.id = id})
+                                             : job->state == "scheduled";
+        if (auto limit = inspect_sql::find_concurrency_key(db, {.id = id})) {
+            result.claimed_of_key =
+                sql::queue::settings::count_running(db, {.queue = job->queue, .key = limit->key})
+                    .value_or(0);
+            result.concurrency_key = std::move(limit->key);
+            result.key_slots = limit->slots;
+        }
     }
     return result;
 }
