@@ -177,7 +177,8 @@ void emit_outcome(runtime::event_sink& sink, const reported_claim& claim, const 
         return emit_lease_lost(sink, claim, name_of(action.what));
     }
     const auto& [job, attempt, held] = claim;
-    const duration delay = std::max(action.delay, duration::zero());
+    const duration delay =
+        action.backoff ? action.backoff->after(attempt) : std::max(action.delay, duration::zero());
     switch (action.what) {
     case job_action::kind::ack:
         return emit_job(sink, job, job_event::acked{attempt, held});

@@ -91,7 +91,7 @@ struct countdown {
     [[nodiscard]] bool is_over(const world& clocks) const
     {
         return length <= instant::zero() ||
-               (clocks.stepped_at() < began_at && clocks.now() >= began_at + length);
+               (clocks.stepped_at() < began_at && clocks.now() > began_at + length);
     }
 };
 

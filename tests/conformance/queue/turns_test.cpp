@@ -102,6 +102,17 @@ TEST_F(KeysTakeTurns, AndAReleasedJobShowsItsRealDueTime)
     EXPECT_EQ(info_of(ids_["a2"]).run_at, support::at(100));
 }
 
+TEST_F(KeysTakeTurns, WhenAJobIsReleasedDuringAPause)
+{
+    add("a", 2);
+    add_plain(1);
+    EXPECT_EQ(take(1), "a1");
+    db_.run(queue_.pause());
+    finish("a1");
+    db_.run(queue_.resume());
+    EXPECT_EQ(served(), "p1 a2");
+}
+
 TEST_F(KeysTakeTurns, AfterAPause)
 {
     add("a", 3);

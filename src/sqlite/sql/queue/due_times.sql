@@ -43,6 +43,7 @@ LIMIT :limit;
 UPDATE _honker_live SET run_at = :run_at
 WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at;
 
--- name: move_paused like move_scheduled
-UPDATE _skein_paused_jobs SET run_at = :run_at
+-- name: move_paused(id: int, old_run_at: int, run_at: int, state: text)
+-- No claim promotes a paused job, so one that has fallen due must return as pending.
+UPDATE _skein_paused_jobs SET run_at = :run_at, state = :state
 WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at;

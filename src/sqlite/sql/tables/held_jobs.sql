@@ -57,6 +57,9 @@ CREATE TABLE IF NOT EXISTS _skein_paused_jobs (
 CREATE INDEX IF NOT EXISTS _skein_paused_jobs_in_order
 ON _skein_paused_jobs (queue, run_at);
 
+CREATE INDEX IF NOT EXISTS _skein_paused_jobs_ready
+ON _skein_paused_jobs (queue, run_at) WHERE state = 'pending';
+
 -- The queues that have used turns, stored settings or waiting lists. Claims of other queues look
 -- for none of these.
 CREATE TABLE IF NOT EXISTS _skein_queue_features (
@@ -263,17 +266,34 @@ BEGIN
     WHERE id = NEW.id;
 END;
 
--- If the job's queue is paused, the pause holds the job from now on. Statements for pauses have
--- triggers of their own, because SQLite makes a temporary table for each, even if no row changes.
+-- If the job's queue is paused, the pause holds the job from now on, and the job goes behind those
+-- that return as pending. Statements for pauses have triggers of their own, because SQLite makes a
+-- temporary table for each, even if no row changes.
 CREATE TRIGGER IF NOT EXISTS _skein_pause_admitted_job
 AFTER UPDATE OF place ON _skein_limited_jobs
 WHEN NEW.place = 1 /* SLOT_GRANTED */
     AND OLD.place IN (2 /* SLOT_BLOCKED */, 3 /* SLOT_CANDIDATE */)
     AND EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue)
 BEGIN
+    UPDATE _skein_limited_jobs SET (turn, behind_run_at, behind_id) = (
+        SELECT turn + 1, behind_run_at, behind_id FROM _skein_limited_jobs
+        WHERE queue = NEW.queue AND priority = NEW.priority AND turn IS NOT NULL
+        ORDER BY turn DESC LIMIT 1)
+    WHERE id = NEW.id AND OLD.place = 2 /* SLOT_BLOCKED */;
+
+    UPDATE _skein_limited_jobs SET turn = coalesce(turn, 1), (behind_run_at, behind_id) = (
+        SELECT run_at, id FROM _skein_paused_jobs WHERE state = 'pending' AND queue = NEW.queue
+        ORDER BY run_at DESC, id DESC LIMIT 1)
+    WHERE id = NEW.id AND OLD.place = 2 /* SLOT_BLOCKED */
+        AND (coalesce(behind_run_at, run_at), coalesce(behind_id, id)) < (
+            SELECT run_at, id FROM _skein_paused_jobs WHERE state = 'pending' AND queue = NEW.queue
+            ORDER BY run_at DESC, id DESC LIMIT 1);
+
     INSERT INTO _skein_paused_jobs (id, queue, state, run_at)
-    SELECT NEW.id, NEW.queue, 'pending', NEW.run_at FROM _honker_live
-    WHERE id = NEW.id AND state = 'scheduled' AND run_at = 253402300797 /* HELD_UNTIL */
+    SELECT NEW.id, NEW.queue, iif(turn IS NULL, 'pending', 'scheduled'),
+        iif(turn IS NULL, NEW.run_at, -62135596801 /* AWAITING_TURN */)
+    FROM _skein_limited_jobs AS jobs CROSS JOIN _honker_live AS live ON live.id = jobs.id
+    WHERE jobs.id = NEW.id AND live.state = 'scheduled' AND live.run_at = 253402300797 /* HELD_UNTIL */
         AND NOT EXISTS (SELECT 1 FROM _skein_paused_jobs WHERE id = NEW.id);
 END;
 
