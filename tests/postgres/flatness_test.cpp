@@ -313,6 +313,7 @@ TEST_F(PostgresFlatness, OfJobsHoldsBesideManyKeysWithHeldAndReleasedJobs)
         }
         sync_wait(jobs_.enqueue_many(added));
         pass(jobs_, static_cast<std::size_t>(count));
+        clock_->advance(1s); // a claim's whole second must not precede the permits that were taken
     };
     add_keys(few / 10);
     const claim_cost before = cost_of(job_claim);
