@@ -44,7 +44,7 @@ constexpr const char* crowd = R"sql(
 CREATE TEMPORARY TABLE crowd AS SELECT n, 'a' || n AS name FROM generate_series(1000, 21000) AS n;
 INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, max_attempts, created_at,
     leased_until, kept_until, ended_at, limit_key)
-SELECT -(n * 6 + state), 'q', state, '1', -1, 5000, 3, 900, 5000, 5000, 0,
+SELECT -(n * 6 + state), 'q', state, '1', -1, 5000, 3, 900, 1300, 5000, 0,
     CASE WHEN state IN (1, 3) THEN 'tenant' END
 FROM crowd, generate_series(0, 5) AS state;
 INSERT INTO skein_job_limits SELECT 'q', name, 1, 5000 FROM crowd;

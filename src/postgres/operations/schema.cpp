@@ -99,9 +99,8 @@ const shared_module& queue_schema()
         make_module({.name = "queues",
                      .migrations = sql::migrations::queues::all,
                      // A function in the language SQL must come after those that it calls.
-                     .functions = {functions::turns::statements,
+                     .functions = {functions::admission::statements,
                                    functions::claim::statements,
-                                   functions::admission::statements,
                                    functions::control::statements,
                                    functions::dead_letters::statements,
                                    functions::due_times::statements,
@@ -117,6 +116,7 @@ const shared_module& queue_schema()
                                    functions::settings::statements,
                                    functions::slots::statements,
                                    functions::sweep::statements,
+                                   functions::turns::statements,
                                    functions::waiting_lists::statements,
                                    functions::wrong_clock::statements,
                                    sql::functions::interface::jobs::statements},

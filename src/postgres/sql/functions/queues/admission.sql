@@ -17,17 +17,6 @@ LANGUAGE sql STABLE AS $$
             WHERE s.queue COLLATE "POSIX" = queue_name AND s.permits IS NOT NULL)
 $$;
 
--- The pending jobs of a queue whose leases have lapsed, with the columns of `skein_first_jobs`.
-CREATE OR REPLACE FUNCTION skein_lapsed_jobs(queue_name TEXT)
-RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
-    is_lapsed BOOLEAN, is_suspect BOOLEAN)
-LANGUAGE sql STABLE AS $$
-    SELECT skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key, true,
-        skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
-    FROM skein_jobs j
-    WHERE j.queue COLLATE "POSIX" = queue_name AND j.state = skein_pending() AND j.worker IS NOT NULL
-$$;
-
 -- Does what the settings leave to claims. `checks_keys` says that a key may have more pending jobs than
 -- a lowered `key_concurrency` allows, and `is_unfinished` that the next claim can go on.
 CREATE OR REPLACE FUNCTION skein_prepare_admission(queue_name TEXT, clock DOUBLE PRECISION,
@@ -122,7 +111,7 @@ BEGIN
             (SELECT s.concurrency FROM skein_key_settings s WHERE s.queue = queue_name AND s.key = key_name),
             (SELECT s.key_concurrency FROM skein_queue_settings s WHERE s.queue = queue_name), l.most)
         <= taken + (SELECT count(*) FROM skein_jobs_of_key(l.queue, l.key, l.first, skein_processing(), NULL))
-            + (SELECT count(*) FROM skein_lapsed_jobs(queue_name) AS j WHERE j.limit_key = key_name));
+            + (SELECT count(*) FROM skein_lapsed_jobs(queue_name) AS j WHERE (j.limit_key = key_name) IS TRUE));
 END $$;
 
 -- Locks a pending job that a claim wants. Returns false if it has changed, or if another transaction

@@ -15,7 +15,7 @@ BEGIN
     IF EXISTS (SELECT FROM skein_slot_requests r WHERE r.queue = queue_name AND r.is_for_claims) THEN
         PERFORM skein_take_slot_requests(queue_name, clock);
     END IF;
-    IF EXISTS (SELECT FROM skein_lapsed_jobs(queue_name) AS j WHERE j.limit_key IS NOT NULL) THEN
+    IF EXISTS (SELECT FROM skein_lapsed_jobs(queue_name) AS j WHERE num_nonnulls(j.limit_key) = 1) THEN
         PERFORM skein_hold_overtaken(queue_name, clock);
     END IF;
 END $$;

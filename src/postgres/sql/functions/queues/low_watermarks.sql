@@ -13,6 +13,13 @@ RETURNS BIGINT[] LANGUAGE sql IMMUTABLE AS $$
     SELECT ARRAY[~priority, run_at, id]
 $$;
 
+-- The position of a pending job among those of its queue.
+CREATE OR REPLACE FUNCTION skein_ready_position(job skein_jobs) RETURNS BIGINT[]
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT ARRAY[~job.priority, coalesce(job.released_at, job.run_at),
+        coalesce(job.release_number, job.id)]
+$$;
+
 -- The range from a position to the end of its priority.
 CREATE OR REPLACE FUNCTION skein_rest_of_priority(priority BIGINT, run_at BIGINT, id BIGINT)
 RETURNS skein_range LANGUAGE sql IMMUTABLE AS $$
@@ -58,6 +65,17 @@ LANGUAGE sql STABLE AS $$
         ORDER BY j.priority DESC, coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)
         LIMIT max_jobs) AS job
     LIMIT max_jobs
+$$;
+
+-- The pending jobs of a queue whose leases have lapsed, with the columns of `skein_first_jobs`.
+CREATE OR REPLACE FUNCTION skein_lapsed_jobs(queue_name TEXT)
+RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
+    is_lapsed BOOLEAN, is_suspect BOOLEAN)
+LANGUAGE sql STABLE AS $$
+    SELECT skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key, true,
+        skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
+    FROM skein_jobs j
+    WHERE j.queue = queue_name AND (j.state = skein_pending() AND j.worker IS NOT NULL) IS TRUE
 $$;
 
 -- Lowers the watermarks to new jobs that are due now. The arrays have an element for each job. A

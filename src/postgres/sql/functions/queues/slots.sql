@@ -336,8 +336,8 @@ BEGIN
             lapses = j.lapses + 1
         WHERE j.id = ANY (ARRAY(
             SELECT lapsed.id FROM skein_jobs lapsed
-            WHERE lapsed.queue COLLATE "POSIX" = queue_name AND lapsed.state = skein_pending()
-                AND lapsed.worker IS NOT NULL AND lapsed.limit_key IS NOT NULL
+            WHERE lapsed.queue = queue_name AND num_nonnulls(lapsed.limit_key) = 1
+                AND (lapsed.state = skein_pending() AND lapsed.worker IS NOT NULL) IS TRUE
                 AND (-lapsed.priority::numeric, lapsed.run_at, lapsed.id) > (
                     SELECT -held.priority::numeric, held.run_at, held.id FROM skein_jobs held
                     WHERE held.queue = queue_name AND held.limit_key = lapsed.limit_key

@@ -8,13 +8,6 @@
 -- Only the turn of a pending job counts. Each release writes it anew, and a claim removes it. The
 -- order within a key ignores turns.
 
--- The position of a pending job among those of its queue.
-CREATE OR REPLACE FUNCTION skein_ready_position(job skein_jobs) RETURNS BIGINT[]
-LANGUAGE sql IMMUTABLE AS $$
-    SELECT ARRAY[~job.priority, coalesce(job.released_at, job.run_at),
-        coalesce(job.release_number, job.id)]
-$$;
-
 -- Draws ascending numbers, which no job then gets as its id. Returns NULL to a role that may not use
 -- the sequence; its turns are exact only to the second.
 CREATE OR REPLACE FUNCTION skein_draw_turns(turn_count INTEGER) RETURNS BIGINT[]
@@ -28,7 +21,8 @@ BEGIN
 END $$;
 
 -- Makes held jobs pending, except those that another transaction has locked, and returns their ids.
--- They get turns in the second `turn_second`, or keep their own positions if that is NULL.
+-- They get turns in the second `turn_second`, or keep their own positions if that is NULL. After the
+-- clock was set back, ready jobs have later seconds, and the last of those counts instead.
 CREATE OR REPLACE FUNCTION skein_release_jobs(ids BIGINT[], turn_second BIGINT) RETURNS BIGINT[]
 LANGUAGE plpgsql AS $$
 DECLARE
@@ -44,7 +38,12 @@ BEGIN
     IF turn_second IS NOT NULL THEN
         numbers := skein_draw_turns(cardinality(locked_ids));
     END IF;
-    UPDATE skein_jobs j SET state = skein_pending(), released_at = turn_second,
+    UPDATE skein_jobs j SET state = skein_pending(),
+        released_at = greatest(turn_second, (
+            SELECT coalesce(ready.released_at, ready.run_at) FROM skein_jobs ready
+            WHERE ready.queue = j.queue AND ready.state = skein_pending() AND ready.priority = j.priority
+                AND coalesce(ready.released_at, ready.run_at) > turn_second
+            ORDER BY 1 DESC LIMIT 1)),
         release_number = numbers[array_position(locked_ids, j.id)]
     WHERE j.id = ANY (locked_ids);
     RETURN locked_ids;

@@ -23,8 +23,9 @@ END $$;
 -- A limit on a whole queue also counts the lapsed jobs that have no key.
 DROP INDEX IF EXISTS skein_jobs_lapsed_limited;
 
-CREATE INDEX IF NOT EXISTS skein_jobs_lapsed ON skein_jobs (queue COLLATE "POSIX", limit_key COLLATE "POSIX")
-WHERE state = skein_pending() AND worker IS NOT NULL;
+-- Its conditions have a form that matches no other partial index, so a plan has no choice.
+CREATE INDEX IF NOT EXISTS skein_jobs_lapsed ON skein_jobs (queue, num_nonnulls(limit_key))
+WHERE (state = skein_pending() AND worker IS NOT NULL) IS TRUE;
 
 -- The jobs that a request has made held, whether the key's settings have changed, and the time of
 -- the caller, which is NULL for that of the server.
