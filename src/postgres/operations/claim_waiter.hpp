@@ -26,9 +26,7 @@ protected:
         const runtime::suspect_gate::pass pass =
             pass_ ? pass_ : database.suspects().try_reserve(wait_key(), database.steady_now());
         for (const std::shared_ptr<waiter>& member : waiters) {
-            const auto& claim = static_cast<const claim_waiter&>(*member);
-            claim.pass_ = pass;
-            claim.skips_suspects_ = pass == nullptr;
+            static_cast<const claim_waiter&>(*member).pass_ = pass;
         }
         return pass != nullptr;
     }
@@ -36,12 +34,8 @@ protected:
     /// Call it for each result. Only the lease of a suspect keeps the pass.
     [[nodiscard]] runtime::suspect_gate::pass take_pass() noexcept { return std::move(pass_); }
 
-    /// Whether its last call was refused the pass.
-    [[nodiscard]] bool skips_suspects() const noexcept { return skips_suspects_; }
-
 private:
     mutable runtime::suspect_gate::pass pass_;
-    mutable bool skips_suspects_ = false;
 };
 
 } // namespace skein::postgres

@@ -53,12 +53,6 @@ public:
     }
     std::size_t size() const noexcept override { return request_.max_count; }
 
-    std::optional<duration> poll_interval() const noexcept override
-    {
-        return skips_suspects() ? std::optional<duration>(runtime::suspect_gate::poll_interval)
-                                : std::nullopt;
-    }
-
     call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
     {
         if (owner_->engine()->has_observer()) {

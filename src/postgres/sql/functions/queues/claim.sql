@@ -8,6 +8,15 @@ RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
     SELECT (lapses > 0 OR worker IS NOT NULL) AND attempts + 1 >= max_attempts
 $$;
 
+-- The microsecond at which a claim that skips suspects looks again, or NULL if it has left no job. The
+-- pause is `suspect_gate::poll_interval`.
+CREATE OR REPLACE FUNCTION skein_retry_for_suspects(queue_name TEXT, now BIGINT) RETURNS BIGINT
+LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN (SELECT now + 1000000 FROM skein_read_watermark('queue ' || queue_name) AS watermark,
+        skein_first_jobs(queue_name, watermark.ranges, 1) LIMIT 1);
+END $$;
+
 -- Assigns the slots of concurrency keys where others have left that to claims.
 CREATE OR REPLACE FUNCTION skein_prepare_slots(queue_name TEXT, clock DOUBLE PRECISION = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
@@ -102,7 +111,7 @@ DECLARE
     has_settings BOOLEAN;
     preparation RECORD;
     admission RECORD;
-    retry_at BIGINT; -- the microsecond at which the settings may admit another job
+    retry_at BIGINT; -- the microsecond at which a job that was refused may be taken
     watermark RECORD;
     scan RECORD;
     job_priority BIGINT; -- these three are the position of a job
@@ -223,6 +232,9 @@ BEGIN
         END LOOP;
         IF number < max_jobs AND NOT is_unfinished THEN
             is_unfinished := skein_has_more_slot_requests(queue_name);
+        END IF;
+        IF skips_suspects AND number < max_jobs THEN
+            retry_at := least(retry_at, skein_retry_for_suspects(queue_name, exact_now));
         END IF;
         IF chosen_rows = '{}' THEN
             -- Claims look for locked jobs once a second, and more often only after finding some.
