@@ -298,6 +298,18 @@ void wait_list::set_due_dirty(clock::wall_time now)
     }
 }
 
+void wait_list::set_dated_dirty()
+{
+    for (auto& [source, state] : sources_) {
+        if (state.due) {
+            set_dirty(*source);
+        }
+    }
+    while (!scheduled_polls_.empty()) {
+        make_dirty(*scheduled_polls_.begin()->second);
+    }
+}
+
 std::optional<clock::wall_time> wait_list::next_due(store::file_tables& tables,
                                                     clock::wall_time now)
 {
@@ -501,7 +513,7 @@ void wait_alarm::notice_clock_step()
     if (std::chrono::abs(offset - clock_offset_) > min_clock_step) {
         // Update this before the queues poll, so that another step meanwhile is noticed next time.
         clock_offset_ = offset;
-        waiters_.set_all_dirty();
+        waiters_.set_dated_dirty();
     }
 }
 

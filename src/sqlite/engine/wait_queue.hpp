@@ -102,6 +102,9 @@ public:
     /// Makes the queues dirty whose source or scheduled poll is due at `now`.
     void set_due_dirty(clock::wall_time now);
 
+    /// Makes all queues dirty that wait for a time. Call it after the wall clock was set.
+    void set_dated_dirty();
+
     /// The next time at which something may become claimable without a commit. It may already have
     /// passed. Queries only the sources that have changed.
     [[nodiscard]] std::optional<clock::wall_time> next_due(store::file_tables& tables,

@@ -194,9 +194,9 @@ TEST_F(FinishedJobs, CostTheSameHoweverManyThereAre)
     finish();
     const long few = steps_of_ack();
     other_.sql("WITH RECURSIVE n (i) AS (SELECT 1000 UNION ALL SELECT i + 1 FROM n LIMIT 5000)"
-               " INSERT INTO _skein_finished_jobs SELECT i, 'q', '1', 0, 1, 1, 3, 1, 1, 1000 + i,"
-               " NULL, NULL, NULL, NULL"
-               " FROM n");
+               " INSERT INTO _skein_finished_jobs (id, queue, payload, priority, run_at, attempts,"
+               " max_attempts, created_at, finished_at, kept_until)"
+               " SELECT i, 'q', '1', 0, 1, 1, 3, 1, 1, 1000 + i FROM n");
     EXPECT_LE(steps_of_ack(), few + 10);
     db_.advance(10'000s);
     EXPECT_LE(steps_of_ack(), few + 150) << "two of them are removed";

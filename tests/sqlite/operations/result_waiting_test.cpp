@@ -159,7 +159,7 @@ TEST_F(ResultWaiting, ByManyWakesOnlyThoseWhoseJobHasEnded)
     statement_counter statements(db_.handle());
     EXPECT_TRUE(db_.run(held[0].ack()));
     EXPECT_EQ(outcome(waits[0]), "done");
-    EXPECT_EQ(statements.count("FROM _honker_results"), 2U) << "both looks of one waiter";
+    EXPECT_EQ(statements.count("FROM _honker_results"), 1U) << "the look of one waiter";
     EXPECT_LT(statements.count(), 20U);
 
     statements.reset();
