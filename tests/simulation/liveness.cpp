@@ -138,7 +138,11 @@ asio::awaitable<void> liveness::inspect(database db)
     }
     explained_as_claimable_.clear();
     for (const std::int64_t id : ids) {
+        const instant asked_at = chance.now();
         const job_explanation explanation = co_await db.explain_job(id);
+        if (chance.now() != asked_at) {
+            co_return; // beside a locked file, the answer may be out of date when it comes
+        }
         check_explanation(stage_, workers_, id, explanation);
         if (is_claimable_by(explanation)) {
             explained_as_claimable_[id] = stage_.book.job(id).claims.size();

@@ -13,6 +13,9 @@ CREATE OR REPLACE FUNCTION skein_earliest_true_time() RETURNS BIGINT LANGUAGE sq
 -- The value of `core::max_clock_skew`: the seconds by which the clocks of clients may differ.
 CREATE OR REPLACE FUNCTION skein_max_clock_skew() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 300';
 
+-- How many seconds pass between two sweeps of a queue that consider all past times.
+CREATE OR REPLACE FUNCTION skein_full_sweep_interval() RETURNS BIGINT LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 10';
+
 -- How many rows one transaction of a bulk operation changes.
 CREATE OR REPLACE FUNCTION skein_slice_size() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 500';
 

@@ -53,10 +53,11 @@ FROM _skein_waiting_lists INDEXED BY _skein_waiting_lists_set
 WHERE queue = :queue AND {{is_from_the_future}}
 LIMIT 1;
 
--- name: release_jobs(queue: text, list: text, now: int, limit: int)
--- The jobs have been due before, so a clock that was set back must not delay them.
+-- name: release_jobs(queue: text, list: text, limit: int)
+-- Only with its own run_at is a job still known to be due after the clock is set back; see
+-- tables/due_times.sql.
 UPDATE _honker_live
-SET state = 'pending', run_at = min(:now, (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id))
+SET state = 'pending', run_at = (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id)
 WHERE id IN (SELECT id FROM {{jobs_of_list}} ORDER BY place, id LIMIT :limit);
 
 -- name: set_time(queue: text, list: text, release_at: int, time: int)

@@ -23,8 +23,7 @@ std::int64_t serve_list(session& db, std::string_view queue,
                                      now.microseconds());
     const slice_outcome released =
         run_slice(db.connection(), release.jobs, [&](std::int64_t limit) {
-            return lists_sql::release_jobs(
-                db, {.queue = queue, .list = list.name, .now = now.second, .limit = limit});
+            return lists_sql::release_jobs(db, {.queue = queue, .list = list.name, .limit = limit});
         });
     if (released.may_have_more) {
         lists_sql::set_time(db, {.queue = queue,

@@ -176,6 +176,9 @@ BEGIN
         PERFORM skein_prune_finished(now, cardinality(accepted) * 2);
         IF NOT actions <@ '{ack,fail}' THEN
             PERFORM skein_wake_queues('queue ', queues);
+            IF num_nonnulls(VARIADIC keys) > 0 THEN
+                PERFORM skein_sweep_again_if_expired(changed_ids, now);
+            END IF;
         END IF;
     END IF;
 

@@ -141,7 +141,6 @@ CREATE OR REPLACE FUNCTION skein_sweep_slice(queue_name TEXT, now BIGINT,
     OUT dead_ids BIGINT[], OUT is_unfinished BOOLEAN)
 LANGUAGE plpgsql AS $$
 DECLARE
-    full_sweep_interval CONSTANT BIGINT := 10;
     repair_interval CONSTANT BIGINT := 60;
     last_sweep CONSTANT BIGINT := (SELECT s.swept_at FROM skein_sweeps s WHERE s.queue = queue_name);
     since BIGINT := skein_min_bigint();
@@ -150,7 +149,7 @@ DECLARE
     has_more_heartbeats BOOLEAN;
     promoted_count BIGINT;
 BEGIN
-    IF last_sweep / full_sweep_interval = now / full_sweep_interval THEN
+    IF last_sweep / skein_full_sweep_interval() = now / skein_full_sweep_interval() THEN
         since := least(last_sweep, now) - 1;
     ELSIF last_sweep IS NULL THEN
         INSERT INTO skein_sweeps (queue) SELECT queue_name
@@ -187,6 +186,22 @@ BEGIN
     IF EXISTS (SELECT FROM skein_find_watermark('queue ' || queue_name) AS m WHERE m.proposed <> m.ranges)
     THEN -- also when no more jobs come
         PERFORM skein_raise_job_watermark(queue_name, now, NULL, NULL, NULL);
+    END IF;
+END $$;
+
+-- Makes the next sweep a full one if one of these jobs of keys has expired while it was leased. Sweeps
+-- have passed its expiry, so it would keep a slot of its key until the periodic full sweep.
+CREATE OR REPLACE FUNCTION skein_sweep_again_if_expired(ids BIGINT[], now BIGINT) RETURNS VOID
+LANGUAGE plpgsql AS $$
+DECLARE
+    queues CONSTANT TEXT[] := ARRAY(SELECT j.queue FROM skein_jobs j
+        WHERE j.id = ANY (ids)
+            AND (j.state < skein_finished() AND j.limit_key IS NOT NULL AND j.expires_at <= now) IS TRUE);
+BEGIN
+    IF queues <> '{}' THEN
+        UPDATE skein_sweeps s SET swept_at = now - skein_full_sweep_interval()
+        WHERE s.queue = ANY (ARRAY(
+            SELECT own.queue FROM skein_sweeps own WHERE own.queue = ANY (queues) FOR UPDATE SKIP LOCKED));
     END IF;
 END $$;
 
