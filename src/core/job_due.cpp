@@ -50,7 +50,12 @@ job_due due_after_delay(exact_length delay, exact_time now) noexcept
         return {.run_at = saturating_add(now.second, delay.rounded_up())};
     }
     const exact_time end = time_after(now, delay);
-    return {.run_at = end.rounded_up(), .scheduled_for = end, .delayed_at = now};
+    job_due due{.run_at = end.rounded_up(), .scheduled_for = end};
+    // An end that microseconds cannot express counts as a moment, since its delay is not stored.
+    if (exact_time::from_microseconds(end.microseconds()) == end) {
+        due.delayed_at = now;
+    }
+    return due;
 }
 
 job_due no_later_than(const job_due& due, exact_time latest, exact_time now) noexcept

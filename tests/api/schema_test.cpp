@@ -8,9 +8,12 @@
 #include <skein/dead_letters.hpp>
 #include <skein/error.hpp>
 #include <skein/queue.hpp>
+#include <skein/rate_limit.hpp>
 #include <skein/results.hpp>
 #include <skein/schema.hpp>
 #include <skein/stream.hpp>
+#include <skein/testing/drain.hpp>
+#include <skein/throttled.hpp>
 #include <skein/transaction.hpp>
 #include <skein/transport.hpp>
 
@@ -70,6 +73,11 @@ protected:
         EXPECT_TRUE(database.run(running.ack()));
         database.run(database.database().stream("s").publish("1", {.headers = &about}));
         database.run(database.database().channel("c").notify("1", {.headers = &about}));
+        database.run(jobs.enqueue("4", {.due = std::chrono::hours{1}}));
+        const auto do_nothing = [](job& /*held*/) -> asio::awaitable<void> { co_return; };
+        const rate_limit limit =
+            database.database().rate_limit("r", paced(1, std::chrono::hours{1}));
+        database.run(skein::testing::drain(jobs, throttled(limit, do_nothing)));
     }
 
     support::temporary_directory directory_;

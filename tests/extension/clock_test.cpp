@@ -97,6 +97,7 @@ TEST_F(Clock, MayBeAtTheEndOfTime)
     EXPECT_EQ(value("SELECT min(run_at), max(run_at), max(expires_at) FROM _honker_live"),
               "9223372036854775807|9223372036854775807|9223372036854775807");
     now_ = 1000;
+    EXPECT_THAT(claim("q"), ::testing::HasSubstr(R"("id":1,)")) << "it has no delay";
     EXPECT_EQ(claim("q"), "[]");
     EXPECT_EQ(call("honker_enqueue('r', '{}', NULL, 9223372036854775807, 0, 3, NULL)"), "3");
     EXPECT_EQ(claim("r"), "[]");

@@ -23,7 +23,7 @@ class WildClock : public ::testing::TestWithParam<std::chrono::seconds> {
 protected:
     static constexpr int rounds = 150; // enough for PostgreSQL's marks to rise
 
-    /// `at_calm` is called once the jumps are over.
+    /// `at_calm` is called once the jumps are over, and again an hour later.
     void expect_nothing_lost(
         const std::function<skein::database()>& open, const std::function<void()>& at_calm = [] {})
     {
@@ -45,14 +45,18 @@ protected:
                 use_the_rest(db);
             }
         }
-        is_calm_ = true;
-        at_calm();
-        // `db` would give the holders a moment after this last jump, but the clock now stands
-        // still.
-        const skein::database successor = open();
-        for (int iteration = 0; iteration != rounds; ++iteration) {
-            take(successor.queue("q"), done_jobs_, false);
-            take(successor.transport(), done_messages_, false);
+        // The first claim may find that the clock has been set, and begin the delays again. They
+        // are over in the second hour.
+        for (const int hours : {1, 2}) {
+            calm_hours_ = hours;
+            at_calm();
+            // `db` would give the holders a moment after this last jump, but the clock now stands
+            // still.
+            const skein::database successor = open();
+            for (int iteration = 0; iteration != rounds; ++iteration) {
+                take(successor.queue("q"), done_jobs_, false);
+                take(successor.transport(), done_messages_, false);
+            }
         }
         EXPECT_THAT(done_jobs_, ::testing::UnorderedElementsAreArray(all));
         EXPECT_EQ(done_messages_, all);
@@ -91,12 +95,13 @@ protected:
     {
         constexpr std::array jumps{0, -1, 1, 1, 0, -1, -1, 0, 1, -1, 0};
         const skein::clock::wall_time middle(std::chrono::years{50});
-        return middle + (is_calm_ ? step_ + 1h : step_ * jumps[readings_++ % jumps.size()]);
+        const std::chrono::hours calm{calm_hours_.load()};
+        return middle + (calm != 0h ? step_ + calm : step_ * jumps[readings_++ % jumps.size()]);
     }
 
     const std::chrono::seconds step_ = GetParam();
     std::atomic<std::size_t> readings_ = 0;
-    std::atomic<bool> is_calm_ = false;
+    std::atomic<int> calm_hours_ = 0;
     const std::shared_ptr<skein::clock> clock_ =
         std::make_shared<skein::support::stepped_clock>([this] { return read(); });
     std::vector<std::string> done_jobs_;

@@ -87,11 +87,14 @@ std::int64_t enqueue_job(session& db, const core::new_job& job, core::exact_time
 std::vector<std::int64_t> enqueue_jobs(session& db, std::span<const core::new_job* const> jobs,
                                        core::exact_time now)
 {
+    bool has_scheduled = false;
     std::vector<std::int64_t> ids =
-        insert_numbered(db, enqueue_sql::insert, jobs, [now](const core::new_job* job) {
-            return new_job_row(*job, core::due_of(job->run_at, job->delay, now), now.second);
+        insert_numbered(db, enqueue_sql::insert, jobs, [&](const core::new_job* job) {
+            const core::job_due due = core::due_of(job->run_at, job->delay, now);
+            has_scheduled = has_scheduled || due.run_at > now.second;
+            return new_job_row(*job, due, now.second);
         });
-    for (std::size_t index = 0; index != jobs.size(); ++index) {
+    for (std::size_t index = 0; has_scheduled && index != jobs.size(); ++index) {
         const core::job_due due = core::due_of(jobs[index]->run_at, jobs[index]->delay, now);
         if (due.scheduled_for) {
             record_due_time(db, ids[index], due);
