@@ -237,8 +237,9 @@ TEST_F(MainSchema, InstallingTriggersRemovesNotesOrphanedWithoutThem)
 
 TEST_F(MainSchema, LimitStoredWithoutTriggersGetsThemAndFreesOrphanedSlot)
 {
-    file_.sql("INSERT INTO _skein_job_limits VALUES ('q', 'k', 1);"
-              "INSERT INTO _skein_limited_jobs VALUES (1, 'q', 'k', 1, 0, 0)");
+    file_.sql("INSERT INTO _skein_job_limits (queue, key, most) VALUES ('q', 'k', 1);"
+              "INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)"
+              " VALUES (1, 'q', 'k', 1, 0, 0)");
     limited_job job;
     job.queue = "q";
     job.limit.key = "k";
