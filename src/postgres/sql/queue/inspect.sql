@@ -17,7 +17,7 @@
 -- fragment: first_due_at
 -- The first exact due time in the queue `span.queue` that is rounded up to `span.second`, and that is after
 -- `span.after`, if that is not NULL.
-(SELECT (SELECT due_at FROM skein_jobs e WHERE e.queue = span.queue AND e.state = skein_scheduled()
+(SELECT (SELECT due_at FROM skein_jobs e WHERE e.queue = span.queue AND (e.state = skein_scheduled()) IS TRUE
             AND due_at > greatest(span.after, (least(greatest(span.second, -4e12), 4e12)::bigint - 1) * 1000000)
             AND due_at <= least(greatest(span.second, -4e12), 4e12)::bigint * 1000000
         ORDER BY 1 LIMIT 1)

@@ -88,13 +88,13 @@ BEGIN
     WHERE j.id = ANY (ARRAY(
         SELECT ahead.id FROM (
             SELECT s.id FROM skein_jobs s
-            WHERE s.queue = queue_name AND s.state = skein_scheduled()
+            WHERE s.queue = queue_name AND (s.state = skein_scheduled()) IS TRUE
                 AND s.delayed_at > (SELECT now + 1000000 FROM exact)
             ORDER BY s.delayed_at LIMIT skein_sweep_size() FOR NO KEY UPDATE SKIP LOCKED) AS ahead
         UNION ALL
         SELECT untrue.id FROM (
             SELECT s.id FROM skein_jobs s
-            WHERE s.queue = queue_name AND s.state = skein_scheduled() AND s.delayed_at < true_start
+            WHERE s.queue = queue_name AND (s.state = skein_scheduled()) IS TRUE AND s.delayed_at < true_start
                 AND (SELECT now >= true_start FROM exact)
             ORDER BY s.delayed_at LIMIT skein_sweep_size() FOR NO KEY UPDATE SKIP LOCKED) AS untrue));
     GET DIAGNOSTICS restarted_count = ROW_COUNT;
@@ -108,7 +108,7 @@ RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 DECLARE
     promoted_count BIGINT;
 BEGIN
-    IF NOT EXISTS (SELECT FROM skein_jobs j WHERE j.queue = queue_name AND j.state = skein_scheduled()
+    IF NOT EXISTS (SELECT FROM skein_jobs j WHERE j.queue = queue_name AND (j.state = skein_scheduled()) IS TRUE
         AND j.due_at > now - 1000000 AND j.due_at <= now)
     THEN
         RETURN false;
@@ -131,7 +131,7 @@ BEGIN
     FOREACH queue_name IN ARRAY queues LOOP
         next_change := least(next_change, skein_next_change(queue_name, skein_to_seconds(now)) * 1000000,
             (SELECT min(j.due_at) FROM skein_jobs j
-            WHERE j.queue = queue_name AND j.state = skein_scheduled()
+            WHERE j.queue = queue_name AND (j.state = skein_scheduled()) IS TRUE
                 AND j.due_at > now AND j.due_at <= now + skein_poll_interval() * 1000000
                 AND NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name)));
     END LOOP;

@@ -101,7 +101,7 @@ BEGIN
             UNION ALL
             SELECT just_due.id FROM (
                 SELECT s.id FROM skein_jobs s
-                WHERE s.queue = queue_name AND s.state = skein_scheduled()
+                WHERE s.queue = queue_name AND (s.state = skein_scheduled()) IS TRUE
                     AND s.due_at > exact_now - 1000000 AND s.due_at <= exact_now
                 ORDER BY s.due_at LIMIT skein_sweep_size()
                 FOR NO KEY UPDATE SKIP LOCKED) AS just_due

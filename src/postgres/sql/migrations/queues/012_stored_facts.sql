@@ -107,11 +107,12 @@ ALTER TABLE skein_job_keys ADD COLUMN IF NOT EXISTS taken_at BIGINT;
 -- Exact due times; see functions/queues/due_times.sql.
 ALTER TABLE skein_jobs ADD COLUMN IF NOT EXISTS due_at BIGINT, ADD COLUMN IF NOT EXISTS delayed_at BIGINT;
 
+-- Queries test the state in the same form, which keeps a plan from using `skein_jobs_scheduled`.
 CREATE INDEX IF NOT EXISTS skein_jobs_due ON skein_jobs (queue, due_at)
-WHERE state = skein_scheduled() AND due_at IS NOT NULL;
+WHERE (state = skein_scheduled()) IS TRUE AND due_at IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_jobs_delayed ON skein_jobs (queue, delayed_at)
-WHERE state = skein_scheduled() AND delayed_at IS NOT NULL;
+WHERE (state = skein_scheduled()) IS TRUE AND delayed_at IS NOT NULL;
 
 -- When the key's job was first requested, in microseconds, if that request had a longest wait.
 ALTER TABLE skein_job_keys ADD COLUMN IF NOT EXISTS requested_at BIGINT;
