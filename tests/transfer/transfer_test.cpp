@@ -521,8 +521,9 @@ TEST_F(PostgresTransfer, SkipsLeftoversWithLongNames)
               " UNION ALL SELECT hex(zeroblob(500));"
               "INSERT INTO _honker_rate_limits SELECT name, 0, 1 FROM names;"
               "INSERT INTO _skein_rate_limits SELECT name || ' 1/60000000/5', 1 FROM names;"
-              "INSERT INTO _skein_unique_jobs SELECT 'q', name, 10 + rowid, 0, 1 FROM names;"
-              "INSERT INTO _skein_job_limits SELECT name, 'k', 1 FROM names;"
+              "INSERT INTO _skein_unique_jobs (queue, key, id, while_running, ends_at)"
+              " SELECT 'q', name, 10 + rowid, 0, 1 FROM names;"
+              "INSERT INTO _skein_job_limits (queue, key, most) SELECT name, 'k', 1 FROM names;"
               "INSERT INTO _skein_removed_events SELECT name, 1 FROM names;"
               "INSERT INTO _skein_removed_notifications SELECT name, 1 FROM names");
     const transfer_counts moved = sync_wait(with("app.db").to_server());
