@@ -231,7 +231,8 @@ TEST_F(BlockingHandler, IsGivenBackWithAWarningAfterWaitingForAThreadForOneLease
     const std::int64_t id = enqueue("1", {.max_attempts = 1});
     const auto function = [this](job& held) {
         ++calls_;
-        EXPECT_EQ(held.attempt(), 2);
+        EXPECT_EQ(held.attempt(), 1);
+        EXPECT_EQ(held.fence().claim_number(), 2);
     };
     auto run = start(blocking(*pool_, function), {.visibility = 6s});
     db_.pass(5s, 1s);
