@@ -261,9 +261,9 @@ TEST_F(UnusedFeatures, InstallNoTrigger)
 {
     work();
     EXPECT_EQ(value("SELECT name FROM sqlite_schema WHERE type = 'trigger'"
-                    " AND tbl_name = '_honker_live'"),
+                    " AND tbl_name = '_honker_live' AND name <> '_skein_forget_due_time'"),
               "_skein_count_uncounted")
-        << "it runs when a job is given back uncounted";
+        << "it runs when a job is given back uncounted; the other one is installed by a delay";
 }
 
 TEST_F(UnusedFeatures, CostAHeartbeatOnlyTheLookForAStopRequest)
