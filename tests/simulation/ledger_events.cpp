@@ -44,11 +44,17 @@ void ledger::on_job(process& host, const job_event& event)
     item_record& subject = items_[name];
     const std::int64_t expected_attempt = subject.next_attempt();
     const bool is_suspect = subject.is_suspect();
-    on_event(host, name, what);
-    if (what == "enqueued" || what == "scheduled") {
+    // On a server, the claim of a new job may be answered before its enqueue.
+    if (subject.id == 0) {
         on_enqueued(event.id, {.queue = std::string(event.queue)});
+    }
+    if (what == "enqueued" || what == "scheduled") {
+        world_.note(name, what + ", as " + host.name + " is told");
         scheduled_jobs += what == "scheduled" ? 1U : 0U;
-    } else if (what == "redriven") {
+        return;
+    }
+    on_event(host, name, what);
+    if (what == "redriven") {
         on_job_redriven(subject);
     } else if (const auto* const claim = std::get_if<job_event::claimed>(&event.what)) {
         subject.claims.back().attempt = expected_attempt;

@@ -251,9 +251,12 @@ private:
     }
 
     /// After failures of the database, a worker pauses for up to as long again as they have lasted.
+    /// If it was still pausing after earlier ones, the pauses go on growing.
     void expect_backoff(process& host, instant length) const
     {
-        host.backs_off_until = std::max(host.backs_off_until, world_.now() + 2 * length + 1s);
+        constexpr instant longest_pause = 30s;
+        const instant pause = host.backs_off_until >= world_.now() ? longest_pause : length;
+        host.backs_off_until = std::max(host.backs_off_until, world_.now() + length + pause + 1s);
     }
 
     /// A stop does not wait for a lock beyond its hard deadline, so the worker's leases may lapse.
