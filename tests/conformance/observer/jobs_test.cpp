@@ -102,8 +102,8 @@ TEST_F(ObservedJobs, AreToldWhenTheyAreRetried)
 {
     job claimed = claim_new({.max_attempts = 2});
     EXPECT_EQ(db_.run(claimed.retry(2500ms, "no answer")), retry_outcome::waiting);
-    EXPECT_THAT(take_deeds(), ElementsAre("retried q#1 attempt 1 held 0 ms in 3 s: no answer"));
-    db_.advance(4s);
+    EXPECT_THAT(take_deeds(), ElementsAre("retried q#1 attempt 1 held 0 ms in 2.5 s: no answer"));
+    db_.advance(3s);
     job last = claim({.worker = "w"});
     EXPECT_THAT(take_deeds(), ElementsAre("claimed q#1 attempt 2/2 by w after 1 s"));
     EXPECT_EQ(db_.run(last.retry()), retry_outcome::dead);

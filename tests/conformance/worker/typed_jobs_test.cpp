@@ -114,10 +114,10 @@ protected:
         return std::to_string(info.priority) + " " + std::to_string(info.max_attempts);
     }
 
-    /// How many seconds a job still has to wait.
+    /// How many seconds a job still has to wait, rounded up because of the jitter.
     std::int64_t pause_of(std::int64_t id)
     {
-        return support::second_of(info_of(id).run_at) - support::second_of(db_.now());
+        return std::chrono::ceil<std::chrono::seconds>(info_of(id).run_at - db_.now()).count();
     }
 
     template <class Value>
