@@ -149,7 +149,7 @@ TEST_F(ExplainJob, FollowsAJobToItsEnd)
     db_.run(claim().retry(10s, "no route"));
     EXPECT_THAT(reasons(id).at(0).what, HasSubstr("attempt 1 of 3 has failed: \"no route\""));
     db_.advance(10s);
-    for (const char* const expected : {"lease_lapsed no_worker queued", "expired"}) {
+    for (const char* const expected : {"lease_lapsed crash_suspect no_worker queued", "expired"}) {
         static_cast<void>(claim({.visibility = 1s}).detach());
         db_.advance(2s);
         EXPECT_EQ(kinds(id), expected);

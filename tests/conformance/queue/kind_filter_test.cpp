@@ -48,7 +48,8 @@ protected:
         const transport messages = db_.database().transport();
         db_.run(messages.publish("g", payload));
         message claimed = db_.run(messages.claim());
-        EXPECT_TRUE(db_.run(claimed.fail("no", to_dead_letters{"q"})));
+        EXPECT_TRUE(
+            db_.run(claimed.fail("no", to_dead_letters{.queue = "q", .redrives_as_job = true})));
     }
 
     /// Reads all pages, each of at most two jobs.
