@@ -153,6 +153,16 @@ TEST_F(QueueLimit, ThatIsReachedOnlyLetsLapsedJobsBeTakenOver)
     EXPECT_EQ(take(), "p2");
 }
 
+TEST_F(QueueLimit, ThatIsLoweredAppliesToJobsWhoseLeasesHaveLapsed)
+{
+    add_plain(3);
+    EXPECT_EQ(take(), "p1 p2 p3");
+    configure({.concurrency = 1});
+    db_.advance(31s);
+    EXPECT_EQ(take(), "p1");
+    EXPECT_EQ(take(), "");
+}
+
 TEST_F(QueueLimit, WakesAWaitingClaimWhenAnotherProcessFreesAPlaceOrRaisesIt)
 {
     configure({.concurrency = 1});
@@ -233,6 +243,16 @@ TEST_F(KeyLimit, ThatIsRaisedWakesAWaitingClaimUnlessTheQueueIsPaused)
     EXPECT_FALSE(second.is_done());
     db_.run(queue_.resume());
     EXPECT_TRUE(second.is_done());
+}
+
+TEST_F(KeyLimit, ThatIsLoweredAppliesToJobsWhoseLeasesHaveLapsed)
+{
+    add("a", 3, 3);
+    EXPECT_EQ(take(), "a1 a2 a3");
+    configure("a", {.concurrency = 1});
+    db_.advance(31s);
+    EXPECT_EQ(take(), "a1");
+    EXPECT_EQ(take(), "");
 }
 
 TEST_F(KeyLimit, CanBeRaisedByMoreThanASlice)
@@ -352,6 +372,19 @@ TEST_F(KeyRate, WakesAWaitingClaimWithTheNextPermit)
     EXPECT_FALSE(waiting.is_done());
     db_.advance(20ms);
     EXPECT_TRUE(waiting.is_done());
+}
+
+TEST_F(KeyRate, GoesOnAfterTheClockIsSetBack)
+{
+    const clock::wall_time true_time = db_.now();
+    db_.clock().set_wall(true_time + std::chrono::years{1});
+    configure("a", {.rate = paced(1, 10s)});
+    add("a", 3);
+    EXPECT_EQ(served(), "a1");
+    db_.clock().set_wall(true_time);
+    EXPECT_EQ(served(), "");
+    db_.advance(10s);
+    EXPECT_EQ(served(), "a2");
 }
 
 TEST_F(KeyRate, BooksNoPermitsForABacklogThatIsCancelled)

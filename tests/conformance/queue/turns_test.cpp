@@ -138,6 +138,15 @@ TEST_F(KeysTakeTurns, WhenAReleasedJobIsCancelledOrChanged)
     EXPECT_EQ(served(), "b2 p1 a3");
 }
 
+TEST_F(KeysTakeTurns, AndAClaimTakesTheJobThatItsOwnSweepHasReleased)
+{
+    add("a", 1, 1, {.expires_in = 1s});
+    add("a", 1);
+    add_plain(1, {.expires_in = 1s});
+    db_.advance(2s);
+    EXPECT_EQ(take(), "a2");
+}
+
 TEST_F(KeysTakeTurns, WhenAJobIsRedriven)
 {
     add("a", 2);

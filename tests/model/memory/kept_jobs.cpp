@@ -245,7 +245,8 @@ bool kept_jobs::keep_house(std::string_view queue, std::int64_t now)
     return buried != 0;
 }
 
-/// A lapsed job keeps its place in its key until a blocked job comes before it.
+/// A lapsed job keeps its place in its key until a blocked job comes before it, or the key has more
+/// running jobs than slots.
 void kept_jobs::free_overtaken(std::string_view queue, std::int64_t now)
 {
     std::vector<kept_job*> overtaken;
@@ -255,8 +256,15 @@ void kept_jobs::free_overtaken(std::string_view queue, std::int64_t now)
             return other.queue == queue && other.limit && other.limit->key == lapsed.limit->key &&
                    other.precedes(lapsed) && is_blocked(other);
         };
+        const auto runs_with_key = [&, &lapsed = job](const auto& entry) {
+            const kept_job& other = entry.second;
+            return other.queue == queue && other.limit && other.limit->key == lapsed.limit->key &&
+                   other.state == job_state::processing;
+        };
         if (job.queue == queue && job.limit && job.state == job_state::processing &&
-            !job.is_leased(now) && std::ranges::any_of(live_, overtakes)) {
+            !job.is_leased(now) &&
+            (std::ranges::any_of(live_, overtakes) ||
+             std::ranges::count_if(live_, runs_with_key) > slots_of(job))) {
             overtaken.push_back(&job);
         }
     }

@@ -62,6 +62,11 @@ RETURNING id;
 
 -- row: key_row(key: text, concurrency: int?, permits: int?, per: int?, burst: int?, arrival: int?)
 
+-- fragment: keys_with_settings
+_skein_job_limits AS limits
+LEFT JOIN _skein_key_settings AS own ON own.queue = limits.queue AND own.key = limits.key
+LEFT JOIN _skein_queue_settings AS common ON common.queue = limits.queue
+
 -- name: find_for_key(queue: text, key: text) -> one key_row
 SELECT key, concurrency, permits, per, burst, arrival
 FROM _skein_key_settings WHERE queue = :queue AND key = :key;
@@ -86,24 +91,26 @@ DELETE FROM _skein_key_settings WHERE queue = :queue AND key = :key;
 -- name: set_key_arrival(queue: text, key: text, arrival: int)
 UPDATE _skein_key_settings SET arrival = :arrival WHERE queue = :queue AND key = :key;
 
--- name: end_lapsed_leases_with_rate(queue: text, now: int) -> many int
--- Such a job needs a new permit. As a pending job, it is held until its key has one.
+-- name: end_lapsed_leases_of_keys(queue: text, now: int) -> many int
+-- A lapsed job cannot simply be taken over if it needs a new permit, or if the limit of its key has
+-- been lowered. As a pending job, it competes for a slot again.
+WITH lapsed AS MATERIALIZED (
+    SELECT jobs.id, jobs.key FROM _honker_live AS live INDEXED BY _honker_live_processing_deadline
+    CROSS JOIN _skein_limited_jobs AS jobs ON jobs.id = live.id
+    WHERE live.state = 'processing' AND live.queue = :queue AND live.claim_expires_at < :now
+        AND live.attempts < live.max_attempts)
 UPDATE _honker_live
 SET state = 'pending', worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL
 WHERE id IN (
-    SELECT live.id FROM _honker_live AS live INDEXED BY _honker_live_processing_deadline
-    CROSS JOIN _skein_limited_jobs AS jobs ON jobs.id = live.id
-    CROSS JOIN _skein_key_settings AS own ON own.queue = jobs.queue AND own.key = jobs.key
-    WHERE live.state = 'processing' AND live.queue = :queue AND live.claim_expires_at < :now
-        AND live.attempts < live.max_attempts AND own.permits IS NOT NULL)
+    SELECT id FROM lapsed WHERE key IN (
+        SELECT limits.key FROM {{keys_with_settings}}
+        WHERE limits.queue = :queue AND limits.key IN (SELECT key FROM lapsed)
+            AND (own.permits IS NOT NULL OR limits.most < (
+                SELECT count(*) FROM _skein_limited_jobs
+                WHERE queue = :queue AND key = limits.key AND place = :SLOT_GRANTED))))
 RETURNING id;
 
 -- ---- Reviews: the slots of a key follow its settings -------------------------------------------
-
--- fragment: keys_with_settings
-_skein_job_limits AS limits
-LEFT JOIN _skein_key_settings AS own ON own.queue = limits.queue AND own.key = limits.key
-LEFT JOIN _skein_queue_settings AS common ON common.queue = limits.queue
 
 -- name: find_key_state(queue: text, key: text)
 --     -> one (slots: int, asked: int?, review_at: int?, concurrency: int?, permits: int?,
@@ -126,8 +133,9 @@ WHERE jobs.queue = :queue AND jobs.key = :key AND jobs.place = :SLOT_GRANTED
 -- Separate from record_review, because writing this column makes a trigger count the key's jobs.
 UPDATE _skein_job_limits SET most = :slots WHERE queue = :queue AND key = :key;
 
--- name: record_review(queue: text, key: text, asked: int?, review_at: int?)
-UPDATE _skein_job_limits SET asked = :asked, review_at = :review_at
+-- name: record_review(queue: text, key: text, asked: int?, review_at: int?, time: int)
+UPDATE _skein_job_limits
+SET asked = :asked, review_at = :review_at, reviewed_at = iif(:review_at IS NULL, NULL, :time)
 WHERE queue = :queue AND key = :key;
 
 -- name: select_keys_of_jobs(ids: int[]) -> many text
@@ -142,10 +150,19 @@ WHERE EXISTS (
 -- name: select_keys_from(queue: text, key: text, limit: int) -> many text
 SELECT key FROM _skein_job_limits WHERE queue = :queue AND key >= :key ORDER BY key LIMIT :limit;
 
+-- The clock has been set back since these keys got the times of their reviews.
+-- fragment: misdated_keys
+_skein_job_limits INDEXED BY _skein_job_limits_reviewed
+WHERE queue = :queue AND reviewed_at > :time + 1000000
+
 -- name: select_due_keys(queue: text, time: int, limit: int) -> many text
 SELECT key FROM _skein_job_limits INDEXED BY _skein_job_limits_to_review
-WHERE queue = :queue AND review_at <= :time ORDER BY review_at LIMIT :limit;
+WHERE queue = :queue AND review_at <= :time
+UNION ALL
+SELECT key FROM {{misdated_keys}}
+LIMIT :limit;
 
--- name: first_review(queue: text) -> one int
-SELECT review_at FROM _skein_job_limits INDEXED BY _skein_job_limits_to_review
+-- name: first_review(queue: text, time: int) -> one int
+SELECT iif(EXISTS (SELECT 1 FROM {{misdated_keys}}), :time, review_at)
+FROM _skein_job_limits INDEXED BY _skein_job_limits_to_review
 WHERE queue = :queue AND review_at IS NOT NULL ORDER BY review_at LIMIT 1;

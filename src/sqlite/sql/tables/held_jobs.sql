@@ -68,18 +68,23 @@ CREATE TABLE IF NOT EXISTS _skein_queue_features (
 
 -- most is the number of slots of a concurrency key. While stored settings determine that number,
 -- asked keeps the limit that the producer gave, and review_at (epoch microseconds) is when a claim
--- must compute the number again. Otherwise both are NULL.
+-- must compute the number again. Otherwise both are NULL. reviewed_at is when a review set that
+-- time, and so shows whether the clock has been set back.
 CREATE TABLE IF NOT EXISTS _skein_job_limits (
     queue TEXT NOT NULL,
     key TEXT NOT NULL,
     most INTEGER NOT NULL,
     asked INTEGER,
     review_at INTEGER,
+    reviewed_at INTEGER,
     PRIMARY KEY (queue, key)
 ) WITHOUT ROWID;
 
 CREATE INDEX IF NOT EXISTS _skein_job_limits_to_review
 ON _skein_job_limits (queue, review_at) WHERE review_at IS NOT NULL;
+
+CREATE INDEX IF NOT EXISTS _skein_job_limits_reviewed
+ON _skein_job_limits (queue, reviewed_at) WHERE reviewed_at IS NOT NULL;
 
 -- The live jobs that have a concurrency key. priority and run_at give their order in the key.
 --

@@ -93,9 +93,12 @@ std::int64_t review_key(session& db, std::string_view queue, std::string_view ke
     if (bucket && !bucket->has_permit()) {
         review_at = bucket->free_at();
     }
-    if (asked != state->asked || review_at != state->review_at) {
-        settings_sql::record_review(
-            db, {.queue = queue, .key = key, .asked = asked, .review_at = review_at});
+    if (asked != state->asked || review_at || state->review_at) {
+        settings_sql::record_review(db, {.queue = queue,
+                                         .key = key,
+                                         .asked = asked,
+                                         .review_at = review_at,
+                                         .time = now.microseconds()});
     }
     if (slots != state->slots) {
         settings_sql::set_slots(db, {.queue = queue, .key = key, .slots = slots});
@@ -202,7 +205,8 @@ bool set_key_settings(session& db, std::string_view queue, std::string_view key,
 claim_allowance find_allowance(session& db, std::string_view queue, core::exact_time now)
 {
     claim_allowance allowance;
-    if (const auto review_at = settings_sql::first_review(db, {.queue = queue})) {
+    if (const auto review_at =
+            settings_sql::first_review(db, {.queue = queue, .time = now.microseconds()})) {
         allowance.next_review = core::exact_time::from_microseconds(*review_at);
     }
     if (const auto release_at = next_list_release(db, queue, now)) {

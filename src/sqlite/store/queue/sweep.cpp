@@ -2,6 +2,7 @@
 
 #include "core/true_time.hpp"
 #include "sqlite/sql/queue/claim.hpp"
+#include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/queue/attempts.hpp"
@@ -126,10 +127,14 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
     if (result.had_lapsed_leases) {
         sweep_slice(claim_sql::select_lapsed_dead);
         if (claim_sql::has_limited_jobs(db)) {
-            count_job_lapses(db, claim_sql::release_overtaken(db, {.queue = queue, .now = now}));
-            count_job_lapses(db, sql::queue::settings::end_lapsed_leases_with_rate(
+            count_job_lapses(db, sql::queue::settings::end_lapsed_leases_of_keys(
                                      db, {.queue = queue, .now = now}));
+            count_job_lapses(db, claim_sql::release_overtaken(db, {.queue = queue, .now = now}));
         }
+    }
+    if (!work.has_features && (work.has_due || work.has_expired || work.has_lapsed)) {
+        // The sweep may have released the first job of the queue that awaits its turn.
+        result.has_features = sql::queue::held_jobs::has_features(db, {.queue = queue});
     }
     return result;
 }
