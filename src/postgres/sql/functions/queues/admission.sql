@@ -47,36 +47,44 @@ BEGIN
     END;
 END $$;
 
--- What the settings of the queue itself allow: how many more jobs may run, and how many may be claimed.
--- NULL is no limit. `retry_at` is the microsecond at which there may be more `permits`.
+-- What the settings of the queue itself allow: how many more jobs may be processing, and how many may be
+-- claimed. NULL is no limit. `retry_at` is the microsecond at which there may be more `permits`.
+--
+-- It looks first without the lock, and takes that only if the claim may get a job. Otherwise a claim that
+-- goes on to its next queue would keep the lock, and could wait for one that has the opposite order.
 CREATE OR REPLACE FUNCTION skein_queue_allowance(queue_name TEXT, clock DOUBLE PRECISION,
     checks_keys BOOLEAN, OUT places BIGINT, OUT permits BIGINT, OUT retry_at BIGINT)
 LANGUAGE plpgsql AS $$
 DECLARE
     settings skein_queue_settings;
     now BIGINT;
+    has_clock_gone_back BOOLEAN;
+    is_locked BOOLEAN := false;
 BEGIN
-    SELECT * INTO settings FROM skein_queue_settings s WHERE s.queue = queue_name;
-    IF settings.concurrency IS NULL AND settings.permits IS NULL AND NOT checks_keys THEN
-        RETURN;
-    ELSIF NOT skein_lock_claims(queue_name) THEN
-        permits := 0;
-        retry_at := skein_exact_now(clock) + skein_locked_pause();
-        RETURN;
-    END IF;
+    LOOP
+        SELECT * INTO settings FROM skein_queue_settings s WHERE s.queue = queue_name;
+        now := skein_exact_now(clock);
+        has_clock_gone_back := (settings.arrival - settings.spacing * settings.burst > now) IS TRUE;
+        SELECT * INTO permits, retry_at
+        FROM skein_bucket(settings.arrival, settings.spacing, settings.burst, now);
+        places := CASE WHEN settings.concurrency IS NOT NULL THEN settings.concurrency - (
+            SELECT count(*) FROM skein_jobs j WHERE j.queue = queue_name AND j.state = skein_processing()) END;
+        EXIT WHEN is_locked;
 
-    SELECT * INTO settings FROM skein_queue_settings s WHERE s.queue = queue_name;
-    now := skein_exact_now(clock);
-    SELECT * INTO permits, retry_at
-    FROM skein_bucket(settings.arrival, settings.spacing, settings.burst, now);
-    IF settings.arrival - settings.spacing * settings.burst > now THEN -- the clock has gone back
+        IF settings.concurrency IS NULL AND settings.permits IS NULL AND NOT checks_keys
+            OR least(places, permits) <= 0 AND NOT has_clock_gone_back
+        THEN
+            RETURN;
+        END IF;
+        is_locked := skein_lock_claims(queue_name);
+        IF NOT is_locked THEN
+            SELECT NULL, 0, skein_exact_now(clock) + skein_locked_pause() INTO places, permits, retry_at;
+            RETURN;
+        END IF;
+    END LOOP;
+    IF has_clock_gone_back THEN
         UPDATE skein_queue_settings s SET arrival = skein_arrival_after(0, s.arrival, s.spacing, s.burst, now)
         WHERE s.queue = queue_name;
-    END IF;
-    IF settings.concurrency IS NOT NULL THEN
-        places := settings.concurrency
-            - (SELECT count(*) FROM skein_jobs j WHERE j.queue = queue_name AND j.state = skein_processing())
-            - (SELECT count(*) FROM skein_lapsed_jobs(queue_name));
     END IF;
 END $$;
 
@@ -102,16 +110,24 @@ BEGIN
     END IF;
 END $$;
 
+-- How many more jobs of a key its limit allows to be processing, or NULL if the key has no row.
+CREATE OR REPLACE FUNCTION skein_key_places(queue_name TEXT, key_name TEXT)
+RETURNS BIGINT LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN (SELECT coalesce(
+            (SELECT s.concurrency FROM skein_key_settings s WHERE s.queue = queue_name AND s.key = key_name),
+            (SELECT s.key_concurrency FROM skein_queue_settings s WHERE s.queue = queue_name), l.most)
+        - (SELECT count(*) FROM skein_jobs_of_key(l.queue, l.key, l.first, skein_processing(), NULL))
+        FROM skein_job_limits l WHERE l.queue = queue_name AND l.key = key_name);
+END $$;
+
 -- Whether the limit of a key allows one more job to run, besides `taken` that this claim is taking.
 CREATE OR REPLACE FUNCTION skein_key_has_room(queue_name TEXT, key_name TEXT, taken BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
 BEGIN
-    RETURN NOT EXISTS (SELECT FROM skein_job_limits l WHERE l.queue = queue_name AND l.key = key_name
-        AND coalesce(
-            (SELECT s.concurrency FROM skein_key_settings s WHERE s.queue = queue_name AND s.key = key_name),
-            (SELECT s.key_concurrency FROM skein_queue_settings s WHERE s.queue = queue_name), l.most)
-        <= taken + (SELECT count(*) FROM skein_jobs_of_key(l.queue, l.key, l.first, skein_processing(), NULL))
-            + (SELECT count(*) FROM skein_lapsed_jobs(queue_name) AS j WHERE (j.limit_key = key_name) IS TRUE));
+    RETURN (skein_key_places(queue_name, key_name) <= taken
+        + (SELECT count(*) FROM skein_lapsed_jobs(queue_name) AS j WHERE (j.limit_key = key_name) IS TRUE))
+        IS NOT TRUE;
 END $$;
 
 -- Locks a pending job that a claim wants. Returns false if it has changed, or if another transaction
@@ -144,6 +160,7 @@ LANGUAGE plpgsql AS $$
 DECLARE
     now CONSTANT BIGINT := skein_to_seconds(began_at);
     allowance RECORD;
+    unreserved_places BIGINT; -- those that no job with a lapsed lease keeps
     candidates REFCURSOR;
     is_full BOOLEAN := false;
     job RECORD;
@@ -156,10 +173,13 @@ BEGIN
         RETURN; -- without the lock, which others would have to wait for
     END IF;
     allowance := skein_queue_allowance(queue_name, clock, checks_keys);
+    IF allowance.places IS NOT NULL THEN
+        unreserved_places := allowance.places - (SELECT count(*) FROM skein_lapsed_jobs(queue_name));
+    END IF;
     OPEN candidates FOR SELECT * FROM skein_first_jobs(queue_name, scanned,
         CASE WHEN has_more_dead OR checks_keys THEN max_jobs + skein_sweep_size() END);
-    WHILE cardinality(ids) < max_jobs LOOP
-        IF NOT is_full AND cardinality(started_keys) >= allowance.places THEN
+    WHILE cardinality(ids) < least(max_jobs, allowance.places) LOOP
+        IF NOT is_full AND cardinality(started_keys) >= unreserved_places THEN
             is_full := true; -- only a job that occupies a place can still be taken
             CLOSE candidates;
             OPEN candidates FOR SELECT * FROM skein_lapsed_jobs(queue_name) AS j ORDER BY j.job_position;

@@ -73,6 +73,7 @@ END $$;
 
 -- Holds the pending jobs of a key that are not among its first in claim order, and returns how many.
 -- Jobs that have a worker keep their slots. So do locked ones, which may be in the middle of a claim.
+-- The lock of a skipped duplicate does not count: it stays on the held job.
 CREATE OR REPLACE FUNCTION skein_hold_displaced(stored skein_job_limits) RETURNS BIGINT
 LANGUAGE plpgsql AS $$
 DECLARE
@@ -87,7 +88,7 @@ BEGIN
     UPDATE skein_jobs SET state = skein_held() WHERE id = ANY (ARRAY(
         SELECT j.id FROM skein_jobs j
         WHERE j.id = ANY (displaced_ids) AND (j.state = skein_pending() AND j.worker IS NULL) IS TRUE
-        FOR UPDATE SKIP LOCKED));
+        FOR NO KEY UPDATE SKIP LOCKED));
     GET DIAGNOSTICS held_count = ROW_COUNT;
     RETURN held_count;
 END $$;
@@ -323,10 +324,16 @@ BEGIN
 END $$;
 
 -- A job whose lease has lapsed keeps its slot and its worker until a held job comes before it in
--- claim order. This takes both from such jobs, and holds them.
+-- claim order, or until its key has more jobs with workers than a lowered limit allows. This takes both
+-- from such jobs, so that they compete for slots again.
 CREATE OR REPLACE FUNCTION skein_hold_overtaken(queue_name TEXT, clock DOUBLE PRECISION = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
+    ids_over_limit CONSTANT BIGINT[] := ARRAY(
+        SELECT unnest(lapsed.ids) FROM (
+            SELECT array_agg(j.id) AS ids FROM skein_lapsed_jobs(queue_name) AS j
+            WHERE num_nonnulls(j.limit_key) = 1 GROUP BY j.limit_key || '' -- rules out the index of keys
+            HAVING count(*) > skein_key_places(queue_name, j.limit_key || '')) AS lapsed);
     ids BIGINT[];
     keys TEXT[];
 BEGIN
@@ -338,11 +345,11 @@ BEGIN
             SELECT lapsed.id FROM skein_jobs lapsed
             WHERE lapsed.queue = queue_name AND num_nonnulls(lapsed.limit_key) = 1
                 AND (lapsed.state = skein_pending() AND lapsed.worker IS NOT NULL) IS TRUE
-                AND (-lapsed.priority::numeric, lapsed.run_at, lapsed.id) > (
+                AND (lapsed.id = ANY (ids_over_limit) OR (-lapsed.priority::numeric, lapsed.run_at, lapsed.id) > (
                     SELECT -held.priority::numeric, held.run_at, held.id FROM skein_jobs held
                     WHERE held.queue = queue_name AND held.limit_key = lapsed.limit_key
                         AND held.state = skein_held()
-                    ORDER BY held.priority DESC, held.run_at, held.id LIMIT 1)
+                    ORDER BY held.priority DESC, held.run_at, held.id LIMIT 1))
             FOR UPDATE SKIP LOCKED))
         RETURNING j.id, j.limit_key
     )
