@@ -42,13 +42,14 @@ WHERE locked_by IS NOT NULL AND seq = (
     WHERE group_id = (SELECT group_id FROM harel_transport_groups WHERE rowid = :group_rowid));
 
 -- ---- The clock has been set for the first time -------------------------------------------------
--- The age of a row from before that is unknown, so it counts from now.
+-- The age of a row from before that is unknown, so it counts from now. A sum that overflows
+-- becomes a REAL, which CAST turns into the largest integer.
 
 -- fragment: first_true_time
 iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 
 -- name: restart_lifetime(id: int, now: int)
-UPDATE _honker_live SET expires_at = :now + (expires_at - created_at)
+UPDATE _honker_live SET expires_at = CAST(:now + (expires_at - created_at) AS INTEGER)
 WHERE id = :id AND created_at < expires_at AND created_at < {{first_true_time}}
     AND expires_at < :EARLIEST_TRUE_TIME;
 
@@ -60,12 +61,14 @@ WHERE id IN (
 -- name: redate_results(now: int, limit: int)
 UPDATE _honker_results
 SET created_at = :now,
-    expires_at = iif(expires_at < :EARLIEST_TRUE_TIME, :now + (expires_at - created_at), expires_at)
+    expires_at = iif(expires_at < :EARLIEST_TRUE_TIME,
+        CAST(:now + (expires_at - created_at) AS INTEGER), expires_at)
 WHERE job_id IN (
     SELECT job_id FROM _honker_results WHERE created_at < {{first_true_time}} LIMIT :limit);
 
 -- name: redate_finished_jobs(now: int, limit: int)
-UPDATE _skein_finished_jobs SET finished_at = :now, kept_until = :now + (kept_until - finished_at)
+UPDATE _skein_finished_jobs
+SET finished_at = :now, kept_until = CAST(:now + (kept_until - finished_at) AS INTEGER)
 WHERE id IN (SELECT id FROM _skein_finished_jobs WHERE kept_until < {{first_true_time}} LIMIT :limit);
 
 -- name: redate_notifications(now: int, limit: int)
