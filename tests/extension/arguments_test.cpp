@@ -83,7 +83,7 @@ const std::vector<signature>& signatures()
         {"skein_scheduler_change", "tTTt"},
         {"skein_scheduler_find", "t"},
         {"skein_scheduler_run_now", "t"},
-        {"skein_snooze", "itii"},
+        {"skein_snooze", "itni"},
         {"skein_stream_consumers", "t"},
         {"skein_stream_forget_consumer", "tt"},
         {"skein_stream_trim", "tII"},

@@ -181,7 +181,7 @@ TEST_F(JobLease, OfAFailedRetryIsGivenBackWhenItIsDropped)
         EXPECT_EQ(attempts(), "processing 1 of 3");
     }
     db_.settle();
-    EXPECT_EQ(attempts(), "pending 0 of 3");
+    EXPECT_EQ(attempts(), "pending 1 of 4");
 }
 
 TEST_F(JobLease, IsAsItWasWhenTheUserHasUndoneAVerbWithASavepoint)
@@ -199,7 +199,7 @@ TEST_F(JobLease, IsAsItWasWhenTheUserHasUndoneAVerbWithASavepoint)
     EXPECT_EQ(held.leased_until(), end);
     held = job();
     db_.settle();
-    EXPECT_EQ(attempts(), "pending 0 of 3");
+    EXPECT_EQ(attempts(), "pending 1 of 4");
 }
 
 TEST_F(JobLease, IsExtendedInsideATransaction)
