@@ -123,8 +123,9 @@ TEST_F(CommandInspection, PrunesOnlyWhatItMay)
     const std::string counts = "{\"dead_letters\":0,\"results\":0,\"finished_jobs\":0,"
                                "\"unique_keys\":0,\"notifications\":0,\"events\":1,"
                                "\"rate_limits\":0}\n";
-    EXPECT_EQ(output_of("sqlite3 app.db 'UPDATE _honker_stream SET created_at = 1'; skein prune "
-                        "--events 1h --dry-run --json; skein prune --events 1h --dry-run"),
+    EXPECT_EQ(output_of("sqlite3 app.db 'UPDATE _honker_stream SET created_at = created_at - 7200';"
+                        " skein prune --events 1h --dry-run --json;"
+                        " skein prune --events 1h --dry-run"),
               counts + "TO REMOVE   \nevents     1\n");
     EXPECT_EQ(output_of("skein prune --events 1h --yes --json"), counts);
 }
