@@ -43,7 +43,7 @@ void kept_jobs::apply_clock(kept_job& scheduled) const
     if (scheduled.delayed_at && core::is_misdated(*scheduled.delayed_at, now)) {
         scheduled.set_due(
             core::due_after_delay(core::length_between(*scheduled.delayed_at, due), now));
-    } else if (due <= now && !is_paused(scheduled.queue)) {
+    } else if (due <= now) {
         scheduled.set_due({.run_at = due.second});
     }
 }

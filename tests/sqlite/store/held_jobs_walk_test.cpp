@@ -30,8 +30,9 @@ CREATE TEMP VIEW real_jobs AS
 SELECT live.id, live.queue, live.priority, limited.key, place IS 2 AS is_blocked,
     paused.id IS NOT NULL AS is_paused,
     live.state = 'scheduled' AND live.run_at = 253402300797 AS is_held,
-    coalesce(paused.state, iif(place = 2, 'pending', live.state)) AS state,
-    coalesce(paused.run_at, iif(place = 2, limited.run_at, live.run_at)) AS run_at
+    iif(place = 2 OR turn IS NOT NULL, 'pending', coalesce(paused.state, live.state)) AS state,
+    iif(place = 2 OR turn IS NOT NULL, limited.run_at, coalesce(paused.run_at, live.run_at)) AS run_at,
+    turn IS NOT NULL AS has_turn, coalesce(paused.run_at, live.run_at) = -62135596801 AS awaits_turn
 FROM _honker_live AS live
 LEFT JOIN _skein_paused_jobs AS paused ON paused.id = live.id
 LEFT JOIN _skein_limited_jobs AS limited ON limited.id = live.id)sql";
@@ -42,7 +43,9 @@ SELECT 'is held without exactly one reason: ' || id FROM real_jobs
 WHERE is_held <> is_paused + is_blocked
 UNION ALL SELECT 'has lost its due time: ' || id FROM (
     SELECT id, run_at FROM real_jobs UNION ALL SELECT id, run_at FROM _honker_dead)
-WHERE run_at = 253402300797
+WHERE run_at IN (253402300797, -62135596801)
+UNION ALL SELECT 'has a turn that it does not await, or the reverse: ' || id FROM real_jobs
+WHERE has_turn <> awaits_turn
 UNION ALL SELECT 'is blocked out of turn, or not in its turn: ' || id FROM (
     SELECT id, state, is_blocked, most, row_number() OVER (PARTITION BY queue, key
         ORDER BY state = 'pending', priority DESC, run_at, id) AS turn

@@ -147,8 +147,8 @@ bool has_claim_work(session& db, std::string_view queue, core::exact_time now)
 
 optional_time next_job_claim_at(session& db, std::string_view queue, core::exact_time now)
 {
-    const claim_allowance allowance = allowance_of(db, queue, now);
     optional_time next = next_ready_job_at(db, queue, now);
+    const claim_allowance allowance = allowance_of(db, queue, now);
     if (allowance.next_review && next_due_sql::has_held_job(db, {.queue = queue})) {
         next = earlier(next, allowance.next_review);
     }
