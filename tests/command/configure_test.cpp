@@ -10,9 +10,10 @@ class CommandConfigure : public skein::support::shell {};
 
 TEST_F(CommandConfigure, ChangesOnlyTheSettingsThatAreGiven)
 {
-    output_of("skein init; skein configure q --concurrency 8 --rate 100/s --burst 10;"
-              "skein configure q --key-concurrency 2 --rate 5/2min;"
-              "skein configure q --key a --rate 1/250ms; skein configure q --key b --concurrency 3");
+    output_of(
+        "skein init; skein configure q --concurrency 8 --rate 100/s --burst 10;"
+        "skein configure q --key-concurrency 2 --rate 5/2min;"
+        "skein configure q --key a --rate 1/250ms; skein configure q --key b --concurrency 3");
     EXPECT_EQ(
         output_of("skein configure q --json"),
         R"({"queue":"q","concurrency":8,"key_concurrency":2,"rate":{"permits":5,"per_s":120.0,"burst":10}}

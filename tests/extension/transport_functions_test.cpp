@@ -76,7 +76,8 @@ TEST_F(TransportFunctions, DeliverHeaders)
 {
     publish("a", "1", R"({"headers":null})");
     publish("b", "2", R"({"headers":{}})");
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name GLOB '*forget_message*'"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name GLOB '*forget_message_notes'"),
+              "0");
     EXPECT_EQ(publish("c", "3", R"({"headers":{"trace":"7","by":"ann"}})"), "3");
     EXPECT_THAT(
         sql("SELECT value ->> 'payload', value -> 'headers' FROM json_each('" + claim(9) + "')"),

@@ -147,7 +147,8 @@ asio::awaitable<void> server_engine::complete_reads_without_tables(shared_batch 
         if (group->only_reads()) {
             const std::shared_ptr<command> reader = group->commands.front();
             has_tables = co_await migrator_.can_read(current->link, reader->required_schema());
-            if (std::ranges::count(migrator_.unchecked(reader->required_schema()), reader->required_schema()) != 0) {
+            if (std::ranges::count(migrator_.unchecked(reader->required_schema()),
+                                   reader->required_schema()) != 0) {
                 reader->note_older_schema();
             }
         }

@@ -33,7 +33,8 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
     {
-        return sql::queue::control::cancel_in_any_queue({.id = id_, .clock = clock_, .is_observed = is_observed_});
+        return sql::queue::control::cancel_in_any_queue(
+            {.id = id_, .clock = clock_, .is_observed = is_observed_});
     }
 
     void decode(rows answer) override
@@ -157,8 +158,10 @@ runtime::request<bool> server_queue::cancel(std::int64_t id) const
     };
     const auto cancellation =
         make_query(queue_schema(),
-                   sql::queue::control::cancel(
-                       {.queue = name_, .id = id, .clock = clock_argument(), .is_observed = engine()->has_observer()}),
+                   sql::queue::control::cancel({.queue = name_,
+                                                .id = id,
+                                                .clock = clock_argument(),
+                                                .is_observed = engine()->has_observer()}),
                    to_job);
     cancellation->on_report = [queue = self(), id](runtime::event_sink& sink,
                                                    const cancelled_job& job) {
@@ -171,7 +174,8 @@ runtime::request<bool> server_queue::cancel(std::int64_t id) const
 
 runtime::request<bool> cancel_job(runtime::engine& engine, std::int64_t id)
 {
-    return std::make_shared<job_cancel>(id, static_cast<const server_engine&>(engine).clock_argument(), engine.has_observer());
+    return std::make_shared<job_cancel>(
+        id, static_cast<const server_engine&>(engine).clock_argument(), engine.has_observer());
 }
 
 backend::bulk_operation server_queue::cancel_many(core::job_filter filter) const
