@@ -42,6 +42,9 @@ public:
     {
         period_ = period;
         schedule_ = options;
+        if (auto* const unique = std::get_if<unique_options>(&schedule_.overlap)) {
+            unique->max_wait.reset(); // schedules ignore it
+        }
         runs_left_ = options.runs.value_or(std::numeric_limits<std::int64_t>::max());
         next_ = moment_after_now();
     }
