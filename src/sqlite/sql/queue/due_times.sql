@@ -43,9 +43,14 @@ LIMIT :limit;
 UPDATE _honker_live SET run_at = :run_at
 WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at;
 
--- name: move_paused(id: int, old_run_at: int, run_at: int, state: text)
--- No claim promotes a paused job, so one that has fallen due becomes pending here. The triggers of
--- held jobs then give it a place in its key, and hold it again.
-UPDATE _honker_live SET run_at = :run_at, state = :state
+-- name: move_paused like move_scheduled
+UPDATE _skein_paused_jobs SET run_at = :run_at
+WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at;
+
+-- name: promote_paused(id: int, run_at: int)
+-- No claim promotes a job of a paused queue, so one that has fallen due becomes pending here. The
+-- triggers of held jobs then give it a place in its key, and hold it again.
+UPDATE _honker_live SET run_at = :run_at, state = 'pending'
 WHERE id = :id AND EXISTS (
-    SELECT 1 FROM _skein_paused_jobs WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at);
+    SELECT 1 FROM _skein_paused_jobs CROSS JOIN _skein_paused_queues USING (queue)
+    WHERE id = :id AND state = 'scheduled' AND run_at = :run_at);

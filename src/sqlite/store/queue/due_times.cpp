@@ -32,12 +32,13 @@ core::exact_time exact_form_of(std::int64_t run_at, std::optional<std::int64_t> 
 void move_scheduled_job(session& db, std::int64_t id, std::int64_t old_run_at,
                         const core::job_due& due)
 {
-    const std::int64_t run_at = avoid_held_marker(due.run_at);
-    if (run_at == old_run_at ||
-        due_times_sql::move_scheduled(db, {.id = id, .old_run_at = old_run_at, .run_at = run_at}) ==
-            0) {
-        due_times_sql::move_paused(
-            db, {.id = id, .old_run_at = old_run_at, .run_at = run_at, .state = state_of(due)});
+    const due_times_sql::move_scheduled_parameters move{
+        .id = id, .old_run_at = old_run_at, .run_at = avoid_held_marker(due.run_at)};
+    if (move.run_at != old_run_at && due_times_sql::move_scheduled(db, move) == 0) {
+        due_times_sql::move_paused(db, move);
+    }
+    if (!due.scheduled_for) {
+        due_times_sql::promote_paused(db, {.id = id, .run_at = move.run_at});
     }
     record_due_time(db, id, due);
 }
