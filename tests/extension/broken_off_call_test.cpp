@@ -29,8 +29,9 @@ const std::string some_of_everything =
     "SELECT honker_scheduler_register('s', 'q', '@every 1s', '1', 0, NULL)";
 
 /// Functions that write more than one row; the last ones install triggers at their first use.
-constexpr std::size_t calls_without_triggers = 9;
+constexpr std::size_t calls_without_triggers = 10;
 const std::vector<std::string> broken_off_calls{
+    "honker_enqueue('q', '5', NULL, 60, 0, 3, NULL)",
     "honker_claim_batch('q', 'w', 9, 60)",
     "honker_sweep_expired('q')",
     "honker_retry(4, 'w', 0, 'e')",

@@ -33,8 +33,12 @@ void enqueue(function_call& call)
     job.expires_in = call.integer_or_null(6);
     core::require_job(job);
     host_connection& host = call.host();
-    call.result(host.add(job.payload.size(),
-                         [&] { return store::enqueue_job(host.tables(), job, call.now()); }));
+    const auto add_job = [&] {
+        return host.add(job.payload.size(),
+                        [&] { return store::enqueue_job(host.tables(), job, call.now()); });
+    };
+    // A due time takes a second statement. A job without one does not pay for a savepoint.
+    call.result(job.run_at || job.delay ? host.atomically_anywhere(add_job) : add_job());
 }
 
 constexpr std::array enqueue_options{"run_at",           "delay_s",           "priority",
@@ -242,22 +246,24 @@ void ack_batch(function_call& call)
     }));
 }
 
-/// A job with attempts left needs no savepoint, so this also works inside a trigger. Only moving a
-/// job to the dead letters needs one.
+/// For a job with attempts left, this also works inside a trigger. Moving a job to the dead letters
+/// requires a savepoint.
 void retry(function_call& call)
 {
     const core::job_fence fence = fence_of(call, 4);
     const std::int64_t delay = call.integer(2);
     const std::string_view error = call.text(3);
-    finish(call, [&](sqlite::session& db) {
+    host_connection& host = call.host();
+    call.result(host.atomically_anywhere([&] {
+        sqlite::session& db = host.tables();
         const std::int64_t now = call.now();
         if (store::requeue_job(db, fence, delay, error, now)) {
             return true;
         }
-        return store::is_job_exhausted(db, fence, now) && call.host().atomically(call, [&] {
+        return store::is_job_exhausted(db, fence, now) && host.atomically(call, [&] {
             return store::dead_letter_exhausted_job(db, fence, error, now);
         });
-    });
+    }));
 }
 
 void fail(function_call& call)

@@ -18,14 +18,14 @@ store::lock_request lock_request_of(const function_call& call)
 void acquire(function_call& call)
 {
     const store::lock_request request = lock_request_of(call);
-    call.result(call.host().with_write_lock(
+    call.result(call.host().atomically_anywhere(
         [&] { return store::acquire_lock(call.host().tables(), request, call.now()).is_held; }));
 }
 
 void renew(function_call& call)
 {
     const store::lock_request request = lock_request_of(call);
-    call.result(call.host().with_write_lock(
+    call.result(call.host().atomically_anywhere(
         [&] { return store::renew_lock(call.host().tables(), request, call.now()); }));
 }
 

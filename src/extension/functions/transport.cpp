@@ -358,7 +358,7 @@ void nack(function_call& call)
     const double delay = call.number(3);
     const json_options options = prefix_options_of(call, 4);
     host_connection& host = call.host();
-    call.result(host.with_write_lock([&] {
+    call.result(host.atomically_anywhere([&] {
         sqlite::session& db = transport_to_write(host, prefix_of(options));
         return store::nack_message(db, fence, delay, delay > 0 ? host.read_exact_clock() : 0);
     }));
@@ -370,7 +370,7 @@ void extend(function_call& call)
     const double seconds = lease_of(call, 3);
     const json_options options = prefix_options_of(call, 4);
     host_connection& host = call.host();
-    call.result(host.with_write_lock([&] {
+    call.result(host.atomically_anywhere([&] {
         const double now = host.read_exact_clock();
         return store::extend_message(transport_to_write(host, prefix_of(options)), fence,
                                      now + seconds, now);
