@@ -74,7 +74,6 @@ struct unique_options {
 /// Keys take turns: a job that was held goes behind the jobs of its priority that are ready. So a
 /// job of another key waits only for jobs that are ready or running, however long the backlogs
 /// are. A program that claims with a statement of its own obeys the limits, but not the turns.
-/// In a file, a job that gets its slot while its queue is paused keeps its old place.
 struct concurrency_options {
     /// Up to 1,000 bytes. Absent: the job is not limited.
     required<std::optional<text_ref>> key;

@@ -393,7 +393,8 @@ public:
 
     /// Replaces the queue's stored settings. They apply to the next claim of every process, and
     /// claims that wait are woken. An absent member lifts its limit, so `configure({})` lifts all.
-    /// Jobs that are running go on, even if they are now too many.
+    /// Jobs that are running go on, even if they are now too many. A rate that differs from the
+    /// stored one starts with a full burst.
     ///
     /// Returns: false when the queue had these settings already.
     /// Throws: `errc::invalid_argument` for a limit or a rate that is not positive.
