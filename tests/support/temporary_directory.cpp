@@ -10,9 +10,12 @@ temporary_directory::temporary_directory()
 {
     // SQLite reports paths without links, and the temporary directory of macOS is behind one.
     const auto parent = std::filesystem::canonical(std::filesystem::temp_directory_path());
+    // One draw, however many names are taken: the simulation replaces the device with a sequence,
+    // and a seed must replay beside other runs.
     std::random_device entropy;
+    auto number = entropy();
     do {
-        path_ = parent / ("skein_test_" + std::to_string(entropy()));
+        path_ = parent / ("skein_test_" + std::to_string(number++));
     } while (!std::filesystem::create_directory(path_));
     std::filesystem::permissions(path_, std::filesystem::perms::owner_all);
 }
