@@ -54,8 +54,9 @@ BEGIN
         RETURN NEW;
     END IF;
 
-    -- One caller at a time, or a sequence could be set back. The key is arbitrary.
-    PERFORM pg_advisory_xact_lock(126905466577264);
+    -- One caller at a time, or a sequence could be set back. Each schema has its own lock, because
+    -- some callers wait only briefly for a lock, and must not be delayed by another schema.
+    PERFORM pg_advisory_xact_lock(hashtextextended('sequences', own_table::oid::bigint));
     FOR counter IN
         SELECT s.oid, s.relname, t.oid::regclass AS relation, a.attname,
             history.is_used AND s.relname ~ E'^skein_(jobs_id_seq|\\w+_ids|fences|\\w+_turns)$' AS jumps
