@@ -172,6 +172,8 @@ asio::awaitable<void> liveness::check_nothing_is_lost(database db)
         std::optional<job_info> dead_letter;
         if (job.is_dead) {
             dead_letter = co_await db.find_job(id);
+            // Without an event, looking up the thousands of a burst would count as spinning.
+            stage_.surroundings.note(name_of_job(id), "is looked up among the dead letters");
         }
         if (!job.is_acknowledged && !job.is_cancelled && !dead_letter) {
             stage_.surroundings.fail(name_of_job(id) + " is lost", {name_of_job(id)});
