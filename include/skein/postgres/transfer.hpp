@@ -47,6 +47,8 @@ using transfer_counts = std::map<std::string, std::size_t>;
 /// they stopped: jobs keep their ids, attempts, checkpoints, keys and limits, messages their order,
 /// events their offsets, consumers their places, schedules their next moments. Locks are not moved,
 /// but their fences go on rising. The list of workers and `work_totals` begin anew.
+/// The turns of concurrency keys are not moved, so jobs that are ready may change their order.
+/// Neither is the time at which a group of messages was leased or parked.
 ///
 /// A transfer closes the place that it moves from: whatever would change it fails from then on with
 /// `errc::storage_failure`, in any program. Its rows stay there until you remove them.
