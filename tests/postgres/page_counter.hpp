@@ -22,24 +22,36 @@ public:
                      "SET plan_cache_mode = force_generic_plan;" + settings);
     }
 
-    /// The pages of skein's tables and indexes that one call reads; it is undone. The system's
-    /// tables do not count: a session reads them again whenever other tests create many tables.
-    /// Planning reads some pages, too, so the same call comes once before.
+    /// The pages of skein's tables and indexes that one call reads; it is undone.
+    ///
+    /// Planning reads some of those pages, too, so the same call comes once before. But when other
+    /// tests create many tables, every session forgets its plans. A call that has read the
+    /// definitions of indexes again is therefore repeated.
     [[nodiscard]] int of(const std::string& call) const
     {
+        constexpr int max_tries = 10;
         const std::string with_commit_work =
             "SELECT count(*) FROM " + call + "; SET CONSTRAINTS ALL IMMEDIATE";
-        session_.sql("BEGIN;" + with_commit_work + "; ROLLBACK; BEGIN");
-        const int before = fetched();
-        session_.sql(with_commit_work);
-        const int pages = fetched() - before;
-        session_.sql("ROLLBACK");
-        return pages;
+        for (int tries = 1;; ++tries) {
+            session_.sql("BEGIN;" + with_commit_work + "; ROLLBACK; BEGIN");
+            const int before = fetched();
+            const std::string definitions_before = session_.sql(fetched_definitions);
+            session_.sql(with_commit_work);
+            const bool has_planned = session_.sql(fetched_definitions) != definitions_before;
+            const int pages = fetched() - before;
+            session_.sql("ROLLBACK");
+            if (!has_planned || tries == max_tries) {
+                return pages;
+            }
+        }
     }
 
     void plan_again() const { session_.sql("DISCARD PLANS"); }
 
 private:
+    static constexpr const char* fetched_definitions =
+        "SELECT pg_stat_get_xact_blocks_fetched('pg_index'::regclass)";
+
     [[nodiscard]] int fetched() const
     {
         return std::stoi(
