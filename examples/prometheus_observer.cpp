@@ -57,6 +57,7 @@ void prometheus_observer::on_job(const skein::job_event& event)
         [&](const job::exhausted& end) { count_end(labels, "dead", end.held); },
         [&](const job::abandoned&) { count_end(labels, "dead", {}); },
         [&](const job::expired&) { count_end(labels, "dead", {}); },
+        [&](const job::dependency_failed&) { count_end(labels, "dead", {}); },
         [&](const job::lease_lapsed&) { lapsed_.Add(labels).Increment(); },
         [&](const job::lease_lost& end) { count_end(labels, "lost", end.held); },
         [](const auto& /*other*/) {}};

@@ -182,8 +182,8 @@ namespace skein::inline v0_3 {
 /// `function`: takes what a handler of `run` takes, and returns its result directly; it returns
 /// nothing for a message. What it returns or throws has the same meaning as for a coroutine. It is
 /// copied; pass one that cannot be copied with `moved`. The payload is decoded, and the result
-/// encoded, on `executor`, too. Use `sync_wait` for operations such as `job.save_checkpoint`; the
-/// database must then run on another thread.
+/// encoded, on `executor`, too. Use `sync_wait` for operations such as `job.step` and `job.sleep`;
+/// the database must then run on another thread.
 /// Returns: a handler for `run`, `testing::drain`, `handlers` or `around`.
 /// Throws: `errc::invalid_argument` for an empty executor.
 ///

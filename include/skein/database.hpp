@@ -25,6 +25,7 @@
 #include <skein/transaction.hpp>
 #include <skein/transport.hpp>
 #include <skein/worker_info.hpp>
+#include <skein/workflow_info.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -224,6 +225,35 @@ public:
     ///
     /// Returns: nothing when there is no such job, or no longer.
     [[nodiscard]] asio::awaitable<std::optional<job_info>> find_job(std::int64_t id) const;
+
+    /// Reads the steps of a job in any queue, what it waits for, and its parent and children. Only
+    /// reads.
+    ///
+    /// Returns: empty lists for a job without any of these, and for one that does not exist.
+    /// Cost: reads all of its steps with their values, and counts its dependencies.
+    [[nodiscard]] asio::awaitable<workflow_info> find_workflow(std::int64_t id) const;
+
+    /// Sends a signal, which ends the wait of every job in `job::wait_for` with this name, in any
+    /// queue. The signal is kept, so it also ends waits that begin later. The first value counts:
+    /// to send several, give each its own name. A job that has got the signal keeps its value.
+    ///
+    /// `name`: 1 to 1,000 bytes, such as "approval-17".
+    /// `value`: a value or JSON text, as for `queue::enqueue`; by default `null`.
+    /// `ttl`: how long it is kept, rounded up to whole seconds; more than zero. By default 7 days.
+    /// Each new signal removes up to two expired ones, and `maintain` removes the others.
+    /// Returns: false if a signal of this name is still kept; nothing has changed then.
+    /// Throws: `errc::invalid_argument`, `errc::invalid_payload` and `errc::payload_too_large`.
+    /// Cancellation: until its batch begins.
+    /// Cost: on a file, it wakes all waiting jobs in its commit. On a server, claims do that.
+    [[nodiscard]] asio::awaitable<bool> signal(std::string_view name,
+                                               const awaited_payload& value = "null",
+                                               time_to_live ttl = {}) const;
+    /// Sends a signal if and when the transaction commits.
+    ///
+    /// Returns: as above.
+    /// Throws: `errc::invalid_argument` for a transaction of another database.
+    bool signal(skein::transaction& tx, std::string_view name, const new_payload& value = "null",
+                time_to_live ttl = {}) const;
 
     /// Says in words why a job of any queue is not running, and what would change that. Only reads.
     ///

@@ -122,9 +122,10 @@ public:
 
     /// Makes a letter a live job again, under the same id: `results` and `database::explain_job`
     /// follow it. The job is due at once and never expires. It has as many attempts as it was
-    /// enqueued with, and keeps its payload, priority, headers, checkpoint, errors and concurrency
-    /// key. It also gets its unique key back, unless another job holds that by now. No earlier
-    /// claim can finish it, because no `job_fence` repeats.
+    /// enqueued with, and keeps its payload, priority, headers, checkpoint, steps, errors and
+    /// concurrency key. It also gets its unique key back, unless another job holds that by now. No
+    /// earlier claim can finish it, because no `job_fence` repeats. If it was waiting for other
+    /// jobs, it does so again.
     ///
     /// A letter with a `job_info::origin` becomes a message again instead: it is appended to its
     /// group, with its payload and headers as they were, a new number and no attempts. If the

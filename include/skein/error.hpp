@@ -27,6 +27,7 @@ enum class errc {
     lock_lost,         ///< a named lock was lost before the work under it ended
     unavailable,       ///< the server cannot be reached, or a `ping` is late; nothing was done
     outcome_unknown,   ///< the server was lost, or fell silent, before it confirmed the commit
+    lease_lost,        ///< a step or a wait was not stored, because the job is no longer ours
 };
 
 /// Return the category of `errc`, whose name is "skein", and the code as a `std::error_code`.

@@ -36,4 +36,12 @@ private:
     duration delay_;
 };
 
+/// Unwinds a handler whose job must wait; see `job::sleep`, `wait_for` and `wait_all`. Only those
+/// functions throw it.
+///
+/// It is not a `std::exception`, so only `catch (...)` sees it by accident. Catching it does not
+/// undo the suspension: every further step and wait throws it again, and the job is suspended when
+/// the handler ends, whether that returns or throws.
+class SKEIN_EXPORT suspension{};
+
 } // namespace skein::inline v0_3

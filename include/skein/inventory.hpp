@@ -8,6 +8,7 @@
 #include <skein/stream_backlog.hpp>
 #include <skein/transport_inspection.hpp>
 #include <skein/worker_info.hpp>
+#include <skein/workflow_info.hpp>
 
 #include <cstddef>
 #include <cstdint>
@@ -69,6 +70,8 @@ struct inventory {
     /// The id of the newest job. The difference between two inventories is how many were enqueued
     /// in between, in all queues; a few less where ids are left out.
     std::int64_t last_job = 0;
+    /// The jobs that wait for signals or for other jobs, ordered by queue and kind.
+    std::vector<queue_waits> waits;
 
     std::vector<worker_info> workers;                    ///< as `database::workers`, without jobs
     std::map<std::string, work_totals> queue_totals;     ///< by name

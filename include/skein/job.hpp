@@ -2,25 +2,37 @@
 
 #include <skein/asio.hpp>
 #include <skein/clock.hpp>
+#include <skein/detail/defer_errors.hpp>
+#include <skein/detail/step.hpp>
 #include <skein/export.hpp>
 #include <skein/fence.hpp>
+#include <skein/handler_outcome.hpp>
 #include <skein/headers.hpp>
 #include <skein/job_state.hpp>
 #include <skein/payload.hpp>
+#include <skein/range_of.hpp>
+#include <skein/results.hpp>
 #include <skein/transaction.hpp>
 
 #include <concepts>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
 
 namespace skein::backend {
 struct job_lease;
 }
 
 namespace skein::inline v0_3 {
+
+class new_job;
+class queue;
 
 /// A claimed job and its lease. Move-only.
 ///
@@ -32,6 +44,26 @@ namespace skein::inline v0_3 {
 ///
 /// Functions that finish the job act only while it is still ours, and return whether they did.
 /// After its lease has lapsed, a job is still ours until another worker claims it.
+///
+/// **Steps and waits** let a handler go on for longer than its process lives. `step` and
+/// `enqueue_children` store what they have done. `sleep`, `wait_for` and `wait_all` *suspend* the
+/// job if they cannot end at once: they throw `suspension`, the handler unwinds, and the job gives
+/// up its slot, its lease and its place in its concurrency key. That uses no attempt. When the wait
+/// is over, any worker calls the handler again from its first line, and the stored steps and waits
+/// return at once. So whatever has an effect, or may come out differently, belongs in a step.
+/// Without `run`, dropping the handle suspends the job. All five functions:
+/// - are identified by their kind and their name, not by their order. A name may repeat, as in a
+///   loop: the second call that succeeds is the second step of that name;
+/// - stay stored through retries and with a dead letter, so a redrive goes on where the job has
+///   failed. They are removed when the job ends otherwise, or gets another payload;
+/// - make the attempt count, as `payload` does;
+/// - throw `errc::lease_lost` if they must write and the job is no longer ours,
+///   `errc::invalid_argument` for a name that is empty or longer than 1,000 bytes, and the errors
+///   of `database`. After `errc::outcome_unknown`, all further ones of this claim throw it again;
+/// - throw `permanent_failure` if two waits, or two steps of one name, are awaited at the same
+///   time. The job then becomes a dead letter, even if the handler catches that;
+/// - cost one read of all stored steps in each claim, and one commit for each new step. A wait
+///   that suspends the job takes about three commits, and nothing while it lasts.
 ///
 /// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT job {
@@ -105,7 +137,7 @@ public:
     /// Returns: true when this call removed it. False when it is no longer ours: another worker
     /// claimed it, it was cancelled, or it was finished before. Nothing has changed then.
     /// Throws: `skein::error` (see `database`). The lease is kept. Unless the code is `errc::busy`,
-    /// the job may or may not be gone.
+    /// the job may or may not be gone. `errc::invalid_argument` after a wait has suspended the job.
     /// Cancellation: all types, until its batch begins; nothing has been done then, and the lease
     /// is kept.
     /// Threads: resumes on the caller's executor.
@@ -150,7 +182,8 @@ public:
 
     /// Saves a checkpoint, replacing the previous one, so that the next attempt can continue from
     /// there: see `checkpoint`. It survives retries, releases and lapsed leases, and stays with a
-    /// dead letter; it is removed when the job is done, or gets another payload.
+    /// dead letter; it is removed when the job is done, or gets another payload. A checkpoint suits
+    /// a position in a long loop, since it takes no more room each time, as a `step` would.
     ///
     /// `state`: a value or JSON text, as for `queue::enqueue`.
     /// Returns: true when it is saved; false when the job is no longer ours, see `ack`. Nothing has
@@ -159,6 +192,90 @@ public:
     /// lease is unchanged.
     /// Cancellation: as `ack`.
     [[nodiscard]] asio::awaitable<bool> save_checkpoint(const awaited_payload& state);
+
+    /// Runs `function` and stores its value, unless an earlier claim has done so:
+    ///
+    ///     const receipt paid = co_await job.step("charge", [&] { return charge(order); });
+    ///     co_await job.step("book", [&](skein::transaction& tx) { book(tx, paid); });
+    ///
+    /// `function`: copied; it may capture the handler's variables by reference. One without a
+    /// parameter is a plain function or a coroutine. It runs on the caller's executor, **at least
+    /// once**: again if the job is interrupted before the value is stored. One that takes a
+    /// transaction runs as in `database::transaction`, and its writes are committed together with
+    /// its value, so they happen **exactly once**. It must not settle the job.
+    /// Returns: the stored value: nothing, a `std::string` of any bytes, or a type with a
+    /// `payload_codec`.
+    /// Throws: what `function` throws, and nothing is stored then; `errc::invalid_payload` if the
+    /// stored value cannot be decoded, for example because its type has changed;
+    /// `errc::payload_too_large`.
+    /// Cancellation: as `function`. A value that it has returned is still sent to the database.
+    template <class Function>
+    [[nodiscard]] auto step(std::string_view name, Function&& function)
+    {
+        detail::require_step<Function>();
+        return detail::defer_errors([&] {
+            return detail::decode_step<detail::step_value_of<std::decay_t<Function>>>(
+                run_step(name, detail::make_step_function(std::forward<Function>(function))),
+                std::string(name));
+        });
+    }
+
+    /// Suspends the job until `length` has passed since the first call with this name.
+    ///
+    /// `length`: zero or negative does not wait. Later claims use the length of the first call, and
+    /// a job that an operator makes due meanwhile sleeps on. If the clock is set back to before the
+    /// start of the sleep, the sleep begins again.
+    /// Cancellation: as `ack`.
+    [[nodiscard]] asio::awaitable<void> sleep(std::string_view name, duration length);
+
+    /// Suspends the job until a signal has been sent, see `database::signal`. It ends at once if
+    /// the signal was sent before and is still kept. Waiting does not use up the signal.
+    ///
+    /// `Value`: a type with a `payload_codec`, or `std::string` for the JSON text itself.
+    /// `signal`: the name of the signal, which is also that of the wait.
+    /// `limit`: the longest wait, as the length of `sleep`; `skein::forever` for none.
+    /// Returns: the value of the signal; nothing if the limit has passed first. Later claims return
+    /// the same.
+    /// Throws: `errc::invalid_payload` if the value cannot be decoded.
+    /// Cancellation: as `ack`.
+    template <class Value = std::string>
+    [[nodiscard]] asio::awaitable<std::optional<Value>> wait_for(std::string_view signal,
+                                                                 duration limit)
+    {
+        static_assert(detail::decodable<Value> && !std::same_as<Value, std::string_view>,
+                      "a signal is read as std::string, or as a type with a payload_codec (see "
+                      "<skein/json.hpp>)");
+        return detail::defer_errors([&] {
+            return detail::decode_signal<Value>(wait_for_text(signal, limit), std::string(signal));
+        });
+    }
+
+    /// Enqueues jobs exactly once, as a step in a transaction, and records them as children of this
+    /// job. Children are ordinary jobs: they go on if their parent ends or is cancelled.
+    ///
+    /// `target`: any queue of the same database, including that of this job.
+    /// `children`: as for `queue::enqueue_many`.
+    /// Returns: their ids, in order; for a unique child that is not created, the id of the job that
+    /// holds the key.
+    /// Throws: as `queue::enqueue_many`; `permanent_failure` if this job holds the unique key of a
+    /// child.
+    /// Cancellation: as `database::transaction`.
+    [[nodiscard]] asio::awaitable<std::vector<std::int64_t>>
+    enqueue_children(std::string_view name, const skein::queue& target, range_of<new_job> children);
+
+    /// Suspends the job until all of these jobs have ended. A job that dies, expires or is
+    /// cancelled has ended, too. One that is redriven before the wait is over is awaited again.
+    ///
+    /// `job_ids`: children, or any other jobs of the database; copied. An id may repeat.
+    /// Returns: how each job has ended, in the order of the ids; empty for no ids. Results are read
+    /// when the wait ends, so their `ttl` must last until then. Later claims return the same, with
+    /// one exception: if a job has not finished and no later step is stored, they look again. So
+    /// you can redrive a child and then its parent.
+    /// Throws: `permanent_failure` for this job's own id, and for one that no job has had.
+    /// Cancellation: as `ack`.
+    /// Cost: linear in the number of jobs. The handler is called again only after the last one.
+    [[nodiscard]] asio::awaitable<std::vector<job_end>>
+    wait_all(std::span<const std::int64_t> job_ids);
 
     /// Returns whether a stop of this claim was requested (see `queue::request_stop`), as of the
     /// last `extend`. The holder decides what to do; the lease goes on.
@@ -206,6 +323,10 @@ private:
     void drop() noexcept;
     [[nodiscard]] std::string_view payload_text() const noexcept;
     [[nodiscard]] std::optional<std::string_view> checkpoint_text() const noexcept;
+    [[nodiscard]] asio::awaitable<std::string> run_step(std::string_view name,
+                                                        detail::step_function function);
+    [[nodiscard]] asio::awaitable<std::optional<std::string>> wait_for_text(std::string_view signal,
+                                                                            duration limit);
 
     std::shared_ptr<backend::job_lease> lease_;
 };

@@ -14,6 +14,9 @@ namespace skein::inline v0_3 {
 enum class reason_kind {
     running,        ///< a worker holds it
     not_due,        ///< it was delayed, or waits for its next attempt
+    sleeping,       ///< it is suspended in `job::sleep`
+    awaits_signal,  ///< it is suspended in `job::wait_for`
+    awaits_jobs,    ///< it waits for other jobs, in `job::wait_all` or by `enqueue_options::after`
     rate_limited,   ///< it needs a permit: of its queue's or its key's rate, or under `throttled`
     paused,         ///< its queue is paused
     key_full,       ///< other jobs have all slots of its concurrency key
@@ -37,7 +40,8 @@ struct job_reason {
     reason_kind kind = reason_kind::unknown;
     std::string what;        ///< a sentence without its full stop
     std::string advice = {}; ///< what would change it, likewise; empty if there is nothing to do
-    /// For `reason_kind::key_full`: the first ten jobs that hold the key.
+    /// For `reason_kind::key_full`: the first ten jobs that hold the key. For
+    /// `reason_kind::awaits_jobs`: the first ten jobs that have not ended.
     std::vector<std::int64_t> blocking_jobs = {};
 };
 

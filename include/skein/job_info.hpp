@@ -23,6 +23,7 @@ enum class hold_reason {
     pause,           ///< its queue is paused
     concurrency_key, ///< its key has no slot or no permit; see `enqueue_options::concurrency`
     rate_limit,      ///< it waits for a permit; see `throttled`
+    other_jobs,      ///< it waits for their ends; see `enqueue_options::after` and `job::wait_all`
 };
 
 /// Returns the name of the enumerator, such as "concurrency_key".
@@ -31,7 +32,7 @@ enum class hold_reason {
 /// One reason for which a job is held.
 struct job_hold {
     hold_reason reason = hold_reason::pause;
-    /// The concurrency key, or the name of the rate limit with its key. Empty for a pause.
+    /// The concurrency key, or the name of the rate limit with its key. Otherwise empty.
     std::string name = {};
 
     friend bool operator==(const job_hold&, const job_hold&) = default;

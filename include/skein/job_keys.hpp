@@ -30,9 +30,9 @@ using due_time = std::variant<duration, clock::wall_time>;
 /// Allows at most one job of a queue per key.
 ///
 /// This is decided when the job is committed, across all processes that use the database. A job
-/// that waits for another attempt, or is redriven from a dead letter, holds its key again unless
-/// another job has taken it. A job that has expired, or whose last lease has lapsed, holds no key,
-/// whether or not its dead letter has been written.
+/// that waits for another attempt, is suspended, or is redriven from a dead letter, holds its key
+/// again unless another job has taken it. A job that has expired, or whose last lease has lapsed,
+/// holds no key, whether or not its dead letter has been written.
 ///
 /// When another job holds the key, `enqueue` does nothing, unless `replaces_payload` or
 /// `moves_due_time` is set. A job that runs or has ended is never changed. A changed job expires
@@ -52,7 +52,7 @@ struct unique_options {
     std::optional<duration> period = {};
 
     /// Whether a waiting job that holds the key gets the new payload and the new job's attempts.
-    /// See `queue::change` for its checkpoint.
+    /// See `queue::change` for its checkpoint and its steps.
     bool replaces_payload = false;
 
     /// Whether a waiting job that holds the key becomes due when the new one would have been.

@@ -65,4 +65,13 @@ enum class job_outcome {
     unknown,
 };
 
+/// Which function of `job` has stored a step. Steps of different kinds may have the same name.
+enum class step_kind {
+    function, ///< `job::step`
+    children, ///< `job::enqueue_children`
+    sleep,    ///< `job::sleep`
+    signal,   ///< `job::wait_for`
+    jobs,     ///< `job::wait_all`
+};
+
 } // namespace skein::inline v0_3

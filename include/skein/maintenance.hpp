@@ -11,9 +11,10 @@ namespace skein::inline v0_3 {
 
 /// What `database::maintain` removes.
 ///
-/// Always removed, because nothing reads them any longer: expired results and finished jobs, and
-/// unique keys whose period has ended. Removed by default: old notifications, and counts of old
-/// rate limits. **Dead letters and events are data**: none is removed unless these options say so.
+/// Always removed, because nothing reads them any longer: expired results, signals and finished
+/// jobs, and unique keys whose period has ended. Removed by default: old notifications, and counts
+/// of old rate limits. **Dead letters and events are data**: none is removed unless these options
+/// say so.
 struct maintenance_options {
     /// The dead letters of each queue. By default all are kept.
     retention dead_letters = {};
@@ -44,6 +45,7 @@ struct maintenance_report {
     std::size_t notifications = 0;
     std::size_t events = 0;
     std::size_t rate_limits = 0;
+    std::size_t signals = 0;
 
     friend bool operator==(const maintenance_report&, const maintenance_report&) = default;
 };

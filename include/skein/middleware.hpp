@@ -4,8 +4,10 @@
 #include <skein/detail/handler.hpp>
 #include <skein/export.hpp>
 
+#include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -21,6 +23,11 @@ using next_handler = std::function<asio::awaitable<void>()>;
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<void> note_inner(asio::awaitable<handled> work,
                                                             handled& outcome);
 
+/// Lets a handler that is called again in one claim find the steps that it has stored. The first
+/// call sets `position` to the number of steps that were passed, and later calls return there.
+SKEIN_EXPORT void rewind_steps(const job& held, std::optional<std::size_t>& position);
+inline void rewind_steps(const message& /*held*/, std::optional<std::size_t>& /*position*/) {}
+
 template <class Held, class Middleware>
 struct surrounded {
     Middleware middleware;
@@ -34,7 +41,11 @@ asio::awaitable<handled> call_surrounded(std::shared_ptr<surrounded<Held, Middle
 {
     handled outcome;
     outcome.how = handled::way::returned;
-    const next_handler next = [&] { return note_inner(chain->inner(held, part), outcome); };
+    std::optional<std::size_t> first_step;
+    const next_handler next = [&] {
+        rewind_steps(held, first_step);
+        return note_inner(chain->inner(held, part), outcome);
+    };
     auto work = chain->middleware(held, next);
     co_await std::move(work);
     co_return outcome;
@@ -97,7 +108,8 @@ namespace skein::inline v0_3 {
 ///
 /// **Failures**: `next()` throws what the handler throws, and `permanent_failure` when the payload
 /// cannot be decoded. What leaves the middleware decides the job's outcome. If it catches a failure
-/// and returns, the job is done, without a result.
+/// and returns, the job is done, without a result. A `suspension` also passes through it, and
+/// suspends the job even if it is caught.
 ///
 /// **Without `next()`** the handler is not called, and the job is done when the middleware returns.
 /// To postpone or refuse the job, throw `snooze` or `permanent_failure`. Calling `next()` again

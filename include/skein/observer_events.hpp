@@ -71,7 +71,8 @@ struct job_event {
         std::string_view error; ///< as it was given
     };
 
-    /// It was given back without counting the attempt, as by `job::release` and `job::snooze`.
+    /// It was given back without counting the attempt, as by `job::release`, `job::snooze` and a
+    /// wait that suspends it. The delay of a wait is the time until its limit, or zero for jobs.
     struct released {
         std::int64_t attempt = 0;
         held_time held;
@@ -101,6 +102,11 @@ struct job_event {
     /// It became a dead letter because nobody claimed it in time.
     struct expired {};
 
+    /// It became a dead letter because a job of its `enqueue_options::after` has not finished.
+    struct dependency_failed {
+        std::string_view error; ///< names that job, and how it has ended
+    };
+
     /// Its worker was killed, hangs, or takes longer than its lease.
     struct lease_lapsed {
         std::int64_t attempt = 0;
@@ -110,8 +116,8 @@ struct job_event {
     struct lease_lost {
         std::int64_t attempt = 0;
         held_time held;
-        /// What the worker tried: "ack", "retry", "fail", "extend", "release", "snooze" or
-        /// "save_checkpoint".
+        /// What the worker tried: "ack", "retry", "fail", "extend", "release", "snooze",
+        /// "save_checkpoint", or "step" for a step or a wait.
         std::string_view verb;
     };
 
@@ -119,9 +125,9 @@ struct job_event {
     struct cancelled {};
 
     /// One of the structs above.
-    using details =
-        std::variant<enqueued, scheduled, redriven, claimed, acked, retried, released, failed,
-                     exhausted, abandoned, expired, lease_lapsed, lease_lost, cancelled>;
+    using details = std::variant<enqueued, scheduled, redriven, claimed, acked, retried, released,
+                                 failed, exhausted, abandoned, expired, lease_lapsed, lease_lost,
+                                 cancelled, dependency_failed>;
 
     std::string_view queue;
     std::int64_t id = 0;

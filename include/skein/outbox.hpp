@@ -8,6 +8,7 @@
 #include <skein/range_of.hpp>
 #include <skein/stream_event.hpp>
 #include <skein/text_ref.hpp>
+#include <skein/time_to_live.hpp>
 #include <skein/transport.hpp>
 
 #include <cstddef>
@@ -44,8 +45,8 @@ struct outbox_options {
     std::shared_ptr<skein::clock> clock = {};
 };
 
-/// Writes jobs, messages, notifications and events on your own SQLite connection, in its open
-/// transaction: they are committed with your rows or not at all.
+/// Writes jobs, signals, messages, notifications and events on your own SQLite connection, in its
+/// open transaction: they are committed with your rows or not at all.
 ///
 ///     SQLite::Database shop("app.db", SQLite::OPEN_READWRITE);
 ///     skein::outbox outbox(shop);
@@ -106,6 +107,9 @@ public:
 
     /// Adds jobs, see `queue::enqueue_many`.
     std::vector<enqueued_job> enqueue_many(std::string_view queue, range_of<new_job> jobs);
+
+    /// Sends a signal, see `database::signal`.
+    bool signal(std::string_view name, const new_payload& value = "null", time_to_live ttl = {});
 
     /// Appends a message to a group, see `transport::publish`.
     void publish(std::string_view group, const new_payload& payload, publish_options options = {});

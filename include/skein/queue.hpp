@@ -17,6 +17,7 @@
 #include <skein/queue_choice.hpp>
 #include <skein/queue_settings.hpp>
 #include <skein/range_of.hpp>
+#include <skein/text_ref.hpp>
 #include <skein/transaction.hpp>
 
 #include <chrono>
@@ -86,9 +87,24 @@ struct enqueue_options {
     /// its redrive. If another job holds the unique key and gets this payload, it gets
     /// these headers, too.
     const skein::headers* headers = nullptr;
+
+    /// Holds the job until these jobs, of any queues, have finished. If one of them dies, expires
+    /// or is cancelled, the job becomes a dead letter that names the cause: at the latest with the
+    /// next claim or sweep of its queue. Redrive the cause first, and then this job. An id whose
+    /// outcome is `job_outcome::gone` counts as failed, and one that no committed job has had is
+    /// refused with `errc::invalid_argument`.
+    ///
+    /// `due` and `expires_in` still count from the commit, and changing the job does not end the
+    /// wait. If another job holds the unique key, that job does not get these ids. On a server, the
+    /// rows of those jobs are locked until the commit.
+    list_ref<std::int64_t> after = {};
+
+    /// Runs the job once all jobs of `after` have ended, however they ended. `job::wait_all` of the
+    /// same ids then tells its handler how. Use it for compensation.
+    bool even_if_failed = false;
 };
 
-/// One of the jobs of `enqueue_many`. It owns its payload, keys and headers:
+/// One of the jobs of `enqueue_many`. It owns its payload and all that its options refer to:
 ///
 ///     std::vector<skein::new_job> jobs;
 ///     jobs.push_back({mail, {.priority = 1}});
@@ -104,7 +120,7 @@ public:
     /// Returns the payload as it will be stored.
     [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
 
-    /// Returns the options. Their keys and headers refer to this object.
+    /// Returns the options. Their keys, headers and ids refer to this object.
     [[nodiscard]] enqueue_options options() const& noexcept;
     void options() const&& = delete;
 
@@ -114,6 +130,7 @@ private:
     std::optional<std::string> unique_key_;
     std::optional<std::string> concurrency_key_;
     headers headers_;
+    std::vector<std::int64_t> after_;
 };
 
 /// A queue of jobs. One worker at a time claims a job. It is retried until it is acknowledged, or
@@ -338,8 +355,9 @@ public:
     /// Changes a job that waits to be claimed, whether due or not, held or not. A job whose lease
     /// has lapsed counts as waiting: its late worker can then no longer finish it.
     ///
-    /// Another payload is other work: the checkpoint and the progress are removed, and earlier
-    /// attempts no longer count.
+    /// Another payload is other work: the checkpoint, the steps and the progress are removed, and
+    /// earlier attempts no longer count. A suspended job then starts anew. Any other change leaves
+    /// it in its wait: if it becomes due early, its handler suspends it again.
     ///
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
     /// Nothing has changed then.
@@ -424,9 +442,10 @@ public:
     [[nodiscard]] asio::awaitable<list_page<configured_key>>
     configured_keys(list_options options = {}) const;
 
-    /// Makes dead letters of all jobs that have expired or whose last lease has lapsed. Jobs that a
-    /// worker still holds are left alone. Claims do this too, even while they wait, so you need it
-    /// only for queues that nobody claims from.
+    /// Makes dead letters of all jobs that have expired or whose last lease has lapsed, and of
+    /// those whose `enqueue_options::after` has failed. Jobs that a worker still holds are left
+    /// alone. Claims do this too, even while they wait, so you need it only for queues that nobody
+    /// claims from.
     ///
     /// Returns: how many.
     /// Cancellation, errors: also between two slices. Earlier slices stay done.

@@ -132,12 +132,8 @@ public:
     /// Waits without limit until all of these jobs have ended, each as defined by `wait`. A job
     /// that dies, expires or is cancelled has ended, too.
     ///
-    /// A handler that waits for other jobs holds a slot of its worker, which those jobs may need.
-    /// A parent job can wait for its children without one (see example 29 in skein's source):
-    /// 1. Unless it has a checkpoint, it enqueues the children and saves their ids as its
-    ///    checkpoint, in one transaction. No later attempt then starts them again.
-    /// 2. It looks them up with `wait_all_within(0s, ids)`.
-    /// 3. While any element is empty, it throws `snooze`, which uses no attempt.
+    /// This is for callers that are not jobs, such as the handler of a request. A job would hold a
+    /// slot of its worker meanwhile, which the other jobs may need; it uses `job::wait_all`.
     ///
     /// `job_ids`: any number of ids, of any queues; copied. An id may occur more than once.
     /// Returns: how each job ended, in the order of the ids; empty for no ids. A job's result may
@@ -152,8 +148,7 @@ public:
     [[nodiscard]] asio::awaitable<std::vector<job_end>>
     wait_all(std::span<const std::int64_t> job_ids) const;
 
-    /// Waits for the ends of all these jobs for at most `limit`. In a handler, see the advice at
-    /// `wait_all`.
+    /// Waits for the ends of all these jobs for at most `limit`.
     ///
     /// `limit`: zero or negative does not wait; the longest duration waits without limit.
     /// Returns: one element for each id, which is empty if the job is still live when the limit

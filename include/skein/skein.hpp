@@ -17,7 +17,7 @@
 #include <skein/claim_options.hpp>  // who claims a job, and for how long
 #include <skein/dead_letters.hpp>   // lists, redrives and purges jobs that have failed
 #include <skein/fence.hpp>          // identifies a claim, to pass it to another process
-#include <skein/job.hpp>            // a claimed job: ack, retry, fail, snooze
+#include <skein/job.hpp>            // a claimed job: ack, retry, fail, steps and waits
 #include <skein/job_filter.hpp>     // selects jobs for lists and bulk operations
 #include <skein/job_info.hpp>       // a job as the database holds it
 #include <skein/job_keys.hpp>       // due times, unique keys and concurrency keys
@@ -27,7 +27,8 @@
 #include <skein/queue_choice.hpp>   // claims from several queues, in order of preference
 #include <skein/queue_settings.hpp> // stored limits and rates of a queue and its keys
 #include <skein/results.hpp>        // stores the results of jobs, and waits for them
-#include <skein/time_to_live.hpp>   // how long a result is kept
+#include <skein/time_to_live.hpp>   // how long a result or a signal is kept
+#include <skein/workflow_info.hpp>  // the steps of a job, and what it waits for
 
 // Workers and handlers
 #include <skein/backoff.hpp>         // pauses between attempts, with jitter

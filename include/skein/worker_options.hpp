@@ -59,7 +59,8 @@ struct worker_options {
     skein::backoff backoff = {};
 
     /// How long one call of the handler may take before it is cancelled and counts as failed; more
-    /// than zero. Absent: no limit. A `job_kind` may have its own.
+    /// than zero. Absent: no limit. A `job_kind` may have its own. The time for which a job is
+    /// suspended does not count, and each call after a wait has the whole limit.
     std::optional<duration> time_limit = {};
 
     /// How long after a stop request handlers may go on before they are cancelled, and before they

@@ -58,6 +58,13 @@ asio::awaitable<void> expect_answer(std::shared_ptr<runtime::engine> engine,
     }
 }
 
+runtime::request<bool> signal_request(const driver& impl, std::string_view name,
+                                      const new_payload& value, time_to_live ttl)
+{
+    return impl.make_workflows()->signal(
+        arguments::checked_signal(impl.engine()->length_limit(), name, value, ttl));
+}
+
 } // namespace
 
 engine_kind engine_of(std::string_view name)
@@ -129,6 +136,27 @@ asio::awaitable<std::optional<job_info>> database::find_job(std::int64_t id) con
 {
     const driver& impl = driver::of(*this);
     return runtime::await_verb(impl.engine(), [&] { return impl.find_job(id); });
+}
+
+asio::awaitable<workflow_info> database::find_workflow(std::int64_t id) const
+{
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(impl.engine(), [&] { return impl.make_workflows()->find(id); });
+}
+
+asio::awaitable<bool> database::signal(std::string_view name, const awaited_payload& value,
+                                       time_to_live ttl) const
+{
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(impl.engine(),
+                               [&] { return signal_request(impl, name, value, ttl); });
+}
+
+bool database::signal(skein::transaction& tx, std::string_view name, const new_payload& value,
+                      time_to_live ttl) const
+{
+    const driver& impl = driver::of(*this);
+    return runtime::run_in(tx.open_, *impl.engine(), signal_request(impl, name, value, ttl));
 }
 
 asio::awaitable<bool> database::cancel_job(std::int64_t id) const

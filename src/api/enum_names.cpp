@@ -1,9 +1,11 @@
+#include "core/workflow.hpp"
 #include "text/format.hpp"
 
 #include <skein/job_explanation.hpp>
 #include <skein/job_info.hpp>
 #include <skein/job_keys.hpp>
 #include <skein/log.hpp>
+#include <skein/workflow_info.hpp>
 
 #include <array>
 #include <cstddef>
@@ -24,7 +26,8 @@ std::string to_string(job_outcome outcome)
 
 std::string to_string(hold_reason reason)
 {
-    constexpr std::array<std::string_view, 3> names{"pause", "concurrency_key", "rate_limit"};
+    constexpr std::array<std::string_view, 4> names{"pause", "concurrency_key", "rate_limit",
+                                                    "other_jobs"};
     return std::string(names.at(static_cast<std::size_t>(reason)));
 }
 
@@ -36,11 +39,17 @@ std::string to_string(enqueue_outcome outcome)
 
 std::string to_string(reason_kind kind)
 {
-    constexpr std::array<std::string_view, 15> names{
-        "running",        "not_due",   "rate_limited", "paused", "key_full",
-        "queue_at_limit", "no_worker", "unknown_kind", "queued", "lease_lapsed",
-        "crash_suspect",  "expired",   "dead",         "ended",  "unknown"};
+    constexpr std::array<std::string_view, 18> names{
+        "running",      "not_due", "sleeping",     "awaits_signal",  "awaits_jobs",
+        "rate_limited", "paused",  "key_full",     "queue_at_limit", "no_worker",
+        "unknown_kind", "queued",  "lease_lapsed", "crash_suspect",  "expired",
+        "dead",         "ended",   "unknown"};
     return std::string(names.at(static_cast<std::size_t>(kind)));
+}
+
+std::string to_string(step_kind kind)
+{
+    return std::string(core::text_of(kind));
 }
 
 std::string to_string(log_level level)

@@ -27,6 +27,7 @@ using job_lease_handle = std::shared_ptr<backend::job_lease>;
 runtime::request<std::vector<retry_outcome>> finish_request(const job_lease_handle& lease,
                                                             backend::job_action&& action)
 {
+    lease->require_allowed(action);
     backend::job_updates updates;
     updates.emplace_back(lease, std::move(action));
     return lease->queue->finish(std::move(updates));
@@ -74,15 +75,18 @@ job::~job()
     drop();
 }
 
-/// Gives an unsettled job back. If even that cannot be submitted, it returns when its lease lapses.
+/// Gives an unsettled job back, or suspends it. If even that cannot be submitted, it returns when
+/// its lease lapses.
 void job::drop() noexcept
 {
     if (lease_ == nullptr || !lease_->is_unfinished()) {
         return;
     }
     try {
-        backend::job_action action =
-            lease_->is_attempt_started ? job_actions::retry({}, {}) : job_actions::release();
+        const backend::job_action* const ending = lease_->ending();
+        backend::job_action action = ending != nullptr            ? *ending
+                                     : lease_->is_attempt_started ? job_actions::retry({}, {})
+                                                                  : job_actions::release();
         lease_->queue->engine()->submit(finish_request(lease_, std::move(action)).op);
     } catch (...) { // NOLINT(bugprone-empty-catch): see above
     }

@@ -74,6 +74,11 @@ removed_count prune_unique_keys(driver_handle driver, maintenance_options /*opti
     return run_bulk(driver->engine(), driver->prune_unique_keys());
 }
 
+removed_count prune_signals(driver_handle driver, maintenance_options /*options*/)
+{
+    return run_bulk(driver->engine(), driver->make_workflows()->prune_signals());
+}
+
 removed_count prune_notifications(driver_handle driver, maintenance_options options)
 {
     retention limits = options.notifications;
@@ -145,6 +150,7 @@ std::vector<maintenance_step> steps_for(const maintenance_options& options)
         {&report::results, feature::jobs, prune_results},
         {&report::finished_jobs, feature::finished_jobs, prune_finished_jobs},
         {&report::unique_keys, feature::unique_keys, prune_unique_keys},
+        {&report::signals, feature::signals, prune_signals},
         {&report::notifications, feature::notifications, prune_notifications}};
     if (options.rate_limits.value_or(default_rate_limit_age) < forever) {
         steps.push_back({&report::rate_limits, feature::rate_limits, prune_rate_limits});

@@ -49,8 +49,9 @@ new_job::new_job(const new_payload& payload, const enqueue_options& options)
     : payload_(owned_payload(payload)), options_(options),
       unique_key_(detach_copy(options_.unique.key)),
       concurrency_key_(detach_copy(options_.concurrency.key)),
-      headers_(detach_copy(options_.headers))
+      headers_(detach_copy(options_.headers)), after_(options.after.begin(), options.after.end())
 {
+    options_.after = {};
     detail::apply_defaults(payload.kind(), options_);
 }
 
@@ -60,6 +61,7 @@ enqueue_options new_job::options() const& noexcept
     options.unique.key = unique_key_;
     options.concurrency.key = concurrency_key_;
     options.headers = pointer_to(headers_);
+    options.after = after_;
     return options;
 }
 

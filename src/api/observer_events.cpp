@@ -144,7 +144,7 @@ std::string to_string(const job_event::details& what)
 {
     return name_of(what, "enqueued", "scheduled", "redriven", "claimed", "acked", "retried",
                    "released", "failed", "exhausted", "abandoned", "expired", "lease_lapsed",
-                   "lease_lost", "cancelled");
+                   "lease_lost", "cancelled", "dependency_failed");
 }
 
 std::string to_string(const message_event::details& what)

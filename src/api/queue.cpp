@@ -46,6 +46,7 @@ runtime::request<outcomes> finish_request(const backend::queue& queue, std::span
                             (lease == nullptr ? " is empty" : " is of another database") +
                             "; jobs of this database are accepted");
         }
+        lease->require_allowed(action);
         updates.push_back({lease, action});
     }
     return queue.finish(std::move(updates));

@@ -8,6 +8,7 @@
 #include "backend/stream.hpp"
 #include "backend/transport.hpp"
 #include "backend/worker_registry.hpp"
+#include "backend/workflows.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/io_thread.hpp"
 #include "runtime/operation.hpp"
@@ -43,7 +44,15 @@ namespace skein::backend {
 //   documentation is the specification.
 
 /// The groups of tables that an engine creates on first use.
-enum class feature { jobs, finished_jobs, unique_keys, notifications, streams, rate_limits };
+enum class feature {
+    jobs,
+    finished_jobs,
+    unique_keys,
+    notifications,
+    streams,
+    rate_limits,
+    signals
+};
 
 /// What an engine contributes to `database::check`.
 struct storage_check {
@@ -94,6 +103,8 @@ public:
     make_rate_limit(rate_limit_settings settings) const = 0;
     [[nodiscard]] virtual std::shared_ptr<const scheduler> make_scheduler() const = 0;
     [[nodiscard]] virtual std::shared_ptr<const worker_registry> make_registry() const = 0;
+    /// Null if the engine has none.
+    [[nodiscard]] virtual std::shared_ptr<const workflows> make_workflows() const { return {}; }
 
     // Operations on the whole database.
 

@@ -146,6 +146,8 @@ void emit_swept(runtime::event_sink& sink, const reported_job& job, std::string_
     }
     if (reason == core::expired_error) {
         emit_job(sink, job, job_event::expired{});
+    } else if (reason.starts_with(core::dependency_error_prefix)) {
+        emit_job(sink, job, job_event::dependency_failed{reason});
     } else {
         emit_job(sink, job, job_event::abandoned{});
     }

@@ -3,6 +3,7 @@
 #include "backend/lease.hpp"
 #include "core/job.hpp"
 #include "core/waiting_list.hpp"
+#include "core/workflow.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
@@ -19,15 +20,18 @@
 
 namespace skein::backend {
 
-/// A job to enqueue. It owns its headers; all other strings are views, usually into `new_jobs`.
+/// A job to enqueue. It owns its headers and ids; the other strings are views, usually into
+/// `new_jobs`.
 struct job_request {
     core::new_job job;
-    core::job_keys plain_keys;               ///< without the headers; see `keys`
+    core::job_keys plain_keys;               ///< without the headers and ids; see `keys`
     std::optional<std::string> headers = {}; ///< see `header_text`
 
     // The exact durations that the user gave. `job` and `plain_keys` hold them in whole seconds.
     std::optional<duration> expires_in = {};
     std::optional<duration> unique_period = {};
+
+    std::vector<std::int64_t> after = {}; ///< see `core::job_keys::after`
 
     /// Recomputes the whole seconds for an enqueue at `now`; see `runtime::seconds_until`.
     void count_from(clock::wall_time now) noexcept
@@ -40,15 +44,19 @@ struct job_request {
         }
     }
 
-    [[nodiscard]] bool has_keys() const noexcept { return headers || plain_keys.any(); }
+    [[nodiscard]] bool has_keys() const noexcept
+    {
+        return headers || !after.empty() || plain_keys.any();
+    }
 
-    /// Returns the keys together with a view of the headers.
+    /// Returns the keys together with views of the headers and the ids.
     [[nodiscard]] core::job_keys keys() const
     {
         core::job_keys result = plain_keys;
         if (headers) {
             result.headers = *headers;
         }
+        result.after = after;
         return result;
     }
 };
@@ -114,6 +122,8 @@ struct job_action {
     /// `snooze`: replaces `delay`. The job is held in a waiting list: at its end, or at the place
     /// that the job had if that list has released it for this claim.
     std::shared_ptr<const core::permit_wait> permit_wait = {};
+    /// `snooze`: the job is suspended in this wait; see backend/workflows.hpp.
+    std::shared_ptr<const core::suspended_wait> wait = {};
     /// `ack`: the result as JSON, and how many seconds to keep it. 0 keeps it until it is pruned.
     std::optional<std::string> result = {};
     std::int64_t result_ttl = 0;
@@ -133,7 +143,8 @@ struct job_action {
 /// Returns `job_info::holds` for the facts that an engine has stored.
 [[nodiscard]] inline std::vector<job_hold> holds_of(bool is_paused,
                                                     const std::optional<std::string>& key,
-                                                    const std::optional<std::string>& list)
+                                                    const std::optional<std::string>& list,
+                                                    bool awaits_jobs = false)
 {
     std::vector<job_hold> holds;
     if (is_paused) {
@@ -144,6 +155,9 @@ struct job_action {
     }
     if (list) {
         holds.push_back({hold_reason::rate_limit, *list});
+    }
+    if (awaits_jobs) {
+        holds.push_back({hold_reason::other_jobs});
     }
     return holds;
 }

@@ -32,7 +32,9 @@
 namespace skein::backend {
 
 class scheduler;
+class step_log;
 class worker_registry;
+class workflows;
 struct job_lease;
 
 /// The length of a lease in seconds, if neither the claim nor the queue gives one. A worker's lease
@@ -119,6 +121,8 @@ public:
     /// The schedules and the workers of its database. Null if the engine has none.
     [[nodiscard]] virtual std::shared_ptr<const scheduler> make_scheduler() const = 0;
     [[nodiscard]] virtual std::shared_ptr<const worker_registry> make_registry() const = 0;
+    /// The steps and signals of its database. Null if the engine has none.
+    [[nodiscard]] virtual std::shared_ptr<const workflows> make_workflows() const { return {}; }
 
     /// Whether both are the same queue of one database object.
     [[nodiscard]] virtual bool is_same_as(const queue& other) const noexcept = 0;
@@ -293,6 +297,11 @@ struct job_lease final : lease {
         return core::is_crash_suspect(attempt, max_attempts, lapses);
     }
 
+    /// Returns the action with which a wait has decided to end this claim, or null.
+    [[nodiscard]] const job_action* ending() const noexcept;
+    /// Throws `errc::invalid_argument` for an ack after such a decision.
+    void require_allowed(const job_action& action) const;
+
     /// Returns the progress to write along with an action, or null if there is none or the action
     /// deletes the job.
     [[nodiscard]] pending_progress::value progress_for(const job_action& action) const
@@ -315,6 +324,7 @@ struct job_lease final : lease {
     const std::int64_t visibility;          ///< seconds
     std::atomic<std::int64_t> leased_until; ///< epoch seconds
     pending_progress progress;
+    std::shared_ptr<step_log> steps; ///< null until the holder calls a step or a wait
     /// Whether this attempt may have stored progress or a checkpoint. Only the strand uses it.
     bool has_stored_metadata = false;
     /// Whether a heartbeat found a request to stop.

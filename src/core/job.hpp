@@ -129,15 +129,18 @@ enum class on_conflict {
 [[nodiscard]] std::string_view text_of(on_conflict conflict) noexcept;
 [[nodiscard]] on_conflict conflict_of(std::string_view name) noexcept;
 
-/// The optional keys and headers of a job, which are stored outside its row.
+/// The optional keys, headers and dependencies of a job, which are stored outside its row.
 struct job_keys {
     std::optional<unique_key> unique = std::nullopt;
     core::on_conflict on_conflict = on_conflict::skip;
     std::optional<job_limit> limit = std::nullopt;
     /// A JSON object of strings, replaced together with the payload.
     std::optional<std::string_view> headers = std::nullopt;
+    /// The jobs whose ends it waits for, sorted and distinct; see `enqueue_options::after`.
+    std::span<const std::int64_t> after = {};
+    bool even_if_failed = false;
 
-    [[nodiscard]] bool any() const noexcept { return unique || limit || headers; }
+    [[nodiscard]] bool any() const noexcept { return unique || limit || headers || !after.empty(); }
 };
 
 /// Throws `invalid_argument`.

@@ -45,6 +45,8 @@ public:
             return "the database server cannot be reached";
         case errc::outcome_unknown:
             return "the connection was lost before the server answered";
+        case errc::lease_lost:
+            return "the job is no longer ours";
         }
         return "unknown error";
     }

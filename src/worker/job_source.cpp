@@ -29,6 +29,20 @@ task_end end_of(verdict::kind type, retry_outcome outcome) noexcept
 
 } // namespace
 
+std::optional<verdict> job_task::verdict_of_wait() const
+{
+    const backend::job_action* const ending = held()->ending();
+    if (ending == nullptr) {
+        return std::nullopt;
+    }
+    verdict decision;
+    decision.type = ending->wait ? verdict::kind::snooze : verdict::kind::dead_letter;
+    decision.delay = ending->delay;
+    decision.reason = ending->error;
+    decision.wait = ending->wait;
+    return decision;
+}
+
 job_source::job_source(std::shared_ptr<const backend::claim_source> source, run_settings settings,
                        handler_function<job> handler)
     : source_(std::move(source)), settings_(std::move(settings)), handler_(std::move(handler))
@@ -118,6 +132,7 @@ backend::job_action job_source::action_for(const verdict& decision) const
         action.what = kind::snooze;
         action.delay = capped_delay(decision.delay);
         action.permit_wait = decision.permit_wait;
+        action.wait = decision.wait;
         break;
     case verdict::kind::give_back:
         action.what = kind::release;

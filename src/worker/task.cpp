@@ -21,6 +21,9 @@ handled handled_failure(const std::exception_ptr& failure)
     } catch (const snooze& request) {
         outcome.how = handled::way::snoozed;
         outcome.delay = request.delay();
+    } catch (const suspension&) {
+        outcome.how = handled::way::suspended;
+        outcome.reason = "the handler has thrown a skein::suspension that is not of its own job";
     } catch (const worker::unknown_kind& refusal) {
         outcome.how = handled::way::kind_unknown;
         outcome.reason = refusal.what();
@@ -117,6 +120,7 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
         decision.delay = retry_policy.max;
         decision.reason = std::move(outcome.reason);
         return decision;
+    case handled::way::suspended: // a wait of the job itself would have decided the verdict
     case handled::way::failed:
         break;
     }

@@ -5,6 +5,7 @@
 #include "backend/worker_registry.hpp"
 #include "core/error.hpp"
 #include "core/waiting_list.hpp"
+#include "core/workflow.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
@@ -51,6 +52,7 @@ struct verdict {
     backoff retry_policy;
     double random = 0;                                    ///< the jitter; see `backoff::delay`
     std::shared_ptr<const core::permit_wait> permit_wait; ///< of a snooze by `throttled`
+    std::shared_ptr<const core::suspended_wait> wait;     ///< of a snooze that suspends a job
 
     /// Returns the delay of a retry after this many failures.
     [[nodiscard]] duration pause_after(std::int64_t failures) const noexcept
@@ -106,6 +108,9 @@ public:
 
     /// Whether it can spare the attempt that the crash of another task would cost it.
     [[nodiscard]] virtual bool can_be_prefetched() const noexcept { return false; }
+
+    /// Returns the verdict that one of its waits has decided, whatever the handler has done since.
+    [[nodiscard]] virtual std::optional<verdict> verdict_of_wait() const { return {}; }
 
     [[nodiscard]] virtual std::string_view payload() const noexcept = 0;
 

@@ -204,6 +204,13 @@ verdict worker_run::decide_call(const task& claimed, handled& outcome, cancel_re
     } else {
         unknown_kinds_.on_accepted();
     }
+    if (std::optional<verdict> decision = claimed.verdict_of_wait()) {
+        if (decision->wait && outcome.how != handled::way::suspended) {
+            warn(runtime::in_one_line("the handler of " + claimed.name() +
+                                      " has caught its suspension; the job is suspended anyway"));
+        }
+        return *std::move(decision);
+    }
     if (outcome.result) {
         try {
             source->check_result(*outcome.result);

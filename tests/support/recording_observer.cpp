@@ -92,6 +92,10 @@ struct job_line {
     }
     std::string operator()(job_event::abandoned) const { return line("died ", job, " abandoned"); }
     std::string operator()(job_event::expired) const { return line("died ", job, " expired"); }
+    std::string operator()(const job_event::dependency_failed& event) const
+    {
+        return line("died ", job, " ", event.error);
+    }
     std::string operator()(const job_event::lease_lapsed& event) const
     {
         return line("lapsed ", job, " attempt ", event.attempt);

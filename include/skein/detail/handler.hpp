@@ -34,7 +34,7 @@ namespace skein::detail {
 
 /// The outcome of one call of a handler.
 struct handled {
-    enum class way { returned, failed, failed_for_good, snoozed, kind_unknown };
+    enum class way { returned, failed, failed_for_good, snoozed, suspended, kind_unknown };
 
     way how = way::failed;
     std::string reason;                ///< why it failed, or why it has no result

@@ -8,6 +8,7 @@
 #include <skein/range_of.hpp>
 #include <skein/stream_event.hpp>
 #include <skein/text_ref.hpp>
+#include <skein/time_to_live.hpp>
 #include <skein/transport.hpp>
 
 #include <cstdint>
@@ -67,6 +68,10 @@ public:
 
     /// Adds jobs, see `queue::enqueue_many`.
     std::vector<enqueued_job> enqueue_many(std::string_view queue, range_of<new_job> jobs) const;
+
+    /// Sends a signal, see `database::signal`.
+    bool signal(std::string_view name, const new_payload& value = "null",
+                time_to_live ttl = {}) const;
 
     /// Appends a message to a group, see `transport::publish`.
     void publish(std::string_view group, const new_payload& payload,

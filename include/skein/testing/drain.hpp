@@ -22,7 +22,7 @@ struct drain_counts {
     std::size_t finished = 0; ///< the handler returned
     std::size_t retried = 0;  ///< to be tried again
     std::size_t dead = 0;     ///< became dead letters; messages moved or parked for good
-    std::size_t snoozed = 0;  ///< postponed by the handler, or of a kind that it does not know
+    std::size_t snoozed = 0;  ///< postponed or suspended by the handler, or of an unknown kind
     std::size_t settled = 0;  ///< finished by the handler itself, or moved away
     std::size_t lost = 0;     ///< no longer ours when the handler ended
 
@@ -87,8 +87,8 @@ namespace skein::testing {
 /// A `throttled` job without a permit is held, and counts as `snoozed`. `rate_limit::take` advances
 /// a `manual_clock` to its permit, so jobs that fall due meanwhile run, too. Nothing else moves
 /// that clock: a time limit does not pass, and a handler that waits for time, as in
-/// `results::wait_all_within(2s, ids)`, keeps the drain from ending. Let such a handler wait for
-/// zero time and snooze, or let it advance the clock.
+/// `results::wait_all_within(2s, ids)`, keeps the drain from ending. The waits of `job` do not:
+/// they suspend the job, so advance the clock or send the signal, and drain again.
 ///
 /// `from`: a `queue`, a choice of several, or a `transport`.
 /// `options`: as for `run`, but `concurrency` is 1 unless it is given.

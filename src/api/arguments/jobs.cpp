@@ -2,10 +2,12 @@
 
 #include "api/arguments/common.hpp"
 #include "backend/headers.hpp"
+#include "core/json.hpp"
 #include "runtime/time.hpp"
 
 #include <skein/error.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -202,6 +204,10 @@ backend::job_request checked_job(std::string_view queue, std::string_view payloa
         request.job.expires_in =
             checked_seconds("expires_in", *options.expires_in, accepted_length::any);
     }
+    if (!options.after.empty()) {
+        request.after = sorted_and_distinct(options.after);
+        request.plain_keys.even_if_failed = options.even_if_failed;
+    }
     checked([&] {
         core::require_job(request.job);
         core::require_keys(request.plain_keys);
@@ -230,6 +236,36 @@ backend::new_jobs checked_jobs(const backend::queue& queue, range_of<new_job> ra
         add_job(owned, queue, job.payload(), job.options());
     }
     return owned;
+}
+
+std::vector<std::int64_t> sorted_and_distinct(std::span<const std::int64_t> job_ids)
+{
+    std::vector<std::int64_t> ids(job_ids.begin(), job_ids.end());
+    std::ranges::sort(ids);
+    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    return ids;
+}
+
+std::string owned_step_name(std::string_view argument, std::string_view name)
+{
+    if (name.empty()) {
+        throw error(errc::invalid_argument,
+                    std::string(argument) + ": empty; 1 to 1000 bytes are accepted");
+    }
+    return owned_name(argument, name);
+}
+
+core::new_signal checked_signal(std::size_t limit, std::string_view name, const new_payload& value,
+                                time_to_live ttl)
+{
+    core::new_signal signal{
+        .name = owned_step_name("name", name), .value = {}, .ttl = checked_result_ttl("ttl", ttl)};
+    std::string encoded;
+    const std::string_view text = value.text(encoded);
+    require_room(limit, text, {{"name", name}});
+    checked([&] { core::require_json(text); });
+    signal.value = text;
+    return signal;
 }
 
 core::job_change checked_change(const backend::queue& queue, const job_change& changes)

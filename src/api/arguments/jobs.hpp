@@ -13,8 +13,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace skein::arguments {
 
@@ -35,8 +37,8 @@ void require_room(std::size_t limit, std::string_view queue, std::string_view pa
 [[nodiscard]] core::job_keys stored_keys(const unique_options& unique,
                                          const concurrency_options& concurrency);
 
-/// The result holds views of the arguments, except for its headers. `max_attempts` applies unless
-/// the options override it.
+/// The result holds views of the arguments, except for its headers and ids. `max_attempts` applies
+/// unless the options override it.
 [[nodiscard]] backend::job_request checked_job(std::string_view queue, std::string_view payload,
                                                const enqueue_options& options,
                                                std::int64_t max_attempts);
@@ -45,6 +47,15 @@ void require_room(std::size_t limit, std::string_view queue, std::string_view pa
 [[nodiscard]] backend::new_jobs checked_jobs(const backend::queue& queue, std::string_view payload,
                                              const enqueue_options& options);
 [[nodiscard]] backend::new_jobs checked_jobs(const backend::queue& queue, range_of<new_job> range);
+
+[[nodiscard]] std::vector<std::int64_t> sorted_and_distinct(std::span<const std::int64_t> job_ids);
+
+/// Checks and copies the name of a step, a wait or a signal.
+[[nodiscard]] std::string owned_step_name(std::string_view argument, std::string_view name);
+
+/// `limit` is the size of a row, in bytes.
+[[nodiscard]] core::new_signal checked_signal(std::size_t limit, std::string_view name,
+                                              const new_payload& value, time_to_live ttl);
 
 [[nodiscard]] core::job_change checked_change(const backend::queue& queue,
                                               const job_change& changes);

@@ -76,6 +76,9 @@ public:
             }
             check_dead_letters(name, counts.dead);
         }
+        for (const queue_waits& waits : inventory_.waits) {
+            check_waits(waits);
+        }
         for (const auto& [topic, stream] : inventory_.streams) {
             check_consumers(topic, stream);
         }
@@ -172,6 +175,24 @@ private:
         findings_.push_back({level, backlog + wait + workers,
                              "add workers or slots, or find out why its jobs are slow",
                              finding_subject::queue, name});
+    }
+
+    /// Only a note, since a wait of any length may be intended.
+    void check_waits(const queue_waits& waits)
+    {
+        const bool is_for_signal = waits.kind == step_kind::signal;
+        const std::string subject = is_for_signal ? "the signal " + in_quotes(waits.signal)
+                                                  : "job " + std::to_string(waits.awaited_job);
+        findings_.push_back(
+            {log_level::info,
+             "in the queue " + in_quotes(waits.queue) + ", " + counted(waits.count, "job") +
+                 (waits.count == 1 ? " waits for " : " wait for ") +
+                 (is_for_signal ? "a signal" : "other jobs") + ": job " +
+                 std::to_string(waits.oldest_job) + " has waited for " + subject + " for " +
+                 format_duration(std::max(age_of(waits.since), duration::zero())),
+             is_for_signal ? "if that is too long, send the signal or cancel the job"
+                           : "if that is too long, ask why the awaited job has not ended",
+             finding_subject::queue, waits.queue});
     }
 
     void check_kinds(const known_kinds& known, finding_subject subject, const std::string& name)

@@ -33,6 +33,7 @@ struct job_surroundings {
     queue_settings settings;
     std::optional<paced> key_rate;
     std::size_t running_jobs = 0; ///< only counted if the queue has a limit
+    workflow_info workflow;
 };
 
 std::string excerpt_of(const std::string& error)
@@ -143,8 +144,48 @@ reason_for_state(const job_info& job, const std::vector<worker_info>& workers, c
     return std::nullopt;
 }
 
+job_reason reason_for_timed_wait(const step_info& step, clock::wall_time now)
+{
+    const std::string rest =
+        step.deadline ? format_duration(runtime::time_between(now, std::max(now, *step.deadline)))
+                      : "";
+    if (step.kind == step_kind::sleep) {
+        return {reason_kind::sleeping,
+                "it sleeps in " + in_quotes(step.name) +
+                    (step.deadline ? " for another " + rest : " without an end"),
+                "wait, or cancel it"};
+    }
+    return {reason_kind::awaits_signal,
+            "it waits for the signal " + in_quotes(step.name) +
+                (step.deadline ? " for at most another " + rest : " without a time limit"),
+            "send the signal, or wait"};
+}
+
+job_reason reason_for_dependencies(const workflow_info& workflow)
+{
+    if (workflow.awaited_count == 0) {
+        return {reason_kind::awaits_jobs, "the jobs that it has waited for have ended",
+                "the next claim on its queue releases it, or makes it a dead letter"};
+    }
+    job_reason reason{reason_kind::awaits_jobs,
+                      "it waits for the end of " + counted(workflow.awaited_count, "job"),
+                      "wait, or ask why those jobs have not ended"};
+    for (const job_dependency& other : workflow.dependencies) {
+        if (other.is_awaited && std::ssize(reason.blocking_jobs) < max_blocking_jobs) {
+            reason.what += (reason.blocking_jobs.empty() ? ": " : ", ") + std::to_string(other.id);
+            reason.blocking_jobs.push_back(other.id);
+        }
+    }
+    reason.what += workflow.awaited_count > reason.blocking_jobs.size() ? ", and others" : "";
+    return reason;
+}
+
 job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
 {
+    const auto step = std::ranges::find_if(facts.workflow.steps, &step_info::is_awaited);
+    if (step != facts.workflow.steps.end() && step->kind != step_kind::jobs) {
+        return reason_for_timed_wait(*step, facts.now);
+    }
     const std::string wait = format_duration(runtime::time_between(facts.now, job.run_at));
     std::string what = "it is not due for another " + wait;
     if (!job.errors.empty() && job.errors.back().attempt == job.attempts) {
@@ -282,6 +323,8 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
             reasons.push_back({reason_kind::rate_limited,
                                "it waits for a permit of the rate limit " + in_quotes(hold.name),
                                "wait, or start workers with a higher rate"});
+        } else if (hold.reason == hold_reason::other_jobs) {
+            reasons.push_back(reason_for_dependencies(facts.workflow));
         }
     }
     if (will_be_held) {
@@ -340,6 +383,10 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
         const auto find_own = queue->find_key_settings(*facts.standing.concurrency_key);
         const key_settings own = co_await runtime::await_request(driver->engine(), find_own);
         facts.key_rate = own.rate;
+    }
+    if (const auto workflows = driver->make_workflows()) {
+        const auto find_workflow = workflows->find(job->id);
+        facts.workflow = co_await runtime::await_request(driver->engine(), find_workflow);
     }
     const auto find_settings = queue->find_settings();
     facts.settings = co_await runtime::await_request(driver->engine(), find_settings);

@@ -76,6 +76,10 @@ asio::awaitable<void> complete(shared_driver driver, inventory* contents)
     const auto registry = driver->make_registry();
     const core::registry_rows rows = co_await registry->read();
     add_workers(*contents, rows);
+    if (const auto workflows = driver->make_workflows()) {
+        const auto count_waits = workflows->waits();
+        contents->waits = co_await runtime::await_request(driver->engine(), count_waits);
+    }
     for (auto& stream : contents->streams) {
         if (stream.second.consumers != 0) {
             const auto topic = driver->make_topic(stream.first);

@@ -22,6 +22,8 @@ std::string_view main_table_of(backend::feature feature)
     case backend::feature::finished_jobs:
     case backend::feature::unique_keys:
         return "skein_jobs";
+    case backend::feature::signals:
+        return "skein_signals";
     case backend::feature::notifications:
         return "skein_notifications";
     case backend::feature::streams:

@@ -75,6 +75,8 @@ bool has_tables_of(backend::feature tables, engine::batch& batch)
     case backend::feature::finished_jobs:
     case backend::feature::unique_keys:
         return has("_honker_live") || has("_honker_dead") || has("_honker_results");
+    case backend::feature::signals:
+        return has("_skein_signals");
     case backend::feature::notifications:
         return has("_honker_notifications");
     case backend::feature::streams:

@@ -1,0 +1,83 @@
+#pragma once
+
+#include <skein/clock.hpp>
+#include <skein/export.hpp>
+#include <skein/job_state.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace skein::inline v0_3 {
+
+/// Returns the name of the enumerator, such as "sleep".
+[[nodiscard]] SKEIN_EXPORT std::string to_string(step_kind kind);
+
+/// A step that a job has finished, or a wait that it has begun. Times count in microseconds.
+struct step_info {
+    std::int64_t number = 0; ///< rises in the order in which the job has stored its steps
+    step_kind kind = step_kind::function;
+    /// The name of the step or the signal. For `step_kind::jobs`, it describes the ids.
+    std::string name;
+
+    clock::wall_time began_at;
+    std::optional<clock::wall_time> ended_at; ///< absent for a wait that has not ended
+    /// When a sleep ends, or the time limit for a signal passes. Absent for the other kinds, and
+    /// without a limit.
+    std::optional<clock::wall_time> deadline;
+
+    /// What a function has returned, or the value of a signal. It is absent for a sleep, for a wait
+    /// that has not ended, and for a signal that has not come in time. For children and for a wait
+    /// for jobs, its format is not specified.
+    std::optional<std::string> value;
+
+    /// Whether the job is suspended in this wait now. A wait that a new version of the handler no
+    /// longer reaches never ends, and is not awaited.
+    bool is_awaited = false;
+};
+
+/// A job whose end another job needs to know: a child, or one that was named in `job::wait_all` or
+/// in `enqueue_options::after`.
+struct job_dependency {
+    std::int64_t id = 0;
+    bool is_child = false;
+    /// Whether it is live, and is among the jobs that the other one has last asked to wait for.
+    bool is_awaited = false;
+    std::optional<job_outcome> outcome; ///< absent while it is live
+};
+
+/// The steps of a live job or a dead letter, and how it is related to other jobs; see
+/// `database::find_workflow`.
+struct workflow_info {
+    /// The limit of `dependencies` and of `dependents`.
+    static constexpr std::size_t max_listed_jobs = 100;
+
+    std::vector<step_info> steps; ///< ordered by their numbers
+
+    /// The awaited jobs first, then the others, each by id.
+    std::vector<job_dependency> dependencies;
+    std::size_t dependency_count = 0; ///< including those that are not listed
+    std::size_t awaited_count = 0;    ///< likewise, for those with `job_dependency::is_awaited`
+
+    /// The job that has enqueued this one as a child, while that job is live or a dead letter. If
+    /// several share a child through its unique key, the one with the lowest id.
+    std::optional<std::int64_t> parent;
+    /// The other live jobs and dead letters that have this job as a dependency, by id.
+    std::vector<std::int64_t> dependents;
+};
+
+/// The jobs of one queue that wait for signals, or those that wait for other jobs.
+struct queue_waits {
+    std::string queue;
+    step_kind kind = step_kind::jobs; ///< `signal` or `jobs`, which includes `after`
+    std::size_t count = 0;            ///< at least 1
+
+    std::int64_t oldest_job = 0;  ///< the one that has waited longest
+    clock::wall_time since;       ///< when its wait began
+    std::string signal;           ///< the signal that it waits for; otherwise empty
+    std::int64_t awaited_job = 0; ///< the first job that it waits for; otherwise 0
+};
+
+} // namespace skein::inline v0_3

@@ -1,0 +1,43 @@
+#include "core/workflow.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+
+namespace skein::core {
+
+namespace {
+
+constexpr std::array<std::string_view, 5> step_kind_names{"function", "children", "sleep", "signal",
+                                                          "jobs"};
+
+} // namespace
+
+std::string_view text_of(step_kind kind) noexcept
+{
+    return step_kind_names[static_cast<std::size_t>(kind)];
+}
+
+step_kind step_kind_of(std::string_view name) noexcept
+{
+    const auto index = std::ranges::find(step_kind_names, name) - step_kind_names.begin();
+    return index == std::ssize(step_kind_names) ? step_kind::function
+                                                : static_cast<step_kind>(index);
+}
+
+std::string dependency_error(std::int64_t dependency_id, job_outcome outcome)
+{
+    const char* const end = outcome == job_outcome::dead ? " has died"
+                            : outcome == job_outcome::cancelled
+                                ? " was cancelled"
+                                : " has ended, and the database no longer knows how";
+    return std::string(dependency_error_prefix) + "job " + std::to_string(dependency_id) + end;
+}
+
+std::string unknown_dependency_error(std::int64_t dependency_id)
+{
+    return "after: there has never been a job " + std::to_string(dependency_id) +
+           "; ids of committed jobs, or of earlier jobs of this transaction, are accepted";
+}
+
+} // namespace skein::core
