@@ -102,6 +102,23 @@ TEST(Reminder, IsSentAfterADay)
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(emails, deliver)).finished, 1U);
 }
 
+asio::awaitable<void> end_trial(skein::job& job)
+{
+    co_await job.sleep("trial period", 24h * 7);
+}
+
+TEST(Trial, EndsAfterAWeek)
+{
+    const auto clock = std::make_shared<skein::testing::manual_clock>();
+    const skein::database db{":memory:", {.clock = clock}};
+    const skein::queue trials = db.queue("trials");
+    skein::sync_wait(trials.enqueue("{}"));
+
+    EXPECT_EQ(skein::sync_wait(skein::testing::drain(trials, end_trial)).snoozed, 1U);
+    clock->advance(24h * 7);
+    EXPECT_EQ(skein::sync_wait(skein::testing::drain(trials, end_trial)).finished, 1U);
+}
+
 TEST(SlowWorker, LosesItsJob)
 {
     const auto clock = std::make_shared<skein::testing::manual_clock>();

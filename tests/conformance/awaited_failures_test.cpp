@@ -230,6 +230,7 @@ TEST_F(AwaitedFailure, OfAPayloadReachesTheCallback)
                  {"change", queue_.change(1, {.payload = "{"})},
                  {"change_many", queue_.change_many({.all = true}, {.payload = "{"})},
                  {"save_checkpoint", held.save_checkpoint("{")},
+                 {"signal", db_.database().signal("s", "{")},
                  {"save", results_.save(1, "{")},
                  {"publish", topic_.publish("{")},
                  {"publish_many", topic_.publish_many(events)},

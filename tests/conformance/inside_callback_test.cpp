@@ -104,6 +104,13 @@ TEST_F(InsideACallback, QueueVerbsWithATransactionOverloadAreRefused)
     expect_refused("release", [&] { return claimed.release(); });
     expect_refused("snooze", [&] { return claimed.snooze(5s); });
     expect_refused("save_checkpoint", [&] { return claimed.save_checkpoint("1"); });
+    expect_refused("step", [&] { return claimed.step("s", [] {}); });
+    expect_refused("sleep", [&] { return claimed.sleep("s", 5s); });
+    expect_refused("wait_for", [&] { return claimed.wait_for("s", 5s); });
+    expect_refused("enqueue_children", [&] { return claimed.enqueue_children("s", queue, {}); });
+    expect_refused("wait_all", [&] { return claimed.wait_all({}); });
+    expect_refused("signal", [&] { return database_.signal("s"); });
+    expect_refused("find_workflow", [&] { return database_.find_workflow(1); });
     expect_refused("redrive", [&] { return queue.dead_letters().redrive(1); });
     expect_refused("save", [&] { return database_.results().save(1, "1"); });
     expect_refused("get", [&] { return database_.results().get(1); });

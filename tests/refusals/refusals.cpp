@@ -78,6 +78,15 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     const skein::transport queue = database.transport();
 #if defined(TEMPORARY_TRANSACTION)
     co_await database.transaction([owned](skein::transaction&) {});
+#elif defined(TEMPORARY_STEP)
+    skein::job held;
+    co_await held.step("charge", [owned] {});
+#elif defined(STEP_OF_VIEW)
+    skein::job held;
+    co_await held.step("charge", [&] { return std::string_view(owned); });
+#elif defined(AWAITABLE_TRANSACTION_STEP)
+    skein::job held;
+    co_await held.step("book", [&](skein::transaction&) { return database.close(); });
 #elif defined(TEMPORARY_PROGRESS_CALLBACK)
     co_await database.queue("q").cancel_many({.all = true}, [owned](std::size_t) {});
 #elif defined(BRACED_LIST)

@@ -4,6 +4,7 @@
 #include "support/test_storage.hpp"
 
 #include <skein/json.hpp>
+#include <skein/testing/drain.hpp>
 
 #include <atomic>
 #include <memory>
@@ -309,6 +310,24 @@ TEST_F(BlockingThreads, RunInParallelAndMayAwaitOperations)
     sync_wait(skein::run(queue_, blocking(pool_, function), {}, stopper.get_token()));
     const queue_counts jobs = sync_wait(queue_.counts());
     EXPECT_EQ(jobs.pending + jobs.scheduled + jobs.processing, 0U);
+}
+
+TEST_F(BlockingThreads, RunStepsOnTheirThreadAndCanBeSuspended)
+{
+    sync_wait(queue_.enqueue("1"));
+    int charges = 0;
+    const auto function = [&](job& held) {
+        const std::thread::id own_thread = std::this_thread::get_id();
+        sync_wait(held.step("charge", [&] {
+            EXPECT_EQ(std::this_thread::get_id(), own_thread);
+            ++charges;
+        }));
+        EXPECT_EQ(sync_wait(held.wait_for<int>("approval", 1h)), 7);
+    };
+    EXPECT_EQ(sync_wait(skein::testing::drain(queue_, blocking(pool_, function))).snoozed, 1U);
+    sync_wait(db_.signal("approval", 7));
+    EXPECT_EQ(sync_wait(skein::testing::drain(queue_, blocking(pool_, function))).finished, 1U);
+    EXPECT_EQ(charges, 1);
 }
 
 TEST_F(BlockingThreads, TakeTheirPermitsOnlyOnceTheyHaveAThread)

@@ -1,0 +1,72 @@
+// Durable coroutines: the workflow of order_workflow.hpp charges, waits for its children and for an
+// approval, sleeps, and ships. A report waits for both orders without being their parent.
+
+#include "order_workflow.hpp"
+#include "rethrow.hpp"
+#include "temporary_directory.hpp"
+
+#include <skein/json.hpp>
+#include <skein/skein.hpp>
+
+#include <asio/co_spawn.hpp>
+#include <asio/io_context.hpp>
+
+#include <cstdint>
+#include <iostream>
+#include <stop_token>
+#include <vector>
+
+using job_ids = std::vector<std::int64_t>;
+
+asio::awaitable<int> count_shipped(skein::job& job, job_ids orders)
+{
+    int shipped = 0;
+    const std::vector<skein::job_end> ends = co_await job.wait_all(orders); // ends at once
+    for (const skein::job_end& end : ends) {
+        shipped += end.state == skein::job_outcome::finished && end.value<bool>() ? 1 : 0;
+    }
+    co_return shipped;
+}
+
+asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper, int& shipped)
+{
+    co_await db.transaction(shop::create_tables);
+    const std::vector<shop::order> orders{{17, {{"wheel"}, {"wool"}}}, {18, {{"unicorn"}}}};
+    const auto placed = co_await db.queue("orders").enqueue_many(orders);
+
+    const job_ids ids{placed[0].id, placed[1].id};
+    const skein::enqueued_job report =
+        co_await db.queue("reports").enqueue(ids, {.after = ids, .even_if_failed = true});
+
+    const shop::decision yes{.is_approved = true};
+    co_await db.signal("approval of order-17", yes);
+
+    const skein::job_end end = co_await db.results().wait(report.id);
+    stopper.request_stop();
+    shipped = end.value<int>();
+}
+
+int main(int argc, char* argv[])
+{
+    const temporary_directory directory(argc, argv);
+
+    asio::io_context io;
+    const skein::database db(directory.path() / "app.db");
+    const std::stop_source stopper;
+    const std::stop_token stop = stopper.get_token();
+
+    const skein::queue packing = db.queue("packing");
+    const auto on_order = [&](skein::job& job, shop::order placed) {
+        return shop::fulfil(job, std::move(placed), packing);
+    };
+    asio::co_spawn(io, skein::run(db.queue("orders"), on_order, {}, stop), rethrow);
+    asio::co_spawn(io, skein::run(packing, shop::pack, {}, stop), rethrow);
+
+    int shipped = 0;
+    asio::co_spawn(io, skein::run(db.queue("reports"), count_shipped, {}, stop), rethrow);
+    asio::co_spawn(io, place_orders(db, stopper, shipped), rethrow);
+    io.run();
+
+    std::cout << shipped << " of 2 orders was shipped\n";
+    return shipped == 1 ? 0 : 1;
+}

@@ -1,0 +1,110 @@
+// An order from payment to shipping, as one coroutine that may outlive any number of processes.
+// 29_workflow.cpp runs it.
+
+#pragma once
+
+#include <skein/json.hpp>
+#include <skein/skein.hpp>
+
+#include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Statement.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace shop {
+
+using namespace std::chrono_literals;
+
+struct item {
+    std::string name;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(item, name)
+
+struct order {
+    int number = 0;
+    std::vector<item> items;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(order, number, items)
+
+struct parcel {
+    int grams = 0;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(parcel, grams)
+
+struct decision {
+    bool is_approved = false;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(decision, is_approved)
+
+/// Stand for a payment service, which does nothing twice for one idempotency key.
+inline asio::awaitable<std::string> charge(std::string idempotency_key)
+{
+    co_return "payment for " + idempotency_key;
+}
+inline asio::awaitable<void> refund([[maybe_unused]] std::string payment)
+{
+    co_return;
+}
+
+inline void create_tables(skein::transaction& tx)
+{
+    tx.sqlite().exec("CREATE TABLE IF NOT EXISTS shipments (order_number, payment, grams)");
+}
+
+inline void ship(skein::transaction& tx, int order_number, const std::string& payment,
+                 const std::vector<skein::job_end>& parcels)
+{
+    SQLite::Statement insert(tx.sqlite(), "INSERT INTO shipments VALUES (?, ?, ?)");
+    for (const skein::job_end& packed : parcels) {
+        insert.bind(1, order_number);
+        insert.bind(2, payment);
+        insert.bind(3, packed.value<parcel>().grams);
+        insert.exec();
+        insert.reset();
+    }
+}
+
+inline asio::awaitable<parcel> pack(item wanted)
+{
+    if (wanted.name == "unicorn") {
+        throw skein::permanent_failure("out of stock");
+    }
+    co_return parcel{.grams = 100 * static_cast<int>(wanted.name.size())};
+}
+
+inline bool has_finished(const skein::job_end& end)
+{
+    return end.state == skein::job_outcome::finished;
+}
+
+/// Returns whether the order was shipped.
+inline asio::awaitable<bool> fulfil(skein::job& job, order placed, skein::queue packing)
+{
+    const std::string name = "order-" + std::to_string(placed.number);
+    const std::string payment = co_await job.step("charge", [&] { return charge(name); });
+
+    const auto children = co_await job.enqueue_children("pack", packing, placed.items);
+    const std::vector<skein::job_end> parcels = co_await job.wait_all(children);
+
+    std::optional<decision> answer;
+    if (std::ranges::all_of(parcels, has_finished)) {
+        answer = co_await job.wait_for<decision>("approval of " + name, 24h);
+    }
+    if (!answer || !answer->is_approved) {
+        co_await job.step("refund", [&] { return refund(payment); });
+        co_return false;
+    }
+
+    co_await job.sleep("cool off", 1s);
+    co_await job.step("ship", [&](skein::transaction& tx) {
+        ship(tx, placed.number, payment, parcels); // your own SQL
+    });
+    co_return true;
+}
+
+} // namespace shop

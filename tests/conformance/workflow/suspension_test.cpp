@@ -1,0 +1,253 @@
+// What all three waits have in common, and sleeps.
+
+#include "conformance/workflow/workflow_fixture.hpp"
+#include "support/refusal.hpp"
+
+#include SKEIN_ASIO_HEADER(experimental/awaitable_operators.hpp)
+
+#include <stdexcept>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+using support::expect_refused;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+class Sleeps : public conformance::workflow_fixture {
+protected:
+    Sleeps()
+    {
+        workflow_ = [](job& held) { return held.sleep("cool off", 1h); };
+    }
+};
+
+TEST_F(Sleeps, EndExactlyAtTheirTimeAndUseNoAttempt)
+{
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(state_of(id), "scheduled");
+    EXPECT_EQ(info_of(id).attempts, 0);
+    EXPECT_EQ(info_of(id).run_at, db_.now() + 1h);
+    EXPECT_EQ(reason_of(id, reason_kind::sleeping), "it sleeps in 'cool off' for another 1 h");
+    EXPECT_EQ(work_after(1h - 1ms), nothing);
+    EXPECT_EQ(work_after(1ms), one_finished);
+    EXPECT_EQ(entries_, 2);
+    EXPECT_THAT(db_.warnings(), IsEmpty());
+}
+
+TEST_F(Sleeps, OfNoLengthDoNotSuspend)
+{
+    workflow_ = [](job& held) -> asio::awaitable<void> {
+        co_await held.sleep("none", 0s);
+        co_await held.sleep("negative", -1s);
+    };
+    enqueue();
+    EXPECT_EQ(work(), one_finished);
+}
+
+TEST_F(Sleeps, OfAWeekInALoopRunOnAManualClock)
+{
+    int reminders = 0;
+    workflow_ = [&](job& held) -> asio::awaitable<void> {
+        for (int day = 0; day != 7; ++day) {
+            co_await held.step("remind", [&] { ++reminders; });
+            co_await held.sleep("next day", 24h);
+        }
+    };
+    enqueue();
+    for (int day = 1; day <= 7; ++day) {
+        EXPECT_EQ(work(), one_suspended);
+        EXPECT_EQ(reminders, day);
+        db_.advance(24h);
+    }
+    EXPECT_EQ(work(), one_finished);
+    EXPECT_EQ(reminders, 7);
+}
+
+TEST_F(Sleeps, KeepTheirEndWhenTheJobIsMadeDueOrTheLengthChanges)
+{
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    db_.advance(40min);
+    workflow_ = [](job& held) { return held.sleep("cool off", 5h); };
+    EXPECT_TRUE(db_.run(queue_.change(id, {.due = 0s})));
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(work_after(20min), one_finished);
+}
+
+TEST_F(Sleeps, BeginAgainWithAnotherPayload)
+{
+    const std::int64_t id = enqueue("1");
+    EXPECT_EQ(work(), one_suspended);
+    db_.advance(40min);
+    EXPECT_TRUE(db_.run(queue_.change(id, {.payload = "2"})));
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(info_of(id).run_at, db_.now() + 1h);
+}
+
+TEST_F(Sleeps, DoNotLastUntilAWrongClockIsRightAgain)
+{
+    const clock::wall_time true_time = db_.now();
+    db_.clock().set_wall(true_time + 24h * 365);
+    enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    db_.clock().set_wall(true_time);
+    EXPECT_EQ(work_after(1s).finished, 0U);
+    const std::size_t finished = work_after(1h).finished + work_after(1h).finished;
+    EXPECT_EQ(finished, 1U);
+}
+
+TEST_F(Sleeps, FreeThePlaceInAConcurrencyKeyButKeepAUniqueKey)
+{
+    const enqueue_options options{.unique = {.key = "order"}, .concurrency = {.key = "tenant"}};
+    const std::int64_t sleeper = enqueue("1", options);
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(enqueue("2", options), sleeper);
+    enqueue("3", {.concurrency = {.key = "tenant"}});
+    EXPECT_THAT(serve(), ElementsAre("3"));
+}
+
+TEST_F(Sleeps, GoOnThroughTheExpiryAndRedriveOfTheirJob)
+{
+    const std::int64_t id = enqueue("1", {.expires_in = 10min});
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(work_after(20min), nothing);
+    EXPECT_EQ(state_of(id), "dead: expired");
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(work_after(40min), one_finished);
+}
+
+TEST_F(Sleeps, DoNotCountTowardTheTimeLimitAndEndUnderARunningWorker)
+{
+    const std::int64_t id = enqueue();
+    auto run = start(workflow_, {.concurrency = 1, .time_limit = 1s});
+    EXPECT_EQ(state_of(id), "scheduled");
+    db_.advance(1h);
+    EXPECT_EQ(state_of(id), "gone");
+    stop(run);
+}
+
+TEST_F(Sleeps, AreNotTakenForTheReasonOfALaterRetry)
+{
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_TRUE(db_.run(queue_.change(id, {.due = 0s})));
+    job held = claim();
+    EXPECT_EQ(db_.run(held.retry(1min)), retry_outcome::waiting);
+    EXPECT_EQ(reason_of(id, reason_kind::sleeping), "");
+    EXPECT_THAT(reason_of(id, reason_kind::not_due), HasSubstr("1 min"));
+}
+
+class Suspensions : public conformance::workflow_fixture {};
+
+TEST_F(Suspensions, PassAHandlerOfStandardExceptions)
+{
+    workflow_ = [](job& held) -> asio::awaitable<void> {
+        try {
+            co_await held.sleep("nap", 1s);
+        } catch (const std::exception&) {
+            ADD_FAILURE();
+        }
+    };
+    enqueue();
+    EXPECT_EQ(work(), one_suspended);
+}
+
+TEST_F(Suspensions, ThatAreCaughtLetNoStepRunAndAreNeverASuccess)
+{
+    int refunds = 0;
+    workflow_ = [&](job& held) -> asio::awaitable<void> {
+        bool has_failed = false;
+        try {
+            co_await held.sleep("nap", 1s);
+        } catch (...) {
+            has_failed = true;
+        }
+        if (has_failed && held.payload() == "2") {
+            co_await held.step("refund", [&] { ++refunds; });
+        } else if (has_failed && held.payload() == "3") {
+            throw permanent_failure("something went wrong");
+        } else if (has_failed && held.payload() == "4") {
+            co_await held.ack();
+        }
+    };
+    for (const char* reaction : {"1", "2", "3", "4"}) {
+        enqueue(reaction);
+    }
+    EXPECT_EQ(work(), (skein::testing::drain_counts{.snoozed = 4}));
+    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("has caught its suspension")));
+    EXPECT_EQ(work_after(1s).finished, 4U);
+    EXPECT_EQ(refunds, 0);
+}
+
+TEST_F(Suspensions, ThatAreCaughtInsideAStepKeepItFromBeingStored)
+{
+    workflow_ = [](job& held) -> asio::awaitable<void> {
+        const bool has_slept = co_await held.step("outer", [&]() -> asio::awaitable<bool> {
+            try {
+                co_await held.sleep("inner", 1s);
+            } catch (...) {
+                co_return false;
+            }
+            co_return true;
+        });
+        EXPECT_TRUE(has_slept);
+    };
+    enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(work_after(1s), one_finished);
+}
+
+TEST_F(Suspensions, OfTwoWaitsAtOnceMakeADeadLetterThatSaysSo)
+{
+    workflow_ = [](job& held) -> asio::awaitable<void> {
+        using namespace asio::experimental::awaitable_operators;
+        auto nap = held.sleep("nap", 1s);
+        auto approval = held.wait_for("approval", 1h);
+        try {
+            if (held.payload() == "1") {
+                co_await (std::move(nap) || std::move(approval));
+            } else {
+                co_await (std::move(nap) && std::move(approval));
+            }
+        } catch (...) { // NOLINT(bugprone-empty-catch): even this must not make it a success
+        }
+    };
+    const job_ids ids{enqueue("1"), enqueue("2")};
+    EXPECT_EQ(work(), (skein::testing::drain_counts{.dead = 2}));
+    for (const std::int64_t id : ids) {
+        EXPECT_THAT(state_of(id), HasSubstr("dead: the handler awaits two waits at once"));
+    }
+}
+
+TEST_F(Suspensions, OfAJobThatWasClaimedByHandTakeEffectWhenItIsDropped)
+{
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    std::vector<job> held;
+    held.push_back(claim());
+    EXPECT_THROW(db_.run(held[0].sleep("nap", 1min)), suspension);
+    expect_refused("cannot be acknowledged", [&] { return held[0].ack(); });
+    expect_refused("cannot be acknowledged", [&] { return queue_.ack_many(held); });
+    EXPECT_EQ(state_of(id), "processing");
+    held.clear();
+    db_.settle();
+    EXPECT_EQ(state_of(id), "scheduled");
+    EXPECT_EQ(info_of(id).run_at, db_.now() + 1min);
+}
+
+TEST_F(Suspensions, ThatAHandlerThrowsItselfAreAFailure)
+{
+    workflow_ = [](job&) -> asio::awaitable<void> {
+        throw suspension();
+        co_return;
+    };
+    enqueue();
+    EXPECT_THAT(work().failures.at(0).error, HasSubstr("not of its own job"));
+}
+
+} // namespace
