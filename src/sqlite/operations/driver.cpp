@@ -17,6 +17,7 @@
 #include "sqlite/operations/stream.hpp"
 #include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/operations/workers.hpp"
+#include "sqlite/operations/workflows.hpp"
 #include "sqlite/sql/queue/results.hpp"
 #include "sqlite/sql/streams.hpp"
 #include "sqlite/sql/wrong_clock.hpp"
@@ -37,23 +38,6 @@ namespace skein::sqlite::operations {
                                                     const database_options& options);
 
 namespace {
-
-class transaction_op final : public engine::write_op {
-public:
-    explicit transaction_op(std::function<void(transaction&)> work) : work_(std::move(work)) {}
-
-    bool is_callback() const noexcept override { return true; }
-
-    void run(engine::batch& batch) override
-    {
-        transaction tx = batch.handle();
-        batch.notify_all_waiters();
-        work_(tx);
-    }
-
-private:
-    std::function<void(transaction&)> work_;
-};
 
 /// Before any read, the engine checks that the file is still in place and takes a snapshot of it.
 /// A ping needs nothing more.
@@ -155,6 +139,11 @@ public:
     std::shared_ptr<const backend::worker_registry> make_registry() const override
     {
         return make_worker_registry(file_);
+    }
+
+    std::shared_ptr<const backend::workflows> make_workflows() const override
+    {
+        return make_file_workflows(file_);
     }
 
     runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override

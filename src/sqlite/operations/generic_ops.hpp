@@ -9,8 +9,10 @@
 #include <SQLiteCpp/Database.h>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <skein/transaction.hpp>
 #include <span>
 #include <type_traits>
 #include <typeinfo>
@@ -52,6 +54,24 @@ auto write(const std::shared_ptr<runtime::engine>& engine, Work work)
 {
     return runtime::await_result(engine, make_write_op(std::move(work)));
 }
+
+/// Runs a user's callback in the batch.
+class transaction_op final : public engine::write_op {
+public:
+    explicit transaction_op(std::function<void(transaction&)> work) : work_(std::move(work)) {}
+
+    bool is_callback() const noexcept override { return true; }
+
+    void run(engine::batch& batch) override
+    {
+        transaction tx = batch.handle();
+        batch.notify_all_waiters();
+        work_(tx);
+    }
+
+private:
+    std::function<void(transaction&)> work_;
+};
 
 /// A write that runs in a group with adjacent writes, by default those of the same class. Derived
 /// classes only define `run_together`.

@@ -13,6 +13,7 @@
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 #include "sqlite/store/transport/messages.hpp"
+#include "sqlite/store/workflow/signals.hpp"
 #include <SQLiteCpp/Database.h>
 #include <cstddef>
 #include <cstdint>
@@ -275,6 +276,16 @@ std::vector<enqueued_job> outbox::enqueue_many(std::string_view queue, range_of<
         checked.push_back(checked_request(*state_, queue, job.payload(), job.options()));
     }
     return write_jobs(*state_, checked);
+}
+
+bool outbox::signal(std::string_view name, const new_payload& value, time_to_live ttl)
+{
+    const core::new_signal checked =
+        arguments::checked_signal(state_->length_limit(), name, value, ttl);
+    return state_->write(state_->main_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
+        return sqlite::store::send_signal(db, checked, runtime::to_exact_time(state_->wall_now()))
+            .is_stored;
+    });
 }
 
 void outbox::publish(std::string_view group, const new_payload& payload, publish_options options)

@@ -8,6 +8,7 @@
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/list.hpp"
 #include "sqlite/store/queue/sweep.hpp"
+#include "sqlite/store/workflow/dependencies.hpp"
 
 #include <utility>
 
@@ -51,6 +52,9 @@ bool cancel_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
     if (is_cancelled) {
         job_end_source::notify_end(batch, id);
         batch.notify_waiters(*queue.source); // another job may have got its concurrency slot
+        if (store::has_dependents(batch.tables(), id)) {
+            batch.notify_all_waiters();
+        }
         emit_cancelled(batch, job);
     }
     return is_cancelled;

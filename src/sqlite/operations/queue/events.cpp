@@ -5,6 +5,7 @@
 
 #include "core/error.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -75,6 +76,9 @@ void emit_lapsed(engine::batch& batch, const queue_source& queue,
 void emit_swept(engine::batch& batch, const queue_source& queue,
                 const std::vector<store::swept_job>& jobs)
 {
+    if (std::ranges::any_of(jobs, &store::swept_job::has_dependents)) {
+        batch.notify_all_waiters();
+    }
     for (const store::swept_job& job : jobs) {
         if (job.error == core::lapsed_error) {
             batch.after_commit([&database = batch.owner(), name = queue.name, id = job.id] {
@@ -85,9 +89,11 @@ void emit_swept(engine::batch& batch, const queue_source& queue,
             const std::optional<store::dead_job> letter =
                 store::find_dead_job(batch.tables(), job.id);
             const std::string_view payload = letter ? letter->payload : std::string_view();
+            // If a dependency has failed, a trigger has replaced the error.
+            std::string error = letter ? letter->last_error.value_or("") : std::string(job.error);
             batch.record_event([dead = backend::reported_job(queue.name, job.id, payload),
-                                job](runtime::event_sink& sink) {
-                backend::emit_swept(sink, dead, job.error, job.lapsed_attempt);
+                                error = std::move(error), job](runtime::event_sink& sink) {
+                backend::emit_swept(sink, dead, error, job.lapsed_attempt);
             });
         }
     }

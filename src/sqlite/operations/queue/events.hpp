@@ -35,7 +35,8 @@ void emit_cancelled(engine::batch& batch, const std::optional<backend::reported_
 void emit_lapsed(engine::batch& batch, const queue_source& queue,
                  const std::vector<core::claimed_job>& jobs);
 
-/// Reports the jobs that a sweep has dead-lettered, and logs those whose last lease lapsed.
+/// Reports the jobs that a sweep has dead-lettered, and logs those whose last lease lapsed. If
+/// other jobs depend on them, it also wakes those who wait for these.
 void emit_swept(engine::batch& batch, const queue_source& queue,
                 const std::vector<store::swept_job>& jobs);
 

@@ -13,6 +13,7 @@
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/results.hpp"
 #include "sqlite/store/queue/waiting_lists.hpp"
+#include "sqlite/store/workflow/steps.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -61,6 +62,11 @@ retry_outcome apply_action(session& db, const core::job_fence& fence, const job_
         if (action.permit_wait) {
             return outcome_of(store::hold_job_in_list(db, fence, *action.permit_wait,
                                                       runtime::to_exact_time(time)));
+        }
+        if (action.wait) {
+            return outcome_of(store::suspend_job(db, fence, *action.wait,
+                                                 core::length_of_seconds(action.delay.count()),
+                                                 runtime::to_exact_time(time)));
         }
         return outcome_of(store::snooze_job(db, fence,
                                             core::length_of_seconds(action.delay.count()),
@@ -135,7 +141,7 @@ void notify_affected_waiters(engine::batch& batch, const job_lease& lease, actio
         }
     } else if (kind == action_kind::fail || outcome == retry_outcome::dead) {
         job_end_source::notify_end(batch, lease.fence.id);
-        batch.notify_all_waiters(); // another job may have got the slot of its concurrency key
+        batch.notify_all_waiters(); // another job may have got its key's slot, or depend on it
     } else {
         batch.notify_waiters(*queue_of(lease).source);
     }
@@ -220,7 +226,8 @@ std::int64_t count_metadata_rows(session& db, finish_items set)
 }
 
 /// Like `apply_set`, for acks. An ack gives claims nothing to do, unless a trigger releases a held
-/// job in its place. That shows as more changed rows than the jobs and their metadata account for.
+/// job in its place, or one that depends on it. That shows as more changed rows than the jobs and
+/// their metadata account for.
 void ack_set(engine::batch& batch, finish_items set)
 {
     const std::int64_t metadata_rows = count_metadata_rows(batch.tables(), set);

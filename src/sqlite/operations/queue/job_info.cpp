@@ -107,7 +107,11 @@ job_info make_info(session& db, store::live_job job, core::exact_time now)
     if (info.is_held) {
         const auto reasons =
             sql::queue::held_jobs::find_reasons(db, {.id = job.id, .queue = info.queue}).value();
-        info.holds = backend::holds_of(reasons.is_paused, reasons.key, reasons.list);
+        info.holds =
+            backend::holds_of(reasons.is_paused, reasons.key, reasons.list, reasons.awaits_jobs);
+        if (reasons.awaits_jobs && job.expires_at == 0) { // the mark of a failed dependency
+            job.expires_at.reset();
+        }
     }
     info.run_at = runtime::from_exact_time(due > now ? due : due.second);
     info.worker = std::move(job.worker_id);

@@ -34,6 +34,7 @@ public:
 
     const std::string& name() const noexcept override { return source->name; }
     bool is_same_as(const backend::queue& other) const noexcept override;
+    std::shared_ptr<const backend::workflows> make_workflows() const override;
 
     // enqueue.cpp
     runtime::request<std::vector<enqueued_job>> enqueue(backend::new_jobs jobs) const override;

@@ -30,8 +30,13 @@ WHERE id = :id AND queue = :queue
 
 -- name: reschedule(id: int, run_at: int, state: text)
 -- Separate from change: run_at also marks a held job, and writing it makes the triggers of held
--- jobs decide again.
-UPDATE _honker_live SET run_at = :run_at, state = :state WHERE id = :id;
+-- jobs decide again. A job that waits for others stays held; the next statement is for that.
+UPDATE _honker_live SET run_at = :run_at, state = :state
+WHERE id = :id
+    AND NOT EXISTS (SELECT 1 FROM _skein_holds WHERE id = :id AND reason = 'jobs' AND NOT is_released);
+
+-- name: reschedule_hold(id: int, run_at: int)
+UPDATE _skein_holds SET run_at = :run_at WHERE id = :id;
 
 -- name: is_processing(id: int) -> exists
 SELECT 1 FROM _honker_live WHERE id = :id AND state = 'processing';

@@ -69,10 +69,11 @@ ORDER BY died_at DESC, id DESC LIMIT 1 OFFSET :offset;
 
 -- ---- Redriving and removing --------------------------------------------------------------------
 
--- name: copy_to_live(id: int, now: int)
+-- name: copy_to_live(id: int, state: text, run_at: int)
 -- The job keeps its attempts, which are part of its fences.
-INSERT INTO _honker_live (id, queue, payload, priority, run_at, attempts, max_attempts, created_at)
-SELECT id, queue, payload, priority, :now, attempts, max_attempts, created_at
+INSERT INTO _honker_live (
+    id, queue, payload, state, priority, run_at, attempts, max_attempts, created_at)
+SELECT id, queue, payload, :state, priority, :run_at, attempts, max_attempts, created_at
 FROM _honker_dead WHERE id = :id;
 
 -- name: forget_removal(id: int)

@@ -47,6 +47,9 @@ WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at;
 UPDATE _skein_paused_jobs SET run_at = :run_at
 WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at;
 
+-- name: move_held like move_scheduled
+UPDATE _skein_holds SET run_at = :run_at WHERE id = :id AND run_at = :old_run_at AND NOT is_released;
+
 -- name: promote_paused(id: int, run_at: int)
 -- No claim promotes a job of a paused queue, so one that has fallen due becomes pending here. The
 -- triggers of held jobs then give it a place in its key, and hold it again.

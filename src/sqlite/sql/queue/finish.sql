@@ -73,7 +73,7 @@ SELECT queue FROM _honker_live
 WHERE id = :id AND worker_id = :worker AND attempts = :attempt AND state = 'processing';
 
 -- name: hold(id: int)
--- For a job that find_queue has found, and that has its row in _skein_holds.
+-- For a job whose fence holds, and that has its row in _skein_holds.
 UPDATE _honker_live
 SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL,
     run_at = :HELD_UNTIL, state = 'scheduled', {{allow_one_more_attempt}}

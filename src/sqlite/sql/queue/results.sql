@@ -17,6 +17,9 @@ SELECT value, typeof(value) AS type FROM _honker_results
 WHERE job_id = :id AND (expires_at IS NULL OR expires_at > :now
     OR (created_at < expires_at AND expires_at < {{first_true_time}}));
 
+-- name: has_result(id: int) -> exists
+SELECT 1 FROM _honker_results WHERE job_id = :id;
+
 -- name: prune_expired_results(now: int, limit: int)
 DELETE FROM _honker_results
 WHERE job_id IN (

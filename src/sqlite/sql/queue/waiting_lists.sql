@@ -13,7 +13,10 @@ set_at > :time + 1000000
 
 -- name: find_standing(queue: text, list: text, id: int, attempt: int?)
 --     -> one (is_released: bool, has_list: bool)
-SELECT EXISTS (SELECT 1 FROM _skein_holds WHERE id = :id AND attempt + 1 = :attempt) AS is_released,
+SELECT
+    EXISTS (
+        SELECT 1 FROM _skein_holds WHERE id = :id AND reason = 'rate_limit' AND attempt + 1 = :attempt)
+        AS is_released,
     EXISTS (SELECT 1 FROM _skein_waiting_lists WHERE queue = :queue AND name = :list) AS has_list;
 
 -- name: open_list(queue: text, list: text, limit_name: text, spacing: int, batch: int, slack: int,

@@ -1,4 +1,4 @@
--- Holds: jobs that a worker has given back, and that wait for something other than time.
+-- Holds: jobs that wait for something other than time, namely for a permit or for other jobs.
 --
 -- Such a job is a 'scheduled' row whose run_at is HELD_UNTIL, like those of held_jobs.sql. It has no
 -- slot of its concurrency key, and no row in _skein_paused_jobs. Whoever gives it another state or
@@ -6,6 +6,7 @@
 
 -- A job waits for a subject, whose kind is the reason. With the reason 'rate_limit', the subject is
 -- the name of a waiting list. place orders the jobs of one subject, and run_at is the real due time.
+-- dependencies.sql explains the other reasons.
 --
 -- The row stays when the job is released, so that the job can return to its place. It has that
 -- right in the claim that follows the one whose number is in attempt.

@@ -4,10 +4,12 @@
 #include "sqlite/sql/queue/attempts.hpp"
 #include "sqlite/sql/queue/control.hpp"
 #include "sqlite/sql/queue/metadata.hpp"
+#include "sqlite/sql/workflow/dependencies.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
+#include "sqlite/store/workflow/steps.hpp"
 
 namespace skein::sqlite::store {
 
@@ -15,12 +17,13 @@ namespace control_sql = sql::queue::control;
 
 namespace {
 
-/// Without the record, a caller that waits for the job would take it for finished.
+/// Without the records, whoever waits for the job would take it for finished.
 bool record_if_cancelled(session& db, std::int64_t id, int deleted_rows)
 {
     const bool is_cancelled = deleted_rows == 1;
     if (is_cancelled) {
         control_sql::record_cancelled(db, {.id = id});
+        sql::workflow::dependencies::record_cancelled(db, {.id = id});
     }
     return is_cancelled;
 }
@@ -55,7 +58,8 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
     if (had_worker) {
         count_job_lapse(db, id);
     }
-    if (change.run_at || change.delay) {
+    const bool has_ended_wait = is_new_payload && remove_steps(db, id);
+    if (change.run_at || change.delay || has_ended_wait) {
         reschedule_job(db, id, core::due_of(change.run_at, change.delay, now));
     }
     if (is_new_payload) {

@@ -20,8 +20,8 @@ bool cancel_job(session& db, std::int64_t id);
 bool cancel_job(session& db, std::string_view queue, std::int64_t id);
 
 /// Changes a job that can still be claimed, whether due or not, and whether held or not. A new
-/// payload also renews the attempts, and removes the progress and the checkpoint. Returns false
-/// if the queue has no such job, or if a worker holds it.
+/// payload also renews the attempts, and removes the progress, the checkpoint and the steps.
+/// Returns false if the queue has no such job, or if a worker holds it.
 ///
 /// `require_change` must accept `change`. Needs a savepoint.
 bool change_job(session& db, std::string_view queue, std::int64_t id,

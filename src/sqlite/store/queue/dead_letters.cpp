@@ -10,6 +10,7 @@
 #include "sqlite/store/queue/unique_keys.hpp"
 #include "sqlite/store/slices.hpp"
 #include "sqlite/store/transport/messages.hpp"
+#include "sqlite/store/workflow/dependencies.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -88,7 +89,13 @@ std::int64_t revive_job(session& db, dead_job dead, std::int64_t now)
     dead.id = resolve_id_collision(db, dead.id);
     restore_job_metadata(db, dead);
     restore_unique_key(db, dead.queue, dead.id, now);
-    dead_letters_sql::copy_to_live(db, {.id = dead.id, .now = now});
+    if (must_await_dependencies(db, dead.id)) {
+        dead_letters_sql::copy_to_live(db,
+                                       {.id = dead.id, .state = "scheduled", .run_at = held_until});
+        hold_new_job(db, dead.id, now, now);
+    } else {
+        dead_letters_sql::copy_to_live(db, {.id = dead.id, .state = "pending", .run_at = now});
+    }
     record_due_time(db, dead.id, {.run_at = now});
     dead_letters_sql::forget_removal(db, {.id = dead.id});
     renew_job_attempts(db, dead.id, std::max<std::int64_t>(allowed_attempts, 1));

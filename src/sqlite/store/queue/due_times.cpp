@@ -28,14 +28,15 @@ core::exact_time exact_form_of(std::int64_t run_at, std::optional<std::int64_t> 
     return due_at && exact.rounded_up() == run_at ? exact : run_at;
 }
 
-/// Moves a scheduled job, even if a pause holds it, unless another program has changed its time.
+/// Moves a scheduled job, even if it is held, unless another program has changed its time.
 void move_scheduled_job(session& db, std::int64_t id, std::int64_t old_run_at,
                         const core::job_due& due)
 {
     const due_times_sql::move_scheduled_parameters move{
         .id = id, .old_run_at = old_run_at, .run_at = avoid_held_marker(due.run_at)};
-    if (move.run_at != old_run_at && due_times_sql::move_scheduled(db, move) == 0) {
-        due_times_sql::move_paused(db, move);
+    if (move.run_at != old_run_at && due_times_sql::move_scheduled(db, move) == 0 &&
+        due_times_sql::move_paused(db, move) == 0) {
+        due_times_sql::move_held(db, move);
     }
     if (!due.scheduled_for) {
         due_times_sql::promote_paused(db, {.id = id, .run_at = move.run_at});
@@ -61,8 +62,11 @@ void record_due_time(session& db, std::int64_t id, const core::job_due& due)
 
 void reschedule_job(session& db, std::int64_t id, const core::job_due& due)
 {
-    sql::queue::control::reschedule(
-        db, {.id = id, .run_at = avoid_held_marker(due.run_at), .state = state_of(due)});
+    namespace control = sql::queue::control;
+    const std::int64_t run_at = avoid_held_marker(due.run_at);
+    if (control::reschedule(db, {.id = id, .run_at = run_at, .state = state_of(due)}) == 0) {
+        control::reschedule_hold(db, {.id = id, .run_at = run_at});
+    }
     record_due_time(db, id, due);
 }
 

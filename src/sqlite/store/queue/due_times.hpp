@@ -22,7 +22,7 @@ namespace skein::sqlite::store {
 /// Call it after `due.run_at` was written to the job's row.
 void record_due_time(session& db, std::int64_t id, const core::job_due& due);
 
-/// Gives an unclaimed job another due time.
+/// Gives an unclaimed job another due time. If it is held for other jobs, it stays so.
 void reschedule_job(session& db, std::int64_t id, const core::job_due& due);
 
 /// Whether a delay has a start that `core::is_misdated` rejects.

@@ -1,5 +1,7 @@
 #include "sqlite/store/queue/enqueue.hpp"
 
+#include "core/error.hpp"
+#include "core/workflow.hpp"
 #include "sqlite/sql/queue/control.hpp"
 #include "sqlite/sql/queue/enqueue.hpp"
 #include "sqlite/store/insert_rows.hpp"
@@ -8,6 +10,9 @@
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/unique_keys.hpp"
+#include "sqlite/store/workflow/dependencies.hpp"
+
+#include <algorithm>
 
 namespace skein::sqlite::store {
 
@@ -41,13 +46,51 @@ enqueue_sql::insert_parameters new_job_row(const core::new_job& job, const core:
 }
 
 std::int64_t enqueue_limited(session& db, const core::new_job& job, const core::job_limit& limit,
-                             const core::job_due& due, std::int64_t now)
+                             const core::job_due& due, std::int64_t now, bool awaits_jobs)
 {
     const limited_job limited{job.queue, limit, job.priority, avoid_held_marker(due.run_at)};
-    const slot_state slot = admit_limited_job(db, limited, now);
-    const std::int64_t id = insert_numbered(
-        db, enqueue_sql::insert, new_job_row(job, due, now, slot == slot_state::blocked));
+    const slot_state slot_if_ready = admit_limited_job(db, limited, now);
+    const slot_state slot = awaits_jobs ? slot_state::none : slot_if_ready;
+    const std::int64_t id =
+        insert_numbered(db, enqueue_sql::insert,
+                        new_job_row(job, due, now, awaits_jobs || slot == slot_state::blocked));
     add_limited_job(db, id, limited, slot);
+    return id;
+}
+
+/// Looks at the jobs of `after`, and refuses an id that no job has had.
+std::vector<dependency> find_predecessors(session& db, const core::job_keys& keys)
+{
+    std::vector<dependency> jobs = find_dependencies(db, std::nullopt, keys.after);
+    if (const std::optional<std::int64_t> id = first_unknown_id(jobs)) {
+        throw core::invalid_argument(core::unknown_dependency_error(*id));
+    }
+    return jobs;
+}
+
+/// Inserts a job that no other one stands for, with its concurrency key and its dependencies.
+std::int64_t insert_job(session& db, const core::new_job& job, const core::job_keys& keys,
+                        std::span<const dependency> predecessors, core::exact_time now)
+{
+    const core::job_due due = due_of_request(db, job, keys, std::nullopt, now);
+    const bool is_held = std::ranges::any_of(predecessors, [&](const dependency& other) {
+        return keys.even_if_failed ? !other.outcome : other.outcome != job_outcome::finished;
+    });
+    const std::int64_t id =
+        keys.limit
+            ? enqueue_limited(db, job, *keys.limit, due, now.second, is_held)
+            : insert_numbered(db, enqueue_sql::insert, new_job_row(job, due, now.second, is_held));
+    if (due.scheduled_for) {
+        record_due_time(db, id, due);
+    }
+    if (!predecessors.empty()) {
+        add_dependencies(
+            db, id, predecessors,
+            {.is_after = true, .is_required = !keys.even_if_failed, .is_awaited = true});
+    }
+    if (is_held) {
+        hold_new_job(db, id, avoid_held_marker(due.run_at), now);
+    }
     return id;
 }
 
@@ -106,18 +149,13 @@ std::vector<std::int64_t> enqueue_jobs(session& db, std::span<const core::new_jo
 enqueued_job enqueue_job(session& db, const core::new_job& job, const core::job_keys& keys,
                          core::exact_time now)
 {
+    const std::vector<dependency> predecessors = find_predecessors(db, keys);
     if (keys.unique) {
         if (const auto holder = find_key_holder(db, job.queue, keys.unique->key, now.second)) {
             return {*holder, resolve_conflict(db, *holder, job, keys, now)};
         }
     }
-    const core::job_due due = due_of_request(db, job, keys, std::nullopt, now);
-    const std::int64_t id =
-        keys.limit ? enqueue_limited(db, job, *keys.limit, due, now.second)
-                   : insert_numbered(db, enqueue_sql::insert, new_job_row(job, due, now.second));
-    if (due.scheduled_for) {
-        record_due_time(db, id, due);
-    }
+    const std::int64_t id = insert_job(db, job, keys, predecessors, now);
     if (keys.unique) {
         acquire_unique_key(db, job.queue, id, *keys.unique, now.second);
         if (keys.unique->max_wait) {

@@ -21,8 +21,9 @@ std::int64_t enqueue_job(session& db, const core::new_job& job, core::exact_time
 [[nodiscard]] std::vector<std::int64_t>
 enqueue_jobs(session& db, std::span<const core::new_job* const> jobs, core::exact_time now);
 
-/// Adds a job with a unique key, a concurrency key or headers, which `require_keys` must accept.
-/// Needs a savepoint.
+/// Adds a job with a unique key, a concurrency key, headers or dependencies, which `require_keys`
+/// must accept. Throws `core::invalid_argument` for a dependency that has never been a job. Needs a
+/// savepoint.
 enqueued_job enqueue_job(session& db, const core::new_job& job, const core::job_keys& keys,
                          core::exact_time now);
 

@@ -44,6 +44,16 @@ std::optional<stored_job_end> find_recorded_end(session& db, std::int64_t id)
     return std::nullopt;
 }
 
+/// How a job has ended that was enqueued, and has neither a row nor a dead letter.
+stored_job_end find_end_of_removed(session& db, std::int64_t id)
+{
+    if (std::optional<stored_job_end> end = find_recorded_end(db, id)) {
+        return *std::move(end);
+    }
+    const bool has_copy = results_sql::find_finished(db, {.id = id}).has_value();
+    return {.state = has_copy ? job_outcome::finished : job_outcome::gone};
+}
+
 } // namespace
 
 void save_job_result(session& db, std::int64_t job_id, std::string_view value, std::int64_t ttl,
@@ -118,14 +128,25 @@ std::optional<stored_job_end> find_job_end(session& db, std::int64_t id, std::in
             return stored_job_end{.state = job_outcome::dead, .death = std::move(death)};
         }
     }
-    if (!was_enqueued) {
-        return stored_job_end{.state = job_outcome::unknown};
+    return was_enqueued ? find_end_of_removed(db, id) : stored_job_end();
+}
+
+std::optional<stored_job_end> find_end_of_row(session& db, std::int64_t id)
+{
+    if (results_sql::find_place(db, {.id = id}).value().is_live) {
+        return std::nullopt;
     }
-    if (std::optional<stored_job_end> end = find_recorded_end(db, id)) {
-        return end;
+    if (std::optional<dead_job> death = find_dead_job(db, id)) {
+        return stored_job_end{.state = job_outcome::dead, .death = std::move(death)};
     }
-    const bool has_copy = results_sql::find_finished(db, {.id = id}).has_value();
-    return stored_job_end{.state = has_copy ? job_outcome::finished : job_outcome::gone};
+    if (!results_sql::was_enqueued(db, {.id = id})) {
+        return stored_job_end();
+    }
+    stored_job_end end = find_end_of_removed(db, id);
+    if (end.state == job_outcome::gone && results_sql::has_result(db, {.id = id})) {
+        end.state = job_outcome::finished;
+    }
+    return end;
 }
 
 } // namespace skein::sqlite::store

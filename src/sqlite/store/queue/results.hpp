@@ -70,4 +70,7 @@ struct stored_job_end {
 [[nodiscard]] std::optional<stored_job_end> find_job_end(session& db, std::int64_t id,
                                                          std::int64_t now);
 
+/// Like `find_job_end`, but a result does not end a job, and is not read. Needs a transaction.
+[[nodiscard]] std::optional<stored_job_end> find_end_of_row(session& db, std::int64_t id);
+
 } // namespace skein::sqlite::store

@@ -9,6 +9,7 @@
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/slices.hpp"
+#include "sqlite/store/workflow/dependencies.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -35,7 +36,8 @@ swept_job begin_sweep_of(session& db, const Row& row, std::string_view lapse_err
     }
     return {.id = row.id,
             .error = row.has_expired ? core::expired_error : lapse_error,
-            .lapsed_attempt = history.attempts_of(row.lapsed_attempt)};
+            .lapsed_attempt = history.attempts_of(row.lapsed_attempt),
+            .has_dependents = has_dependents(db, row.id)};
 }
 
 /// Begins the lifetime of an expired job again if it was created before the clock was set. Returns
@@ -62,9 +64,9 @@ void dead_letter_with_error(session& db, std::span<const swept_job> jobs, std::s
 
 /// Dead-letters the jobs that `select` finds, and appends them to `swept`. Returns how many it
 /// has found, including those whose lifetime begins again instead.
-std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expired)& select,
-                                  const job_sweep& sweep, std::int64_t now, std::int64_t limit,
-                                  std::vector<swept_job>& swept)
+std::int64_t dead_letter_once(session& db, decltype(claim_sql::select_expired)& select,
+                              const job_sweep& sweep, std::int64_t now, std::int64_t limit,
+                              std::vector<swept_job>& swept)
 {
     // Read all jobs before moving any: moving them changes the index that the statement scans.
     const std::size_t first = swept.size();
@@ -78,6 +80,21 @@ std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expire
     dead_letter_with_error(db, jobs, core::expired_error, now);
     dead_letter_with_error(db, jobs, sweep.lapse_error, now);
     return std::ssize(rows);
+}
+
+/// The same, and goes on with the jobs of the queue that these deaths have failed, and so on.
+std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expired)& select,
+                                  const job_sweep& sweep, std::int64_t now, std::int64_t limit,
+                                  std::vector<swept_job>& swept)
+{
+    std::size_t round_begin = swept.size();
+    std::int64_t found = dead_letter_once(db, select, sweep, now, limit, swept);
+    while (found != limit &&
+           std::ranges::any_of(std::span(swept).subspan(round_begin), &swept_job::has_dependents)) {
+        round_begin = swept.size();
+        found += dead_letter_once(db, claim_sql::select_expired, sweep, now, limit - found, swept);
+    }
+    return found;
 }
 
 /// Makes scheduled jobs pending whose time has come. Returns whether more may be left.

@@ -12,7 +12,8 @@
 
 // Applies the effects of time to a queue; the diagram in claim.sql shows them. Scheduled jobs that
 // are due become pending. Expired jobs, and jobs whose last lease has lapsed, become dead letters.
-// A job that expires while leased is left to its worker.
+// A job that expires while leased is left to its worker. A job whose required dependency has failed
+// counts as expired; see sql/tables/dependencies.sql.
 //
 // Times are epoch seconds. Needs a write transaction with a savepoint.
 
@@ -24,6 +25,7 @@ struct swept_job {
     std::string_view error; ///< `core::expired_error`, or `job_sweep::lapse_error`
     /// The attempt whose lease lapsed; 0 if the job was not claimed.
     std::int64_t lapsed_attempt = 0;
+    bool has_dependents = false; ///< which may be in any queue
 };
 
 /// What the sweep before a claim found, and what it left for the next claim.

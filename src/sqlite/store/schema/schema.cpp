@@ -1,6 +1,7 @@
 #include "sqlite/store/schema/schema.hpp"
 
 #include "core/message.hpp"
+#include "sqlite/sql/tables/dependencies.hpp"
 #include "sqlite/sql/tables/due_times.hpp"
 #include "sqlite/sql/tables/event_headers.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
@@ -21,6 +22,7 @@
 #include "sqlite/sql/tables/rate_limits.hpp"
 #include "sqlite/sql/tables/retired.hpp"
 #include "sqlite/sql/tables/schedules.hpp"
+#include "sqlite/sql/tables/steps.hpp"
 #include "sqlite/sql/tables/stop_requests.hpp"
 #include "sqlite/sql/tables/streams.hpp"
 #include "sqlite/sql/tables/transport.hpp"
@@ -51,6 +53,8 @@ const schema& main_schema()
                                              script_of(stop_requests),
                                              script_of(job_notes),
                                              script_of(due_times),
+                                             script_of(steps),
+                                             script_of(dependencies),
                                              {table_sql::streams::statements},
                                              script_of(event_headers),
                                              {table_sql::notifications::statements},
@@ -107,6 +111,10 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
         return {table_sql::job_notes::statements, version_row{"job_notes"}};
     case optional_triggers::due_times:
         return {table_sql::due_times::statements, version_row{"due_times"}};
+    case optional_triggers::steps:
+        return {table_sql::steps::statements, version_row{"steps"}};
+    case optional_triggers::dependencies:
+        return {table_sql::dependencies::statements, version_row{"dependencies"}};
     case optional_triggers::event_headers:
         return {table_sql::event_headers::statements, version_row{"event_headers"}};
     case optional_triggers::notification_headers:

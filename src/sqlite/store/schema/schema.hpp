@@ -65,6 +65,8 @@ enum class optional_triggers {
     stop_requests,
     job_notes,
     due_times,
+    steps,
+    dependencies,
     event_headers,
     notification_headers,
     message_notes,

@@ -1,0 +1,220 @@
+#include "sqlite/operations/workflows.hpp"
+
+#include "backend/queue.hpp"
+#include "runtime/time.hpp"
+#include "sqlite/operations/generic_ops.hpp"
+#include "sqlite/operations/queue/events.hpp"
+#include "sqlite/sql/workflow/inspect.hpp"
+#include "sqlite/sql/workflow/signals.hpp"
+#include "sqlite/sql/workflow/steps.hpp"
+#include "sqlite/store/queue/results.hpp"
+#include "sqlite/store/workflow/signals.hpp"
+#include "sqlite/store/workflow/steps.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace skein::sqlite::operations {
+
+namespace workflow_sql = sql::workflow;
+
+namespace {
+
+clock::wall_time time_of_step(std::int64_t microseconds)
+{
+    return runtime::from_exact_time(core::exact_time::from_microseconds(microseconds));
+}
+
+std::optional<clock::wall_time> time_of_step(std::optional<std::int64_t> microseconds)
+{
+    return microseconds ? std::optional(time_of_step(*microseconds)) : std::nullopt;
+}
+
+std::vector<step_info> read_steps(session& db, std::int64_t job_id)
+{
+    std::vector<step_info> steps;
+    for (auto& row : workflow_sql::steps::list(db, {.job_id = job_id})) {
+        steps.push_back({.number = row.number,
+                         .kind = core::step_kind_of(row.kind),
+                         .name = std::move(row.name),
+                         .began_at = time_of_step(row.began_at),
+                         .ended_at = time_of_step(row.ended_at),
+                         .deadline = time_of_step(row.deadline),
+                         .value = std::move(row.value),
+                         .is_awaited = row.is_awaited});
+    }
+    return steps;
+}
+
+workflow_info read_workflow(session& db, std::int64_t job_id)
+{
+    namespace inspect = workflow_sql::inspect;
+    constexpr auto limit = static_cast<std::int64_t>(workflow_info::max_listed_jobs);
+    workflow_info info;
+    info.steps = read_steps(db, job_id);
+    for (const auto& row : inspect::list_dependencies(db, {.job_id = job_id, .limit = limit})) {
+        info.dependencies.push_back(
+            {row.id, row.is_child, row.is_open, store::parse_outcome(row.outcome)});
+    }
+    const auto counts = inspect::count_dependencies(db, {.job_id = job_id}).value();
+    info.dependency_count = to_size(counts.count);
+    info.awaited_count = to_size(counts.open);
+    info.parent = inspect::find_parent(db, {.id = job_id});
+    info.dependents =
+        inspect::list_dependents(db, {.id = job_id, .parent = info.parent, .limit = limit});
+    return info;
+}
+
+std::vector<queue_waits> read_waits(session& db, core::exact_time now)
+{
+    std::vector<queue_waits> waits;
+    for (auto& row : workflow_sql::inspect::count_waits(db, {.time = now.microseconds()})) {
+        waits.push_back({.queue = std::move(row.queue),
+                         .kind = core::step_kind_of(row.kind),
+                         .count = to_size(row.count),
+                         .oldest_job = row.oldest_job,
+                         .since = time_of_step(row.since),
+                         .signal = std::move(row.signal),
+                         .awaited_job = row.awaited_job});
+    }
+    return waits;
+}
+
+backend::awaited_jobs with_results(session& db, std::vector<store::dependency> jobs,
+                                   std::int64_t now)
+{
+    backend::awaited_jobs awaited{.unknown_id = store::first_unknown_id(jobs)};
+    if (awaited.unknown_id ||
+        std::ranges::any_of(jobs, [](const store::dependency& job) { return !job.outcome; })) {
+        return awaited;
+    }
+    awaited.ends.emplace();
+    for (store::dependency& job : jobs) {
+        job_end& end = awaited.ends->emplace_back();
+        end.state = job.outcome.value_or(job_outcome::gone);
+        if (end.state == job_outcome::finished) {
+            end.result = store::find_job_result(db, job.id, now);
+        }
+        end.last_error = std::move(job.error);
+        if (job.died_at) {
+            end.died_at = runtime::from_seconds(*job.died_at);
+        }
+    }
+    return awaited;
+}
+
+/// A write of the holder of a lease. The result of `work(db, fence, now)` is false or empty if the
+/// fence does not hold.
+template <class Work>
+auto make_step_op(std::shared_ptr<backend::job_lease> lease, Work work)
+{
+    return make_write_op([lease = std::move(lease), work = std::move(work)](engine::batch& batch) {
+        auto result = work(batch.tables(), lease->fence, runtime::to_exact_time(batch.now()));
+        if (!result) {
+            emit_lease_lost(batch, *lease, "step");
+        }
+        return result;
+    });
+}
+
+class file_workflows final : public backend::workflows {
+public:
+    explicit file_workflows(std::shared_ptr<runtime::engine> engine) : engine_(std::move(engine)) {}
+
+    runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override
+    {
+        return std::make_shared<transaction_op>(std::move(work));
+    }
+
+    runtime::request<std::vector<step_info>> steps(std::int64_t job_id) const override
+    {
+        return make_read_op(engine_, [job_id](session& db, std::int64_t /*now*/) {
+            return read_steps(db, job_id);
+        });
+    }
+
+    runtime::request<bool> save_step(std::shared_ptr<backend::job_lease> lease,
+                                     core::finished_step step) const override
+    {
+        auto save = [step = std::move(step)](session& db, const core::job_fence& fence,
+                                             core::exact_time now) {
+            return store::save_step(db, fence, step, now);
+        };
+        return make_step_op(std::move(lease), std::move(save));
+    }
+
+    runtime::request<std::optional<core::wait_status>>
+    poll_wait(std::shared_ptr<backend::job_lease> lease, core::timed_wait wait) const override
+    {
+        auto poll = [wait = std::move(wait)](session& db, const core::job_fence& fence,
+                                             core::exact_time now) {
+            return store::poll_wait(db, fence, wait, now);
+        };
+        return make_step_op(std::move(lease), std::move(poll));
+    }
+
+    runtime::request<std::optional<backend::awaited_jobs>>
+    await_jobs(std::shared_ptr<backend::job_lease> lease, core::step_key key,
+               std::vector<std::int64_t> ids) const override
+    {
+        auto look = [key = std::move(key), ids = std::move(ids)](
+                        session& db, const core::job_fence& fence, core::exact_time now) {
+            auto jobs = store::await_jobs(db, fence, key, ids, now);
+            return jobs ? std::optional(with_results(db, *std::move(jobs), now.second))
+                        : std::nullopt;
+        };
+        return make_step_op(std::move(lease), std::move(look));
+    }
+
+    runtime::request<bool> signal(core::new_signal signal) const override
+    {
+        return make_write_op([signal = std::move(signal)](engine::batch& batch) {
+            const store::signal_outcome outcome =
+                store::send_signal(batch.tables(), signal, runtime::to_exact_time(batch.now()));
+            if (outcome.is_stored) {
+                batch.note_addition();
+            }
+            if (outcome.has_woken_jobs) {
+                batch.notify_all_waiters();
+            }
+            return outcome.is_stored;
+        });
+    }
+
+    backend::bulk_operation prune_signals() const override
+    {
+        const auto redate = [](session& db, std::int64_t now, std::int64_t limit) {
+            return workflow_sql::signals::redate(db, {.now = now, .limit = limit});
+        };
+        const auto remove = [](engine::batch& batch, std::int64_t limit) {
+            return workflow_sql::signals::prune(
+                batch.tables(), {.now = runtime::to_seconds(batch.now()), .limit = limit});
+        };
+        return {make_redating(redate), make_removal(remove)};
+    }
+
+    runtime::request<workflow_info> find(std::int64_t job_id) const override
+    {
+        return make_scan_op(engine_, [job_id](session& db, std::int64_t /*now*/) {
+            return read_workflow(db, job_id);
+        });
+    }
+
+    runtime::request<std::vector<queue_waits>> waits() const override
+    {
+        return make_scan_op(engine_, &read_waits);
+    }
+
+private:
+    const std::shared_ptr<runtime::engine> engine_;
+};
+
+} // namespace
+
+std::shared_ptr<const backend::workflows>
+make_file_workflows(std::shared_ptr<runtime::engine> engine)
+{
+    return std::make_shared<file_workflows>(std::move(engine));
+}
+
+} // namespace skein::sqlite::operations

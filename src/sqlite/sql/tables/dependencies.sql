@@ -1,0 +1,174 @@
+-- The jobs whose ends other jobs need to know; see backend/workflows.hpp. Triggers record the ends
+-- and act on them, whichever program ends a job. They read no clock, and work with any setting of
+-- recursive_triggers.
+--
+-- A job that waits has a row in _skein_holds, whose reason says how far it has come:
+--
+--                  the last awaited dependency ends
+--     'jobs'  ------------------------------------------>  released: pending, or scheduled if
+--       |                                                     |      its delay is not over
+--       |  a required dependency fails                        |
+--       +------------->  'failed_dependency'  <---------------+  what looked like an ack turns out
+--                                                                to be a failure
+--
+-- With the reason 'jobs', place is when the wait began, in epoch microseconds, and subject is empty.
+-- With 'failed_dependency', place is the id of that dependency, and subject is its outcome.
+--
+-- Such a job gets 0 as its expires_at. So no program claims it, and the next sweep of any program
+-- makes it a dead letter, to which a trigger gives the true error. That may fail other jobs in turn,
+-- without a recursion of triggers.
+
+-- job_id is a live job or a dead letter. is_after marks the jobs of `enqueue_options::after`, and
+-- is_required those of them that must finish.
+--
+-- outcome is NULL while the dependency is live, and then 'finished', 'dead', 'cancelled' or 'gone'.
+-- error and died_at (epoch seconds) are those of its dead letter.
+CREATE TABLE IF NOT EXISTS _skein_dependencies (
+    job_id INTEGER NOT NULL,
+    dependency_id INTEGER NOT NULL,
+    is_child INTEGER NOT NULL DEFAULT 0,
+    is_after INTEGER NOT NULL DEFAULT 0,
+    is_required INTEGER NOT NULL DEFAULT 0,
+    is_awaited INTEGER NOT NULL DEFAULT 0,
+    outcome TEXT,
+    died_at INTEGER,
+    error TEXT,
+    PRIMARY KEY (job_id, dependency_id)
+) WITHOUT ROWID;
+
+CREATE INDEX IF NOT EXISTS _skein_dependencies_by_dependency
+ON _skein_dependencies (dependency_id);
+
+CREATE INDEX IF NOT EXISTS _skein_dependencies_open
+ON _skein_dependencies (job_id) WHERE is_awaited AND outcome IS NULL;
+
+-- ---- Recording the ends ------------------------------------------------------------------------
+
+-- Most programs write the dead letter first, and then delete the job. The outcome must wait for that:
+-- their DELETE may repeat a condition, such as having expired, that a dependent job would then meet.
+-- The texts are those of `core::dependency_error`.
+CREATE TRIGGER IF NOT EXISTS _skein_record_death
+AFTER INSERT ON _honker_dead
+BEGIN
+    UPDATE _honker_dead SET last_error = (
+        SELECT 'dependency failed: job ' || place || CASE subject
+            WHEN 'dead' THEN ' has died'
+            WHEN 'cancelled' THEN ' was cancelled'
+            ELSE ' has ended, and the database no longer knows how' END
+        FROM _skein_holds WHERE id = NEW.id)
+    WHERE id = NEW.id
+        AND EXISTS (SELECT 1 FROM _skein_holds WHERE id = NEW.id AND reason = 'failed_dependency');
+
+    UPDATE _skein_dependencies
+    SET outcome = iif(EXISTS (SELECT 1 FROM _honker_live WHERE id = NEW.id), NULL, 'dead'),
+        died_at = NEW.died_at, error = (SELECT last_error FROM _honker_dead WHERE id = NEW.id)
+    WHERE dependency_id = NEW.id;
+END;
+
+-- An ack looks the same as the cancellation of a claimed job, which skein corrects afterwards.
+CREATE TRIGGER IF NOT EXISTS _skein_record_end
+AFTER DELETE ON _honker_live
+WHEN EXISTS (SELECT 1 FROM _skein_dependencies WHERE dependency_id = OLD.id)
+BEGIN
+    UPDATE _skein_dependencies SET outcome = CASE
+        WHEN died_at IS NOT NULL THEN 'dead'
+        WHEN OLD.state = 'processing' THEN 'finished'
+        ELSE 'cancelled' END
+    WHERE dependency_id = OLD.id;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_record_redrive
+AFTER INSERT ON _honker_live
+WHEN EXISTS (SELECT 1 FROM _skein_dependencies WHERE dependency_id = NEW.id)
+BEGIN
+    UPDATE _skein_dependencies SET outcome = NULL, died_at = NULL, error = NULL
+    WHERE dependency_id = NEW.id;
+END;
+
+-- ---- Acting on them ----------------------------------------------------------------------------
+
+CREATE TRIGGER IF NOT EXISTS _skein_release_dependent
+AFTER UPDATE OF outcome ON _skein_dependencies
+WHEN NEW.is_awaited AND NEW.outcome IS NOT NULL AND (NEW.outcome = 'finished' OR NOT NEW.is_required)
+    AND NOT EXISTS (
+        SELECT 1 FROM _skein_dependencies INDEXED BY _skein_dependencies_open
+        WHERE job_id = NEW.job_id AND is_awaited AND outcome IS NULL)
+BEGIN
+    UPDATE _honker_live SET (state, run_at) = (
+        SELECT iif(due.due_at IS NULL, 'pending', 'scheduled'), hold.run_at
+        FROM _skein_holds AS hold
+        LEFT JOIN _skein_due_times AS due ON due.id = hold.id AND due.run_at = hold.run_at
+        WHERE hold.id = NEW.job_id)
+    WHERE id = NEW.job_id AND EXISTS (
+        SELECT 1 FROM _skein_holds WHERE id = NEW.job_id AND reason = 'jobs' AND NOT is_released);
+END;
+
+-- The first failure counts, but its outcome may still be corrected. A job that has been claimed since
+-- it was held is left alone.
+CREATE TRIGGER IF NOT EXISTS _skein_fail_dependent
+AFTER UPDATE OF outcome ON _skein_dependencies
+WHEN NEW.is_awaited AND NEW.is_required AND NEW.outcome <> 'finished'
+BEGIN
+    UPDATE _skein_holds
+    SET reason = 'failed_dependency', place = NEW.dependency_id, subject = NEW.outcome
+    WHERE id = NEW.job_id AND attempt = (SELECT attempts FROM _honker_live WHERE id = NEW.job_id)
+        AND (reason = 'jobs' OR (reason = 'failed_dependency' AND place = NEW.dependency_id));
+
+    UPDATE _honker_live SET expires_at = 0
+    WHERE id = NEW.job_id AND EXISTS (
+        SELECT 1 FROM _skein_holds WHERE id = NEW.job_id AND reason = 'failed_dependency');
+END;
+
+-- ---- The end of the dependent job --------------------------------------------------------------
+-- As in job_notes.sql.
+
+CREATE TRIGGER IF NOT EXISTS _skein_forget_job_dependencies
+AFTER DELETE ON _honker_live
+WHEN EXISTS (SELECT 1 FROM _skein_dependencies WHERE job_id = OLD.id)
+    AND NOT EXISTS (SELECT 1 FROM _honker_dead WHERE id = OLD.id)
+BEGIN
+    DELETE FROM _skein_dependencies WHERE job_id = OLD.id;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_forget_letter_dependencies
+AFTER DELETE ON _honker_dead
+WHEN NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id)
+BEGIN
+    DELETE FROM _skein_dependencies WHERE job_id = OLD.id;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_renumber_letter_dependencies
+AFTER UPDATE OF id ON _honker_dead
+WHEN NEW.id <> OLD.id
+BEGIN
+    INSERT INTO _skein_dependencies (
+        job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error)
+    SELECT NEW.id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error
+    FROM _skein_dependencies WHERE job_id = OLD.id;
+
+    DELETE FROM _skein_dependencies
+    WHERE job_id = OLD.id AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);
+END;
+
+-- ---- After a table or a trigger was missing ----------------------------------------------------
+-- Forgets the jobs that are gone, records the ends that were missed, and releases the jobs that
+-- await nothing.
+
+DELETE FROM _skein_dependencies
+WHERE job_id NOT IN (SELECT id FROM _honker_live) AND job_id NOT IN (SELECT id FROM _honker_dead);
+
+UPDATE _skein_dependencies SET
+    outcome = coalesce(
+        (SELECT 'dead' FROM _honker_dead WHERE id = dependency_id),
+        (SELECT removed.outcome FROM _skein_removed_jobs AS removed WHERE id = dependency_id),
+        iif(dependency_id > (SELECT min(id) FROM _skein_removed_jobs), 'finished', 'gone')),
+    (died_at, error) = (
+        SELECT dead.died_at, dead.last_error FROM _honker_dead AS dead WHERE id = dependency_id)
+WHERE outcome IS NULL AND dependency_id NOT IN (SELECT id FROM _honker_live);
+
+UPDATE _honker_live
+SET state = 'scheduled', run_at = (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id)
+WHERE id IN (
+    SELECT id FROM _skein_holds
+    WHERE reason = 'jobs' AND NOT is_released
+        AND id NOT IN (SELECT job_id FROM _skein_dependencies WHERE is_awaited AND outcome IS NULL));

@@ -1,0 +1,63 @@
+-- The dependencies of jobs, and the holds of jobs that wait for them. The triggers in
+-- tables/dependencies.sql, which explains the design, record the ends.
+
+-- fragment: open_dependencies
+_skein_dependencies INDEXED BY _skein_dependencies_open
+WHERE job_id = :job_id AND is_awaited AND outcome IS NULL
+
+-- fragment: has_failed
+job_id = :job_id AND is_awaited AND is_required AND outcome <> 'finished'
+
+-- ---- Records -----------------------------------------------------------------------------------
+
+-- name: find(job_id: int, dependency_id: int) -> one (outcome: text?, died_at: int?, error: text?)
+SELECT outcome, died_at, error FROM _skein_dependencies
+WHERE job_id = :job_id AND dependency_id = :dependency_id;
+
+-- name: add(job_id: int, dependency_id: int, is_child: bool, is_after: bool, is_required: bool,
+--     is_awaited: bool, outcome: text?, died_at: int?, error: text?)
+INSERT INTO _skein_dependencies (
+    job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error)
+VALUES (
+    :job_id, :dependency_id, :is_child, :is_after, :is_required, :is_awaited, :outcome, :died_at, :error)
+ON CONFLICT (job_id, dependency_id) DO UPDATE
+SET is_child = is_child OR :is_child, is_awaited = is_awaited OR :is_awaited;
+
+-- name: await_none(job_id: int)
+UPDATE _skein_dependencies SET is_awaited = 0 WHERE job_id = :job_id AND is_awaited;
+
+-- name: remove_unless_after(job_id: int)
+DELETE FROM _skein_dependencies WHERE job_id = :job_id AND NOT is_after;
+
+-- name: disown_children(job_id: int)
+UPDATE _skein_dependencies SET is_child = 0 WHERE job_id = :job_id AND is_child;
+
+-- name: record_cancelled(id: int)
+UPDATE _skein_dependencies SET outcome = 'cancelled' WHERE dependency_id = :id AND outcome = 'finished';
+
+-- name: has_dependents(id: int) -> exists
+SELECT 1 FROM _skein_dependencies WHERE dependency_id = :id LIMIT 1;
+
+-- name: has_open(job_id: int) -> exists
+SELECT 1 FROM {{open_dependencies}} LIMIT 1;
+
+-- name: has_failure(job_id: int) -> exists
+SELECT 1 FROM _skein_dependencies WHERE {{has_failed}} LIMIT 1;
+
+-- ---- Holds -------------------------------------------------------------------------------------
+
+-- name: add_hold(job_id: int, began_at: int, run_at: int?)
+INSERT OR REPLACE INTO _skein_holds (id, queue, reason, subject, place, run_at, attempt)
+SELECT id, queue, 'jobs', '', :began_at, coalesce(:run_at, run_at), attempts
+FROM _honker_live WHERE id = :job_id;
+
+-- name: remove_from_pause(job_id: int)
+-- A pause lists every new job, even one that is inserted as held.
+DELETE FROM _skein_paused_jobs WHERE id = :job_id;
+
+-- name: apply_failures(job_id: int)
+-- Fires _skein_fail_dependent for the failures that precede the hold.
+UPDATE _skein_dependencies SET outcome = outcome WHERE {{has_failed}};
+
+-- name: remove_hold(job_id: int)
+DELETE FROM _skein_holds WHERE id = :job_id AND reason = 'jobs' AND NOT is_released;

@@ -1,0 +1,40 @@
+#pragma once
+
+#include "core/job.hpp"
+#include "core/job_due.hpp"
+#include "core/workflow.hpp"
+#include "sqlite/c_api/session.hpp"
+#include "sqlite/store/workflow/dependencies.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+// The steps and waits of jobs; backend/workflows.hpp has the rules. If the fence does not hold, a
+// function changes nothing, and its result is false or empty. All need a write transaction with a
+// savepoint.
+
+namespace skein::sqlite::store {
+
+bool save_step(session& db, const core::job_fence& fence, const core::finished_step& step,
+               core::exact_time now);
+
+[[nodiscard]] std::optional<core::wait_status> poll_wait(session& db, const core::job_fence& fence,
+                                                         const core::timed_wait& wait,
+                                                         core::exact_time now);
+
+/// Returns what is known about each of the jobs. It writes nothing if one of them is `unknown`.
+[[nodiscard]] std::optional<std::vector<dependency>>
+await_jobs(session& db, const core::job_fence& fence, const core::step_key& key,
+           std::span<const std::int64_t> ids, core::exact_time now);
+
+/// Gives a job back without counting the attempt, until the wait is over or `delay` has passed.
+bool suspend_job(session& db, const core::job_fence& fence, const core::suspended_wait& wait,
+                 core::exact_length delay, core::exact_time now);
+
+/// Removes the steps of an unclaimed job, and the dependencies that they have added. Returns
+/// whether that has ended a wait; the caller must then give the job a due time.
+[[nodiscard]] bool remove_steps(session& db, std::int64_t job_id);
+
+} // namespace skein::sqlite::store
