@@ -10,6 +10,7 @@
 #include "postgres/operations/queue/inspect.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/queue/results.hpp"
+#include "postgres/operations/queue/workflows.hpp"
 #include "postgres/operations/rate_limit.hpp"
 #include "postgres/operations/scheduler.hpp"
 #include "postgres/operations/schema.hpp"
@@ -125,6 +126,11 @@ public:
     std::shared_ptr<const backend::worker_registry> make_registry() const override
     {
         return make_worker_registry(server_);
+    }
+
+    std::shared_ptr<const backend::workflows> make_workflows() const override
+    {
+        return postgres::make_workflows(server_);
     }
 
     runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override

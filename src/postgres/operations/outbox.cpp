@@ -9,6 +9,7 @@
 #include "postgres/operations/queue/enqueue.hpp"
 #include "postgres/operations/transport/publish.hpp"
 #include "postgres/operations/transport/transport.hpp"
+#include "postgres/sql/queue/workflows.hpp"
 #include "postgres/sql/session.hpp"
 #include "postgres/wire/call.hpp"
 #include "postgres/wire/errors.hpp"
@@ -68,6 +69,12 @@ backend::job_request checked_request(std::string_view queue, std::string_view pa
     return arguments::checked_job(queue, payload, options, queue_options().max_attempts);
 }
 
+std::vector<enqueued_job> store_jobs(const outbox_target& target,
+                                     std::span<const backend::job_request> requests)
+{
+    return read_enqueued(rows(run_qualified(target, enqueue_call(std::nullopt, requests))));
+}
+
 void store_messages(const outbox_target& target, const std::string& prefix,
                     const backend::new_messages& messages)
 {
@@ -112,22 +119,28 @@ enqueued_job outbox::enqueue(std::string_view queue, const new_payload& payload,
 {
     detail::apply_defaults(payload.kind(), options);
     std::string encoded;
-    sql::queue::enqueue::enqueue_parameters parameters{};
-    add_new_job(parameters, checked_request(queue, payload.text(encoded), options));
-    return read_enqueued(rows(run_qualified({connection_, schema_, wakes_waiters_},
-                                            sql::queue::enqueue::enqueue(parameters))))
-        .front();
+    const backend::job_request request = checked_request(queue, payload.text(encoded), options);
+    return store_jobs({connection_, schema_, wakes_waiters_}, {&request, 1}).front();
 }
 
 std::vector<enqueued_job> outbox::enqueue_many(std::string_view queue, range_of<new_job> jobs) const
 {
     std::vector<new_job> buffer;
-    sql::queue::enqueue::enqueue_parameters parameters{};
+    std::vector<backend::job_request> requests;
     for (const new_job& job : jobs.items(buffer)) {
-        add_new_job(parameters, checked_request(queue, job.payload(), job.options()));
+        requests.push_back(checked_request(queue, job.payload(), job.options()));
     }
-    return read_enqueued(rows(run_qualified({connection_, schema_, wakes_waiters_},
-                                            sql::queue::enqueue::enqueue(parameters))));
+    return store_jobs({connection_, schema_, wakes_waiters_}, requests);
+}
+
+bool outbox::signal(std::string_view name, const new_payload& value, time_to_live ttl) const
+{
+    const core::new_signal sent = arguments::checked_signal(max_text_bytes, name, value, ttl);
+    const auto& send = sql::queue::workflows::send_signal;
+    const rows result(run_qualified(
+        {connection_, schema_, wakes_waiters_},
+        send({.clock = std::nullopt, .name = sent.name, .value = sent.value, .ttl = sent.ttl})));
+    return send.read(result).value_or(false);
 }
 
 void outbox::publish(std::string_view group, const new_payload& payload,

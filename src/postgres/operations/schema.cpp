@@ -12,6 +12,7 @@
 #include "postgres/sql/functions/queues/claim.hpp"
 #include "postgres/sql/functions/queues/control.hpp"
 #include "postgres/sql/functions/queues/dead_letters.hpp"
+#include "postgres/sql/functions/queues/dependencies.hpp"
 #include "postgres/sql/functions/queues/due_times.hpp"
 #include "postgres/sql/functions/queues/enqueue.hpp"
 #include "postgres/sql/functions/queues/finish.hpp"
@@ -22,8 +23,11 @@
 #include "postgres/sql/functions/queues/passed_jobs.hpp"
 #include "postgres/sql/functions/queues/permits.hpp"
 #include "postgres/sql/functions/queues/results.hpp"
+#include "postgres/sql/functions/queues/reviews.hpp"
 #include "postgres/sql/functions/queues/settings.hpp"
+#include "postgres/sql/functions/queues/signals.hpp"
 #include "postgres/sql/functions/queues/slots.hpp"
+#include "postgres/sql/functions/queues/steps.hpp"
 #include "postgres/sql/functions/queues/sweep.hpp"
 #include "postgres/sql/functions/queues/turns.hpp"
 #include "postgres/sql/functions/queues/waiting_lists.hpp"
@@ -103,6 +107,7 @@ const shared_module& queue_schema()
                                    functions::claim::statements,
                                    functions::control::statements,
                                    functions::dead_letters::statements,
+                                   functions::dependencies::statements,
                                    functions::due_times::statements,
                                    functions::enqueue::statements,
                                    functions::finish::statements,
@@ -113,8 +118,11 @@ const shared_module& queue_schema()
                                    functions::passed_jobs::statements,
                                    functions::permits::statements,
                                    functions::results::statements,
+                                   functions::reviews::statements,
                                    functions::settings::statements,
+                                   functions::signals::statements,
                                    functions::slots::statements,
+                                   functions::steps::statements,
                                    functions::sweep::statements,
                                    functions::turns::statements,
                                    functions::waiting_lists::statements,

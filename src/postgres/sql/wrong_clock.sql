@@ -41,6 +41,16 @@ WITH redated AS (
 )
 SELECT count(*) FROM redated;
 
+-- name: redate_signals(clock: real?) -> one int
+WITH redated AS (
+    UPDATE skein_signals SET expires_at = {{now}} + (expires_at - sent_at / 1000000)
+    WHERE name = ANY (ARRAY(
+        SELECT name FROM skein_signals WHERE expires_at < {{first_true_time}}
+        ORDER BY expires_at LIMIT skein_slice_size() FOR NO KEY UPDATE SKIP LOCKED))
+    RETURNING 1
+)
+SELECT count(*) FROM redated;
+
 -- name: redate_notifications(clock: real?) -> one int
 WITH redated AS (
     UPDATE skein_notifications SET created_at = {{now}} WHERE ctid = ANY (ARRAY(

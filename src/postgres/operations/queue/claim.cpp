@@ -4,7 +4,6 @@
 #include "postgres/sql/queue/claim.hpp"
 
 #include "backend/events.hpp"
-#include "core/error.hpp"
 #include "postgres/engine/op.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/claim_waiter.hpp"
@@ -74,7 +73,7 @@ public:
                 add_job(queue, std::move(row), pass);
             } else { // a new dead letter, with its error in place of the payload
                 swept_.add({queue.name(), row.id, row.dead_payload.value_or("")}, row.attempts,
-                           row.payload == core::expired_error);
+                           row.payload);
             }
         }
         return !result.empty();

@@ -24,10 +24,11 @@ namespace skein::postgres {
 
 namespace {
 
-/// Makes dead letters of the jobs that have expired, or whose last attempt has lapsed.
+/// Makes dead letters of the jobs that have expired, whose last attempt has lapsed, or that
+/// require a job that has failed.
 class job_sweep final : public command {
 public:
-    /// `max_jobs` applies to each of the two kinds.
+    /// `max_jobs` applies to each of the three kinds.
     job_sweep(std::shared_ptr<const server_queue> queue, std::int64_t max_jobs)
         : command(queue_schema()), queue_(std::move(queue)), max_jobs_(max_jobs)
     {
@@ -48,8 +49,11 @@ public:
     {
         for (const auto& row : sql::queue::dead_letters::sweep.read(std::move(answer))) {
             ++result.count;
+            const std::string_view error =
+                optional_view(row.dependency_error)
+                    .value_or(row.has_expired ? core::expired_error : core::lapsed_error);
             swept_.add({queue_->name(), row.id, optional_view(row.payload).value_or("")},
-                       row.lapsed_attempt, row.has_expired);
+                       row.lapsed_attempt, error);
         }
         result.has_more = std::cmp_greater_equal(result.count, max_jobs_);
     }
@@ -134,10 +138,9 @@ redriven_slice to_redriven_slice(std::vector<redriven_row> letters)
 
 } // namespace
 
-void swept_jobs::add(backend::reported_job job, std::int64_t lapsed_attempt, bool has_expired)
+void swept_jobs::add(backend::reported_job job, std::int64_t lapsed_attempt, std::string_view error)
 {
-    deaths_.push_back(
-        {std::move(job), has_expired ? core::expired_error : core::lapsed_error, lapsed_attempt});
+    deaths_.push_back({std::move(job), std::string(error), lapsed_attempt});
 }
 
 void swept_jobs::log(runtime::engine& engine) const noexcept

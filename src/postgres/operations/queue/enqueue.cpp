@@ -1,11 +1,15 @@
 #include "postgres/operations/queue/enqueue.hpp"
 
 #include "backend/events.hpp"
+#include "core/workflow.hpp"
 #include "postgres/engine/op.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/queue/enqueue.hpp"
 
+#include <skein/error.hpp>
+
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <span>
@@ -43,7 +47,8 @@ call plain_enqueue_call(std::optional<double> now, const backend::job_request& r
                                                .headers = optional_view(request.headers)});
 }
 
-void add_keys(sql::queue::enqueue::enqueue_parameters& arguments, const core::job_keys& keys)
+template <class Parameters>
+void add_keys(Parameters& arguments, const core::job_keys& keys)
 {
     arguments.unique_keys.add_optional(keys.unique ? std::optional(keys.unique->key)
                                                    : std::nullopt);
@@ -54,15 +59,58 @@ void add_keys(sql::queue::enqueue::enqueue_parameters& arguments, const core::jo
                                              : std::nullopt);
 }
 
-/// Adds jobs to a queue. Enqueues share a call even if their queues differ.
+/// Adds a job to the arrays of a call.
+template <class Parameters>
+void add_new_job(Parameters& arguments, const backend::job_request& request)
+{
+    const core::new_job& job = request.job;
+    arguments.queues.add(job.queue);
+    arguments.payloads.add(job.payload);
+    arguments.priorities.add(job.priority);
+    arguments.exact_run_ats.add_optional(job.run_at ? std::optional(job.run_at->microseconds())
+                                                    : std::nullopt);
+    arguments.max_attempts.add(job.max_attempts);
+    arguments.headers.add_optional(optional_view(request.headers));
+    add_keys(arguments, request.plain_keys);
+    arguments.exact_delays.add_optional(in_seconds(job.delay));
+    arguments.exact_lifetimes.add_optional(in_seconds(request.expires_in));
+    arguments.exact_unique_periods.add_optional(in_seconds(request.unique_period));
+    const std::optional<core::unique_key>& unique = request.plain_keys.unique;
+    arguments.max_waits.add_optional(unique ? in_seconds(unique->max_wait) : std::nullopt);
+}
+
+template <class Parameters>
+Parameters arguments_for_jobs(std::optional<double> now,
+                              std::span<const backend::job_request> requests)
+{
+    Parameters arguments{};
+    arguments.clock = now;
+    for (const backend::job_request& request : requests) {
+        add_new_job(arguments, request);
+    }
+    return arguments;
+}
+
+bool has_dependencies(std::span<const backend::job_request> requests) noexcept
+{
+    return std::ranges::any_of(requests,
+                               [](const auto& request) { return !request.after.empty(); });
+}
+
+/// Adds jobs to a queue. Enqueues share a call even if their queues differ. One with dependencies
+/// has its own, since an unknown id refuses the whole call.
 class job_enqueue final : public command {
 public:
     job_enqueue(std::shared_ptr<const server_queue> queue, backend::new_jobs requests)
-        : command(queue_schema()), queue_(std::move(queue)), requests_(std::move(requests))
+        : command(queue_schema()), queue_(std::move(queue)), requests_(std::move(requests)),
+          has_dependencies_(has_dependencies(requests_.jobs))
     {
     }
 
-    const void* kind() const noexcept override { return &sql::queue::enqueue::enqueue; }
+    const void* kind() const noexcept override
+    {
+        return has_dependencies_ ? nullptr : &sql::queue::enqueue::enqueue;
+    }
     std::size_t size() const noexcept override { return requests_.jobs.size(); }
 
     std::size_t bytes() const noexcept override
@@ -76,6 +124,9 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
+        if (has_dependencies_) {
+            return enqueue_call(queue_->clock_argument(), requests_.jobs);
+        }
         // The session of a user's transaction lacks the planner settings that the plain form needs.
         if (commands.size() == 1 && size() == 1 && !is_in_transaction_ &&
             is_plain(requests_.jobs.front())) {
@@ -112,28 +163,30 @@ public:
 private:
     const std::shared_ptr<const server_queue> queue_;
     const backend::new_jobs requests_;
+    const bool has_dependencies_;
     bool is_in_transaction_ = false;
 };
 
 } // namespace
 
-void add_new_job(sql::queue::enqueue::enqueue_parameters& arguments,
-                 const backend::job_request& request)
+call enqueue_call(std::optional<double> now, std::span<const backend::job_request> requests)
 {
-    const core::new_job& job = request.job;
-    arguments.queues.add(job.queue);
-    arguments.payloads.add(job.payload);
-    arguments.priorities.add(job.priority);
-    arguments.exact_run_ats.add_optional(job.run_at ? std::optional(job.run_at->microseconds())
-                                                    : std::nullopt);
-    arguments.max_attempts.add(job.max_attempts);
-    arguments.headers.add_optional(optional_view(request.headers));
-    add_keys(arguments, request.plain_keys);
-    arguments.exact_delays.add_optional(in_seconds(job.delay));
-    arguments.exact_lifetimes.add_optional(in_seconds(request.expires_in));
-    arguments.exact_unique_periods.add_optional(in_seconds(request.unique_period));
-    const std::optional<core::unique_key>& unique = request.plain_keys.unique;
-    arguments.max_waits.add_optional(unique ? in_seconds(unique->max_wait) : std::nullopt);
+    if (!has_dependencies(requests)) {
+        return sql::queue::enqueue::enqueue(
+            arguments_for_jobs<sql::queue::enqueue::enqueue_parameters>(now, requests));
+    }
+    auto arguments =
+        arguments_for_jobs<sql::queue::enqueue::enqueue_after_parameters>(now, requests);
+    std::int64_t number = 0;
+    for (const backend::job_request& request : requests) {
+        ++number;
+        for (const std::int64_t id : request.after) {
+            arguments.after_numbers.add(number);
+            arguments.after_ids.add(id);
+        }
+        arguments.even_if_faileds.add(request.plain_keys.even_if_failed);
+    }
+    return sql::queue::enqueue::enqueue_after(arguments);
 }
 
 enqueued_job to_enqueued_job(std::int64_t id, std::string_view outcome) noexcept
@@ -148,6 +201,9 @@ std::vector<enqueued_job> read_enqueued(rows result)
 {
     std::vector<enqueued_job> jobs;
     for (const auto& row : sql::queue::enqueue::enqueue.read(std::move(result))) {
+        if (row.outcome == "unknown") {
+            throw error(errc::invalid_argument, core::unknown_dependency_error(row.id));
+        }
         jobs.push_back(to_enqueued_job(row.id, row.outcome));
     }
     return jobs;

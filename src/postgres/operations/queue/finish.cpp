@@ -25,10 +25,16 @@ namespace {
 
 using action_kind = backend::job_action::kind;
 
-using parameters_with_lists = sql::queue::finish::finish_with_lists_parameters;
+using parameters_with_waits = sql::queue::finish::finish_with_waits_parameters;
 
-/// Adds the waiting list of an update, or NULL if it has none.
-void add_list(parameters_with_lists& arguments, const backend::job_update& update)
+/// Whether the job waits in a list or for other jobs afterwards, and so keeps its due time.
+bool holds_job(const backend::job_action& action) noexcept
+{
+    return action.permit_wait || (action.wait && action.wait->kind == step_kind::jobs);
+}
+
+/// Adds the waiting list and the step in which an update leaves its job, or NULLs.
+void add_wait(parameters_with_waits& arguments, const backend::job_update& update)
 {
     const bool is_held = update.action.permit_wait != nullptr;
     const core::permit_wait wait = is_held ? *update.action.permit_wait : core::permit_wait();
@@ -39,6 +45,8 @@ void add_list(parameters_with_lists& arguments, const backend::job_update& updat
     arguments.batches.add_if(is_held, wait.rate.rule.batch);
     arguments.slacks.add_if(is_held, wait.rate.rule.slack);
     arguments.until_permits.add_optional(wait.until_permit);
+    arguments.step_numbers.add_optional(
+        update.action.wait ? std::optional(update.action.wait->step_number) : std::nullopt);
 }
 
 /// Adds an update to the arrays of a call.
@@ -52,7 +60,7 @@ void add_update(Parameters& arguments, const backend::job_update& update,
     arguments.ids.add(fence.id);
     arguments.workers.add(fence.worker_id);
     arguments.attempts.add(*fence.attempts);
-    arguments.actions.add(action.permit_wait ? "hold" : backend::name_of(action.what));
+    arguments.actions.add(holds_job(action) ? "hold" : backend::name_of(action.what));
     arguments.seconds.add_if(!is_ack, action.seconds);
     arguments.reasons.add_if(!is_ack, core::storable_error_text(action.error));
     const backend::retry_backoff backoff = action.backoff.value_or(backend::retry_backoff());
@@ -67,8 +75,8 @@ void add_update(Parameters& arguments, const backend::job_update& update,
     arguments.progresses.add_optional(progress ? std::optional(progress->fraction) : std::nullopt);
     arguments.progress_texts.add_optional(progress ? std::optional<std::string_view>(progress->text)
                                                    : std::nullopt);
-    if constexpr (std::same_as<Parameters, parameters_with_lists>) {
-        add_list(arguments, update);
+    if constexpr (std::same_as<Parameters, parameters_with_waits>) {
+        add_wait(arguments, update);
     }
 }
 
@@ -83,7 +91,7 @@ public:
     {
         for (const auto& [lease, action] : updates_) {
             progress_.push_back(lease->progress_for(action));
-            has_lists_ = has_lists_ || action.permit_wait != nullptr;
+            has_waits_ = has_waits_ || action.permit_wait != nullptr || action.wait != nullptr;
         }
     }
 
@@ -110,12 +118,12 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        const auto has_lists = [](const std::shared_ptr<command>& member) {
-            return static_cast<const job_finish&>(*member).has_lists_;
+        const auto has_waits = [](const std::shared_ptr<command>& member) {
+            return static_cast<const job_finish&>(*member).has_waits_;
         };
-        if (std::ranges::any_of(commands, has_lists)) {
-            return sql::queue::finish::finish_with_lists(
-                arguments_for<parameters_with_lists>(commands));
+        if (std::ranges::any_of(commands, has_waits)) {
+            return sql::queue::finish::finish_with_waits(
+                arguments_for<parameters_with_waits>(commands));
         }
         return sql::queue::finish::finish(
             arguments_for<sql::queue::finish::finish_parameters>(commands));
@@ -190,7 +198,7 @@ private:
     }
 
     const server_engine& engine_; ///< used only by `encode`, which the engine itself calls
-    bool has_lists_ = false;
+    bool has_waits_ = false;
     // Both have one element for each update.
     runtime::small_vector<backend::pending_progress::value> progress_;
     runtime::small_vector<extension> extensions_;

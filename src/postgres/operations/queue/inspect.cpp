@@ -86,7 +86,7 @@ job_info to_job_info(sql::queue::inspect::job_row&& row)
     info.priority = row.priority;
     info.run_at = shown_due_time(row.run_at, row.due_at, row.exact_now);
     info.is_held = row.is_held;
-    info.holds = backend::holds_of(row.is_paused, row.holding_key, row.list);
+    info.holds = backend::holds_of(row.is_paused, row.holding_key, row.list, row.awaits_jobs);
     const core::attempt_history history{.uncounted = row.uncounted, .lapses = row.lapses};
     info.attempts = history.attempts_of(row.attempts);
     info.max_attempts = history.max_attempts_of(row.max_attempts);

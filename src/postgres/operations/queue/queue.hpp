@@ -110,6 +110,9 @@ public:
                                                            core::job_fence fence) const override;
     runtime::request<bool> speed_up_lists(core::list_rate rate) const override;
 
+    // workflows.cpp
+    std::shared_ptr<const backend::workflows> make_workflows() const override;
+
     // inspect.cpp
     runtime::request<std::optional<job_info>> find(std::int64_t id) const override;
     runtime::request<std::optional<job_info>> find_dead_letter(std::int64_t id) const override;

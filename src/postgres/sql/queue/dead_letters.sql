@@ -2,10 +2,14 @@
 -- for the server's. With `:is_observed`, statements also return the payloads of their jobs.
 
 -- name: sweep(queue: text, clock: real?, max_jobs: int, is_observed: bool)
---     -> many (id: int, lapsed_attempt: int, has_expired: bool, payload: text?)
+--     -> many (id: int, lapsed_attempt: int, has_expired: bool, dependency_error: text?,
+--     payload: text?)
 SELECT d.*, CASE WHEN :is_observed::bool
     THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = d.id) END AS payload
-FROM skein_dead_letter_all_expired(:queue, :clock, :max_jobs) AS d;
+FROM (
+    SELECT *, NULL AS dependency_error FROM skein_dead_letter_all_expired(:queue, :clock, :max_jobs)
+    UNION ALL
+    SELECT id, 0, false, last_error FROM skein_serve_all_reviews(:queue, :clock, :max_jobs)) AS d;
 
 -- row: redriven_row(died_at: int, id: int, headers: text?, payload: text?, transport: text?,
 --     group_id: text?)

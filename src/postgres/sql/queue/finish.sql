@@ -11,15 +11,19 @@
 SELECT * FROM skein_finish(:clock, :ids, :workers, :attempts, :actions, :seconds, :reasons, :delays,
     :max_delays, :randoms, :retentions, :results, :result_ttls, :progresses, :progress_texts);
 
--- name: finish_with_lists(clock: real?, ids: int[], workers: text[], attempts: int[],
+-- name: finish_with_waits(clock: real?, ids: int[], workers: text[], attempts: int[],
 --     actions: text[], seconds: int[], reasons: text[], delays: real[], max_delays: real[],
 --     randoms: real[], retentions: int[], results: text[], result_ttls: int[], progresses: real[],
 --     progress_texts: text[], queues: text[], lists: text[], limit_names: text[], spacings: int[],
---     batches: int[], slacks: int[], until_permits: int[])
+--     batches: int[], slacks: int[], until_permits: int[], step_numbers: int[])
 --     -> many (number: index, is_dead: bool, lease_end: int, is_stopping: bool)
+-- For calls that put jobs in waiting lists, or suspend them in the steps `:step_numbers`.
 SELECT * FROM skein_finish_with_lists(:clock, :ids, :workers, :attempts, :actions, :seconds, :reasons,
     :delays, :max_delays, :randoms, :retentions, :results, :result_ttls, :progresses, :progress_texts,
-    :queues, :lists, :limit_names, :spacings, :batches, :slacks, :until_permits);
+    :queues, :lists, :limit_names, :spacings, :batches, :slacks, :until_permits) AS f
+WHERE CASE WHEN (:step_numbers::bigint[])[f.number] IS NULL THEN true
+    ELSE skein_suspend(:clock, (:ids::bigint[])[f.number], (:attempts::bigint[])[f.number],
+        (:step_numbers::bigint[])[f.number]) END;
 
 -- name: check_leases(ids: int[], workers: text[], attempts: int[])
 --     -> many (number: index, is_stopping: bool)

@@ -10,8 +10,8 @@
 (SELECT NULL::bigint AS due_at) AS older_schema
 
 -- fragment: due_at
--- The exact due time of a scheduled job, in microseconds, or NULL.
-(SELECT (SELECT due_at FROM skein_jobs e WHERE e.id = j.id AND j.state = skein_scheduled())
+-- The exact due time of a job that is scheduled or held for other jobs, in microseconds, or NULL.
+(SELECT (SELECT due_at FROM skein_jobs e WHERE e.id = j.id AND j.state IN (skein_scheduled(), skein_waiting()))
     FROM {{without_due_at}})
 
 -- fragment: first_due_at
@@ -41,7 +41,7 @@ CASE WHEN j.attempts = j.uncounted THEN 0 ELSE (
 --     due_at: int?, exact_now: int,
 --     turn_time: int, uncounted: int, lapses: int,
 --     origin_transport: text?, origin_group: text?, is_due: bool,
---     is_paused: bool, holding_key: text?, list: text?)
+--     is_paused: bool, holding_key: text?, list: text?, awaits_jobs: bool)
 
 -- fragment: origin_columns
 -- In a schema that is not upgraded, the names refer to the NULLs of the enclosing queries.
@@ -51,9 +51,13 @@ CASE WHEN j.attempts = j.uncounted THEN 0 ELSE (
         FROM (SELECT NULL::text AS origin_group) AS missing) AS origin_group
 
 -- fragment: list
--- This and the next fragment work like the one above.
+-- This and the next two fragments work like the one above.
 (SELECT (SELECT hold_subject FROM skein_jobs w WHERE w.id = j.id AND j.state = skein_waiting())
         FROM (SELECT NULL::text AS hold_subject) AS missing)
+
+-- fragment: awaits_jobs
+(SELECT (SELECT hold_reason FROM skein_jobs w WHERE w.id = j.id AND j.state = skein_waiting())
+        FROM (SELECT NULL::text AS hold_reason) AS missing) IS NOT DISTINCT FROM 'other_jobs'
 
 -- fragment: list_due_at
 (SELECT (SELECT list_due_at FROM skein_shown_jobs w WHERE w.id = j.id)
@@ -67,7 +71,8 @@ SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.wor
     {{due_at}} AS due_at, {{exact_now}} AS exact_now, j.turn_time, j.uncounted,
     {{lapses}} AS lapses, {{origin_columns}}, {{is_due}} AS is_due,
     j.is_held AND EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = j.queue) AS is_paused,
-    CASE WHEN j.state = skein_held() THEN j.limit_key END AS holding_key, {{list}} AS list
+    CASE WHEN j.state = skein_held() THEN j.limit_key END AS holding_key, {{list}} AS list,
+    {{awaits_jobs}} AS awaits_jobs
 FROM skein_shown_jobs j
 
 -- name: find(queue: text, id: int, clock: real?) -> one job_row
@@ -80,7 +85,7 @@ FROM skein_shown_jobs j
 id, queue, payload, shown, priority, run_at, is_held, worker, leased_until, claimed_at, attempts,
     max_attempts, created_at, expires_at, ended_at, headers, errors, progress, progress_text,
     last_error, turn_priority, due_at, exact_now, turn_time, uncounted, lapses,
-    origin_transport, origin_group, is_due, is_paused, holding_key, list
+    origin_transport, origin_group, is_due, is_paused, holding_key, list, awaits_jobs
 
 -- fragment: bytes_before
 -- A page ends with the job whose payload makes it long enough. PostgreSQL knows the length of a

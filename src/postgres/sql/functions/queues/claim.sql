@@ -73,6 +73,26 @@ BEGIN
     RETURN locked;
 END $$;
 
+-- Does one slice of what the ends of jobs and signals have left to claims. `retry_at` is the microsecond
+-- at which to come back for jobs that were locked.
+CREATE OR REPLACE FUNCTION skein_serve_waits(queue_name TEXT, clock DOUBLE PRECISION,
+    OUT dead_ids BIGINT[], OUT is_unfinished BOOLEAN, OUT retry_at BIGINT)
+LANGUAGE plpgsql AS $$
+DECLARE
+    signals RECORD;
+    reviews RECORD;
+BEGIN
+    signals := skein_deliver_signals(queue_name, clock);
+    reviews := skein_serve_reviews(queue_name, clock);
+    dead_ids := reviews.dead_ids;
+    is_unfinished := signals.has_more OR reviews.has_more;
+    IF is_unfinished THEN
+        PERFORM skein_wake('queue ' || queue_name); -- this claim may find a job, and not come back
+    ELSIF signals.has_locked_jobs OR reviews.has_locked_jobs THEN
+        retry_at := skein_exact_now(clock) + 250000;
+    END IF;
+END $$;
+
 -- Leases up to one job for each element of `workers`, from `queues` in order of preference. A lease
 -- lasts for the worker's element of `lease_lengths`, or else for the queue's of `visibilities`.
 -- With `is_prefetch`, it stops at the first job that `core::can_be_prefetched` refuses, and once
@@ -81,10 +101,10 @@ END $$;
 --
 -- It returns three kinds of rows:
 -- * A leased job. `number` is its index in `workers`, and `queue_index` its index in `queues`.
--- * A job that the sweep has made a dead letter. `number` is 0, `payload` holds its error, and
---   `attempts` the attempt whose lease had lapsed, or 0.
+-- * A job that the sweep or a review has made a dead letter. `number` is 0, `payload` holds its
+--   error, and `attempts` the attempt whose lease had lapsed, or 0.
 -- * A last row with the `number` 0, if there were too few jobs. Its `pause` is the seconds until
---   time alone may make a job claimable, or `skein_unfinished_pause()` if a sweep or the
+--   time alone may make a job claimable, or `skein_unfinished_pause()` if a sweep, a review or the
 --   assignment of slots has more to do.
 CREATE OR REPLACE FUNCTION skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT[], visibilities BIGINT[],
     workers TEXT[], lease_lengths BIGINT[], is_prefetch BOOLEAN = false, max_suspects BIGINT = NULL)
@@ -103,12 +123,15 @@ DECLARE
     queue_name TEXT;
     needs_sweep BOOLEAN;
     sweep RECORD;
+    dead_ids BIGINT[];
     has_more_dead BOOLEAN;
     has_lists BOOLEAN := false;
     is_unfinished BOOLEAN := false;
     is_paused BOOLEAN;
     serves_lists BOOLEAN;
     has_settings BOOLEAN;
+    has_requests BOOLEAN;
+    served RECORD;
     preparation RECORD;
     admission RECORD;
     retry_at BIGINT; -- the microsecond at which a job that was refused may be taken
@@ -137,25 +160,36 @@ BEGIN
         needs_sweep :=
             NOT EXISTS (SELECT FROM skein_sweeps s WHERE s.queue = queue_name AND s.swept_at = now);
         has_more_dead := false;
+        dead_ids := '{}';
         IF needs_sweep AND skein_restart_delays(queue_name, clock) THEN
             is_unfinished := true; -- a sweep would take the remaining jobs for due
         ELSIF needs_sweep THEN
             sweep := skein_sweep_slice(queue_name, now);
             has_more_dead := cardinality(sweep.dead_ids) >= skein_slice_size();
             is_unfinished := is_unfinished OR sweep.is_unfinished;
-            IF sweep.dead_ids <> '{}' THEN
-                RETURN QUERY
-                SELECT 0::BIGINT, NULL::DOUBLE PRECISION, queue_index, j.id, j.last_error,
-                    CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts - j.uncounted END, NULL::BIGINT,
-                    NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN,
-                    j.uncounted, j.lapses
-                FROM skein_jobs j WHERE j.id = ANY (sweep.dead_ids) ORDER BY j.id;
-            END IF;
+            dead_ids := sweep.dead_ids;
         END IF;
         is_unfinished := skein_promote_between_sweeps(queue_name, exact_now) OR is_unfinished;
         SELECT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name),
-            EXISTS (SELECT FROM skein_waiting_lists l WHERE l.queue = queue_name), is_needed
-        INTO is_paused, serves_lists, has_settings FROM skein_needs_admission(queue_name) AS is_needed;
+            EXISTS (SELECT FROM skein_waiting_lists l WHERE l.queue = queue_name), is_needed,
+            EXISTS (SELECT FROM skein_review_requests r WHERE r.queue = queue_name)
+                OR (SELECT d.name FROM skein_signal_deliveries d ORDER BY d.name LIMIT 1) IS NOT NULL
+        INTO is_paused, serves_lists, has_settings, has_requests
+        FROM skein_needs_admission(queue_name) AS is_needed;
+        IF has_requests THEN
+            served := skein_serve_waits(queue_name, clock);
+            dead_ids := dead_ids || served.dead_ids;
+            is_unfinished := is_unfinished OR served.is_unfinished;
+            retry_at := least(retry_at, served.retry_at);
+        END IF;
+        IF dead_ids <> '{}' THEN
+            RETURN QUERY
+            SELECT 0::BIGINT, NULL::DOUBLE PRECISION, queue_index, j.id, j.last_error,
+                CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts - j.uncounted END, NULL::BIGINT,
+                NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN,
+                j.uncounted, j.lapses
+            FROM skein_jobs j WHERE j.id = ANY (dead_ids) ORDER BY j.id;
+        END IF;
         CONTINUE WHEN is_paused;
         IF serves_lists THEN
             is_unfinished := skein_serve_lists(queue_name, clock) OR is_unfinished;
@@ -276,7 +310,9 @@ BEGIN
         END IF;
     END LOOP;
 
-    IF number < max_jobs THEN
+    -- A prefetch may have stopped before its first job. The client would then take the last dead letter
+    -- for this row.
+    IF number < max_jobs OR number = 0 THEN
         RETURN QUERY
         SELECT 0::BIGINT,
             CASE WHEN is_unfinished THEN skein_unfinished_pause()

@@ -12,6 +12,7 @@ DECLARE
     due_second CONSTANT BIGINT :=
         CASE WHEN delay IS NOT NULL THEN skein_add(now, delay) ELSE new_run_at END;
     key_name TEXT;
+    restarts_workflow BOOLEAN;
 BEGIN
     -- Waits for a transaction that may be extending the lease, so that the next statements see that.
     PERFORM FROM skein_jobs j WHERE j.id = job_id
@@ -36,7 +37,8 @@ BEGIN
         due_at = CASE WHEN due_second IS NULL THEN j.due_at ELSE new_due_at END,
         delayed_at = CASE WHEN due_second IS NULL THEN j.delayed_at ELSE new_delayed_at END,
         state = CASE
-            WHEN j.state = skein_waiting() AND due_second IS NULL THEN j.state
+            WHEN j.state = skein_waiting() AND due_second IS NULL
+                OR skein_is_held_for_jobs(j.state, j.hold_reason) THEN j.state
             WHEN coalesce(due_second > now,
                     j.state = skein_scheduled() AND (j.run_at > now OR j.due_at IS NOT NULL))
                 THEN skein_scheduled()
@@ -46,9 +48,14 @@ BEGIN
     WHERE j.id = job_id AND (j.queue = queue_name AND j.state < skein_finished()) IS TRUE
         AND (j.state <> skein_processing() OR NOT skein_is_leased(j.id, j.attempts, j.leased_until, now))
         AND j.attempts < j.max_attempts AND (j.expires_at IS NULL OR j.expires_at > now)
-    RETURNING j.limit_key INTO key_name;
+    -- The subquery still sees the old payload.
+    RETURNING j.limit_key,
+        j.is_in_workflow AND new_payload <> (SELECT o.payload FROM skein_jobs o WHERE o.id = job_id)
+    INTO key_name, restarts_workflow;
     IF NOT FOUND THEN
         RETURN false;
+    ELSIF restarts_workflow THEN
+        PERFORM skein_restart_workflow(job_id, now, due_second IS NOT NULL);
     END IF;
     IF key_name IS NOT NULL THEN
         PERFORM skein_assign_slots(ARRAY[queue_name], ARRAY[key_name], ARRAY[job_id], instant => now);
@@ -65,15 +72,19 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     removed_ids BIGINT[];
     keys TEXT[];
+    workflow_ids BIGINT[];
 BEGIN
     WITH removed AS (
         DELETE FROM skein_jobs j
         WHERE j.queue = queue_name AND j.id = ANY (ids) AND j.state < skein_finished()
-        RETURNING j.id, j.limit_key
+        RETURNING j.id, j.limit_key, j.is_in_workflow
     )
-    SELECT array_agg(r.id), array_agg(r.limit_key) INTO removed_ids, keys FROM removed r;
+    SELECT array_agg(r.id), array_agg(r.limit_key), array_agg(r.id) FILTER (WHERE r.is_in_workflow)
+    INTO removed_ids, keys, workflow_ids FROM removed r;
     IF removed_ids IS NULL THEN
         RETURN;
+    ELSIF workflow_ids IS NOT NULL THEN
+        PERFORM skein_pass_on_ends(workflow_ids, skein_outcome_cancelled());
     END IF;
     PERFORM skein_record_ends(removed_ids,
         array_fill(NULL::BIGINT, ARRAY[cardinality(removed_ids)]));

@@ -56,11 +56,16 @@ BEGIN
     END IF;
 
     INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounted,
-        max_attempts, created_at, headers, errors, checkpoint, unique_key, is_unique_running, limit_key)
+        max_attempts, created_at, headers, errors, checkpoint, unique_key, is_unique_running, limit_key,
+        is_in_workflow)
     VALUES (job.id, job.queue, CASE WHEN job.limit_key IS NULL THEN skein_pending() ELSE skein_held() END,
         job.payload, job.priority, now, job.attempts, job.attempts,
         skein_add(job.attempts, greatest(job.max_attempts - job.uncounted, 1)), job.created_at,
-        job.headers, job.errors, job.checkpoint, job.unique_key, job.is_unique_running, job.limit_key);
+        job.headers, job.errors, job.checkpoint, job.unique_key, job.is_unique_running, job.limit_key,
+        job.is_in_workflow);
+    IF job.is_in_workflow THEN
+        PERFORM skein_reopen_workflow(job.id);
+    END IF;
     PERFORM skein_lower_watermark('queue ' || job.queue,
         skein_rest_of_priority(job.priority, now, job.id));
     IF job.limit_key IS NOT NULL THEN
@@ -99,12 +104,17 @@ LANGUAGE plpgsql AS $$
 DECLARE
     removed_ids BIGINT[];
     death_times BIGINT[];
+    workflow_ids BIGINT[];
 BEGIN
     WITH removed AS (
         DELETE FROM skein_jobs j WHERE j.id = ANY (ids) AND (j.state = skein_dead()) IS TRUE
-        RETURNING j.id, j.ended_at
+        RETURNING j.id, j.ended_at, j.is_in_workflow
     )
-    SELECT array_agg(r.id), array_agg(r.ended_at) INTO removed_ids, death_times FROM removed r;
+    SELECT array_agg(r.id), array_agg(r.ended_at), array_agg(r.id) FILTER (WHERE r.is_in_workflow)
+    INTO removed_ids, death_times, workflow_ids FROM removed r;
+    IF workflow_ids IS NOT NULL THEN
+        PERFORM skein_forget_workflows(workflow_ids);
+    END IF;
     IF removed_ids IS NOT NULL THEN
         PERFORM skein_record_ends(removed_ids, death_times);
     END IF;

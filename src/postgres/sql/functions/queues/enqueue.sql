@@ -107,13 +107,17 @@ END $$;
 -- `delays`, `lifetimes` and `unique_periods` count from the start of the current second, as
 -- schedules do. Their exact forms count from the current instant, and take precedence.
 -- `exact_run_ats` is in microseconds.
+--
+-- Each of `after_ids` is a dependency of the job with its element of `after_numbers`. If one is unknown,
+-- nothing is added, and the only row has that id and the outcome 'unknown'.
 CREATE OR REPLACE FUNCTION skein_enqueue_batch(clock DOUBLE PRECISION, queues TEXT[], payloads TEXT[],
     priorities BIGINT[], run_ats BIGINT[], delays BIGINT[], all_max_attempts BIGINT[],
     lifetimes BIGINT[], all_headers TEXT[], unique_keys TEXT[], are_unique_running BOOLEAN[],
     unique_periods BIGINT[], on_conflicts TEXT[], limit_keys TEXT[], limits BIGINT[],
     exact_delays DOUBLE PRECISION[] = '{}', exact_lifetimes DOUBLE PRECISION[] = '{}',
     exact_unique_periods DOUBLE PRECISION[] = '{}', exact_run_ats BIGINT[] = '{}',
-    max_waits DOUBLE PRECISION[] = '{}', anchor REGCLASS = 'skein_parts')
+    max_waits DOUBLE PRECISION[] = '{}', after_numbers BIGINT[] = NULL, after_ids BIGINT[] = NULL,
+    even_if_faileds BOOLEAN[] = NULL, anchor REGCLASS = 'skein_parts')
 RETURNS TABLE (number BIGINT, id BIGINT, outcome TEXT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
@@ -137,6 +141,13 @@ DECLARE
     new_ids BIGINT[];
 BEGIN
     PERFORM skein_need_new_numbers();
+    IF after_ids IS NOT NULL THEN
+        id := skein_first_unknown_job(clock, skein_watch_jobs(after_ids));
+        IF id IS NOT NULL THEN
+            RETURN QUERY SELECT 1::BIGINT, skein_enqueue_batch.id, 'unknown';
+            RETURN;
+        END IF;
+    END IF;
     -- Turn all lengths of time into due times, `expiries` and `unique_periods`.
     IF num_nonnulls(VARIADIC delays || lifetimes || exact_run_ats) > 0
         OR num_nonnulls(VARIADIC exact_delays || exact_lifetimes || exact_unique_periods) > 0
@@ -202,7 +213,7 @@ BEGIN
                 job.expires_at, job.headers, job.unique_key, coalesce(job.is_unique_running, false),
                 job.period, job.on_conflict, job.limit_key, job.due_at, job.delayed_at, job.max_wait,
                 exact_now) AS k;
-            ids[number] := id;
+            ids[number] := CASE WHEN outcome = 'created' THEN id END;
             IF outcome = 'created' THEN
                 first_id := least(first_id, id);
                 new_ids := new_ids || id;
@@ -216,6 +227,9 @@ BEGIN
         PERFORM skein_cover_new_jobs(queues, priorities, now, first_id);
         IF current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
             PERFORM skein_lock_new_jobs(new_ids);
+        END IF;
+        IF after_ids IS NOT NULL THEN
+            PERFORM skein_hold_new_jobs(clock, ids, even_if_faileds, after_numbers, after_ids);
         END IF;
     END IF;
     IF num_nonnulls(VARIADIC limit_keys) > 0 THEN

@@ -36,7 +36,8 @@ END $$;
 --   'fail'     Makes a dead letter.
 --   'snooze'   Schedules the job again. The attempt does not count.
 --   'release'  Gives the job back. The attempt does not count.
---   'hold'     Is like 'release', but leaves the job waiting; see `skein_finish_with_lists`.
+--   'hold'     Is like 'release', but leaves the job waiting; see `skein_finish_with_lists` and
+--              `skein_suspend`.
 --   'lapse'    Is how programs of 0.3 release a crash suspect.
 --   'extend'   Renews the lease for `seconds`. It never shares a call with other actions.
 --
@@ -60,6 +61,7 @@ DECLARE
     deleted BIGINT[]; -- those of them that leave no row
     queues TEXT[];
     keys TEXT[];
+    workflow_ids BIGINT[];
 BEGIN
     IF actions[1] = 'extend' THEN
         RETURN QUERY
@@ -78,10 +80,11 @@ BEGIN
             DELETE FROM skein_jobs j
             WHERE j.id = ANY (ids) AND j.worker = workers[1] AND j.attempts = all_attempts[1]
                 AND j.state IN (skein_pending(), skein_processing())
-            RETURNING j.id, j.queue, j.limit_key
+            RETURNING j.id, j.queue, j.limit_key, j.is_in_workflow
         )
-        SELECT array_agg(r.id), array_agg(r.queue), array_agg(r.limit_key)
-        INTO removed_ids, queues, keys FROM removed r;
+        SELECT array_agg(r.id), array_agg(r.queue), array_agg(r.limit_key),
+            array_agg(r.id) FILTER (WHERE r.is_in_workflow)
+        INTO removed_ids, queues, keys, workflow_ids FROM removed r;
         IF cardinality(removed_ids) = cardinality(ids) THEN
             RETURN QUERY
             SELECT generate_series(1::BIGINT, cardinality(ids)), false, NULL::BIGINT, false;
@@ -93,18 +96,18 @@ BEGIN
     ELSE
         -- Lock the jobs whose fences hold, in the order of their ids.
         WITH locked AS (
-            SELECT fence.id, fence.number, job.queue, job.limit_key
+            SELECT fence.id, fence.number, job.queue, job.limit_key, job.is_in_workflow
             FROM (SELECT * FROM unnest(ids, workers, all_attempts) WITH ORDINALITY
                 AS f (id, worker, attempt, number) ORDER BY f.id) AS fence
             CROSS JOIN LATERAL (
-                SELECT j.queue, j.limit_key FROM skein_jobs j
+                SELECT j.queue, j.limit_key, j.is_in_workflow FROM skein_jobs j
                 WHERE j.id = fence.id AND j.worker = fence.worker AND j.attempts = fence.attempt
                     AND j.state IN (skein_pending(), skein_processing())
                 FOR UPDATE) AS job
         )
         SELECT array_agg(l.number ORDER BY l.number), array_agg(l.queue), array_agg(l.limit_key),
-            array_agg(l.id)
-        INTO accepted, queues, keys, changed_ids
+            array_agg(l.id), array_agg(l.id) FILTER (WHERE l.is_in_workflow)
+        INTO accepted, queues, keys, changed_ids, workflow_ids
         FROM (SELECT *, min(number) OVER (PARTITION BY id) AS first_number FROM locked) AS l
         WHERE l.number = l.first_number;
         IF accepted IS NULL THEN
@@ -182,6 +185,9 @@ BEGIN
         END IF;
     END IF;
 
+    IF workflow_ids IS NOT NULL THEN
+        PERFORM skein_pass_on_ends(workflow_ids, skein_outcome_finished());
+    END IF;
     IF num_nonnulls(VARIADIC keys) > 0 THEN
         PERFORM skein_assign_slots(queues, keys, changed_ids, instant => exact_now);
     END IF;

@@ -1,7 +1,7 @@
 -- The jobs as users see them. The view adds these columns to those of `skein_jobs`:
 --
 --   is_claimed  Whether the job has a worker, even if its lease has lapsed.
---   is_held     Whether a concurrency key, a waiting list or a pause keeps the job back.
+--   is_held     Whether a concurrency key, a waiting list, other jobs or a pause keep the job back.
 --   shown       Its public state. A held job is scheduled, and a claimed job is processing.
 --   turn, turn_priority, turn_time  Its sort key in lists.
 --   list_due_at  The second in which the waiting list that holds it next releases a job.

@@ -1,5 +1,14 @@
 -- The results of jobs, and how jobs have ended.
 
+-- Whether a result or a signal is kept in the second `moment`, which by default is `now`. An expiry
+-- from before the clock was set does not count.
+CREATE OR REPLACE FUNCTION skein_is_kept(created_at BIGINT, expires_at BIGINT, now BIGINT,
+    moment BIGINT = NULL)
+RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
+    SELECT expires_at IS NULL OR expires_at > coalesce(moment, now)
+        OR created_at < expires_at AND expires_at < skein_first_true_time(now)
+$$;
+
 -- Saves results, each for its element of `ttls` in seconds; 0 keeps it until it is pruned. It also
 -- removes up to two expired results for each new one, so that they never pile up.
 CREATE OR REPLACE FUNCTION skein_save_results(now BIGINT, ids BIGINT[], results TEXT[],
@@ -98,6 +107,10 @@ BEGIN
     THEN -- the job can never run again, and no claim may come to sweep it
         PERFORM skein_dead_letter_expired(job.queue, skein_min_bigint(), now, skein_slice_size());
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
+    ELSIF skein_is_held_for_jobs(job.state, job.hold_reason) AND skein_dependency_error(job_id) IS NOT NULL
+    THEN -- likewise
+        PERFORM skein_review_jobs(job.queue, ARRAY[job_id], clock);
+        SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
     END IF;
     IF job.state = skein_processing() THEN
         SELECT * INTO heartbeat FROM skein_heartbeats h WHERE h.id = job_id AND h.attempt = job.attempts;
@@ -106,8 +119,7 @@ BEGIN
 
     -- Read the result after the job, since an ack may commit between the two statements.
     SELECT r.result INTO result FROM skein_job_results r
-    WHERE r.id = job_id AND (r.expires_at IS NULL OR r.expires_at > now
-        OR r.created_at < r.expires_at AND r.expires_at < skein_first_true_time(now));
+    WHERE r.id = job_id AND skein_is_kept(r.created_at, r.expires_at, now);
     IF FOUND OR job.state = skein_finished() THEN
         outcome := skein_outcome_finished();
     ELSIF job.state = skein_dead() THEN

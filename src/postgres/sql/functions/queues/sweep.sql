@@ -11,6 +11,7 @@ RETURNS BIGINT[] LANGUAGE plpgsql AS $$
 DECLARE
     dead_ids BIGINT[];
     keys TEXT[];
+    workflow_ids BIGINT[];
 BEGIN
     PERFORM skein_sweep_heartbeats(queue_name, since, now);
     SELECT array_agg(dying.id) INTO dead_ids FROM (
@@ -42,10 +43,14 @@ BEGIN
                 ELSE 'max attempts exceeded: its worker died, or lost its lease' END
         WHERE j.id = ANY (dead_ids) AND (j.state <> skein_processing()
             OR NOT skein_is_leased(j.id, j.attempts, j.leased_until, now)) IS TRUE
-        RETURNING j.id, j.limit_key
+        RETURNING j.id, j.limit_key, j.is_in_workflow
     )
-    SELECT coalesce(array_agg(d.id), '{}'), array_agg(d.limit_key) FILTER (WHERE d.limit_key IS NOT NULL)
-    INTO dead_ids, keys FROM dead d;
+    SELECT coalesce(array_agg(d.id), '{}'), array_agg(d.limit_key) FILTER (WHERE d.limit_key IS NOT NULL),
+        array_agg(d.id) FILTER (WHERE d.is_in_workflow)
+    INTO dead_ids, keys, workflow_ids FROM dead d;
+    IF workflow_ids IS NOT NULL THEN
+        PERFORM skein_pass_on_ends(workflow_ids, NULL);
+    END IF;
     IF keys IS NOT NULL THEN
         PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys, instant => now);
     END IF;

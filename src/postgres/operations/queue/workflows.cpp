@@ -1,0 +1,260 @@
+// The steps, dependencies and signals of jobs.
+
+#include "postgres/operations/queue/workflows.hpp"
+
+#include "backend/events.hpp"
+#include "postgres/engine/query.hpp"
+#include "postgres/engine/transaction_pool.hpp"
+#include "postgres/operations/bulk.hpp"
+#include "postgres/operations/queue/queue.hpp"
+#include "postgres/operations/queue/results.hpp"
+#include "postgres/operations/schema.hpp"
+#include "postgres/sql/queue/workflows.hpp"
+#include "postgres/sql/wrong_clock.hpp"
+#include "runtime/time.hpp"
+
+#include <span>
+#include <utility>
+
+namespace skein::postgres {
+
+namespace {
+
+namespace workflow_sql = sql::queue::workflows;
+
+array<std::int64_t> to_id_array(std::span<const std::int64_t> ids)
+{
+    array<std::int64_t> elements;
+    for (const std::int64_t id : ids) {
+        elements.add(id);
+    }
+    return elements;
+}
+
+step_info to_step_info(workflow_sql::workflow_row&& row)
+{
+    step_info step;
+    step.number = row.number;
+    step.kind = core::step_kind_of(row.kind);
+    step.name = std::move(row.name);
+    step.began_at = runtime::from_microseconds(row.began_at);
+    if (row.ended_at) {
+        step.ended_at = runtime::from_microseconds(*row.ended_at);
+    }
+    if (row.deadline) {
+        step.deadline = runtime::from_microseconds(*row.deadline);
+    }
+    step.value = std::move(row.value);
+    step.is_awaited = row.is_awaited;
+    return step;
+}
+
+workflow_info to_workflow_info(std::vector<workflow_sql::workflow_row> parts)
+{
+    workflow_info info;
+    for (workflow_sql::workflow_row& row : parts) {
+        if (row.part == "step") {
+            info.steps.push_back(to_step_info(std::move(row)));
+        } else if (row.part == "dependency") {
+            info.dependencies.push_back(
+                {row.number, row.is_child, row.is_awaited,
+                 row.outcome ? std::optional(state_of_outcome(*row.outcome)) : std::nullopt});
+            info.dependency_count = static_cast<std::size_t>(row.dependency_count);
+            info.awaited_count = static_cast<std::size_t>(row.awaited_count);
+        } else if (row.part == "parent") {
+            info.parent = row.number;
+        } else {
+            info.dependents.push_back(row.number);
+        }
+    }
+    return info;
+}
+
+std::optional<core::wait_status> to_wait_status(std::optional<workflow_sql::poll_wait_row> row)
+{
+    if (!row) {
+        return std::nullopt;
+    }
+    return core::wait_status{row->has_ended, std::move(row->value), row->time_left};
+}
+
+std::optional<backend::awaited_jobs> to_awaited_jobs(std::vector<workflow_sql::await_jobs_row> jobs)
+{
+    if (jobs.empty()) {
+        return std::nullopt;
+    }
+    if (!jobs.front().outcome) {
+        return backend::awaited_jobs{.unknown_id = jobs.front().unknown_id};
+    }
+    std::vector<job_end> ends;
+    ends.reserve(jobs.size());
+    for (workflow_sql::await_jobs_row& row : jobs) {
+        ends.push_back(to_job_end(std::move(row)).value());
+    }
+    return backend::awaited_jobs{.ends = std::move(ends)};
+}
+
+std::vector<queue_waits> to_queue_waits(std::vector<workflow_sql::waits_row> groups)
+{
+    std::vector<queue_waits> waits;
+    waits.reserve(groups.size());
+    for (workflow_sql::waits_row& row : groups) {
+        waits.push_back({std::move(row.queue), core::step_kind_of(row.kind),
+                         static_cast<std::size_t>(row.count), row.id,
+                         runtime::from_microseconds(row.since), std::move(row.signal),
+                         row.awaited_job});
+    }
+    return waits;
+}
+
+bool to_flag(std::optional<bool> answer) noexcept
+{
+    return answer.value_or(false);
+}
+
+/// A query whose result is false or empty if the lease is lost, which it then reports.
+template <class Result, class Convert>
+auto make_step_query(std::shared_ptr<backend::job_lease> lease, typed_call<Result> request,
+                     Convert convert)
+{
+    auto write = make_query(queue_schema(), std::move(request), convert);
+    write->on_report = [lease = std::move(lease)](runtime::event_sink& sink, const auto& result) {
+        if (!result) {
+            backend::emit_lease_lost(sink, backend::reported_claim(*lease), "step");
+        }
+    };
+    return write;
+}
+
+/// A read that finds nothing in a schema from before the workflows.
+template <class Result, class Convert>
+auto make_workflow_read(typed_call<Result> request, Convert convert)
+{
+    auto reader = make_read(queue_schema(), std::move(request), convert);
+    reader->call_for_older_schema = workflow_sql::nothing.unprepared();
+    return reader;
+}
+
+class server_workflows final : public backend::workflows {
+public:
+    explicit server_workflows(std::shared_ptr<server_engine> engine) : engine_(std::move(engine)) {}
+
+    runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override
+    {
+        return std::make_shared<user_transaction>(std::move(work));
+    }
+
+    runtime::request<std::vector<step_info>> steps(std::int64_t job_id) const override
+    {
+        return make_workflow_read(workflow_sql::steps({.id = job_id}), [](auto parts) {
+            return to_workflow_info(std::move(parts)).steps;
+        });
+    }
+
+    runtime::request<bool> save_step(std::shared_ptr<backend::job_lease> lease,
+                                     core::finished_step step) const override
+    {
+        auto save = workflow_sql::save_step({.clock = engine_->clock_argument(),
+                                             .id = lease->fence.id,
+                                             .worker = lease->fence.worker_id,
+                                             .attempt = lease->fence.attempts,
+                                             .number = step.key.number,
+                                             .kind = core::text_of(step.key.kind),
+                                             .name = step.key.name,
+                                             .value = step.value,
+                                             .elapsed = step.elapsed,
+                                             .children = to_id_array(step.children)});
+        return make_step_query(std::move(lease), std::move(save), to_flag);
+    }
+
+    runtime::request<std::optional<core::wait_status>>
+    poll_wait(std::shared_ptr<backend::job_lease> lease, core::timed_wait wait) const override
+    {
+        auto poll = workflow_sql::poll_wait({.clock = engine_->clock_argument(),
+                                             .id = lease->fence.id,
+                                             .worker = lease->fence.worker_id,
+                                             .attempt = lease->fence.attempts,
+                                             .number = wait.key.number,
+                                             .kind = core::text_of(wait.key.kind),
+                                             .name = wait.key.name,
+                                             .limit = wait.limit});
+        return make_step_query(std::move(lease), std::move(poll), to_wait_status);
+    }
+
+    runtime::request<std::optional<backend::awaited_jobs>>
+    await_jobs(std::shared_ptr<backend::job_lease> lease, core::step_key key,
+               std::vector<std::int64_t> ids) const override
+    {
+        auto look = workflow_sql::await_jobs({.clock = engine_->clock_argument(),
+                                              .id = lease->fence.id,
+                                              .worker = lease->fence.worker_id,
+                                              .attempt = lease->fence.attempts,
+                                              .number = key.number,
+                                              .name = key.name,
+                                              .ids = to_id_array(ids)});
+        return make_step_query(std::move(lease), std::move(look), to_awaited_jobs);
+    }
+
+    runtime::request<bool> signal(core::new_signal sent) const override
+    {
+        return make_query(queue_schema(),
+                          workflow_sql::send_signal({.clock = engine_->clock_argument(),
+                                                     .name = sent.name,
+                                                     .value = sent.value,
+                                                     .ttl = sent.ttl}),
+                          to_flag);
+    }
+
+    /// It delivers the signals first, because their copies stay for as long as nobody claims.
+    backend::bulk_operation prune_signals() const override
+    {
+        const auto deliver = [engine = engine_](const backend::slice_range& /*range*/) {
+            return make_query(
+                nullptr,
+                workflow_sql::deliver_signals.unprepared({.clock = engine->clock_argument()}),
+                [](std::optional<bool> has_more) {
+                    return backend::slice_result{.has_more = to_flag(has_more)};
+                });
+        };
+        const auto redate = [engine = engine_](const backend::slice_range& /*range*/) {
+            return make_redating(nullptr, sql::wrong_clock::redate_signals.unprepared(
+                                              {.clock = engine->clock_argument()}));
+        };
+        const auto remove = [engine = engine_](const backend::slice_range& /*range*/) {
+            return make_slice(nullptr, workflow_sql::prune_signals.unprepared(
+                                           {.clock = engine->clock_argument(),
+                                            .max_count = backend::slice_size}));
+        };
+        return {{.run_slice = deliver}, {.run_slice = redate}, {.run_slice = remove}};
+    }
+
+    runtime::request<workflow_info> find(std::int64_t job_id) const override
+    {
+        return make_workflow_read(
+            workflow_sql::find.unprepared(
+                {.id = job_id, .limit = static_cast<std::int64_t>(workflow_info::max_listed_jobs)}),
+            to_workflow_info);
+    }
+
+    runtime::request<std::vector<queue_waits>> waits() const override
+    {
+        return make_workflow_read(workflow_sql::waits.unprepared(), to_queue_waits);
+    }
+
+private:
+    const std::shared_ptr<server_engine> engine_;
+};
+
+} // namespace
+
+std::shared_ptr<const backend::workflows> make_workflows(std::shared_ptr<server_engine> engine)
+{
+    return std::make_shared<server_workflows>(std::move(engine));
+}
+
+std::shared_ptr<const backend::workflows> server_queue::make_workflows() const
+{
+    return postgres::make_workflows(std::static_pointer_cast<server_engine>(engine()));
+}
+
+} // namespace skein::postgres

@@ -1,0 +1,144 @@
+-- Signals.
+--
+-- A sender cannot see a wait that begins while its transaction is open, and locks no job. It leaves a
+-- copy of the signal in `skein_signal_deliveries`, and after the commit a claim ends the waits. A wait
+-- that this claim cannot see yet is suspended later, and `skein_suspend` then sees the signal.
+
+-- The steps that wait for a signal, and whose deadline is not before `moment`, in microseconds.
+CREATE OR REPLACE FUNCTION skein_steps_awaiting(signal_name TEXT, moment BIGINT)
+RETURNS SETOF skein_steps LANGUAGE sql STABLE AS $$
+    SELECT * FROM skein_steps s
+    WHERE (s.kind = 'signal' AND s.ended_at IS NULL) IS TRUE
+        AND s.name = signal_name AND coalesce(s.deadline, skein_max_bigint()) >= moment
+$$;
+
+-- Stores a signal unless one of its name is kept, and returns whether it did. A `ttl` of 0 keeps it
+-- forever. It also removes up to two expired signals, so that they never pile up.
+CREATE OR REPLACE FUNCTION skein_send_signal(clock DOUBLE PRECISION, signal_name TEXT, new_value TEXT,
+    ttl BIGINT, anchor REGCLASS = 'skein_parts')
+RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    exact_now CONSTANT BIGINT := skein_exact_now(clock);
+    now CONSTANT BIGINT := skein_to_seconds(exact_now);
+    expiry CONSTANT BIGINT := skein_add(now, nullif(ttl, 0));
+BEGIN
+    -- The condition keeps a needless signal from locking the row of the one that is kept.
+    INSERT INTO skein_signals AS s (name, value, sent_at, expires_at)
+    SELECT signal_name, new_value, exact_now, expiry WHERE NOT EXISTS (SELECT FROM skein_signals kept
+        WHERE kept.name = signal_name AND skein_is_kept(kept.sent_at / 1000000, kept.expires_at, now) IS TRUE)
+    ON CONFLICT (name) DO UPDATE SET value = new_value, sent_at = exact_now, expires_at = expiry
+    WHERE NOT skein_is_kept(s.sent_at / 1000000, s.expires_at, now);
+    IF NOT FOUND THEN
+        RETURN false;
+    END IF;
+    INSERT INTO skein_signal_deliveries (name, value, sent_at, expires_at)
+    VALUES (signal_name, new_value, exact_now, expiry) ON CONFLICT DO NOTHING;
+    PERFORM skein_remove_expired_signals(now, 2);
+    PERFORM skein_wake_queues('queue ', ARRAY(SELECT j.queue FROM skein_jobs j
+        WHERE j.id = ANY (ARRAY(SELECT s.job_id FROM skein_steps_awaiting(signal_name, exact_now) AS s))));
+    RETURN true;
+END $$;
+
+CREATE OR REPLACE FUNCTION skein_remove_expired_signals(now BIGINT, max_count BIGINT) RETURNS BIGINT
+LANGUAGE plpgsql AS $$
+DECLARE
+    removed_count BIGINT;
+BEGIN
+    DELETE FROM skein_signals WHERE name = ANY (ARRAY(
+        SELECT s.name FROM skein_signals s WHERE s.expires_at BETWEEN skein_first_true_time(now) AND now
+        ORDER BY s.expires_at LIMIT max_count FOR UPDATE SKIP LOCKED));
+    GET DIAGNOSTICS removed_count = ROW_COUNT;
+    RETURN removed_count;
+END $$;
+
+-- The value of the first signal that was kept during the wait of a step, or NULL. `now` is in microseconds.
+CREATE OR REPLACE FUNCTION skein_signal_for(step skein_steps, now BIGINT) RETURNS TEXT
+LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN (SELECT s.value FROM (
+            SELECT k.value, k.sent_at, k.expires_at FROM skein_signals k WHERE k.name = step.name
+            UNION ALL
+            SELECT d.value, d.sent_at, d.expires_at FROM skein_signal_deliveries d WHERE d.name = step.name
+            OFFSET 0) AS s
+        WHERE least(s.sent_at, now) <= coalesce(step.deadline, skein_max_bigint())
+            AND skein_is_kept(s.sent_at / 1000000, s.expires_at, skein_to_seconds(now),
+                skein_to_seconds(step.began_at))
+        ORDER BY s.sent_at LIMIT 1);
+END $$;
+
+-- Gives steps of locked jobs their signals, and makes the jobs due that are suspended in them.
+CREATE OR REPLACE FUNCTION skein_end_signal_waits(steps skein_steps[], clock DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    now CONSTANT BIGINT := skein_exact_now(clock);
+    step skein_steps;
+    job RECORD;
+    suspended_ids BIGINT[] := '{}';
+BEGIN
+    FOREACH step IN ARRAY steps LOOP
+        UPDATE skein_steps s SET ended_at = now, value = skein_signal_for(s, now)
+        WHERE s.job_id = step.job_id AND s.number = step.number AND s.ended_at IS NULL
+            AND skein_signal_for(s, now) IS NOT NULL;
+        SELECT j.queue, j.state, j.attempts = (SELECT s.suspended_attempt FROM skein_steps s
+            WHERE s.job_id = step.job_id AND s.number = step.number) AS is_suspended
+        INTO job FROM skein_jobs j WHERE j.id = step.job_id;
+        IF job.is_suspended THEN
+            suspended_ids := suspended_ids || step.job_id;
+        END IF;
+        IF job.state = skein_pending() THEN
+            PERFORM skein_wake('queue ' || job.queue); -- claims have skipped its locked row
+        END IF;
+    END LOOP;
+    PERFORM skein_resume_jobs(suspended_ids, skein_instant(clock), true);
+END $$;
+
+-- The steps that a signal has still to reach. `now` is in microseconds.
+CREATE OR REPLACE FUNCTION skein_recipients(delivery skein_signal_deliveries, now BIGINT)
+RETURNS SETOF skein_steps LANGUAGE sql STABLE AS $$
+    SELECT * FROM skein_steps_awaiting(delivery.name, least(delivery.sent_at, now)) AS s
+    WHERE skein_is_kept(delivery.sent_at / 1000000, delivery.expires_at, skein_to_seconds(now),
+        skein_to_seconds(s.began_at))
+$$;
+
+-- Ends one slice of the waits whose signals have come, and removes the copies that have reached all. Its
+-- results are like those of `skein_serve_reviews`. A claim that may be part of a long transaction locks
+-- only jobs of `own_queue`, so that it delays no others.
+CREATE OR REPLACE FUNCTION skein_deliver_signals(own_queue TEXT, clock DOUBLE PRECISION,
+    OUT has_more BOOLEAN, OUT has_locked_jobs BOOLEAN)
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
+SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
+DECLARE
+    now CONSTANT BIGINT := skein_exact_now(clock);
+    serves_all CONSTANT BOOLEAN :=
+        own_queue IS NULL OR current_setting('skein.commits_at_once', true) IS NOT DISTINCT FROM 'on';
+    delivery skein_signal_deliveries;
+    steps skein_steps[];
+    work_left BIGINT := skein_slice_size();
+BEGIN
+    has_locked_jobs := false;
+    FOR delivery IN SELECT * FROM skein_signal_deliveries d ORDER BY d.name, d.sent_at LOOP
+        steps := ARRAY(SELECT s FROM skein_recipients(delivery, now) AS s
+            WHERE EXISTS (SELECT FROM skein_jobs j
+                WHERE j.id = s.job_id AND (serves_all OR j.queue = own_queue) IS TRUE
+                FOR NO KEY UPDATE SKIP LOCKED)
+            LIMIT work_left);
+        IF cardinality(steps) > 0 THEN
+            PERFORM skein_end_signal_waits(steps, clock);
+            work_left := work_left - cardinality(steps);
+            EXIT WHEN work_left = 0;
+        END IF;
+        IF EXISTS (SELECT FROM skein_recipients(delivery, now)) THEN
+            has_locked_jobs := true;
+            CONTINUE;
+        END IF;
+        DELETE FROM skein_signal_deliveries WHERE ctid = ANY (ARRAY(
+            SELECT d.ctid FROM skein_signal_deliveries d
+            WHERE d.name = delivery.name AND d.sent_at = delivery.sent_at FOR UPDATE SKIP LOCKED));
+        work_left := work_left - FOUND::int;
+        EXIT WHEN work_left = 0;
+    END LOOP;
+    has_more := work_left = 0;
+END $$;

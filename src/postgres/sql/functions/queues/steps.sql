@@ -1,0 +1,202 @@
+-- The steps and waits of jobs; backend/workflows.hpp has the rules. Only a transaction that has locked
+-- the row of a job writes its steps.
+
+-- Locks a job if the fence holds, and returns its queue; otherwise NULL. It always writes the row, so
+-- that a transaction with an older snapshot cannot remove the job and miss its steps.
+CREATE OR REPLACE FUNCTION skein_lock_for_step(leased_id BIGINT, job_worker TEXT, attempt BIGINT)
+RETURNS TEXT LANGUAGE plpgsql AS $$
+DECLARE
+    queue_name TEXT;
+BEGIN
+    UPDATE skein_jobs j SET is_in_workflow = true
+    WHERE j.id = leased_id AND (j.worker = job_worker AND j.attempts = attempt
+        AND j.state IN (skein_pending(), skein_processing())) IS TRUE
+    RETURNING j.queue INTO queue_name;
+    RETURN queue_name;
+END $$;
+
+-- Stores a step that has taken `elapsed` microseconds, and its children. Returns whether the fence holds.
+CREATE OR REPLACE FUNCTION skein_save_step(clock DOUBLE PRECISION, leased_id BIGINT, job_worker TEXT,
+    attempt BIGINT, step_number BIGINT, step_kind TEXT, step_name TEXT, new_value TEXT, elapsed BIGINT,
+    children BIGINT[])
+RETURNS BOOLEAN LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
+SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
+DECLARE
+    queue_name CONSTANT TEXT := skein_lock_for_step(leased_id, job_worker, attempt);
+    now CONSTANT BIGINT := skein_exact_now(clock);
+BEGIN
+    IF queue_name IS NULL THEN
+        RETURN false;
+    END IF;
+    INSERT INTO skein_steps (job_id, number, kind, name, began_at, ended_at, value)
+    VALUES (leased_id, step_number, step_kind, step_name, now - elapsed, now, new_value)
+    ON CONFLICT (job_id, number) DO UPDATE SET ended_at = now, value = new_value;
+    IF cardinality(children) > 0 THEN
+        PERFORM skein_watch_jobs(skein_new_dependencies(leased_id, children));
+        PERFORM skein_add_dependencies(clock,
+            ROW(leased_id, NULL, queue_name, true, false, false, false), children);
+    END IF;
+    RETURN true;
+END $$;
+
+-- Begins a sleep or a wait for a signal unless its step exists, and ends it if it is over. `max_wait` and
+-- `time_left` are in microseconds. Returns no row if the fence is stale.
+CREATE OR REPLACE FUNCTION skein_poll_wait(clock DOUBLE PRECISION, leased_id BIGINT, job_worker TEXT,
+    attempt BIGINT, step_number BIGINT, step_kind TEXT, step_name TEXT, max_wait BIGINT)
+RETURNS TABLE (has_ended BOOLEAN, value TEXT, time_left BIGINT) LANGUAGE plpgsql AS $$
+DECLARE
+    queue_name CONSTANT TEXT := skein_lock_for_step(leased_id, job_worker, attempt);
+    now CONSTANT BIGINT := skein_exact_now(clock);
+    step skein_steps;
+BEGIN
+    IF queue_name IS NULL THEN
+        RETURN;
+    END IF;
+    INSERT INTO skein_steps AS s (job_id, number, kind, name, began_at, deadline)
+    VALUES (leased_id, step_number, step_kind, step_name, now, now + max_wait)
+    ON CONFLICT (job_id, number) DO UPDATE SET began_at = now, deadline = now + (s.deadline - s.began_at)
+    WHERE s.ended_at IS NULL AND s.began_at > now + skein_max_clock_skew() * 1000000;
+
+    SELECT * INTO step FROM skein_steps s WHERE s.job_id = leased_id AND s.number = step_number;
+    has_ended := step.ended_at IS NOT NULL;
+    value := step.value;
+    IF NOT has_ended THEN
+        value := CASE WHEN step.kind = 'signal' THEN skein_signal_for(step, now) END;
+        has_ended := value IS NOT NULL OR (step.deadline <= now) IS TRUE;
+        UPDATE skein_steps s SET ended_at = now, value = skein_poll_wait.value
+        WHERE has_ended AND s.job_id = leased_id AND s.number = step_number;
+    END IF;
+    time_left := CASE WHEN NOT has_ended THEN step.deadline - now END;
+    RETURN NEXT;
+END $$;
+
+-- Makes `ids` the awaited dependencies of a job, and begins its step. Returns how each has ended, in
+-- their order. While one is live or unknown, it returns a single row without an outcome; if the fence
+-- is stale, none.
+CREATE OR REPLACE FUNCTION skein_await_jobs(clock DOUBLE PRECISION, leased_id BIGINT, job_worker TEXT,
+    attempt BIGINT, step_number BIGINT, step_name TEXT, ids BIGINT[])
+RETURNS TABLE (unknown_id BIGINT, outcome BIGINT, result TEXT, last_error TEXT, died_at BIGINT)
+LANGUAGE plpgsql AS $$
+DECLARE
+    queue_name CONSTANT TEXT := skein_lock_for_step(leased_id, job_worker, attempt);
+    exact_now CONSTANT BIGINT := skein_exact_now(clock);
+    now CONSTANT BIGINT := skein_to_seconds(exact_now);
+    ends skein_dependency_ends[];
+    has_live_job BOOLEAN;
+BEGIN
+    IF queue_name IS NULL THEN
+        RETURN;
+    END IF;
+    unknown_id := skein_first_unknown_job(clock, skein_watch_jobs(skein_new_dependencies(leased_id, ids)));
+    IF unknown_id IS NOT NULL THEN
+        RETURN NEXT;
+        RETURN;
+    END IF;
+    UPDATE skein_dependencies d SET is_awaited = false
+    WHERE d.job_id = leased_id AND d.dependency_id = ANY (ARRAY(
+        SELECT a.dependency_id FROM skein_dependencies a WHERE ~a.job_id = ~leased_id AND a.is_awaited
+        EXCEPT SELECT unnest(ids)));
+    PERFORM skein_add_dependencies(clock, ROW(leased_id, NULL, queue_name, false, true, false, false), ids);
+
+    ends := ARRAY(SELECT e FROM skein_dependency_ends e
+        WHERE e.job_id = leased_id AND e.dependency_id = ANY (ids));
+    has_live_job := cardinality(ends) < cardinality(ids);
+    INSERT INTO skein_steps AS s (job_id, number, kind, name, began_at)
+    VALUES (leased_id, step_number, 'jobs', step_name, exact_now)
+    ON CONFLICT (job_id, number) DO UPDATE SET ended_at = NULL, value = NULL WHERE has_live_job;
+    IF has_live_job THEN
+        RETURN NEXT;
+        RETURN;
+    END IF;
+    RETURN QUERY
+    SELECT NULL::BIGINT, e.outcome, (
+            SELECT r.result FROM skein_job_results r
+            WHERE r.id = e.dependency_id AND e.outcome = skein_outcome_finished()
+                AND skein_is_kept(r.created_at, r.expires_at, now) IS TRUE),
+        e.last_error, e.died_at
+    FROM unnest(ends) AS e ORDER BY e.dependency_id;
+END $$;
+
+-- Suspends a job that `skein_finish` has just given back: with the action 'hold' in a wait for jobs, and
+-- otherwise with 'snooze'. What it waits for may have happened since its handler looked. Returns true.
+CREATE OR REPLACE FUNCTION skein_suspend(clock DOUBLE PRECISION, leased_id BIGINT, attempt BIGINT,
+    step_number BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
+SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
+DECLARE
+    step skein_steps;
+BEGIN
+    UPDATE skein_steps s SET suspended_attempt = attempt
+    WHERE s.job_id = leased_id AND s.number = step_number RETURNING * INTO step;
+    IF step.kind = 'jobs' THEN
+        IF NOT skein_hold_for_jobs(leased_id) THEN
+            PERFORM skein_resume_jobs(ARRAY[leased_id], skein_instant(clock), false);
+        END IF;
+    ELSIF step.kind = 'signal' THEN
+        IF step.ended_at IS NOT NULL OR skein_signal_for(step, skein_exact_now(clock)) IS NOT NULL THEN
+            PERFORM skein_end_signal_waits(ARRAY[step], clock);
+        END IF;
+    END IF;
+    RETURN true;
+END $$;
+
+-- Ends the suspension or the hold of locked jobs. They keep their due times unless `are_due` is set.
+-- Only a delay of more than 30,000 years has no exact end; see `skein_due_time`.
+CREATE OR REPLACE FUNCTION skein_resume_jobs(ids BIGINT[], instant DOUBLE PRECISION, are_due BOOLEAN)
+RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    exact_now CONSTANT BIGINT := skein_to_microseconds(instant);
+    now CONSTANT BIGINT := skein_to_seconds(exact_now);
+    resumed RECORD;
+BEGIN
+    UPDATE skein_steps s SET suspended_attempt = NULL
+    WHERE s.job_id = ANY (ids) AND s.suspended_attempt IS NOT NULL;
+    WITH changed AS (
+        UPDATE skein_jobs j SET hold_reason = NULL, hold_place = NULL, hold_subject = NULL,
+            (state, run_at, due_at, delayed_at) = (
+                SELECT CASE WHEN is_later THEN skein_scheduled()
+                        WHEN j.limit_key IS NULL THEN skein_pending() ELSE skein_held() END,
+                    CASE WHEN is_later THEN j.run_at
+                        ELSE least(j.run_at, skein_to_seconds(j.due_at), now) END,
+                    CASE WHEN is_later THEN j.due_at END, CASE WHEN is_later THEN j.delayed_at END
+                FROM (SELECT NOT are_due AND coalesce(j.due_at > exact_now, j.run_at > now + 1e11))
+                    AS due (is_later))
+        WHERE j.id = ANY (ids) AND (j.state IN (skein_scheduled(), skein_waiting())) IS TRUE
+        RETURNING j.id, j.queue, j.limit_key
+    )
+    SELECT array_agg(c.id) AS ids, array_agg(c.queue) AS queues, array_agg(c.limit_key) AS keys
+    INTO resumed FROM changed c;
+    IF num_nonnulls(VARIADIC resumed.keys) > 0 THEN
+        PERFORM skein_assign_slots(resumed.queues, resumed.keys, resumed.ids, instant => instant);
+    END IF;
+    PERFORM skein_wake_queues('queue ', resumed.queues) WHERE resumed.ids IS NOT NULL;
+END $$;
+
+-- Removes the steps of a locked job that has got another payload, and the dependencies that it has not
+-- been enqueued with. `has_due_time` says whether the same change has given it one.
+CREATE OR REPLACE FUNCTION skein_restart_workflow(changed_id BIGINT, now BIGINT, has_due_time BOOLEAN)
+RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    job RECORD;
+    was_suspended BOOLEAN;
+BEGIN
+    SELECT j.attempts, skein_is_held_for_jobs(j.state, j.hold_reason) AS is_held INTO job
+    FROM skein_jobs j WHERE j.id = changed_id;
+    WITH removed AS (DELETE FROM skein_steps s WHERE s.job_id = changed_id RETURNING s.suspended_attempt)
+    SELECT bool_or(r.suspended_attempt = job.attempts) IS TRUE INTO was_suspended FROM removed r;
+
+    WITH removed AS (
+        DELETE FROM skein_dependencies d WHERE d.job_id = changed_id AND NOT d.is_after
+        RETURNING d.dependency_id
+    )
+    DELETE FROM skein_dependency_ends e
+    WHERE e.job_id = changed_id AND e.dependency_id = ANY (ARRAY(SELECT dependency_id FROM removed));
+    UPDATE skein_dependencies d SET is_child = false, is_awaited = d.is_awaited AND NOT was_suspended
+    WHERE d.job_id = changed_id;
+
+    IF was_suspended THEN
+        PERFORM skein_resume_jobs(ARRAY[changed_id], now, NOT has_due_time);
+    ELSIF job.is_held AND NOT skein_must_wait(changed_id) THEN
+        PERFORM skein_resume_jobs(ARRAY[changed_id], now, false);
+    END IF;
+END $$;

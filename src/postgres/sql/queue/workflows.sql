@@ -1,0 +1,100 @@
+-- The steps, dependencies and signals of jobs. `:clock` is the user's time in epoch seconds, or NULL for
+-- the server's. The files `steps.sql` and `signals.sql` in `functions/queues` describe the calls.
+
+-- name: save_step(clock: real?, id: int, worker: text, attempt: int?, number: int, kind: text,
+--     name: text, value: text, elapsed: int, children: int[]) -> one bool
+SELECT skein_save_step(:clock, :id, :worker, :attempt, :number, :kind, :name, :value, :elapsed,
+    :children);
+
+-- name: poll_wait(clock: real?, id: int, worker: text, attempt: int?, number: int, kind: text,
+--     name: text, limit: int?) -> one (has_ended: bool, value: text?, time_left: int?)
+SELECT * FROM skein_poll_wait(:clock, :id, :worker, :attempt, :number, :kind, :name, :limit);
+
+-- name: await_jobs(clock: real?, id: int, worker: text, attempt: int?, number: int, name: text,
+--     ids: int[])
+--     -> many (unknown_id: int?, outcome: int?, result: text?, last_error: text?, died_at: int?)
+SELECT * FROM skein_await_jobs(:clock, :id, :worker, :attempt, :number, :name, :ids);
+
+-- name: send_signal(clock: real?, name: text, value: text, ttl: int) -> one bool
+SELECT skein_send_signal(:clock, :name, :value, :ttl);
+
+-- name: deliver_signals(clock: real?) -> one bool
+-- Returns whether there is more to do.
+SELECT has_more FROM skein_deliver_signals(NULL, :clock);
+
+-- name: prune_signals(clock: real?, max_count: int) -> one int
+SELECT skein_remove_expired_signals(skein_now(:clock), :max_count);
+
+-- name: nothing() -> exists
+-- What the reads below find in a schema that lacks their tables.
+SELECT 1 WHERE false;
+
+-- fragment: is_suspended
+-- Whether the job `j` is suspended in the step `s`.
+(s.suspended_attempt = j.attempts AND j.state < skein_finished()) IS TRUE
+
+-- fragment: is_live
+-- Whether the dependency `d` is live.
+NOT EXISTS (SELECT FROM skein_dependency_ends e
+    WHERE e.job_id = d.job_id AND e.dependency_id = d.dependency_id OFFSET 0)
+
+-- row: workflow_row(part: text, number: int, kind: text, name: text, began_at: int, ended_at: int?,
+--     deadline: int?, value: text?, is_awaited: bool, is_child: bool, outcome: int?,
+--     dependency_count: int, awaited_count: int)
+-- `part` says what the row describes. `number` is that of a step, or else the id of the other job.
+
+-- fragment: select_steps
+SELECT 'step' AS part, s.number, s.kind, s.name, s.began_at, s.ended_at, s.deadline, s.value,
+    EXISTS (SELECT FROM skein_jobs j WHERE j.id = :id AND {{is_suspended}} OFFSET 0) AS is_awaited,
+    false AS is_child, NULL::bigint AS outcome, 0::bigint AS dependency_count, 0::bigint AS awaited_count
+FROM skein_steps s WHERE s.job_id = :id ORDER BY s.number
+
+-- name: steps(id: int) -> many workflow_row
+{{select_steps}};
+
+-- name: find(id: int, limit: int) -> many workflow_row
+-- One statement reads all parts, so that they belong to the same moment.
+WITH dependencies AS (
+    SELECT d.dependency_id, d.is_child, d.is_awaited, (SELECT e.outcome FROM skein_dependency_ends e
+        WHERE e.job_id = d.job_id AND e.dependency_id = d.dependency_id) AS outcome
+    FROM skein_dependencies d WHERE d.job_id = :id::bigint
+), dependents AS (
+    SELECT d.job_id, d.is_child FROM skein_dependencies d WHERE ~d.dependency_id = ~(:id::bigint)
+), parent AS (
+    SELECT min(job_id) AS id FROM dependents WHERE is_child
+)
+({{select_steps}})
+UNION ALL
+(SELECT 'dependency', dependency_id, NULL, NULL, NULL, NULL, NULL, NULL, is_awaited AND outcome IS NULL,
+    is_child, outcome, count(*) OVER (), count(*) FILTER (WHERE is_awaited AND outcome IS NULL) OVER ()
+FROM dependencies ORDER BY is_awaited AND outcome IS NULL DESC, dependency_id LIMIT :limit)
+UNION ALL
+(SELECT 'parent', id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+FROM parent WHERE id IS NOT NULL)
+UNION ALL
+(SELECT 'dependent', job_id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+FROM dependents WHERE job_id IS DISTINCT FROM (SELECT id FROM parent) ORDER BY job_id LIMIT :limit);
+
+-- name: waits() -> many (queue: text, kind: text, count: int, id: int, since: int, signal: text,
+--     awaited_job: int)
+-- Returns the job of each queue and kind that has waited longest. A held job whose dependencies have all
+-- ended is left out, since the next claim releases it.
+SELECT DISTINCT ON (w.queue COLLATE "C", w.kind = 'jobs')
+    w.queue, w.kind, count(*) OVER (PARTITION BY w.queue, w.kind) AS count, w.id, w.since, w.signal,
+    w.awaited_job
+FROM (
+    SELECT j.queue, s.kind, j.id, s.began_at AS since, s.name AS signal, NULL::bigint AS awaited_job
+    FROM skein_steps s CROSS JOIN LATERAL (
+        SELECT j.id, j.queue FROM skein_jobs j WHERE j.id = s.job_id AND {{is_suspended}} OFFSET 0) AS j
+    WHERE (s.kind = 'signal' AND s.ended_at IS NULL) IS TRUE
+    UNION ALL
+    SELECT j.queue, 'jobs', j.id,
+        coalesce((SELECT min(s.began_at) FROM skein_steps s WHERE s.job_id = j.id AND {{is_suspended}}),
+            j.created_at * 1000000),
+        NULL, awaited.dependency_id
+    FROM skein_jobs j CROSS JOIN LATERAL (
+        SELECT d.dependency_id FROM skein_dependencies d
+        WHERE d.job_id = j.id AND d.is_awaited AND {{is_live}} ORDER BY d.dependency_id LIMIT 1) AS awaited
+    WHERE j.state = skein_waiting() AND j.hold_reason = 'other_jobs'
+) AS w
+ORDER BY w.queue COLLATE "C", w.kind = 'jobs', w.since, w.id;
