@@ -176,9 +176,9 @@ TEST_F(Signals, WithoutALimitAreNamedByExplanationsAndFindings)
     enqueue("1", {.due = 1h});
     EXPECT_EQ(work_after(24h * 400), one_suspended);
     EXPECT_EQ(reason_of(id, reason_kind::awaits_signal),
-              "it waits for the signal '" + name + "' without a time limit");
-    EXPECT_THAT(findings(), HasSubstr("in the queue 'q', 2 jobs wait for a signal: job " +
-                                      std::to_string(id) + " has waited for the signal '" + name));
+              "it waits for the signal \"" + name + "\" without a time limit");
+    EXPECT_THAT(findings(), HasSubstr("in the queue \"q\", 2 jobs wait for a signal: job " +
+                                      std::to_string(id) + " has waited for the signal \"" + name));
     EXPECT_TRUE(signal(name));
     EXPECT_EQ(work(), one_finished);
 }
@@ -192,7 +192,7 @@ TEST_F(Signals, DoNotReviveACancelledJobAndReachARedrivenOne)
     EXPECT_EQ(work_after(2min), nothing);
     EXPECT_TRUE(signal("approval", "7"));
     EXPECT_EQ(work(), nothing);
-    EXPECT_EQ(findings(), "1 dead letter in the queue 'q'\n");
+    EXPECT_EQ(findings(), "1 dead letter in the queue \"q\"\n");
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(expired)));
     EXPECT_EQ(work(), one_finished);
     EXPECT_THAT(received_, ElementsAre(7));

@@ -32,7 +32,7 @@ TEST_F(Sleeps, EndExactlyAtTheirTimeAndUseNoAttempt)
     EXPECT_EQ(state_of(id), "scheduled");
     EXPECT_EQ(info_of(id).attempts, 0);
     EXPECT_EQ(info_of(id).run_at, db_.now() + 1h);
-    EXPECT_EQ(reason_of(id, reason_kind::sleeping), "it sleeps in 'cool off' for another 1 h");
+    EXPECT_EQ(reason_of(id, reason_kind::sleeping), "it sleeps in \"cool off\" for another 60 min");
     EXPECT_EQ(work_after(1h - 1ms), nothing);
     EXPECT_EQ(work_after(1ms), one_finished);
     EXPECT_EQ(entries_, 2);
@@ -140,7 +140,7 @@ TEST_F(Sleeps, AreNotTakenForTheReasonOfALaterRetry)
     job held = claim();
     EXPECT_EQ(db_.run(held.retry(1min)), retry_outcome::waiting);
     EXPECT_EQ(reason_of(id, reason_kind::sleeping), "");
-    EXPECT_THAT(reason_of(id, reason_kind::not_due), HasSubstr("1 min"));
+    EXPECT_THAT(reason_of(id, reason_kind::not_due), HasSubstr("60 s"));
 }
 
 class Suspensions : public conformance::workflow_fixture {};
