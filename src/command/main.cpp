@@ -97,6 +97,7 @@ void add_commands(const command_group& program)
     add_enqueue(program);
     add_work(program);
     add_result(program);
+    add_signal(program);
     add_why(program);
     add_jobs(program);
     add_queue_state(program);

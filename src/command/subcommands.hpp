@@ -130,6 +130,7 @@ void add_configure(const command_group& program);
 void add_dead(const command_group& program);
 void add_lock(const command_group& program);
 void add_notifications(const command_group& program); ///< `notify`, `listen`
+void add_signal(const command_group& program);
 void add_stats(const command_group& program);
 void add_streams(const command_group& program);
 #ifdef SKEIN_WITH_POSTGRES

@@ -121,20 +121,25 @@ template <std::integral Number = std::int64_t>
     return names.at(static_cast<std::size_t>(outcome));
 }
 
-/// Returns the label of a finding's severity.
-/// Returns, for example: held by a pause and the rate limit hosts/a.org
+/// Returns, for example, "held by a pause and the rate limit hosts/a.org" or "held for other jobs".
 [[nodiscard]] inline std::string describe_holds(const job_info& job)
 {
-    constexpr std::array<std::string_view, 3> words{"a pause", "the key ", "the rate limit "};
+    constexpr std::array<std::string_view, 4> words{"a pause", "the key ", "the rate limit ",
+                                                    "other jobs"};
     std::string text = "held";
+    std::string_view last_preposition;
     for (const job_hold& hold : job.holds) {
-        text += &hold == &job.holds.front() ? " by " : " and ";
+        const std::string_view preposition =
+            hold.reason == hold_reason::other_jobs ? "for " : "by ";
+        text += last_preposition.empty() ? " " : " and ";
+        text += std::exchange(last_preposition, preposition) == preposition ? "" : preposition;
         text += words.at(static_cast<std::size_t>(hold.reason));
         text += hold.name;
     }
     return text;
 }
 
+/// Returns the label of a finding's severity.
 [[nodiscard]] inline std::string_view name_of(log_level level)
 {
     constexpr std::array<std::string_view, 3> names{"note", "warning", "error"};

@@ -100,25 +100,6 @@ json_object object_of(const job_info& job)
     return object;
 }
 
-void print_job(const output& out, const job_info& job)
-{
-    if (out.is_json()) {
-        out.print(object_of(job));
-        return;
-    }
-    const nlohmann::ordered_json members = nlohmann::ordered_json::parse(object_of(job).text());
-    table facts({{"JOB"}, {std::to_string(job.id)}});
-    for (const auto& [name, value] : members.items()) {
-        if (name != "id" && name != "last_error") {
-            facts.add({cell(name), value.is_string() ? value.get<std::string>() : value.dump()});
-        }
-    }
-    out.print(facts);
-    if (job.last_error) { // it may have many lines
-        out.write("last_error\n" + without_controls(*job.last_error, "\n\t") + '\n');
-    }
-}
-
 void print_jobs(const output& out, const std::vector<job_info>& jobs)
 {
     if (out.is_json()) {

@@ -22,12 +22,23 @@ json_object& json_object::add(std::string_view name, const nlohmann::ordered_jso
 
 json_object& json_object::add_json(std::string_view name, std::string_view text)
 {
-    if (!nlohmann::json::accept(text)) {
+    // The parser skips a byte order mark, and stops at a NUL.
+    if (text.starts_with('\xEF') || text.find('\0') != std::string_view::npos ||
+        !nlohmann::json::accept(text)) {
         return add(name, std::string(text));
     }
     std::string line(text);
     std::ranges::replace_if(line, [](char c) { return c == '\n' || c == '\r'; }, ' ');
     return add_member(name, line);
+}
+
+json_object& json_object::add_list(std::string_view name, const std::vector<json_object>& objects)
+{
+    std::string elements;
+    for (const json_object& object : objects) {
+        elements += (elements.empty() ? "" : ",") + object.text();
+    }
+    return add_member(name, '[' + elements + ']');
 }
 
 json_object& json_object::add_member(std::string_view name, std::string_view text)

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace skein::command {
 
@@ -24,8 +25,11 @@ public:
     }
 
     /// Adds a payload as it is, byte for byte, except that line breaks between its values become
-    /// spaces. A text that is not JSON, which only another program can store, becomes a string.
+    /// spaces. A text that is not JSON, such as the value of some steps, becomes a string.
     json_object& add_json(std::string_view name, std::string_view text);
+
+    /// Adds an array of objects.
+    json_object& add_list(std::string_view name, const std::vector<json_object>& objects);
 
     /// Returns the object's text.
     [[nodiscard]] std::string text() const { return members_.empty() ? "{}" : members_ + '}'; }

@@ -175,7 +175,8 @@ asio::awaitable<exit_code> prune(session ctx, prune_arguments args)
         .add("unique_keys", removed.unique_keys)
         .add("notifications", removed.notifications)
         .add("events", removed.events)
-        .add("rate_limits", removed.rate_limits);
+        .add("rate_limits", removed.rate_limits)
+        .add("signals", removed.signals);
     if (ctx.out.is_json()) {
         ctx.out.print(object);
         co_return exit_code::done;

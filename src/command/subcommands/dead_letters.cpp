@@ -3,6 +3,7 @@
 #include "command/failure.hpp"
 #include "command/format/jobs.hpp"
 #include "command/format/values.hpp"
+#include "command/format/workflows.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/plain_text.hpp"
 
@@ -94,7 +95,8 @@ asio::awaitable<exit_code> show_dead(session ctx, dead_arguments args)
     const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
     const std::vector<job_info> jobs = co_await find_dead_jobs(dead_jobs, args);
     for (const job_info& job : jobs) {
-        print_job(ctx.out, job);
+        const workflow_info workflow = co_await db.find_workflow(job.id);
+        print_job(ctx.out, job, workflow);
     }
     co_return exit_code::done;
 }

@@ -28,6 +28,8 @@ struct enqueue_arguments {
     std::optional<std::string> limit_key;
     std::int64_t limit = 1;
     skein::headers headers;
+    std::vector<std::int64_t> after;
+    bool even_if_failed = false;
 };
 
 /// The result holds views into `args`.
@@ -44,6 +46,8 @@ enqueue_options options_of(const enqueue_arguments& args)
     options.concurrency.key = args.limit_key;
     options.concurrency.limit = args.limit;
     options.headers = args.headers.empty() ? nullptr : &args.headers;
+    options.after = args.after;
+    options.even_if_failed = args.even_if_failed;
     return options;
 }
 
@@ -174,10 +178,25 @@ void add_enqueue(const command_group& program)
     command.add_option("--limit-key", args->limit_key,
                        "Process only a few jobs with this key at once; see --limit");
     command.add_option("--limit", args->limit, "With --limit-key: how many (default: 1)");
+    CLI::Option* const after =
+        command
+            .add_option("--after", args->after,
+                        "Hold the job until this one has finished; can be repeated")
+            ->type_name("ID")
+            ->expected(1)
+            ->allow_extra_args(false)
+            ->take_all();
+    command
+        .add_flag("--even-if-failed", args->even_if_failed,
+                  "With --after: run it however those jobs have ended")
+        ->needs(after);
     add_headers(command, args->headers);
     command.footer(
         R"text(Prints the id of each job that is given as an argument. For lines of standard
-input it prints nothing, except with --json.)text");
+input it prints nothing, except with --json.
+
+If a job of --after dies, expires or is cancelled, the new job becomes a dead
+letter, unless --even-if-failed is given.)text");
 }
 
 void add_result(const command_group& program)

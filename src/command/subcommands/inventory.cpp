@@ -1,8 +1,8 @@
 // ls, show, lock ls and limit ls: views of `database::inspect`.
 
 #include "command/failure.hpp"
-#include "command/format/jobs.hpp"
 #include "command/format/values.hpp"
+#include "command/format/workflows.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/output.hpp"
 #include "text/inventories.hpp"
@@ -269,6 +269,22 @@ json_object storage_object(const inventory& snapshot)
     return object;
 }
 
+/// Shows a job of any queue. `name` is the argument that has turned out to be no queue.
+asio::awaitable<void> show_by_id(output out, skein::database db, std::string name)
+{
+    const std::optional<std::int64_t> id = text::parse_number(name);
+    if (!id) {
+        throw failure(exit_code::nothing, "there is no queue '" + name + "'");
+    }
+    const std::optional<job_info> job = co_await db.find_job(*id);
+    if (!job) {
+        throw failure(exit_code::nothing,
+                      "no job " + name + " is stored. To learn why: skein why " + name);
+    }
+    const workflow_info workflow = co_await db.find_workflow(*id);
+    print_job(out, *job, workflow);
+}
+
 asio::awaitable<exit_code> show(session ctx, show_arguments args)
 {
     const skein::database db = ctx.open(intent::read);
@@ -284,7 +300,8 @@ asio::awaitable<exit_code> show(session ctx, show_arguments args)
                 co_return exit_code::done;
             }
         }
-        throw failure(exit_code::nothing, "there is no queue '" + args.queue + "'");
+        co_await show_by_id(ctx.out, db, args.queue);
+        co_return exit_code::done;
     }
     const skein::queue queue = db.queue(args.queue);
     for (const std::int64_t id : args.ids) {
@@ -293,7 +310,8 @@ asio::awaitable<exit_code> show(session ctx, show_arguments args)
             throw failure(exit_code::nothing,
                           "'" + args.queue + "' has no job " + std::to_string(id));
         }
-        print_job(ctx.out, *job);
+        const workflow_info workflow = co_await db.find_workflow(id);
+        print_job(ctx.out, *job, workflow);
     }
     co_return exit_code::done;
 }
@@ -334,11 +352,18 @@ void add_show(const command_group& program)
     CLI::App& command = program.add(
         "show", "Print all that is known of the database, of a queue, or of jobs", args, show);
     command.group("Database");
-    command.add_option("QUEUE", args->queue, "The queue; without it, the database");
+    command.add_option("QUEUE", args->queue,
+                       "The queue, or the id of a job in any queue; without it, the database");
     command.add_option("ID", args->ids, "Jobs of the queue, also finished or dead ones");
     command.footer(R"text(With --json, the database has the members place, engine, version, size,
 log_size, page_size, free_pages and additions, with sizes in bytes. Queues and
-jobs are as `ls` and `find` print them.)text");
+jobs are as `ls` and `find` print them. A job of a workflow also has:
+
+  waits_for     sleep, signal or jobs
+  steps         number kind name began_at ended_at deadline seconds is_awaited
+                value
+  dependencies  id is_child is_awaited outcome; at most 100, the awaited first
+  parent, dependents (at most 100), dependency_count and awaited_count)text");
 }
 
 } // namespace skein::command

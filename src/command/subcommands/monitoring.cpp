@@ -210,13 +210,21 @@ std::string shell_word(const std::string& name)
 }
 
 /// Returns the command that follows the advice of a reason; empty if there is none.
-std::string remedy_for(reason_kind kind, const job_info& job)
+std::string remedy_for(const job_reason& reason, const job_info& job)
 {
     const std::string queue = shell_word(job.queue);
     const std::string target = queue + ' ' + std::to_string(job.id);
-    switch (kind) {
+    switch (reason.kind) {
     case reason_kind::not_due:
         return "skein change " + target + " --delay 0";
+    case reason_kind::sleeping:
+        return "skein cancel " + target;
+    case reason_kind::awaits_signal:
+        return "skein signal NAME [VALUE]";
+    case reason_kind::awaits_jobs:
+        return reason.blocking_jobs.empty()
+                   ? ""
+                   : "skein why " + std::to_string(reason.blocking_jobs.front());
     case reason_kind::paused:
         return "skein resume " + queue;
     case reason_kind::queue_at_limit:
@@ -235,7 +243,7 @@ void print_reasons(const output& out, std::int64_t id, const job_explanation& ex
     out.print(out.paint(colour::bold, "job " + std::to_string(id) + place + ':'));
     for (const job_reason& reason : explanation.reasons) {
         out.print("  " + without_controls(reason.what) + '.');
-        const std::string remedy = job ? remedy_for(reason.kind, *job) : "";
+        const std::string remedy = job ? remedy_for(reason, *job) : "";
         if (!reason.advice.empty()) {
             out.print("    To do: " +
                       without_controls(reason.advice + (remedy.empty() ? "." : ": " + remedy)));

@@ -1,0 +1,183 @@
+#include "command/shell.hpp"
+#include "command/terminal.hpp"
+
+#include <skein/skein.hpp>
+#include <skein/testing/drain.hpp>
+#include <skein/testing/manual_clock.hpp>
+
+#include <nlohmann/json.hpp>
+
+#include <chrono>
+#include <memory>
+
+namespace {
+
+using namespace std::chrono_literals;
+using skein::support::script_end;
+using ::testing::AllOf;
+using ::testing::ContainsRegex;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class CommandWorkflows : public skein::support::shell {
+protected:
+    /// Runs the jobs of the queue "orders" until all have ended or wait.
+    template <class Handler>
+    void drain_orders(const Handler& handler) const
+    {
+        skein::sync_wait(skein::testing::drain(db_.queue("orders"), handler));
+    }
+
+    /// Adds job 1 to the queue "orders".
+    void add_order() const { skein::sync_wait(db_.queue("orders").enqueue("1")); }
+
+    const std::shared_ptr<skein::testing::manual_clock> time_ =
+        std::make_shared<skein::testing::manual_clock>(
+            std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
+    const skein::database db_{database_, {.clock = time_}};
+};
+
+asio::awaitable<void> await_approval(skein::job& job)
+{
+    co_await job.step("charge", [] { return std::string(R"({"receipt":7})"); });
+    co_await job.sleep("cool off", 24h);
+    co_await job.wait_for("reminder", 0s);
+    co_await job.wait_for("approval", skein::forever);
+    co_await job.sleep("rest", 24h);
+}
+
+TEST_F(CommandWorkflows, EnqueueHoldsAJobUntilAllOthersHaveFinished)
+{
+    EXPECT_EQ(output_of("skein enqueue a 1; skein enqueue b 2; "
+                        "skein enqueue last --after 1 --after 2 3"),
+              "1\n2\n3\n");
+    EXPECT_THAT(output_of("skein find last"), HasSubstr("held for other jobs"));
+    EXPECT_THAT(output_of("skein find last --json"), HasSubstr(R"("reason":"other_jobs")"));
+    EXPECT_THAT(output_of("skein why 3"),
+                AllOf(HasSubstr("the end of 2 jobs: 1, 2."), HasSubstr(": skein why 1\n")));
+    EXPECT_THAT(output_of("skein pause last; skein find last; skein resume last"),
+                HasSubstr("held by a pause and for other jobs"));
+    EXPECT_EQ(output_of("for queue in a last b last; do "
+                        "skein work $queue --until-empty -- echo $queue; done"),
+              "a\nb\nlast\n");
+}
+
+TEST_F(CommandWorkflows, EnqueueRunsAJobAfterAFailureOnlyIfAskedTo)
+{
+    output_of("skein enqueue first 1; skein enqueue next 2 --after 1; "
+              "skein enqueue next 3 --after 1 --even-if-failed; skein cancel first 1");
+    EXPECT_EQ(output_of("skein work next --until-empty -- sh -c 'cat; echo'"), "3\n");
+    EXPECT_THAT(output_of("skein dead show next 2"),
+                AllOf(HasSubstr("dependency failed: "), HasSubstr("  1  dependency  cancelled\n")));
+}
+
+TEST_F(CommandWorkflows, EnqueueRefusesWhatItCannotWaitFor)
+{
+    EXPECT_EQ(run("skein enqueue q 1 --after 7").code, 2);
+    EXPECT_EQ(run("skein enqueue q 1 --after seven").code, 2);
+    EXPECT_EQ(run("skein enqueue q 1 --even-if-failed").code, 2);
+    EXPECT_EQ(run("skein find q").code, 1);
+}
+
+TEST_F(CommandWorkflows, SignalKeepsTheFirstValue)
+{
+    EXPECT_EQ(run("skein signal a '[1,2]'"), (script_end{0, ""}));
+    EXPECT_EQ(run("skein signal a 3"),
+              (script_end{1, "skein: nothing has changed: the signal 'a' was sent before, and is "
+                             "still kept with its first value\n"}));
+    EXPECT_EQ(run("skein signal a --json"), (script_end{1, "{\"name\":\"a\",\"is_new\":false}\n"}));
+    EXPECT_EQ(output_of("skein signal b --json"), "{\"name\":\"b\",\"is_new\":true}\n");
+    EXPECT_THAT(run("skein signal c yes").text, HasSubstr("give --text"));
+    output_of("skein signal c yes --text");
+
+    std::string values;
+    add_order();
+    drain_orders([&](skein::job& job) -> asio::awaitable<void> {
+        for (const char* const name : {"a", "b", "c"}) {
+            const std::optional<std::string> value = co_await job.wait_for(name, 0s);
+            values += value.value_or("none") + ' ';
+        }
+    });
+    EXPECT_EQ(values, "[1,2] null \"yes\" ");
+}
+
+TEST_F(CommandWorkflows, ShowPrintsTheStepsOfAJobAndWhatItWaitsFor)
+{
+    add_order();
+    drain_orders(await_approval);
+    EXPECT_THAT(output_of("skein show 1"),
+                AllOf(ContainsRegex("waits_for +the end of the sleep 'cool off'\n"),
+                      ContainsRegex("function +charge +20[-0-9T:]+Z +<1 ms +.\"receipt\":7.\n"),
+                      ContainsRegex("sleep +cool off [^\n]* waiting, ends in ")));
+    time_->advance(24h);
+    drain_orders(await_approval);
+    EXPECT_THAT(output_of("skein show orders 1"),
+                AllOf(ContainsRegex("waits_for +the signal 'approval'\n"),
+                      ContainsRegex("sleep +cool off [^\n]* 24 h +\n"),
+                      ContainsRegex("signal +reminder [^\n]* timed out\n"),
+                      ContainsRegex("signal +approval [^\n]* waiting\n")));
+    EXPECT_THAT(output_of("skein why 1"),
+                AllOf(HasSubstr("waits for the signal \"approval\""), HasSubstr("skein signal")));
+    EXPECT_THAT(run("skein check").text, HasSubstr("1 job waits for a signal"));
+
+    output_of("skein signal approval '{\"by\":\"ann\"}'");
+    drain_orders(await_approval);
+    const auto job = nlohmann::json::parse(output_of("skein show 1 --json"));
+    EXPECT_EQ(job["waits_for"], "sleep");
+    ASSERT_EQ(job["steps"].size(), 5U);
+    EXPECT_EQ(job["steps"][0]["value"]["receipt"], 7);
+    EXPECT_EQ(job["steps"][1]["seconds"], 86400);
+    EXPECT_FALSE(job["steps"][2].contains("value"));
+    EXPECT_EQ(job["steps"][3]["value"]["by"], "ann");
+    EXPECT_EQ(job["steps"][4]["is_awaited"], true);
+}
+
+TEST_F(CommandWorkflows, ShowPrintsParentsChildrenAndDependents)
+{
+    add_order();
+    drain_orders([&](skein::job& job) -> asio::awaitable<void> {
+        const std::vector<skein::new_job> children(150, skein::new_job{"1"});
+        const auto ids = co_await job.enqueue_children("split", db_.queue("pages"), children);
+        co_await job.wait_all(ids);
+    });
+    output_of("skein enqueue mail 1 --after 2");
+    EXPECT_THAT(output_of("skein show 2"), ContainsRegex("parent +1\ndependents +152\n"));
+    EXPECT_THAT(output_of("skein show 1"),
+                AllOf(ContainsRegex("waits_for +the end of 150 jobs\n"),
+                      HasSubstr("  2  child     awaited\n"),
+                      HasSubstr("These are 100 of 150 jobs. Awaited: 150.\n")));
+
+    output_of("skein cancel pages $(seq 3 151)");
+    const auto job = nlohmann::json::parse(output_of("skein show 1 --json"));
+    EXPECT_EQ(job["waits_for"], "jobs");
+    EXPECT_EQ(job["dependency_count"], 150);
+    EXPECT_EQ(job["awaited_count"], 1);
+    EXPECT_EQ(job["dependencies"][0].dump(), R"({"id":2,"is_awaited":true,"is_child":true})");
+    EXPECT_EQ(job["dependencies"][1]["outcome"], "cancelled");
+    EXPECT_THAT(output_of("skein show 2 --json"), HasSubstr(R"("parent":1,"dependents":[152]})"));
+}
+
+TEST_F(CommandWorkflows, ShowTakesANumberForAQueueIfThereIsOne)
+{
+    output_of("skein enqueue mail 1; skein enqueue 1 2");
+    EXPECT_THAT(output_of("skein show 1 --json"), HasSubstr(R"("kind":"queue")"));
+    EXPECT_THAT(output_of("skein show 2 --json"), HasSubstr(R"("id":2,"queue":"1")"));
+    EXPECT_EQ(run("skein show 3"),
+              (script_end{1, "skein: no job 3 is stored. To learn why: skein why 3\n"}));
+}
+
+TEST_F(CommandWorkflows, StepsCannotControlATerminalOrBreakJson)
+{
+    add_order();
+    drain_orders([](skein::job& job) -> asio::awaitable<void> {
+        co_await job.step("\x1b]0;name\a", [] { return std::string("1\0\x1b]0;value\a\xff", 13); });
+        co_await job.wait_for("\x1b]0;signal\a", 1h);
+    });
+    skein::support::terminal window(
+        arguments_for("skein show 1; skein why 1; skein check; echo over"));
+    EXPECT_THAT(window.read_until("over"), AllOf(HasSubstr("]0;signal"), Not(HasSubstr("\x1b]"))));
+    const auto job = nlohmann::json::parse(output_of("skein show 1 --json"));
+    EXPECT_EQ(job["steps"][0]["value"], std::string("1\0\x1b]0;value\a\xEF\xBF\xBD", 15));
+}
+
+} // namespace
