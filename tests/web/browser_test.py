@@ -58,6 +58,19 @@ class ItsUser(InABrowser):
         self.assertIn("2 out, 2 failed", self.text())
         self.assertEqual(self.browser.problems, [])
 
+    def test_a_short_step_is_visible_beside_a_long_sleep(self):
+        self.enqueue("orders", "1")
+        self.store_steps(1, [("function", "charge", 0.003, ""), ("sleep", "rest", 86400, None),
+                             ("function", "book", 0.003, "")])
+        self.open("job?id=1")
+        charge, rest, book = self.browser.run(
+            "[...document.querySelectorAll('.span rect')].map(bar => bar.getBoundingClientRect().toJSON())")
+        self.assertGreater(charge["width"], 5)
+        self.assertGreater(rest["width"], 5 * charge["width"])
+        self.assertAlmostEqual(charge["right"], rest["left"], delta=1)
+        self.assertAlmostEqual(rest["right"], book["left"], delta=1)
+        self.assertEqual(self.browser.problems, [])
+
     def test_another_server_of_the_host_gets_no_secret(self):
         seen = []
 
@@ -95,7 +108,8 @@ class OnEveryScreen(InABrowser):
     pages = {"overview": "", "queue": "queue?name=emails", "dead": "queue?name=emails&state=dead",
              "job": "job?queue=emails&id=1", "groups": "groups", "stream": "stream?topic=orders",
              "schedules": "schedules", "locks": "locks", "errors": "errors?name=emails",
-             "workers": "workers", "group": "group?name=customer-7", "streams": "streams"}
+             "workers": "workers", "group": "group?name=customer-7", "streams": "streams",
+             "workflow": "job?id=95"}
 
     def test_pages_are_no_wider_than_it(self):
         self.work()
@@ -116,6 +130,11 @@ class OnEveryScreen(InABrowser):
         self.enqueue("emails", *(f'{{"to":"customer{n}@example.org","order":{n}}}' for n in range(80)))
         self.enqueue("thumbnails", *(f'"photo-{n}.jpg"' for n in range(12)), priority=5)
         self.enqueue("reports", '{"month":"2026-11"}', delay="2h")
+        self.enqueue("orders", '{"order":1001}', delay="1d")
+        self.store_steps(95, [("function", "charge", 0.2, '{"receipt":"r-1001"}'), ("children", "pack", 0.003, "[]"),
+                              ("jobs", "jobs 82 to 84", 340, "[]"), ("sleep", "cool off", 86400, None),
+                              ("function", "book", 0.003, ""), ("signal", "approval-1001", None, None)])
+        self.skein("enqueue", "invoices", '{"order":1001}', "--after=95")
         self.skein("work", "thumbnails", "--until-empty", "--", "true")
         for _ in range(3):
             self.skein("claim", "emails", "--lease=10min")

@@ -1,9 +1,11 @@
 """The program `skein` with a dashboard, as tests drive it."""
 
+import contextlib
 import html.parser
 import http.client
 import json
 import os
+import sqlite3
 import subprocess
 import tempfile
 import time
@@ -101,6 +103,19 @@ class Dashboard(unittest.TestCase):
 
     def fail_all(self, queue, why="no such customer"):
         self.skein("work", queue, "--until-empty", "--", "sh", "-c", f"echo '{why}' >&2; exit 1")
+
+    def store_steps(self, job, steps):
+        """Gives a job steps, each with a kind, a name, a length in seconds and a value. The last ends now.
+        The job waits in a step without a length, which has a day left."""
+        time_of = lambda seconds: round(seconds * 1e6)
+        at = time.time() - sum(length or 0 for _, _, length, _ in steps)
+        with contextlib.closing(sqlite3.connect(self.database())) as file, file:
+            for number, (kind, name, length, value) in enumerate(steps, 1):
+                end = (None, time_of(at + 86400), 0) if length is None else (time_of(at + length), None, None)
+                file.execute("INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, deadline,"
+                             " suspended_attempt, value) VALUES (?, ?, ?, ?, ?, ?, ?, ?, CAST(? AS BLOB))",
+                             (job, number, kind, name, time_of(at), *end, value))
+                at += length or 0
 
     def start(self, port=0):
         self.server = subprocess.Popen(

@@ -80,6 +80,41 @@ class Pages(Dashboard):
         self.assertIn('"ann"', left)
         self.assertNotIn('"ben"', left)
 
+    def test_link_a_job_with_its_dependencies_and_dependents(self):
+        self.enqueue("first", "1", "2")
+        self.skein("enqueue", "last", "3", "--after=1", "--after=2", "--even-if-failed")
+        self.skein("cancel", "first", "2")
+        page = self.get("job?id=3").page
+        self.assertIn("It waits for the end of 1 job", page.text)
+        self.assertRegex(page.text, r"1\s*dependency\s*awaited\s*2\s*dependency\s*cancelled")
+        self.assertIn("job?id=2", page.links)
+        self.assertRegex(self.get("job?id=1").page.text, r"Dependents\s*job 3")
+        self.assertIn("after other jobs", self.get("queue?name=last").page.text)
+        with sqlite3.connect(self.database()) as file:
+            file.execute("UPDATE _skein_dependencies SET is_child = 1")
+        page = self.get("job?id=1").page
+        self.assertRegex(page.text, r"Parent\s*job 3")
+        self.assertIn("job?id=3", page.links)
+
+    def test_show_steps_as_text(self):
+        self.enqueue("orders", "1", delay="1d")
+        self.store_steps(1, [("function", "<b>charge", 0.003, "</td><script>"), ("signal", "late", 60, None),
+                             ("signal", "<i>approval", None, None)])
+        text = self.get("job?id=1").page.text
+        self.assertRegex(text, "<b>chargefunction.*3 ms</td><script>")
+        self.assertIn("60 stimed out", text)
+        self.assertIn('It waits for the signal "<i>approval"', text)
+        self.assertIn("waiting, times out in ", text)
+
+    def test_show_only_the_first_and_the_last_of_many_steps(self):
+        self.enqueue("orders", "1")
+        self.store_steps(1, [("function", f"page {n};", 1, "v" * 1000) for n in range(1, 5001)])
+        answer = self.get("job?id=1")
+        for text in ("page 20;", "4,900 steps not shown", "page 4921;", "page 5000;"):
+            self.assertIn(text, answer.page.text)
+        self.assertNotIn("page 21;", answer.page.text)
+        self.assertLess(len(answer.body), 100_000)
+
     def test_derive_arrivals_from_the_backlog_and_the_reports_of_workers(self):
         self.wait_for("", "There are no jobs yet")
         self.enqueue("emails", "1")
@@ -477,7 +512,9 @@ class Shared(Dashboard):
         self.skein("work", "done", "--until-empty", "--result", "--", "cat")
         self.skein("publish", "g", "s3cret")
         self.skein("stream", "publish", "orders", '"s3cret"')
-        for page in ("queue?name=emails", "job?id=1", "job?id=2", "payload?id=1", "group?name=g",
+        self.enqueue("orders", "3")
+        self.store_steps(3, [("function", "charge", 1, "s3cret"), ("signal", "approval", 1, '"s3cret"')])
+        for page in ("queue?name=emails", "job?id=1", "job?id=2", "job?id=3", "payload?id=1", "group?name=g",
                      "stream?topic=orders"):
             with self.subTest(page):
                 self.assertIn(b"s3cret", self.get(page, **self.ann).body)

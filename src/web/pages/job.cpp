@@ -2,6 +2,7 @@
 #include "web/html/values.hpp"
 #include "web/pages/job_actions.hpp"
 #include "web/pages/selection.hpp"
+#include "web/pages/workflow.hpp"
 
 #include <functional>
 #include <optional>
@@ -41,7 +42,7 @@ markup fact(std::string_view name, const markup& value)
     return value.empty() ? value : html("<div><dt>{}</dt><dd>{}</dd></div>", name, value);
 }
 
-markup facts(const job_info& job)
+markup facts(const job_info& job, const workflow_info& workflow)
 {
     markup items = fact("Kind", html("{}", job.kind));
     items += fact("Attempts", html("{} of {}", job.attempts, job.max_attempts));
@@ -62,6 +63,9 @@ markup facts(const job_info& job)
         items += fact("Transport", link(url("groups", {{"transport", prefix}}), prefix));
         items += fact("Group", html("{}", job.origin->group));
     }
+    items +=
+        fact("Parent", workflow.parent ? html("job {}", job_link(*workflow.parent)) : markup());
+    items += fact("Dependents", dependent_links(workflow));
     return html(R"(<dl class="facts">{}</dl>)", items);
 }
 
@@ -162,8 +166,8 @@ markup change_form(const page_context& ctx, const job_info& job)
         ctx.address(), job.priority, job.priority, payload, button("do", "change", "Change"));
 }
 
-markup description(const page_context& ctx, const job_info& job, const markup& reasons,
-                   const markup& result)
+markup description(const page_context& ctx, const job_info& job, const workflow_info& workflow,
+                   const markup& reasons, const markup& result)
 {
     const markup error =
         job.last_error ? html(R"(<p class="last error">{}</p>)", *job.last_error) : markup();
@@ -173,10 +177,10 @@ markup description(const page_context& ctx, const job_info& job, const markup& r
                         link(url("payload", {{"id", std::to_string(job.id)}}), "As it is stored"));
     }
     return html("<div class=\"head\"><h1>Job {} {}</h1>{}</div>\n<p>in the queue {}</p>\n"
-                "{}{}{}{}\n{}{}{}{}",
+                "{}{}{}{}\n{}{}{}{}{}",
                 job.id, state_badge(job), job_buttons(ctx, job), queue_link(job.queue), reasons,
-                error, progress_of(job), facts(job), payload, result, errors_of(job),
-                ctx.sees_payloads() ? headers_of(job) : markup());
+                error, progress_of(job), facts(job, workflow), workflow_sections(ctx, workflow),
+                payload, result, errors_of(job), ctx.sees_payloads() ? headers_of(job) : markup());
 }
 
 asio::awaitable<reply> change_details(context_ptr ctx, job_info job)
@@ -242,9 +246,10 @@ asio::awaitable<reply> show_job(context_ptr ctx)
             explanation.reasons.front().kind == reason_kind::unknown ? 404 : 200);
     }
     const job_info& job = *explanation.job;
+    const workflow_info workflow = co_await ctx->monitor->db.find_workflow(job.id);
     co_return in_frame(*ctx, title,
                        html(R"(<div id="job" data-live>{}</div>{})",
-                            description(*ctx, job, reason_list(explanation), result),
+                            description(*ctx, job, workflow, reason_list(explanation), result),
                             change_form(*ctx, job)));
 }
 

@@ -3,6 +3,7 @@
 #include "web/pages/job_actions.hpp"
 #include "web/pages/selection.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -88,6 +89,9 @@ markup time_of(const job_info& job)
     case job_state::processing:
         return html(R"(<span class="wide">until</span> {})", time_element(job.leased_until));
     default:
+        if (std::ranges::count(job.holds, hold_reason::other_jobs, &job_hold::reason) != 0) {
+            return html("after other jobs");
+        }
         return html(R"(<span class="wide">due</span> {})", time_element(job.run_at));
     }
 }
