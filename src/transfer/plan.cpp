@@ -89,6 +89,16 @@ void add_jobs(plan_builder steps)
     steps.finish(steps.bind(target::reset_watermarks));
 }
 
+void add_workflows(plan_builder steps)
+{
+    steps.copy("steps", "skein_steps", source::steps, target::steps);
+    steps.copy("", "skein_dependencies", source::dependencies, target::dependencies);
+    steps.copy("", "skein_dependency_ends", source::dependency_ends, target::dependency_ends);
+    steps.copy("", "", source::review_requests, target::review_requests);
+    steps.copy("", "", source::slot_requests, target::slot_requests);
+    steps.copy("signals", "skein_signals", source::signals, target::signals);
+}
+
 void add_events(plan_builder steps)
 {
     steps.copy("events", "skein_events", source::events, target::events);
@@ -131,6 +141,7 @@ plan plan_to_postgres(const std::vector<std::string>& prefixes)
 {
     plan steps;
     to_postgres::add_jobs(plan_builder(steps));
+    to_postgres::add_workflows(plan_builder(steps));
     to_postgres::add_events(plan_builder(steps));
     to_postgres::add_schedules_and_limits(plan_builder(steps));
     for (const std::string& prefix : prefixes) {
@@ -202,8 +213,21 @@ void add_settings(plan_builder steps)
     steps.copy("", "", source::queue_features, target::queue_features);
 }
 
+/// Must precede the holds: installing the triggers releases the jobs that have no dependencies yet.
+void add_workflows(plan_builder steps)
+{
+    const trigger_installer triggers = [](sqlite::connection file) {
+        installing(optional_triggers::holds)(file);
+        installing(optional_triggers::dependencies)(file);
+    };
+    steps.copy("steps", "_skein_steps", source::steps, target::steps,
+               installing(optional_triggers::steps));
+    steps.copy("", "_skein_dependencies", source::dependencies, target::dependencies, triggers);
+    steps.copy("signals", "_skein_signals", source::signals, target::signals);
+}
+
 /// These jobs are held before the others, so that they get no slots.
-void add_waiting_lists(plan_builder steps)
+void add_holds(plan_builder steps)
 {
     steps.copy("", "_skein_waiting_lists", source::waiting_lists, target::waiting_lists);
     steps.copy("", "_skein_holds", source::holds, target::holds,
@@ -277,7 +301,8 @@ plan plan_to_sqlite(const std::vector<std::string>& prefixes)
     to_sqlite::add_jobs(plan_builder(steps));
     to_sqlite::add_unique_keys(plan_builder(steps));
     to_sqlite::add_settings(plan_builder(steps));
-    to_sqlite::add_waiting_lists(plan_builder(steps));
+    to_sqlite::add_workflows(plan_builder(steps));
+    to_sqlite::add_holds(plan_builder(steps));
     to_sqlite::add_held_jobs(plan_builder(steps));
     to_sqlite::add_events(plan_builder(steps));
     to_sqlite::add_schedules_and_limits(plan_builder(steps));

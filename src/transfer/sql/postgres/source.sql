@@ -3,22 +3,50 @@
 --
 -- Each query ends with an order that never changes, so that an interrupted transfer can skip the rows
 -- that have arrived. A job is live while its state is below `skein_finished()`.
+--
+-- A server leaves it to claims to deliver signals and to review the jobs that wait for others, and a
+-- file does both at once. So the queries read jobs and steps as they would be after those claims.
+
+-- fragment: undelivered_signal
+-- The value of a signal that has still to reach the step `s`, or NULL. It does not read the clock, so
+-- that a resumed transfer finds the same rows.
+CASE WHEN s.kind = 'signal' AND s.ended_at IS NULL THEN skein_signal_for(s, skein_max_bigint()) END
+
+-- fragment: live_jobs
+-- `is_delayed` says whether the job has a delay, which a wait for other jobs keeps. A job that a signal
+-- wakes is due since its wait began.
+SELECT j.id, j.queue, j.created_at, j.due_at, j.delayed_at, least(j.run_at, woken.since) AS run_at,
+    CASE WHEN skein_is_held_for_jobs(j.state, j.hold_reason)
+        THEN j.due_at IS NOT NULL OR j.run_at > j.created_at + 1e11
+        ELSE j.state = skein_scheduled() AND woken.since IS NULL END AS is_delayed,
+    CASE WHEN skein_is_held_for_jobs(j.state, j.hold_reason)
+        THEN skein_dependency_error(j.id) IS NOT NULL END AS is_doomed
+FROM skein_jobs j
+LEFT JOIN (
+    SELECT s.job_id, s.suspended_attempt, skein_to_seconds(min(s.began_at)) AS since
+    FROM skein_steps s WHERE {{undelivered_signal}} IS NOT NULL GROUP BY 1, 2) AS woken
+    ON woken.job_id = j.id AND woken.suspended_attempt = j.attempts
+WHERE j.state < skein_finished()
+
+-- fragment: is_waiting
+-- Whether the job `j` has a hold in a file.
+j.state = skein_waiting()
+    AND CASE WHEN j.hold_reason = 'other_jobs' THEN skein_must_wait(j.id) ELSE true END
 
 -- text: jobs
--- A pending job with a worker has a lapsed lease, which a file still calls processing.
-SELECT id, queue, payload,
-    CASE WHEN worker IS NOT NULL THEN 'processing'
-        WHEN state = skein_scheduled() THEN 'scheduled' ELSE 'pending' END,
-    priority, run_at, worker, leased_until, attempts, max_attempts, created_at, expires_at, claimed_at
-FROM skein_shown_jobs WHERE state < skein_finished() ORDER BY id;
+-- A pending job with a worker has a lapsed lease, which a file still calls processing. A job whose
+-- dependency has failed has expired there; see sqlite/sql/tables/dependencies.sql.
+SELECT id, j.queue, payload,
+    CASE WHEN worker IS NOT NULL THEN 'processing' WHEN is_delayed THEN 'scheduled' ELSE 'pending' END,
+    priority, live.run_at, worker, leased_until, attempts, max_attempts, j.created_at,
+    CASE WHEN is_doomed THEN 0 ELSE expires_at END, claimed_at
+FROM skein_shown_jobs j JOIN ({{live_jobs}}) AS live USING (id) ORDER BY id;
 
 -- text: due_times
--- The exact times of scheduled jobs, and the jobs that a file would not know to be due.
-SELECT id, queue, run_at, CASE WHEN state = skein_scheduled() THEN due_at END,
-    CASE WHEN state = skein_scheduled() THEN delayed_at END
-FROM skein_jobs
-WHERE state < skein_finished()
-    AND CASE WHEN state = skein_scheduled() THEN due_at IS NOT NULL ELSE run_at > created_at END
+-- The exact times of delayed jobs, and the jobs that a file would not know to be due.
+SELECT id, queue, run_at, CASE WHEN is_delayed THEN due_at END, CASE WHEN is_delayed THEN delayed_at END
+FROM ({{live_jobs}}) AS live
+WHERE CASE WHEN is_delayed THEN due_at IS NOT NULL ELSE run_at > created_at END
 ORDER BY id;
 
 -- text: dead_letters
@@ -95,12 +123,50 @@ UNION SELECT queue FROM skein_waiting_lists ORDER BY queue;
 SELECT name, queue, limit_name, spacing, batch, slack, release_at, set_at
 FROM skein_waiting_lists ORDER BY queue, name;
 
+-- fragment: outcome_name
+-- Of the row `e` of `skein_dependency_ends`; NULL without one.
+CASE WHEN e.outcome = skein_outcome_finished() THEN 'finished'
+    WHEN e.outcome = skein_outcome_dead() THEN 'dead'
+    WHEN e.outcome = skein_outcome_cancelled() THEN 'cancelled'
+    WHEN e.outcome IS NOT NULL THEN 'gone' END
+
 -- text: holds
-SELECT id, queue, hold_reason, hold_subject, hold_place, run_at, hold_attempt
-FROM skein_jobs WHERE state = skein_waiting() ORDER BY id;
+-- sqlite/sql/tables/dependencies.sql explains the columns of the jobs that wait for others.
+SELECT j.id, j.queue, j.hold_reason, j.hold_subject, j.hold_place, j.run_at, j.hold_attempt
+FROM skein_jobs j WHERE j.state = skein_waiting() AND j.hold_reason <> 'other_jobs'
+UNION ALL
+SELECT j.id, j.queue, CASE WHEN e.is_fatal THEN 'failed_dependency' ELSE 'jobs' END,
+    coalesce({{outcome_name}}, ''),
+    coalesce(e.dependency_id,
+        (SELECT max(s.began_at) FROM skein_steps s
+            WHERE s.job_id = j.id AND s.kind = 'jobs' AND s.ended_at IS NULL),
+        j.created_at * 1000000),
+    j.run_at, j.attempts
+FROM skein_jobs j
+LEFT JOIN LATERAL (
+    SELECT * FROM skein_dependency_ends own WHERE own.job_id = j.id AND own.is_fatal
+    ORDER BY own.dependency_id LIMIT 1) AS e ON true
+WHERE j.hold_reason = 'other_jobs' AND {{is_waiting}}
+ORDER BY id;
 
 -- text: waiting_jobs
-SELECT id FROM skein_jobs WHERE state = skein_waiting() ORDER BY id;
+SELECT j.id FROM skein_jobs j WHERE {{is_waiting}} ORDER BY j.id;
+
+-- text: steps
+SELECT job_id, number, kind, name, began_at,
+    CASE WHEN signal IS NULL THEN ended_at ELSE greatest(began_at, skein_exact_now(NULL)) END,
+    deadline, suspended_attempt, coalesce(signal, value)
+FROM (SELECT s.*, {{undelivered_signal}} AS signal FROM skein_steps s) AS steps
+ORDER BY job_id, number;
+
+-- text: dependencies
+SELECT job_id, dependency_id, is_child::int, is_after::int, is_required::int, is_awaited::int,
+    {{outcome_name}}, e.died_at, e.last_error
+FROM skein_dependencies LEFT JOIN skein_dependency_ends e USING (job_id, dependency_id)
+ORDER BY job_id, dependency_id;
+
+-- text: signals
+SELECT name, sent_at, expires_at, value FROM skein_signals ORDER BY name;
 
 -- text: concurrency_limits
 -- The limit of a new key may still be a request that was left to the next claim.

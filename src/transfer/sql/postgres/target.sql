@@ -4,14 +4,14 @@
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     expires_at, worker, leased_until, claimed_at, uncounted, lapses, unique_key, is_unique_running,
     limit_key, due_at, delayed_at, headers, errors, checkpoint, progress, progress_text,
-    hold_reason, hold_subject, hold_place, hold_attempt) FROM STDIN;
+    hold_reason, hold_subject, hold_place, hold_attempt, is_in_workflow) FROM STDIN;
 
 -- text: dead_letters
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounted, lapses,
     max_attempts, created_at,
     unique_key, is_unique_running, limit_key, headers, errors, checkpoint, progress, progress_text,
     ended_at, last_error, origin_transport, origin_group, origin_priority, origin_routing_key,
-    origin_payload, origin_headers) FROM STDIN;
+    origin_payload, origin_headers, is_in_workflow) FROM STDIN;
 
 -- text: finished_jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
@@ -41,6 +41,26 @@ COPY skein_waiting_lists (name, queue, limit_name, spacing, batch, slack, releas
 
 -- text: paused_queues
 COPY skein_paused_queues (queue) FROM STDIN;
+
+-- text: steps
+COPY skein_steps (job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value)
+FROM STDIN;
+
+-- text: dependencies
+COPY skein_dependencies (job_id, dependency_id, queue, is_child, is_awaited, is_after, is_required)
+FROM STDIN;
+
+-- text: dependency_ends
+COPY skein_dependency_ends (job_id, dependency_id, outcome, last_error, died_at, is_fatal) FROM STDIN;
+
+-- text: review_requests
+COPY skein_review_requests (job_id, queue) FROM STDIN;
+
+-- text: slot_requests
+COPY skein_slot_requests (key, queue, is_for_claims) FROM STDIN;
+
+-- text: signals
+COPY skein_signals (name, value, sent_at, expires_at) FROM STDIN;
 
 -- text: events
 COPY skein_events (id, topic, key, payload, headers, created_at) FROM STDIN;

@@ -12,23 +12,29 @@
 -- with a concurrency key gets its slot when the server finds it due. A job in a state that another
 -- program has invented is never due, so that no claim takes it. A job that awaits its turn becomes
 -- pending at its real due time, and so may run earlier than its turn.
+--
+-- A job whose dependency has failed has lost its expiry in the file. On the server it is held, and its
+-- review makes it a dead letter.
 SELECT id, queue,
     CASE WHEN state = 'processing' THEN {{processing}}
-        WHEN slot = :SLOT_BLOCKED THEN {{held}}
         WHEN hold_reason IS NOT NULL THEN {{waiting}}
+        WHEN slot = :SLOT_BLOCKED THEN {{held}}
         WHEN (due_at > unixepoch() AND NOT has_no_delay) OR exact_due_at IS NOT NULL
             OR slot = :SLOT_NONE THEN {{scheduled}}
         ELSE {{pending}} END,
-    payload, priority, {{due_at}}, attempts, max_attempts, {{created_at}}, {{expires_at}},
+    payload, priority, {{due_at}}, attempts, max_attempts, {{created_at}},
+    iif(is_doomed, NULL, {{expires_at}}),
     worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key, while_running,
     limit_key, exact_due_at, delayed_at, headers, {{errors}}, checkpoint, progress, progress_text,
-    hold_reason, hold_subject, hold_place, hold_attempt
+    hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}}
 FROM (
     SELECT live.*, limited.place AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
             WHEN limited.place = :SLOT_BLOCKED OR limited.turn IS NOT NULL THEN limited.run_at
-            ELSE coalesce(hold.run_at, paused.run_at, live.run_at) END AS due_at,
-        hold.reason AS hold_reason, hold.subject AS hold_subject, hold.place AS hold_place,
+            ELSE coalesce(hold.run_at, wait.run_at, paused.run_at, live.run_at) END AS due_at,
+        iif(wait.id IS NULL, hold.reason, 'other_jobs') AS hold_reason,
+        wait.reason = 'failed_dependency' AS is_doomed,
+        hold.subject AS hold_subject, hold.place AS hold_place,
         hold.attempt AS hold_attempt,
         iif(coalesce(paused.state, live.state) = 'scheduled', exact.due_at, NULL) AS exact_due_at,
         iif(coalesce(paused.state, live.state) = 'scheduled', exact.delayed_at, NULL) AS delayed_at,
@@ -42,32 +48,34 @@ FROM (
         notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text
     FROM _honker_live live
     LEFT JOIN _skein_paused_jobs paused ON paused.id = live.id
-    LEFT JOIN _skein_holds hold ON hold.id = live.id AND NOT hold.is_released
+    LEFT JOIN _skein_holds hold ON hold.id = live.id AND hold.reason = 'rate_limit' AND NOT hold.is_released
+    LEFT JOIN _skein_holds wait ON wait.id = live.id
+        AND (wait.reason = 'failed_dependency' OR (wait.reason = 'jobs' AND NOT wait.is_released))
     LEFT JOIN _skein_due_times exact
-        ON exact.id = live.id AND exact.run_at = coalesce(paused.run_at, live.run_at)
+        ON exact.id = live.id AND exact.run_at = coalesce(wait.run_at, paused.run_at, live.run_at)
     LEFT JOIN _skein_limited_jobs limited ON limited.id = live.id
     LEFT JOIN _skein_unique_jobs latest ON latest.id = live.id
     LEFT JOIN _skein_earlier_unique_jobs earlier ON earlier.id = live.id
     LEFT JOIN _skein_uncounted_attempts uncounted ON uncounted.id = live.id
     LEFT JOIN _skein_job_lapses lapsed ON lapsed.job_id = live.id
-    LEFT JOIN _skein_job_notes notes ON notes.id = live.id)
+    LEFT JOIN _skein_job_notes notes ON notes.id = live.id) AS job
 ORDER BY id;
 
 -- text: dead_letters
-SELECT dead.id, dead.queue, {{dead}}, dead.payload, dead.priority, {{run_at}}, dead.attempts,
-    min(coalesce(uncounted.attempts, 0), max(dead.attempts, 0)), coalesce(lapsed.lapses, 0),
-    dead.max_attempts, {{created_at}}, keyed.key, coalesce(keyed.while_running, 0), limited.key,
+SELECT job.id, job.queue, {{dead}}, job.payload, job.priority, {{run_at}}, job.attempts,
+    min(coalesce(uncounted.attempts, 0), max(job.attempts, 0)), coalesce(lapsed.lapses, 0),
+    job.max_attempts, {{created_at}}, keyed.key, coalesce(keyed.while_running, 0), limited.key,
     notes.headers, {{errors}}, notes.checkpoint, notes.progress, notes.progress_text, {{died_at}},
-    dead.last_error, message.transport, message.group_id, message.priority, message.routing_key,
-    message.payload, message.headers
-FROM _honker_dead dead
-LEFT JOIN _skein_uncounted_attempts uncounted ON uncounted.id = dead.id
-LEFT JOIN _skein_job_lapses lapsed ON lapsed.job_id = dead.id
-LEFT JOIN _skein_message_letters message ON message.id = dead.id
-LEFT JOIN _skein_unique_letters keyed ON keyed.id = dead.id
-LEFT JOIN _skein_limited_letters limited ON limited.id = dead.id
-LEFT JOIN _skein_job_notes notes ON notes.id = dead.id
-ORDER BY dead.id;
+    job.last_error, message.transport, message.group_id, message.priority, message.routing_key,
+    message.payload, message.headers, {{is_in_workflow}}
+FROM _honker_dead job
+LEFT JOIN _skein_uncounted_attempts uncounted ON uncounted.id = job.id
+LEFT JOIN _skein_job_lapses lapsed ON lapsed.job_id = job.id
+LEFT JOIN _skein_message_letters message ON message.id = job.id
+LEFT JOIN _skein_unique_letters keyed ON keyed.id = job.id
+LEFT JOIN _skein_limited_letters limited ON limited.id = job.id
+LEFT JOIN _skein_job_notes notes ON notes.id = job.id
+ORDER BY job.id;
 
 -- text: finished_jobs
 -- Skips those that another program has enqueued again under the same id.
@@ -123,6 +131,41 @@ FROM _skein_waiting_lists ORDER BY queue, name;
 
 -- text: paused_queues
 SELECT queue FROM _skein_paused_queues ORDER BY queue;
+
+-- text: steps
+SELECT job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value
+FROM _skein_steps ORDER BY job_id, number;
+
+-- text: dependencies
+SELECT job_id, dependency_id, coalesce(live.queue, dead.queue), is_child, is_awaited, is_after,
+    is_required
+FROM _skein_dependencies
+LEFT JOIN _honker_live live ON live.id = job_id
+LEFT JOIN _honker_dead dead ON dead.id = job_id
+WHERE coalesce(live.id, dead.id) IS NOT NULL
+ORDER BY job_id, dependency_id;
+
+-- text: dependency_ends
+-- The numbers are those of `job_outcome`.
+SELECT job_id, dependency_id,
+    CASE outcome WHEN 'finished' THEN 0 WHEN 'dead' THEN 1 WHEN 'cancelled' THEN 2 ELSE 3 END,
+    error, {{died_at}}, is_required AND outcome <> 'finished'
+FROM _skein_dependencies WHERE outcome IS NOT NULL ORDER BY job_id, dependency_id;
+
+-- text: review_requests
+-- The other held jobs have a live dependency, whose end asks for their review.
+SELECT id, queue FROM _skein_holds WHERE reason = 'failed_dependency' ORDER BY id;
+
+-- text: slot_requests
+-- A job whose dependency has failed may have a slot in the file. It has none on the server, so the
+-- first claim passes that slot on.
+SELECT DISTINCT limited.key, limited.queue, 1
+FROM _skein_holds hold JOIN _skein_limited_jobs limited USING (id)
+WHERE hold.reason = 'failed_dependency' AND limited.place = :SLOT_GRANTED
+ORDER BY limited.queue, limited.key;
+
+-- text: signals
+SELECT name, value, sent_at, expires_at FROM _skein_signals ORDER BY name;
 
 -- text: events
 SELECT offset, topic, key, payload, headers, {{created_at}}
@@ -228,6 +271,12 @@ SELECT coalesce(max(seq), 0) FROM sqlite_sequence WHERE name = :table COLLATE NO
 
 -- fragment: dead
 5
+
+-- fragment: is_in_workflow
+-- Of the row `job`.
+(EXISTS (SELECT 1 FROM _skein_steps WHERE job_id = job.id)
+    OR EXISTS (SELECT 1 FROM _skein_dependencies WHERE job_id = job.id)
+    OR EXISTS (SELECT 1 FROM _skein_dependencies WHERE dependency_id = job.id))
 
 -- fragment: errors
 -- The errors of a job as JSONB accepts them; none if they are not valid JSON. JSONB refuses NUL, which

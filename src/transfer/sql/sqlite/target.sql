@@ -77,6 +77,22 @@ VALUES (:id, :queue, :reason, :subject, :place, :run_at, :attempt);
 -- text: waiting_jobs(id)
 UPDATE _honker_live SET state = 'scheduled', run_at = :HELD_UNTIL WHERE id = :id;
 
+-- text: steps(job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value)
+INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt,
+    value)
+VALUES (:job_id, :number, :kind, :name, :began_at, :ended_at, :deadline, :suspended_attempt,
+    CAST(:value AS BLOB));
+
+-- text: dependencies(job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error)
+INSERT INTO _skein_dependencies (job_id, dependency_id, is_child, is_after, is_required, is_awaited,
+    outcome, died_at, error)
+VALUES (:job_id, :dependency_id, :is_child, :is_after, :is_required, :is_awaited, :outcome, :died_at,
+    :error);
+
+-- text: signals(name, sent_at, expires_at, value)
+INSERT INTO _skein_signals (name, sent_at, expires_at, value)
+VALUES (:name, :sent_at, :expires_at, :value);
+
 -- text: concurrency_limits(key, queue, most)
 -- :most is the producer's limit, and the settings have arrived already. A key with a rate gets no
 -- slots until the first claim has reviewed it.
