@@ -40,23 +40,28 @@ bool may_be_claimable(const stage& parts, const item_record& job)
     const world& clocks = parts.surroundings;
     const limits& rules = parts.book.rules;
     // Only a claim notices that a delay has to begin again.
-    const bool may_be_due =
-        job.delay.may_be_over(clocks) || job.delay.began_at <= clocks.stepped_at();
-    return may_be_due && !rules.is_paused(job.order) &&
+    const bool may_be_due = job.delay.may_be_over(clocks) ||
+                            job.delay.began_at <= clocks.stepped_at() ||
+                            workflow_ledger::may_be_signalled(job);
+    return may_be_due && !workflow_ledger::must_await_jobs(job) && !rules.is_paused(job.order) &&
            (job.is_held || !rules.is_key_full(job.order));
 }
 
 bool is_true(const stage& parts, const std::list<worker>& workers, const item_record& job,
-             reason_kind reason)
+             const job_reason& reason)
 {
     const world& clocks = parts.surroundings;
     const limits& rules = parts.book.rules;
     const bool may_wait = !job.has_ended() && (!job.is_held || may_have_lapsed(job, clocks));
-    switch (reason) {
+    switch (reason.kind) {
     case reason_kind::running:
         return job.is_held;
     case reason_kind::not_due:
         return may_wait && !job.delay.is_over(clocks);
+    case reason_kind::sleeping:
+    case reason_kind::awaits_signal:
+    case reason_kind::awaits_jobs:
+        return may_wait && parts.book.flows.is_true(job, reason);
     case reason_kind::rate_limited:
         return may_wait && (job.order.queue == throttled_queue || rules.has_rate(job.order));
     case reason_kind::paused:
@@ -95,7 +100,7 @@ void check_explanation(const stage& parts, const std::list<worker>& workers, std
                        const job_explanation& explanation)
 {
     for (const job_reason& reason : explanation.reasons) {
-        if (!is_true(parts, workers, parts.book.job(id), reason.kind)) {
+        if (!is_true(parts, workers, parts.book.job(id), reason)) {
             const std::string name = name_of_job(id);
             parts.surroundings.note(name, reason.what);
             parts.surroundings.fail(

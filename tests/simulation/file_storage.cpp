@@ -52,10 +52,16 @@ public:
 
     std::int64_t work_in_sql(const std::string& queue, clock::wall_time now) override
     {
-        return sql("DELETE FROM _honker_live WHERE id = (SELECT min(id) FROM _honker_live"
-                   " WHERE state = 'pending' AND queue = '" +
-                   queue + "' AND run_at <= " + std::to_string(support::second_of(now)) +
-                   ") RETURNING id");
+        // Removing a job that is not claimed would cancel it.
+        sql("BEGIN IMMEDIATE");
+        const std::int64_t id =
+            sql("UPDATE _honker_live SET state = 'processing', worker_id = 'sql' WHERE id ="
+                " (SELECT min(id) FROM _honker_live WHERE state = 'pending' AND queue = '" +
+                queue + "' AND run_at <= " + std::to_string(support::second_of(now)) +
+                ") RETURNING id");
+        sql("DELETE FROM _honker_live WHERE id = " + std::to_string(id));
+        sql("COMMIT");
+        return id;
     }
 
 private:

@@ -18,6 +18,14 @@ bool has_passed_time_limit(const call& running, instant now)
     return running.time_limit && now - running.began_at >= *running.time_limit;
 }
 
+/// Called when a request moves the due time of a job, which may be suspended.
+void on_moved(item_record& job)
+{
+    if (job.wait && job.wait->step != nullptr) {
+        job.wait->is_certain = false;
+    }
+}
+
 /// Begins the delay and the lifetime that a request asks for.
 void set_times(item_record& job, const job_order& order, const world& clocks)
 {
@@ -52,6 +60,7 @@ void ledger::on_enqueued(std::int64_t id, const job_order& order)
     added.order = order;
     added.since_enqueue = countdown::from_now(world_, instant::zero());
     set_times(added, order, world_);
+    flows.on_enqueued(added);
     follow(added);
     turns_.on_added(added);
 }
@@ -60,14 +69,18 @@ void ledger::on_debounced(std::int64_t id, const job_order& order)
 {
     item_record& moved = job(id);
     set_times(moved, order, world_);
+    on_moved(moved);
     turns_.forget(moved);
 }
 
-void ledger::on_changed(std::int64_t id, std::int64_t priority, instant delay)
+void ledger::on_changed(std::int64_t id, std::int64_t priority, std::optional<instant> delay)
 {
     item_record& changed = job(id);
     changed.order.priority = priority;
-    changed.delay = countdown::from_now(world_, delay);
+    if (delay) {
+        changed.delay = countdown::from_now(world_, *delay);
+        on_moved(changed);
+    }
     turns_.forget(changed);
 }
 
@@ -77,6 +90,7 @@ void ledger::on_done_in_sql(std::int64_t id)
     done.has_succeeded = true;
     done.is_acknowledged = true;
     done.is_held = false;
+    flows.on_taken(done);
     follow(done);
 }
 
@@ -112,8 +126,8 @@ ledger::running_call ledger::begin(call started)
 
 void ledger::end(running_call ended, ending how)
 {
-    static constexpr std::array words{"returns", "throws",   "fails for good",
-                                      "snoozes", "gives up", "dies with its process"};
+    static constexpr std::array words{"returns",      "throws",   "fails for good",       "snoozes",
+                                      "is suspended", "gives up", "dies with its process"};
     world_.note(ended->item, words.at(static_cast<std::size_t>(how)) +
                                  (" on " + ended->runner->name) +
                                  (ended->stop.stop_requested() ? ", cancelled" : ""));
@@ -186,6 +200,7 @@ void ledger::check_tick()
     check_suspects();
     rules.check_claims();
     turns_.check();
+    flows.check_tick();
 }
 
 /// These are the limits of the promise that nothing overlaps.

@@ -4,6 +4,7 @@
 #include "simulation/process.hpp"
 #include "simulation/records.hpp"
 #include "simulation/turns.hpp"
+#include "simulation/workflow_ledger.hpp"
 #include "simulation/world.hpp"
 
 #include <skein/job.hpp>
@@ -13,6 +14,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,7 +25,10 @@ class ledger {
 public:
     using running_call = std::list<call>::iterator;
 
-    explicit ledger(world& surroundings) : rules(surroundings), world_(surroundings) {}
+    explicit ledger(world& surroundings)
+        : rules(surroundings), flows(surroundings), world_(surroundings)
+    {
+    }
 
     [[nodiscard]] std::shared_ptr<observer> make_observer(process& host);
 
@@ -34,7 +39,7 @@ public:
     void on_enqueued(std::int64_t id, const job_order& order);
     /// Another request has moved the due time of a unique job.
     void on_debounced(std::int64_t id, const job_order& order);
-    void on_changed(std::int64_t id, std::int64_t priority, instant delay);
+    void on_changed(std::int64_t id, std::int64_t priority, std::optional<instant> delay);
     void on_done_in_sql(std::int64_t id);
 
     // What handlers do.
@@ -61,6 +66,7 @@ public:
     [[nodiscard]] const limits::job_map& live_jobs() const { return live_jobs_; }
 
     limits rules;
+    workflow_ledger flows;
     std::vector<std::int64_t> job_ids;
     std::size_t published_messages = 0; ///< a redriven one counts again
     std::size_t redriven_messages = 0;

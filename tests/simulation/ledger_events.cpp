@@ -64,6 +64,8 @@ void ledger::on_job(process& host, const job_event& event)
         on_job_retried(subject, retry->delay);
     } else if (const auto* const release = std::get_if<job_event::released>(&event.what)) {
         on_job_released(subject, release->delay);
+    } else if (what == "dependency_failed") {
+        flows.on_dependency_failed(subject);
     }
     follow(subject);
 }
@@ -80,13 +82,14 @@ void ledger::on_job_claimed(item_record& job, const job_event::claimed& claim)
                         std::to_string(job.order.max_attempts),
                     {name});
     }
-    if (!job.delay.may_be_over(world_)) {
+    if (!job.delay.may_be_over(world_) && !workflow_ledger::may_be_signalled(job)) {
         world_.fail(name + " is claimed early", {name});
     }
     if (expected.is_of_suspect) {
         suspects_.emplace(name, &job);
     }
     job.delay = {};
+    flows.on_taken(job);
     rules.on_claimed(job);
     turns_.on_claimed(job);
 }
@@ -108,6 +111,7 @@ void ledger::on_job_released(item_record& job, duration delay)
         world_.fail(name_of_job(job.id) + " is snoozed for another time", {name_of_job(job.id)});
     }
     job.delay = delay_from_now(world_, delay);
+    flows.on_released(job);
 }
 
 void ledger::on_job_redriven(item_record& job)
@@ -121,6 +125,7 @@ void ledger::on_job_redriven(item_record& job)
     job.lost_claims = 0;
     job.delay = {};
     job.lifetime.reset();
+    flows.on_redriven(job);
     follow(job);
     turns_.on_added(job);
 }
@@ -152,7 +157,8 @@ void ledger::on_event(process& host, const std::string& name, const std::string&
         subject.has_lapsed = true;
     } else if (what == "cancelled") {
         subject.is_cancelled = true;
-    } else if (what == "abandoned" || what == "expired" || what == "redriven") {
+    } else if (what == "abandoned" || what == "expired" || what == "dependency_failed" ||
+               what == "redriven") {
         subject.is_dead = what != "redriven";
     } else if (what != "lease_lost") {
         subject.is_acknowledged = subject.is_acknowledged || what == "acked";
@@ -174,7 +180,9 @@ bool ledger::is_true(const std::string& what, item_record& item, const process& 
     }
     if (what == "retried" || what == "exhausted") {
         const bool was_last = item.next_attempt() > item.order.max_attempts;
-        return ++item.charged_failures <= item.own_failures && was_last == (what == "exhausted");
+        const std::optional<wait_record>& wait = item.claims.back().wait;
+        return !(wait && wait->is_certain) && ++item.charged_failures <= item.own_failures &&
+               was_last == (what == "exhausted");
     }
     if (what == "abandoned") {
         return item.is_held && !item.has_safe_lease() &&
@@ -182,6 +190,9 @@ bool ledger::is_true(const std::string& what, item_record& item, const process& 
     }
     if (what == "expired") {
         return item.may_have_expired(world_) && !item.has_safe_lease();
+    }
+    if (what == "dependency_failed") {
+        return !item.has_ended();
     }
     if (what == "redriven") {
         return item.is_dead;

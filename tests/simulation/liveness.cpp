@@ -65,6 +65,7 @@ bool liveness::is_claimable(const item_record& job) const
     const world& clocks = stage_.surroundings;
     const limits& rules = stage_.book.rules;
     if (job.may_have_expired(clocks) || rules.may_keep_back(job) ||
+        workflow_ledger::may_await_jobs(job) ||
         (job.order.queue == throttled_queue && rules.is_throttle_busy(stage_.plan.rate))) {
         return false;
     }
@@ -81,8 +82,11 @@ bool liveness::is_claimable(const item_record& job) const
 bool liveness::is_claimable_by(const job_explanation& explanation) const
 {
     return std::ranges::any_of(explanation.reasons, [&](const job_reason& reason) {
+        const bool is_delay = reason.kind == reason_kind::not_due ||
+                              reason.kind == reason_kind::sleeping ||
+                              reason.kind == reason_kind::awaits_signal;
         return reason.kind == reason_kind::queued ||
-               (reason.kind == reason_kind::not_due &&
+               (is_delay &&
                 explanation.job->run_at > stage_.surroundings.clock()->wall_now() + tick +
                                               stage_.book.job(explanation.job->id).delay.length);
     });

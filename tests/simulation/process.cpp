@@ -144,6 +144,8 @@ bool process::settle()
                 break;
             }
             context_->restart();
+            // The executor counts no work, so a transaction on another thread would not keep it.
+            const auto work_guard = asio::make_work_guard(*context_);
             // The limit only turns a hang into a failure.
             if (context_->run_one_for(std::chrono::minutes{1}) == 0) {
                 throw std::runtime_error(name + " waits for the server in vain");

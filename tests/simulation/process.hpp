@@ -74,6 +74,8 @@ public:
     instant backs_off_until = long_ago;
     /// The last time at which it held or ran a crash suspect.
     instant had_suspect_at = long_ago;
+    /// How many of its handlers are in a step, which they have yet to report to the ledger.
+    int open_steps = 0;
 
 private:
     class plain_thread;

@@ -3,6 +3,7 @@
 #include "simulation/process.hpp"
 #include "simulation/world.hpp"
 
+#include <skein/job_state.hpp>
 #include <skein/rate_limit.hpp>
 
 #include <array>
@@ -55,7 +56,11 @@ struct call {
 };
 
 /// How a handler ends.
-enum class ending { succeeds, fails, fails_for_good, snoozes, is_interrupted, is_killed };
+enum class ending { succeeds, fails, fails_for_good, snoozes, waits, is_interrupted, is_killed };
+
+struct item_record;
+struct scripted_step;
+using job_list = std::vector<const item_record*>;
 
 /// What a producer has asked for. The defaults are those of a job without options.
 struct job_order {
@@ -69,6 +74,9 @@ struct job_order {
     instant delay{};
     std::optional<instant> longest_wait = {}; ///< of a debounce
     std::optional<instant> lifetime = {};
+    std::size_t script = 0; ///< its number, if the job is a workflow
+    job_list after = {};
+    bool even_if_failed = false;
 };
 
 /// A delay or a lifetime that has begun. A step of the wall clock makes its end uncertain: a step
@@ -95,15 +103,26 @@ struct countdown {
     }
 };
 
+/// What a job waits for: as a suspended workflow, or because of its `after`.
+struct wait_record {
+    step_kind kind = step_kind::jobs;
+    job_list jobs = {};
+    std::size_t since = 0;         ///< for `jobs`: a position in the history
+    scripted_step* step = nullptr; ///< for the other kinds
+    std::optional<instant> longest_delay = {};
+    bool is_certain = true; ///< otherwise the job may not be waiting
+};
+
 /// What is known of one job or message.
 struct item_record {
     struct claim {
         process* holder = nullptr;
         instant at{};
         bool has_outcome = false;
-        std::int64_t attempt = 0;           ///< of a job
-        bool is_of_suspect = false;         ///< see `is_suspect`
-        std::optional<instant> snooze = {}; ///< what its handler has asked for
+        std::int64_t attempt = 0;             ///< of a job
+        bool is_of_suspect = false;           ///< see `is_suspect`
+        std::optional<instant> snooze = {};   ///< what its handler has asked for
+        std::optional<wait_record> wait = {}; ///< likewise
     };
 
     std::vector<claim> claims;
@@ -127,6 +146,9 @@ struct item_record {
     std::int64_t retries = 0;     ///< since the latest redrive
     std::int64_t lost_claims = 0; ///< likewise: those that have ended without an outcome
     bool lacks_unique_key = false;
+    std::optional<wait_record> wait; ///< until its next claim
+    job_list children;
+    std::size_t redriven_at = 0; ///< a position in the history
 
     [[nodiscard]] bool has_ended() const { return is_acknowledged || is_dead || is_cancelled; }
 

@@ -1,5 +1,8 @@
 #include "simulation/requests.hpp"
 
+#include "simulation/orders.hpp"
+#include "simulation/workflow_requests.hpp"
+
 #include <skein/dead_letters.hpp>
 
 #include <algorithm>
@@ -17,94 +20,11 @@ const std::string burst_note = "burst";
 
 constexpr std::size_t max_described_jobs = 50; ///< of one burst, in the history
 
-std::string choose_queue(const stage& parts)
-{
-    if (parts.plan.has_throttling && parts.surroundings.one_in(3)) {
-        return throttled_queue;
-    }
-    return parts.plan.has_novel_jobs && parts.surroundings.one_in(2) ? mixed_queue : plain_queue;
-}
-
-std::string choose_key(const stage& parts, const std::string& queue)
-{
-    const std::size_t keys = parts.plan.has_tenants ? 6 : 2;
-    return "key " + std::to_string(1 + parts.surroundings.below(keys)) + " of " + queue;
-}
-
 /// A job as it is enqueued, and as the ledger is told of it.
 struct job_request {
     new_job job;
     job_order order;
 };
-
-job_order choose_order(const stage& parts, const std::string& queue, bool is_burst)
-{
-    world& chance = parts.surroundings;
-    const scenario& plan = parts.plan;
-    job_order order{.queue = queue};
-    order.is_novel = queue == mixed_queue && !is_burst && chance.one_in(2);
-    order.priority = chance.one_of<std::int64_t>({0, 0, 0, 1});
-    order.max_attempts = chance.one_of<std::int64_t>({1, 2, 3, 6});
-    if ((plan.has_delays || is_burst) && chance.one_in(2)) {
-        order.delay = chance.milliseconds_up_to(chance.one_of<instant>({500ms, 5s}));
-    }
-    if (plan.has_expiry && chance.one_in(3)) {
-        order.lifetime = chance.one_of<instant>({1500ms, 10s, std::chrono::days{30}});
-    }
-    if ((plan.has_keys || plan.has_tenants || is_burst) && !chance.one_in(3)) {
-        order.key = choose_key(parts, queue);
-        order.key_limit = chance.one_in(8) ? 2 : 1;
-    }
-    if (plan.has_unique_keys && !is_burst && chance.one_in(3)) {
-        order.unique_key = chance.one_of({"unique key a of ", "unique key b of "}) + queue;
-        if (chance.one_in(3)) {
-            order.delay = chance.milliseconds_up_to(3s);
-            order.longest_wait = 4s;
-        }
-    }
-    return order;
-}
-
-/// Chooses what the ledger need not know, such as the kind of a job that every worker knows.
-job_request to_request(world& chance, const job_order& order, const std::string& note)
-{
-    std::vector<std::string> places;
-    enqueue_options options;
-    options.priority = order.priority;
-    options.max_attempts = order.max_attempts;
-    options.expires_in = order.lifetime;
-    if (order.delay != instant::zero()) {
-        options.due = duration(order.delay);
-    }
-    if (!order.key.empty()) {
-        options.concurrency = {.key = order.key, .limit = order.key_limit};
-        places.push_back(order.key);
-    }
-    if (!order.unique_key.empty()) {
-        options.unique = {.key = order.unique_key,
-                          .holds_while_running = true,
-                          .moves_due_time = order.longest_wait || chance.one_in(4),
-                          .max_wait = order.longest_wait};
-        places.push_back(order.unique_key);
-    }
-    if (order.is_novel) {
-        return {{novel_job{places, note}, options}, order};
-    }
-    if (order.queue == mixed_queue || (order.queue == plain_queue && chance.one_in(5))) {
-        return {{brief_job{places, note}, options}, order};
-    }
-    return {{plain_job{places, note}, options}, order};
-}
-
-std::string describe(const job_order& order)
-{
-    return "is in " + order.queue + " with priority " + std::to_string(order.priority) + ", " +
-           std::to_string(order.max_attempts) + " attempts, a delay of " + in_seconds(order.delay) +
-           (order.longest_wait ? ", a longest wait" : "") +
-           (order.lifetime ? ", a lifetime of " + in_seconds(*order.lifetime) : "") +
-           (order.key.empty() ? "" : ", " + order.key) +
-           (order.unique_key.empty() ? "" : ", " + order.unique_key);
-}
 
 /// All requests are for one queue.
 asio::awaitable<void> enqueue(stage parts, database db, std::vector<job_request> requests)
@@ -147,7 +67,11 @@ asio::awaitable<void> produce(stage parts, database db)
         const std::string queue = choose_queue(parts);
         std::vector<job_request> requests;
         while (requests.size() != count) {
-            requests.push_back(to_request(chance, choose_order(parts, queue, false), ""));
+            job_order order = choose_order(parts, queue, false);
+            if (parts.plan.has_workflows) {
+                add_workflow(parts, order);
+            }
+            requests.push_back({make_job(chance, order, ""), order});
         }
         auto work = enqueue(parts, db, std::move(requests));
         co_await std::move(work);
@@ -159,7 +83,7 @@ asio::awaitable<void> enqueue_equal_jobs(const stage& parts, const database& db,
 {
     parts.surroundings.note("",
                             std::to_string(count) + " equal jobs are enqueued in " + order.queue);
-    const job_request request = to_request(parts.surroundings, order, burst_note);
+    const job_request request{make_job(parts.surroundings, order, burst_note), order};
     return enqueue(parts, db, std::vector(count, request));
 }
 
@@ -172,7 +96,8 @@ asio::awaitable<void> burst(stage parts, database db)
     const job_filter of_bursts{.payload_contains = burst_note};
     const std::size_t cancelled = co_await target.cancel_many(of_bursts);
     if (cancelled == 0) {
-        const std::size_t largest = is_throttled ? 500 : 20'000;
+        // After thousands of cancellations, the database has forgotten how older jobs have ended.
+        const std::size_t largest = is_throttled || parts.plan.has_workflows ? 500 : 20'000;
         const auto count = parts.surroundings.one_of<std::size_t>({50, 50, 500, largest});
         auto work = enqueue_equal_jobs(parts, db, count, choose_order(parts, name, true));
         co_await std::move(work);
@@ -185,7 +110,7 @@ asio::awaitable<void> add_backlog_of_tenant(const stage& parts, const database& 
     return enqueue_equal_jobs(parts, db, 30, order);
 }
 
-std::string describe(std::optional<std::int64_t> limit)
+std::string describe_limit(std::optional<std::int64_t> limit)
 {
     return limit ? std::to_string(*limit) : "none";
 }
@@ -202,7 +127,7 @@ asio::awaitable<void> configure(stage parts, database db)
     const std::optional<std::int64_t> limit = choose_limit();
     const std::optional<paced> rate =
         chance.one_in(3) ? std::optional(choose_rate(chance)) : std::nullopt;
-    const std::string change = " has the limit " + describe(limit) + " and the rate " +
+    const std::string change = " has the limit " + describe_limit(limit) + " and the rate " +
                                (rate ? std::to_string(rate->permits) : "none");
     if (chance.one_in(2)) {
         const std::string key = choose_key(parts, name);
@@ -213,7 +138,8 @@ asio::awaitable<void> configure(stage parts, database db)
     } else {
         const queue_settings settings{limit, choose_limit(), rate};
         co_await target.configure(settings);
-        chance.note("", name + change + ", and for keys " + describe(settings.key_concurrency));
+        chance.note("",
+                    name + change + ", and for keys " + describe_limit(settings.key_concurrency));
         parts.book.rules.configure(name, settings);
     }
 }
@@ -294,6 +220,9 @@ asio::awaitable<void> make_request(stage parts, database db)
     if (about_every(30s) && chance.one_in(2)) {
         return redrive_all(parts, std::move(db));
     }
+    if (parts.plan.has_workflows && chance.one_in(4)) {
+        return steer_workflows(parts, std::move(db));
+    }
     if (!parts.book.job_ids.empty() && chance.one_in(4)) {
         return intervene(parts, std::move(db));
     }
@@ -327,6 +256,8 @@ asio::awaitable<void> wind_down(stage parts, database db)
         auto resumption = set_paused(parts, target, false);
         co_await std::move(resumption);
     }
+    auto signals = send_all_signals(parts, db);
+    co_await std::move(signals);
 }
 
 } // namespace skein::simulation

@@ -42,6 +42,15 @@ struct novel_job {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(novel_job, places, note)
 
+/// Its handler follows a script of steps and waits, which the ledger keeps.
+struct workflow_job {
+    static constexpr job_kind kind{.name = "workflow"};
+    std::vector<std::string> places;
+    std::string note;
+    std::size_t script = 0;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(workflow_job, places, note, script)
+
 inline const std::string dead_message_queue = "dead messages";
 inline constexpr std::int64_t max_message_attempts = 4;
 
@@ -54,7 +63,7 @@ inline constexpr std::int64_t max_message_attempts = 4;
 /// What a seed chooses once for a whole run. It switches about half of the features off, since a
 /// fault that needs calm or only two features would hide in a run that has them all.
 struct scenario {
-    explicit scenario(world& chance)
+    scenario(world& chance, unsigned seed)
         : processes(1 + chance.below(3)), has_throttling(chance.one_in(3)),
           has_messages(chance.one_in(2)), has_scheduler(chance.one_in(4)),
           has_relay(chance.one_in(4)), has_keys(chance.one_in(2)),
@@ -65,7 +74,8 @@ struct scenario {
           has_expiry(chance.one_in(3)), has_novel_jobs(chance.one_in(4)), rate(choose_rate(chance)),
           longest_work(chance.one_of<instant>({instant{200}, instant{3'000}, instant{40'000}})),
           ticks_per_request(chance.one_of<std::size_t>({3, 20, 200})),
-          ticks_per_fault(chance.one_of<std::size_t>({60, 200, 100'000}))
+          ticks_per_fault(chance.one_of<std::size_t>({60, 200, 100'000})),
+          has_workflows(seed % 3 != 0)
     {
     }
 
@@ -89,6 +99,9 @@ struct scenario {
     instant longest_work; ///< of a handler
     std::size_t ticks_per_request;
     std::size_t ticks_per_fault;
+    /// Steps, waits, signals and `after`. It is not left to chance, so that the few seeds that run
+    /// on a server have them.
+    bool has_workflows;
 
     /// Set for the last part of a run, in which every new handler succeeds at once.
     bool is_winding_down = false;

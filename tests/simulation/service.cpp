@@ -1,10 +1,13 @@
 #include "simulation/service.hpp"
 
+#include "simulation/workflow_call.hpp"
+
 #include <skein/blocking.hpp>
 #include <skein/handlers.hpp>
 #include <skein/throttled.hpp>
 #include <skein/worker.hpp>
 
+#include <algorithm>
 #include <stdexcept>
 #include <utility>
 #include <vector>
@@ -57,8 +60,14 @@ public:
     /// Ends the call in the ledger. Returns only if it succeeds.
     void conclude()
     {
-        // The ledger would never hear what has become of a call that the server has yet to answer.
-        if (intent_ == ending::is_killed && host_.awaits_server()) {
+        throw_unless_successful();
+        end(ending::succeeds);
+    }
+
+    void throw_unless_successful()
+    {
+        // The ledger would never hear what has become of a call that has yet to be answered.
+        if (intent_ == ending::is_killed && (host_.awaits_server() || host_.open_steps != 0)) {
             intent_ = ending::fails;
         }
         if (intent_ == ending::is_killed && !heeded_stop().stop_requested()) {
@@ -77,19 +86,16 @@ public:
             end(intent_);
             throw snooze(length);
         }
-        end(intent_);
         if (intent_ == ending::fails) {
+            end(intent_);
             throw std::runtime_error("broken");
         }
         if (intent_ == ending::fails_for_good) {
+            end(intent_);
             throw permanent_failure("hopeless");
         }
     }
 
-    instant work{};
-    bool uses_database = false;
-
-private:
     void end(ending how)
     {
         if (!std::exchange(has_ended_, true)) {
@@ -97,6 +103,10 @@ private:
         }
     }
 
+    instant work{};
+    bool uses_database = false;
+
+private:
     world& chance_;
     ledger& book_;
     process& host_;
@@ -158,6 +168,43 @@ asio::awaitable<void> perform(stage parts, call started, Held* held)
     }
 }
 
+/// Does its work, and may fail, between any two steps. It sometimes swallows a suspension, works
+/// on, and then returns or throws. `held` lives until the coroutine has ended.
+asio::awaitable<void> perform_workflow(stage parts, call started, job* held, std::size_t number)
+{
+    world& chance = parts.surroundings;
+    process& host = *started.runner->host;
+    performance act(parts, started);
+    workflow_call steps(parts, started, *held, number);
+    co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
+    try {
+        co_await steps.run_until(chance.below(steps.step_count() + 1));
+        auto work = host.sleep(act.work, act.heeded_stop());
+        co_await std::move(work);
+        act.throw_unless_successful();
+        co_await steps.run_until(steps.step_count());
+        act.conclude();
+        co_return;
+    } catch (...) {
+        if (!steps.is_suspended()) {
+            throw;
+        }
+        if (!chance.one_in(3)) {
+            steps.report_suspension();
+            act.end(ending::waits);
+            throw;
+        }
+    }
+    auto work = host.sleep(std::min<instant>(act.work, 3s), act.heeded_stop());
+    co_await std::move(work);
+    co_await steps.try_another_step();
+    steps.report_suspension();
+    act.end(ending::waits);
+    if (chance.one_in(2)) {
+        throw std::runtime_error("confused");
+    }
+}
+
 void perform_blocking(const stage& parts, const call& started)
 {
     performance act(parts, started);
@@ -170,6 +217,7 @@ call call_for(const stage& parts, worker& runner, const job& held, const Payload
               const std::stop_token& stop)
 {
     parts.book.check_attempt(held, *runner.host);
+    parts.book.flows.on_begun(held.id(), payload.note);
     if (runner.rate) {
         parts.book.rules.on_permit(*runner.rate, name_of_job(held.id()));
     }
@@ -245,9 +293,15 @@ asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
                    ? run_with(handlers(brief, coroutine_handler<novel_job>(parts, runner)))
                    : run_with(brief);
     }
-    return blocks
-               ? run_with(handlers(brief, otherwise(blocking_handler<plain_job>(parts, runner))))
-               : run_with(handlers(brief, otherwise(coroutine_handler<plain_job>(parts, runner))));
+    const auto flow = [parts, &runner](job& held, const workflow_job& payload,
+                                       const std::stop_token& stop) {
+        return perform_workflow(parts, call_for(parts, runner, held, payload, stop), &held,
+                                payload.script);
+    };
+    return blocks ? run_with(handlers(brief, flow,
+                                      otherwise(blocking_handler<plain_job>(parts, runner))))
+                  : run_with(handlers(brief, flow,
+                                      otherwise(coroutine_handler<plain_job>(parts, runner))));
 }
 
 asio::awaitable<void> run_messages(const stage& parts, worker& runner)

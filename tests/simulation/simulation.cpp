@@ -29,7 +29,7 @@ constexpr instant time_to_recover = 1s + 2 * tick;
 
 class simulation_run {
 public:
-    explicit simulation_run(unsigned seed) : world_(seed) {}
+    explicit simulation_run(unsigned seed) : world_(seed), plan_(world_, seed) {}
 
     report run()
     {
@@ -367,7 +367,7 @@ private:
     [[nodiscard]] clock::wall_time wall_now() const { return world_.clock()->wall_now(); }
 
     world world_;
-    scenario plan_{world_};
+    scenario plan_;
     const std::unique_ptr<storage> storage_ = support::tested_engine() == engine_kind::postgres
                                                   ? make_server_storage()
                                                   : make_file_storage();

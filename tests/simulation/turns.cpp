@@ -12,7 +12,7 @@ void turns::on_added(const item_record& job)
             ready_.erase(rival->id); // the new job may take its slot
         }
     }
-    if (job.claims.empty() && job.delay.length == instant::zero()) {
+    if (job.claims.empty() && !job.wait && job.delay.length == instant::zero()) {
         const entry added{&job, world_.events()};
         waiting_.emplace(job.id, added);
         if (rules_.is_alone_in_key(job)) {
