@@ -366,4 +366,30 @@ TEST_F(PostgresFlatness, OfMessagesHoldsBesideThoseThatCannotBeClaimed)
     EXPECT_LT(growth(before, cost_of(message_claim)), slack);
 }
 
+TEST_F(PostgresFlatness, OfTheEndOfAChildAmongManyInAnyOrder)
+{
+    // The first `count` children run. Those with the highest ids have ended already.
+    const auto cost_among = [&](const std::string& name, std::size_t count) {
+        const queue parents = timed_.queue(name);
+        const queue children = timed_.queue("children of " + name);
+        const std::int64_t parent_id = sync_wait(parents.enqueue("1")).id;
+        std::optional<job> parent = sync_wait(parents.claim());
+        std::vector<new_job> work(count, new_job{"1"});
+        work.insert(work.end(), count, new_job{"1", {.priority = 1}});
+        const auto ids = sync_wait(parent->enqueue_children("work", children, work));
+        EXPECT_THROW(sync_wait(parent->wait_all(ids)), suspension);
+        parent.reset();
+        support::wait_until([&] { return sync_wait(parents.find(parent_id)).value().is_held; });
+        pass(children, count);
+        const job child = sync_wait(children.claim({.worker = "w"}));
+        EXPECT_FALSE(sync_wait(parents.try_claim()));
+        other_.sql("VACUUM");
+        return pages_.of("skein_ack(" + std::to_string(child.id()) + ", 'w', 1) AS acked," +
+                         " skein_claim_jobs(" + now() + " + acked::int * 0, '{" + name +
+                         "}', '{300}', '{w}', '{}')");
+    };
+    const int among_few = cost_among("few", 100);
+    EXPECT_LT(cost_among("many", 3'000), among_few + slack);
+}
+
 } // namespace

@@ -8,6 +8,7 @@
 #include <skein/postgres/outbox.hpp>
 #include <skein/testing/manual_clock.hpp>
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <future>
@@ -52,6 +53,12 @@ const std::map<std::string, open_verb>& open_verbs()
          }},
         {"enqueue_unique",
          [](subjects& on, transaction& tx) { on.jobs.enqueue(tx, "1", {.unique = {.key = "u"}}); }},
+        {"enqueue_after",
+         [](subjects& on, transaction& tx) {
+             const std::array ids{on.running_id, on.held_id, on.dead_id};
+             on.jobs.enqueue(tx, "1", {.after = ids, .even_if_failed = true});
+         }},
+        {"signal", [](subjects& on, transaction& tx) { EXPECT_TRUE(on.db.signal(tx, "own")); }},
         {"ack", [](subjects& on, transaction& tx) { EXPECT_TRUE(on.own_job->ack(tx)); }},
         {"release", [](subjects& on, transaction& tx) { EXPECT_TRUE(on.own_job->release(tx)); }},
         {"retry", [](subjects& on, transaction& tx) { static_cast<void>(on.own_job->retry(tx)); }},

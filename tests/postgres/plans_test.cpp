@@ -16,7 +16,8 @@ namespace {
 using namespace skein;
 
 /// What the calls work on: jobs 1 to 4 are claimed, 5 is dead, 6 is due and 7 is held. The
-/// queue `s` has all kinds of settings, and the permit of its key has come.
+/// queue `s` has all kinds of settings, and the permit of its key has come. In the queue `f`, job
+/// 11 is held for the claimed jobs 12 and 13, 14 waits for a signal that has come, and 15 is dead.
 constexpr const char* few_rows = R"sql(
 SELECT skein_need_new_numbers();
 INSERT INTO skein_jobs (queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
@@ -30,6 +31,19 @@ SELECT 's', 3, '1', 0, 900, 3, 900, 'tenant' FROM generate_series(1, 3);
 INSERT INTO skein_job_limits (queue, key, most, look_at, wakes_at) VALUES ('s', 'tenant', 5, 5000, 0);
 INSERT INTO skein_queue_settings VALUES ('s', 1, 5, 1, 1000000, 5);
 INSERT INTO skein_key_settings VALUES ('s', 'tenant', 5, 1, 1000000, 2);
+INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
+    worker, leased_until, hold_reason, is_in_workflow)
+SELECT n + 10, 'f', state, '1', 0, CASE state WHEN 1 THEN 5000 ELSE 900 END, 1, 3, 900,
+    CASE state WHEN 2 THEN 'w' END, 2000, CASE state WHEN -1 THEN 'other_jobs' END, true
+FROM unnest('{-1,2,2,1,5}'::int[]) WITH ORDINALITY AS s (state, n);
+SELECT setval('skein_jobs_id_seq', 20);
+INSERT INTO skein_steps VALUES (11, 1, 'jobs', 'j', 0, NULL, NULL, NULL, 1),
+    (14, 1, 'signal', 'go', 0, NULL, NULL, NULL, 1);
+INSERT INTO skein_dependencies SELECT 11, unnest('{12,13,15}'::int[]), 'f', true, true;
+INSERT INTO skein_dependency_ends VALUES (11, 15, 1, 'why', 900, false);
+INSERT INTO skein_review_requests (queue, job_id) VALUES ('f', 11);
+INSERT INTO skein_signals VALUES ('go', '1', 0, 5000), ('old', '1', 0, 900);
+INSERT INTO skein_signal_deliveries VALUES ('go', '1', 0, 5000);
 INSERT INTO skein_job_keys VALUES ('q', 'forgotten', 0, NULL, 900);
 INSERT INTO skein_job_results VALUES (100, '1', 900, 950);
 INSERT INTO harel_transport_groups VALUES ('g', 'w', 2000), ('h', 'w', 2000), ('free', NULL, NULL);
@@ -58,6 +72,13 @@ INSERT INTO skein_queue_settings SELECT name, 1 FROM crowd;
 INSERT INTO skein_key_settings SELECT 's', name, 1, 1, 1000000, 1, 1000000000 FROM crowd;
 INSERT INTO skein_job_keys SELECT 'q', name, 0, NULL, 5000 FROM crowd;
 INSERT INTO skein_job_results SELECT -n, '1', 0, 5000 FROM crowd;
+INSERT INTO skein_steps SELECT -n, 1, 'signal', name, 0 FROM crowd;
+INSERT INTO skein_dependencies SELECT side * n, side * n, 'a', true, true
+FROM crowd, unnest('{-1,1}'::int[]) AS side;
+INSERT INTO skein_dependency_ends SELECT job_id, job_id, 1, NULL, 0, true FROM skein_dependencies
+WHERE queue = 'a';
+INSERT INTO skein_review_requests (queue, job_id) SELECT name, -n FROM crowd;
+INSERT INTO skein_signals SELECT name, '1', 0, 5000 FROM crowd;
 INSERT INTO skein_watermarks (list) SELECT name FROM crowd;
 INSERT INTO skein_watermark_requests (list, generation, range) SELECT name, 0, '(,)' FROM crowd;
 INSERT INTO skein_slot_requests (queue, key, is_for_claims) SELECT name, name, true FROM crowd;
@@ -86,6 +107,16 @@ constexpr std::array calls_in_transactions{
     "skein_change('q', 6, 1000, '2', NULL, NULL, 5)",
     "skein_cancel('q', '{6}')",
     "skein_redrive(1000, 'q', 5)",
+    "skein_finish(1000, '{12}', '{w}', '{1}', '{ack}', '{}', '{}', '{}', '{}', '{}', '{}', '{}',"
+    " '{}', '{}', '{}')",
+    "skein_enqueue_batch(1000, '{f}', '{1}', '{0}', '{}', '{}', '{3}', '{}', '{}', '{}', '{}',"
+    " '{}', '{}', '{}', '{}', after_numbers => '{1,1,1}', after_ids => '{12,15,16}')",
+    "skein_save_step(1000, 12, 'w', 1, 1, 'children', 'c', '', 0, '{13}')",
+    "skein_send_signal(1000, 'new', '1', 60)",
+    "skein_change('f', 11, 1000, '2', NULL, NULL, NULL)",
+    "skein_cancel('f', '{11}')",
+    "skein_redrive(1000, 'f', 15)",
+    "skein_serve_all_reviews('f', 1000, 500)",
     "skein_harel_publish('{g}', '{1}', '{0}', '{}', '{true}', '{}')",
     "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{ack,release}', '{}', '{false,true}',"
     " '{}', '{}', '{}', '{}', '{}', '{}', '{}')",
@@ -97,6 +128,10 @@ constexpr std::array calls_in_transactions{
 constexpr std::array other_calls{
     "skein_claim_jobs(1000, '{q}', '{300}', '{w}', '{}')",
     "skein_claim_jobs(1000, '{s}', '{300}', '{w,w}', '{}')",
+    "skein_claim_jobs(1000, '{f}', '{300}', '{w}', '{}')",
+    "skein_poll_wait(1000, 12, 'w', 1, 1, 'signal', 'go', NULL)",
+    "skein_await_jobs(1000, 12, 'w', 1, 1, 'j', '{15,16}')",
+    "skein_suspend(1000, 11, 1, 1)",
     "skein_configure_key(1000, 's', 'tenant', 2, NULL, NULL, NULL)",
     "skein_remove_dead_letters('{5}')",
     "skein_find_end(1000, 1)",

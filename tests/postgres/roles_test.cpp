@@ -7,6 +7,7 @@
 #include <skein/postgres/schema_text.hpp>
 #include <skein/postgres/transfer.hpp>
 
+#include <array>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -43,11 +44,26 @@ protected:
         support::plain_server_connection(connection_of(owner_)).sql(statements);
     }
 
+    static void use_workflows(const database& db)
+    {
+        const queue jobs = db.queue("q");
+        const std::array first{sync_wait(jobs.enqueue("1")).id};
+        sync_wait(jobs.enqueue("2", {.after = first}));
+        const std::string signal = "after " + std::to_string(first[0]);
+        EXPECT_TRUE(sync_wait(db.signal(signal)));
+        EXPECT_TRUE(sync_wait(sync_wait(jobs.claim()).ack()));
+        job second = sync_wait(jobs.claim());
+        EXPECT_TRUE(sync_wait(second.wait_for(signal, 0s)));
+        EXPECT_EQ(sync_wait(second.wait_all(first)).size(), 1U);
+        EXPECT_TRUE(sync_wait(second.ack()));
+    }
+
     static void use_every_feature(const database& db)
     {
         const transport billing = db.transport({.prefix = "billing"});
         sync_wait(db.queue("q").enqueue("1", {.concurrency = {.key = "k"}}));
         EXPECT_TRUE(sync_wait(sync_wait(db.queue("q").claim()).ack()));
+        use_workflows(db);
         sync_wait(billing.publish("g", "1"));
         EXPECT_TRUE(sync_wait(sync_wait(billing.claim()).ack()));
         sync_wait(db.stream("s").publish("1"));

@@ -146,8 +146,10 @@ call_group command_queue::take_lane(std::shared_ptr<command> leader)
     command_list& followers = lanes_.at(leader->lane());
     call_group group;
     std::size_t bytes = leader->bytes();
+    const bool can_share_call = leader->kind() != nullptr;
     group.commands.push_back(std::move(leader));
-    while (group.size() != max_batch_size && bytes < max_batch_bytes && !followers.empty()) {
+    while (can_share_call && group.size() != max_batch_size && bytes < max_batch_bytes &&
+           !followers.empty()) {
         bytes += followers.front()->bytes();
         group.commands.push_back(std::move(followers.front()));
         followers.pop_front();

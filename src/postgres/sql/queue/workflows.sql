@@ -59,7 +59,7 @@ WITH dependencies AS (
         WHERE e.job_id = d.job_id AND e.dependency_id = d.dependency_id) AS outcome
     FROM skein_dependencies d WHERE d.job_id = :id::bigint
 ), dependents AS (
-    SELECT d.job_id, d.is_child FROM skein_dependencies d WHERE ~d.dependency_id = ~(:id::bigint)
+    SELECT d.job_id, d.is_child FROM skein_dependencies d WHERE d.dependency_id + 0 = :id::bigint
 ), parent AS (
     SELECT min(job_id) AS id FROM dependents WHERE is_child
 )

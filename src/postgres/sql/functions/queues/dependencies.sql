@@ -144,7 +144,7 @@ BEGIN
     ), told AS MATERIALIZED (
         SELECT d.job_id, d.queue, e.*, d.is_required AND e.outcome <> skein_outcome_finished() AS is_fatal
         FROM ended e CROSS JOIN LATERAL (
-            SELECT * FROM skein_dependencies own WHERE ~own.dependency_id = ~e.id OFFSET 0) AS d
+            SELECT * FROM skein_dependencies own WHERE own.dependency_id + 0 = e.id OFFSET 0) AS d
     ), recorded AS (
         INSERT INTO skein_dependency_ends (job_id, dependency_id, outcome, last_error, died_at, is_fatal)
         SELECT t.job_id, t.id, t.outcome, t.last_error, t.died_at, t.is_fatal FROM told t
@@ -186,7 +186,7 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_reopen_workflow(revived_id BIGINT) RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     DELETE FROM skein_dependency_ends e WHERE e.dependency_id = revived_id AND e.job_id = ANY (ARRAY(
-        SELECT d.job_id FROM skein_dependencies d WHERE ~d.dependency_id = ~revived_id));
+        SELECT d.job_id FROM skein_dependencies d WHERE d.dependency_id + 0 = revived_id));
     UPDATE skein_steps s SET suspended_attempt = NULL
     WHERE s.job_id = revived_id AND s.suspended_attempt IS NOT NULL;
     PERFORM skein_hold_for_jobs(revived_id);

@@ -1,7 +1,7 @@
 -- compatible: the new column has a default, and older programs reach the new tables only through functions.
 --
 -- Steps, dependencies and signals. Times are epoch microseconds, unless a comment says otherwise.
--- The indexes on `~id` match only the conditions that are meant for them, so a plan has no choice.
+-- The indexes on expressions match only the conditions that are meant for them, so a plan has no choice.
 
 -- Whether the job has had steps, dependencies or dependents. The end of any other job skips the tables
 -- below.
@@ -44,7 +44,7 @@ CREATE TABLE IF NOT EXISTS skein_dependencies (
 CREATE INDEX IF NOT EXISTS skein_dependencies_awaited
 ON skein_dependencies ((~job_id), (~dependency_id)) WHERE is_awaited;
 
-CREATE INDEX IF NOT EXISTS skein_dependencies_on_job ON skein_dependencies ((~dependency_id));
+CREATE INDEX IF NOT EXISTS skein_dependencies_on_job ON skein_dependencies ((dependency_id + 0));
 
 -- How a dependency has ended; it is live while it has no row here. A row without one in
 -- `skein_dependencies` means nothing, and is removed later.

@@ -1,0 +1,298 @@
+// Waits beside transactions that are open or have an old snapshot. None may lose a wake-up.
+
+#include "postgres/postgres_fixture.hpp"
+
+#include <skein/postgres/outbox.hpp>
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+
+class PostgresWorkflows : public support::postgres_fixture {
+protected:
+    PostgresWorkflows()
+    {
+        sync_wait(parents_.sweep_expired()); // makes the tables
+        for (const auto* const session : {&other_, &third_}) {
+            session->sql("SET search_path TO \"" + schema_ + "\"; SET lock_timeout = '1min'");
+        }
+    }
+
+    void start_parent(const enqueue_options& options = {})
+    {
+        parent_id_ = sync_wait(parents_.enqueue("1", options)).id;
+        parent_ = sync_wait(parents_.claim());
+    }
+
+    /// Starts a parent, and claims its children in SQL.
+    void start_family(std::size_t count)
+    {
+        start_parent();
+        ids_ = sync_wait(parent_->enqueue_children("children", children_,
+                                                   std::vector<new_job>(count, new_job{"1"})));
+        other_.sql("SELECT skein_claim('children', 'w', 1000, '1 day')");
+    }
+
+    static std::string ack(std::int64_t id)
+    {
+        return "SELECT skein_ack(" + std::to_string(id) + ", 'w', 1, '7')";
+    }
+
+    /// Drops the handle of a parent whose wait has thrown, and waits for the suspension.
+    void suspend_parent()
+    {
+        parent_.reset();
+        support::wait_until([&] {
+            return sync_wait(parents_.find(parent_id_)).value().state != job_state::processing;
+        });
+    }
+
+    [[nodiscard]] bool claim_parent()
+    {
+        parent_ = sync_wait(parents_.try_claim());
+        return parent_.has_value();
+    }
+
+    [[nodiscard]] std::string rows_left() const
+    {
+        return third_.sql(
+            "SELECT (SELECT count(*) FROM skein_steps) + (SELECT count(*) FROM skein_dependencies)"
+            " + (SELECT count(*) FROM skein_dependency_ends)"
+            " + (SELECT count(*) FROM skein_review_requests)"
+            " + (SELECT count(*) FROM skein_signal_deliveries)");
+    }
+
+    /// The SQLSTATE with which a statement of `other_` fails.
+    [[nodiscard]] std::string refusal_of(const std::string& statement) const
+    {
+        const std::unique_ptr<PGresult, void (*)(PGresult*)> result(
+            PQexec(other_.handle(), statement.c_str()), PQclear);
+        const char* const state = PQresultErrorField(result.get(), PG_DIAG_SQLSTATE);
+        return state != nullptr ? state : "";
+    }
+
+    const support::plain_server_connection third_{server_};
+    const postgres::outbox outbox_{other_.handle(), {.schema = schema_}};
+    const queue parents_ = db_.queue("parents", {.visibility = 24h});
+    const queue children_ = db_.queue("children");
+    std::int64_t parent_id_ = 0;
+    std::optional<job> parent_;
+    std::vector<std::int64_t> ids_;
+};
+
+/// What happens to a parent, in this order. It then claims, unless its wait has ended at once.
+enum class wait_stage { before_look, before_suspension, before_claim, after_claim };
+
+/// The isolation level of the other transaction, when it writes, and when it commits.
+using wait_race = std::tuple<std::string, wait_stage, wait_stage>;
+
+std::vector<wait_race> wait_races()
+{
+    constexpr std::array stages{wait_stage::before_look, wait_stage::before_suspension,
+                                wait_stage::before_claim, wait_stage::after_claim};
+    std::vector<wait_race> races;
+    for (const char* const level : {"READ COMMITTED", "REPEATABLE READ"}) {
+        for (const wait_stage write : stages) {
+            for (const wait_stage commit : stages) {
+                if (write <= commit && commit != wait_stage::before_look) {
+                    races.emplace_back(level, write, commit);
+                }
+            }
+        }
+    }
+    return races;
+}
+
+class PostgresWaitRace : public PostgresWorkflows, public ::testing::WithParamInterface<wait_race> {
+protected:
+    /// Takes the parent through its wait, beside a transaction whose snapshot is older than that.
+    template <class Look, class Write>
+    void race(Look look, Write write)
+    {
+        other_.sql("BEGIN ISOLATION LEVEL " + std::get<0>(GetParam()) + "; SELECT 1");
+        const auto reach = [&](wait_stage stage) {
+            if (stage == std::get<1>(GetParam())) {
+                write();
+            }
+            if (stage == std::get<2>(GetParam())) {
+                other_.sql("COMMIT");
+            }
+        };
+        reach(wait_stage::before_look);
+        EXPECT_THROW(look(), suspension);
+        reach(wait_stage::before_suspension);
+        suspend_parent();
+        reach(wait_stage::before_claim);
+        if (std::get<2>(GetParam()) == wait_stage::after_claim) {
+            EXPECT_FALSE(claim_parent());
+            reach(wait_stage::after_claim);
+        }
+    }
+};
+
+TEST_P(PostgresWaitRace, LosesNoSignal)
+{
+    start_parent();
+    const auto look = [&] { return sync_wait(parent_->wait_for("go", forever)); };
+    race(look, [&] { EXPECT_TRUE(outbox_.signal("go", "7")); });
+    ASSERT_TRUE(claim_parent());
+    EXPECT_EQ(look(), "7");
+    EXPECT_TRUE(sync_wait(parent_->ack()));
+    EXPECT_EQ(rows_left(), "0");
+}
+
+TEST_P(PostgresWaitRace, LosesNoEndOfTheLastChild)
+{
+    start_family(2);
+    other_.sql(ack(ids_[0]));
+    const auto look = [&] { return sync_wait(parent_->wait_all(ids_)); };
+    race(look, [&] { EXPECT_EQ(other_.sql(ack(ids_[1])), "t"); });
+    ASSERT_TRUE(claim_parent());
+    EXPECT_EQ(look().at(1).result, "7");
+    EXPECT_TRUE(sync_wait(parent_->ack()));
+    EXPECT_EQ(rows_left(), "0");
+}
+
+INSTANTIATE_TEST_SUITE_P(InEachOrder, PostgresWaitRace, ::testing::ValuesIn(wait_races()));
+
+TEST_F(PostgresWorkflows, WakeAParentWhoseLastChildrenEndInOverlappingTransactions)
+{
+    start_family(2);
+    EXPECT_THROW(sync_wait(parent_->wait_all(ids_)), suspension);
+    suspend_parent();
+    other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ;" + ack(ids_[0]));
+    third_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ;" + ack(ids_[1]));
+    other_.sql("COMMIT");
+    EXPECT_FALSE(claim_parent());
+    third_.sql("COMMIT");
+    EXPECT_TRUE(claim_parent());
+}
+
+TEST_F(PostgresWorkflows, LetChildrenEndWhileTheirParentIsLocked)
+{
+    start_family(600); // more than one slice of requests
+    EXPECT_THROW(sync_wait(parent_->wait_all(ids_)), suspension);
+    suspend_parent();
+    third_.sql("BEGIN; SELECT FROM skein_jobs WHERE queue = 'parents' FOR UPDATE");
+    other_.sql("SELECT skein_ack(id, 'w', 1) FROM skein_jobs WHERE queue = 'children'");
+    EXPECT_FALSE(claim_parent());
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_review_requests"), "1");
+    third_.sql("ROLLBACK"); // wakes nobody
+    parent_ = sync_wait(parents_.claim());
+}
+
+TEST_F(PostgresWorkflows, KeepASignalForAJobThatIsLocked)
+{
+    start_parent();
+    EXPECT_THROW(sync_wait(parent_->wait_for("go", forever)), suspension);
+    suspend_parent();
+    third_.sql("BEGIN; SELECT FROM skein_jobs FOR UPDATE");
+    EXPECT_TRUE(outbox_.signal("go"));
+    EXPECT_FALSE(claim_parent());
+    third_.sql("ROLLBACK");
+    EXPECT_TRUE(claim_parent());
+}
+
+TEST_F(PostgresWorkflows, LeaveNothingOfAParentThatEndsTogetherWithItsChild)
+{
+    start_family(1);
+    other_.sql("BEGIN;" + ack(ids_[0]));
+    EXPECT_TRUE(sync_wait(parent_->ack()));
+    EXPECT_FALSE(claim_parent());
+    other_.sql("COMMIT");
+    EXPECT_FALSE(claim_parent());
+    EXPECT_EQ(rows_left(), "0");
+}
+
+TEST_F(PostgresWorkflows, AreServedByClaimsInSql)
+{
+    const std::array first{outbox_.enqueue("children", "1").id};
+    const std::array second{outbox_.enqueue("parents", "2", {.after = first}).id};
+    const std::int64_t third = outbox_.enqueue("parents", "3", {.after = second}).id;
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_claim('parents', 'w')"), "0");
+    other_.sql("SELECT skein_ack(id, 'w', attempt) FROM skein_claim('children', 'w')");
+    EXPECT_EQ(other_.sql("SELECT skein_fail(id, 'w', attempt, 'no')"
+                         " FROM skein_claim('parents', 'w', 5)"),
+              "t");
+    EXPECT_EQ(other_.sql("SELECT error FROM skein_result(" + std::to_string(third) + ')'),
+              "dependency failed: job " + std::to_string(second[0]) + " has died");
+}
+
+TEST_F(PostgresWorkflows, GetSignalsPastTheOpenClaimOfAnotherQueue)
+{
+    start_parent();
+    EXPECT_THROW(sync_wait(parent_->wait_for("go", forever)), suspension);
+    suspend_parent();
+    EXPECT_TRUE(outbox_.signal("go"));
+    third_.sql("BEGIN; SELECT skein_claim('unrelated', 'w')");
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_claim('parents', 'w')"), "1");
+}
+
+TEST_F(PostgresWorkflows, TakeSignalsAndDependenciesOfAnOutboxOnlyWithItsCommit)
+{
+    other_.sql("BEGIN");
+    EXPECT_TRUE(outbox_.signal("go", "1"));
+    EXPECT_FALSE(outbox_.signal("go", "2"));
+    other_.sql("ROLLBACK; BEGIN");
+    EXPECT_TRUE(postgres::outbox(other_.handle()).signal("go", "3"));
+    const std::array first{outbox_.enqueue("children", "1").id};
+    const std::array unknown{first[0] + 1000};
+    EXPECT_THROW(outbox_.enqueue("parents", "2", {.after = unknown}), error);
+    outbox_.enqueue("parents", "2", {.after = first});
+    EXPECT_EQ(support::error_of(parents_.enqueue("3", {.after = first})).code(),
+              errc::invalid_argument);
+    other_.sql("COMMIT");
+
+    EXPECT_FALSE(claim_parent());
+    EXPECT_TRUE(sync_wait(sync_wait(children_.claim()).ack()));
+    ASSERT_TRUE(claim_parent());
+    EXPECT_EQ(sync_wait(parent_->wait_for("go", 0s)), "3");
+}
+
+TEST_F(PostgresWorkflows, FailAnAckWhoseSnapshotIsOlderThanADependency)
+{
+    start_family(1); // the child has a dependent already
+    other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+    sync_wait(parents_.enqueue("2", {.after = ids_}));
+    EXPECT_EQ(refusal_of(ack(ids_[0])), "40001");
+    other_.sql("ROLLBACK;" + ack(ids_[0]));
+    EXPECT_TRUE(sync_wait(parents_.try_claim()));
+}
+
+TEST_F(PostgresWorkflows, NeverTakeAJobBeyondTheSnapshotForAFinishedOne)
+{
+    for (const bool is_cancelled : {false, true}) {
+        other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+        const std::array unseen{sync_wait(children_.enqueue("1")).id};
+        if (is_cancelled) {
+            EXPECT_TRUE(sync_wait(children_.cancel(unseen[0])));
+        }
+        EXPECT_THAT([&] { outbox_.enqueue("parents", "2", {.after = unseen}); },
+                    ::testing::Throws<error>(::testing::Property(&error::code, errc::busy)));
+        other_.sql("ROLLBACK");
+    }
+}
+
+TEST_F(PostgresWorkflows, DoNotRefuseAFinishedJobBecauseOfALargeOpenTransaction)
+{
+    const std::array finished{sync_wait(children_.enqueue("1")).id};
+    EXPECT_TRUE(sync_wait(sync_wait(children_.claim()).ack()));
+    third_.sql("BEGIN; SELECT skein_enqueue('children', '1') FROM generate_series(1, 20)");
+    EXPECT_THAT([&] { outbox_.enqueue("parents", "2", {.after = finished}); },
+                ::testing::Throws<error>(::testing::Property(&error::code, errc::busy)));
+    third_.sql("COMMIT");
+    other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ");
+    outbox_.enqueue("parents", "2", {.after = finished});
+    other_.sql("COMMIT");
+    EXPECT_TRUE(claim_parent());
+}
+
+} // namespace
