@@ -44,9 +44,10 @@ using transfer_counts = std::map<std::string, std::size_t>;
 ///     co_await all.to_server();
 ///
 /// Then start your programs with the connection in place of the path. They go on where
-/// they stopped: jobs keep their ids, attempts, checkpoints, keys and limits, messages their order,
-/// events their offsets, consumers their places, schedules their next moments. Locks are not moved,
-/// but their fences go on rising. The list of workers and `work_totals` begin anew.
+/// they stopped: jobs keep their ids, attempts, checkpoints, steps, waits, keys and limits,
+/// messages their order, events their offsets, consumers their places, schedules their next
+/// moments. Signals are moved, too. Locks are not, but their fences go on rising. The list of
+/// workers and `work_totals` begin anew.
 /// The turns of concurrency keys are not moved, so jobs that are ready may change their order.
 /// Neither is the time at which a group of messages was leased or parked.
 ///
@@ -65,8 +66,7 @@ using transfer_counts = std::map<std::string, std::size_t>;
 /// - `errc::busy`: a worker holds a job or message, another program holds the file's lock, or
 ///   another transfer works in the server's database;
 /// - `errc::invalid_argument`: a text in the file is over 1 GB, counting each NUL and each byte
-/// that
-///   is not UTF-8 four times; the other place has such rows already; or everything was moved
+///   that is not UTF-8 four times; the other place has such rows already; or everything was moved
 ///   elsewhere.
 ///
 /// `errc::unavailable` means that the server cannot be reached, or was lost: call again. Others are

@@ -169,7 +169,7 @@ job_reason reason_for_dependencies(const workflow_info& workflow)
     }
     job_reason reason{reason_kind::awaits_jobs,
                       "it waits for the end of " + counted(workflow.awaited_count, "job"),
-                      "wait, or ask why those jobs have not ended"};
+                      "wait, or ask what keeps an awaited job from ending"};
     for (const job_dependency& other : workflow.dependencies) {
         if (other.is_awaited && std::ssize(reason.blocking_jobs) < max_blocking_jobs) {
             reason.what += (reason.blocking_jobs.empty() ? ": " : ", ") + std::to_string(other.id);
