@@ -52,12 +52,28 @@ backend::step_log& log_of(backend::job_lease& lease)
                                       " was not stored, because the job is no longer ours");
 }
 
+/// A job's steps go when it ends or gets another payload. A holder that has lost the job must not
+/// conclude from their absence that they have yet to run.
+asio::awaitable<void> require_still_ours(leased_job lease)
+{
+    const auto check = lease->queue->check({lease});
+    const std::vector<backend::lease_status> statuses =
+        co_await runtime::await_request(lease->queue->engine(), check);
+    if (statuses.front() == backend::lease_status::lost) {
+        throw error(errc::lease_lost, "the steps of job " + std::to_string(lease->fence.id) +
+                                          " cannot go on, because the job is no longer ours");
+    }
+}
+
 asio::awaitable<void> load_steps(leased_job lease)
 {
     if (!lease->steps->is_loaded()) {
         const auto read = lease->queue->make_workflows()->steps(lease->fence.id);
         std::vector<step_info> steps =
             co_await runtime::await_request(lease->queue->engine(), read);
+        if (lease->fence.attempts > 1) { // the first claim has no steps to miss
+            co_await require_still_ours(lease);
+        }
         lease->steps->load(std::move(steps));
     }
     lease->steps->require_running();

@@ -146,6 +146,33 @@ TEST_F(Steps, OfAStaleHolderStoreNothing)
     EXPECT_EQ(count_in(holder, "second"), 3);
 }
 
+TEST_F(Steps, DoNotRunAgainIfTheJobIsCancelledBeforeItsHandlerReadsThem)
+{
+    const std::int64_t id = enqueue();
+    job held = claim();
+    EXPECT_EQ(count_in(held, "charge"), 1);
+    held = retry_and_claim(std::move(held));
+    EXPECT_TRUE(db_.run(queue_.cancel(id)));
+    expect_refused(errc::lease_lost, "no longer ours", [&] { return count_in(held, "charge"); });
+    EXPECT_EQ(runs_, 1);
+}
+
+TEST_F(Steps, DoNotRunAgainForAStaleHolderAfterTheJobHasFinished)
+{
+    enqueue();
+    job first = claim();
+    EXPECT_EQ(count_in(first, "charge"), 1);
+    EXPECT_EQ(db_.run(first.retry()), retry_outcome::waiting);
+    job stale = claim({.visibility = 1s});
+    db_.advance(3s);
+    job late = claim({.visibility = 1s});
+    db_.advance(3s);
+    EXPECT_EQ(count_in(late, "charge"), 1) << "nobody else has claimed it";
+    EXPECT_TRUE(db_.run(late.ack()));
+    expect_refused(errc::lease_lost, "no longer ours", [&] { return count_in(stale, "charge"); });
+    EXPECT_EQ(runs_, 1);
+}
+
 TEST_F(Steps, StayWithADeadLetterAndGoWithIt)
 {
     const std::int64_t id = enqueue();
