@@ -1,4 +1,7 @@
 #include "conformance/observer/observer_fixture.hpp"
+#include "support/gate.hpp"
+
+#include <skein/worker.hpp>
 
 #include <array>
 #include <stdexcept>
@@ -207,6 +210,26 @@ TEST_F(ObservedJobs, AreToldWhenASweepFindsThemExpired)
     EXPECT_THAT(take_deeds(), ElementsAre("died q#1 expired"));
     EXPECT_EQ(db_.run(queue_.sweep_expired()), 0U);
     EXPECT_THAT(take_deeds(), IsEmpty());
+}
+
+TEST_F(ObservedJobs, AreToldWhenAPrefetchFindsThemExpiredAndTakesNothing)
+{
+    support::gate first(db_.context());
+    support::gate others(db_.context());
+    const auto handler = [&](job& held) { return held.id() == 1 ? first.pass() : others.pass(); };
+    enqueue();
+    enqueue();
+    enqueue("null", {.max_attempts = 1}); // a prefetch stops before this one
+    enqueue("null", {.expires_in = 1s});
+    db_.advance(500ms);
+    auto run = db_.launch(skein::run(queue_, handler, {.concurrency = 1, .prefetch = 1}));
+    db_.advance(600ms);
+    first.open();
+    db_.settle();
+    EXPECT_THAT(take_deeds(), ::testing::Contains("died q#4 expired"));
+    others.open();
+    run.cancel();
+    db_.settle();
 }
 
 TEST_F(ObservedJobs, AreToldWhenTheyComeFromDeadLetters)

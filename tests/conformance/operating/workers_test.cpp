@@ -56,6 +56,21 @@ TEST_F(WorkerRegistry, GetsOneWriteInHalfAMinuteFromAnIdleWorker)
     stop(run);
 }
 
+TEST_F(WorkerRegistry, StoresAllReportsThatAreDueTogether)
+{
+    auto first = start_waiting(0, {.worker = "a"});
+    auto second = start_waiting(0, {.worker = "b"});
+    auto third = start_waiting(0, {.worker = "c"});
+    db_.advance(30s);
+    ASSERT_THAT(workers(), SizeIs(3));
+    for (const worker_info& worker : workers()) {
+        EXPECT_EQ(worker.last_heartbeat, at(130)) << worker.name;
+    }
+    stop(first);
+    stop(second);
+    stop(third);
+}
+
 TEST_F(WorkerRegistry, ShowsTheJobsAndSlotsOfEachWorker)
 {
     auto busy = start_waiting(2, {.worker = "a"});
