@@ -6,13 +6,15 @@
 -- name: count_all(now: real, parked: text)
 --     -> one (messages: int, groups: int, waiting: int, in_flight: int, parked: int, orphans: int,
 --     ghosts: int, oldest_waiting_seq: int?, oldest_waiting_group: text)
--- Finds the oldest message of each group with one index lookup, however many it has.
-WITH RECURSIVE heads (seq) AS (
-    SELECT (SELECT seq FROM harel_transport_messages ORDER BY group_id, seq LIMIT 1)
+-- Finds the oldest message of each group with one index lookup, however many it has. The names must
+-- rise, or a damaged index could lead the walk in a circle.
+WITH RECURSIVE heads (seq, previous_group) AS (
+    SELECT (SELECT seq FROM harel_transport_messages ORDER BY group_id, seq LIMIT 1), NULL
     UNION ALL
     SELECT (SELECT seq FROM harel_transport_messages WHERE group_id > h.group_id
-        ORDER BY group_id, seq LIMIT 1)
+        ORDER BY group_id, seq LIMIT 1), h.group_id
     FROM heads JOIN harel_transport_messages h ON h.seq = heads.seq
+    WHERE (h.group_id <= previous_group) IS NOT TRUE
 ), totals AS MATERIALIZED (
     SELECT (SELECT count(*) FROM harel_transport_messages) AS messages, count(*) AS groups,
         count(*) FILTER (WHERE m.lock_expiry >= :now AND m.locked_by <> :parked) AS in_flight,
