@@ -78,6 +78,13 @@ protected:
         const rate_limit limit =
             database.database().rate_limit("r", paced(1, std::chrono::hours{1}));
         database.run(skein::testing::drain(jobs, throttled(limit, do_nothing)));
+
+        const queue later = database.database().queue("later");
+        const std::vector<std::int64_t> finished{first.id};
+        database.run(later.enqueue("5", {.after = finished}));
+        job stepping = database.run(later.claim());
+        database.run(stepping.sleep("not at all", std::chrono::seconds{0}));
+        EXPECT_TRUE(database.run(stepping.ack()));
     }
 
     support::temporary_directory directory_;
