@@ -1,5 +1,7 @@
 #include "simulation/workflow_ledger.hpp"
 
+#include "support/test_storage.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -266,8 +268,11 @@ bool workflow_ledger::is_true(const item_record& job, const job_reason& reason) 
     }
     if (reason.kind != reason_kind::awaits_jobs) {
         const bool sleeps = reason.kind == reason_kind::sleeping;
+        // On a server, a wait lasts until a claim has delivered its signal.
+        const bool may_await_delivery =
+            may_be_signalled(job) && support::tested_engine() == engine_kind::postgres;
         return job.wait->kind == (sleeps ? step_kind::sleep : step_kind::signal) &&
-               !job.delay.is_over(world_);
+               (!job.delay.is_over(world_) || may_await_delivery);
     }
     const job_list& others = job.wait->jobs;
     return !others.empty() && std::ranges::all_of(reason.blocking_jobs, [&](std::int64_t id) {

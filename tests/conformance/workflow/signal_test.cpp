@@ -33,6 +33,19 @@ TEST_F(Signals, ThatCameBeforeEndTheWaitAtOnce)
     EXPECT_THAT(received_, ElementsAre(7));
 }
 
+TEST_F(Signals, EndAWaitThatBeganBeforeTheClockWasSetBack)
+{
+    const clock::wall_time true_time = db_.now();
+    db_.clock().set_wall(true_time + 24h * 365);
+    enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    db_.clock().set_wall(true_time);
+    EXPECT_EQ(work_after(1s), nothing);
+    EXPECT_TRUE(signal("approval", "7"));
+    EXPECT_EQ(work(), one_finished);
+    EXPECT_THAT(received_, ElementsAre(7));
+}
+
 TEST_F(Signals, WakeAllWhoWaitForThemInAnyQueueAndNobodyElse)
 {
     enqueue();

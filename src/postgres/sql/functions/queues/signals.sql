@@ -55,6 +55,7 @@ BEGIN
 END $$;
 
 -- The value of the first signal that was kept during the wait of a step, or NULL. `now` is in microseconds.
+-- A wait has begun in the future if the clock has been set back, and then counts from now.
 CREATE OR REPLACE FUNCTION skein_signal_for(step skein_steps, now BIGINT) RETURNS TEXT
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
@@ -65,7 +66,7 @@ BEGIN
             OFFSET 0) AS s
         WHERE least(s.sent_at, now) <= coalesce(step.deadline, skein_max_bigint())
             AND skein_is_kept(s.sent_at / 1000000, s.expires_at, skein_to_seconds(now),
-                skein_to_seconds(step.began_at))
+                skein_to_seconds(least(step.began_at, now)))
         ORDER BY s.sent_at LIMIT 1);
 END $$;
 
@@ -100,7 +101,7 @@ CREATE OR REPLACE FUNCTION skein_recipients(delivery skein_signal_deliveries, no
 RETURNS SETOF skein_steps LANGUAGE sql STABLE AS $$
     SELECT * FROM skein_steps_awaiting(delivery.name, least(delivery.sent_at, now)) AS s
     WHERE skein_is_kept(delivery.sent_at / 1000000, delivery.expires_at, skein_to_seconds(now),
-        skein_to_seconds(s.began_at))
+        skein_to_seconds(least(s.began_at, now)))
 $$;
 
 -- Ends one slice of the waits whose signals have come, and removes the copies that have reached all. Its
