@@ -299,8 +299,8 @@ postgres_endpoint::postgres_endpoint(const std::string& connection_string, std::
     PQsetNoticeReceiver(server_.get(), [](void*, const PGresult*) {}, nullptr);
     postgres::require_unicode(server_.get());
     execute(server_sql::configure);
-    execute(server_sql::lock);
     const std::string chosen = schema_.empty() ? schema_of_search_path(server_.get()) : schema_;
+    execute(server_sql::lock, {chosen});
     if (!chosen.empty()) {
         execute(server_sql::use_schema, {chosen});
     }

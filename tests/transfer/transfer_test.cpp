@@ -393,6 +393,22 @@ TEST_F(PostgresTransfer, IsRefusedWhileAWorkerHoldsSomethingUnlessItMayWait)
     EXPECT_EQ(moved.at("jobs"), 1U);
 }
 
+TEST_F(PostgresTransfer, DoesNotWaitForTheTransferOfAnotherSchema)
+{
+    for (const char* file : {"app.db", "other.db"}) {
+        sync_wait(database(folder_ / file).queue("q").enqueue("1"));
+    }
+    const transfer other(folder_ / "other.db", support::postgres_connection(),
+                         {.schema = support::new_schema_name()});
+    transfer_counts moved_meanwhile;
+    const auto move_other = [&](std::size_t, std::size_t) {
+        moved_meanwhile =
+            std::async(std::launch::async, [&] { return sync_wait(other.to_server()); }).get();
+    };
+    sync_wait(with("app.db", {.on_progress = move_other}).to_server());
+    EXPECT_EQ(moved_meanwhile.at("jobs"), 1U);
+}
+
 TEST_F(PostgresTransfer, ClosesTheOldPlaceUntilItIsReopened)
 {
     const database db(folder_ / "app.db");

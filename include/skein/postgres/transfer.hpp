@@ -64,7 +64,7 @@ using transfer_counts = std::map<std::string, std::size_t>;
 ///
 /// The functions throw `skein::error`. With these, nothing has changed:
 /// - `errc::busy`: a worker holds a job or message, another program holds the file's lock, or
-///   another transfer works in the server's database;
+///   another transfer works in the same schema of the server;
 /// - `errc::invalid_argument`: a text in the file is over 1 GB, counting each NUL and each byte
 ///   that is not UTF-8 four times; the other place has such rows already; or everything was moved
 ///   elsewhere.

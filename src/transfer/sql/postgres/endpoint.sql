@@ -8,10 +8,10 @@ SELECT set_config('skein.is_mover', 'yes', false), set_config('lock_timeout', '1
     set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), false),
     set_config('extra_float_digits', '3', false), set_config('standard_conforming_strings', 'on', false);
 
--- text: lock
--- One transfer at a time: the server may still be committing what a killed one has sent. The number is
--- arbitrary.
-SELECT pg_advisory_lock(126905466577263);
+-- text: lock(schema)
+-- One transfer of a schema at a time: the server may still be committing what a killed one has sent. The
+-- schema may not exist yet, so its name is the key. The number is arbitrary.
+SELECT pg_advisory_lock(hashtextextended(:schema, 126905466577263));
 
 -- text: use_schema(schema)
 SELECT set_config('search_path', quote_ident(:schema), false);
