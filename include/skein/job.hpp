@@ -51,17 +51,19 @@ class queue;
 /// up its slot, its lease and its place in its concurrency key. That uses no attempt. When the wait
 /// is over, any worker calls the handler again from its first line, and the stored steps and waits
 /// return at once. So whatever has an effect, or may come out differently, belongs in a step.
-/// Without `run`, dropping the handle suspends the job. All five functions:
+/// Without `run`, dropping the handle suspends the job; so do `retry`, `fail`, `release` and
+/// `snooze`, in place of their usual effect. All five functions:
 /// - are identified by their kind and their name, not by their order. A name may repeat, as in a
-///   loop: the second call that succeeds is the second step of that name;
+///   loop: the second call is the second step of that name. But after a call has thrown, another
+///   one of its name throws `errc::invalid_argument`, and fails the attempt even if that is caught;
 /// - stay stored through retries and with a dead letter, so a redrive goes on where the job has
 ///   failed. They are removed when the job ends otherwise, or gets another payload;
 /// - make the attempt count, as `payload` does;
 /// - throw `errc::lease_lost` if they must write and the job is no longer ours,
 ///   `errc::invalid_argument` for a name that is empty or longer than 1,000 bytes, and the errors
 ///   of `database`. After `errc::outcome_unknown`, all further ones of this claim throw it again;
-/// - throw `permanent_failure` if two waits, or two steps of one name, are awaited at the same
-///   time. The job then becomes a dead letter, even if the handler catches that;
+/// - throw `permanent_failure` if one is awaited beside another, or inside a step's function. The
+///   job then becomes a dead letter, even if the handler catches that;
 /// - cost one read of all stored steps in each claim, and one commit for each new step. A wait
 ///   that suspends the job takes about three commits, and nothing while it lasts.
 ///
@@ -203,8 +205,8 @@ public:
     /// once**: again if the job is interrupted before the value is stored. One that takes a
     /// transaction runs as in `database::transaction`, and its writes are committed together with
     /// its value, so they happen **exactly once**. It must not settle the job.
-    /// Returns: the stored value: nothing, a `std::string` of any bytes, or a type with a
-    /// `payload_codec`.
+    /// Returns: the stored value: nothing, a `std::string` of any bytes (in a file whose encoding
+    /// is UTF-16, of valid UTF-8), or a type with a `payload_codec`.
     /// Throws: what `function` throws, and nothing is stored then; `errc::invalid_payload` if the
     /// stored value cannot be decoded, for example because its type has changed;
     /// `errc::payload_too_large`.
@@ -264,7 +266,8 @@ public:
     enqueue_children(std::string_view name, const skein::queue& target, range_of<new_job> children);
 
     /// Suspends the job until all of these jobs have ended. A job that dies, expires or is
-    /// cancelled has ended, too. One that is redriven before the wait is over is awaited again.
+    /// cancelled has ended, too. One that is redriven before the wait is over is awaited again. An
+    /// expiry takes effect with the next claim of that job's queue, or with `database::maintain`.
     ///
     /// `job_ids`: children, or any other jobs of the database; copied. An id may repeat.
     /// Returns: how each job has ended, in the order of the ids; empty for no ids. Results are read

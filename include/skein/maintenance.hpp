@@ -15,6 +15,8 @@ namespace skein::inline v0_3 {
 /// jobs, and unique keys whose period has ended. Removed by default: old notifications, and counts
 /// of old rate limits. **Dead letters and events are data**: none is removed unless these options
 /// say so.
+///
+/// While any job waits for other jobs, a pass also calls `queue::sweep_expired` for all queues.
 struct maintenance_options {
     /// The dead letters of each queue. By default all are kept.
     retention dead_letters = {};

@@ -117,7 +117,7 @@ struct job_event {
         std::int64_t attempt = 0;
         held_time held;
         /// What the worker tried: "ack", "retry", "fail", "extend", "release", "snooze",
-        /// "save_checkpoint", or "step" for a step or a wait.
+        /// "save_checkpoint", or "step" for a step or a wait outside a transaction.
         std::string_view verb;
     };
 

@@ -27,9 +27,8 @@ using job_lease_handle = std::shared_ptr<backend::job_lease>;
 runtime::request<std::vector<retry_outcome>> finish_request(const job_lease_handle& lease,
                                                             backend::job_action&& action)
 {
-    lease->require_allowed(action);
     backend::job_updates updates;
-    updates.emplace_back(lease, std::move(action));
+    updates.emplace_back(lease, lease->allowed_action(std::move(action)));
     return lease->queue->finish(std::move(updates));
 }
 
@@ -83,10 +82,8 @@ void job::drop() noexcept
         return;
     }
     try {
-        const backend::job_action* const ending = lease_->ending();
-        backend::job_action action = ending != nullptr            ? *ending
-                                     : lease_->is_attempt_started ? job_actions::retry({}, {})
-                                                                  : job_actions::release();
+        backend::job_action action =
+            lease_->is_attempt_started ? job_actions::retry({}, {}) : job_actions::release();
         lease_->queue->engine()->submit(finish_request(lease_, std::move(action)).op);
     } catch (...) { // NOLINT(bugprone-empty-catch): see above
     }

@@ -9,6 +9,7 @@
 #include <skein/asio.hpp>
 #include <skein/database.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <exception>
 #include <optional>
@@ -125,7 +126,28 @@ removed_count prune_events(driver_handle driver, maintenance_options options)
     co_return count;
 }
 
-/// Prunes one kind of row, and says where to report the count.
+/// Only a claim finds that a job has expired, and a job often expires because nobody claims from
+/// its queue. So while any job waits for others, this sweeps all queues.
+removed_count sweep_for_dependents(driver_handle driver, maintenance_options /*options*/)
+{
+    const auto count_waits = driver->make_workflows()->waits();
+    const std::vector<queue_waits> waits =
+        co_await runtime::await_request(driver->engine(), count_waits);
+    std::size_t count = 0;
+    if (std::ranges::count(waits, step_kind::jobs, &queue_waits::kind) == 0) {
+        co_return count;
+    }
+    const auto listing = driver->queues();
+    const auto queues = co_await runtime::await_request(driver->engine(), listing);
+    for (const auto& queue : queues) {
+        const backend::bulk_operation sweep = driver->make_queue(queue.first, {})->sweep();
+        const std::size_t swept = co_await run_bulk(driver->engine(), sweep);
+        count += swept;
+    }
+    co_return count;
+}
+
+/// Prunes one kind of row, and says where to report the count, if anywhere.
 struct maintenance_step {
     std::size_t maintenance_report::* count;
     backend::feature tables;
@@ -150,6 +172,7 @@ std::vector<maintenance_step> steps_for(const maintenance_options& options)
         {&report::results, feature::jobs, prune_results},
         {&report::finished_jobs, feature::finished_jobs, prune_finished_jobs},
         {&report::unique_keys, feature::unique_keys, prune_unique_keys},
+        {nullptr, feature::signals, sweep_for_dependents},
         {&report::signals, feature::signals, prune_signals},
         {&report::notifications, feature::notifications, prune_notifications}};
     if (options.rate_limits.value_or(default_rate_limit_age) < forever) {
@@ -177,7 +200,9 @@ asio::awaitable<maintenance_report> run_pass(driver_handle driver, maintenance_o
             const bool has_tables = co_await runtime::await_request(driver->engine(), lookup);
             if (has_tables) {
                 const std::size_t removed = co_await step.prune(driver, options);
-                report.*step.count = removed;
+                if (step.count != nullptr) {
+                    report.*step.count = removed;
+                }
             }
         } catch (...) {
             const std::exception_ptr failure = std::current_exception();

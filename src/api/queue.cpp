@@ -46,8 +46,7 @@ runtime::request<outcomes> finish_request(const backend::queue& queue, std::span
                             (lease == nullptr ? " is empty" : " is of another database") +
                             "; jobs of this database are accepted");
         }
-        lease->require_allowed(action);
-        updates.push_back({lease, action});
+        updates.push_back({lease, lease->allowed_action(backend::job_action(action))});
     }
     return queue.finish(std::move(updates));
 }

@@ -33,7 +33,8 @@ std::string describe_end(const job_end& end)
 {
     switch (end.state) {
     case job_outcome::finished:
-        return "is done without one";
+        return "is done without one. A std::string that a handler returns is kept only if it is "
+               "JSON text, and a result expires after its ttl";
     case job_outcome::dead:
         return "has died: " + end.last_error.value_or("");
     case job_outcome::cancelled:

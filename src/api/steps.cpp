@@ -129,7 +129,6 @@ asio::awaitable<std::string> run_function(leased_job lease, std::string name,
     } else {
         step.value = function.plain();
     }
-    lease->steps->require_running(); // the function may have caught a suspension
     arguments::require_room(lease->engine(), step.value);
     step.key = call.key();
     step.elapsed = microseconds_since(*lease, start);

@@ -43,7 +43,8 @@ namespace skein::backend {
 // - A function without a comment implements its public counterpart in include/skein, whose
 //   documentation is the specification.
 
-/// The groups of tables that an engine creates on first use.
+/// The groups of tables that an engine creates on first use. Those of steps and dependencies come
+/// with `signals`.
 enum class feature {
     jobs,
     finished_jobs,

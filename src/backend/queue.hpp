@@ -297,10 +297,11 @@ struct job_lease final : lease {
         return core::is_crash_suspect(attempt, max_attempts, lapses);
     }
 
-    /// Returns the action with which a wait has decided to end this claim, or null.
+    /// Returns the action with which a step or a wait has decided to end this claim, or null.
     [[nodiscard]] const job_action* ending() const noexcept;
-    /// Throws `errc::invalid_argument` for an ack after such a decision.
-    void require_allowed(const job_action& action) const;
+    /// Returns that action in place of one that would end the claim otherwise. For an ack, whose
+    /// caller would believe that the work is done, it throws `errc::invalid_argument` instead.
+    [[nodiscard]] job_action allowed_action(job_action&& wanted) const;
 
     /// Returns the progress to write along with an action, or null if there is none or the action
     /// deletes the job.

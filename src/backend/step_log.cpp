@@ -9,15 +9,6 @@
 
 namespace skein::backend {
 
-namespace {
-
-bool is_wait(step_kind kind) noexcept
-{
-    return kind != step_kind::function && kind != step_kind::children;
-}
-
-} // namespace
-
 void step_log::load(std::vector<step_info> steps)
 {
     if (is_loaded_) {
@@ -39,8 +30,11 @@ void step_log::require_running() const
     if (ending_ && ending_->wait) {
         throw suspension();
     }
-    if (ending_) {
+    if (ending_ && ending_->what == job_action::kind::fail) {
         throw permanent_failure(ending_->error);
+    }
+    if (ending_) {
+        throw error(errc::invalid_argument, ending_->error);
     }
     if (unknown_outcome_) {
         std::rethrow_exception(unknown_outcome_);
@@ -56,10 +50,10 @@ void step_log::suspend(core::suspended_wait wait, duration delay)
     throw suspension();
 }
 
-void step_log::refuse(const std::string& reason)
+void step_log::refuse(job_action::kind consequence, const std::string& reason)
 {
-    ending_ = job_action{.what = job_action::kind::fail, .error = reason};
-    throw permanent_failure(reason);
+    ending_ = job_action{.what = consequence, .error = reason};
+    require_running();
 }
 
 void step_log::rewind(std::size_t position) noexcept
@@ -68,28 +62,37 @@ void step_log::rewind(std::size_t position) noexcept
         --passed_.back()->passed_count;
         passed_.pop_back();
     }
+    for (auto& [key, named] : series_) {
+        named.has_failed = false;
+    }
 }
 
+/// Both refusals protect the rule that the n-th call of a name is the same step in every claim. A
+/// call inside another one is skipped once the outer one is stored. And after a failure, nothing
+/// tells a second try from the next round of a loop.
 step_log::call::call(step_log& log, step_kind kind, std::string name)
     : log_(log), kind_(kind), name_(std::move(name)), series_(log.series_[{kind_, name_}])
 {
     log_.require_running();
-    if (is_wait(kind_) && log_.is_waiting_) {
-        log_.refuse("the handler awaits two waits at once, and one of them is '" + name_ +
-                    "'; a job has one wait at a time, so await them one after the other");
+    if (log_.running_ != nullptr) {
+        log_.refuse(job_action::kind::fail,
+                    "the handler awaits '" + name_ + "' while '" + log_.running_->name_ +
+                        "' has not ended; a job has one step or wait at a time, so await them one "
+                        "after the other, and none inside a step");
     }
-    if (series_.is_running) {
-        log_.refuse("the handler runs two steps named '" + name_ +
-                    "' at once; steps that overlap need different names");
+    if (series_.has_failed) {
+        log_.refuse(job_action::kind::retry,
+                    "the handler calls '" + name_ +
+                        "' again after that has failed; catch the failure inside the step, or "
+                        "give each call its own name");
     }
-    series_.is_running = true;
-    log_.is_waiting_ = log_.is_waiting_ || is_wait(kind_);
+    log_.running_ = this;
 }
 
 step_log::call::~call()
 {
-    series_.is_running = false;
-    log_.is_waiting_ = log_.is_waiting_ && !is_wait(kind_);
+    series_.has_failed = !has_passed_;
+    log_.running_ = nullptr;
 }
 
 const step_log::record* step_log::call::stored() const noexcept
@@ -119,6 +122,7 @@ std::optional<std::string> step_log::call::pass()
     std::optional<std::string> value = stored()->value;
     log_.passed_.push_back(&series_);
     ++series_.passed_count;
+    has_passed_ = true;
     return value;
 }
 
@@ -127,13 +131,17 @@ const job_action* job_lease::ending() const noexcept
     return steps && steps->ending() ? &*steps->ending() : nullptr;
 }
 
-void job_lease::require_allowed(const job_action& action) const
+job_action job_lease::allowed_action(job_action&& wanted) const
 {
-    if (action.what == job_action::kind::ack && ending() != nullptr) {
+    if (ending() == nullptr || wanted.what == job_action::kind::extend) {
+        return std::move(wanted);
+    }
+    if (wanted.what == job_action::kind::ack) {
         throw error(errc::invalid_argument,
                     "job " + std::to_string(fence.id) +
-                        " cannot be acknowledged, because one of its waits has not ended");
+                        " cannot be acknowledged, because one of its steps or waits has not ended");
     }
+    return *ending();
 }
 
 } // namespace skein::backend

@@ -34,7 +34,7 @@ public:
     /// Does nothing if another call has loaded the steps meanwhile.
     void load(std::vector<step_info> steps);
 
-    /// Throws if the handler must not go on with steps: the job is suspended, has misused a wait,
+    /// Throws if the handler must not go on with steps: the job is suspended, has misused a step,
     /// or does not know what is stored.
     void require_running() const;
 
@@ -47,7 +47,7 @@ public:
     /// misuse.
     [[nodiscard]] const std::optional<job_action>& ending() const noexcept { return ending_; }
 
-    /// How many calls have succeeded. `rewind` makes the later ones count as not made.
+    /// How many calls have succeeded. `rewind` makes all later calls count as not made.
     [[nodiscard]] std::size_t position() const noexcept { return passed_.size(); }
     void rewind(std::size_t position) noexcept;
 
@@ -56,23 +56,24 @@ private:
     struct series {
         std::vector<record> records;
         std::size_t passed_count = 0;
-        bool is_running = false;
+        bool has_failed = false; ///< whether the last call has thrown
     };
 
-    [[noreturn]] void refuse(const std::string& reason);
+    /// Decides that the claim ends with a `retry` or a `fail`, and throws.
+    void refuse(job_action::kind consequence, const std::string& reason);
 
     std::map<std::pair<step_kind, std::string>, series> series_;
     std::vector<series*> passed_;
     std::int64_t last_number_ = 0;
     bool is_loaded_ = false;
-    bool is_waiting_ = false;
+    const call* running_ = nullptr;
     std::optional<job_action> ending_;
     std::exception_ptr unknown_outcome_;
 };
 
 class step_log::call {
 public:
-    /// Throws as `require_running` does, and `permanent_failure` for a misuse.
+    /// Throws as `require_running` does, also if this call is a misuse.
     call(step_log& log, step_kind kind, std::string name);
     call(const call&) = delete;
     call& operator=(const call&) = delete;
@@ -97,6 +98,7 @@ private:
     const step_kind kind_;
     const std::string name_;
     series& series_;
+    bool has_passed_ = false;
 };
 
 } // namespace skein::backend

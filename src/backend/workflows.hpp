@@ -65,8 +65,9 @@ public:
     [[nodiscard]] virtual runtime::request<std::vector<step_info>>
     steps(std::int64_t job_id) const = 0;
 
-    /// Stores a step as ended now, and its children as dependencies that are not awaited. If the
-    /// step exists, it keeps its beginning and gets the new value.
+    /// Stores a step as ended now, and its children as dependencies that are not awaited. A wait
+    /// for jobs that exists keeps its beginning and gets the new value. If any other step has the
+    /// number, the result is false: another handle of the claim has stored that step.
     [[nodiscard]] virtual runtime::request<bool> save_step(std::shared_ptr<job_lease> lease,
                                                            core::finished_step step) const = 0;
 

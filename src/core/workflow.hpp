@@ -62,7 +62,7 @@ struct new_signal {
 /// Begins the error of a job that has died because of `enqueue_options::after`.
 inline constexpr std::string_view dependency_error_prefix = "dependency failed: ";
 
-/// Returns that error. `outcome` is `dead`, `cancelled` or `gone`. PostgreSQL's functions repeat
+/// Returns that error. `outcome` is `dead`, `cancelled` or `gone`. The SQL of both engines repeats
 /// these texts.
 [[nodiscard]] std::string dependency_error(std::int64_t dependency_id, job_outcome outcome);
 

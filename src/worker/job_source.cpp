@@ -29,18 +29,20 @@ task_end end_of(verdict::kind type, retry_outcome outcome) noexcept
 
 } // namespace
 
-std::optional<verdict> job_task::verdict_of_wait() const
+std::shared_ptr<const core::suspended_wait> job_task::overrule(handled& outcome) const
 {
     const backend::job_action* const ending = held()->ending();
     if (ending == nullptr) {
-        return std::nullopt;
+        return nullptr;
     }
-    verdict decision;
-    decision.type = ending->wait ? verdict::kind::snooze : verdict::kind::dead_letter;
-    decision.delay = ending->delay;
-    decision.reason = ending->error;
-    decision.wait = ending->wait;
-    return decision;
+    const bool is_permanent = ending->what == backend::job_action::kind::fail;
+    outcome = handled();
+    outcome.how = ending->wait   ? handled::way::snoozed
+                  : is_permanent ? handled::way::failed_for_good
+                                 : handled::way::failed;
+    outcome.reason = ending->error;
+    outcome.delay = ending->delay;
+    return ending->wait;
 }
 
 job_source::job_source(std::shared_ptr<const backend::claim_source> source, run_settings settings,

@@ -34,7 +34,7 @@ public:
     {
         return core::can_be_prefetched(attempt(), held()->max_attempts, held()->had_lapsed);
     }
-    std::optional<verdict> verdict_of_wait() const override;
+    std::shared_ptr<const core::suspended_wait> overrule(handled& outcome) const override;
     std::int64_t attempt() const noexcept override { return held()->attempt; }
 
     [[nodiscard]] std::int64_t id() const noexcept { return held()->fence.id; }

@@ -120,7 +120,7 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
         decision.delay = retry_policy.max;
         decision.reason = std::move(outcome.reason);
         return decision;
-    case handled::way::suspended: // a wait of the job itself would have decided the verdict
+    case handled::way::suspended: // a wait of the job itself would have overruled that
     case handled::way::failed:
         break;
     }

@@ -109,8 +109,13 @@ public:
     /// Whether it can spare the attempt that the crash of another task would cost it.
     [[nodiscard]] virtual bool can_be_prefetched() const noexcept { return false; }
 
-    /// Returns the verdict that one of its waits has decided, whatever the handler has done since.
-    [[nodiscard]] virtual std::optional<verdict> verdict_of_wait() const { return {}; }
+    /// Replaces the handler's outcome if a step or a wait has decided how the claim ends. Returns
+    /// the wait in which the task is suspended, or null.
+    [[nodiscard]] virtual std::shared_ptr<const core::suspended_wait>
+    overrule(handled& /*outcome*/) const
+    {
+        return nullptr;
+    }
 
     [[nodiscard]] virtual std::string_view payload() const noexcept = 0;
 

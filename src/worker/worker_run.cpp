@@ -204,12 +204,11 @@ verdict worker_run::decide_call(const task& claimed, handled& outcome, cancel_re
     } else {
         unknown_kinds_.on_accepted();
     }
-    if (std::optional<verdict> decision = claimed.verdict_of_wait()) {
-        if (decision->wait && outcome.how != handled::way::suspended) {
-            warn(runtime::in_one_line("the handler of " + claimed.name() +
-                                      " has caught its suspension; the job is suspended anyway"));
-        }
-        return *std::move(decision);
+    const bool has_unwound = outcome.how == handled::way::suspended;
+    std::shared_ptr<const core::suspended_wait> wait = claimed.overrule(outcome);
+    if (wait && !has_unwound) {
+        warn(runtime::in_one_line("the handler of " + claimed.name() +
+                                  " has caught its suspension; the job is suspended anyway"));
     }
     if (outcome.result) {
         try {
@@ -222,7 +221,9 @@ verdict worker_run::decide_call(const task& claimed, handled& outcome, cancel_re
     if (outcome.permit_wait) {
         outcome.delay = source->delay_for(*outcome.permit_wait, random());
     }
-    return decide(std::move(outcome), reason, settings.retry_policy, random());
+    verdict decision = decide(std::move(outcome), reason, settings.retry_policy, random());
+    decision.wait = std::move(wait);
+    return decision;
 }
 
 void worker_run::on_recorded(const task& claimed, const verdict& decision, task_end end)

@@ -146,6 +146,18 @@ TEST_F(Differences, OnlyAFileBuriesAJobThatIsEnqueuedExpiredInTheNextClaim)
     EXPECT_EQ(db_.run(swept.counts()).dead, 1U);
 }
 
+TEST_F(Differences, OnlyAFileLetsAJobDieWhoseDependencyIsRedrivenBeforeTheNextClaim)
+{
+    const queue causes = database_.queue("causes");
+    const std::vector<std::int64_t> cause{db_.run(causes.enqueue("1")).id};
+    db_.run(queue_.enqueue("2", {.after = cause}));
+    job failing = db_.run(causes.claim());
+    EXPECT_TRUE(db_.run(failing.fail("broken")));
+    EXPECT_TRUE(db_.run(causes.dead_letters().redrive(cause[0])));
+    EXPECT_FALSE(db_.run(queue_.try_claim()));
+    EXPECT_EQ(db_.run(queue_.counts()).dead, is_file_ ? 1U : 0U);
+}
+
 TEST_F(Differences, OnlyAFileEndsAPageOfJobsThatLeavesOutMany)
 {
     std::vector<new_job> jobs(1500, {"1"});

@@ -368,7 +368,7 @@ asio::awaitable<std::vector<job_info>> read_key_holders(std::shared_ptr<const ba
     co_return holders;
 }
 
-/// Leaves out the time and the workers. `job` must outlive the coroutine.
+/// Leaves out the time, the workers and the workflow. `job` must outlive the coroutine.
 asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backend::driver> driver,
                                                     const job_info* job)
 {
@@ -384,10 +384,6 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
         const key_settings own = co_await runtime::await_request(driver->engine(), find_own);
         facts.key_rate = own.rate;
     }
-    if (const auto workflows = driver->make_workflows()) {
-        const auto find_workflow = workflows->find(job->id);
-        facts.workflow = co_await runtime::await_request(driver->engine(), find_workflow);
-    }
     const auto find_settings = queue->find_settings();
     facts.settings = co_await runtime::await_request(driver->engine(), find_settings);
     if (facts.settings.concurrency) {
@@ -396,6 +392,17 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
         facts.running_jobs = counts.processing;
     }
     co_return facts;
+}
+
+/// A dead letter may die again if it is redriven before a dead job that it depends on.
+void name_dead_dependency(const workflow_info& workflow, job_reason& reason)
+{
+    const auto dead = std::ranges::find(workflow.dependencies, std::optional(job_outcome::dead),
+                                        &job_dependency::outcome);
+    if (dead != workflow.dependencies.end()) {
+        reason.advice = "it depends on job " + std::to_string(dead->id) +
+                        ", which has died; redrive that job first, and then this one";
+    }
 }
 
 asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> driver,
@@ -416,12 +423,21 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
     const core::registry_rows rows = co_await registry->read();
     const std::vector<worker_info> workers = backend::decode_workers(rows);
     const clock::wall_time now = runtime::from_seconds(rows.now);
+    workflow_info workflow;
+    if (const auto workflows = driver->make_workflows()) {
+        const auto find_workflow = workflows->find(id);
+        workflow = co_await runtime::await_request(driver->engine(), find_workflow);
+    }
     if (std::optional<job_reason> reason = reason_for_state(job, workers, now)) {
+        if (reason->kind == reason_kind::dead) {
+            name_dead_dependency(workflow, *reason);
+        }
         explanation.reasons.push_back(*std::move(reason));
         co_return explanation;
     }
     job_surroundings facts = co_await read_surroundings(driver, &job);
     facts.now = now;
+    facts.workflow = std::move(workflow);
     facts.workers = workers;
     facts.capacity = text::queue_capacity(workers, job.queue);
     explanation.reasons = reasons_for_wait(job, facts);

@@ -100,6 +100,26 @@ TEST_F(AfterOtherJobs, ThatFailTheObserverAndAWaitForTheResultLearnOfTheDeath)
     EXPECT_EQ(wait.result().state, job_outcome::dead);
 }
 
+TEST_F(AfterOtherJobs, ThatFailAJobHoldsNoUniqueKeyAndIsNotCalledReady)
+{
+    const std::int64_t doomed =
+        enqueue("1", {.unique = {.key = "report"}, .after = std::span(both_).first(1)});
+    const job running = claim_other();
+    EXPECT_TRUE(db_.run(others_.cancel(both_[0])));
+    EXPECT_EQ(reason_of(doomed, reason_kind::queued), "");
+    EXPECT_NE(enqueue("2", {.unique = {.key = "report"}}), doomed);
+    EXPECT_THAT(serve(), ElementsAre("2"));
+}
+
+TEST_F(AfterOtherJobs, ThatExpireInAQueueWithoutWorkersMaintenanceEndsTheWait)
+{
+    const job_ids forgotten{enqueue_other({.expires_in = 1min})};
+    enqueue("1", {.after = forgotten, .even_if_failed = true});
+    db_.advance(2min);
+    db_.run(db_.database().maintain_once());
+    EXPECT_THAT(serve(), ElementsAre("1"));
+}
+
 TEST_F(AfterOtherJobs, AJobThatRunsEvenIfTheyFailStillWaitsForAll)
 {
     enqueue("1", {.after = both_, .even_if_failed = true});

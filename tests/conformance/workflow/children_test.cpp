@@ -201,6 +201,8 @@ TEST_F(Children, CanBeRedrivenTogetherWithTheParentThatTheyHaveFailed)
     fail_other();
     finish_other();
     EXPECT_EQ(work().dead, 1U);
+    EXPECT_THAT(db_.run(db_.database().explain_job(parent)).reasons.at(0).advice,
+                HasSubstr("depends on job " + std::to_string(ids_[0])));
     EXPECT_TRUE(db_.run(others_.dead_letters().redrive(ids_[0])));
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(parent)));
     EXPECT_EQ(work().dead, 0U);

@@ -66,9 +66,44 @@ TEST_F(Steps, ThatThrowAreNotStored)
     const auto fail = []() -> int { throw std::runtime_error("declined"); };
     EXPECT_THROW(db_.run(held.step("charge", fail)), std::runtime_error);
     EXPECT_THAT(steps_of(held.id()), IsEmpty());
-    EXPECT_EQ(count_in(held, "charge"), 1);
+    EXPECT_EQ(count_in(held, "apologize"), 1);
     held = retry_and_claim(std::move(held));
-    EXPECT_EQ(count_in(held, "charge"), 1) << "the call that failed has taken no place";
+    EXPECT_EQ(count_in(held, "charge"), 2);
+}
+
+TEST_F(Steps, ThatAreCalledAgainAfterACaughtFailureFailTheAttempt)
+{
+    std::vector<int> paid;
+    workflow_ = [&](job& held) -> asio::awaitable<void> {
+        for (int item = 1; item <= 2; ++item) {
+            try {
+                co_await held.step("pay", [&] {
+                    if (item == 1 && held.attempt() == 1) {
+                        throw std::runtime_error("declined");
+                    }
+                    paid.push_back(item);
+                });
+            } catch (const std::exception&) { // NOLINT(bugprone-empty-catch): skips the item
+            }
+        }
+    };
+    enqueue();
+    const skein::testing::drain_report first = work();
+    EXPECT_EQ(first.retried, 1U);
+    EXPECT_THAT(first.failures.at(0).error, HasSubstr("calls 'pay' again after that has failed"));
+    EXPECT_EQ(work_after(1s), one_finished);
+    EXPECT_THAT(paid, ElementsAre(1, 2));
+}
+
+TEST_F(Steps, OfTwoHandlesOfOneClaimDoNotReplaceEachOther)
+{
+    enqueue();
+    job held = claim();
+    EXPECT_EQ(count_in(held, "first"), 1);
+    job second_handle = db_.run(queue_.attach(held.fence())).value();
+    EXPECT_EQ(count_in(second_handle, "theirs"), 2);
+    expect_refused(errc::lease_lost, "'ours'", [&] { return count_in(held, "ours"); });
+    EXPECT_EQ(workflow_of(held.id()).steps.at(1).value, "2");
 }
 
 TEST_F(Steps, OfOneNameAreCountedInALoop)
@@ -121,6 +156,7 @@ TEST_F(Steps, InATransactionCommitWithTheirWritesOrNotAtAll)
     };
     EXPECT_THROW(db_.run(held.step("book", book_and_fail)), std::runtime_error);
     EXPECT_EQ(db_.run(others_.counts()).pending, 0U);
+    held = retry_and_claim(std::move(held));
     const std::int64_t booked = db_.run(held.step("book", book));
     held = retry_and_claim(std::move(held));
     EXPECT_EQ(db_.run(held.step("book", book)), booked);
@@ -268,19 +304,30 @@ TEST_F(Steps, KeepAValueThatComesAfterACancellation)
     EXPECT_EQ(count_in(held, "charge"), 1);
 }
 
-TEST_F(Steps, MayOverlapUnlessTheyHaveOneName)
+TEST_F(Steps, InsideAStepMakeADeadLetterThatSaysSo)
+{
+    workflow_ = [&](job& held) {
+        return held.step("outer", [&] { return held.step("inner", [&] { ++runs_; }); });
+    };
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work().dead, 1U);
+    EXPECT_THAT(state_of(id), HasSubstr("awaits 'inner' while 'outer' has not ended"));
+    EXPECT_EQ(runs_, 0);
+}
+
+TEST_F(Steps, BesideAWaitKeepTheirValueThoughTheJobDies)
 {
     const std::int64_t id = enqueue();
     job held = claim();
-    const auto slow = [&] { return gate_.pass(); };
-    auto first = db_.launch(held.step("slow", slow));
-    EXPECT_EQ(count_in(held, "quick"), 1);
-    EXPECT_THROW(count_in(held, "slow"), permanent_failure);
-    first.cancel();
+    auto charge = db_.launch(held.step("charge", [&] { return gate_.pass(); }));
+    EXPECT_THROW(db_.run(held.sleep("limit", 1h)), permanent_failure);
+    gate_.open();
     db_.settle();
+    charge.result();
     held = job();
     db_.settle();
-    EXPECT_THAT(state_of(id), HasSubstr("dead: the handler runs two steps named 'slow' at once"));
+    EXPECT_THAT(state_of(id), HasSubstr("dead: the handler awaits 'limit' while 'charge'"));
+    EXPECT_THAT(steps_of(id), ElementsAre("function charge"));
 }
 
 TEST_F(Steps, NeedANameOfAcceptedLength)

@@ -174,33 +174,19 @@ TEST_F(Suspensions, ThatAreCaughtLetNoStepRunAndAreNeverASuccess)
             throw permanent_failure("something went wrong");
         } else if (has_failed && held.payload() == "4") {
             co_await held.ack();
+        } else if (has_failed && held.payload() == "5") {
+            co_await held.retry();
+        } else if (has_failed && held.payload() == "6") {
+            co_await held.fail("something went wrong");
         }
     };
-    for (const char* reaction : {"1", "2", "3", "4"}) {
-        enqueue(reaction);
+    for (const char* reaction : {"1", "2", "3", "4", "5", "6"}) {
+        enqueue(reaction, {.max_attempts = 1});
     }
-    EXPECT_EQ(work(), (skein::testing::drain_counts{.snoozed = 4}));
+    EXPECT_EQ(work(), (skein::testing::drain_counts{.snoozed = 4, .settled = 2}));
     EXPECT_THAT(db_.warnings(), Contains(HasSubstr("has caught its suspension")));
-    EXPECT_EQ(work_after(1s).finished, 4U);
+    EXPECT_EQ(work_after(1s).finished, 6U);
     EXPECT_EQ(refunds, 0);
-}
-
-TEST_F(Suspensions, ThatAreCaughtInsideAStepKeepItFromBeingStored)
-{
-    workflow_ = [](job& held) -> asio::awaitable<void> {
-        const bool has_slept = co_await held.step("outer", [&]() -> asio::awaitable<bool> {
-            try {
-                co_await held.sleep("inner", 1s);
-            } catch (...) {
-                co_return false;
-            }
-            co_return true;
-        });
-        EXPECT_TRUE(has_slept);
-    };
-    enqueue();
-    EXPECT_EQ(work(), one_suspended);
-    EXPECT_EQ(work_after(1s), one_finished);
 }
 
 TEST_F(Suspensions, OfTwoWaitsAtOnceMakeADeadLetterThatSaysSo)
@@ -221,7 +207,7 @@ TEST_F(Suspensions, OfTwoWaitsAtOnceMakeADeadLetterThatSaysSo)
     const job_ids ids{enqueue("1"), enqueue("2")};
     EXPECT_EQ(work(), (skein::testing::drain_counts{.dead = 2}));
     for (const std::int64_t id : ids) {
-        EXPECT_THAT(state_of(id), HasSubstr("dead: the handler awaits two waits at once"));
+        EXPECT_THAT(state_of(id), HasSubstr("a job has one step or wait at a time"));
     }
 }
 

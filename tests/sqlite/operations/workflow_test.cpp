@@ -286,6 +286,7 @@ TEST_F(WorkflowInFile, TriggersAreInstalledAtFirstUse)
     EXPECT_FALSE(has_triggers_for("_skein_dependencies"));
     enqueue_after(first);
     EXPECT_TRUE(has_triggers_for("_skein_dependencies"));
+    EXPECT_TRUE(has_triggers_for("_skein_paused_jobs")) << "or skein 0.3 would release the job";
 }
 
 TEST_F(WorkflowInFile, WaitingJobsCauseNoStatement)

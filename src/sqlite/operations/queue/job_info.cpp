@@ -103,12 +103,12 @@ job_info make_info(session& db, store::live_job job, core::exact_time now)
     job_info info = common_info(job, is_due ? job_state::pending : stored_state,
                                 store::find_job_metadata(db, job.id),
                                 store::find_attempt_history(db, job.id, job.attempts));
-    info.is_held = job.held_run_at.has_value();
-    if (info.is_held) {
+    if (job.held_run_at || job.expires_at == 0) {
         const auto reasons =
             sql::queue::held_jobs::find_reasons(db, {.id = job.id, .queue = info.queue}).value();
-        info.holds =
-            backend::holds_of(reasons.is_paused, reasons.key, reasons.list, reasons.awaits_jobs);
+        info.is_held = job.held_run_at || reasons.awaits_jobs;
+        info.holds = backend::holds_of(info.is_held && reasons.is_paused, reasons.key, reasons.list,
+                                       reasons.awaits_jobs);
         if (reasons.awaits_jobs && job.expires_at == 0) { // the mark of a failed dependency
             job.expires_at.reset();
         }

@@ -17,7 +17,8 @@ SELECT EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = :queue)
     (SELECT key FROM _skein_limited_jobs WHERE id = :id AND place = :SLOT_BLOCKED) AS key,
     (SELECT subject FROM _skein_holds WHERE id = :id AND NOT is_released AND reason = 'rate_limit')
         AS list,
-    EXISTS (SELECT 1 FROM _skein_holds WHERE id = :id AND NOT is_released AND reason <> 'rate_limit')
+    EXISTS (SELECT 1 FROM _skein_holds
+        WHERE id = :id AND (reason = 'failed_dependency' OR (reason = 'jobs' AND NOT is_released)))
         AS awaits_jobs;
 
 -- name: has_features(queue: text) -> exists

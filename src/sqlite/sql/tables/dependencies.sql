@@ -39,8 +39,8 @@ CREATE TABLE IF NOT EXISTS _skein_dependencies (
 CREATE INDEX IF NOT EXISTS _skein_dependencies_by_dependency
 ON _skein_dependencies (dependency_id);
 
-CREATE INDEX IF NOT EXISTS _skein_dependencies_open
-ON _skein_dependencies (job_id) WHERE is_awaited AND outcome IS NULL;
+CREATE INDEX IF NOT EXISTS _skein_dependencies_awaited
+ON _skein_dependencies (job_id, outcome) WHERE is_awaited;
 
 -- ---- Recording the ends ------------------------------------------------------------------------
 
@@ -91,7 +91,7 @@ CREATE TRIGGER IF NOT EXISTS _skein_release_dependent
 AFTER UPDATE OF outcome ON _skein_dependencies
 WHEN NEW.is_awaited AND NEW.outcome IS NOT NULL AND (NEW.outcome = 'finished' OR NOT NEW.is_required)
     AND NOT EXISTS (
-        SELECT 1 FROM _skein_dependencies INDEXED BY _skein_dependencies_open
+        SELECT 1 FROM _skein_dependencies INDEXED BY _skein_dependencies_awaited
         WHERE job_id = NEW.job_id AND is_awaited AND outcome IS NULL)
 BEGIN
     UPDATE _honker_live SET (state, run_at) = (

@@ -2,7 +2,7 @@
 -- tables/dependencies.sql, which explains the design, record the ends.
 
 -- fragment: open_dependencies
-_skein_dependencies INDEXED BY _skein_dependencies_open
+_skein_dependencies INDEXED BY _skein_dependencies_awaited
 WHERE job_id = :job_id AND is_awaited AND outcome IS NULL
 
 -- fragment: has_failed
@@ -24,7 +24,8 @@ ON CONFLICT (job_id, dependency_id) DO UPDATE
 SET is_child = is_child OR :is_child, is_awaited = is_awaited OR :is_awaited;
 
 -- name: await_none(job_id: int)
-UPDATE _skein_dependencies SET is_awaited = 0 WHERE job_id = :job_id AND is_awaited;
+UPDATE _skein_dependencies INDEXED BY _skein_dependencies_awaited
+SET is_awaited = 0 WHERE job_id = :job_id AND is_awaited;
 
 -- name: remove_unless_after(job_id: int)
 DELETE FROM _skein_dependencies WHERE job_id = :job_id AND NOT is_after;

@@ -19,9 +19,11 @@ SELECT {{step_columns}} FROM _skein_steps WHERE job_id = :job_id AND number = :n
 
 -- name: save(job_id: int, number: int, kind: text, name: text, began_at: int, ended_at: int?,
 --     value: text?)
+-- Changes no row if another handle of the claim has used the number for another step.
 INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, value)
 VALUES (:job_id, :number, :kind, :name, :began_at, :ended_at, CAST(:value AS BLOB))
-ON CONFLICT (job_id, number) DO UPDATE SET ended_at = excluded.ended_at, value = excluded.value;
+ON CONFLICT (job_id, number) DO UPDATE SET ended_at = excluded.ended_at, value = excluded.value
+WHERE kind = :kind AND name = :name AND kind NOT IN ('function', 'children');
 
 -- name: begin_wait(job_id: int, number: int, kind: text, name: text, time: int, limit: int?)
 -- A wait that has begun in the future begins again, and keeps its length.

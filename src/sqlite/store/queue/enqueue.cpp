@@ -10,6 +10,7 @@
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/unique_keys.hpp"
+#include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/workflow/dependencies.hpp"
 
 #include <algorithm>
@@ -76,6 +77,9 @@ std::int64_t insert_job(session& db, const core::new_job& job, const core::job_k
     const bool is_held = std::ranges::any_of(predecessors, [&](const dependency& other) {
         return keys.even_if_failed ? !other.outcome : other.outcome != job_outcome::finished;
     });
+    if (is_held) {
+        install_hold_triggers(db);
+    }
     const std::int64_t id =
         keys.limit
             ? enqueue_limited(db, job, *keys.limit, due, now.second, is_held)

@@ -201,4 +201,10 @@ void install_triggers(session& db, optional_triggers triggers)
     db.connection().execute(statement_that_records(*source.triggers));
 }
 
+void install_hold_triggers(session& db)
+{
+    install_triggers(db, optional_triggers::held_jobs);
+    install_triggers(db, optional_triggers::holds);
+}
+
 } // namespace skein::sqlite::store

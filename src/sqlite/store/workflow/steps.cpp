@@ -17,18 +17,19 @@ namespace steps_sql = sql::workflow::steps;
 
 namespace {
 
-/// A step that exists keeps its beginning. Times are epoch microseconds.
-void write_step(session& db, std::int64_t job_id, const core::step_key& key, std::int64_t began_at,
+/// A step that exists keeps its beginning. Times are epoch microseconds. Returns false if the
+/// number is that of another step.
+bool write_step(session& db, std::int64_t job_id, const core::step_key& key, std::int64_t began_at,
                 std::optional<std::int64_t> ended_at, std::optional<std::string_view> value)
 {
     install_triggers(db, optional_triggers::steps);
-    steps_sql::save(db, {.job_id = job_id,
-                         .number = key.number,
-                         .kind = core::text_of(key.kind),
-                         .name = key.name,
-                         .began_at = began_at,
-                         .ended_at = ended_at,
-                         .value = value});
+    return 1 == steps_sql::save(db, {.job_id = job_id,
+                                     .number = key.number,
+                                     .kind = core::text_of(key.kind),
+                                     .name = key.name,
+                                     .began_at = began_at,
+                                     .ended_at = ended_at,
+                                     .value = value});
 }
 
 void begin_wait(session& db, std::int64_t job_id, const core::timed_wait& wait, std::int64_t time)
@@ -70,7 +71,9 @@ bool save_step(session& db, const core::job_fence& fence, const core::finished_s
         return false;
     }
     const std::int64_t time = now.microseconds();
-    write_step(db, fence.id, step.key, time - step.elapsed, time, step.value);
+    if (!write_step(db, fence.id, step.key, time - step.elapsed, time, step.value)) {
+        return false;
+    }
     if (!step.children.empty()) {
         add_dependencies(db, fence.id, find_dependencies(db, fence.id, step.children),
                          {.is_child = true});

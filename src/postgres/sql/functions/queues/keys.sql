@@ -71,6 +71,8 @@ BEGIN
                         AND skein_is_leased(j.id, j.attempts, j.leased_until, now)
                     OR j.attempts < j.max_attempts
                         AND (j.expires_at IS NULL OR j.expires_at > now)))
+            AND CASE WHEN skein_is_held_for_jobs(j.state, j.hold_reason)
+                THEN skein_dependency_error(j.id) IS NULL ELSE true END
         ORDER BY j.id <> key_row.id, j.id LIMIT 1;
         IF holder_id IS NULL OR is_processing OR holder_id = locked_id THEN
             RETURN holder_id;

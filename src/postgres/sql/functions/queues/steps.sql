@@ -28,10 +28,13 @@ BEGIN
     IF queue_name IS NULL THEN
         RETURN false;
     END IF;
-    INSERT INTO skein_steps (job_id, number, kind, name, began_at, ended_at, value)
+    INSERT INTO skein_steps AS s (job_id, number, kind, name, began_at, ended_at, value)
     VALUES (leased_id, step_number, step_kind, step_name, now - elapsed, now, new_value)
-    ON CONFLICT (job_id, number) DO UPDATE SET ended_at = now, value = new_value;
-    IF cardinality(children) > 0 THEN
+    ON CONFLICT (job_id, number) DO UPDATE SET ended_at = now, value = new_value
+    WHERE s.kind = 'jobs' AND step_kind = 'jobs' AND s.name = step_name;
+    IF NOT FOUND THEN -- another handle of the claim has used the number
+        RETURN false;
+    ELSIF cardinality(children) > 0 THEN
         PERFORM skein_watch_jobs(skein_new_dependencies(leased_id, children));
         PERFORM skein_add_dependencies(clock,
             ROW(leased_id, NULL, queue_name, true, false, false, false), children);
