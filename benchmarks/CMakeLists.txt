@@ -64,9 +64,10 @@ if(TARGET skein::postgres)
     skein_benchmark(slow_commits)
     skein_benchmark(single_enqueue)
     skein_benchmark(features)
+    skein_benchmark(workflows)
     add_dependencies(features skein_extension)
     target_compile_definitions(features PRIVATE SKEIN_EXTENSION="$<TARGET_FILE:skein_extension>")
-    foreach(name features postgres single_enqueue slow_commits)
+    foreach(name features postgres single_enqueue slow_commits workflows)
         target_link_libraries(${name} PRIVATE skein::postgres PostgreSQL::PostgreSQL)
         target_compile_definitions(
             ${name} PRIVATE SKEIN_POSTGRES_SERVER="${PROJECT_SOURCE_DIR}/tests/postgres_server"
