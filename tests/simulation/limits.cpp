@@ -194,6 +194,17 @@ bool limits::is_alone_in_key(const item_record& job) const
     return count_others(usage_of(job.order.key).live, job) == 0;
 }
 
+std::int64_t limits::count_keyed_jobs(const std::string& queue) const
+{
+    std::int64_t count = 0;
+    for (const auto& [name, key] : usages_) {
+        if (!key.live.empty() && key.live.begin()->second->order.queue == queue) {
+            count += std::ssize(key.live);
+        }
+    }
+    return count;
+}
+
 bool limits::is_rate_busy(const usage& place) const
 {
     return place.rate && place.meter.is_busy(*place.rate, world_);

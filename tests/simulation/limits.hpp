@@ -64,6 +64,8 @@ public:
     [[nodiscard]] bool has_key_had_rate(const job_order& order) const;
     /// Whether the job has no key, or is the only live job of its key.
     [[nodiscard]] bool is_alone_in_key(const item_record& job) const;
+    /// Returns how many live jobs of the queue have a key.
+    [[nodiscard]] std::int64_t count_keyed_jobs(const std::string& queue) const;
     /// Whether a pause, a limit or a stored rate may be what keeps the job from being claimed.
     [[nodiscard]] bool may_keep_back(const item_record& job) const;
     [[nodiscard]] bool may_queue_be_full(const job_order& order) const;

@@ -95,9 +95,13 @@ bool liveness::is_claimable_by(const job_explanation& explanation) const
 instant liveness::patience_with(const item_record& job) const
 {
     const world& clocks = stage_.surroundings;
+    if (job.order.queue == throttled_queue) {
+        // A job that its key holds back has its turn in the waiting list, but uses no permit.
+        const instant turn = instant{1'000} / stage_.plan.rate.permits;
+        return patience + turn * stage_.book.rules.count_keyed_jobs(throttled_queue);
+    }
     const bool is_calm = !job.is_held && job.delay.is_over(clocks) &&
                          clocks.stepped_at() + patience < clocks.now() &&
-                         job.order.queue != throttled_queue &&
                          !stage_.book.rules.has_rate(job.order);
     return is_calm ? short_patience : patience;
 }

@@ -19,7 +19,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr instant time_with_faults = 60s;
 constexpr instant time_to_finish = 15min;
 constexpr instant longest_fault = 15s;
 
@@ -35,6 +34,7 @@ public:
     {
         client_.spawn(set_up(stage_, client_.db()));
         settle();
+        const instant time_with_faults = plan_.has_workflows ? 45s : 60s; // workflows cost more
         while (world_.now() < time_with_faults && !world_.failure()) {
             pass_tick();
         }
