@@ -59,13 +59,13 @@ class queue;
 /// - stay stored through retries and with a dead letter, so a redrive goes on where the job has
 ///   failed. They are removed when the job ends otherwise, or gets another payload;
 /// - make the attempt count, as `payload` does;
-/// - throw `errc::lease_lost` if they must write and the job is no longer ours,
-///   `errc::invalid_argument` for a name that is empty or longer than 1,000 bytes, and the errors
+/// - throw `errc::lease_lost` if they find that the job is no longer ours, which every write does;
+///   `errc::invalid_argument` for a name that is empty or longer than 1,000 bytes; and the errors
 ///   of `database`. After `errc::outcome_unknown`, all further ones of this claim throw it again;
 /// - throw `permanent_failure` if one is awaited beside another, or inside a step's function. The
 ///   job then becomes a dead letter, even if the handler catches that;
-/// - cost one read of all stored steps in each claim, and one commit for each new step. A wait
-///   that suspends the job takes about three commits, and nothing while it lasts.
+/// - cost two reads in each claim, one of them of all stored steps, and one commit for each new
+///   step. A wait that suspends the job takes about three commits, and nothing while it lasts.
 ///
 /// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT job {
