@@ -42,6 +42,10 @@ private:
 /// It is not a `std::exception`, so only `catch (...)` sees it by accident. Catching it does not
 /// undo the suspension: every further step and wait throws it again, and the job is suspended when
 /// the handler ends, whether that returns or throws.
-class SKEIN_EXPORT suspension{};
+class SKEIN_EXPORT suspension {
+public:
+    /// Makes the exception. A handler that throws it itself fails its attempt.
+    suspension() = default;
+};
 
 } // namespace skein::inline v0_3
