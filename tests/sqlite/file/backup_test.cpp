@@ -72,6 +72,27 @@ TEST_F(Backup, IsOneStateOfTheFileWhileOthersWrite)
     EXPECT_EQ(partial_copies(), 0);
 }
 
+TEST_F(Backup, CarriesStepsWaitsAndSignals)
+{
+    sync_wait(mails_.enqueue("1"));
+    {
+        job held = sync_wait(mails_.claim());
+        sync_wait(held.step("draft", [] { return std::string("first"); }));
+        EXPECT_THROW(sync_wait(held.wait_for("approval", forever)), suspension);
+        EXPECT_TRUE(sync_wait(held.release())) << "which suspends it";
+    }
+    EXPECT_TRUE(sync_wait(db_.signal("earlier", "1")));
+    sync_wait(db_.backup(copy_));
+
+    const skein::database restored(copy_, manual_database::quick());
+    EXPECT_FALSE(sync_wait(restored.queue("mails").try_claim()));
+    EXPECT_TRUE(sync_wait(restored.signal("approval", "2")));
+    job resumed = sync_wait(restored.queue("mails").try_claim()).value();
+    EXPECT_EQ(sync_wait(resumed.step("draft", [] { return std::string("second"); })), "first");
+    EXPECT_EQ(sync_wait(resumed.wait_for("approval", forever)), "2");
+    EXPECT_EQ(sync_wait(resumed.wait_for("earlier", forever)), "1");
+}
+
 TEST_F(Backup, DoesNotReplaceADatabaseInUse)
 {
     sync_wait(mails_.enqueue("1"));
