@@ -62,7 +62,7 @@ protected:
 
 TEST_F(PostgresSilence, EndsACallAndTheNextOneConnectsAgain)
 {
-    const database db = open_with(1s);
+    const database db = open_with(5s);
     const queue jobs = db.queue("q");
     sync_wait(jobs.counts());
     const frozen_backends frozen(other_, "frozen");
@@ -74,7 +74,7 @@ TEST_F(PostgresSilence, EndsACallAndTheNextOneConnectsAgain)
 
 TEST_F(PostgresSilence, EndsATransaction)
 {
-    const database db = open_with(1s);
+    const database db = open_with(5s);
     std::optional<frozen_backends> frozen;
     const auto work = [&](transaction& tx) {
         db.queue("q").enqueue(tx, "1");

@@ -49,7 +49,12 @@ int growth(claim_cost before, claim_cost after)
 /// would change the counts.
 class PostgresFlatness : protected support::own_server, public support::postgres_fixture {
 protected:
-    PostgresFlatness() : postgres_fixture(connection()) {}
+    PostgresFlatness() : postgres_fixture(connection())
+    {
+        // On a slow machine, an automatic vacuum would change plans and pages between two counts.
+        other_.sql("ALTER SYSTEM SET autovacuum = off");
+        other_.sql("SELECT pg_reload_conf()");
+    }
 
     /// Keeps the server from removing rows that are deleted from now on, as a backup does.
     void hold_snapshot() const { other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1"); }

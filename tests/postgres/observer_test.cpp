@@ -57,7 +57,9 @@ protected:
         const support::temporary_directory folder;
         const skein::database file((folder.path() / "app.db").string(),
                                    {.observer = of_file, .clock = file_time});
-        const database server = open({.observer = of_server, .clock = server_time});
+        // With two connections, a claim could be answered before the call that has made its job.
+        const database server =
+            open({.observer = of_server, .clock = server_time, .postgres = {.connections = 1}});
         done(handles_of(file), *file_time);
         done(handles_of(server), *server_time);
         sync_wait(file.close());

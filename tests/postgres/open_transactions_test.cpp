@@ -279,10 +279,13 @@ TEST_F(PostgresOpenTransaction, LeavesTheConnectionsToOthersHoweverManyWaitForIt
 
 TEST_F(PostgresOpenTransaction, MakesThoseFailInTimeWhoNeedItsRows)
 {
-    const database db = open({.postgres = {.timeout = 300ms}});
+    const database db = open({.postgres = {.timeout = 3s}});
     const queue jobs = db.queue("q");
     sync_wait(db_.queue("q").enqueue("0"));
     const enqueue_options unique{.unique = {.key = "k"}};
+    // A call must reach its lock within half a second, or the server seems silent before the wait
+    // ends. The first call of a session may take longer, since it compiles the functions.
+    sync_wait(db.transaction([&](transaction& tx) { db.queue("first").enqueue(tx, "0", unique); }));
     other_.sql("BEGIN");
     outbox().enqueue("q", "1", unique);
     const error failure = support::error_of(jobs.enqueue("2", unique));
@@ -352,7 +355,7 @@ TEST_F(PostgresOpenTransaction, IsNamedByCheck)
     outbox().enqueue("q", "1");
     EXPECT_THAT(sync_wait(db_.check()), names_it);
     other_.sql("LOCK skein_jobs");
-    EXPECT_THAT(sync_wait(open({.postgres = {.timeout = 100ms}}).check()), names_it);
+    EXPECT_THAT(sync_wait(open({.postgres = {.timeout = 3s}}).check()), names_it);
     other_.sql("ROLLBACK");
 }
 

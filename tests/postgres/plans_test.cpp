@@ -1,6 +1,7 @@
 // A session keeps its plans while the tables grow, and those of a queue are often empty. So a call
 // must not depend on what the planner believed about their size.
 
+#include "postgres/own_server.hpp"
 #include "postgres/page_counter.hpp"
 #include "postgres/postgres_fixture.hpp"
 
@@ -150,10 +151,13 @@ struct belief {
     const char* statement; ///< for each table, whose name replaces %s
 };
 
-class PostgresPlans : public support::postgres_fixture,
+/// On a server of its own, since every session forgets its plans whenever another test creates or
+/// drops a schema, and planning reads pages, too.
+class PostgresPlans : protected support::own_server,
+                      public support::postgres_fixture,
                       public ::testing::WithParamInterface<belief> {
 protected:
-    PostgresPlans()
+    PostgresPlans() : postgres_fixture(connection())
     {
         other_.sql("CREATE SCHEMA \"" + schema_ + "\"; SET search_path TO \"" + schema_ + "\";" +
                    postgres::schema_text());

@@ -76,8 +76,13 @@ protected:
     {
     }
 
+    /// Unless a test chooses a timeout, it only guards against hanging. On a busy machine the
+    /// default is too short for large calls, and for the migrations of other tests to end.
     [[nodiscard]] database open(database_options options = {}) const
     {
+        if (options.postgres.timeout == postgres_options().timeout) {
+            options.postgres.timeout = std::chrono::minutes(2);
+        }
         options.postgres.schema = schema_;
         return postgres::open(server_, options);
     }

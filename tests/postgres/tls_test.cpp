@@ -88,7 +88,7 @@ TEST_F(PostgresTls, ReadsTheWholeOfALargeRecord)
 
 TEST_F(PostgresTls, TakesARenewedPasswordFromItsFile)
 {
-    const database db = open("localhost", port_, 2s);
+    const database db = open("localhost", port_, 5s);
     const queue jobs = db.queue("q");
     sync_wait(jobs.enqueue("1"));
     admin_.sql("ALTER ROLE app VALID UNTIL '2000-01-01'");

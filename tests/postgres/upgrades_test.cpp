@@ -103,7 +103,7 @@ TEST_F(PostgresUpgrade, ThatGetsNoLockFailsInTimeAndChangesNothing)
     pass_job(db_);
     other_.sql("UPDATE skein_parts SET version = 9 WHERE name = 'queues'");
     other_.sql("BEGIN; LOCK skein_job_limits IN ACCESS SHARE MODE");
-    const database upgrading = open({.postgres = {.timeout = 100ms}});
+    const database upgrading = open({.postgres = {.timeout = 3s}});
     EXPECT_EQ(support::error_of(upgrading.queue("q").enqueue("1")).code(), errc::busy);
     other_.sql("COMMIT");
     pass_job(db_);

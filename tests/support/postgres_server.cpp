@@ -3,6 +3,7 @@
 #include "support/paths.hpp"
 #include "support/platform/process.hpp"
 
+#include <chrono>
 #include <fstream>
 #include <mutex>
 #include <stdexcept>
@@ -32,11 +33,14 @@ std::string postgres_connection()
 
 std::string new_schema_name(char separator)
 {
+    // Process ids come again, and an earlier process may have left a role or a schema behind.
+    static const std::string second = std::to_string(
+        std::chrono::steady_clock::now().time_since_epoch() / std::chrono::seconds(1) % 100'000);
     static int last = 0;
     const std::lock_guard lock(schema_names_mutex);
     return schema_names.emplace_back(std::string("test") + separator +
-                                     std::to_string(this_process_id()) + separator +
-                                     std::to_string(++last));
+                                     std::to_string(this_process_id()) + separator + second +
+                                     separator + std::to_string(++last));
 }
 
 std::vector<std::string> take_schema_names()
