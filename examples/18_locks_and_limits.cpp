@@ -56,7 +56,7 @@ asio::awaitable<bool> lose_it(skein::database db, skein::lock_guard guard)
 
 asio::awaitable<void> run(skein::database db, bool& is_right)
 {
-    const skein::named_lock lock = db.lock("reindex", 1s);
+    const skein::named_lock lock = db.lock("reindex", 5s);
     const skein::rate_limit requests = db.rate_limit("requests", skein::paced(20, 1s, 2));
 
     skein::lock_guard guard = co_await lock.acquire();

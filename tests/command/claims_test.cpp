@@ -73,8 +73,9 @@ TEST_F(CommandClaims, WaitForAJobOfAnotherProcess)
 
 TEST_F(CommandClaims, ThatNobodyReadsAreGivenBack)
 {
-    EXPECT_EQ(output_of("skein enqueue q 1; mkfifo pipe; (exec 3<pipe) & skein claim q --wait "
-                        "1min > pipe; wait; skein find q --json | grep -c pending"),
+    // The only reader has ended before the claim begins.
+    EXPECT_EQ(output_of("skein enqueue q 1; mkfifo pipe; (exec 3<pipe) & exec 4>pipe; wait; "
+                        "skein claim q --wait 1min >&4; skein find q --json | grep -c pending"),
               "1\n1\n");
 }
 

@@ -51,6 +51,8 @@ class ItsUser(InABrowser):
         self.enqueue("emails", "1", "2", attempts=1)
         self.fail_all("emails")
         self.browser.wait_until("document.querySelector('.tile .line.failed')")
+        # The page may still be from a moment between the two failures.
+        self.browser.wait_until("/failed,[^;]*,2$/.test(document.querySelector('.tile:last-child .chart').dataset.lines)")
         self.assertIn("1 h ago", self.text())
         box = self.browser.run("document.querySelector('.tile:last-child .chart').getBoundingClientRect().toJSON()")
         self.browser.call("Input.dispatchMouseEvent", type="mouseMoved", x=box["right"] - 1, y=box["top"] + 5)

@@ -39,11 +39,13 @@ private:
     asio::signal_set signals_;
 };
 
-/// Works on the queue 'q' with this concurrency, and records each run.
+/// Works on the queue 'q', and records each run.
+/// Arguments: the file, `concurrency`, and the lease in seconds.
 asio::awaitable<void> work_on_jobs(arguments args)
 {
     const database db(args.at(0), patient(durability::off));
-    const queue jobs = db.queue("q", {.visibility = 1s});
+    const std::chrono::seconds lease_length{std::stoi(args.at(2))};
+    const queue jobs = db.queue("q", {.visibility = lease_length});
     const auto handler = [&](job& taken, std::int64_t number) -> asio::awaitable<std::int64_t> {
         const auto note = [&](transaction& tx) {
             SQLite::Statement insert(tx.sqlite(), "INSERT INTO runs (job, attempt) VALUES (?, ?)");

@@ -243,15 +243,22 @@ protected:
 
 TEST_F(LimitsUnderKills, NoKeyIsHeldMoreOftenThanItMayAndNoneIsStuck)
 {
-    const int killed =
-        support::kill_at_random(processes, kills, 40, [&] { return start_worker(); });
-    for (int iteration = 0; iteration < 3 && is_anything_left();
-         ++iteration) { // the last process may have been killed
-        rest_of(*start_worker());
+    // The other workers may use up the jobs while a victim starts or waits for the file. More jobs
+    // are then added, until enough workers have been killed at work.
+    int enqueued = 0;
+    for (int killed = 0; killed <= kills / 2 && !HasFailure();) {
+        if (enqueued != 0) {
+            enqueue_all();
+        }
+        enqueued += jobs;
+        killed += support::kill_at_random(processes, kills, 40, [&] { return start_worker(); });
+        for (int iteration = 0; iteration < 3 && is_anything_left();
+             ++iteration) { // the last process may have been killed
+            rest_of(*start_worker());
+        }
+        EXPECT_EQ(number("SELECT count(*) FROM account"), enqueued);
+        EXPECT_EQ(number("SELECT count(DISTINCT job) FROM account"), enqueued);
     }
-    EXPECT_GT(killed, kills / 2);
-    EXPECT_EQ(file_.value("SELECT count(*) || ' ' || count(DISTINCT job) FROM account"),
-              "2000 2000");
     EXPECT_EQ(number("SELECT max(attempt) > 1 FROM account"), 1) << "nobody held a job";
     EXPECT_THAT(file_.sql("SELECT * FROM too_many"), ::testing::IsEmpty());
     EXPECT_EQ(number("SELECT (SELECT count(*) FROM _skein_limited_jobs)"

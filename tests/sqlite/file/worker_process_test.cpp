@@ -32,10 +32,11 @@ void stop(support::child_process& worker)
     EXPECT_EQ(worker.wait(), 0);
 }
 
-/// Starts a worker with a concurrency of eight; returns once it works.
-child start_worker(const std::string& verb, const std::filesystem::path& path)
+/// Starts a worker, whose first argument is its concurrency; returns once it works.
+child start_worker(const std::string& verb, const std::filesystem::path& path,
+                   const std::vector<std::string>& arguments)
 {
-    child worker = support::start_process(verb, path, {"8"});
+    child worker = support::start_process(verb, path, arguments);
     EXPECT_EQ(worker->read_line(), "ready");
     return worker;
 }
@@ -53,7 +54,10 @@ protected:
                   " SELECT 'q', i, 1000000 FROM n; COMMIT");
     }
 
-    [[nodiscard]] child start() const { return start_worker("worker.jobs", path_); }
+    [[nodiscard]] child start(int lease_in_seconds = 1) const
+    {
+        return start_worker("worker.jobs", path_, {"8", std::to_string(lease_in_seconds)});
+    }
 
     [[nodiscard]] int count(const std::string& query) const
     {
@@ -108,7 +112,7 @@ TEST_F(WorkerProcesses, RunAgainWhatAKilledOneHadAndLoseNothing)
 TEST_F(WorkerProcesses, GiveBackEverythingWhenTheyAreStopped)
 {
     for (int iteration = 0; iteration < 5; ++iteration) {
-        const auto worker = start();
+        const auto worker = start(3600); // a lease that lapsed would let its job run twice
         wait_for_runs(20);
         stop(*worker);
         EXPECT_EQ(count("_honker_live WHERE state != 'pending'"), 0);
@@ -141,7 +145,7 @@ protected:
                   group + "')");
     }
 
-    [[nodiscard]] child start() const { return start_worker("worker.messages", path_); }
+    [[nodiscard]] child start() const { return start_worker("worker.messages", path_, {"8"}); }
 
     void wait_for_the_last_message() const
     {
