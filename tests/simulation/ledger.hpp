@@ -81,6 +81,7 @@ private:
     void on_job_claimed(item_record& job, const job_event::claimed& claim);
     void on_job_retried(item_record& job, duration delay);
     void on_job_released(item_record& job, duration delay);
+    void anticipate_release(process& host, item_record& job);
     void on_job_redriven(item_record& job);
     void follow(const item_record& job);
     void on_message(process& host, const message_event& event);

@@ -2,6 +2,8 @@
 
 #include "simulation/ledger.hpp"
 
+#include "support/test_storage.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <variant>
@@ -15,6 +17,15 @@ countdown delay_from_now(const world& clocks, duration length)
 {
     return {clocks.now(), std::chrono::ceil<instant>(length),
             clocks.apparent_now() + std::chrono::floor<instant>(length)};
+}
+
+/// A release and the next claim of its job may use two connections to a server, and be answered in
+/// either order. Only a release lets a claim have the same attempt as the claim before it.
+bool has_overtaken_release(const item_record& job, const process& host, const job_event& event)
+{
+    const auto* const claim = std::get_if<job_event::claimed>(&event.what);
+    return support::tested_engine() == engine_kind::postgres && claim != nullptr && job.is_held &&
+           job.claims.back().holder == &host && job.claims.back().attempt == claim->attempt;
 }
 
 } // namespace
@@ -42,6 +53,13 @@ void ledger::on_job(process& host, const job_event& event)
     const std::string name = name_of_job(event.id);
     const std::string what = to_string(event.what);
     item_record& subject = items_[name];
+    if (has_overtaken_release(subject, host, event)) {
+        anticipate_release(host, subject);
+    } else if (what == "released" && subject.awaited_releases != 0) {
+        world_.note(name, "released before its latest claim, as " + host.name + " is told");
+        --subject.awaited_releases;
+        return;
+    }
     const std::int64_t expected_attempt = subject.next_attempt();
     const bool is_suspect = subject.is_suspect();
     // On a server, the claim of a new job may be answered before its enqueue.
@@ -112,6 +130,17 @@ void ledger::on_job_released(item_record& job, duration delay)
     }
     job.delay = delay_from_now(world_, delay);
     flows.on_released(job);
+}
+
+/// Records a release whose event has yet to come. It must come before the end of the tick.
+void ledger::anticipate_release(process& host, item_record& job)
+{
+    on_event(host, name_of_job(job.id), "released");
+    on_job_released(job, duration::zero());
+    follow(job);
+    ++job.awaited_releases;
+    flows.expect(job, "is claimed twice for one attempt without a release",
+                 [&job] { return job.awaited_releases == 0; });
 }
 
 void ledger::on_job_redriven(item_record& job)

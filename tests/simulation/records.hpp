@@ -145,6 +145,7 @@ struct item_record {
     std::optional<countdown> lifetime;
     std::int64_t retries = 0;     ///< since the latest redrive
     std::int64_t lost_claims = 0; ///< likewise: those that have ended without an outcome
+    int awaited_releases = 0;     ///< those whose event the next claim has overtaken
     bool lacks_unique_key = false;
     std::optional<wait_record> wait; ///< until its next claim
     job_list children;
