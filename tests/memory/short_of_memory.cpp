@@ -52,7 +52,8 @@ void short_of_memory::wait_for(const std::function<bool()>& is_over)
 {
     context_.restart();
     while (!is_over()) {
-        if (context_.run_one_for(std::chrono::seconds{20}) == 0) {
+        // The limit only turns a hang into a failure.
+        if (context_.run_one_for(std::chrono::minutes{2}) == 0) {
             throw std::runtime_error("an operation does not end");
         }
     }

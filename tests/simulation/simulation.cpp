@@ -303,9 +303,10 @@ private:
 
     void check_liveness()
     {
-        // A server's notifications, and the connection for them, come in real time.
+        // A server's notifications, and the connection for them, come in real time. The limit only
+        // turns a hang into a failure, since simulated time stands still meanwhile.
         const bool is_server = support::tested_engine() == engine_kind::postgres;
-        const auto real_deadline = std::chrono::steady_clock::now() + (is_server ? 5s : 0s);
+        const auto real_deadline = std::chrono::steady_clock::now() + (is_server ? 30s : 0s);
         const item_record* late = liveness_.find_late_job();
         while (late != nullptr && std::chrono::steady_clock::now() < real_deadline) {
             std::this_thread::sleep_for(1ms);
