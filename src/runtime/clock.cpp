@@ -101,6 +101,7 @@ struct manual_clock::state {
         std::shared_ptr<std::uint64_t> current; ///< used on the executor only
         std::uint64_t number = 0;
         std::function<void()> ring;
+        std::uint64_t turn = 0; ///< orders the alarms that are due at the same time
     };
 
     /// Calls the alarm's function on its executor, unless the alarm is set again or cleared first.
@@ -118,6 +119,7 @@ struct manual_clock::state {
     wall_time wall;
     runtime::steady_time steady{};
     std::map<const void*, setting> settings;
+    std::uint64_t last_turn = 0;
 };
 
 class manual_clock::manual_alarm final : public alarm {
@@ -136,7 +138,8 @@ public:
         const runtime::steady_time last = runtime::steady_time::max();
         const runtime::steady_time due =
             delay < last - clock_->steady ? clock_->steady + delay : last;
-        state::setting setting{due, executor_, number_, *number_, std::move(ring)};
+        state::setting setting{due,      executor_,       number_,
+                               *number_, std::move(ring), ++clock_->last_turn};
         if (delay <= std::chrono::nanoseconds::zero()) {
             clock_->settings.erase(this);
             state::post(std::move(setting));
@@ -167,7 +170,7 @@ manual_clock::~manual_clock() = default;
 
 void manual_clock::advance(std::chrono::nanoseconds step)
 {
-    std::multimap<runtime::steady_time, state::setting> due;
+    std::map<std::pair<runtime::steady_time, std::uint64_t>, state::setting> due;
     {
         const std::lock_guard lock(state_->mutex);
         // The wall clock may be coarser. Rounding each step by itself would make it fall behind.
@@ -176,14 +179,15 @@ void manual_clock::advance(std::chrono::nanoseconds step)
         state_->steady += step;
         for (auto entry = state_->settings.begin(); entry != state_->settings.end();) {
             if (entry->second.due <= state_->steady) {
-                due.emplace(entry->second.due, std::move(entry->second));
+                const std::pair order{entry->second.due, entry->second.turn};
+                due.emplace(order, std::move(entry->second));
                 entry = state_->settings.erase(entry);
             } else {
                 ++entry;
             }
         }
     }
-    for (auto& [time, setting] : due) {
+    for (auto& [order, setting] : due) {
         state::post(std::move(setting));
     }
 }

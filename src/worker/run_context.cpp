@@ -1,6 +1,7 @@
 #include "worker/run_context.hpp"
 
 #include "runtime/errors.hpp"
+#include "runtime/jitter.hpp"
 
 #include <utility>
 
@@ -11,19 +12,13 @@ namespace {
 constexpr backoff database_backoff{.initial = std::chrono::milliseconds{100},
                                    .max = std::chrono::seconds{30}};
 
-std::mt19937_64 seeded()
-{
-    std::random_device device;
-    std::seed_seq seed{device(), device(), device(), device()};
-    return std::mt19937_64(seed);
-}
-
 } // namespace
 
 run_context::run_context(asio::any_io_executor caller_executor, std::shared_ptr<task_source> tasks,
                          run_settings options)
     : executor(std::move(caller_executor)), strand(executor), source(std::move(tasks)),
-      settings(std::move(options)), random_(seeded())
+      settings(std::move(options)),
+      random_(runtime::make_jitter<std::mt19937_64>(engine().read_clocks()))
 {
 }
 

@@ -103,6 +103,19 @@ TEST_F(ManualClock, RingsInTheOrderOfTheTimes)
     EXPECT_THAT(rung_, ElementsAre("first", "second", "third"));
 }
 
+TEST_F(ManualClock, RingsAlarmsOfTheSameTimeInTheOrderOfTheirSetting)
+{
+    const auto first = make();
+    const auto second = make();
+    first->set(1s, note("first"));
+    second->set(1s, note("second"));
+    advance(1s);
+    second->set(1s, note("second"));
+    first->set(1s, note("first"));
+    advance(1s);
+    EXPECT_THAT(rung_, ElementsAre("first", "second", "second", "first"));
+}
+
 TEST_F(ManualClock, ForgetsAnEarlierSetting)
 {
     const auto alarm = make();

@@ -14,7 +14,7 @@
 
 namespace {
 
-std::atomic<unsigned> next_jitter_seed = 0;
+std::atomic<unsigned> next_device_seed = 0;
 
 /// Later than the real time, by which a server stamps the jobs of SQL callers.
 constexpr std::chrono::sys_days true_start = std::chrono::year{2090} / 1 / 1;
@@ -22,18 +22,17 @@ constexpr std::chrono::sys_days true_start = std::chrono::year{2090} / 1 / 1;
 } // namespace
 
 #ifdef __GLIBCXX__
-// skein seeds its jitter from `std::random_device`. This definition takes the place of the one in
-// libstdc++, so that a run can be replayed. With another standard library, runs differ after the
-// first pause with jitter.
+// skein takes the ids of its workers from `std::random_device`. This definition takes the place of
+// the one in libstdc++, so that a run can be replayed.
 std::random_device::result_type std::random_device::_M_getval() // NOLINT
 {
-    return static_cast<result_type>(std::mt19937(next_jitter_seed++)());
+    return static_cast<result_type>(std::mt19937(next_device_seed++)());
 }
 #endif
 
 namespace skein::simulation {
 
-/// Unlike `testing::manual_clock`, it rings alarms in an order that does not depend on addresses.
+/// Unlike `testing::manual_clock`, it can ring the short alarms alone.
 /// The time may be read on any thread.
 class world::simulated_clock final : public skein::clock {
 public:
@@ -50,7 +49,7 @@ public:
 
     std::chrono::steady_clock::time_point steady_now() const noexcept override
     {
-        return std::chrono::steady_clock::time_point(now.load());
+        return std::chrono::steady_clock::time_point(now.load() + steady_offset);
     }
 
     std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) override
@@ -73,6 +72,7 @@ public:
 
     std::atomic<instant> now{};
     std::atomic<instant> wall_offset{};
+    instant steady_offset{};
 
 private:
     class simulated_alarm final : public alarm {
@@ -126,7 +126,8 @@ private:
 
 world::world(unsigned seed) : clock_(std::make_shared<simulated_clock>()), random_(seed)
 {
-    next_jitter_seed = seed << 16U;
+    next_device_seed = seed << 16U;
+    clock_->steady_offset = std::chrono::seconds{seed}; // the jitter of pauses follows from it
     is_clock_set_ = !one_in(6);
     if (is_clock_set_) {
         clock_->wall_offset = true_start.time_since_epoch();

@@ -72,7 +72,8 @@ void manual_database::poll(int steps)
 
 void manual_database::advance(duration step)
 {
-    clock_->advance(std::chrono::duration_cast<std::chrono::nanoseconds>(step));
+    // A double may be slightly less than the time that it was made from.
+    clock_->advance(std::chrono::round<std::chrono::nanoseconds>(step));
     settle();
 }
 

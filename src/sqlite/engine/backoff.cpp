@@ -1,9 +1,13 @@
 #include "sqlite/engine/backoff.hpp"
 
+#include "runtime/jitter.hpp"
+
 namespace skein::sqlite::engine {
 
-lock_wait::lock_wait(std::unique_ptr<alarm> timer, std::function<void()> retry)
-    : timer_(std::move(timer)), retry_(std::move(retry))
+lock_wait::lock_wait(std::unique_ptr<alarm> timer, const runtime::clock_reading& now,
+                     std::function<void()> retry)
+    : timer_(std::move(timer)), retry_(std::move(retry)),
+      random_(runtime::make_jitter<std::minstd_rand>(now))
 {
 }
 

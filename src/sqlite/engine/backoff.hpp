@@ -21,7 +21,8 @@ namespace skein::sqlite::engine {
 /// are short and random, because growing ones lose against programs that retry constantly.
 class lock_wait {
 public:
-    lock_wait(std::unique_ptr<alarm> timer, std::function<void()> retry);
+    lock_wait(std::unique_ptr<alarm> timer, const runtime::clock_reading& now,
+              std::function<void()> retry);
 
     /// Tries again after a random pause.
     void pause();
@@ -58,7 +59,7 @@ public:
 private:
     std::unique_ptr<alarm> timer_;
     std::function<void()> retry_;
-    std::minstd_rand random_{std::random_device{}()};
+    std::minstd_rand random_;
     std::optional<wait> wait_;
     bool is_pausing_ = false;
     bool met_contention_ = false;

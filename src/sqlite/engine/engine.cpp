@@ -38,7 +38,8 @@ file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Da
               waiters.set_all_dirty();
               owner.work();
           }),
-      lock(owner.time().make_alarm(owner.strand()), [&owner] { owner.work(); }),
+      lock(owner.time().make_alarm(owner.strand()), owner.read_clocks(),
+           [&owner] { owner.work(); }),
       polls(waiters, tables, owner.time(), owner.name()),
       deadline(waiters, tables, owner.forks(), owner.time(),
                owner.time().make_alarm(owner.strand()), [&owner] { owner.work(); })

@@ -116,6 +116,23 @@ TEST_F(Outcome, OfAnExceptionComesBackWithinItsGrowingPause)
     EXPECT_EQ(info_of(id).attempts, 7);
 }
 
+TEST_F(Outcome, OfAnExceptionHasAPauseThatFollowsFromTheClock)
+{
+    const auto handler = [](job&) -> asio::awaitable<void> {
+        co_await asio::this_coro::executor;
+        throw std::runtime_error("no");
+    };
+    const auto first_pause = [&] {
+        const std::int64_t id = work(handler, {}, {.backoff = {.initial = 1h, .max = 1h}});
+        stop(*run_);
+        return info_of(id).run_at - db_.now();
+    };
+    const auto pause = first_pause();
+    EXPECT_EQ(first_pause(), pause) << "so a test with a manual clock can be repeated";
+    db_.advance(1us);
+    EXPECT_NE(first_pause(), pause) << "so workers do not retry in step";
+}
+
 TEST_F(Outcome, OfTheLastExceptionIsADeadLetterWithItsText)
 {
     const auto handler = [](job&) -> asio::awaitable<void> {
