@@ -29,7 +29,8 @@ namespace skein::inline v0_3 {
 /// **When**: after the commit, and before the operation returns: once `co_await job.ack()` has
 /// returned, `on_job` has been called. The events of a batch come in the order in which they
 /// happened, then `batch_finished`. For one job: enqueued, claimed, then its end. On PostgreSQL,
-/// the enqueue and the claim may use two connections, and `claimed` can then come first.
+/// a claim may use another connection than the enqueue or the release before it, and `claimed` can
+/// then come first.
 ///
 /// **Threads**: functions are called on the database's strand, one at a time; with `database(path)`
 /// that is its own thread. An observer shared by two databases may be called by both at once. The

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "support/postgres_server.hpp"
+#include "support/postgres_storage.hpp"
 
 #include <skein/postgres/execute.hpp>
 #include <skein/postgres/open.hpp>
@@ -76,13 +77,9 @@ protected:
     {
     }
 
-    /// Unless a test chooses a timeout, it only guards against hanging. On a busy machine the
-    /// default is too short for large calls, and for the migrations of other tests to end.
     [[nodiscard]] database open(database_options options = {}) const
     {
-        if (options.postgres.timeout == postgres_options().timeout) {
-            options.postgres.timeout = std::chrono::minutes(2);
-        }
+        support::allow_slow_server(options);
         options.postgres.schema = schema_;
         return postgres::open(server_, options);
     }

@@ -6,6 +6,7 @@
 
 #include <skein/postgres/open.hpp>
 
+#include <chrono>
 #include <fstream>
 #include <string>
 #include <utility>
@@ -24,11 +25,21 @@ inline bool uses_pooler = false;
     return connection;
 }
 
+/// Unless a test has chosen a timeout, makes it one that only guards against hanging. On a busy
+/// machine the default is too short for large calls, and for the migrations of other tests to end.
+inline void allow_slow_server(database_options& options)
+{
+    if (options.postgres.timeout == postgres_options().timeout) {
+        options.postgres.timeout = std::chrono::minutes(1);
+    }
+}
+
 /// A schema on the server of the tests.
 [[nodiscard]] inline test_storage postgres_storage_in(const std::string& schema)
 {
     const auto open = [schema](const asio::any_io_executor* executor, database_options options) {
         options.postgres.schema = schema;
+        allow_slow_server(options);
         std::string connection = postgres_connection();
         if (uses_pooler) {
             options.postgres.listen_connection = std::exchange(connection, pooler_connection());

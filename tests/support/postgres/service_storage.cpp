@@ -239,6 +239,7 @@ test_storage service_storage()
     return test_storage([connection, named_schema](const asio::any_io_executor* executor,
                                                    database_options options) {
         options.postgres.schema = named_schema;
+        allow_slow_server(options);
         options.log = without_bystander(std::move(options.log));
         return executor != nullptr ? postgres::open(*executor, connection, std::move(options))
                                    : postgres::open(connection, std::move(options));
