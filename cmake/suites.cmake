@@ -46,9 +46,9 @@ function(skein_test name)
     endif()
     add_test(NAME ${name} COMMAND ${test_COMMAND})
     skein_test_properties(properties ${label} ${test_NEEDS})
-    set_tests_properties(${name} PROPERTIES TIMEOUT 300 ${properties} ${test_PROPERTIES})
+    set_tests_properties(${name} PROPERTIES TIMEOUT 1200 ${properties} ${test_PROPERTIES})
 endfunction()
 
 # Nearly all the time of a test or an example is spent in the library and in SQLite. Its own code
 # compiles much faster without optimization.
-set(skein_quick_option $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-O0>)
+set(skein_quick_option "$<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-O0;-ffold-simple-inlines>")

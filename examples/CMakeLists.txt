@@ -1,4 +1,4 @@
-add_compile_options(${skein_quick_option})
+add_compile_options("${skein_quick_option}")
 
 # What all of them include, compiled once. clang does without, and notices a missing include.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT SKEIN_USE_BOOST_ASIO)

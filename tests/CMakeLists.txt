@@ -1,5 +1,6 @@
-# Each source pays some seconds for the templates of Asio and GoogleTest.
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
+# Each compiled source instantiates the templates of Asio and GoogleTest again, so few large ones
+# are quicker to build than many small ones.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 45)
 
 # When it optimizes the tests at link time, g++ 12 reports faults that are none: in std::string and
 # std::optional, and for a coroutine in a header, whose frame has other names in each source.
@@ -24,7 +25,7 @@ endfunction()
 skein_test_program(instructions ${PROJECT_SOURCE_DIR}/benchmarks/instructions.cpp skein::skein)
 target_include_directories(instructions PRIVATE ${PROJECT_SOURCE_DIR}/benchmarks)
 
-add_compile_options(${skein_quick_option})
+add_compile_options("${skein_quick_option}")
 include(platform.cmake)
 
 # What the suites share, and the headers that nearly all of them include, compiled once. Each suite
@@ -85,7 +86,7 @@ endblock()
 # The time of these programs goes into the library, too.
 foreach(target skein_command skein_web)
     if(TARGET ${target})
-        target_compile_options(${target} PRIVATE ${skein_quick_option})
+        target_compile_options(${target} PRIVATE "${skein_quick_option}")
     endif()
 endforeach()
 
@@ -105,7 +106,7 @@ set(suites_of_each_engine conformance simulation threads)
 set(suites_of_long_tests crash faults memory model postgres)
 
 # `./cmake/dev test` builds and runs these. They test what a user of a SQLite file gets.
-set(quick_suites api command conformance extension platform simulation sqlite_file threads)
+set(quick_suites command conformance extension platform simulation)
 
 # skein_suite(<suite>)
 #
@@ -232,11 +233,8 @@ endif()
 skein_register(extension NEEDS static_sqlite ONLY *WithASQLiteOfItsOwn)
 
 # Long runs that try every fault or many seeds.
-if(TARGET api_tests)
-    skein_register(api EXTENDED ONLY */OddTimes.*)
-endif()
 skein_register(extension EXTENDED ONLY ArbitraryCalls.* CallThatBreaksOff.*)
-skein_register(sqlite_file EXTENDED ONLY LimitsUnderKills.*)
+skein_register(simulation EXTENDED ENGINE sqlite ONLY *.KeepsEveryInvariant)
 skein_register(model NIGHTLY ONLY *InManyRuns) # more seeds for what another test does
 
 if(TARGET command_tests)

@@ -20,7 +20,7 @@ if(preset MATCHES "^(dev|release)$") # only these have a record
     skein_test(
         checks.instructions EXTENDED NEEDS python valgrind BUILDS instructions
         COMMAND ${PROJECT_SOURCE_DIR}/benchmarks/instructions ${preset}
-        PROPERTIES TIMEOUT 600 COST 100 # it starts first, so that it does not end alone
+        PROPERTIES COST 100 # it starts first, so that it does not end alone
     )
 endif()
 
@@ -30,7 +30,7 @@ skein_test(
     COMMAND
         ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --parallel 2
         --target all_verify_interface_header_sets
-    PROPERTIES TIMEOUT 600 PROCESSORS 2 RESOURCE_LOCK build_tree
+    PROPERTIES PROCESSORS 2 RESOURCE_LOCK build_tree
 )
 
 # What a shared skein exports. Where skein is static, its objects are linked into a shared library

@@ -31,7 +31,7 @@ foreach(target skein skein_extension skein_postgres skein_web skein_command)
     endif()
 endforeach()
 
-set(installed PROPERTIES TIMEOUT 600 FIXTURES_REQUIRED installed_skein)
+set(installed PROPERTIES FIXTURES_REQUIRED installed_skein)
 if(SKEIN_USE_BOOST_ASIO)
     skein_consumer_test(boost ${installed})
     return() # the other consumers include standalone Asio
@@ -44,7 +44,7 @@ if(TARGET skein_web)
 endif()
 if(TARGET skein_postgres)
     skein_consumer_test(components EXTENDED ${installed})
-    skein_consumer_test(postgres EXTENDED NEEDS postgres pkg-config PROPERTIES TIMEOUT 600)
+    skein_consumer_test(postgres EXTENDED NEEDS postgres pkg-config)
     set_property(TEST consumer.postgres APPEND PROPERTY FIXTURES_REQUIRED installed_skein)
 endif()
 
@@ -66,11 +66,11 @@ endforeach()
 skein_consumer_test(
     subdirectory NIGHTLY PROPERTIES TIMEOUT 1800 PROCESSORS 2 FIXTURES_SETUP other_skein
 )
-set(other PROPERTIES TIMEOUT 600 FIXTURES_REQUIRED other_skein)
+set(other PROPERTIES FIXTURES_REQUIRED other_skein)
 skein_consumer_test(other_find_package NIGHTLY ${other})
 skein_consumer_test(other_pkg_config NIGHTLY NEEDS pkg-config ${other})
 if(TARGET skein_postgres)
-    skein_consumer_test(other_postgres NIGHTLY NEEDS postgres PROPERTIES TIMEOUT 600)
+    skein_consumer_test(other_postgres NIGHTLY NEEDS postgres)
     set_property(TEST consumer.other_postgres APPEND PROPERTY FIXTURES_REQUIRED other_skein)
 endif()
 

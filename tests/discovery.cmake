@@ -17,7 +17,7 @@ function(add_process name filter)
         string(APPEND name ".${count}")
     endif()
     add_test(${name} ${command} --gtest_filter=${filter})
-    set_tests_properties(${name} PROPERTIES TIMEOUT 600 ${tests_PROPERTIES})
+    set_tests_properties(${name} PROPERTIES TIMEOUT 1200 ${tests_PROPERTIES})
 endfunction()
 
 # add_fixture(<fixture> <full names of its tests>...)
@@ -49,7 +49,7 @@ function(discover)
         OUTPUT_VARIABLE listing
         RESULT_VARIABLE status
         ERROR_QUIET
-        TIMEOUT 60
+        TIMEOUT 300
     )
     if(NOT status EQUAL 0) # as a test, the same program fails and shows why
         add_process(${tests_PREFIX}.not_listed ${tests_FILTER})

@@ -12,7 +12,7 @@ function(skein_test_as_installed name)
     set(prefix ${CMAKE_CURRENT_BINARY_DIR}/consumer/prefix)
     skein_test(
         ${name} EXTENDED BUILDS consumer_tests ${ARGN}
-        PROPERTIES TIMEOUT 600 FIXTURES_REQUIRED installed_skein
+        PROPERTIES FIXTURES_REQUIRED installed_skein
     )
     set_property(
         TEST ${name}
@@ -43,7 +43,7 @@ set(node_folder ${CMAKE_CURRENT_BINARY_DIR}/node)
 skein_test(
     docs.better_sqlite3.install NIGHTLY NEEDS npm
     COMMAND ${here}/install_better_sqlite3 ${node_folder}
-    PROPERTIES TIMEOUT 900 FIXTURES_SETUP better_sqlite3
+    PROPERTIES FIXTURES_SETUP better_sqlite3
 )
 skein_test(
     docs.better_sqlite3 NIGHTLY NEEDS npm python

@@ -35,14 +35,15 @@ TEST(Simulation, KeepsEveryInvariant)
 TEST(Simulation, ReplaysASeedExactlyOnAFile)
 {
 #ifndef __GLIBCXX__
-    GTEST_SKIP() << "only libstdc++ lets world.cpp choose the jitter of pauses";
+    GTEST_SKIP() << "only libstdc++ lets world.cpp choose the ids of workers";
 #endif
     if (support::tested_engine() != engine_kind::sqlite) {
         GTEST_SKIP() << "a server answers in real time";
     }
     for (unsigned seed = 1; seed <= support::effort(2); ++seed) {
-        EXPECT_TRUE(simulation::simulate(seed).history == simulation::simulate(seed).history)
-            << "SKEIN_SEED=" << seed;
+        const simulation::report first = simulation::simulate(seed);
+        EXPECT_EQ(first.failure.value_or(""), "") << "SKEIN_SEED=" << seed;
+        EXPECT_TRUE(first.history == simulation::simulate(seed).history) << "SKEIN_SEED=" << seed;
     }
 }
 

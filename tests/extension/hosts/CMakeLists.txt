@@ -59,8 +59,6 @@ skein_host_test(
     kills "python;ruby;sqlite3" ${SKEIN_PYTHON} ${here}/kills.py ${library}
     $<TARGET_FILE:skein_process> ${SKEIN_RUBY} ${SKEIN_SQLITE_SHELL}
 )
-# With a sanitizer each program starts slowly.
-set_tests_properties(extension.kills PROPERTIES TIMEOUT 400)
 
 # As honker's documentation describes it, in a directory where the system looks for libraries.
 skein_host_test(
