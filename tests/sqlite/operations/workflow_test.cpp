@@ -307,14 +307,14 @@ TEST_F(WorkflowInFile, TheEndOfAChildCostsTheSameHoweverManyThereAre)
     const auto cost_with = [&](std::size_t count) {
         job_ids ids;
         const std::vector<new_job> children(count, new_job("1"));
-        for (const enqueued_job& child : db_.run(others_.enqueue_many(children))) {
-            ids.push_back(child.id);
+        for (const enqueued_job& added : db_.run(others_.enqueue_many(children))) {
+            ids.push_back(added.id);
         }
         suspend_for(ids);
         other_.sql("DELETE FROM _honker_live WHERE queue = 'others' AND id < " +
                    std::to_string(ids[count / 2]));
-        job child = claim_other();
-        const long steps = support::steps_of(handle, [&] { EXPECT_TRUE(db_.run(child.ack())); });
+        job claimed = claim_other();
+        const long steps = support::steps_of(handle, [&] { EXPECT_TRUE(db_.run(claimed.ack())); });
         other_.sql("DELETE FROM _honker_live WHERE queue = 'others'");
         EXPECT_EQ(work(), one_finished);
         return steps;
