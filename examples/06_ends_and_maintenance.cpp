@@ -27,6 +27,8 @@ std::string_view text_of(skein::job_outcome state)
         return "dead";
     case skein::job_outcome::cancelled:
         return "cancelled";
+    case skein::job_outcome::dropped:
+        return "dropped";
     case skein::job_outcome::gone:
         return "gone";
     default:

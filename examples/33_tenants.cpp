@@ -1,4 +1,4 @@
-// Tenants that take turns, under limits that the database stores.
+// Tenants that take turns, under limits that the database stores, and bounded queues.
 
 #include "rethrow.hpp"
 #include "temporary_directory.hpp"
@@ -45,11 +45,29 @@ asio::awaitable<void> work(skein::queue exports)
     std::cout << counts.held << " exports wait for a permit\n";
 }
 
-asio::awaitable<void> show(skein::queue exports)
+asio::awaitable<void> bound(skein::database db)
 {
+    // Back-pressure: producers wait while the queue holds 10,000 jobs or 50 MB.
+    const skein::queue imports = db.queue("imports");
+    co_await imports.configure({.max_jobs = 10'000, .max_bytes = 50'000'000});
+
+    // A ring buffer: only the newest previews matter.
+    const skein::queue previews = db.queue("previews");
+    co_await previews.configure({.max_jobs = 2, .when_full = skein::overflow_policy::drop_oldest});
+    for (const char* const payload : {"1", "2", "3"}) {
+        co_await previews.enqueue(payload);
+    }
+    const skein::queue_usage usage = co_await previews.usage();
+    std::cout << usage.dropped_jobs << " preview was dropped\n";
+}
+
+asio::awaitable<void> show(skein::database db)
+{
+    const skein::queue exports = db.queue("exports");
     co_await set_limits(exports);
     co_await enqueue(exports);
     co_await work(exports);
+    co_await bound(db);
 }
 
 int main(int argc, char* argv[])
@@ -57,7 +75,7 @@ int main(int argc, char* argv[])
     const temporary_directory directory(argc, argv);
     asio::io_context context;
     const skein::database db(directory.path() / "tenants.db");
-    asio::co_spawn(context, show(db.queue("exports")), rethrow);
+    asio::co_spawn(context, show(db), rethrow);
     context.run();
     return EXIT_SUCCESS;
 }

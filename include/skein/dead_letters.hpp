@@ -75,7 +75,7 @@ enum class dead_letter_order { oldest_first, newest_first };
 
 /// The dead letters of one queue: jobs that will not run again, because they were tried too often,
 /// failed, or expired. They are kept in the order in which they died. Nothing is deleted
-/// automatically.
+/// automatically, unless the queue has `queue_settings::max_dead_letters`.
 ///
 /// Operations on many letters work from the oldest on, in slices that check at most 500, each its
 /// own commit: other operations and processes get in between. They end at the letter that was the
@@ -135,6 +135,8 @@ public:
     /// letter's id for that reason, it keeps the id, and the redriven job gets a new one.
     ///
     /// Returns: false when the queue has no such letter, or no longer.
+    /// Throws: `errc::queue_full` if the queue's capacity has no room for the job. The letter
+    /// stays.
     [[nodiscard]] asio::awaitable<bool> redrive(std::int64_t id) const;
     /// Does the same if and when the transaction commits.
     ///
@@ -148,6 +150,7 @@ public:
     /// Returns: how many were redriven.
     /// Throws: `errc::invalid_argument` as `list`, and for a filter without any condition: write
     /// `{.all = true}`.
+    /// `errc::queue_full` once it has redriven as many as the queue's capacity has room for.
     [[nodiscard]] asio::awaitable<std::size_t>
     redrive_many(dead_letter_filter filter, const progress_callback& on_progress = {}) const;
 

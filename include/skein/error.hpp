@@ -28,6 +28,7 @@ enum class errc {
     unavailable,       ///< the server cannot be reached, or a `ping` is late; nothing was done
     outcome_unknown,   ///< the server was lost, or fell silent, before it confirmed the commit
     lease_lost,        ///< a step or a wait was not stored, because the job is no longer ours
+    queue_full,        ///< the capacity of a queue has no room for the jobs; nothing was written
 };
 
 /// Return the category of `errc`, whose name is "skein", and the code as a `std::error_code`.
@@ -65,7 +66,8 @@ public:
     /// error, so also when the server cannot be reached.
     [[nodiscard]] std::string_view sqlstate() const noexcept { return sqlstate_.data(); }
 
-    /// Returns whether retrying later can succeed without intervention.
+    /// Returns whether retrying later can succeed without intervention. It is true for every
+    /// `errc::queue_full`, although jobs that exceed the whole capacity never fit.
     [[nodiscard]] bool is_retryable() const noexcept;
 
 private:

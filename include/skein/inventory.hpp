@@ -67,6 +67,8 @@ struct inventory {
     std::set<std::string> paused_queues; ///< the names of those that are paused
     /// By name: the settings of the queues that have any. Those of keys are not included.
     std::map<std::string, queue_settings> configured_queues;
+    /// By name: the usage of those of the `configured_queues` that have a capacity.
+    std::map<std::string, queue_usage> bounded_queues;
     /// The id of the newest job. The difference between two inventories is how many were enqueued
     /// in between, in all queues; a few less where ids are left out.
     std::int64_t last_job = 0;

@@ -37,6 +37,23 @@ struct enqueued_job {
     [[nodiscard]] bool is_created() const noexcept { return outcome == enqueue_outcome::created; }
 };
 
+/// What happens to a new job if its queue is full; see `queue_settings::when_full`.
+enum class overflow_policy {
+    /// Back-pressure: an awaited enqueue suspends until there is room; see `queue::enqueue`.
+    /// Writers that cannot wait are refused: transactions, `job::enqueue_children`, outboxes and
+    /// SQL.
+    wait,
+
+    /// The enqueue throws `errc::queue_full`, and writes nothing.
+    refuse,
+
+    /// The oldest jobs of the lowest priority are removed until the new job fits, and end as
+    /// `job_outcome::dropped`. A claimed job is never dropped, but a delayed, held or suspended one
+    /// may be. If only claimed jobs or those of a higher priority could make enough room, the new
+    /// job itself is dropped. A payload larger than `max_bytes` is refused.
+    drop_oldest,
+};
+
 /// The outcome of a retry.
 enum class retry_outcome {
     stale,   ///< nothing was done: the job is no longer ours
@@ -57,12 +74,15 @@ enum class job_outcome {
 
     /// It has ended, and the file no longer knows how. Applies to jobs without a result or a dead
     /// letter that were enqueued before skein 0.2 first wrote to the file, or before the last
-    /// 10,000 jobs that were cancelled or whose dead letters were removed. In a file that only
-    /// honker has written, it applies to all jobs without a result or a dead letter.
+    /// 10,000 jobs that were cancelled or dropped, or whose dead letters were removed. In a file
+    /// that only honker has written, it applies to all jobs without a result or a dead letter.
     gone,
 
     /// No job has had this id yet. On a server also: row-level security may be hiding the job.
     unknown,
+
+    /// Removed from a full queue while it was waiting; see `overflow_policy::drop_oldest`.
+    dropped,
 };
 
 /// Which function of `job` has stored a step. Steps of different kinds may have the same name.

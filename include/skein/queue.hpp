@@ -88,11 +88,11 @@ struct enqueue_options {
     /// these headers, too.
     const skein::headers* headers = nullptr;
 
-    /// Holds the job until these jobs, of any queues, have finished. If one of them dies, expires
-    /// or is cancelled, the job becomes a dead letter that names the cause: at the latest with the
-    /// next claim or sweep of its queue. Redrive the cause first, and then this job. An id whose
-    /// outcome is `job_outcome::gone` counts as failed, and one that no committed job has had is
-    /// refused with `errc::invalid_argument`.
+    /// Holds the job until these jobs, of any queues, have finished. If one of them dies, expires,
+    /// or is cancelled or dropped, the job becomes a dead letter that names the cause: at the
+    /// latest with the next claim or sweep of its queue. Redrive the cause first, and then this
+    /// job. An id whose outcome is `job_outcome::gone` counts as failed, and one that no committed
+    /// job has had is refused with `errc::invalid_argument`.
     ///
     /// `due` and `expires_in` still count from the commit, and changing the job does not end the
     /// wait. If another job holds the unique key, that job does not get these ids. On a server, the
@@ -164,21 +164,30 @@ public:
 
     /// Adds a job.
     ///
+    /// If the queue is full and its `queue_settings::when_full` is `wait`, the call suspends until
+    /// there is room, and can be cancelled meanwhile. The waiting calls of one database object are
+    /// served in order of arrival, but transactions and other processes may take the room first. A
+    /// handler's own job takes room, too, so a handler should enqueue into its own queue in the
+    /// transaction that acknowledges its job. If no job leaves a full queue for 10 s while calls
+    /// wait, the log gets a warning.
+    ///
     /// `payload`: a value (see `new_payload` and <skein/json.hpp>), or JSON text of any kind (`{}`,
     /// `[]`, `"text"`, `42`, `null`) that every program can decode: no lone surrogates, no number
     /// beyond a double, nested at most 128 deep. It is stored and delivered byte for byte. For
     /// binary data, pass a value whose `payload_codec` has `payload_format::bytes`.
     /// Returns: the job's id, once committed (see `database_options::durability`). For a unique job
     /// also whether it is new; if not, the id is that of the job that holds the key.
-    /// Throws: as above. After `errc::storage_failure` you can enqueue it again at once; but if the
-    /// program or the machine dies before that, the job may exist all the same (see `database`).
+    /// Throws: as above, and `errc::queue_full` if the queue's capacity refuses the job. After
+    /// `errc::storage_failure` you can enqueue it again at once; but if the program or the machine
+    /// dies before that, the job may exist all the same (see `database`).
     [[nodiscard]] asio::awaitable<enqueued_job> enqueue(const awaited_payload& payload,
                                                         enqueue_options options = {}) const;
 
     /// Adds a job if and when the transaction commits.
     ///
     /// Returns: as above.
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
+    /// Throws: `errc::invalid_argument` for a transaction of another database;
+    /// `errc::queue_full` where the awaited form would wait or refuse.
     enqueued_job enqueue(transaction& tx, const new_payload& payload,
                          enqueue_options options = {}) const;
 
@@ -186,6 +195,8 @@ public:
     ///
     /// `jobs`: a range of values or JSON texts, or of `new_job` if they need options.
     /// Returns: for each job, in the same order, what `enqueue` returns.
+    /// Throws: `errc::queue_full` instead of waiting if the jobs exceed the whole capacity of the
+    /// queue. Under `overflow_policy::drop_oldest`, the later jobs push out the earlier ones.
     /// Cost: other operations, and other processes that want to write, wait until the whole batch
     /// is written.
     [[nodiscard]] asio::awaitable<std::vector<enqueued_job>>
@@ -361,7 +372,9 @@ public:
     ///
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
     /// Nothing has changed then.
-    /// Throws: `errc::invalid_payload` and `errc::payload_too_large`.
+    /// Throws: `errc::invalid_payload` and `errc::payload_too_large`. A larger payload needs room
+    /// under `queue_settings::max_bytes`: it drops jobs or throws `errc::queue_full`, and never
+    /// waits.
     [[nodiscard]] asio::awaitable<bool> change(std::int64_t id, job_change changes) const;
     [[nodiscard]] bool change(transaction& tx, std::int64_t id, job_change changes) const;
 
@@ -414,8 +427,15 @@ public:
     /// Jobs that are running go on, even if they are now too many. A rate that differs from the
     /// stored one starts with a full burst.
     ///
+    /// A lower capacity removes nothing by itself. Under `overflow_policy::drop_oldest`, each later
+    /// enqueue drops up to about 500 of the excess jobs; dead letters go likewise.
+    ///
     /// Returns: false when the queue had these settings already.
-    /// Throws: `errc::invalid_argument` for a limit or a rate that is not positive.
+    /// Throws: `errc::invalid_argument` for a limit or a rate that is not positive, and for a
+    /// `when_full` without `max_jobs` or `max_bytes`.
+    /// Cancellation, errors: when a queue first gets a capacity, the call reads all jobs of the
+    /// database in slices, to count those of the queue. If that is interrupted, the settings stay,
+    /// but the remaining jobs do not count until you call `configure` again.
     /// Cost: a new `key_concurrency` is applied to 500 keys at once, and claims apply it to the
     /// others. Meanwhile no claim of skein exceeds it, but a key may stay below it.
     [[nodiscard]] asio::awaitable<bool> configure(queue_settings settings) const;
@@ -432,6 +452,12 @@ public:
 
     /// Returns the stored settings of the queue. All members are absent if it has none.
     [[nodiscard]] asio::awaitable<queue_settings> settings() const;
+
+    /// Returns how much of its capacity the queue uses, and how many jobs it has dropped.
+    ///
+    /// Returns: zeros for a queue without a capacity, which is not counted; see `counts`.
+    /// Cost: one lookup, however many jobs there are.
+    [[nodiscard]] asio::awaitable<queue_usage> usage() const;
 
     /// Returns the settings that are stored for one key itself, without the queue's default.
     [[nodiscard]] asio::awaitable<key_settings> settings(std::string_view key) const;

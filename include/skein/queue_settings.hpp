@@ -1,5 +1,7 @@
 #pragma once
 
+#include <skein/export.hpp>
+#include <skein/job_state.hpp>
 #include <skein/rate_limit.hpp>
 
 #include <cstdint>
@@ -11,9 +13,14 @@ namespace skein::inline v0_3 {
 /// The settings of a queue that the database stores; see `queue::configure`. What is absent is not
 /// limited.
 ///
-/// They apply to every claim of skein in any process: in C++, in the command, and through the SQL
-/// functions. A program that claims with a statement of its own, or with honker's own code, obeys
-/// only the limits of keys. Its jobs count towards `concurrency`, but it takes no permits.
+/// The limits and the rate apply to every claim of skein in any process: in C++, in the command,
+/// and through the SQL functions. A program that claims with a statement of its own, or with
+/// honker's own code, obeys only the limits of keys. Its jobs count towards `concurrency`, but it
+/// takes no permits.
+///
+/// The last four members are the queue's *capacity*. On a file it is exact, and binds every program
+/// that writes. On a server, writers do not wait for each other, so a queue can exceed its capacity
+/// by what the transactions add that are open at the same time.
 struct queue_settings {
     /// How many jobs of the queue run at once, across all workers; at least 1. A job whose lease
     /// has lapsed keeps its place until a claim needs it. Each claim counts the jobs that run, and
@@ -29,7 +36,38 @@ struct queue_settings {
     /// up for, so give a burst to a rate of more than about ten a second: `paced(100, 1s, 10)`.
     std::optional<paced> rate = {};
 
+    /// How many live jobs the queue holds; at least 1. Pending, delayed, held, suspended and
+    /// running jobs all count, so a retry always has room. An expired job counts until a claim or a
+    /// sweep makes it a dead letter. Dead letters and finished jobs do not count.
+    std::optional<std::int64_t> max_jobs = {};
+
+    /// How many bytes the stored payloads of those jobs have in total; at least 1. Headers, steps
+    /// and indexes take room on the disk, too, but do not count.
+    std::optional<std::int64_t> max_bytes = {};
+
+    /// What happens to a job that would exceed `max_jobs` or `max_bytes`. Any policy but the
+    /// default needs one of the two. Under every policy, a redrive that does not fit is refused.
+    overflow_policy when_full = overflow_policy::wait;
+
+    /// How many dead letters the queue keeps; at least 1. A new one removes the oldest.
+    std::optional<std::int64_t> max_dead_letters = {};
+
     friend bool operator==(const queue_settings&, const queue_settings&) = default;
+};
+
+/// Returns the name of the enumerator, such as "drop_oldest".
+[[nodiscard]] SKEIN_EXPORT std::string to_string(overflow_policy policy);
+
+/// How much of its capacity a queue uses, and what it has dropped since it got a capacity.
+struct queue_usage {
+    std::int64_t jobs = 0;  ///< see `queue_settings::max_jobs`
+    std::int64_t bytes = 0; ///< see `queue_settings::max_bytes`
+    /// The jobs that `overflow_policy::drop_oldest` has removed, and the occurrences of schedules
+    /// that were skipped because the queue was full.
+    std::int64_t dropped_jobs = 0;
+    std::int64_t dropped_dead_letters = 0; ///< see `queue_settings::max_dead_letters`
+
+    friend bool operator==(const queue_usage&, const queue_usage&) = default;
 };
 
 /// The settings of one concurrency key that the database stores; see `queue::configure`. They stay

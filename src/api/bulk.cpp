@@ -27,7 +27,10 @@ asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
                 slice = co_await runtime::await_request(engine, next);
             } catch (const error& failure) {
                 // Removing rows is the way out of a full disk, and fewer of them need less room.
-                if (failure.code() != errc::disk_full || range.max_rows == 1) {
+                // Likewise, a bounded queue may have room for a part of a redrive.
+                const bool lacks_room =
+                    failure.code() == errc::disk_full || failure.code() == errc::queue_full;
+                if (!lacks_room || range.max_rows == 1) {
                     throw;
                 }
                 range.max_rows = (range.max_rows + 3) / 4;
@@ -35,10 +38,13 @@ asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
             }
             count += slice.count;
             on_progress(count);
+            // Slices grow again only slowly, since one that fails takes its batch with it.
+            if (slice.count != 0 || slice.end != range.after) {
+                range.max_rows =
+                    std::min(range.max_rows + range.max_rows / 8 + 1, backend::slice_size);
+            }
             range.after = slice.end;
             range.is_first = false;
-            // Slices grow again only slowly, since one that fails takes its batch with it.
-            range.max_rows = std::min(range.max_rows + range.max_rows / 8 + 1, backend::slice_size);
             has_more = slice.has_more;
         }
     }

@@ -1,3 +1,4 @@
+#include "core/capacity.hpp"
 #include "core/workflow.hpp"
 #include "text/format.hpp"
 
@@ -5,6 +6,7 @@
 #include <skein/job_info.hpp>
 #include <skein/job_keys.hpp>
 #include <skein/log.hpp>
+#include <skein/queue_settings.hpp>
 #include <skein/workflow_info.hpp>
 
 #include <array>
@@ -50,6 +52,11 @@ std::string to_string(reason_kind kind)
 std::string to_string(step_kind kind)
 {
     return std::string(core::text_of(kind));
+}
+
+std::string to_string(overflow_policy policy)
+{
+    return std::string(core::text_of(policy));
 }
 
 std::string to_string(log_level level)

@@ -2,6 +2,7 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
 #include "api/arguments/rate_limits.hpp"
+#include "api/back_pressure.hpp"
 #include "api/bulk.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
@@ -74,6 +75,17 @@ asio::awaitable<bool> is_nonzero(asio::awaitable<std::size_t> counting)
     co_return count != 0;
 }
 
+asio::awaitable<bool> store_settings(queue_handle queue, queue_settings settings)
+{
+    const runtime::request<bool> write = queue->configure(settings);
+    const bool has_changed = co_await runtime::await_request(queue->engine(), write);
+    if (backend::capacity_of(settings).is_set()) {
+        auto count = api::run_bulk(queue->engine(), queue->count_earlier_jobs());
+        co_await std::move(count);
+    }
+    co_return has_changed;
+}
+
 /// Refuses an empty change, whose only effect would be to take lapsed jobs away from their workers.
 core::job_change checked_change_of_many(const backend::queue& queue, const job_change& changes)
 {
@@ -99,11 +111,12 @@ std::string_view queue::name() const noexcept
 asio::awaitable<enqueued_job> queue::enqueue(const awaited_payload& payload,
                                              enqueue_options options) const
 {
-    return runtime::await_verb(state_->engine(), runtime::only_one(), [&] {
+    return runtime::await_verb(state_->engine(), [&] {
         detail::apply_defaults(payload.kind(), options);
         std::string encoded;
         const std::string_view text = payload.text(encoded);
-        return state_->enqueue(arguments::checked_jobs(*state_, text, options));
+        return api::await_enqueue<runtime::only_one>(
+            *state_, arguments::checked_jobs(*state_, text, options));
     });
 }
 
@@ -120,8 +133,10 @@ enqueued_job queue::enqueue(transaction& tx, const new_payload& payload,
 
 asio::awaitable<std::vector<enqueued_job>> queue::enqueue_many(range_of<new_job> jobs) const
 {
-    return runtime::await_verb(
-        state_->engine(), [&] { return state_->enqueue(arguments::checked_jobs(*state_, jobs)); });
+    return runtime::await_verb(state_->engine(), [&] {
+        return api::await_enqueue<runtime::whole_result>(*state_,
+                                                         arguments::checked_jobs(*state_, jobs));
+    });
 }
 
 std::vector<enqueued_job> queue::enqueue_many(transaction& tx, range_of<new_job> jobs) const
@@ -327,7 +342,7 @@ asio::awaitable<bool> queue::configure(queue_settings settings) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         arguments::require_settings(settings);
-        return state_->configure(settings);
+        return store_settings(state_, settings);
     });
 }
 
@@ -342,6 +357,11 @@ asio::awaitable<bool> queue::configure(std::string_view key, key_settings settin
 asio::awaitable<queue_settings> queue::settings() const
 {
     return runtime::await_verb(state_->engine(), [&] { return state_->find_settings(); });
+}
+
+asio::awaitable<queue_usage> queue::usage() const
+{
+    return runtime::await_verb(state_->engine(), [&] { return state_->usage(); });
 }
 
 asio::awaitable<key_settings> queue::settings(std::string_view key) const

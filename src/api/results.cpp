@@ -39,6 +39,8 @@ std::string describe_end(const job_end& end)
         return "has died: " + end.last_error.value_or("");
     case job_outcome::cancelled:
         return "was cancelled";
+    case job_outcome::dropped:
+        return "was dropped, because its queue was full";
     case job_outcome::gone:
         return "is gone";
     default:

@@ -29,7 +29,7 @@ struct slice_range {
     row_position after;
     row_position last; ///< the result of `bulk_step::find_last`
     bool is_first = true;
-    std::int64_t max_rows = slice_size; ///< lower while the disk is too full for a whole slice
+    std::int64_t max_rows = slice_size; ///< lower while there is no room for a whole slice
 };
 
 /// What one slice has done.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "backend/bulk.hpp"
+#include "backend/capacity.hpp"
 #include "backend/headers.hpp"
 #include "backend/job.hpp"
 #include "backend/lease.hpp"
@@ -62,6 +63,13 @@ struct job_update {
     job_action action;
 };
 using job_updates = runtime::small_vector<job_update>;
+
+/// A base class of the operations of `queue::enqueue`. If a full queue refuses such an operation,
+/// its arguments move on to the next attempt, so that no enqueue has to keep a copy.
+struct enqueue_arguments {
+    std::shared_ptr<const queue> target;
+    new_jobs additions;
+};
 
 /// The checked form of `queue_options`. Times are in seconds.
 struct queue_defaults {
@@ -131,7 +139,8 @@ public:
     [[nodiscard]] virtual std::shared_ptr<const claim_source>
     choice(std::vector<std::shared_ptr<const queue>> queues) const = 0;
 
-    /// Adds jobs, all or none.
+    /// Adds jobs, all or none. It never waits for room, but fails with `errc::queue_full`; see
+    /// `enqueue_arguments`.
     [[nodiscard]] virtual runtime::request<std::vector<enqueued_job>>
     enqueue(new_jobs jobs) const = 0;
 
@@ -202,6 +211,16 @@ public:
     /// The cursor of a page is its last key, if more may follow.
     [[nodiscard]] virtual runtime::request<list_page<configured_key>>
     configured_keys(std::optional<std::string> after, std::int64_t limit) const = 0;
+
+    // The capacity, which `configure` stores.
+
+    /// Counts the jobs that the queue had before its capacity, unless that has been done.
+    [[nodiscard]] virtual bulk_operation count_earlier_jobs() const = 0;
+    [[nodiscard]] virtual runtime::request<queue_usage> usage() const = 0;
+    /// Waits until the status differs from `known`, and returns it; nothing on timeout. It may
+    /// notice a higher usage late, but not a lower one.
+    [[nodiscard]] virtual runtime::request<std::optional<capacity_status>>
+    next_capacity_status(std::optional<capacity_status> known, runtime::timeout timeout) const = 0;
 
     // Dead letters.
 

@@ -33,6 +33,10 @@ failure explained(const error& thrown)
     if (thrown.code() == errc::unavailable || thrown.code() == errc::outcome_unknown) {
         return {exit_code::later, text};
     }
+    if (thrown.code() == errc::queue_full) {
+        return {exit_code::later,
+                text + ". `skein configure QUEUE` shows and changes the capacity"};
+    }
     if (thrown.code() == errc::schema_too_new) {
         return {exit_code::unusable, text + ". Install that version of skein, or a newer one"};
     }

@@ -15,7 +15,7 @@ enum class exit_code : int {
     misuse = 2,   ///< the command line, or a payload, is wrong
     critical = 2, ///< an error of `check`; monitors expect this number
     unusable = 3, ///< the database is missing, damaged, full, from a newer skein, or none
-    later = 75,   ///< locked, or not reachable: the same command may succeed later
+    later = 75,   ///< locked, not reachable, or a full queue: it may succeed later
     broken_pipe = 141 ///< the output's reader has exited: 128 + SIGPIPE
 };
 

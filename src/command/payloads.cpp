@@ -38,13 +38,13 @@ std::vector<std::string> payloads_of(std::span<const std::string> texts, payload
     return payloads;
 }
 
-bool is_payload_error(const std::exception_ptr& thrown)
+bool may_spare_some_lines(const std::exception_ptr& thrown)
 {
     try {
         std::rethrow_exception(thrown);
     } catch (const error& rejection) {
         return rejection.code() == errc::invalid_payload ||
-               rejection.code() == errc::payload_too_large;
+               rejection.code() == errc::payload_too_large || rejection.code() == errc::queue_full;
     } catch (...) {
         return false;
     }
@@ -58,7 +58,8 @@ public:
     {
     }
 
-    /// Sends lines in one commit. If one is invalid, sends those before it one by one, and throws.
+    /// Sends lines in one commit. If one is invalid, or their queue has no room for all, sends them
+    /// one by one until one fails.
     asio::awaitable<void> send(std::span<const std::string> lines)
     {
         std::exception_ptr rejection;
@@ -67,7 +68,7 @@ public:
         } catch (...) {
             rejection = std::current_exception();
         }
-        if (rejection && lines.size() > 1 && is_payload_error(rejection)) {
+        if (rejection && lines.size() > 1 && may_spare_some_lines(rejection)) {
             for (std::size_t i = 0; i < lines.size(); ++i) {
                 co_await send(lines.subspan(i, 1));
             }

@@ -11,6 +11,20 @@ namespace {
 constexpr std::array<std::string_view, 5> step_kind_names{"function", "children", "sleep", "signal",
                                                           "jobs"};
 
+const char* words_for_failure(job_outcome outcome) noexcept
+{
+    switch (outcome) {
+    case job_outcome::dead:
+        return " has died";
+    case job_outcome::cancelled:
+        return " was cancelled";
+    case job_outcome::dropped:
+        return " was dropped";
+    default:
+        return " has ended, and the database no longer knows how";
+    }
+}
+
 } // namespace
 
 std::string_view text_of(step_kind kind) noexcept
@@ -27,11 +41,8 @@ step_kind step_kind_of(std::string_view name) noexcept
 
 std::string dependency_error(std::int64_t dependency_id, job_outcome outcome)
 {
-    const char* const end = outcome == job_outcome::dead ? " has died"
-                            : outcome == job_outcome::cancelled
-                                ? " was cancelled"
-                                : " has ended, and the database no longer knows how";
-    return std::string(dependency_error_prefix) + "job " + std::to_string(dependency_id) + end;
+    return std::string(dependency_error_prefix) + "job " + std::to_string(dependency_id) +
+           words_for_failure(outcome);
 }
 
 std::string unknown_dependency_error(std::int64_t dependency_id)

@@ -50,7 +50,7 @@ class result_handler {
 public:
     using executor_type = asio::associated_executor_t<Handler>;
 
-    result_handler(Handler handler, request<Result> call, Convert convert)
+    result_handler(Handler&& handler, request<Result>&& call, Convert convert)
         : handler_(std::move(handler)), request_(std::move(call)), convert_(convert)
     {
     }
@@ -68,7 +68,7 @@ public:
         handler_(std::move(failure), std::move(result));
     }
 
-private:
+protected:
     Handler handler_;
     request<Result> request_;
     Convert convert_;
@@ -99,7 +99,7 @@ struct start_operation {
               std::move(started));
     }
 
-private:
+    /// Submits an operation whose handler takes only a failure.
     template <class Handler>
     static void start(asio::cancellation_slot slot, Handler handler, engine& owner,
                       std::shared_ptr<operation> op) noexcept
@@ -161,11 +161,19 @@ auto await_request(std::shared_ptr<engine> engine, request<Result> call, Convert
         start_operation{}, asio::use_awaitable, std::move(engine), std::move(call), convert);
 }
 
+/// The conversion that changes nothing.
+struct whole_result {
+    template <class Result>
+    Result operator()(Result&& result) const
+    {
+        return std::forward<Result>(result);
+    }
+};
+
 template <class Result>
 asio::awaitable<Result> await_request(std::shared_ptr<engine> engine, request<Result> call)
 {
-    return await_request(std::move(engine), std::move(call),
-                         [](Result&& result) { return std::move(result); });
+    return await_request(std::move(engine), std::move(call), whole_result());
 }
 
 template <class Type>

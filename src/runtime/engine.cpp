@@ -251,6 +251,8 @@ void engine::drain()
         }
         if (!cancelled->is_local()) {
             withdraw(cancelled);
+        } else if (auto* const composed = dynamic_cast<composed_operation*>(cancelled.get())) {
+            composed->withdraw();
         } else if (const auto timer = std::static_pointer_cast<local_operation>(cancelled);
                    timers_.contains(timer)) {
             update_timer(timer);
@@ -277,10 +279,12 @@ void engine::accept_all(const std::vector<std::shared_ptr<operation>>& operation
         try {
             if (op->is_abandoned()) {
                 op->complete(cancelled_failure());
-            } else if (op->is_local()) {
-                update_timer(std::static_pointer_cast<local_operation>(op));
-            } else {
+            } else if (!op->is_local()) {
                 accept(op);
+            } else if (auto* const composed = dynamic_cast<composed_operation*>(op.get())) {
+                composed->begin();
+            } else {
+                update_timer(std::static_pointer_cast<local_operation>(op));
             }
         } catch (const std::bad_alloc&) {
             op->complete(std::make_exception_ptr(std::bad_alloc()));
@@ -449,6 +453,23 @@ void engine::log(log_level level, const std::string& text) const noexcept
             log_(level, name_ + ": " + text);
         }
     } catch (...) { // NOLINT(bugprone-empty-catch): see above
+    }
+}
+
+void engine::warn_occasionally(const std::string& text) noexcept
+{
+    const steady_time now = steady_now();
+    const auto is_old = [now](const auto& entry) {
+        return now - entry.second >= std::chrono::minutes{1};
+    };
+    if (const auto last = warned_at_.find(text); last != warned_at_.end() && !is_old(*last)) {
+        return;
+    }
+    try {
+        std::erase_if(warned_at_, is_old);
+        warned_at_.emplace(text, now);
+        log(log_level::warning, in_one_line(text));
+    } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): as in `log`
     }
 }
 

@@ -5,6 +5,7 @@
 #include "runtime/event_sink.hpp"
 #include "runtime/fork_detector.hpp"
 #include "runtime/lease_grace.hpp"
+#include "runtime/line_directory.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/suspect_gate.hpp"
 #include "runtime/time.hpp"
@@ -211,6 +212,8 @@ public:
         return events_.has_observer() ? std::optional(clock_->steady_now()) : std::nullopt;
     }
 
+    [[nodiscard]] line_directory& enqueue_lines() noexcept { return enqueue_lines_; }
+
     // The following functions may be called on the strand only.
 
     /// Empty once the engine has finished.
@@ -223,6 +226,8 @@ public:
     void when_done(operation& op, std::function<void(const std::exception_ptr&)> on_done);
 
     void log(log_level level, const std::string& text) const noexcept;
+    /// Logs a warning about a lasting condition, unless the same one was logged in the last minute.
+    void warn_occasionally(const std::string& text) noexcept;
     [[nodiscard]] event_sink& events() noexcept { return events_; }
     [[nodiscard]] suspect_gate& suspects() noexcept { return suspects_; }
 
@@ -311,6 +316,8 @@ private:
     std::vector<std::weak_ptr<lease_holder>> lease_holders_;
     lease_grace grace_{*clock_};
     suspect_gate suspects_;
+    line_directory enqueue_lines_;
+    std::map<std::string, steady_time> warned_at_; ///< see `warn_occasionally`
     // Both are null if the database has its own thread.
     std::shared_ptr<context_lifetime> user_context_;
     std::shared_ptr<const asio::any_io_executor> user_executor_;

@@ -47,6 +47,8 @@ public:
             return "the connection was lost before the server answered";
         case errc::lease_lost:
             return "the job is no longer ours";
+        case errc::queue_full:
+            return "the queue is full";
         }
         return "unknown error";
     }
@@ -91,8 +93,8 @@ bool error::is_retryable() const noexcept
     constexpr int busy = 5;
     constexpr int interrupted = 9;
     const int primary = sqlite_code_ & 0xff;
-    return code() == errc::busy || code() == errc::unavailable || primary == busy ||
-           primary == interrupted;
+    return code() == errc::busy || code() == errc::unavailable || code() == errc::queue_full ||
+           primary == busy || primary == interrupted;
 }
 
 } // namespace skein::inline v0_3
@@ -153,6 +155,11 @@ bool is_cancellation(const std::exception_ptr& failure)
 bool is_busy(const std::exception_ptr& failure)
 {
     return has_code(failure, errc::busy);
+}
+
+bool is_queue_full(const std::exception_ptr& failure)
+{
+    return has_code(failure, errc::queue_full);
 }
 
 bool is_outage(const std::exception_ptr& failure)

@@ -25,6 +25,7 @@ auto or_terminate(Step step) noexcept
 
 [[nodiscard]] bool is_cancellation(const std::exception_ptr& failure);
 [[nodiscard]] bool is_busy(const std::exception_ptr& failure);
+[[nodiscard]] bool is_queue_full(const std::exception_ptr& failure);
 /// Whether a server could not be reached, or its answer was lost.
 [[nodiscard]] bool is_outage(const std::exception_ptr& failure);
 

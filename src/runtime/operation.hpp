@@ -39,14 +39,18 @@ public:
 
     /// Safe from any thread. The strand checks it before the operation begins.
     void request_cancel() noexcept { cancel_requested_.store(true, std::memory_order_relaxed); }
+    [[nodiscard]] bool is_cancel_requested() const noexcept
+    {
+        return cancel_requested_.load(std::memory_order_relaxed);
+    }
 
     /// Whether it was cancelled or its caller's context has ended. If so, it should not begin.
     [[nodiscard]] bool is_abandoned() const noexcept
     {
-        return cancel_requested_.load(std::memory_order_relaxed) || caller_.is_gone();
+        return is_cancel_requested() || caller_.is_gone();
     }
 
-    /// Whether `runtime::engine` itself runs it; see `local_operation`.
+    /// Whether `runtime::engine` itself runs it; see `local_operation` and `composed_operation`.
     [[nodiscard]] virtual bool is_local() const noexcept { return false; }
 
     /// Whether the engine may accept it in the middle of a batch, as a part of that batch.
@@ -87,6 +91,18 @@ private:
     caller caller_;
     std::atomic<bool> cancel_requested_ = false;
     bool is_complete_ = false;
+};
+
+/// An operation that policy runs on the strand, by starting operations of the engine. It completes
+/// itself, also when the database is closed.
+class composed_operation : public operation {
+public:
+    bool is_local() const noexcept final { return true; }
+
+    /// Called on the strand. If it throws `std::bad_alloc`, the operation fails with that.
+    virtual void begin() = 0;
+    /// Called on the strand after a cancellation, which may have overtaken `begin`.
+    virtual void withdraw() = 0;
 };
 
 /// An operation that an engine has created, and the location of its result.

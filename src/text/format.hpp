@@ -23,7 +23,7 @@
 namespace skein::text {
 
 /// Returns a number with separators: "12,345".
-[[nodiscard]] inline std::string grouped(std::size_t number)
+[[nodiscard]] inline std::string grouped(std::uint64_t number)
 {
     std::string digits = std::to_string(number);
     for (std::size_t end = digits.size(); end > 3; end -= 3) {
@@ -33,7 +33,7 @@ namespace skein::text {
 }
 
 /// Returns a number and its noun: "1 job", "1,234 jobs".
-[[nodiscard]] inline std::string counted(std::size_t number, std::string_view noun)
+[[nodiscard]] inline std::string counted(std::uint64_t number, std::string_view noun)
 {
     return grouped(number) + ' ' + std::string(noun) + (number == 1 ? "" : "s");
 }
@@ -116,8 +116,8 @@ template <std::integral Number = std::int64_t>
 
 [[nodiscard]] inline std::string_view name_of(job_outcome outcome)
 {
-    constexpr std::array<std::string_view, 5> names{"finished", "dead", "cancelled", "gone",
-                                                    "unknown"};
+    constexpr std::array<std::string_view, 6> names{"finished", "dead",    "cancelled",
+                                                    "gone",     "unknown", "dropped"};
     return names.at(static_cast<std::size_t>(outcome));
 }
 

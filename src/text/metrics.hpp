@@ -25,6 +25,9 @@ public:
         for (const auto& [name, counts] : contents.queues) {
             writer.add_queue(name, counts);
         }
+        for (const auto& [name, usage] : contents.bounded_queues) {
+            writer.add_capacity(name, usage);
+        }
         for (const auto& [prefix, counts] : contents.transports) {
             writer.add_transport(prefix, counts);
         }
@@ -139,6 +142,27 @@ private:
             totals.waiting);
         add({"job_running_seconds", "The time in the handler.", "histogram"}, queue,
             totals.running);
+    }
+
+    void add_capacity(const std::string& name, const queue_usage& usage)
+    {
+        const std::string queue = label("queue", name);
+        const queue_settings settings =
+            find_named(contents_.configured_queues, name).value_or(queue_settings());
+        if (settings.max_jobs) {
+            add({"queue_max_jobs", "The capacity in live jobs."}, queue, *settings.max_jobs);
+        }
+        if (settings.max_bytes) {
+            add({"queue_max_bytes", "The capacity in bytes of payloads."}, queue,
+                *settings.max_bytes);
+        }
+        add({"queue_payload_bytes", "The size of the live jobs of a bounded queue."}, queue,
+            usage.bytes);
+        add({"jobs_dropped_total", "Jobs that a full queue has dropped.", "counter"}, queue,
+            usage.dropped_jobs);
+        add({"dead_letters_dropped_total", "Dead letters that newer ones have replaced.",
+             "counter"},
+            queue, usage.dropped_dead_letters);
     }
 
     void add_transport(const std::string& prefix, const transport_counts& counts)

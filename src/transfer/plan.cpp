@@ -81,6 +81,9 @@ void add_jobs(plan_builder steps)
     steps.copy("", "skein_job_limits", source::concurrency_limits, target::concurrency_limits);
     steps.copy("settings", "skein_queue_settings", source::queue_settings, target::queue_settings);
     steps.copy("settings", "skein_key_settings", source::key_settings, target::key_settings);
+    steps.copy("settings", "skein_capacities", source::capacities, target::capacities);
+    steps.copy("", "", source::drops, target::drops);
+    steps.finish(steps.bind(target::count_bounded_jobs));
     steps.copy("", "skein_waiting_lists", source::waiting_lists, target::waiting_lists);
     steps.copy("paused_queues", "skein_paused_queues", source::paused_queues,
                target::paused_queues);
@@ -217,6 +220,9 @@ void add_settings(plan_builder steps)
     steps.copy("settings", "_skein_queue_settings", source::queue_settings, target::queue_settings);
     steps.copy("settings", "_skein_key_settings", source::key_settings, target::key_settings);
     steps.copy("", "", source::queue_features, target::queue_features);
+    steps.copy("settings", "_skein_capacities", source::capacities, target::capacities,
+               installing(optional_triggers::capacities));
+    steps.finish(steps.bind(target::count_bounded_jobs));
 }
 
 /// Must precede the holds: installing the triggers releases the jobs that have no dependencies yet.

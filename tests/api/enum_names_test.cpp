@@ -19,6 +19,8 @@ TEST(EnumNames, AreThoseOfTheEnumerators)
     EXPECT_EQ(to_string(skein::job_outcome::dead), "dead");
     EXPECT_EQ(to_string(skein::job_outcome::cancelled), "cancelled");
     EXPECT_EQ(to_string(skein::job_outcome::gone), "gone");
+    EXPECT_EQ(to_string(skein::job_outcome::dropped), "dropped");
+    EXPECT_EQ(to_string(skein::overflow_policy::drop_oldest), "drop_oldest");
     EXPECT_EQ(to_string(skein::job_outcome::unknown), "unknown");
 
     EXPECT_EQ(to_string(skein::enqueue_outcome::created), "created");

@@ -36,12 +36,38 @@ TEST_F(CommandConfigure, LimitsClaimsAndWhySaysSo)
     EXPECT_THAT(output_of("skein why 2"), HasSubstr("skein configure q --concurrency"));
 }
 
+TEST_F(CommandConfigure, BoundsAQueueAndReportsItsDrops)
+{
+    output_of("skein init; skein configure q --max-jobs 2 --max-bytes 1KiB --when-full drop-oldest;"
+              "skein configure q --max-dead-letters 9; skein enqueue q 1 2 3");
+    EXPECT_EQ(
+        output_of("skein configure q --json"),
+        R"({"queue":"q","max_jobs":2,"max_bytes":1024,"when_full":"drop-oldest","max_dead_letters":9,)"
+        R"("jobs":2,"bytes":2,"dropped_jobs":1,"dropped_dead_letters":0})"
+        "\n");
+    EXPECT_THAT(output_of("skein metrics"), HasSubstr("skein_jobs_dropped_total{queue=\"q\"} 1\n"));
+    EXPECT_THAT(output_of("skein configure q --when-full refuse --max-bytes 2kB"),
+                HasSubstr("2 jobs and 2,000 bytes"));
+    EXPECT_EQ(run("skein enqueue q 4").code, 75);
+    output_of("skein configure q --max-jobs none --max-bytes none; skein enqueue q 4");
+}
+
+TEST_F(CommandConfigure, LetsAPipeOfAnyLengthWaitForASmallQueue)
+{
+    output_of("skein init; skein configure q --max-jobs 2");
+    output_of("seq 5 | skein enqueue q & for n in 1 2 3 4 5; do"
+              " skein ack \"$(skein claim q --wait forever | sed -n 1p)\"; done; wait $!");
+    EXPECT_THAT(output_of("skein configure q"), HasSubstr("0 jobs and 0 bytes"));
+}
+
 TEST_F(CommandConfigure, RefusesWhatMakesNoSense)
 {
     output_of("skein init");
     for (const std::string options :
          {"--concurrency 0", "--concurrency many", "--rate 5", "--rate 2.5/s", "--rate 5/day",
-          "--rate 5/0s", "--burst 2", "--key a --key-concurrency 1"}) {
+          "--rate 5/0s", "--burst 2", "--key a --key-concurrency 1", "--max-jobs 0",
+          "--max-bytes 5parsec", "--max-bytes -1", "--when-full refuse",
+          "--max-jobs 1 --when-full panic", "--key a --max-jobs 1"}) {
         EXPECT_EQ(run("skein configure q " + options).code, 2) << options;
     }
     EXPECT_EQ(output_of("skein configure q --json"), "{\"queue\":\"q\"}\n");

@@ -184,6 +184,7 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     expect_refused("configure", [&] { return queue.configure("key", {}); });
     expect_refused("settings", [&] { return queue.settings(); });
     expect_refused("settings", [&] { return queue.settings("key"); });
+    expect_refused("usage", [&] { return queue.usage(); });
     expect_refused("configured_keys", [&] { return queue.configured_keys(); });
     expect_refused("is_paused", [&] { return queue.is_paused(); });
     expect_refused("claim", [&] { return queue.claim(); });

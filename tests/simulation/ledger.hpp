@@ -11,6 +11,7 @@
 #include <skein/observer.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -64,6 +65,9 @@ public:
     [[nodiscard]] item_record& job(std::int64_t id) { return items_[name_of_job(id)]; }
     [[nodiscard]] const std::map<std::string, item_record>& items() const { return items_; }
     [[nodiscard]] const limits::job_map& live_jobs() const { return live_jobs_; }
+
+    /// Gets the events of the bounded queue, which the ledger does not follow.
+    std::function<void(const process&, const job_event&)> on_bounded_job;
 
     limits rules;
     workflow_ledger flows;

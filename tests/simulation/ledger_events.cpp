@@ -34,7 +34,14 @@ class ledger::process_observer final : public observer {
 public:
     process_observer(ledger& owner, process& host) : owner_(owner), host_(host) {}
 
-    void on_job(const job_event& event) override { owner_.on_job(host_, event); }
+    void on_job(const job_event& event) override
+    {
+        if (event.queue == bounded_queue) {
+            owner_.on_bounded_job(host_, event);
+        } else {
+            owner_.on_job(host_, event);
+        }
+    }
     void on_message(const message_event& event) override { owner_.on_message(host_, event); }
     void on_event(const topic_event& event) override { owner_.published_offset = event.offset; }
 

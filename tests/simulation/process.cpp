@@ -115,7 +115,7 @@ process::~process()
     destroy();
 }
 
-void process::spawn(asio::awaitable<void> work)
+void process::spawn(asio::awaitable<void> work, asio::cancellation_slot cancellation)
 {
     const auto on_end = [this, began = world_.now()](const std::exception_ptr& failure) {
         try {
@@ -128,7 +128,7 @@ void process::spawn(asio::awaitable<void> work)
             }
         }
     };
-    asio::co_spawn(executor_, std::move(work), on_end);
+    asio::co_spawn(executor_, std::move(work), asio::bind_cancellation_slot(cancellation, on_end));
 }
 
 bool process::settle()

@@ -45,7 +45,7 @@ public:
 
     /// Starts a coroutine. It may fail only with an error of the database, and only if that was
     /// locked, out of reach or closed.
-    void spawn(asio::awaitable<void> work);
+    void spawn(asio::awaitable<void> work, asio::cancellation_slot cancellation = {});
 
     /// Runs handlers until none is ready, and the server has answered. Returns whether any ran.
     bool settle();

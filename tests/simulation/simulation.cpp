@@ -1,5 +1,6 @@
 #include "simulation/simulation.hpp"
 
+#include "simulation/capacities.hpp"
 #include "simulation/ledger.hpp"
 #include "simulation/liveness.hpp"
 #include "simulation/requests.hpp"
@@ -34,6 +35,10 @@ public:
     {
         client_.spawn(set_up(stage_, client_.db()));
         settle();
+        if (plan_.has_bounded_queue()) {
+            client_.spawn(bounded_.configure(client_.db()));
+            settle();
+        }
         const instant time_with_faults = plan_.has_workflows ? 45s : 60s; // workflows cost more
         while (world_.now() < time_with_faults && !world_.failure()) {
             pass_tick();
@@ -62,6 +67,9 @@ private:
         if (!plan_.is_winding_down && world_.one_in(plan_.ticks_per_request)) {
             request();
         }
+        if (!plan_.is_winding_down && plan_.has_bounded_queue()) {
+            use_bounded_queue();
+        }
         for (process* const host : living()) {
             host->wake_sleepers();
             host->blind_until = is_blind(*host) ? world_.now() : host->blind_until;
@@ -71,6 +79,7 @@ private:
         liveness_.watch_slots();
         if (world_.now() % 1s == 0s) {
             client_.spawn(liveness_.inspect(client_.db()));
+            client_.spawn(bounded_.inspect(client_.db()));
             client_.settle();
         }
         check_liveness();
@@ -124,6 +133,19 @@ private:
         } else if (const std::int64_t id = storage_->work_in_sql(plain_queue, wall_now())) {
             world_.note(name_of_job(id), "is done in SQL");
             book_.on_done_in_sql(id);
+        }
+    }
+
+    void use_bounded_queue()
+    {
+        const std::vector<process*> hosts = living();
+        if (!is_locked_ && world_.one_in(200)) {
+            client_.spawn(bounded_.configure(client_.db()));
+        } else if (!hosts.empty() && world_.one_in(20)) {
+            process& host = *hosts[world_.below(hosts.size())];
+            if (host.state() == condition::healthy) {
+                bounded_.produce(host);
+            }
         }
     }
 
@@ -296,6 +318,9 @@ private:
         if (living().size() < plan_.processes && (processes_.size() < 2 || world_.one_in(20))) {
             const std::string name = 'p' + std::to_string(processes_.size() + 1);
             service_.start(processes_.emplace_back(world_, *storage_, name, make_observer_));
+            if (plan_.has_bounded_queue()) {
+                bounded_.start_worker(processes_.back());
+            }
         }
     }
 
@@ -336,7 +361,7 @@ private:
         service_.upgrade();
         client_.spawn(wind_down(stage_, client_.db()));
         const instant deadline = world_.now() + time_to_finish;
-        while (liveness_.has_work() && !world_.failure()) {
+        while ((liveness_.has_work() || bounded_.has_work()) && !world_.failure()) {
             pass_tick();
             if (world_.now() % 1s == 0s) {
                 client_.spawn(liveness_.look_for_work(client_.db()));
@@ -347,6 +372,7 @@ private:
             }
         }
         client_.spawn(liveness_.check_nothing_is_lost(client_.db()));
+        client_.spawn(bounded_.check_drops(client_.db()));
         client_.settle();
         const auto occurrences = (deadline - time_to_finish) / schedule_interval + wall_steps_ + 1;
         if (std::cmp_greater(book_.scheduled_jobs, occurrences)) {
@@ -375,6 +401,7 @@ private:
     ledger book_{world_};
     const stage stage_{world_, *storage_, book_, plan_};
     service service_{stage_};
+    capacities bounded_{stage_};
     liveness liveness_{stage_, service_.workers()};
     std::multimap<instant, std::function<void()>> recoveries_;
     bool is_requesting_ = false;

@@ -213,6 +213,30 @@ TEST_F(PostgresTransfer, KeepsUniqueKeysLimitsAndPauses)
     });
 }
 
+TEST_F(PostgresTransfer, KeepsACapacityWithItsUsageAndItsDrops)
+{
+    const queue_settings stored{.max_jobs = 2,
+                                .max_bytes = 50,
+                                .when_full = overflow_policy::drop_oldest,
+                                .max_dead_letters = 1};
+    const auto fill = [&](const database& db) {
+        const queue jobs = db.queue("q");
+        sync_wait(jobs.configure(stored));
+        sync_wait(jobs.enqueue_many(std::vector<new_job>(3, new_job{"1"})));
+        sync_wait(jobs.fail_many(sync_wait(jobs.claim_many(2)), "broken"));
+        sync_wait(jobs.enqueue_many(std::vector<new_job>(2, new_job{"22"})));
+    };
+    expect_both_ways(fill, [&](const auto& db, auto& /*time*/) {
+        const queue jobs = db.queue("q");
+        EXPECT_EQ(sync_wait(jobs.settings()), stored);
+        EXPECT_EQ(sync_wait(jobs.usage()), (queue_usage{2, 4, 1, 1}));
+        EXPECT_EQ(sync_wait(db.results().wait(1)).state, job_outcome::dropped);
+        sync_wait(jobs.enqueue("333"));
+        sync_wait(jobs.fail_many(sync_wait(jobs.claim_many(1)), "broken"));
+        EXPECT_EQ(sync_wait(jobs.usage()), (queue_usage{1, 3, 2, 2}));
+    });
+}
+
 TEST_F(PostgresTransfer, KeepsSettingsAndReleasedJobs)
 {
     const queue_settings stored{.concurrency = 9, .key_concurrency = 1, .rate = paced(1, 1h, 9)};

@@ -335,6 +335,18 @@ class Forms(Dashboard):
         self.assertEqual(self.skein("configure", "emails", "--json").strip(),
                          '{"queue":"emails","concurrency":8,"rate":{"permits":5,"per_s":0.25,"burst":2}}')
 
+    def test_set_and_lift_the_capacity_of_a_queue(self):
+        page = "settings?name=readings"
+        self.do(page, do="configure", max_jobs=1, max_bytes=2000, when_full="drop-oldest")
+        self.skein("enqueue", "readings", "1", "2", "3")
+        shown = self.get(page)
+        self.assertIn("1 job and 2,000 bytes", shown.page.text)
+        self.assertIn("2 jobs and 0 dead letters", shown.page.text)
+        self.assertIn(b"<option selected>drop-oldest", shown.body)
+        self.assertEqual(self.post(page, {"do": "configure", "max_jobs": 1, "when_full": "panic"}).status, 400)
+        self.do(page, do="configure", max_jobs="", when_full="drop-oldest")
+        self.assertEqual(self.skein("configure", "readings", "--json").strip(), '{"queue":"readings"}')
+
     def test_refuse_what_they_do_not_know(self):
         self.assertEqual(self.post("queue?name=emails", {"do": "format c:", "id": 1}).status, 400)
         self.assertIn("Nothing was selected", self.do("queue?name=emails", do="cancel"))

@@ -59,6 +59,13 @@ void require_settings(const queue_settings& settings)
 {
     require_limit_and_rate(settings);
     require_positive("key_concurrency", settings.key_concurrency.value_or(1));
+    require_positive("max_jobs", settings.max_jobs.value_or(1));
+    require_positive("max_bytes", settings.max_bytes.value_or(1));
+    require_positive("max_dead_letters", settings.max_dead_letters.value_or(1));
+    if (settings.when_full != overflow_policy::wait && !settings.max_jobs && !settings.max_bytes) {
+        throw error(errc::invalid_argument, "when_full: the queue can never be full; a policy is "
+                                            "accepted together with max_jobs or max_bytes");
+    }
 }
 
 void require_settings(const key_settings& settings)

@@ -3,10 +3,13 @@
 #include "api/arguments/common.hpp"
 #include "api/inspection/known_kinds.hpp"
 #include "api/inspection/wording.hpp"
+#include "backend/capacity.hpp"
 #include "runtime/time.hpp"
+#include "text/capacity.hpp"
 #include "text/workers.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -75,6 +78,9 @@ public:
                             name);
             }
             check_dead_letters(name, counts.dead);
+        }
+        for (const auto& [name, usage] : inventory_.bounded_queues) {
+            check_capacity(name, usage);
         }
         for (const queue_waits& waits : inventory_.waits) {
             check_waits(waits);
@@ -175,6 +181,33 @@ private:
         findings_.push_back({level, backlog + wait + workers,
                              "add workers or slots, or find out why its jobs are slow",
                              finding_subject::queue, name});
+    }
+
+    /// A queue counts as full if it has no room for one more job of its average size.
+    void check_capacity(const std::string& name, const queue_usage& usage)
+    {
+        const queue_settings settings =
+            text::find_named(inventory_.configured_queues, name).value_or(queue_settings());
+        const std::int64_t average_bytes = usage.bytes / std::max<std::int64_t>(usage.jobs, 1);
+        const std::string queue = "the queue " + in_quotes(name);
+        if (!backend::capacity_of(settings).holds({usage.jobs + 1, usage.bytes + average_bytes})) {
+            constexpr std::array effects{"its producers wait", "it refuses new jobs",
+                                         "it drops its oldest jobs"};
+            findings_.push_back({log_level::warning,
+                                 queue + " is full, with " +
+                                     text::load_in_words(usage.jobs, usage.bytes) + ", so " +
+                                     effects.at(static_cast<std::size_t>(settings.when_full)),
+                                 settings.when_full == overflow_policy::wait
+                                     ? "add workers or raise its capacity, and see that its own "
+                                       "handlers do not wait for room in it"
+                                     : "add workers or raise its capacity",
+                                 finding_subject::queue, name});
+        }
+        if (usage.dropped_jobs != 0 || usage.dropped_dead_letters != 0) {
+            findings_.push_back(
+                {log_level::info, queue + " has dropped " + text::drops_in_words(usage),
+                 "raise its capacity if it must keep more", finding_subject::queue, name});
+        }
     }
 
     /// Only a note, since a wait of any length may be intended.

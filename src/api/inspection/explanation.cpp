@@ -62,6 +62,8 @@ job_reason reason_for_end(job_outcome outcome)
                 "it died, and its dead letter was removed or returned to its group"};
     case job_outcome::cancelled:
         return {reason_kind::ended, "it was cancelled"};
+    case job_outcome::dropped:
+        return {reason_kind::ended, "it was dropped, because its queue was full"};
     case job_outcome::gone:
         return {reason_kind::ended, "it has ended, and the database no longer knows how"};
     case job_outcome::unknown:

@@ -3,6 +3,7 @@
 #include "command/failure.hpp"
 #include "command/format/values.hpp"
 #include "command/subcommands.hpp"
+#include "text/capacity.hpp"
 #include "text/rates.hpp"
 
 #include <skein/queue_settings.hpp>
@@ -39,10 +40,16 @@ struct configure_arguments {
     setting_argument<std::int64_t> key_concurrency;
     setting_argument<paced> rate;
     std::optional<std::int64_t> burst;
+    setting_argument<std::int64_t> max_jobs;
+    setting_argument<std::int64_t> max_bytes;
+    setting_argument<overflow_policy> when_full;
+    setting_argument<std::int64_t> max_dead_letters;
 
     [[nodiscard]] bool has_changes() const
     {
-        return concurrency.is_given || key_concurrency.is_given || rate.is_given || burst;
+        return concurrency.is_given || key_concurrency.is_given || rate.is_given || burst ||
+               max_jobs.is_given || max_bytes.is_given || when_full.is_given ||
+               max_dead_letters.is_given;
     }
 };
 
@@ -53,6 +60,31 @@ std::int64_t parse_limit(const std::string& limit)
         throw CLI::ValidationError("'" + limit + "' is no limit; give a whole number, or none");
     }
     return *number;
+}
+
+/// Reads "4096", "500kB" or "64MiB".
+std::int64_t parse_size(const std::string& size)
+{
+    std::string bytes = size;
+    try {
+        CLI::AsSizeValue(/*kb_is_1000=*/true)(bytes);
+    } catch (const CLI::ValidationError&) {
+        bytes.clear(); // its text lists two dozen units
+    }
+    const std::optional<std::int64_t> number = text::parse_number(bytes);
+    if (!number) {
+        throw CLI::ValidationError("'" + size + "' is no size; examples: 4096, 500kB, 64MiB, none");
+    }
+    return *number;
+}
+
+overflow_policy parse_policy(const std::string& name)
+{
+    const std::optional<overflow_policy> policy = text::parse_overflow_policy(name);
+    if (!policy) {
+        throw CLI::ValidationError("'" + name + "' is no policy; give wait, refuse or drop-oldest");
+    }
+    return *policy;
 }
 
 /// Reads "100/s", "5/min" or "1/250ms".
@@ -97,6 +129,17 @@ void apply_limit_and_rate(const configure_arguments& args, Settings& settings)
     }
 }
 
+/// The policy is lifted together with the last limit that it applies to.
+void apply_capacity(const configure_arguments& args, queue_settings& settings)
+{
+    args.max_jobs.apply_to(settings.max_jobs);
+    args.max_bytes.apply_to(settings.max_bytes);
+    args.max_dead_letters.apply_to(settings.max_dead_letters);
+    if (args.when_full.is_given || (!settings.max_jobs && !settings.max_bytes)) {
+        settings.when_full = args.when_full.value.value_or(overflow_policy::wait);
+    }
+}
+
 std::string setting_text(const std::optional<std::int64_t>& limit)
 {
     return limit ? std::to_string(*limit) : "none";
@@ -119,19 +162,48 @@ std::optional<nlohmann::ordered_json> rate_object(const std::optional<paced>& ra
     return std::make_optional(std::move(object));
 }
 
-void print_settings(const output& out, const std::string& queue, const queue_settings& settings)
+json_object settings_object(const std::string& queue, const queue_settings& settings,
+                            const queue_usage& usage)
+{
+    json_object object;
+    object.add("queue", queue)
+        .add("concurrency", settings.concurrency)
+        .add("key_concurrency", settings.key_concurrency)
+        .add("rate", rate_object(settings.rate));
+    if (text::has_capacity(settings)) {
+        object.add("max_jobs", settings.max_jobs)
+            .add("max_bytes", settings.max_bytes)
+            .add("when_full", std::string(text::name_of(settings.when_full)))
+            .add("max_dead_letters", settings.max_dead_letters)
+            .add("jobs", usage.jobs)
+            .add("bytes", usage.bytes)
+            .add("dropped_jobs", usage.dropped_jobs)
+            .add("dropped_dead_letters", usage.dropped_dead_letters);
+    }
+    return object;
+}
+
+void print_settings(const output& out, const std::string& queue, const queue_settings& settings,
+                    const queue_usage& usage)
 {
     if (out.is_json()) {
-        out.print(json_object()
-                      .add("queue", queue)
-                      .add("concurrency", settings.concurrency)
-                      .add("key_concurrency", settings.key_concurrency)
-                      .add("rate", rate_object(settings.rate)));
+        out.print(settings_object(queue, settings, usage));
         return;
     }
     out.print("concurrency:     " + setting_text(settings.concurrency));
     out.print("key concurrency: " + setting_text(settings.key_concurrency));
     out.print("rate:            " + setting_text(settings.rate));
+    if (settings.max_jobs || settings.max_bytes) {
+        out.print("capacity:        " + text::load_in_words(settings.max_jobs, settings.max_bytes));
+        out.print("when full:       " + std::string(text::name_of(settings.when_full)));
+    }
+    if (settings.max_dead_letters) {
+        out.print("dead letters:    at most " + setting_text(settings.max_dead_letters));
+    }
+    if (text::has_capacity(settings)) {
+        out.print("in use:          " + text::load_in_words(usage.jobs, usage.bytes));
+        out.print("dropped:         " + text::drops_in_words(usage));
+    }
 }
 
 void print_keys(const output& out, const std::string& queue,
@@ -185,11 +257,13 @@ asio::awaitable<void> configure_queue(output out, skein::queue queue, configure_
     if (args.has_changes()) {
         apply_limit_and_rate(args, settings);
         args.key_concurrency.apply_to(settings.key_concurrency);
+        apply_capacity(args, settings);
         co_await queue.configure(settings);
     } else {
         keys = co_await read_configured_keys(queue);
     }
-    print_settings(out, args.queue, settings);
+    const queue_usage usage = co_await queue.usage();
+    print_settings(out, args.queue, settings, usage);
     print_keys(out, args.queue, keys);
 }
 
@@ -200,6 +274,26 @@ asio::awaitable<exit_code> configure(session ctx, configure_arguments args)
     const auto run = args.key ? configure_key : configure_queue;
     co_await run(ctx.out, queue, args);
     co_return exit_code::done;
+}
+
+void add_capacity_options(CLI::App& command, configure_arguments& args, CLI::Option* key)
+{
+    add_setting(command, "--max-jobs", args.max_jobs, parse_limit,
+                "How many waiting and running jobs the queue holds")
+        .type_name("NUMBER")
+        ->excludes(key);
+    add_setting(command, "--max-bytes", args.max_bytes, parse_size,
+                "The total size of their payloads: 500kB, 64MiB")
+        .type_name("SIZE")
+        ->excludes(key);
+    add_setting(command, "--when-full", args.when_full, parse_policy,
+                "wait (at first), refuse or drop-oldest")
+        .type_name("POLICY")
+        ->excludes(key);
+    add_setting(command, "--max-dead-letters", args.max_dead_letters, parse_limit,
+                "How many dead letters it keeps, the newest ones")
+        .type_name("NUMBER")
+        ->excludes(key);
 }
 
 } // namespace
@@ -226,12 +320,14 @@ void add_configure(const command_group& program)
         .type_name("RATE");
     command.add_option("--burst", args->burst,
                        "How many permits of the rate can be saved up (at first: 1)");
+    add_capacity_options(command, *args, key);
     command.footer(
         R"text(The value `none` lifts a limit or a rate, and settings that are not given stay.
 A change applies to the next claim of every worker. Without a change, this
 prints the settings of the queue and of its keys. With --json, each line has the
 members queue, key, concurrency, key_concurrency and rate (permits, per_s and
-burst).)text");
+burst). A queue with a capacity also has max_jobs, max_bytes, when_full,
+max_dead_letters, jobs, bytes, dropped_jobs and dropped_dead_letters.)text");
 }
 
 } // namespace skein::command

@@ -256,6 +256,8 @@ std::string_view name_of(const store::last_job& last)
         return "cancelled";
     case job_outcome::dead:
         return "dead";
+    case job_outcome::dropped:
+        return "dropped";
     case job_outcome::gone:
     case job_outcome::unknown:
         break;

@@ -356,7 +356,7 @@ bool server_engine::settle_or_repeat(running_batch& current, const std::vector<o
     bool is_pipelined = false;
     for (std::size_t index = 0; index != sent.size(); ++index) {
         const call_group& group = sent[index];
-        const auto& [result, failure, log_line, sources] = outcomes[index];
+        const auto& [result, failure, log_line, sources, warnings] = outcomes[index];
         log_throttled(log_line);
         if (!failure && sent.size() == 1 && pipeline_next_poll(group, result, current.groups)) {
             is_pipelined = true;
@@ -371,6 +371,9 @@ bool server_engine::settle_or_repeat(running_batch& current, const std::vector<o
         if (!failure || !holds<server_error>(failure)) {
             for (const std::string& source : sources) {
                 wake(source);
+            }
+            for (const std::string& warning : warnings) {
+                warn_occasionally(warning);
             }
         }
         event.operations += count_reported(group);

@@ -381,6 +381,9 @@ void server_engine::settle(user_transaction& tx)
         for (const std::string& source : tx.sources) {
             wake(source);
         }
+        for (const std::string& warning : tx.warnings) {
+            warn_occasionally(warning);
+        }
     }
     report_single(tx.started_at, failure != nullptr);
     tx.complete(std::move(failure));

@@ -230,6 +230,7 @@ shared_result server_transaction::send(call request, search_path needed)
         calls.push_back(std::move(request));
         block_on(run_calls(connection_, std::move(calls), &outcomes));
         request_->sources.insert(outcomes.back().sources.begin(), outcomes.back().sources.end());
+        request_->warnings.insert(outcomes.back().warnings.begin(), outcomes.back().warnings.end());
     } catch (const std::bad_alloc&) {
         connection_->close(); // the call may have been made
         throw;

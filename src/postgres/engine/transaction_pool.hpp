@@ -36,6 +36,7 @@ public:
     std::exception_ptr failure;                     ///< null if it was committed
     std::optional<runtime::steady_time> started_at; ///< set only if there is an observer
     std::set<std::string> sources;                  ///< see `outcome::sources`
+    std::set<std::string> warnings;                 ///< see `outcome::warnings`
     /// Set besides `failure` if it has not begun, and may get a connection later.
     std::exception_ptr connection_failure;
     int attempts = 0;

@@ -1,11 +1,13 @@
 #include "postgres/operations/inventory.hpp"
 
+#include "backend/capacity.hpp"
 #include "backend/rate_limit.hpp"
 #include "core/pace.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/queue/inspect.hpp"
 #include "postgres/operations/transport/transport.hpp"
 #include "postgres/sql/inventory.hpp"
+#include "postgres/sql/queue/capacity.hpp"
 #include "postgres/sql/schema.hpp"
 #include "postgres/sql/transport.hpp"
 #include "runtime/await.hpp"
@@ -142,6 +144,13 @@ asio::awaitable<void> inspect_settings(shared_engine engine, inventory* contents
         if (row.permits) {
             settings.rate = backend::public_pace({*row.permits, row.per, row.burst});
         }
+        contents->queues.try_emplace(row.queue);
+    }
+    const auto bounded = co_await fetch(engine, sql::queue::capacity::list);
+    for (const auto& row : bounded) {
+        const backend::capacity_status status = backend::capacity_status_in(row);
+        backend::set_capacity(contents->configured_queues[row.queue], status.limits);
+        contents->bounded_queues[row.queue] = status.usage;
         contents->queues.try_emplace(row.queue);
     }
 }

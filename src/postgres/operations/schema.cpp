@@ -9,6 +9,7 @@
 #include "postgres/sql/functions/logs/events.hpp"
 #include "postgres/sql/functions/logs/notifications.hpp"
 #include "postgres/sql/functions/queues/admission.hpp"
+#include "postgres/sql/functions/queues/capacity.hpp"
 #include "postgres/sql/functions/queues/claim.hpp"
 #include "postgres/sql/functions/queues/control.hpp"
 #include "postgres/sql/functions/queues/dead_letters.hpp"
@@ -99,36 +100,25 @@ call encode_message_renewal(const schema_module& self, std::optional<double> clo
 const shared_module& queue_schema()
 {
     namespace functions = sql::functions::queues;
-    static const shared_module queues =
-        make_module({.name = "queues",
-                     .migrations = sql::migrations::queues::all,
-                     // A function in the language SQL must come after those that it calls.
-                     .functions = {functions::admission::statements,
-                                   functions::claim::statements,
-                                   functions::control::statements,
-                                   functions::dead_letters::statements,
-                                   functions::dependencies::statements,
-                                   functions::due_times::statements,
-                                   functions::enqueue::statements,
-                                   functions::finish::statements,
-                                   functions::inspect::statements,
-                                   functions::keys::statements,
-                                   functions::leases::statements,
-                                   functions::low_watermarks::statements,
-                                   functions::passed_jobs::statements,
-                                   functions::permits::statements,
-                                   functions::results::statements,
-                                   functions::reviews::statements,
-                                   functions::settings::statements,
-                                   functions::signals::statements,
-                                   functions::slots::statements,
-                                   functions::steps::statements,
-                                   functions::sweep::statements,
-                                   functions::turns::statements,
-                                   functions::waiting_lists::statements,
-                                   functions::wrong_clock::statements,
-                                   sql::functions::interface::jobs::statements},
-                     .encode_renewal = encode_job_renewal});
+    static const shared_module queues = make_module(
+        {.name = "queues",
+         .migrations = sql::migrations::queues::all,
+         // A function in the language SQL must come after those that it calls.
+         .functions =
+             {functions::admission::statements,      functions::capacity::statements,
+              functions::claim::statements,          functions::control::statements,
+              functions::dead_letters::statements,   functions::dependencies::statements,
+              functions::due_times::statements,      functions::enqueue::statements,
+              functions::finish::statements,         functions::inspect::statements,
+              functions::keys::statements,           functions::leases::statements,
+              functions::low_watermarks::statements, functions::passed_jobs::statements,
+              functions::permits::statements,        functions::results::statements,
+              functions::reviews::statements,        functions::settings::statements,
+              functions::signals::statements,        functions::slots::statements,
+              functions::steps::statements,          functions::sweep::statements,
+              functions::turns::statements,          functions::waiting_lists::statements,
+              functions::wrong_clock::statements,    sql::functions::interface::jobs::statements},
+         .encode_renewal = encode_job_renewal});
     return queues;
 }
 

@@ -19,7 +19,7 @@ FROM pg_get_serial_sequence(:table_name::text, :column_name::text) AS s;
 SELECT queue FROM skein_paused_queues;
 
 -- name: has_settings() -> exists
-SELECT 1 WHERE to_regclass('skein_queue_settings') IS NOT NULL;
+SELECT 1 WHERE to_regclass('skein_capacities') IS NOT NULL;
 
 -- name: configured_queues()
 --     -> many (queue: text, concurrency: int?, key_concurrency: int?, permits: int?, per: int, burst: int)

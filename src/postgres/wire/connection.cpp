@@ -27,6 +27,7 @@ constexpr std::chrono::minutes slow_call_limit{10};
 // The notices that skein's functions raise.
 constexpr std::string_view log_line_state = "SK001";
 constexpr std::string_view wake_state = "SK002";
+constexpr std::string_view warning_state = "SK003";
 
 /// Whether a commit has stopped waiting for its synchronous standby. The text of this warning is
 /// translated, so the server function that raises it identifies it.
@@ -104,6 +105,8 @@ void connection::on_notice(void* self, const PGresult* notice)
             link.log_line_ = text;
         } else if (text != nullptr && state_of(notice) == wake_state) {
             link.sources_.push_back(unescaped(text));
+        } else if (text != nullptr && state_of(notice) == warning_state) {
+            link.warnings_.push_back(unescaped(text));
         }
     } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): libpq cannot pass it on
     }
@@ -117,6 +120,7 @@ void connection::begin_opening()
     prepared_.clear();
     has_unconfirmed_ = false;
     sources_.clear();
+    warnings_.clear();
     const host_list hosts = std::exchange(remaining_hosts_, {});
     const std::string names = hosts.names();
     const std::string addresses = hosts.addresses();
@@ -353,6 +357,7 @@ asio::awaitable<outcome> connection::receive(sent_call sent)
     const bool is_unconfirmed = std::exchange(has_unconfirmed_, false);
     answer.log_line = std::exchange(log_line_, {});
     answer.sources = std::exchange(sources_, {});
+    answer.warnings = std::exchange(warnings_, {});
     if (early_failure) {
         prepared_.erase(sent.prepared_name);
         answer.failure = early_failure;

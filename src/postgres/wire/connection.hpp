@@ -26,6 +26,7 @@ struct outcome {
     std::string log_line = {};  ///< raised by one of skein's functions; usually empty
     /// What it has changed, for those who wait; see sql/functions/common/wake.sql.
     std::vector<std::string> sources = {};
+    std::vector<std::string> warnings = {}; ///< to be logged once it is committed
 };
 
 /// Throws the first failure of several calls, if there is one.
@@ -139,6 +140,7 @@ private:
     bool has_unconfirmed_ = false; ///< see `unconfirmed_commit`
     std::string log_line_;
     std::vector<std::string> sources_;
+    std::vector<std::string> warnings_;
 };
 
 using shared_connection = std::shared_ptr<connection>;

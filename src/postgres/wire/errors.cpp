@@ -71,6 +71,9 @@ errc code_of(std::string_view state) noexcept
     if (state == "53100") { // disk_full
         return errc::disk_full;
     }
+    if (state == "SK100") { // see sql/functions/queues/capacity.sql
+        return errc::queue_full;
+    }
     if (state == "22021") { // character_not_in_repertoire
         return errc::invalid_argument;
     }

@@ -1,12 +1,16 @@
 #include "sqlite/engine/errors.hpp"
 
 #include "core/error.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 
 namespace skein::sqlite::engine {
 
 error to_error(const sqlite::api_error& failure, const std::string& file)
 {
+    if (store::is_queue_full(failure)) {
+        return {errc::queue_full, file + ": " + failure.what()};
+    }
     errc code = errc::storage_failure;
     if (failure.primary_code() == SQLITE_FULL || failure.extended_code() == SQLITE_IOERR_SHMSIZE) {
         code = errc::disk_full;

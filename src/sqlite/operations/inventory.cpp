@@ -14,6 +14,7 @@
 #include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/sql/locks.hpp"
 #include "sqlite/sql/notifications.hpp"
+#include "sqlite/sql/queue/capacity.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/sql/rate_limits.hpp"
@@ -106,6 +107,11 @@ private:
         for (const std::string& name : sql::queue::settings::list_configured_queues(db)) {
             inventory_.queues.try_emplace(name);
             inventory_.configured_queues[name] = read_queue_settings(db, name);
+        }
+        for (const std::string& name : sql::queue::capacity::list_queues(db)) {
+            inventory_.queues.try_emplace(name);
+            inventory_.configured_queues[name] = read_queue_settings(db, name);
+            inventory_.bounded_queues[name] = read_capacity(db, name).usage;
         }
     }
 

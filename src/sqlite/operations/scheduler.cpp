@@ -139,6 +139,9 @@ engine::serve_result schedule_ticker::serve(std::span<waiter* const> /*waiters*/
     for (const store::schedule_fire& fire : outcome.fires) {
         announce_scheduled_job(batch, fire.queue, {fire.job, fire.outcome});
     }
+    for (const std::string& queue : outcome.bounded_queues) {
+        announce_drops(batch, queue);
+    }
     result = failures_.after_refusals(outcome.refusals, now, [&](const std::string& text) {
         batch.after_commit(
             [owner = scheduler_, text] { owner->engine()->log(log_level::warning, text); });
@@ -179,6 +182,7 @@ std::optional<enqueued_job> run_now_in(engine::batch& batch, std::string_view na
     }
     batch.note_addition();
     announce_scheduled_job(batch, started->queue, started->job);
+    announce_drops(batch, started->queue);
     return started->job;
 }
 

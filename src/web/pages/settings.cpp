@@ -1,5 +1,6 @@
 // The tab of a queue with its stored settings, and those of its concurrency keys.
 
+#include "text/capacity.hpp"
 #include "text/percent_codes.hpp"
 #include "text/rates.hpp"
 #include "web/html/values.hpp"
@@ -71,17 +72,68 @@ markup settings_form(const page_context& ctx, const markup& fields, const markup
                 ctx.address(), fields, save);
 }
 
-markup queue_section(const page_context& ctx, const queue_settings& settings)
+markup capacity_facts(const queue_settings& settings, const queue_usage& usage)
 {
-    markup section = html(R"(<dl class="facts"><div><dt>Concurrency</dt><dd>{}</dd></div>)"
-                          R"(<div><dt>Concurrency of each key</dt><dd>{}</dd></div>)"
-                          R"(<div><dt>Rate</dt><dd>{}</dd></div></dl>)",
-                          setting_text(settings.concurrency),
-                          setting_text(settings.key_concurrency), setting_text(settings.rate));
+    if (!text::has_capacity(settings)) {
+        return html("<div><dt>Capacity</dt><dd>none</dd></div>");
+    }
+    const std::string limits = text::load_in_words(settings.max_jobs, settings.max_bytes);
+    return html("<div><dt>Capacity</dt><dd>{}</dd></div><div><dt>When full</dt><dd>{}</dd></div>"
+                "<div><dt>Limit of dead letters</dt><dd>{}</dd></div>"
+                "<div><dt>In use</dt><dd>{}</dd></div><div><dt>Dropped</dt><dd>{}</dd></div>",
+                limits.empty() ? "none" : limits, text::name_of(settings.when_full),
+                setting_text(settings.max_dead_letters),
+                text::load_in_words(usage.jobs, usage.bytes), text::drops_in_words(usage));
+}
+
+markup capacity_fields(const queue_settings& settings)
+{
+    markup policies;
+    for (const overflow_policy policy : text::overflow_policies) {
+        policies += html("<option{}>{}</option>",
+                         policy == settings.when_full ? html(" selected") : markup(),
+                         text::name_of(policy));
+    }
+    return html(R"({}{}<label>When full <select name="when_full">{}</select></label>{})",
+                limit_field("max_jobs", "Capacity: jobs", settings.max_jobs),
+                limit_field("max_bytes", "Bytes", settings.max_bytes), policies,
+                limit_field("max_dead_letters", "Dead letters", settings.max_dead_letters));
+}
+
+/// Reads the form of a queue. The policy is lifted together with the last limit that it applies to.
+queue_settings queue_settings_in(const form& fields)
+{
+    queue_settings settings{.concurrency = fields.number("concurrency"),
+                            .key_concurrency = fields.number("key_concurrency"),
+                            .rate = rate_in(fields),
+                            .max_jobs = fields.number("max_jobs"),
+                            .max_bytes = fields.number("max_bytes"),
+                            .max_dead_letters = fields.number("max_dead_letters")};
+    if (settings.max_jobs || settings.max_bytes) {
+        const std::optional<overflow_policy> policy =
+            text::parse_overflow_policy(fields["when_full"]);
+        if (!policy) {
+            throw error(errc::invalid_argument, "when_full: give wait, refuse or drop-oldest");
+        }
+        settings.when_full = *policy;
+    }
+    return settings;
+}
+
+markup queue_section(const page_context& ctx, const queue_settings& settings,
+                     const queue_usage& usage)
+{
+    markup section =
+        html(R"(<dl class="facts"><div><dt>Concurrency</dt><dd>{}</dd></div>)"
+             R"(<div><dt>Concurrency of each key</dt><dd>{}</dd></div>)"
+             R"(<div><dt>Rate</dt><dd>{}</dd></div>{}</dl>)",
+             setting_text(settings.concurrency), setting_text(settings.key_concurrency),
+             setting_text(settings.rate), capacity_facts(settings, usage));
     if (ctx.may_change()) {
         markup fields = limit_field("concurrency", "Concurrency", settings.concurrency);
         fields += limit_field("key_concurrency", "Of each key", settings.key_concurrency);
         fields += rate_fields(settings.rate);
+        fields += capacity_fields(settings);
         section += settings_form(ctx, fields, button("do", "configure", "Save"));
     }
     return section;
@@ -141,6 +193,7 @@ asio::awaitable<reply> show_settings(context_ptr ctx)
     const form& query = ctx->request.query;
     const skein::queue queue = ctx->monitor->db.queue(query["name"]);
     const queue_settings settings = co_await queue.settings();
+    const queue_usage usage = co_await queue.usage();
     const std::optional<std::string> after(query.find("after"));
     const list_options options{.limit = keys_on_a_page, .after = after};
     const list_page<configured_key> keys = co_await queue.configured_keys(options);
@@ -150,7 +203,7 @@ asio::awaitable<reply> show_settings(context_ptr ctx)
         chosen = configured_key{std::string(query["key"]), stored};
     }
     co_return in_queue_frame(*ctx,
-                             html("{}<h2>Keys</h2>{}{}", queue_section(*ctx, settings),
+                             html("{}<h2>Keys</h2>{}{}", queue_section(*ctx, settings, usage),
                                   key_table(*ctx, keys), key_form(*ctx, chosen)),
                              true);
 }
@@ -163,12 +216,16 @@ asio::awaitable<reply> change_settings(context_ptr ctx)
     std::string target = "queue " + std::string(queue.name()) + ": ";
     bool has_changed = false;
     if (action == "configure") {
-        const queue_settings settings{.concurrency = fields.number("concurrency"),
-                                      .key_concurrency = fields.number("key_concurrency"),
-                                      .rate = rate_in(fields)};
+        const queue_settings settings = queue_settings_in(fields);
         has_changed = co_await queue.configure(settings);
         target += "key_concurrency=" + setting_text(settings.key_concurrency) + ' ' +
                   audit_text(settings);
+        if (text::has_capacity(settings)) {
+            target += " max_jobs=" + setting_text(settings.max_jobs) +
+                      " max_bytes=" + setting_text(settings.max_bytes) +
+                      " when_full=" + std::string(text::name_of(settings.when_full)) +
+                      " max_dead_letters=" + setting_text(settings.max_dead_letters);
+        }
     } else if (action == "configure key") {
         const key_settings settings{.concurrency = fields.number("concurrency"),
                                     .rate = rate_in(fields)};

@@ -27,6 +27,8 @@ inline std::string text_of(const job_end& end)
         return "dead: " + end.last_error.value_or("NULL");
     case job_outcome::cancelled:
         return "cancelled";
+    case job_outcome::dropped:
+        return "dropped";
     case job_outcome::gone:
         return "gone";
     default:

@@ -178,7 +178,7 @@ backend::bulk_operation plain_queue::set_paused(bool is_paused) const
 
 runtime::request<bool> plain_queue::configure(queue_settings stored) const
 {
-    if (stored.concurrency || stored.rate) {
+    if (stored.concurrency || stored.rate || backend::capacity_of(stored).is_set()) {
         refuse_settings();
     }
     return make_step([of = self(), slots = stored.key_concurrency] {

@@ -83,6 +83,14 @@ public:
     runtime::request<bool> configure(queue_settings stored) const override;
     runtime::request<bool> configure_key(std::string key, key_settings stored) const override;
     runtime::request<queue_settings> find_settings() const override { refuse_settings(); }
+    backend::bulk_operation count_earlier_jobs() const override { refuse_settings(); }
+    runtime::request<queue_usage> usage() const override { refuse_settings(); }
+    runtime::request<std::optional<backend::capacity_status>>
+    next_capacity_status(std::optional<backend::capacity_status> /*known*/,
+                         runtime::timeout /*timeout*/) const override
+    {
+        refuse_settings();
+    }
     runtime::request<key_settings> find_key_settings(std::string /*key*/) const override
     {
         refuse_settings();

@@ -77,7 +77,8 @@ template <class Row>
     if (!has_match) {
         return {slice, std::nullopt};
     }
-    range.last = slice.end;
+    // The position advances only with the slice that runs on the matches, since that may fail.
+    range.last = std::exchange(slice.end, range.after);
     return {slice, slice_scope{range, std::move(payloads), std::move(ids), true}};
 }
 

@@ -126,10 +126,9 @@ struct redriven_slice {
     std::vector<redriven_row> letters;
 };
 
-redriven_slice to_redriven_slice(std::vector<redriven_row> letters)
+redriven_slice to_redriven_slice(std::vector<redriven_row> letters, std::int64_t limit)
 {
-    backend::slice_result slice{.count = letters.size(),
-                                .has_more = std::ssize(letters) == backend::slice_size};
+    backend::slice_result slice{.count = letters.size(), .has_more = std::ssize(letters) == limit};
     if (!letters.empty()) {
         slice.end = {.time = letters.back().died_at, .id = letters.back().id};
     }
@@ -198,10 +197,12 @@ backend::bulk_operation server_queue::redrive_many(core::dead_letter_filter filt
     const auto run_slice = [queue = self(), filter](const slice_scope& scope) {
         auto arguments = dead_slice_arguments<sql::queue::dead_letters::redrive_slice_parameters>(
             *queue, filter, scope);
+        arguments.limit = scope.range.max_rows;
         arguments.clock = queue->clock_argument();
         arguments.is_observed = queue->engine()->has_observer();
-        const auto to_slice = [continuation = scope.continuation()](auto letters) {
-            redriven_slice redriven = to_redriven_slice(std::move(letters));
+        const auto to_slice = [continuation = scope.continuation(),
+                               limit = arguments.limit](auto letters) {
+            redriven_slice redriven = to_redriven_slice(std::move(letters), limit);
             continuation(redriven.slice);
             return redriven;
         };

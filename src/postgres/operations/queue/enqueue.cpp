@@ -99,11 +99,11 @@ bool has_dependencies(std::span<const backend::job_request> requests) noexcept
 
 /// Adds jobs to a queue. Enqueues share a call even if their queues differ. One with dependencies
 /// has its own, since an unknown id refuses the whole call.
-class job_enqueue final : public command {
+class job_enqueue final : public command, public backend::enqueue_arguments {
 public:
     job_enqueue(std::shared_ptr<const server_queue> queue, backend::new_jobs requests)
-        : command(queue_schema()), queue_(std::move(queue)), requests_(std::move(requests)),
-          has_dependencies_(has_dependencies(requests_.jobs))
+        : command(queue_schema()), enqueue_arguments{std::move(queue), std::move(requests)},
+          has_dependencies_(has_dependencies(additions.jobs))
     {
     }
 
@@ -111,12 +111,12 @@ public:
     {
         return has_dependencies_ ? nullptr : &sql::queue::enqueue::enqueue;
     }
-    std::size_t size() const noexcept override { return requests_.jobs.size(); }
+    std::size_t size() const noexcept override { return additions.jobs.size(); }
 
     std::size_t bytes() const noexcept override
     {
         std::size_t sum = 0;
-        for (const backend::job_request& request : requests_.jobs) {
+        for (const backend::job_request& request : additions.jobs) {
             sum += request.job.payload.size();
         }
         return sum;
@@ -125,18 +125,18 @@ public:
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
         if (has_dependencies_) {
-            return enqueue_call(queue_->clock_argument(), requests_.jobs);
+            return enqueue_call(clock_argument(), additions.jobs);
         }
         // The session of a user's transaction lacks the planner settings that the plain form needs.
         if (commands.size() == 1 && size() == 1 && !is_in_transaction_ &&
-            is_plain(requests_.jobs.front())) {
-            return plain_enqueue_call(queue_->clock_argument(), requests_.jobs.front());
+            is_plain(additions.jobs.front())) {
+            return plain_enqueue_call(clock_argument(), additions.jobs.front());
         }
         sql::queue::enqueue::enqueue_parameters arguments{};
-        arguments.clock = queue_->clock_argument();
+        arguments.clock = clock_argument();
         for (const std::shared_ptr<command>& enqueue : commands) {
             for (const backend::job_request& request :
-                 static_cast<const job_enqueue&>(*enqueue).requests_.jobs) {
+                 static_cast<const job_enqueue&>(*enqueue).additions.jobs) {
                 add_new_job(arguments, request);
             }
         }
@@ -150,9 +150,9 @@ public:
     {
         for (std::size_t index = 0; index != result.size(); ++index) {
             if (result[index].is_created()) {
-                const backend::job_request& request = requests_.jobs[index];
+                const backend::job_request& request = additions.jobs[index];
                 backend::emit_enqueued(sink,
-                                       {queue_->name(), result[index].id, request.job.payload},
+                                       {target->name(), result[index].id, request.job.payload},
                                        backend::job_origin::program, request.headers);
             }
         }
@@ -161,8 +161,11 @@ public:
     std::vector<enqueued_job> result;
 
 private:
-    const std::shared_ptr<const server_queue> queue_;
-    const backend::new_jobs requests_;
+    [[nodiscard]] std::optional<double> clock_argument() const
+    {
+        return static_cast<const server_queue&>(*target).clock_argument();
+    }
+
     const bool has_dependencies_;
     bool is_in_transaction_ = false;
 };

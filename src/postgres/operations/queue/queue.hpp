@@ -96,6 +96,13 @@ public:
     runtime::request<list_page<configured_key>> configured_keys(std::optional<std::string> after,
                                                                 std::int64_t limit) const override;
 
+    // capacity.cpp
+    backend::bulk_operation count_earlier_jobs() const override;
+    runtime::request<queue_usage> usage() const override;
+    runtime::request<std::optional<backend::capacity_status>>
+    next_capacity_status(std::optional<backend::capacity_status> known,
+                         runtime::timeout timeout) const override;
+
     // dead_letters.cpp
     backend::bulk_operation sweep() const override;
     runtime::request<std::size_t> sweep_at_once() const override;

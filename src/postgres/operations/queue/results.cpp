@@ -89,6 +89,8 @@ job_outcome state_of_outcome(std::int64_t outcome)
         return job_outcome::dead;
     case sql::constants::outcome_cancelled:
         return job_outcome::cancelled;
+    case sql::constants::outcome_dropped:
+        return job_outcome::dropped;
     case sql::constants::outcome_gone:
         return job_outcome::gone;
     default:

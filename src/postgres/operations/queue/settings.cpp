@@ -61,6 +61,10 @@ runtime::request<bool> server_queue::configure(queue_settings settings) const
 {
     auto arguments = configure_arguments<settings_sql::configure_queue_parameters>(*this, settings);
     arguments.key_concurrency = settings.key_concurrency;
+    arguments.max_jobs = settings.max_jobs;
+    arguments.max_bytes = settings.max_bytes;
+    arguments.when_full = core::text_of(settings.when_full);
+    arguments.max_dead_letters = settings.max_dead_letters;
     return make_query(queue_schema(), settings_sql::configure_queue(arguments));
 }
 
@@ -74,10 +78,12 @@ runtime::request<bool> server_queue::configure_key(std::string key, key_settings
 runtime::request<queue_settings> server_queue::find_settings() const
 {
     const auto to_settings = [](const std::optional<settings_sql::find_for_queue_row>& row) {
-        return row ? queue_settings{.concurrency = row->concurrency,
-                                    .key_concurrency = row->key_concurrency,
-                                    .rate = rate_in(*row)}
-                   : queue_settings();
+        queue_settings settings;
+        if (row) {
+            settings = {row->concurrency, row->key_concurrency, rate_in(*row)};
+            backend::set_capacity(settings, core::capacity_in(*row));
+        }
+        return settings;
     };
     return make_settings_read(settings_sql::find_for_queue({.queue = name_}), to_settings);
 }

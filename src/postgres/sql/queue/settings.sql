@@ -2,17 +2,24 @@
 -- seconds, or NULL for the server's. `per` is in microseconds.
 
 -- name: configure_queue(clock: real?, queue: text, concurrency: int?, key_concurrency: int?,
---     permits: int?, per: int?, burst: int?) -> exists
--- Returns a row if the settings have changed.
-SELECT 1 WHERE skein_configure_queue(:clock, :queue, :concurrency, :key_concurrency, :permits, :per, :burst);
+--     permits: int?, per: int?, burst: int?, max_jobs: int?, max_bytes: int?, when_full: text,
+--     max_dead_letters: int?) -> exists
+-- Returns a row if the settings have changed. Unlike OR, `greatest` calls both functions.
+SELECT 1 WHERE greatest(
+    skein_configure_queue(:clock, :queue, :concurrency, :key_concurrency, :permits, :per, :burst),
+    skein_set_capacity(:queue, :max_jobs, :max_bytes, :when_full, :max_dead_letters));
 
 -- name: configure_key(clock: real?, queue: text, key: text, concurrency: int?, permits: int?,
 --     per: int?, burst: int?) -> exists
 SELECT 1 WHERE skein_configure_key(:clock, :queue, :key, :concurrency, :permits, :per, :burst);
 
 -- name: find_for_queue(queue: text)
---     -> one (concurrency: int?, key_concurrency: int?, permits: int?, per: int, burst: int)
-SELECT concurrency, key_concurrency, permits, per, burst FROM skein_queue_settings WHERE queue = :queue;
+--     -> one (concurrency: int?, key_concurrency: int?, permits: int?, per: int, burst: int,
+--     max_jobs: int?, max_bytes: int?, when_full: text, max_dead_letters: int?)
+SELECT s.concurrency, s.key_concurrency, s.permits, s.per, s.burst, c.max_jobs, c.max_bytes,
+    coalesce(c.when_full, 'wait') AS when_full, c.max_dead_letters
+FROM (SELECT) AS one_row
+LEFT JOIN skein_queue_settings s ON s.queue = :queue LEFT JOIN skein_capacities c ON c.queue = :queue;
 
 -- row: key_row(key: text, concurrency: int?, permits: int?, per: int, burst: int)
 

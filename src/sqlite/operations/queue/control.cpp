@@ -80,6 +80,9 @@ bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
     if (is_changed) {
         batch.notify_waiters(*queue.source);
     }
+    if (is_changed && changes.payload) {
+        announce_drops(batch, queue.name());
+    }
     return is_changed;
 }
 

@@ -45,12 +45,12 @@ private:
 };
 
 /// Adds jobs to a queue, all or none. Neighbouring operations of a batch share their statements.
-class enqueue_op final : public grouped_write_op {
+class enqueue_op final : public grouped_write_op, public backend::enqueue_arguments {
 public:
     enqueue_op(std::shared_ptr<const file_queue> queue, backend::new_jobs&& request)
-        : queue_(std::move(queue)), request_(std::move(request))
+        : enqueue_arguments{std::move(queue), std::move(request)}
     {
-        result.reserve(request_.jobs.size());
+        result.reserve(additions.jobs.size());
     }
 
     void run_together(std::span<engine::write_op* const> group, engine::batch& batch) override;
@@ -60,8 +60,10 @@ public:
 private:
     void emit_created(engine::batch& batch) const;
 
-    std::shared_ptr<const file_queue> queue_;
-    backend::new_jobs request_;
+    [[nodiscard]] const queue_source& source() const noexcept
+    {
+        return *static_cast<const file_queue&>(*target).source;
+    }
 };
 
 void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::batch& batch)
@@ -70,11 +72,13 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
     session& db = batch.tables();
     const core::exact_time now = runtime::to_exact_time(batch.now());
     plain_jobs plain;
+    std::int64_t expected_changes = db.connection().total_changes();
     for (engine::write_op* const member : group) {
         auto& op = static_cast<enqueue_op&>(*member);
-        op.result.assign(op.request_.jobs.size(), {});
+        op.result.assign(op.additions.jobs.size(), {});
+        expected_changes += std::ssize(op.result);
         for (std::size_t index = 0; index != op.result.size(); ++index) {
-            backend::job_request& request = op.request_.jobs[index];
+            backend::job_request& request = op.additions.jobs[index];
             request.count_from(batch.now());
             if (request.has_keys()) {
                 plain.flush(db, now); // keeps the ids in the order of the calls
@@ -86,12 +90,17 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
     }
     plain.flush(db, now);
 
+    // Without a capacity, a plain job changes one row, and so needs no further statement.
+    const bool may_have_dropped = db.connection().total_changes() != expected_changes;
     const queue_source* last_notified = nullptr;
     for (engine::write_op* const member : group) {
         const auto& op = static_cast<const enqueue_op&>(*member);
-        if (op.queue_->source.get() != last_notified) {
-            last_notified = op.queue_->source.get();
+        if (&op.source() != last_notified) {
+            last_notified = &op.source();
             batch.notify_waiters(*last_notified);
+            if (may_have_dropped) {
+                announce_drops(batch, last_notified->name);
+            }
         }
         if (batch.is_observed()) {
             op.emit_created(batch);
@@ -104,7 +113,7 @@ void enqueue_op::emit_created(engine::batch& batch) const
     for (std::size_t index = 0; index != result.size(); ++index) {
         const enqueued_job& job = result[index];
         if (job.is_created()) {
-            emit_enqueued(batch, *queue_->source, job.id, request_.jobs[index]);
+            emit_enqueued(batch, source(), job.id, additions.jobs[index]);
         }
     }
 }

@@ -4,6 +4,7 @@
 #include "sqlite/store/queue/metadata.hpp"
 
 #include "core/error.hpp"
+#include "sqlite/sql/queue/capacity.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -57,6 +58,17 @@ void emit_cancelled(engine::batch& batch, const std::optional<backend::reported_
     if (job) {
         batch.record_event(
             [job = *job](runtime::event_sink& sink) { backend::emit_cancelled(sink, job); });
+    }
+}
+
+void announce_drops(engine::batch& batch, const std::string& queue)
+{
+    if (sql::queue::capacity::take_unreported_drops(batch.tables(), {.queue = queue}) != 0) {
+        batch.notify_all_waiters(); // jobs of any queue may depend on the dropped ones
+        batch.after_commit([&database = batch.engine(),
+                            text = "the queue '" + queue + "' is full, and has dropped jobs"] {
+            database.warn_occasionally(text);
+        });
     }
 }
 

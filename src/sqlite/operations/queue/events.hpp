@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -30,6 +31,10 @@ void emit_enqueued(engine::batch& batch, const queue_source& queue, std::int64_t
 
 /// `job` is the result of `find_reported_job` from before the cancellation.
 void emit_cancelled(engine::batch& batch, const std::optional<backend::reported_job>& job);
+
+/// Call it after adding or enlarging jobs. If the queue has dropped any, it logs that, and wakes
+/// those who wait for them.
+void announce_drops(engine::batch& batch, const std::string& queue);
 
 /// Reports the claimed jobs whose previous lease had lapsed.
 void emit_lapsed(engine::batch& batch, const queue_source& queue,

@@ -94,6 +94,13 @@ public:
     runtime::request<list_page<configured_key>> configured_keys(std::optional<std::string> after,
                                                                 std::int64_t limit) const override;
 
+    // capacity.cpp
+    backend::bulk_operation count_earlier_jobs() const override;
+    runtime::request<queue_usage> usage() const override;
+    runtime::request<std::optional<backend::capacity_status>>
+    next_capacity_status(std::optional<backend::capacity_status> known,
+                         runtime::timeout timeout) const override;
+
     // dead_letters.cpp
     runtime::request<std::optional<job_info>> find_dead_letter(std::int64_t id) const override;
     runtime::request<list_page<job_info>>
@@ -138,5 +145,6 @@ count_queues(engine::file_engine& engine);
 [[nodiscard]] std::map<std::string, queue_counts> count_queues(session& db, core::exact_time now);
 
 [[nodiscard]] queue_settings read_queue_settings(session& db, std::string_view queue);
+[[nodiscard]] backend::capacity_status read_capacity(session& db, std::string_view queue);
 
 } // namespace skein::sqlite::operations

@@ -6,6 +6,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/queue.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 
 #include <utility>
 
@@ -33,9 +34,11 @@ key_settings public_key_settings(const store::stored_settings& stored)
 queue_settings read_queue_settings(session& db, std::string_view queue)
 {
     const store::stored_settings stored = store::find_queue_settings(db, queue);
-    return {.concurrency = stored.concurrency,
-            .key_concurrency = stored.key_concurrency,
-            .rate = public_rate(stored.rate)};
+    queue_settings settings{.concurrency = stored.concurrency,
+                            .key_concurrency = stored.key_concurrency,
+                            .rate = public_rate(stored.rate)};
+    backend::set_capacity(settings, read_capacity(db, queue).limits);
+    return settings;
 }
 
 runtime::request<bool> file_queue::configure(queue_settings settings) const
@@ -43,10 +46,13 @@ runtime::request<bool> file_queue::configure(queue_settings settings) const
     const store::stored_settings stored{.concurrency = settings.concurrency,
                                         .key_concurrency = settings.key_concurrency,
                                         .rate = stored_rate(settings.rate)};
-    return make_write_op([queue = self(), stored](engine::batch& batch) {
+    const core::capacity limits = backend::capacity_of(settings);
+    return make_write_op([queue = self(), stored, limits](engine::batch& batch) {
         batch.notify_waiters(*queue->source);
-        return store::set_queue_settings(batch.tables(), queue->name(), stored,
-                                         runtime::to_exact_time(batch.now()));
+        const bool has_new_capacity = store::set_capacity(batch.tables(), queue->name(), limits);
+        const bool has_new_limits = store::set_queue_settings(batch.tables(), queue->name(), stored,
+                                                              runtime::to_exact_time(batch.now()));
+        return has_new_capacity || has_new_limits;
     });
 }
 

@@ -21,8 +21,8 @@
 -- job_id is a live job or a dead letter. is_after marks the jobs of `enqueue_options::after`, and
 -- is_required those of them that must finish.
 --
--- outcome is NULL while the dependency is live, and then 'finished', 'dead', 'cancelled' or 'gone'.
--- error and died_at (epoch seconds) are those of its dead letter.
+-- outcome is NULL while the dependency is live, and then 'finished', 'dead', 'cancelled', 'dropped' or
+-- 'gone'. error and died_at (epoch seconds) are those of its dead letter.
 CREATE TABLE IF NOT EXISTS _skein_dependencies (
     job_id INTEGER NOT NULL,
     dependency_id INTEGER NOT NULL,
@@ -54,6 +54,7 @@ BEGIN
         SELECT 'dependency failed: job ' || place || CASE subject
             WHEN 'dead' THEN ' has died'
             WHEN 'cancelled' THEN ' was cancelled'
+            WHEN 'dropped' THEN ' was dropped'
             ELSE ' has ended, and the database no longer knows how' END
         FROM _skein_holds WHERE id = NEW.id)
     WHERE id = NEW.id

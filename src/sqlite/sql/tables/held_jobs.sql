@@ -133,13 +133,14 @@ BEGIN
     WHERE id = OLD.id AND state = 'scheduled' AND run_at = 253402300797 /* HELD_UNTIL */;
 END;
 
+-- A full queue may have dropped the new job already.
 CREATE TRIGGER IF NOT EXISTS _skein_pause_new_job
 AFTER INSERT ON _honker_live
 WHEN NEW.state IN ('pending', 'scheduled')
     AND EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue)
 BEGIN
     INSERT INTO _skein_paused_jobs (id, queue, state, run_at)
-    VALUES (NEW.id, NEW.queue, NEW.state, NEW.run_at);
+    SELECT id, NEW.queue, NEW.state, NEW.run_at FROM _honker_live WHERE id = NEW.id;
 END;
 
 -- A claim in a paused queue may find a job that is not held yet, or whose lease has lapsed. The job

@@ -1,7 +1,7 @@
 -- What the shared format does not record about the end of a job.
 
--- Jobs that were cancelled, or whose dead letter was removed; outcome is 'cancelled' or 'dead'. An
--- ack writes nothing here, so a job that is gone and has no row has finished.
+-- Jobs that were cancelled or dropped, or whose dead letter was removed; outcome is 'cancelled',
+-- 'dropped' or 'dead'. An ack writes nothing here, so a job that is gone and has no row has finished.
 CREATE TABLE IF NOT EXISTS _skein_removed_jobs (
     id INTEGER PRIMARY KEY,
     outcome TEXT,

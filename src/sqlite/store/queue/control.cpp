@@ -6,6 +6,7 @@
 #include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/sql/workflow/dependencies.hpp"
 #include "sqlite/store/queue/attempts.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
@@ -28,21 +29,8 @@ bool record_if_cancelled(session& db, std::int64_t id, int deleted_rows)
     return is_cancelled;
 }
 
-} // namespace
-
-bool cancel_job(session& db, std::int64_t id)
-{
-    return record_if_cancelled(db, id, control_sql::cancel(db, {.id = id}));
-}
-
-bool cancel_job(session& db, std::string_view queue, std::int64_t id)
-{
-    return record_if_cancelled(db, id,
-                               control_sql::cancel_in_queue(db, {.id = id, .queue = queue}));
-}
-
-bool change_job(session& db, std::string_view queue, std::int64_t id,
-                const core::job_change& change, core::exact_time now)
+bool apply_job_change(session& db, std::string_view queue, std::int64_t id,
+                      const core::job_change& change, core::exact_time now)
 {
     const bool is_new_payload = change.payload && control_sql::has_other_payload(
                                                       db, {.id = id, .payload = *change.payload});
@@ -67,6 +55,26 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
         renew_job_attempts(db, id, std::nullopt);
     }
     return true;
+}
+
+} // namespace
+
+bool cancel_job(session& db, std::int64_t id)
+{
+    return record_if_cancelled(db, id, control_sql::cancel(db, {.id = id}));
+}
+
+bool cancel_job(session& db, std::string_view queue, std::int64_t id)
+{
+    return record_if_cancelled(db, id,
+                               control_sql::cancel_in_queue(db, {.id = id, .queue = queue}));
+}
+
+bool change_job(session& db, std::string_view queue, std::int64_t id,
+                const core::job_change& change, core::exact_time now)
+{
+    const auto apply = [&] { return apply_job_change(db, queue, id, change, now); };
+    return change.payload ? deferring_capacity(db, queue, apply) : apply();
 }
 
 // `attempts` is part of the fence and never decreases, so this raises `max_attempts` instead.

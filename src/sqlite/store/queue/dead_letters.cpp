@@ -3,6 +3,7 @@
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
 #include "sqlite/store/queue/attempts.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
@@ -266,7 +267,8 @@ std::optional<redriven_letter> redrive_letter(session& db, const transport_sessi
     if (redriven.message) {
         publish_again(transports(redriven.message->transport), *redriven.message, *dead);
     } else {
-        redriven.id = revive_job(db, *std::move(dead), now);
+        redriven.id =
+            naming_full_queue(queue, [&] { return revive_job(db, *std::move(dead), now); });
     }
     remove_dead_job(db, queue, redriven.id);
     return redriven;

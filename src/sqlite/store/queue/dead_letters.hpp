@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-// The dead letters of queues, in the order in which they died. Nothing is deleted automatically.
+// The dead letters of queues, in the order in which they died.
 // Times are epoch seconds. Changes need a write transaction with a savepoint.
 //
 // The jobs of other queues, and those that died outside a filter's times, cost nothing. Jobs that

@@ -5,6 +5,7 @@
 #include "sqlite/sql/queue/control.hpp"
 #include "sqlite/sql/queue/enqueue.hpp"
 #include "sqlite/store/insert_rows.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
@@ -124,34 +125,8 @@ enqueue_outcome resolve_conflict(session& db, std::int64_t holder, const core::n
     return enqueue_outcome::changed;
 }
 
-} // namespace
-
-std::int64_t enqueue_job(session& db, const core::new_job& job, core::exact_time now)
-{
-    return enqueue_job(db, job, {}, now).id;
-}
-
-std::vector<std::int64_t> enqueue_jobs(session& db, std::span<const core::new_job* const> jobs,
-                                       core::exact_time now)
-{
-    bool has_scheduled = false;
-    std::vector<std::int64_t> ids =
-        insert_numbered(db, enqueue_sql::insert, jobs, [&](const core::new_job* job) {
-            const core::job_due due = core::due_of(job->run_at, job->delay, now);
-            has_scheduled = has_scheduled || due.run_at > now.second;
-            return new_job_row(*job, due, now.second);
-        });
-    for (std::size_t index = 0; has_scheduled && index != jobs.size(); ++index) {
-        const core::job_due due = core::due_of(jobs[index]->run_at, jobs[index]->delay, now);
-        if (due.scheduled_for) {
-            record_due_time(db, ids[index], due);
-        }
-    }
-    return ids;
-}
-
-enqueued_job enqueue_job(session& db, const core::new_job& job, const core::job_keys& keys,
-                         core::exact_time now)
+enqueued_job add_or_merge_job(session& db, const core::new_job& job, const core::job_keys& keys,
+                              core::exact_time now)
 {
     const std::vector<dependency> predecessors = find_predecessors(db, keys);
     if (keys.unique) {
@@ -170,6 +145,41 @@ enqueued_job enqueue_job(session& db, const core::new_job& job, const core::job_
         set_job_headers(db, id, keys.headers);
     }
     return {id, enqueue_outcome::created};
+}
+
+} // namespace
+
+std::int64_t enqueue_job(session& db, const core::new_job& job, core::exact_time now)
+{
+    return enqueue_job(db, job, {}, now).id;
+}
+
+std::vector<std::int64_t> enqueue_jobs(session& db, std::span<const core::new_job* const> jobs,
+                                       core::exact_time now)
+{
+    bool has_scheduled = false;
+    const auto make_row = [&](const core::new_job* job) {
+        const core::job_due due = core::due_of(job->run_at, job->delay, now);
+        has_scheduled = has_scheduled || due.run_at > now.second;
+        return new_job_row(*job, due, now.second);
+    };
+    std::vector<std::int64_t> ids = naming_full_queue(jobs.empty() ? "" : jobs.front()->queue, [&] {
+        return insert_numbered(db, enqueue_sql::insert, jobs, make_row);
+    });
+    for (std::size_t index = 0; has_scheduled && index != jobs.size(); ++index) {
+        const core::job_due due = core::due_of(jobs[index]->run_at, jobs[index]->delay, now);
+        if (due.scheduled_for) {
+            record_due_time(db, ids[index], due);
+        }
+    }
+    return ids;
+}
+
+enqueued_job enqueue_job(session& db, const core::new_job& job, const core::job_keys& keys,
+                         core::exact_time now)
+{
+    const auto add = [&] { return add_or_merge_job(db, job, keys, now); };
+    return keys.any() ? deferring_capacity(db, job.queue, add) : naming_full_queue(job.queue, add);
 }
 
 } // namespace skein::sqlite::store

@@ -10,14 +10,16 @@
 #include <vector>
 
 // Adding jobs. A queue need not be created: it is only a name that jobs carry. Times are epoch
-// seconds. Every function needs a write transaction, and jobs that `require_job` accepts.
+// seconds. Every function needs a write transaction, and jobs that `require_job` accepts. If a
+// queue is full, they drop jobs or throw; see `is_queue_full`.
 
 namespace skein::sqlite::store {
 
 /// Adds a job without keys or headers. Returns its id, which is never reused.
 std::int64_t enqueue_job(session& db, const core::new_job& job, core::exact_time now);
 
-/// The same for many jobs, with few statements. Returns their ids, in order.
+/// The same for many jobs, with few statements. Returns their ids, in order. The error of a full
+/// queue names the queue of the first job.
 [[nodiscard]] std::vector<std::int64_t>
 enqueue_jobs(session& db, std::span<const core::new_job* const> jobs, core::exact_time now);
 

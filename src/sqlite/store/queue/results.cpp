@@ -35,6 +35,9 @@ std::optional<stored_job_end> find_recorded_end(session& db, std::int64_t id)
     if (outcome == "cancelled") {
         return stored_job_end{.state = job_outcome::cancelled};
     }
+    if (outcome == "dropped") {
+        return stored_job_end{.state = job_outcome::dropped};
+    }
     if (outcome == "dead") {
         dead_job death{};
         death.id = id;

@@ -4,6 +4,7 @@
 #include "core/json.hpp"
 #include "sqlite/sql/schedule/jobs.hpp"
 #include "sqlite/sql/schedule/write.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/schedule/schedules.hpp"
 
@@ -41,15 +42,31 @@ std::int64_t dead_letter_occurrence(session& db, const core::schedule& schedule,
                                     std::string_view payload_error, std::int64_t occurrence,
                                     std::int64_t now)
 {
-    const std::int64_t job = enqueue_job(db,
-                                         {.queue = schedule.queue,
-                                          .payload = schedule.payload,
-                                          .run_at = occurrence,
-                                          .priority = schedule.priority,
-                                          .max_attempts = schedule.max_attempts},
-                                         now);
-    dead_letter_jobs(db, {&job, 1}, payload_error, now);
-    return job;
+    const core::new_job job{.queue = schedule.queue,
+                            .payload = schedule.payload,
+                            .run_at = occurrence,
+                            .priority = schedule.priority,
+                            .max_attempts = schedule.max_attempts};
+    return deferring_capacity(db, schedule.queue, [&] {
+        const std::int64_t id = enqueue_job(db, job, now);
+        dead_letter_jobs(db, {&id, 1}, payload_error, now);
+        return id;
+    });
+}
+
+/// A full queue must not keep other schedules from firing, so its occurrence is skipped and
+/// counted.
+enqueued_job enqueue_if_room(session& db, const core::schedule& schedule, std::int64_t now)
+{
+    try {
+        return db.savepoint().run([&] { return enqueue_scheduled_job(db, schedule, now); });
+    } catch (const api_error& failure) {
+        if (!is_queue_full(failure)) {
+            throw;
+        }
+    }
+    sql::queue::capacity::count_skipped_job(db, {.queue = schedule.queue});
+    return {.outcome = enqueue_outcome::skipped};
 }
 
 bool is_blocked_by_overlap(session& db, const core::schedule& schedule, std::int64_t now)
@@ -63,25 +80,30 @@ bool is_blocked_by_overlap(session& db, const core::schedule& schedule, std::int
 }
 
 /// Enqueues a job for each occurrence, as long as runs are left, the overlap policy allows it and
-/// no other job holds the key. Appends the jobs to `fires` and counts them in `schedule`. If the
+/// no other job holds the key. Appends the jobs to `outcome` and counts them in `schedule`. If the
 /// payload is not JSON, makes dead letters, which count as runs but not as fires.
 void enqueue_occurrences(session& db, core::schedule& schedule,
                          std::span<const std::int64_t> occurrences, std::int64_t now,
-                         std::vector<schedule_fire>& fires)
+                         tick_outcome& outcome)
 {
     const std::string payload_error = check_payload(schedule);
+    const bool is_bounded = sql::queue::capacity::find(db, {.queue = schedule.queue}).has_value();
+    if (is_bounded) {
+        outcome.bounded_queues.push_back(schedule.queue);
+    }
+    const auto enqueue = is_bounded ? enqueue_if_room : enqueue_scheduled_job;
     for (const std::int64_t occurrence : occurrences) {
         if (schedule.runs_left.value_or(1) <= 0 || is_blocked_by_overlap(db, schedule, now)) {
             continue;
         }
         if (payload_error.empty()) {
-            const enqueued_job enqueued = enqueue_scheduled_job(db, schedule, now);
+            const enqueued_job enqueued = enqueue(db, schedule, now);
             if (enqueued.outcome != enqueue_outcome::skipped) {
-                fires.push_back(
+                outcome.fires.push_back(
                     {schedule.name, schedule.queue, occurrence, enqueued.id, enqueued.outcome});
             }
             if (enqueued.outcome != enqueue_outcome::created) {
-                continue; // another job holds the key
+                continue; // another job holds the key, or the queue is full
             }
             schedule.last_job = enqueued.id;
         } else {
@@ -121,11 +143,11 @@ void advance_schedule(session& db, const schedule_row& row)
 }
 
 void fire_schedule(session& db, schedule_row& row, const core::due_occurrences& due,
-                   std::int64_t now, std::vector<schedule_fire>& fires)
+                   std::int64_t now, tick_outcome& outcome)
 {
     core::schedule& schedule = row.stored;
     const std::optional<std::int64_t> previous_job = schedule.last_job;
-    enqueue_occurrences(db, schedule, due.occurrences, now, fires);
+    enqueue_occurrences(db, schedule, due.occurrences, now, outcome);
     if (schedule.last_job != previous_job) {
         sql::schedule::jobs::record_last_job(
             db, {.name = schedule.name, .job = *schedule.last_job, .now = now});
@@ -148,7 +170,7 @@ tick_outcome tick_schedules(session& db, std::int64_t due_at, std::int64_t now)
             outcome.refusals.push_back({row.stored.name, core::storable_error_text(error.what())});
             continue;
         }
-        fire_schedule(db, row, due, now, outcome.fires);
+        fire_schedule(db, row, due, now, outcome);
     }
     return outcome;
 }

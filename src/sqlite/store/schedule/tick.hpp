@@ -30,6 +30,7 @@ struct schedule_fire {
 struct tick_outcome {
     std::vector<schedule_fire> fires;             ///< by name and occurrence
     std::vector<core::schedule_refusal> refusals; ///< by name
+    std::vector<std::string> bounded_queues = {}; ///< those that may have dropped jobs
 };
 
 /// Fires all enabled schedules that are due at `due_at`. Enqueues their jobs at `now`, from which

@@ -1,6 +1,7 @@
 #include "sqlite/store/schema/schema.hpp"
 
 #include "core/message.hpp"
+#include "sqlite/sql/tables/capacities.hpp"
 #include "sqlite/sql/tables/dependencies.hpp"
 #include "sqlite/sql/tables/due_times.hpp"
 #include "sqlite/sql/tables/event_headers.hpp"
@@ -55,6 +56,7 @@ const schema& main_schema()
                                              script_of(due_times),
                                              script_of(steps),
                                              script_of(dependencies),
+                                             script_of(capacities),
                                              {table_sql::streams::statements},
                                              script_of(event_headers),
                                              {table_sql::notifications::statements},
@@ -115,6 +117,8 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
         return {table_sql::steps::statements, version_row{"steps"}};
     case optional_triggers::dependencies:
         return {table_sql::dependencies::statements, version_row{"dependencies"}};
+    case optional_triggers::capacities:
+        return {table_sql::capacities::statements, version_row{"capacities"}};
     case optional_triggers::event_headers:
         return {table_sql::event_headers::statements, version_row{"event_headers"}};
     case optional_triggers::notification_headers:

@@ -67,6 +67,7 @@ enum class optional_triggers {
     due_times,
     steps,
     dependencies,
+    capacities,
     event_headers,
     notification_headers,
     message_notes,

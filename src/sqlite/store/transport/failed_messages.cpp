@@ -2,6 +2,7 @@
 
 #include "core/error.hpp"
 #include "sqlite/sql/transport/messages.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/transport/messages.hpp"
@@ -37,11 +38,14 @@ std::optional<std::int64_t> dead_letter_message(session& db, const core::message
     const core::moved_message moved = core::as_job(*failed);
     core::job_keys keys;
     keys.headers = moved.headers;
-    const std::int64_t id =
-        enqueue_job(db, {.queue = queue.name, .payload = moved.payload}, keys, now).id;
-    sql::transport::messages::set_job_attempts(db,
-                                               {.job = id, .attempts = failed->metadata.attempts});
-    dead_letter_jobs(db, std::span(&id, 1), core::storable_error_text(error), now);
+    const std::int64_t id = deferring_capacity(db, queue.name, [&] {
+        const std::int64_t job =
+            enqueue_job(db, {.queue = queue.name, .payload = moved.payload}, keys, now).id;
+        sql::transport::messages::set_job_attempts(
+            db, {.job = job, .attempts = failed->metadata.attempts});
+        dead_letter_jobs(db, std::span(&job, 1), core::storable_error_text(error), now);
+        return job;
+    });
     if (queue.origin) {
         const std::string_view payload = failed->payload;
         sql::queue::dead_letters::add_message(

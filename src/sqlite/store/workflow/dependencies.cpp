@@ -20,9 +20,10 @@ namespace {
 using named_outcome = std::pair<job_outcome, std::string_view>;
 
 /// Any other outcome is stored as "gone".
-constexpr std::array<named_outcome, 3> outcome_names{{{job_outcome::finished, "finished"},
+constexpr std::array<named_outcome, 4> outcome_names{{{job_outcome::finished, "finished"},
                                                       {job_outcome::dead, "dead"},
-                                                      {job_outcome::cancelled, "cancelled"}}};
+                                                      {job_outcome::cancelled, "cancelled"},
+                                                      {job_outcome::dropped, "dropped"}}};
 
 std::optional<std::string_view> stored_outcome(std::optional<job_outcome> outcome)
 {

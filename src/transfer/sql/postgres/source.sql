@@ -69,7 +69,7 @@ FROM skein_jobs WHERE state = skein_finished() ORDER BY id;
 SELECT id, result, created_at, expires_at FROM skein_job_results ORDER BY id;
 
 -- text: removed_jobs
-SELECT id, died_at FROM skein_job_ends ORDER BY id;
+SELECT id, died_at, is_dropped::int FROM skein_job_ends ORDER BY id;
 
 -- text: uncounted_attempts
 SELECT id, uncounted FROM skein_jobs WHERE state <> skein_finished() AND uncounted + lapses > 0
@@ -111,6 +111,10 @@ FROM skein_jobs WHERE state = skein_dead() AND unique_key IS NOT NULL ORDER BY i
 SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival
 FROM skein_queue_settings WHERE num_nonnulls(concurrency, key_concurrency, permits) > 0 ORDER BY queue;
 
+-- text: capacities
+SELECT c.queue, c.max_jobs, c.max_bytes, c.when_full, c.max_dead_letters, u.dropped_jobs, u.dropped_dead_letters
+FROM skein_capacities c, skein_usage_of(c.queue) AS u ORDER BY c.queue;
+
 -- text: key_settings
 SELECT key, queue, concurrency, permits, per, burst, arrival
 FROM skein_key_settings ORDER BY queue, key;
@@ -128,6 +132,7 @@ FROM skein_waiting_lists ORDER BY queue, name;
 CASE WHEN e.outcome = skein_outcome_finished() THEN 'finished'
     WHEN e.outcome = skein_outcome_dead() THEN 'dead'
     WHEN e.outcome = skein_outcome_cancelled() THEN 'cancelled'
+    WHEN e.outcome = skein_outcome_dropped() THEN 'dropped'
     WHEN e.outcome IS NOT NULL THEN 'gone' END
 
 -- text: holds

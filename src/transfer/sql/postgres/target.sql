@@ -21,7 +21,7 @@ COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_atte
 COPY skein_job_results (id, result, created_at, expires_at) FROM STDIN;
 
 -- text: removed_jobs
-COPY skein_job_ends (id, died_at) FROM STDIN;
+COPY skein_job_ends (id, died_at, is_dropped) FROM STDIN;
 
 -- text: unique_keys
 COPY skein_job_keys (key, queue, id, requested_at, taken_at, ends_at, look_at) FROM STDIN;
@@ -32,6 +32,16 @@ COPY skein_job_limits (key, queue, most, look_at, wakes_at) FROM STDIN;
 -- text: queue_settings
 COPY skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst, arrival,
     next_key) FROM STDIN;
+
+-- text: capacities
+COPY skein_capacities (queue, max_jobs, max_bytes, when_full, max_dead_letters) FROM STDIN;
+
+-- text: drops
+COPY skein_usage (queue, dropped_jobs, dropped_dead_letters) FROM STDIN;
+
+-- text: count_bounded_jobs
+SELECT skein_count_jobs(j.queue, array_agg(j.id)) FROM skein_jobs j JOIN skein_capacities c USING (queue)
+GROUP BY j.queue, j.id / 100000;
 
 -- text: key_settings
 COPY skein_key_settings (key, queue, concurrency, permits, per, burst, arrival) FROM STDIN;

@@ -91,7 +91,7 @@ SELECT job_id, value, {{created_at}}, {{expires_at}}
 FROM _honker_results WHERE value IS NOT NULL ORDER BY job_id;
 
 -- text: removed_jobs
-SELECT id, iif(outcome = 'dead', coalesce(died_at, 0), NULL)
+SELECT id, iif(outcome = 'dead', coalesce(died_at, 0), NULL), outcome = 'dropped'
 FROM _skein_removed_jobs WHERE outcome IS NOT NULL ORDER BY id;
 
 -- text: unique_keys
@@ -121,6 +121,12 @@ ORDER BY queue, key;
 SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, iif(next_key IS NULL, NULL, '')
 FROM _skein_queue_settings ORDER BY queue;
 
+-- text: capacities
+SELECT queue, max_jobs, max_bytes, when_full, max_dead_letters FROM _skein_capacities ORDER BY queue;
+
+-- text: drops
+SELECT queue, dropped_jobs, dropped_dead_letters FROM _skein_capacities ORDER BY queue;
+
 -- text: key_settings
 SELECT key, queue, concurrency, permits, per, burst, arrival
 FROM _skein_key_settings ORDER BY queue, key;
@@ -148,7 +154,8 @@ ORDER BY job_id, dependency_id;
 -- text: dependency_ends
 -- The numbers are those of `job_outcome`.
 SELECT job_id, dependency_id,
-    CASE outcome WHEN 'finished' THEN 0 WHEN 'dead' THEN 1 WHEN 'cancelled' THEN 2 ELSE 3 END,
+    CASE outcome WHEN 'finished' THEN 0 WHEN 'dead' THEN 1 WHEN 'cancelled' THEN 2 WHEN 'dropped' THEN 5
+        ELSE 3 END,
     error, {{died_at}}, is_required AND outcome <> 'finished'
 FROM _skein_dependencies WHERE outcome IS NOT NULL ORDER BY job_id, dependency_id;
 

@@ -30,10 +30,10 @@ VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :cr
 INSERT INTO _honker_results (job_id, value, created_at, expires_at)
 VALUES (:job_id, :value, :created_at, :expires_at);
 
--- text: removed_jobs(id, died_at)
+-- text: removed_jobs(id, died_at, is_dropped)
 -- Replaces, because this table is created with a row in it.
 INSERT OR REPLACE INTO _skein_removed_jobs (id, outcome, died_at)
-VALUES (:id, iif(:died_at IS NULL, 'cancelled', 'dead'), :died_at);
+VALUES (:id, iif(:died_at IS NULL, iif(:is_dropped, 'dropped', 'cancelled'), 'dead'), :died_at);
 
 -- text: uncounted_attempts(id, attempts)
 INSERT INTO _skein_uncounted_attempts (id, attempts) VALUES (:id, :attempts);
@@ -58,6 +58,18 @@ INSERT INTO _skein_unique_letters (id, key, while_running) VALUES (:id, :key, :w
 -- text: queue_settings(queue, concurrency, key_concurrency, permits, per, burst, arrival)
 INSERT INTO _skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst, arrival)
 VALUES (:queue, :concurrency, :key_concurrency, :permits, :per, :burst, :arrival);
+
+-- text: capacities(queue, max_jobs, max_bytes, when_full, max_dead_letters, dropped_jobs, dropped_dead_letters)
+-- The jobs and dead letters have arrived already, so none is refused or dropped.
+INSERT INTO _skein_capacities (queue, max_jobs, max_bytes, when_full, max_dead_letters, dropped_jobs,
+    dropped_dead_letters, dead_letters)
+VALUES (:queue, :max_jobs, :max_bytes, :when_full, :max_dead_letters, :dropped_jobs, :dropped_dead_letters,
+    (SELECT count(*) FROM _honker_dead WHERE queue = :queue));
+
+-- text: count_bounded_jobs
+INSERT OR IGNORE INTO _skein_bounded_jobs (queue, priority, id, bytes)
+SELECT queue, priority, id, length(CAST(payload AS BLOB)) FROM _honker_live
+WHERE queue IN (SELECT queue FROM _skein_capacities);
 
 -- text: key_settings(key, queue, concurrency, permits, per, burst, arrival)
 INSERT INTO _skein_key_settings (key, queue, concurrency, permits, per, burst, arrival)

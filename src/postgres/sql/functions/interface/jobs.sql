@@ -161,6 +161,7 @@ BEGIN
             WHEN skein_outcome_finished() THEN 'finished'
             WHEN skein_outcome_dead() THEN 'dead'
             WHEN skein_outcome_cancelled() THEN 'cancelled'
+            WHEN skein_outcome_dropped() THEN 'dropped'
             WHEN skein_outcome_gone() THEN 'gone'
             WHEN skein_outcome_unknown() THEN 'unknown' END,
         skein_unescaped(job.result), skein_unescaped(job.last_error)

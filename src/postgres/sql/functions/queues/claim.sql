@@ -189,6 +189,7 @@ BEGIN
                 NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN,
                 j.uncounted, j.lapses
             FROM skein_jobs j WHERE j.id = ANY (dead_ids) ORDER BY j.id;
+            PERFORM skein_drop_dead_letters(ARRAY[queue_name], cardinality(dead_ids));
         END IF;
         CONTINUE WHEN is_paused;
         IF serves_lists THEN

@@ -60,13 +60,15 @@ BEGIN
     IF key_name IS NOT NULL THEN
         PERFORM skein_assign_slots(ARRAY[queue_name], ARRAY[key_name], ARRAY[job_id], instant => now);
     END IF;
+    PERFORM skein_enforce_capacity(c, ARRAY[job_id], now) FROM skein_capacities c WHERE c.queue = queue_name;
     PERFORM skein_wake('queue ' || queue_name), skein_wake('jobs of ' || queue_name);
     RETURN true;
 END $$;
 
 -- Removes those of the jobs that are live, and returns their ids. Programs of 0.3 pass no `instant`, and
 -- may have a clock of their own, so the time of the queue's last claim then stands in for it.
-CREATE OR REPLACE FUNCTION skein_cancel(queue_name TEXT, ids BIGINT[], instant DOUBLE PRECISION = NULL)
+CREATE OR REPLACE FUNCTION skein_cancel(queue_name TEXT, ids BIGINT[], instant DOUBLE PRECISION = NULL,
+    outcome BIGINT = skein_outcome_cancelled())
 RETURNS SETOF BIGINT LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
@@ -76,7 +78,7 @@ DECLARE
 BEGIN
     WITH removed AS (
         DELETE FROM skein_jobs j
-        WHERE j.queue = queue_name AND j.id = ANY (ids) AND j.state < skein_finished()
+        WHERE j.id = ANY (ids) AND (j.queue = queue_name AND j.state < skein_finished()) IS TRUE
         RETURNING j.id, j.limit_key, j.is_in_workflow
     )
     SELECT array_agg(r.id), array_agg(r.limit_key), array_agg(r.id) FILTER (WHERE r.is_in_workflow)
@@ -84,13 +86,16 @@ BEGIN
     IF removed_ids IS NULL THEN
         RETURN;
     ELSIF workflow_ids IS NOT NULL THEN
-        PERFORM skein_pass_on_ends(workflow_ids, skein_outcome_cancelled());
+        PERFORM skein_pass_on_ends(workflow_ids, outcome);
     END IF;
     PERFORM skein_record_ends(removed_ids,
         array_fill(NULL::BIGINT, ARRAY[cardinality(removed_ids)]));
+    IF outcome = skein_outcome_dropped() THEN
+        UPDATE skein_job_ends e SET is_dropped = true WHERE e.id = ANY (removed_ids);
+    END IF;
     PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys,
         instant => coalesce(instant,
             (SELECT nullif(s.swept_at, skein_min_bigint()) FROM skein_sweeps s WHERE s.queue = queue_name)));
-    PERFORM skein_announce_ends(ARRAY[queue_name]);
+    PERFORM skein_announce_ends(ARRAY[queue_name], removed_ids);
     RETURN QUERY SELECT unnest(removed_ids);
 END $$;

@@ -4,27 +4,31 @@
 -- Stores a message of a transport that has failed for good as a dead letter of a queue.
 CREATE OR REPLACE FUNCTION skein_dead_letter_message(now BIGINT, queue_name TEXT, payload TEXT,
     headers TEXT, attempts BIGINT, error TEXT)
-RETURNS VOID LANGUAGE sql AS $$
-    SELECT skein_need_new_numbers();
-    INSERT INTO skein_jobs (queue, state, payload, priority, run_at, attempts, max_attempts,
-        created_at, headers, ended_at, last_error)
-    VALUES (queue_name, skein_dead(), payload, 0, now, attempts, skein_default_max_attempts(), now,
-        headers, now, error);
-$$;
+RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM skein_shelve_message(now, queue_name, payload, headers, attempts, error, NULL, NULL, NULL, NULL,
+        NULL, NULL);
+END $$;
 
 -- The same, but the dead letter also stores the message as it was, to publish it again.
 CREATE OR REPLACE FUNCTION skein_shelve_message(now BIGINT, queue_name TEXT, payload TEXT,
     headers TEXT, attempts BIGINT, error TEXT, transport TEXT, group_id TEXT, group_priority BIGINT,
     routing_key TEXT, message_payload TEXT, message_headers TEXT)
-RETURNS VOID LANGUAGE sql AS $$
-    SELECT skein_need_new_numbers();
+RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    letter_id BIGINT;
+BEGIN
+    PERFORM skein_need_new_numbers();
     INSERT INTO skein_jobs (queue, state, payload, priority, run_at, attempts, max_attempts,
         created_at, headers, ended_at, last_error, origin_transport, origin_group, origin_priority,
         origin_routing_key, origin_payload, origin_headers)
     VALUES (queue_name, skein_dead(), payload, 0, now, attempts, skein_default_max_attempts(), now,
         headers, now, error, transport, group_id, least(greatest(group_priority, 0), 4), routing_key,
-        nullif(message_payload, payload), message_headers);
-$$;
+        nullif(message_payload, payload), message_headers)
+    RETURNING id INTO letter_id;
+    PERFORM skein_count_jobs(c.queue, ARRAY[letter_id]) FROM skein_capacities c WHERE c.queue = queue_name;
+    PERFORM skein_drop_dead_letters(ARRAY[queue_name], 1);
+END $$;
 
 -- Appends the message behind a removed dead letter to its group.
 CREATE OR REPLACE FUNCTION skein_publish_again(letter skein_jobs) RETURNS VOID LANGUAGE plpgsql AS $$
@@ -94,6 +98,9 @@ BEGIN
     ELSE
         PERFORM skein_revive(letter, skein_now(clock));
     END IF;
+    -- The job would be the oldest and be dropped at once, so a full queue refuses it under every policy.
+    PERFORM skein_enforce_capacity(c, ARRAY[dead_id], skein_instant(clock), may_drop => false)
+    FROM skein_capacities c WHERE c.queue = queue_name;
     new_id := letter.id;
     new_headers := letter.headers;
 END $$;
@@ -104,19 +111,22 @@ LANGUAGE plpgsql AS $$
 DECLARE
     removed_ids BIGINT[];
     death_times BIGINT[];
+    queues TEXT[];
     workflow_ids BIGINT[];
 BEGIN
     WITH removed AS (
         DELETE FROM skein_jobs j WHERE j.id = ANY (ids) AND (j.state = skein_dead()) IS TRUE
-        RETURNING j.id, j.ended_at, j.is_in_workflow
+        RETURNING j.id, j.queue, j.ended_at, j.is_in_workflow
     )
-    SELECT array_agg(r.id), array_agg(r.ended_at), array_agg(r.id) FILTER (WHERE r.is_in_workflow)
-    INTO removed_ids, death_times, workflow_ids FROM removed r;
+    SELECT array_agg(r.id), array_agg(r.queue), array_agg(r.ended_at),
+        array_agg(r.id) FILTER (WHERE r.is_in_workflow)
+    INTO removed_ids, queues, death_times, workflow_ids FROM removed r;
     IF workflow_ids IS NOT NULL THEN
         PERFORM skein_forget_workflows(workflow_ids);
     END IF;
     IF removed_ids IS NOT NULL THEN
         PERFORM skein_record_ends(removed_ids, death_times);
+        PERFORM skein_count_jobs(c.queue, removed_ids) FROM skein_capacities c WHERE c.queue = ANY (queues);
     END IF;
     RETURN coalesce(cardinality(removed_ids), 0);
 END $$;

@@ -37,7 +37,9 @@ BEGIN
     RETURNING id, run_at INTO job;
     PERFORM skein_lower_watermark('queue ' || queue_name,
             skein_rest_of_priority(new_priority, job.run_at, job.id), new_priority = 0),
-        skein_wake('queue ' || queue_name);
+        skein_wake('queue ' || queue_name),
+        (SELECT skein_enforce_capacity(c, ARRAY[job.id], skein_instant(clock))
+        FROM skein_capacities c WHERE c.queue = queue_name);
     IF current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
         PERFORM skein_lock_new_jobs(ARRAY[job.id]);
     END IF;
@@ -235,5 +237,7 @@ BEGIN
     IF num_nonnulls(VARIADIC limit_keys) > 0 THEN
         PERFORM skein_assign_slots(queues, limit_keys, ids, limits, exact_now);
     END IF;
-    PERFORM skein_wake_queues('queue ', queues);
+    PERFORM skein_wake_queues('queue ', queues),
+        (SELECT count(skein_enforce_capacity(c, new_ids, exact_now))
+        FROM skein_capacities c WHERE c.queue = ANY (queues));
 END $$;

@@ -191,5 +191,8 @@ BEGIN
     IF num_nonnulls(VARIADIC keys) > 0 THEN
         PERFORM skein_assign_slots(queues, keys, changed_ids, instant => exact_now);
     END IF;
-    PERFORM skein_announce_ends(queues);
+    PERFORM skein_announce_ends(queues, coalesce(removed_ids, changed_ids));
+    IF actions && '{retry,fail}' THEN
+        PERFORM skein_drop_dead_letters(queues, cardinality(accepted));
+    END IF;
 END $$;

@@ -25,7 +25,7 @@ BEGIN
         ORDER BY expires_at LIMIT cardinality(ids) * 2 FOR UPDATE SKIP LOCKED));
 END $$;
 
--- Records the ends of jobs whose rows are being removed. The death time of a cancelled job is NULL.
+-- Records the ends of jobs whose rows are being removed. The death time of a job that was live is NULL.
 --
 -- Only the newest records are kept, and of the older ones that with the highest id. It marks the
 -- ids up to which a missing record does not prove that the job has finished.
@@ -107,10 +107,12 @@ BEGIN
     THEN -- the job can never run again, and no claim may come to sweep it
         PERFORM skein_dead_letter_expired(job.queue, skein_min_bigint(), now, skein_slice_size());
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
+        PERFORM skein_drop_dead_letters(ARRAY[job.queue], skein_slice_size());
     ELSIF skein_is_held_for_jobs(job.state, job.hold_reason) AND skein_dependency_error(job_id) IS NOT NULL
     THEN -- likewise
         PERFORM skein_review_jobs(job.queue, ARRAY[job_id], clock);
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
+        PERFORM skein_drop_dead_letters(ARRAY[job.queue], 1);
     END IF;
     IF job.state = skein_processing() THEN
         SELECT * INTO heartbeat FROM skein_heartbeats h WHERE h.id = job_id AND h.attempt = job.attempts;
@@ -147,6 +149,7 @@ BEGIN
             RETURN;
         END IF;
         outcome := CASE
+            WHEN job_end.is_dropped THEN skein_outcome_dropped()
             WHEN job_end.id IS NOT NULL AND job_end.died_at IS NULL THEN skein_outcome_cancelled()
             WHEN job_end.id IS NOT NULL THEN skein_outcome_dead()
             WHEN row_security_active('skein_jobs') OR row_security_active('skein_job_ends')

@@ -29,6 +29,7 @@ BEGIN
     RETURN (SELECT 'dependency failed: job ' || e.dependency_id || CASE e.outcome
             WHEN skein_outcome_dead() THEN ' has died'
             WHEN skein_outcome_cancelled() THEN ' was cancelled'
+            WHEN skein_outcome_dropped() THEN ' was dropped'
             ELSE ' has ended, and the database no longer knows how' END
         FROM skein_dependency_ends e WHERE ~e.job_id = ~dependent_id AND e.is_fatal
         ORDER BY e.dependency_id + 0 LIMIT 1);
@@ -96,7 +97,7 @@ BEGIN
         PERFORM skein_resume_jobs(released_ids, skein_instant(clock), false);
     END IF;
     IF dead_ids <> '{}' THEN
-        PERFORM skein_pass_on_ends(dead_ids, NULL), skein_announce_ends(ARRAY[queue_name]);
+        PERFORM skein_pass_on_ends(dead_ids, NULL), skein_announce_ends(ARRAY[queue_name], dead_ids);
     END IF;
     IF reviewed_ids <> '{}' THEN
         PERFORM skein_wake('queue ' || queue_name); -- other claims have skipped the locked rows
@@ -145,6 +146,7 @@ BEGIN
         slice := skein_serve_reviews(queue_name, clock);
         RETURN QUERY
         SELECT j.id, j.last_error FROM skein_jobs j WHERE j.id = ANY (slice.dead_ids) ORDER BY j.id;
+        PERFORM skein_drop_dead_letters(ARRAY[queue_name], cardinality(slice.dead_ids)) WHERE slice.dead_ids <> '{}';
         max_jobs := max_jobs - cardinality(slice.dead_ids);
         EXIT WHEN NOT slice.has_more OR max_jobs <= 0;
     END LOOP;

@@ -109,9 +109,12 @@ BEGIN
     RETURN true;
 END $$;
 
--- Wakes those who wait for the end of a job of these queues, and the claims that wait for a place.
-CREATE OR REPLACE FUNCTION skein_announce_ends(queues TEXT[]) RETURNS VOID LANGUAGE plpgsql AS $$
+-- Counts jobs that may have ended, if their queue is bounded. Wakes those who wait for the end of a job of
+-- these queues or for room in them, and the claims that wait for a place.
+CREATE OR REPLACE FUNCTION skein_announce_ends(queues TEXT[], ids BIGINT[]) RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
-    PERFORM skein_wake_queues('jobs of ', queues), (SELECT count(skein_wake('queue ' || s.queue))
-        FROM skein_queue_settings s WHERE s.queue = ANY (queues) AND s.concurrency IS NOT NULL);
+    PERFORM skein_wake_queues('jobs of ', queues),
+        (SELECT count(skein_wake('queue ' || s.queue))
+        FROM skein_queue_settings s WHERE s.queue = ANY (queues) AND s.concurrency IS NOT NULL),
+        (SELECT count(skein_count_jobs(c.queue, ids)) FROM skein_capacities c WHERE c.queue = ANY (queues));
 END $$;

@@ -54,7 +54,7 @@ BEGIN
     IF keys IS NOT NULL THEN
         PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys, instant => now);
     END IF;
-    PERFORM skein_announce_ends(ARRAY[queue_name]);
+    PERFORM skein_announce_ends(ARRAY[queue_name], dead_ids);
     RETURN dead_ids;
 END $$;
 
@@ -71,6 +71,7 @@ BEGIN
     SELECT j.id, CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts - j.uncounted END,
         j.last_error = 'expired'
     FROM skein_jobs j WHERE j.id = ANY (dead_ids) ORDER BY j.id;
+    PERFORM skein_drop_dead_letters(ARRAY[queue_name], cardinality(dead_ids)) WHERE dead_ids <> '{}';
 END $$;
 
 -- Makes claimable the jobs that have fallen due after `since`, and those whose lease has lapsed

@@ -46,6 +46,17 @@ BEGIN
     END IF;
 END $$;
 
+-- A full queue must not keep other schedules from firing, so its occurrence is skipped and counted.
+CREATE OR REPLACE FUNCTION skein_enqueue_if_room(clock DOUBLE PRECISION, schedule skein_schedules,
+    OUT id BIGINT, OUT outcome TEXT)
+LANGUAGE plpgsql AS $$
+BEGIN
+    SELECT e.id, e.outcome INTO id, outcome FROM skein_enqueue_scheduled(clock, schedule.name) AS e;
+EXCEPTION WHEN SQLSTATE 'SK100' THEN
+    PERFORM skein_count_drops(schedule.queue, 1);
+    outcome := 'skipped';
+END $$;
+
 -- Enqueues `job_counts` jobs for each schedule, and moves it on to its element of `next_times`. It
 -- skips schedules whose version has changed, because another process was faster. Returns the jobs
 -- that it has created or changed.
@@ -67,8 +78,12 @@ BEGIN
             CONTINUE WHEN NOT FOUND;
             FOR occurrence IN 1 .. job_counts[n] LOOP
                 EXIT WHEN schedule.runs_left <= 0;
-                SELECT e.id, e.outcome INTO id, outcome
-                FROM skein_enqueue_scheduled(clock, schedule.name) AS e;
+                -- Only a bounded queue pays for a subtransaction.
+                IF EXISTS (SELECT FROM skein_capacities c WHERE c.queue = schedule.queue) THEN
+                    SELECT e.id, e.outcome INTO id, outcome FROM skein_enqueue_if_room(clock, schedule) AS e;
+                ELSE
+                    SELECT e.id, e.outcome INTO id, outcome FROM skein_enqueue_scheduled(clock, schedule.name) AS e;
+                END IF;
                 IF outcome <> 'skipped' THEN
                     queue := schedule.queue;
                     headers := schedule.headers;

@@ -1,0 +1,208 @@
+-- Counts the jobs of bounded queues, and keeps them within their capacity.
+--
+-- Whoever adds, changes or ends jobs of such a queue calls `skein_count_jobs`, which compares them with
+-- `skein_bounded_jobs` and adds the difference to `skein_usage`. Nobody waits for a row of that table.
+-- A writer therefore does not see what other open transactions add, and together they can exceed the
+-- capacity by that much.
+
+-- The totals of a queue; zeros if it has none.
+CREATE OR REPLACE FUNCTION skein_usage_of(queue_name TEXT)
+RETURNS TABLE (jobs BIGINT, bytes BIGINT, dead_letters BIGINT, dropped_jobs BIGINT, dropped_dead_letters BIGINT)
+LANGUAGE sql STABLE AS $$
+    SELECT coalesce(sum(u.jobs), 0)::bigint, coalesce(sum(u.bytes), 0)::bigint,
+        coalesce(sum(u.dead_letters), 0)::bigint, coalesce(sum(u.dropped_jobs), 0)::bigint,
+        coalesce(sum(u.dropped_dead_letters), 0)::bigint
+    FROM skein_usage u WHERE u.queue = queue_name
+$$;
+
+-- Merges a change with the rows that nobody has locked, or gives it a row of its own. A transaction with
+-- its own snapshot could fail on a row that others have written, so it only inserts.
+CREATE OR REPLACE FUNCTION skein_add_usage(queue_name TEXT, more_jobs BIGINT = 0, more_bytes BIGINT = 0,
+    more_letters BIGINT = 0, job_drops BIGINT = 0, letter_drops BIGINT = 0)
+RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    free_rows CONSTANT TID[] := ARRAY(SELECT u.ctid FROM skein_usage u
+        WHERE u.queue = queue_name AND current_setting('transaction_isolation') = 'read committed'
+        FOR UPDATE SKIP LOCKED);
+BEGIN
+    IF free_rows = '{}' THEN
+        INSERT INTO skein_usage (queue, jobs, bytes, dead_letters, dropped_jobs, dropped_dead_letters)
+        VALUES (queue_name, more_jobs, more_bytes, more_letters, job_drops, letter_drops);
+        RETURN;
+    END IF;
+    WITH merged AS (DELETE FROM skein_usage u WHERE u.ctid = ANY (free_rows[2:]))
+    UPDATE skein_usage u SET (jobs, bytes, dead_letters, dropped_jobs, dropped_dead_letters) = (
+        SELECT sum(f.jobs) + more_jobs, sum(f.bytes) + more_bytes, sum(f.dead_letters) + more_letters,
+            sum(f.dropped_jobs) + job_drops, sum(f.dropped_dead_letters) + letter_drops
+        FROM skein_usage f WHERE f.ctid = ANY (free_rows))
+    WHERE u.ctid = free_rows[1];
+END $$;
+
+-- Counts jobs as they are now, and returns by how much the queue has grown. The caller has locked or
+-- removed their rows. Jobs of other queues are ignored.
+CREATE OR REPLACE FUNCTION skein_count_jobs(queue_name TEXT, ids BIGINT[], OUT jobs BIGINT, OUT bytes BIGINT)
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    letters BIGINT;
+BEGIN
+    WITH old AS (
+        DELETE FROM skein_bounded_jobs b WHERE b.id = ANY (ids) AND (b.queue = queue_name) IS TRUE RETURNING b.*
+    )
+    SELECT -count(*) FILTER (WHERE NOT o.is_dead), -coalesce(sum(o.bytes), 0), -count(*) FILTER (WHERE o.is_dead)
+    INTO jobs, bytes, letters FROM old o;
+
+    WITH new AS (
+        INSERT INTO skein_bounded_jobs SELECT * FROM skein_countable_jobs() AS j
+        WHERE j.id = ANY (ids) AND (j.queue = queue_name) IS TRUE RETURNING *
+    )
+    SELECT jobs + count(*) FILTER (WHERE NOT n.is_dead), skein_count_jobs.bytes + coalesce(sum(n.bytes), 0),
+        letters + count(*) FILTER (WHERE n.is_dead)
+    INTO jobs, bytes, letters FROM new n;
+    PERFORM skein_add_usage(queue_name, jobs, bytes, letters) WHERE (jobs, bytes, letters) <> (0, 0, 0);
+END $$;
+
+-- The row that each job has in `skein_bounded_jobs` if its queue is bounded.
+CREATE OR REPLACE FUNCTION skein_countable_jobs() RETURNS SETOF skein_bounded_jobs LANGUAGE sql STABLE AS $$
+    SELECT j.id, j.queue, j.state = skein_dead(),
+        CASE WHEN j.state = skein_dead() THEN coalesce(j.ended_at, 0) ELSE j.priority END,
+        CASE WHEN j.state = skein_dead() THEN 0 ELSE octet_length(j.payload) END::bigint
+    FROM skein_jobs j WHERE (j.state <> skein_finished()) IS TRUE
+$$;
+
+-- Counts jobs that a full queue has lost, and has the client log that; see `outcome::warnings`.
+CREATE OR REPLACE FUNCTION skein_count_drops(queue_name TEXT, drops BIGINT) RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM skein_add_usage(queue_name, job_drops => drops);
+    RAISE INFO USING ERRCODE = 'SK003',
+        MESSAGE = format('the queue ''%s'' is full, and has dropped jobs', queue_name);
+END $$;
+
+-- Locks and returns the first waiting jobs whose removal frees the excess, which includes the growth. If
+-- one of `new_ids` is reached that frees enough alone, the others would go in vain, and stay. Far above a
+-- lowered limit, the growth and one more slice are enough.
+CREATE OR REPLACE FUNCTION skein_choose_drops(queue_name TEXT, new_ids BIGINT[], excess_jobs BIGINT,
+    excess_bytes BIGINT, added_jobs BIGINT, added_bytes BIGINT)
+RETURNS BIGINT[] LANGUAGE plpgsql SET enable_sort = off AS $$
+DECLARE
+    job RECORD;
+    victims BIGINT[] := '{}';
+    freed_bytes BIGINT := 0;
+BEGIN
+    FOR job IN SELECT b.id, b.bytes FROM skein_bounded_jobs b
+        WHERE b.queue = queue_name AND NOT b.is_dead ORDER BY b.rank, b.id + 0
+    LOOP
+        PERFORM FROM skein_jobs j WHERE j.id = job.id AND (j.state < skein_finished() AND j.worker IS NULL
+            AND j.state <> skein_processing()) IS TRUE FOR UPDATE SKIP LOCKED;
+        CONTINUE WHEN NOT FOUND;
+        IF least(excess_jobs, added_jobs) <= 1 AND least(excess_bytes, added_bytes) <= job.bytes
+            AND job.id = ANY (new_ids)
+        THEN
+            RETURN ARRAY[job.id];
+        END IF;
+        victims := victims || job.id;
+        freed_bytes := freed_bytes + job.bytes;
+        EXIT WHEN cardinality(victims) >= excess_jobs AND freed_bytes >= excess_bytes
+            OR cardinality(victims) >= added_jobs - 1 + skein_slice_size() AND freed_bytes >= added_bytes;
+    END LOOP;
+    RETURN victims;
+END $$;
+
+-- Counts jobs that were added or changed. If they have taken the queue above its capacity, it drops jobs
+-- or raises an error.
+CREATE OR REPLACE FUNCTION skein_enforce_capacity(capacity skein_capacities, ids BIGINT[],
+    instant DOUBLE PRECISION, may_drop BOOLEAN = true)
+RETURNS VOID LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    added CONSTANT RECORD := skein_count_jobs(capacity.queue, ids);
+    excess RECORD;
+BEGIN
+    SELECT coalesce(u.jobs - capacity.max_jobs, 0) AS jobs, coalesce(u.bytes - capacity.max_bytes, 0) AS bytes
+    INTO excess FROM skein_usage_of(capacity.queue) AS u;
+    IF least(added.jobs, excess.jobs) <= 0 AND least(added.bytes, excess.bytes) <= 0 THEN
+        RETURN;
+    ELSIF capacity.when_full <> 'drop_oldest' OR NOT may_drop OR EXISTS (SELECT FROM skein_bounded_jobs b
+        WHERE b.id = ANY (ids) AND (b.queue = capacity.queue AND b.bytes > capacity.max_bytes) IS TRUE)
+    THEN
+        RAISE EXCEPTION USING ERRCODE = 'SK100',
+            MESSAGE = format('queue full: the capacity of the queue ''%s'' has no room for the job', capacity.queue);
+    END IF;
+    PERFORM skein_count_drops(capacity.queue, count(*)) FROM skein_cancel(capacity.queue,
+        skein_choose_drops(capacity.queue, ids, excess.jobs, excess.bytes, added.jobs, added.bytes),
+        instant, skein_outcome_dropped());
+END $$;
+
+-- Removes the oldest dead letters of those of the queues that have too many. Whoever makes dead letters
+-- calls it once the new ones have been reported, and says how many they were.
+CREATE OR REPLACE FUNCTION skein_drop_dead_letters(queues TEXT[], deaths BIGINT) RETURNS VOID
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off AS $$
+DECLARE
+    bounded RECORD;
+BEGIN
+    FOR bounded IN SELECT c.queue, u.dead_letters - c.max_dead_letters AS excess
+        FROM skein_capacities c, skein_usage_of(c.queue) AS u
+        WHERE c.queue = ANY (queues) AND u.dead_letters > c.max_dead_letters
+    LOOP
+        PERFORM skein_add_usage(bounded.queue, letter_drops => skein_remove_dead_letters(ARRAY(
+            SELECT letter.id FROM skein_bounded_jobs b CROSS JOIN LATERAL (
+                SELECT j.id FROM skein_jobs j WHERE j.id = b.id FOR UPDATE SKIP LOCKED) AS letter
+            WHERE b.queue = bounded.queue AND b.is_dead
+            ORDER BY b.rank, b.id + 0 LIMIT least(bounded.excess, deaths + skein_slice_size()))));
+    END LOOP;
+END $$;
+
+-- Sets, changes or lifts a capacity, and returns whether it has changed. A transaction that was open when
+-- a capacity was lifted may have left counted jobs behind, so a new capacity forgets them, too.
+CREATE OR REPLACE FUNCTION skein_set_capacity(queue_name TEXT, new_max_jobs BIGINT, new_max_bytes BIGINT,
+    new_when_full TEXT, new_max_dead_letters BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+BEGIN
+    IF num_nonnulls(new_max_jobs, new_max_bytes, new_max_dead_letters) = 0 THEN
+        DELETE FROM skein_capacities c WHERE c.queue = queue_name;
+    ELSE
+        INSERT INTO skein_capacities
+        VALUES (queue_name, new_max_jobs, new_max_bytes, new_when_full, new_max_dead_letters, skein_min_bigint())
+        ON CONFLICT DO NOTHING;
+    END IF;
+    IF FOUND THEN
+        WITH jobs AS (DELETE FROM skein_bounded_jobs b WHERE b.queue = queue_name RETURNING b.*)
+        INSERT INTO skein_usage (queue, jobs, bytes, dead_letters, dropped_jobs, dropped_dead_letters)
+        SELECT queue_name, -total.jobs, -total.bytes, -total.letters, -u.dropped_jobs, -u.dropped_dead_letters
+        FROM (SELECT count(*) FILTER (WHERE NOT is_dead) AS jobs, coalesce(sum(bytes), 0) AS bytes,
+            count(*) FILTER (WHERE is_dead) AS letters FROM jobs) AS total, skein_usage_of(queue_name) AS u;
+        PERFORM skein_add_usage(queue_name);
+    ELSE
+        UPDATE skein_capacities c SET max_jobs = new_max_jobs, max_bytes = new_max_bytes,
+            when_full = new_when_full, max_dead_letters = new_max_dead_letters
+        WHERE c.queue = queue_name AND (c.max_jobs, c.max_bytes, c.when_full, c.max_dead_letters)
+            IS DISTINCT FROM (new_max_jobs, new_max_bytes, new_when_full, new_max_dead_letters);
+        IF NOT FOUND THEN
+            RETURN false;
+        END IF;
+    END IF;
+    PERFORM skein_wake('jobs of ' || queue_name);
+    RETURN true;
+END $$;
+
+-- Counts the next slice of the jobs that a queue had before its capacity, and returns whether more
+-- follow. It writes their rows, as `skein_watch_jobs` does, so whoever ends such a job sees the capacity.
+CREATE OR REPLACE FUNCTION skein_count_earlier_jobs(queue_name TEXT) RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    after_id CONSTANT BIGINT :=
+        (SELECT c.counted_through FROM skein_capacities c WHERE c.queue = queue_name FOR UPDATE);
+    ids CONSTANT BIGINT[] :=
+        ARRAY(SELECT j.id FROM skein_jobs j WHERE j.id > after_id ORDER BY j.id LIMIT skein_slice_size());
+    locked_ids BIGINT[];
+BEGIN
+    IF after_id IS NULL THEN
+        RETURN false;
+    END IF;
+    WITH written AS (
+        UPDATE skein_jobs j SET lapses = j.lapses
+        WHERE j.id = ANY (ids) AND (j.queue = queue_name AND j.state <> skein_finished()) IS TRUE RETURNING j.id
+    )
+    SELECT array_agg(w.id) INTO locked_ids FROM written w;
+    PERFORM skein_count_jobs(queue_name, locked_ids), skein_wake('queue ' || queue_name) -- claims skip them
+    WHERE locked_ids IS NOT NULL;
+    UPDATE skein_capacities c SET counted_through = ids[skein_slice_size()] WHERE c.queue = queue_name;
+    RETURN cardinality(ids) = skein_slice_size();
+END $$;

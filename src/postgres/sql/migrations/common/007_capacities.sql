@@ -1,0 +1,1 @@
+-- compatible: it only adds the constant `skein_outcome_dropped`.

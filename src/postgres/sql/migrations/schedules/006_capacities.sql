@@ -1,0 +1,3 @@
+-- compatible: programs of the previous version call the same functions.
+--
+-- `skein_fire_schedules` skips an occurrence whose queue is full.

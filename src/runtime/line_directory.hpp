@@ -1,0 +1,56 @@
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+namespace skein::api {
+class enqueue_line;
+}
+
+namespace skein::runtime {
+
+/// The full queues of a database object in which enqueues wait for room, each with its line. Only
+/// the strand changes it.
+class line_directory {
+public:
+    /// Safe from any thread. Every enqueue asks, so it takes no lock while nobody waits.
+    [[nodiscard]] bool contains(const std::string& queue) const
+    {
+        if (is_empty_.load(std::memory_order_relaxed)) {
+            return false;
+        }
+        const std::lock_guard lock(mutex_);
+        return lines_.contains(queue);
+    }
+
+    /// Returns null if nobody waits. Call it on the strand.
+    [[nodiscard]] std::shared_ptr<api::enqueue_line> find(const std::string& queue) const
+    {
+        const auto entry = lines_.find(queue);
+        return entry == lines_.end() ? nullptr : entry->second.lock();
+    }
+
+    void add(const std::string& queue, const std::shared_ptr<api::enqueue_line>& line)
+    {
+        const std::lock_guard lock(mutex_);
+        lines_[queue] = line;
+        is_empty_ = false;
+    }
+
+    void remove(const std::string& queue)
+    {
+        const std::lock_guard lock(mutex_);
+        lines_.erase(queue);
+        is_empty_ = lines_.empty();
+    }
+
+private:
+    mutable std::mutex mutex_;
+    std::map<std::string, std::weak_ptr<api::enqueue_line>> lines_;
+    std::atomic<bool> is_empty_ = true;
+};
+
+} // namespace skein::runtime

@@ -1,0 +1,61 @@
+-- Storing and reading the capacities of queues. The triggers of tables/capacities.sql enforce them.
+
+-- name: find(queue: text)
+--     -> one (max_jobs: int?, max_bytes: int?, when_full: text, max_dead_letters: int?, jobs: int,
+--     bytes: int, dropped_jobs: int, dropped_dead_letters: int, counted_through: int?)
+SELECT max_jobs, max_bytes, when_full, max_dead_letters, jobs, bytes, dropped_jobs,
+    dropped_dead_letters, counted_through
+FROM _skein_capacities WHERE queue = :queue;
+
+-- name: list_queues() -> many text
+SELECT queue FROM _skein_capacities;
+
+-- name: add(queue: text)
+INSERT INTO _skein_capacities (queue, when_full, counted_through, dead_letters)
+VALUES (:queue, 'wait', :MIN_INTEGER, (SELECT count(*) FROM _honker_dead WHERE queue = :queue));
+
+-- name: set_limits(queue: text, max_jobs: int?, max_bytes: int?, when_full: text,
+--     max_dead_letters: int?)
+UPDATE _skein_capacities SET max_jobs = :max_jobs, max_bytes = :max_bytes, when_full = :when_full,
+    max_dead_letters = :max_dead_letters
+WHERE queue = :queue;
+
+-- name: remove(queue: text)
+DELETE FROM _skein_capacities WHERE queue = :queue;
+
+-- name: forget_jobs(queue: text)
+DELETE FROM _skein_bounded_jobs WHERE queue = :queue;
+
+-- ---- The jobs from before the capacity ---------------------------------------------------------
+
+-- name: find_nth_job(after: int, offset: int) -> one int
+SELECT id FROM _honker_live WHERE id > :after ORDER BY id LIMIT 1 OFFSET :offset;
+
+-- name: count_jobs(queue: text, after: int, last: int?)
+INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
+SELECT queue, priority, id, length(CAST(payload AS BLOB)) FROM _honker_live
+WHERE id > :after AND id <= coalesce(:last, :MAX_INTEGER) AND queue = :queue
+ON CONFLICT (queue, priority, id) DO NOTHING;
+
+-- name: set_counted_through(queue: text, id: int?)
+UPDATE _skein_capacities SET counted_through = :id WHERE queue = :queue;
+
+-- ---- Adding jobs -------------------------------------------------------------------------------
+
+-- name: can_defer(queue: text) -> exists
+SELECT 1 FROM _skein_capacities WHERE queue = :queue AND NOT is_deferred;
+
+-- name: defer(queue: text)
+UPDATE _skein_capacities SET is_deferred = 1, new_job = NULL WHERE queue = :queue;
+
+-- name: enforce(queue: text)
+-- A new job that has become a dead letter meanwhile needs no room.
+UPDATE _skein_capacities
+SET is_deferred = 0, new_job = (SELECT id FROM _honker_live WHERE id = new_job) WHERE queue = :queue;
+
+-- name: count_skipped_job(queue: text)
+UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1
+WHERE queue = :queue;
+
+-- name: take_unreported_drops(queue: text)
+UPDATE _skein_capacities SET has_unreported_drops = 0 WHERE queue = :queue AND has_unreported_drops;

@@ -1,0 +1,190 @@
+-- The capacities of queues; see `queue_settings`. Triggers count the jobs and enforce the limits, so
+-- both hold for every program. They read no clock, and work with any setting of recursive_triggers.
+--
+--     a job is added, or grows  -->  its row in _skein_bounded_jobs  -->  the queue's totals
+--                               -->  new_job is set  -->  above a limit: refuse, or drop jobs
+
+-- A queue has a row while it has a limit; a NULL limit is absent. when_full is the name of an
+-- `overflow_policy`. jobs and bytes are the totals of _skein_bounded_jobs.
+--
+-- Writing an id to new_job or to new_letter makes the triggers below enforce the limits. While skein
+-- adds a job in several statements, it sets is_deferred, and they act when that is cleared.
+--
+-- The jobs that the queue had before its capacity are counted in slices. counted_through is the last
+-- id of those slices, and NULL after the last one.
+CREATE TABLE IF NOT EXISTS _skein_capacities (
+    queue TEXT PRIMARY KEY,
+    max_jobs INTEGER,
+    max_bytes INTEGER,
+    when_full TEXT NOT NULL,
+    max_dead_letters INTEGER,
+    jobs INTEGER NOT NULL DEFAULT 0,
+    bytes INTEGER NOT NULL DEFAULT 0,
+    dead_letters INTEGER NOT NULL DEFAULT 0,
+    dropped_jobs INTEGER NOT NULL DEFAULT 0,
+    dropped_dead_letters INTEGER NOT NULL DEFAULT 0,
+    has_unreported_drops INTEGER NOT NULL DEFAULT 0,
+    new_job INTEGER,
+    new_letter INTEGER,
+    is_deferred INTEGER NOT NULL DEFAULT 0,
+    counted_through INTEGER
+) WITHOUT ROWID;
+
+-- The live jobs of those queues, in the order in which they are dropped. The shared format allows no
+-- such index. Setting is_dropped removes the job.
+CREATE TABLE IF NOT EXISTS _skein_bounded_jobs (
+    queue TEXT NOT NULL,
+    priority INTEGER NOT NULL,
+    id INTEGER NOT NULL,
+    bytes INTEGER NOT NULL,
+    is_dropped INTEGER NOT NULL DEFAULT 0,
+    PRIMARY KEY (queue, priority, id)
+) WITHOUT ROWID;
+
+-- ---- Counting ----------------------------------------------------------------------------------
+
+CREATE TRIGGER IF NOT EXISTS _skein_bound_new_job
+AFTER INSERT ON _honker_live
+WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue = NEW.queue)
+BEGIN
+    INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
+    VALUES (NEW.queue, NEW.priority, NEW.id, length(CAST(NEW.payload AS BLOB)))
+    ON CONFLICT (queue, priority, id) DO NOTHING;
+
+    UPDATE _skein_capacities SET new_job = NEW.id WHERE queue = NEW.queue;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_bound_changed_job
+AFTER UPDATE OF queue, priority, payload ON _honker_live
+WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue IN (OLD.queue, NEW.queue))
+BEGIN
+    DELETE FROM _skein_bounded_jobs WHERE queue = OLD.queue AND priority = OLD.priority AND id = OLD.id;
+
+    INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
+    SELECT queue, NEW.priority, NEW.id, length(CAST(NEW.payload AS BLOB))
+    FROM _skein_capacities WHERE queue = NEW.queue;
+
+    UPDATE _skein_capacities SET new_job = NEW.id
+    WHERE queue = NEW.queue AND (NEW.queue <> OLD.queue OR (bytes > max_bytes
+        AND length(CAST(NEW.payload AS BLOB)) > length(CAST(OLD.payload AS BLOB))));
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_bound_ended_job
+AFTER DELETE ON _honker_live
+WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue = OLD.queue)
+BEGIN
+    DELETE FROM _skein_bounded_jobs WHERE queue = OLD.queue AND priority = OLD.priority AND id = OLD.id;
+
+    UPDATE _skein_capacities SET new_letter = OLD.id
+    WHERE queue = OLD.queue AND EXISTS (SELECT 1 FROM _honker_dead WHERE id = OLD.id);
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_raise_usage
+AFTER INSERT ON _skein_bounded_jobs
+BEGIN
+    UPDATE _skein_capacities SET jobs = jobs + 1, bytes = bytes + NEW.bytes WHERE queue = NEW.queue;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_lower_usage
+AFTER DELETE ON _skein_bounded_jobs
+BEGIN
+    UPDATE _skein_capacities SET jobs = jobs - 1, bytes = bytes - OLD.bytes WHERE queue = OLD.queue;
+END;
+
+-- ---- Refusing and dropping jobs ----------------------------------------------------------------
+
+-- A job that also has a dead letter is being redriven. It would be the oldest and be dropped at once,
+-- so it is refused instead. `store::is_queue_full` recognizes the beginning of the error.
+--
+-- The LIMIT is the smallest number of waiting jobs that makes enough room; far above a lowered limit,
+-- one slice is enough. If those include the new job, the others would go in vain, so only it is dropped.
+CREATE TRIGGER IF NOT EXISTS _skein_enforce_capacity
+AFTER UPDATE OF new_job, is_deferred ON _skein_capacities
+WHEN NEW.new_job IS NOT NULL AND NOT NEW.is_deferred
+    AND (NEW.jobs > NEW.max_jobs OR NEW.bytes > NEW.max_bytes)
+BEGIN
+    SELECT RAISE(ABORT, 'queue full: the capacity of the queue has no room for the job')
+    FROM _honker_live WHERE id = NEW.new_job
+        AND (NEW.when_full <> 'drop_oldest' OR length(CAST(payload AS BLOB)) > NEW.max_bytes
+            OR state = 'processing' OR EXISTS (SELECT 1 FROM _honker_dead WHERE id = NEW.new_job));
+
+    UPDATE _skein_bounded_jobs SET is_dropped = 1 WHERE (queue, priority, id) IN (
+        SELECT queue, priority, id FROM _skein_bounded_jobs AS job
+        WHERE queue = NEW.queue AND (SELECT state FROM _honker_live WHERE id = job.id) <> 'processing'
+        ORDER BY priority, id LIMIT coalesce((
+            SELECT iif(id = NEW.new_job, 0, jobs) FROM (
+                SELECT id, count(*) OVER so_far AS jobs, sum(bytes) OVER so_far AS bytes
+                FROM _skein_bounded_jobs AS job
+                WHERE queue = NEW.queue
+                    AND (SELECT state FROM _honker_live WHERE id = job.id) <> 'processing'
+                WINDOW so_far AS (ORDER BY priority, id ROWS UNBOUNDED PRECEDING))
+            WHERE id = NEW.new_job
+                OR (NEW.jobs - jobs > NEW.max_jobs OR NEW.bytes - bytes > NEW.max_bytes) IS NOT TRUE
+                OR (jobs >= 500 AND bytes >= (
+                    SELECT length(CAST(payload AS BLOB)) FROM _honker_live WHERE id = NEW.new_job))), 0));
+
+    UPDATE _skein_bounded_jobs SET is_dropped = 1
+    WHERE queue = NEW.queue AND id = NEW.new_job
+        AND priority = (SELECT priority FROM _honker_live WHERE id = NEW.new_job)
+        AND (SELECT dropped_jobs FROM _skein_capacities WHERE queue = NEW.queue) = NEW.dropped_jobs;
+END;
+
+-- The records are those of a cancellation; see queue/control.sql.
+CREATE TRIGGER IF NOT EXISTS _skein_drop_job
+AFTER UPDATE OF is_dropped ON _skein_bounded_jobs
+BEGIN
+    DELETE FROM _honker_live WHERE id = NEW.id;
+
+    INSERT INTO _skein_removed_jobs (id, outcome)
+    SELECT NEW.id, 'dropped' WHERE NEW.id >= (SELECT min(id) FROM _skein_removed_jobs)
+    ON CONFLICT (id) DO UPDATE SET outcome = 'dropped';
+
+    UPDATE _skein_dependencies SET outcome = 'dropped' WHERE dependency_id = NEW.id;
+
+    UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1
+    WHERE queue = NEW.queue;
+END;
+
+-- ---- Dead letters ------------------------------------------------------------------------------
+-- A job has died once it has a dead letter and its own row is gone, in either order.
+
+CREATE TRIGGER IF NOT EXISTS _skein_bound_new_letter
+AFTER INSERT ON _honker_dead
+BEGIN
+    UPDATE _skein_capacities SET dead_letters = dead_letters + 1,
+        new_letter = iif(EXISTS (SELECT 1 FROM _honker_live WHERE id = NEW.id), NULL, NEW.id)
+    WHERE queue = NEW.queue;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_bound_removed_letter
+AFTER DELETE ON _honker_dead
+BEGIN
+    UPDATE _skein_capacities SET dead_letters = dead_letters - 1 WHERE queue = OLD.queue;
+END;
+
+-- The new letter stays, because other triggers and statements may still need it.
+CREATE TRIGGER IF NOT EXISTS _skein_drop_dead_letters
+AFTER UPDATE OF new_letter ON _skein_capacities
+WHEN NEW.new_letter IS NOT NULL AND NEW.dead_letters > NEW.max_dead_letters
+BEGIN
+    DELETE FROM _honker_dead WHERE id IN (
+        SELECT id FROM _honker_dead AS letter
+        WHERE queue = NEW.queue AND id <> NEW.new_letter
+            AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = letter.id)
+        ORDER BY died_at, id LIMIT min(NEW.dead_letters - NEW.max_dead_letters, 500));
+
+    UPDATE _skein_capacities
+    SET dropped_dead_letters = dropped_dead_letters + NEW.dead_letters - dead_letters
+    WHERE queue = NEW.queue;
+END;
+
+-- ---- After a table or a trigger was missing ----------------------------------------------------
+
+DELETE FROM _skein_bounded_jobs;
+
+UPDATE _skein_capacities SET jobs = 0, bytes = 0, counted_through = NULL,
+    dead_letters = (SELECT count(*) FROM _honker_dead WHERE queue = _skein_capacities.queue);
+
+INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
+SELECT queue, priority, id, length(CAST(payload AS BLOB)) FROM _honker_live
+WHERE EXISTS (SELECT 1 FROM _skein_capacities) AND queue IN (SELECT queue FROM _skein_capacities);

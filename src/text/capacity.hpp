@@ -1,0 +1,57 @@
+#pragma once
+
+#include "text/format.hpp"
+
+#include <skein/queue_settings.hpp>
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace skein::text {
+
+inline constexpr std::array overflow_policies{overflow_policy::wait, overflow_policy::refuse,
+                                              overflow_policy::drop_oldest};
+
+/// Returns the name that operators read and type.
+[[nodiscard]] inline std::string_view name_of(overflow_policy policy)
+{
+    constexpr std::array<std::string_view, 3> names{"wait", "refuse", "drop-oldest"};
+    return names.at(static_cast<std::size_t>(policy));
+}
+
+[[nodiscard]] inline std::optional<overflow_policy> parse_overflow_policy(std::string_view name)
+{
+    for (const overflow_policy policy : overflow_policies) {
+        if (name == name_of(policy)) {
+            return policy;
+        }
+    }
+    return std::nullopt;
+}
+
+[[nodiscard]] inline bool has_capacity(const queue_settings& settings) noexcept
+{
+    return settings.max_jobs || settings.max_bytes || settings.max_dead_letters;
+}
+
+/// Returns "3 jobs", "1,000 bytes", or "3 jobs and 1,000 bytes".
+[[nodiscard]] inline std::string load_in_words(std::optional<std::int64_t> jobs,
+                                               std::optional<std::int64_t> bytes)
+{
+    return (jobs ? counted(static_cast<std::uint64_t>(*jobs), "job") : "") +
+           (jobs && bytes ? " and " : "") +
+           (bytes ? counted(static_cast<std::uint64_t>(*bytes), "byte") : "");
+}
+
+/// Returns "3 jobs and 1 dead letter".
+[[nodiscard]] inline std::string drops_in_words(const queue_usage& usage)
+{
+    return counted(static_cast<std::uint64_t>(usage.dropped_jobs), "job") + " and " +
+           counted(static_cast<std::uint64_t>(usage.dropped_dead_letters), "dead letter");
+}
+
+} // namespace skein::text

@@ -1,0 +1,73 @@
+#pragma once
+
+#include "simulation/scenario.hpp"
+
+#include <skein/queue_settings.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <set>
+#include <string>
+
+namespace skein::simulation {
+
+/// A bounded queue with producers and a worker in every process, and the invariants of its
+/// capacity. Its jobs may vanish at any time, so it keeps its own books instead of the ledger's.
+class capacities {
+public:
+    explicit capacities(const stage& parts);
+
+    void start_worker(process& host);
+    /// Starts an enqueue in that process, or cancels one.
+    void produce(process& host);
+    /// Stores another capacity.
+    [[nodiscard]] asio::awaitable<void> configure(database db);
+    /// Compares the queue with the books. Call it while no process has anything to do.
+    [[nodiscard]] asio::awaitable<void> inspect(database db);
+
+    /// Whether jobs or enqueues were left at the last inspection.
+    [[nodiscard]] bool has_work() const { return has_work_; }
+    [[nodiscard]] asio::awaitable<void> check_drops(database db);
+
+private:
+    /// One call of `enqueue_many`.
+    struct producer {
+        process* host = nullptr;
+        std::string payload;
+        std::int64_t jobs = 0;
+        std::int64_t first_id = 0; ///< 0 until it has succeeded
+        instant began_at{};
+        instant lacked_room_at{}; ///< or had another reason to wait
+        bool may_be_refused = false;
+        bool is_over = false;
+        asio::cancellation_signal cancellation;
+
+        [[nodiscard]] bool is_waiting() const
+        {
+            return !is_over && host->state() != condition::killed;
+        }
+    };
+
+    [[nodiscard]] asio::awaitable<void> enqueue(producer* self);
+    [[nodiscard]] asio::awaitable<void> handle(process* host, job* held);
+    void on_event(const process& host, const job_event& event);
+    void check_order(const producer& served);
+    void check_usage(const queue_usage& usage, const queue_counts& counts);
+    [[nodiscard]] bool fits(const producer& call, const queue_usage& usage) const;
+    void require(bool holds, const std::string& fault) const;
+
+    const stage stage_;
+    queue_settings settings_;
+    std::int64_t highest_limit_ = 0; ///< of jobs, since the last inspection
+    bool may_have_dropped_ = false;  ///< likewise
+    queue_usage usage_;              ///< at the last inspection
+    bool has_work_ = true;
+    std::list<producer> producers_;
+    std::set<std::string> unwritten_payloads_; ///< of refused and cancelled enqueues
+    std::set<std::int64_t> enqueued_;
+    std::set<std::int64_t> ended_; ///< acknowledged or failed
+    std::int64_t deaths_ = 0;
+};
+
+} // namespace skein::simulation
