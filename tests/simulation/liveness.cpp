@@ -1,6 +1,7 @@
 #include "simulation/liveness.hpp"
 
 #include "simulation/explanations.hpp"
+#include "support/test_storage.hpp"
 
 #include <skein/dead_letters.hpp>
 
@@ -106,6 +107,19 @@ instant liveness::patience_with(const item_record& job) const
     return is_calm ? short_patience : patience;
 }
 
+/// On a server, only one claim of a process at a time may take a crash suspect. The claim of
+/// another worker skips the suspect, which keeps the slot of its key, and looks again a second
+/// later.
+bool liveness::may_await_suspect_pass(const item_record& job) const
+{
+    const auto is_suspect_ahead = [&](const item_record* other) {
+        return other->is_suspect() &&
+               (other == &job || (!job.order.key.empty() && other->order.key == job.order.key));
+    };
+    return support::tested_engine() == engine_kind::postgres &&
+           std::ranges::any_of(stage_.book.live_jobs() | std::views::values, is_suspect_ahead);
+}
+
 const item_record* liveness::find_late_job()
 {
     const instant now = stage_.surroundings.now();
@@ -121,7 +135,8 @@ const item_record* liveness::find_late_job()
         if (before.claims == current.claims && before.patience == current.patience) {
             current.since = before.since;
         }
-        if (now - std::max(current.since, *free_since) >= current.patience) {
+        const instant waited = now - std::max(current.since, *free_since);
+        if (waited >= current.patience && (waited >= patience || !may_await_suspect_pass(*job))) {
             late_job = job;
         }
     }

@@ -56,6 +56,7 @@ private:
     [[nodiscard]] bool is_claimable(const item_record& job) const;
     [[nodiscard]] bool is_claimable_by(const job_explanation& explanation) const;
     [[nodiscard]] instant patience_with(const item_record& job) const;
+    [[nodiscard]] bool may_await_suspect_pass(const item_record& job) const;
 
     const stage stage_;
     std::list<worker>& workers_;
