@@ -142,7 +142,7 @@ public:
     /// Adds jobs, all or none. It never waits for room, but fails with `errc::queue_full`; see
     /// `enqueue_arguments`.
     [[nodiscard]] virtual runtime::request<std::vector<enqueued_job>>
-    enqueue(new_jobs jobs) const = 0;
+    enqueue(new_jobs&& jobs) const = 0;
 
     // Operations on leases. For `finish` and `check`, the jobs may be in any queue of the database.
 

@@ -42,7 +42,7 @@ plain_queue::check(std::vector<std::shared_ptr<backend::job_lease>> leases) cons
     });
 }
 
-runtime::request<std::vector<enqueued_job>> plain_queue::enqueue(backend::new_jobs jobs) const
+runtime::request<std::vector<enqueued_job>> plain_queue::enqueue(backend::new_jobs&& jobs) const
 {
     return make_step([to = self(), all = std::move(jobs)] {
         std::vector<enqueued_job> done;

@@ -54,7 +54,7 @@ public:
     choice(std::vector<std::shared_ptr<const backend::queue>> all) const override;
     runtime::request<std::vector<job>> claim(backend::job_claim_request wish,
                                              runtime::timeout timeout) const override;
-    runtime::request<std::vector<enqueued_job>> enqueue(backend::new_jobs jobs) const override;
+    runtime::request<std::vector<enqueued_job>> enqueue(backend::new_jobs&& jobs) const override;
     runtime::request<std::vector<retry_outcome>> finish(backend::job_updates&& ended,
                                                         backend::lock_wait waiting) const override;
     runtime::request<std::shared_ptr<backend::job_lease>>

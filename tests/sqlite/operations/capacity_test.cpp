@@ -3,6 +3,7 @@
 
 #include "conformance/queue/capacity_fixture.hpp"
 #include "sqlite/operations/fixtures.hpp"
+#include "support/paths.hpp"
 #include "support/statement_cost.hpp"
 #include "support/statement_counter.hpp"
 
@@ -36,6 +37,22 @@ TEST_F(CapacityInFile, RefusesAPlainInsertAndAnOutbox)
     open_transaction.commit();
     EXPECT_THROW(insert("4"), std::runtime_error);
     EXPECT_THAT(serve(), ElementsAre("1"));
+}
+
+TEST_F(CapacityInFile, BindsTheFunctionsOfTheExtension)
+{
+    configure({.max_jobs = 1});
+    const std::int64_t first = enqueue();
+    SQLite::Database host(db_.path().string(), SQLite::OPEN_READWRITE);
+    host.loadExtension(support::paths::extension, nullptr);
+    const auto enqueue_in_sql = [&] {
+        host.exec("SELECT honker_enqueue('q', '2', NULL, NULL, 0, 3, NULL)");
+    };
+    EXPECT_THAT(enqueue_in_sql, ::testing::ThrowsMessage<SQLite::Exception>(
+                                    ::testing::HasSubstr("'q' has no room")));
+    configure({.max_jobs = 1, .when_full = drop_oldest});
+    enqueue_in_sql();
+    EXPECT_EQ(end_of(first), "dropped");
 }
 
 TEST_F(CapacityInFile, DropsForAPlainInsertWithAnySettingOfRecursiveTriggers)

@@ -212,7 +212,7 @@ std::vector<enqueued_job> read_enqueued(rows result)
     return jobs;
 }
 
-runtime::request<std::vector<enqueued_job>> server_queue::enqueue(backend::new_jobs jobs) const
+runtime::request<std::vector<enqueued_job>> server_queue::enqueue(backend::new_jobs&& jobs) const
 {
     return std::make_shared<job_enqueue>(self(), std::move(jobs));
 }

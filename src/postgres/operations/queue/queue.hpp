@@ -59,7 +59,7 @@ public:
     }
 
     // enqueue.cpp
-    runtime::request<std::vector<enqueued_job>> enqueue(backend::new_jobs jobs) const override;
+    runtime::request<std::vector<enqueued_job>> enqueue(backend::new_jobs&& jobs) const override;
 
     // claim.cpp
     std::shared_ptr<const backend::scheduler> make_scheduler() const override;

@@ -120,7 +120,7 @@ void enqueue_op::emit_created(engine::batch& batch) const
 
 } // namespace
 
-runtime::request<std::vector<enqueued_job>> file_queue::enqueue(backend::new_jobs jobs) const
+runtime::request<std::vector<enqueued_job>> file_queue::enqueue(backend::new_jobs&& jobs) const
 {
     return std::make_shared<enqueue_op>(self(), std::move(jobs));
 }

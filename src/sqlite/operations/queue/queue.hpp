@@ -37,7 +37,7 @@ public:
     std::shared_ptr<const backend::workflows> make_workflows() const override;
 
     // enqueue.cpp
-    runtime::request<std::vector<enqueued_job>> enqueue(backend::new_jobs jobs) const override;
+    runtime::request<std::vector<enqueued_job>> enqueue(backend::new_jobs&& jobs) const override;
 
     // claim.cpp
     std::shared_ptr<const backend::scheduler> make_scheduler() const override;
