@@ -74,8 +74,9 @@ enum class job_outcome {
 
     /// It has ended, and the file no longer knows how. Applies to jobs without a result or a dead
     /// letter that were enqueued before skein 0.2 first wrote to the file, or before the last
-    /// 10,000 jobs that were cancelled or dropped, or whose dead letters were removed. In a file
-    /// that only honker has written, it applies to all jobs without a result or a dead letter.
+    /// 10,000 jobs that were cancelled or whose dead letters were removed, or more than a million
+    /// jobs before the last one that was dropped. In a file that only honker has written, it
+    /// applies to all jobs without a result or a dead letter.
     gone,
 
     /// No job has had this id yet. On a server also: row-level security may be hiding the job.

@@ -166,8 +166,10 @@ public:
     ///
     /// If the queue is full and its `queue_settings::when_full` is `wait`, the call suspends until
     /// there is room, and can be cancelled meanwhile. The waiting calls of one database object are
-    /// served in order of arrival, but transactions and other processes may take the room first. A
-    /// handler's own job takes room, too, so a handler should enqueue into its own queue in the
+    /// served in the order in which they began to wait. Transactions and other processes may take
+    /// the room first, and if they leave only a part, a smaller call may get that.
+    ///
+    /// A handler's own job takes room, too, so a handler should enqueue into its own queue in the
     /// transaction that acknowledges its job. If no job leaves a full queue for 10 s while calls
     /// wait, the log gets a warning.
     ///

@@ -5,8 +5,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 
 namespace skein::api {
 
@@ -24,13 +27,22 @@ backend::enqueue_arguments& arguments_of(const enqueue_request& attempt)
     return dynamic_cast<backend::enqueue_arguments&>(*attempt.op);
 }
 
-core::job_load load_of(const backend::new_jobs& additions) noexcept
+/// Jobs that share a unique key count once.
+core::job_load load_of(const backend::new_jobs& additions)
 {
     core::job_load load;
+    std::set<std::string_view> keys;
     for (const backend::job_request& request : additions.jobs) {
-        load = load + core::job_load{1, std::ssize(request.job.payload)};
+        if (!request.plain_keys.unique || keys.insert(request.plain_keys.unique->key).second) {
+            load = load + core::job_load{1, std::ssize(request.job.payload)};
+        }
     }
     return load;
+}
+
+bool has_unique_key(const backend::job_request& request) noexcept
+{
+    return request.plain_keys.unique.has_value();
 }
 
 /// Each caller needs its own exception, because callers may be on different threads.
@@ -55,6 +67,7 @@ class waiting_enqueue final : public runtime::composed_operation,
 public:
     waiting_enqueue(const enqueue_request& first, std::exception_ptr first_refusal)
         : target(arguments_of(first).target), load(load_of(arguments_of(first).additions)),
+          may_be_duplicate(std::ranges::any_of(arguments_of(first).additions.jobs, has_unique_key)),
           attempt(first), refusal(std::move(first_refusal))
     {
     }
@@ -69,9 +82,10 @@ public:
 
     const std::shared_ptr<const backend::queue> target;
     const core::job_load load;
-    enqueue_request attempt;    ///< the latest one, which has the jobs
-    std::exception_ptr refusal; ///< of that attempt, or null
-    bool is_trying = false;     ///< whether the engine has that attempt
+    const bool may_be_duplicate; ///< if so, it may need less room than its load
+    enqueue_request attempt;     ///< the latest one, which has the jobs
+    std::exception_ptr refusal;  ///< of that attempt, or null
+    bool is_trying = false;      ///< whether the engine has that attempt
     std::vector<enqueued_job> result;
 };
 
@@ -109,9 +123,25 @@ public:
             engine_.enqueue_lines().add(queue_->name(), shared_from_this());
             watch(std::nullopt, {});
         } else if (!call->may_wait_under(status_.limits)) {
+            has_misfits_ = true;
             look_again();
         }
     }
+
+    /// Removes a call that has been cancelled. A smaller one behind it may fit.
+    void leave(const waiting_enqueue& call)
+    {
+        const auto place =
+            std::ranges::find(calls_, &call, [](const auto& member) { return member.get(); });
+        if (place != calls_.end()) {
+            has_tried_first_ = has_tried_first_ && place != calls_.begin();
+            calls_.erase(place);
+            look_again();
+        }
+    }
+
+private:
+    using status_request = runtime::request<std::optional<backend::capacity_status>>;
 
     void look_again()
     {
@@ -120,16 +150,16 @@ public:
         }
     }
 
-private:
-    using status_request = runtime::request<std::optional<backend::capacity_status>>;
-
     /// Waits until the status differs from `known`. Ends the line if nobody is left in it.
     void watch(const std::optional<backend::capacity_status>& known, runtime::timeout timeout)
     {
         if (!engine_.strand()) {
             fail_all(closed_);
         }
-        std::erase_if(calls_, [](const auto& call) { return call->is_complete(); });
+        while (!calls_.empty() && calls_.front()->is_complete()) {
+            calls_.pop_front();
+            has_tried_first_ = false;
+        }
         if (calls_.empty()) {
             engine_.enqueue_lines().remove(queue_->name());
             return;
@@ -151,30 +181,59 @@ private:
 
     void on_status(const backend::capacity_status& latest)
     {
+        has_misfits_ = has_misfits_ || latest.limits != status_.limits;
         if (std::exchange(status_, latest) != latest) {
             moved_at_ = engine_.steady_now();
+            has_tried_first_ = false;
         }
         has_lost_room_ = false;
-        core::job_load load{status_.usage.jobs, status_.usage.bytes};
+        if (std::exchange(has_misfits_, false)) {
+            dismiss_misfits();
+        }
+        admit_from_front();
+        if (attempts_ == 0) {
+            watch_for_room();
+        }
+    }
+
+    [[nodiscard]] bool has_room_for(const core::job_load& load) const noexcept
+    {
+        return status_.limits.holds(load + core::job_load{status_.usage.jobs, status_.usage.bytes});
+    }
+
+    /// Gives the calls that may not wait a last attempt, unless they have already been refused.
+    void dismiss_misfits()
+    {
+        std::erase_if(calls_, [](const auto& call) { return call->is_complete(); });
         for (const std::shared_ptr<waiting_enqueue>& call : calls_) {
-            if (call->is_complete()) {
+            if (call->may_wait_under(status_.limits)) {
                 continue;
             }
-            const bool fits = status_.limits.holds(load + call->load);
-            if (call->may_wait_under(status_.limits)) {
-                load = load + call->load; // even if it does not fit, so that nobody overtakes it
-                if (fits) {
-                    try_again(call);
-                }
-            } else if (call->refusal && !fits &&
-                       status_.limits.when_full != overflow_policy::drop_oldest) {
+            if (call->refusal && !has_room_for(call->load) &&
+                status_.limits.when_full != overflow_policy::drop_oldest) {
                 refuse(*call);
             } else {
                 try_again(call);
             }
         }
-        if (attempts_ == 0) {
-            watch_for_room();
+    }
+
+    void admit_from_front()
+    {
+        core::job_load admitted;
+        for (const std::shared_ptr<waiting_enqueue>& call : calls_) {
+            if (call->is_complete() || call->is_trying) {
+                continue;
+            }
+            admitted = admitted + call->load;
+            if (!has_room_for(admitted)) {
+                if (attempts_ == 0 && call->may_be_duplicate &&
+                    !std::exchange(has_tried_first_, true)) {
+                    try_again(call);
+                }
+                return;
+            }
+            try_again(call);
         }
     }
 
@@ -226,7 +285,7 @@ private:
         if (call.is_abandoned()) {
             call.complete(runtime::cancelled_failure());
         } else if (call.may_wait_under(status_.limits)) {
-            has_lost_room_ = true;
+            has_lost_room_ = has_lost_room_ || has_room_for(call.load);
         } else {
             refuse(call);
         }
@@ -282,12 +341,14 @@ private:
     const std::shared_ptr<const backend::queue> queue_;
     runtime::engine& engine_;
     const std::exception_ptr closed_;
-    std::vector<std::shared_ptr<waiting_enqueue>> calls_; ///< complete ones are removed later
-    backend::capacity_status status_;                     ///< as it was last read
+    std::deque<std::shared_ptr<waiting_enqueue>> calls_; ///< complete ones leave at the front
+    backend::capacity_status status_;                    ///< as it was last read
     runtime::steady_time moved_at_ = engine_.steady_now();
     std::shared_ptr<runtime::operation> watch_; ///< null while it is trying
     std::size_t attempts_ = 0;                  ///< those that are under way
     bool has_lost_room_ = false;                ///< see `pause_after_lost_room`
+    bool has_misfits_ = false;     ///< whether some calls may not wait under the limits
+    bool has_tried_first_ = false; ///< as a duplicate, since the status has last changed
 };
 
 void waiting_enqueue::begin()
@@ -310,7 +371,7 @@ void waiting_enqueue::withdraw()
     }
     complete(runtime::cancelled_failure());
     if (const std::shared_ptr<enqueue_line> line = engine.enqueue_lines().find(target->name())) {
-        line->look_again(); // a smaller enqueue behind this one may fit
+        line->leave(*this);
     }
 }
 

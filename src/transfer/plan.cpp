@@ -77,6 +77,7 @@ void add_jobs(plan_builder steps)
     steps.copy("finished_jobs", "skein_jobs", source::finished_jobs, target::finished_jobs);
     steps.copy("results", "skein_job_results", source::results, target::results);
     steps.copy("", "skein_job_ends", source::removed_jobs, target::removed_jobs);
+    steps.copy("", "skein_dropped_jobs", source::dropped_jobs, target::dropped_jobs);
     steps.copy("", "skein_job_keys", source::unique_keys, target::unique_keys);
     steps.copy("", "skein_job_limits", source::concurrency_limits, target::concurrency_limits);
     steps.copy("settings", "skein_queue_settings", source::queue_settings, target::queue_settings);
@@ -197,6 +198,7 @@ void add_jobs(plan_builder steps)
                target::finished_jobs);
     steps.copy("results", "_honker_results", source::results, target::results);
     steps.copy("", "", source::removed_jobs, target::removed_jobs);
+    steps.copy("", "_skein_dropped_jobs", source::dropped_jobs, target::dropped_jobs);
     steps.copy("", "_skein_uncounted_attempts", source::uncounted_attempts,
                target::uncounted_attempts);
     steps.copy("", "_skein_job_lapses", source::lapses, target::lapses);

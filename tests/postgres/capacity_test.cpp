@@ -67,6 +67,49 @@ TEST_F(PostgresCapacity, CountsTheDropsOfConcurrentWritersExactly)
     EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_jobs"), std::to_string(usage.jobs));
 }
 
+TEST_F(PostgresCapacity, LetsOnlyOneOfTwoWritersDropTheExcessOverALoweredLimit)
+{
+    sync_wait(jobs_.enqueue_many(std::vector<new_job>(22, new_job{"1"})));
+    sync_wait(jobs_.fail_many(sync_wait(jobs_.claim_many(10)), "broken"));
+    other_.sql("SELECT skein_claim('q', 'w')");
+    job doomed = sync_wait(jobs_.claim());
+    sync_wait(jobs_.configure(
+        {.max_jobs = 8, .when_full = overflow_policy::drop_oldest, .max_dead_letters = 6}));
+    other_.sql("BEGIN; SELECT skein_enqueue('q', '2'); SELECT skein_fail(11, 'w', 1, 'broken')");
+    sync_wait(jobs_.enqueue("3"));
+    sync_wait(doomed.fail("broken"));
+    other_.sql("COMMIT");
+    EXPECT_EQ(sync_wait(jobs_.usage()), (queue_usage{6, 6, 6, 5}));
+}
+
+TEST_F(PostgresCapacity, LetsATransactionReplaceItsJobInAnOverfilledQueue)
+{
+    bound(1, overflow_policy::wait);
+    other_.sql("BEGIN; SELECT skein_enqueue('q', '1')");
+    sync_wait(jobs_.enqueue("2"));
+    other_.sql("COMMIT; SELECT skein_claim('q', 'w')");
+    other_.sql("BEGIN; SELECT skein_ack(1, 'w', 1); SELECT skein_enqueue('q', '33'); COMMIT");
+    EXPECT_EQ(sync_wait(jobs_.usage()), (queue_usage{2, 3}));
+}
+
+TEST_F(PostgresCapacity, MergesTheRowsOfTransactionsWithTheirOwnSnapshots)
+{
+    bound(500, overflow_policy::refuse);
+    other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT skein_enqueue('q', '1') FROM "
+               "generate_series(1, 200); COMMIT");
+    EXPECT_EQ(other_.sql("SELECT count(*) <= 64 AND sum(jobs) = 200 FROM skein_usage"), "t");
+}
+
+TEST_F(PostgresCapacity, ForgetsOldDropsWithoutTakingThemForFinished)
+{
+    bound(1, overflow_policy::drop_oldest);
+    for (int round = 0; round != 6; ++round) {
+        other_.sql("SELECT setval('skein_jobs_id_seq', skein_enqueue('q', '1') + 2000000)");
+    }
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_dropped_jobs"), "3");
+    EXPECT_EQ(other_.sql("SELECT outcome FROM skein_result(1)"), "gone");
+}
+
 TEST_F(PostgresCapacity, DropsWithoutReadingTheBacklog)
 {
     const support::page_counter pages(server_, schema_);

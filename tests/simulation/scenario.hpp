@@ -103,7 +103,7 @@ struct scenario {
     /// on a server have them.
     bool has_workflows;
 
-    /// After the thousands of cancellations of a burst, the database forgets which jobs it dropped.
+    /// Runs with bursts take long enough without it.
     [[nodiscard]] bool has_bounded_queue() const { return !has_bursts; }
 
     /// Set for the last part of a run, in which every new handler succeeds at once.

@@ -24,3 +24,6 @@
 -- BLOB after it.
 .parameter set :MIN_INTEGER -9223372036854775808
 .parameter set :MAX_INTEGER 9223372036854775807
+
+-- The blocks of _skein_dropped_jobs that a million ids take.
+.parameter set :KEPT_DROP_BLOCKS 15625

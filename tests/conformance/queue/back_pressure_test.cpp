@@ -70,6 +70,16 @@ TEST_F(BackPressure, EndsWhenAnotherProcessMakesRoom)
     EXPECT_TRUE(waiting.result().is_created());
 }
 
+TEST_F(BackPressure, NeedsRoomForOnlyOneJobOfAUniqueKey)
+{
+    const enqueue_options once{.unique = {.key = "u"}};
+    auto triplets = db_.launch(queue_.enqueue_many(std::vector<new_job>(3, new_job("3", once))));
+    auto duplicate = db_.launch(queue_.enqueue("4", once));
+    finish_one();
+    EXPECT_TRUE(triplets.result().front().is_created());
+    EXPECT_EQ(duplicate.result().outcome, enqueue_outcome::skipped);
+}
+
 TEST_F(BackPressure, FollowsANewPolicy)
 {
     auto refused = start_waiting("3");

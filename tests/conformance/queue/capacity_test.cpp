@@ -195,6 +195,25 @@ TEST_F(Capacity, KeepsTheNewestJobsOfABatchThatIsTooLarge)
     EXPECT_EQ(usage().dropped_jobs, 698);
 }
 
+TEST_F(Capacity, DropsAnOlderJobBeforeOneOfTheNewBatch)
+{
+    configure({.max_bytes = 6, .when_full = drop_oldest});
+    enqueue("1");
+    db_.run(queue_.enqueue_many(std::vector<new_job>{{"22222"}, {"33333"}}));
+    EXPECT_THAT(serve(), ElementsAre("33333"));
+}
+
+TEST_F(Capacity, RemembersHowJobsHaveEndedAfterManyDrops)
+{
+    configure({.max_jobs = 1, .when_full = drop_oldest});
+    const std::int64_t finished = enqueue();
+    finish_one();
+    const std::vector<std::int64_t> added = enqueue_many(11'500);
+    EXPECT_EQ(end_of(finished), "done");
+    EXPECT_EQ(end_of(added.front()), "dropped");
+    EXPECT_EQ(end_of(63), "dropped");
+}
+
 TEST_F(Capacity, ReachesALoweredLimitInSlices)
 {
     enqueue_many(700);

@@ -70,6 +70,17 @@ TEST_F(CapacityInFile, DropsForAPlainInsertWithAnySettingOfRecursiveTriggers)
     EXPECT_THAT(serve(), ElementsAre("11", "21"));
 }
 
+TEST_F(CapacityInFile, ForgetsOldDropsWithoutTakingThemForFinished)
+{
+    configure({.max_jobs = 1, .when_full = drop_oldest});
+    for (int round = 0; round != 6; ++round) {
+        enqueue();
+        other_.sql("UPDATE sqlite_sequence SET seq = seq + 2000000 WHERE name = '_honker_live'");
+    }
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_dropped_jobs"), "2");
+    EXPECT_EQ(end_of(1), "gone");
+}
+
 TEST_F(CapacityInFile, WaitsWithoutAQueryUntilAnotherProgramDeletesAJob)
 {
     configure({.max_jobs = 1});

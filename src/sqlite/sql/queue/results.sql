@@ -91,9 +91,14 @@ WHERE id IN (
 -- _skein_removed_jobs says nothing about ids below its smallest.
 
 -- name: find_removed(id: int) -> one (outcome: text, died_at: int?)
+SELECT 'dropped' AS outcome, NULL AS died_at FROM _skein_dropped_jobs
+WHERE block = :id >> 6 AND bits & (1 << (:id & 63))
+UNION ALL
 SELECT outcome, died_at FROM _skein_removed_jobs WHERE id = :id
 UNION ALL
-SELECT 'not removed', NULL WHERE :id > (SELECT min(id) FROM _skein_removed_jobs)
+SELECT 'not removed', NULL WHERE :id > (SELECT min(id) FROM _skein_removed_jobs) AND NOT EXISTS (
+    SELECT 1 FROM _skein_dropped_jobs
+    WHERE block > :id >> 6 AND block < (SELECT max(block) FROM _skein_dropped_jobs) - :KEPT_DROP_BLOCKS)
 LIMIT 1;
 
 -- ---- Jobs that may not have ended --------------------------------------------------------------

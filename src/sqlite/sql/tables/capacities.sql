@@ -129,15 +129,16 @@ BEGIN
         AND (SELECT dropped_jobs FROM _skein_capacities WHERE queue = NEW.queue) = NEW.dropped_jobs;
 END;
 
--- The records are those of a cancellation; see queue/control.sql.
 CREATE TRIGGER IF NOT EXISTS _skein_drop_job
 AFTER UPDATE OF is_dropped ON _skein_bounded_jobs
 BEGIN
     DELETE FROM _honker_live WHERE id = NEW.id;
 
-    INSERT INTO _skein_removed_jobs (id, outcome)
-    SELECT NEW.id, 'dropped' WHERE NEW.id >= (SELECT min(id) FROM _skein_removed_jobs)
-    ON CONFLICT (id) DO UPDATE SET outcome = 'dropped';
+    DELETE FROM _skein_dropped_jobs WHERE block < (
+        SELECT max(block) FROM _skein_dropped_jobs WHERE block < (NEW.id >> 6) - 15625 /* KEPT_DROP_BLOCKS */);
+
+    INSERT INTO _skein_dropped_jobs (block, bits) VALUES (NEW.id >> 6, 1 << (NEW.id & 63))
+    ON CONFLICT (block) DO UPDATE SET bits = bits | excluded.bits;
 
     UPDATE _skein_dependencies SET outcome = 'dropped' WHERE dependency_id = NEW.id;
 

@@ -161,6 +161,8 @@ WHERE job_id NOT IN (SELECT id FROM _honker_live) AND job_id NOT IN (SELECT id F
 UPDATE _skein_dependencies SET
     outcome = coalesce(
         (SELECT 'dead' FROM _honker_dead WHERE id = dependency_id),
+        (SELECT 'dropped' FROM _skein_dropped_jobs
+        WHERE block = dependency_id >> 6 AND bits & (1 << (dependency_id & 63))),
         (SELECT removed.outcome FROM _skein_removed_jobs AS removed WHERE id = dependency_id),
         iif(dependency_id > (SELECT min(id) FROM _skein_removed_jobs), 'finished', 'gone')),
     (died_at, error) = (

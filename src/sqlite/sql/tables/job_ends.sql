@@ -1,7 +1,7 @@
 -- What the shared format does not record about the end of a job.
 
--- Jobs that were cancelled or dropped, or whose dead letter was removed; outcome is 'cancelled',
--- 'dropped' or 'dead'. An ack writes nothing here, so a job that is gone and has no row has finished.
+-- Jobs that were cancelled, or whose dead letter was removed; outcome is 'cancelled' or 'dead'. An
+-- ack writes nothing here, so a job that is gone and has no row has finished, unless it was dropped.
 CREATE TABLE IF NOT EXISTS _skein_removed_jobs (
     id INTEGER PRIMARY KEY,
     outcome TEXT,
@@ -23,11 +23,20 @@ BEGIN
         AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);
 END;
 
--- Keeps about the newest 10,000 rows.
+-- Keeps about the newest 10,000 rows. With a prime, the trigger also fires if only every second or
+-- every tenth job is removed.
 CREATE TRIGGER IF NOT EXISTS _skein_limit_removed_jobs
 AFTER INSERT ON _skein_removed_jobs
-WHEN NEW.id % 1000 = 0
+WHEN NEW.id % 997 = 0
 BEGIN
     DELETE FROM _skein_removed_jobs WHERE id < (
         SELECT id FROM _skein_removed_jobs ORDER BY id DESC LIMIT 1 OFFSET 10000);
 END;
+
+-- The jobs that full queues have dropped: bit id % 64 of the block id / 64. They can be very many, so
+-- they do not share the rows above. Of the blocks that lie a million ids before the last one, only the
+-- highest is kept. It marks the ids below which a missing bit proves nothing.
+CREATE TABLE IF NOT EXISTS _skein_dropped_jobs (
+    block INTEGER PRIMARY KEY,
+    bits INTEGER NOT NULL
+);

@@ -69,7 +69,10 @@ FROM skein_jobs WHERE state = skein_finished() ORDER BY id;
 SELECT id, result, created_at, expires_at FROM skein_job_results ORDER BY id;
 
 -- text: removed_jobs
-SELECT id, died_at, is_dropped::int FROM skein_job_ends ORDER BY id;
+SELECT id, died_at FROM skein_job_ends ORDER BY id;
+
+-- text: dropped_jobs
+SELECT id >> 6, bit_or(1::bigint << (id & 63)::int) FROM skein_dropped_jobs GROUP BY 1 ORDER BY 1;
 
 -- text: uncounted_attempts
 SELECT id, uncounted FROM skein_jobs WHERE state <> skein_finished() AND uncounted + lapses > 0

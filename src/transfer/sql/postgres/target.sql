@@ -21,7 +21,10 @@ COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_atte
 COPY skein_job_results (id, result, created_at, expires_at) FROM STDIN;
 
 -- text: removed_jobs
-COPY skein_job_ends (id, died_at, is_dropped) FROM STDIN;
+COPY skein_job_ends (id, died_at) FROM STDIN;
+
+-- text: dropped_jobs
+COPY skein_dropped_jobs (id) FROM STDIN;
 
 -- text: unique_keys
 COPY skein_job_keys (key, queue, id, requested_at, taken_at, ends_at, look_at) FROM STDIN;

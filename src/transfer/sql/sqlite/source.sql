@@ -91,8 +91,14 @@ SELECT job_id, value, {{created_at}}, {{expires_at}}
 FROM _honker_results WHERE value IS NOT NULL ORDER BY job_id;
 
 -- text: removed_jobs
-SELECT id, iif(outcome = 'dead', coalesce(died_at, 0), NULL), outcome = 'dropped'
+SELECT id, iif(outcome = 'dead', coalesce(died_at, 0), NULL)
 FROM _skein_removed_jobs WHERE outcome IS NOT NULL ORDER BY id;
+
+-- text: dropped_jobs
+SELECT block * 64 + bit FROM _skein_dropped_jobs CROSS JOIN (
+    WITH RECURSIVE positions (bit) AS (SELECT 0 UNION ALL SELECT bit + 1 FROM positions LIMIT 64)
+    SELECT bit FROM positions)
+WHERE bits & (1 << bit) ORDER BY block, bit;
 
 -- text: unique_keys
 -- The last column is when the server next checks whether the key is still in use.

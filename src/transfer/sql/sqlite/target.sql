@@ -30,10 +30,13 @@ VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :cr
 INSERT INTO _honker_results (job_id, value, created_at, expires_at)
 VALUES (:job_id, :value, :created_at, :expires_at);
 
--- text: removed_jobs(id, died_at, is_dropped)
+-- text: removed_jobs(id, died_at)
 -- Replaces, because this table is created with a row in it.
 INSERT OR REPLACE INTO _skein_removed_jobs (id, outcome, died_at)
-VALUES (:id, iif(:died_at IS NULL, iif(:is_dropped, 'dropped', 'cancelled'), 'dead'), :died_at);
+VALUES (:id, iif(:died_at IS NULL, 'cancelled', 'dead'), :died_at);
+
+-- text: dropped_jobs(block, bits)
+INSERT INTO _skein_dropped_jobs (block, bits) VALUES (:block, :bits);
 
 -- text: uncounted_attempts(id, attempts)
 INSERT INTO _skein_uncounted_attempts (id, attempts) VALUES (:id, :attempts);

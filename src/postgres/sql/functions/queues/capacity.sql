@@ -15,15 +15,28 @@ LANGUAGE sql STABLE AS $$
     FROM skein_usage u WHERE u.queue = queue_name
 $$;
 
--- Merges a change with the rows that nobody has locked, or gives it a row of its own. A transaction with
--- its own snapshot could fail on a row that others have written, so it only inserts.
+-- Locks the rows of a queue's usage that nobody else has locked. A transaction with its own snapshot fails
+-- on a row that others have written since. It tries only once there are many, to spare a subtransaction.
+CREATE OR REPLACE FUNCTION skein_lock_free_usage(queue_name TEXT) RETURNS TID[] LANGUAGE plpgsql AS $$
+BEGIN
+    IF current_setting('transaction_isolation') = 'read committed' THEN
+        RETURN ARRAY(SELECT u.ctid FROM skein_usage u WHERE u.queue = queue_name FOR UPDATE SKIP LOCKED);
+    ELSIF (SELECT count(*) FROM skein_usage u WHERE u.queue = queue_name) < 64 THEN
+        RETURN '{}';
+    END IF;
+    BEGIN
+        RETURN ARRAY(SELECT u.ctid FROM skein_usage u WHERE u.queue = queue_name FOR UPDATE SKIP LOCKED);
+    EXCEPTION WHEN serialization_failure THEN
+        RETURN '{}';
+    END;
+END $$;
+
+-- Merges a change with those rows, or gives it a row of its own.
 CREATE OR REPLACE FUNCTION skein_add_usage(queue_name TEXT, more_jobs BIGINT = 0, more_bytes BIGINT = 0,
     more_letters BIGINT = 0, job_drops BIGINT = 0, letter_drops BIGINT = 0)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
-    free_rows CONSTANT TID[] := ARRAY(SELECT u.ctid FROM skein_usage u
-        WHERE u.queue = queue_name AND current_setting('transaction_isolation') = 'read committed'
-        FOR UPDATE SKIP LOCKED);
+    free_rows CONSTANT TID[] := skein_lock_free_usage(queue_name);
 BEGIN
     IF free_rows = '{}' THEN
         INSERT INTO skein_usage (queue, jobs, bytes, dead_letters, dropped_jobs, dropped_dead_letters)
@@ -36,6 +49,18 @@ BEGIN
             sum(f.dropped_jobs) + job_drops, sum(f.dropped_dead_letters) + letter_drops
         FROM skein_usage f WHERE f.ctid = ANY (free_rows))
     WHERE u.ctid = free_rows[1];
+END $$;
+
+-- Adds to the jobs and bytes by which this transaction has enlarged a queue, and returns the sums.
+CREATE OR REPLACE FUNCTION skein_own_growth(queue_name TEXT, INOUT jobs BIGINT = 0, INOUT bytes BIGINT = 0)
+LANGUAGE plpgsql AS $$
+DECLARE
+    by_queue CONSTANT JSONB := coalesce(nullif(current_setting('skein.growth', true), ''), '{}');
+    name CONSTANT TEXT := skein_claims_lock(queue_name); -- a number for this queue of this schema
+BEGIN
+    jobs := jobs + coalesce((by_queue -> name -> 0)::bigint, 0);
+    bytes := bytes + coalesce((by_queue -> name -> 1)::bigint, 0);
+    PERFORM set_config('skein.growth', (by_queue || jsonb_build_object(name, ARRAY[jobs, bytes]))::text, true);
 END $$;
 
 -- Counts jobs as they are now, and returns by how much the queue has grown. The caller has locked or
@@ -58,7 +83,8 @@ BEGIN
     SELECT jobs + count(*) FILTER (WHERE NOT n.is_dead), skein_count_jobs.bytes + coalesce(sum(n.bytes), 0),
         letters + count(*) FILTER (WHERE n.is_dead)
     INTO jobs, bytes, letters FROM new n;
-    PERFORM skein_add_usage(queue_name, jobs, bytes, letters) WHERE (jobs, bytes, letters) <> (0, 0, 0);
+    PERFORM skein_add_usage(queue_name, jobs, bytes, letters), skein_own_growth(queue_name, jobs, bytes)
+    WHERE (jobs, bytes, letters) <> (0, 0, 0);
 END $$;
 
 -- The row that each job has in `skein_bounded_jobs` if its queue is bounded.
@@ -77,9 +103,17 @@ BEGIN
         MESSAGE = format('the queue ''%s'' is full, and has dropped jobs', queue_name);
 END $$;
 
+-- Concurrent transactions see the same excess, but skip each other's victims, and would each drop that
+-- much. So only the one that gets this lock removes an excess that it has not caused.
+CREATE OR REPLACE FUNCTION skein_may_drop_excess(queue_name TEXT, of_letters BOOLEAN) RETURNS BOOLEAN
+LANGUAGE sql AS $$
+    SELECT pg_try_advisory_xact_lock(
+        hashtextextended(queue_name, 'skein_capacities'::regclass::oid::bigint) # of_letters::int)
+$$;
+
 -- Locks and returns the first waiting jobs whose removal frees the excess, which includes the growth. If
--- one of `new_ids` is reached that frees enough alone, the others would go in vain, and stay. Far above a
--- lowered limit, the growth and one more slice are enough.
+-- they include a single new job, the others would go in vain, and stay. Far above a lowered limit, the
+-- growth and one more slice are enough.
 CREATE OR REPLACE FUNCTION skein_choose_drops(queue_name TEXT, new_ids BIGINT[], excess_jobs BIGINT,
     excess_bytes BIGINT, added_jobs BIGINT, added_bytes BIGINT)
 RETURNS BIGINT[] LANGUAGE plpgsql SET enable_sort = off AS $$
@@ -94,9 +128,7 @@ BEGIN
         PERFORM FROM skein_jobs j WHERE j.id = job.id AND (j.state < skein_finished() AND j.worker IS NULL
             AND j.state <> skein_processing()) IS TRUE FOR UPDATE SKIP LOCKED;
         CONTINUE WHEN NOT FOUND;
-        IF least(excess_jobs, added_jobs) <= 1 AND least(excess_bytes, added_bytes) <= job.bytes
-            AND job.id = ANY (new_ids)
-        THEN
+        IF added_jobs <= 1 AND job.id = ANY (new_ids) THEN
             RETURN ARRAY[job.id];
         END IF;
         victims := victims || job.id;
@@ -108,21 +140,28 @@ BEGIN
 END $$;
 
 -- Counts jobs that were added or changed. If they have taken the queue above its capacity, it drops jobs
--- or raises an error.
+-- or raises an error. A transaction may refill the room that it has freed, even if others have overfilled
+-- the queue: otherwise no handler could replace its job with the next one.
 CREATE OR REPLACE FUNCTION skein_enforce_capacity(capacity skein_capacities, ids BIGINT[],
     instant DOUBLE PRECISION, may_drop BOOLEAN = true)
 RETURNS VOID LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     added CONSTANT RECORD := skein_count_jobs(capacity.queue, ids);
+    drops CONSTANT BOOLEAN := may_drop AND capacity.when_full = 'drop_oldest' AND NOT EXISTS (
+        SELECT FROM skein_bounded_jobs b
+        WHERE b.id = ANY (ids) AND (b.queue = capacity.queue AND b.bytes > capacity.max_bytes) IS TRUE);
+    drops_all CONSTANT BOOLEAN := drops AND skein_may_drop_excess(capacity.queue, false);
     excess RECORD;
 BEGIN
     SELECT coalesce(u.jobs - capacity.max_jobs, 0) AS jobs, coalesce(u.bytes - capacity.max_bytes, 0) AS bytes
     INTO excess FROM skein_usage_of(capacity.queue) AS u;
+    IF NOT drops_all THEN
+        SELECT least(excess.jobs, own.jobs) AS jobs, least(excess.bytes, own.bytes) AS bytes
+        INTO excess FROM skein_own_growth(capacity.queue) AS own;
+    END IF;
     IF least(added.jobs, excess.jobs) <= 0 AND least(added.bytes, excess.bytes) <= 0 THEN
         RETURN;
-    ELSIF capacity.when_full <> 'drop_oldest' OR NOT may_drop OR EXISTS (SELECT FROM skein_bounded_jobs b
-        WHERE b.id = ANY (ids) AND (b.queue = capacity.queue AND b.bytes > capacity.max_bytes) IS TRUE)
-    THEN
+    ELSIF NOT drops THEN
         RAISE EXCEPTION USING ERRCODE = 'SK100',
             MESSAGE = format('queue full: the capacity of the queue ''%s'' has no room for the job', capacity.queue);
     END IF;
@@ -136,17 +175,19 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_drop_dead_letters(queues TEXT[], deaths BIGINT) RETURNS VOID
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off AS $$
 DECLARE
-    bounded RECORD;
+    bounded skein_capacities;
+    excess BIGINT;
 BEGIN
-    FOR bounded IN SELECT c.queue, u.dead_letters - c.max_dead_letters AS excess
-        FROM skein_capacities c, skein_usage_of(c.queue) AS u
-        WHERE c.queue = ANY (queues) AND u.dead_letters > c.max_dead_letters
+    FOR bounded IN SELECT * FROM skein_capacities c WHERE c.queue = ANY (queues) AND c.max_dead_letters IS NOT NULL
     LOOP
+        CONTINUE WHEN NOT skein_may_drop_excess(bounded.queue, true);
+        excess := (SELECT u.dead_letters FROM skein_usage_of(bounded.queue) AS u) - bounded.max_dead_letters;
+        CONTINUE WHEN excess <= 0;
         PERFORM skein_add_usage(bounded.queue, letter_drops => skein_remove_dead_letters(ARRAY(
             SELECT letter.id FROM skein_bounded_jobs b CROSS JOIN LATERAL (
                 SELECT j.id FROM skein_jobs j WHERE j.id = b.id FOR UPDATE SKIP LOCKED) AS letter
             WHERE b.queue = bounded.queue AND b.is_dead
-            ORDER BY b.rank, b.id + 0 LIMIT least(bounded.excess, deaths + skein_slice_size()))));
+            ORDER BY b.rank, b.id + 0 LIMIT least(excess, deaths + skein_slice_size()))));
     END LOOP;
 END $$;
 

@@ -88,10 +88,10 @@ BEGIN
     ELSIF workflow_ids IS NOT NULL THEN
         PERFORM skein_pass_on_ends(workflow_ids, outcome);
     END IF;
-    PERFORM skein_record_ends(removed_ids,
-        array_fill(NULL::BIGINT, ARRAY[cardinality(removed_ids)]));
     IF outcome = skein_outcome_dropped() THEN
-        UPDATE skein_job_ends e SET is_dropped = true WHERE e.id = ANY (removed_ids);
+        PERFORM skein_record_drops(removed_ids);
+    ELSE
+        PERFORM skein_record_ends(removed_ids, array_fill(NULL::BIGINT, ARRAY[cardinality(removed_ids)]));
     END IF;
     PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys,
         instant => coalesce(instant,

@@ -25,7 +25,7 @@ BEGIN
         ORDER BY expires_at LIMIT cardinality(ids) * 2 FOR UPDATE SKIP LOCKED));
 END $$;
 
--- Records the ends of jobs whose rows are being removed. The death time of a job that was live is NULL.
+-- Records the ends of jobs whose rows are being removed. The death time of a cancelled job is NULL.
 --
 -- Only the newest records are kept, and of the older ones that with the highest id. It marks the
 -- ids up to which a missing record does not prove that the job has finished.
@@ -41,6 +41,25 @@ LANGUAGE sql AS $$
             ORDER BY id + 0 DESC OFFSET 1)) -- the addition keeps the plan off the index of ids
         FOR UPDATE SKIP LOCKED));
 $$;
+
+-- Of the drops that lie a million ids before the last one, only the highest is kept. It marks the ids
+-- below which a missing record proves nothing. NULL if there is no such drop.
+CREATE OR REPLACE FUNCTION skein_last_old_drop() RETURNS BIGINT LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN (SELECT d.id FROM skein_dropped_jobs d
+        WHERE d.id < (SELECT l.id - 1000000 FROM skein_dropped_jobs l ORDER BY l.id DESC LIMIT 1)
+        ORDER BY d.id DESC LIMIT 1);
+END $$;
+
+CREATE OR REPLACE FUNCTION skein_record_drops(ids BIGINT[]) RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    last_old_id CONSTANT BIGINT := skein_last_old_drop();
+BEGIN
+    DELETE FROM skein_dropped_jobs WHERE id = ANY (ARRAY(
+        SELECT d.id FROM skein_dropped_jobs d WHERE d.id < last_old_id
+        ORDER BY d.id LIMIT 2 * cardinality(ids) FOR UPDATE SKIP LOCKED));
+    INSERT INTO skein_dropped_jobs SELECT unnest(ids) ON CONFLICT DO NOTHING;
+END $$;
 
 -- An ack leaves no trace, so a job that cannot be seen looks finished. A transaction that gives out
 -- the ids of its jobs before its commit therefore holds advisory locks on them. The server has room
@@ -141,15 +160,17 @@ BEGIN
         END IF;
     ELSE
         -- An ack leaves no trace. So a job without a record has finished if its id was ever drawn,
-        -- unless it may be hidden, its record may have been dropped, or this role may not read the
+        -- unless it may be hidden, its record may have been removed, or this role may not read the
         -- sequence.
         SELECT * INTO job_end FROM skein_job_ends e WHERE e.id = job_id;
-        IF NOT FOUND AND may_be_uncommitted THEN
+        IF EXISTS (SELECT FROM skein_dropped_jobs d WHERE d.id = job_id) THEN
+            outcome := skein_outcome_dropped();
+            RETURN;
+        ELSIF NOT FOUND AND may_be_uncommitted THEN
             pause := 1; -- its queue, whose notifications would tell, is not known yet
             RETURN;
         END IF;
         outcome := CASE
-            WHEN job_end.is_dropped THEN skein_outcome_dropped()
             WHEN job_end.id IS NOT NULL AND job_end.died_at IS NULL THEN skein_outcome_cancelled()
             WHEN job_end.id IS NOT NULL THEN skein_outcome_dead()
             WHEN row_security_active('skein_jobs') OR row_security_active('skein_job_ends')
@@ -159,6 +180,7 @@ BEGIN
             WHEN job_id BETWEEN 1 AND (SELECT max(e.id + 0) FROM skein_job_ends e
                 WHERE e.number <= (SELECT max(number) - skein_kept_ends() FROM skein_job_ends))
                 THEN skein_outcome_gone()
+            WHEN job_id BETWEEN 1 AND skein_last_old_drop() THEN skein_outcome_gone()
             WHEN NOT has_sequence_privilege(pg_get_serial_sequence('skein_jobs', 'id'),
                 'SELECT, USAGE') THEN skein_outcome_gone()
             WHEN job_id BETWEEN 1 AND coalesce(pg_sequence_last_value(

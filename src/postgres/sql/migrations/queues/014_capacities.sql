@@ -1,4 +1,4 @@
--- compatible: the new column has a default, and older programs reach the new tables only through functions.
+-- compatible: older programs reach the new tables only through functions.
 --
 -- The capacities of queues; see functions/queues/capacity.sql.
 
@@ -38,10 +38,13 @@ CREATE TABLE IF NOT EXISTS skein_usage (
 
 CREATE INDEX IF NOT EXISTS skein_usage_by_queue ON skein_usage (queue);
 
-SELECT skein_copy_grants('skein_jobs', target), skein_vacuum_early(target)
-FROM unnest('{skein_capacities,skein_bounded_jobs,skein_usage}'::regclass[]) AS target;
+-- The jobs that full queues have dropped. They can be very many, so they do not share `skein_job_ends`.
+CREATE TABLE IF NOT EXISTS skein_dropped_jobs (
+    id BIGINT PRIMARY KEY
+);
 
-ALTER TABLE skein_job_ends ADD COLUMN IF NOT EXISTS is_dropped BOOLEAN NOT NULL DEFAULT false;
+SELECT skein_copy_grants('skein_jobs', target), skein_vacuum_early(target)
+FROM unnest('{skein_capacities,skein_bounded_jobs,skein_usage,skein_dropped_jobs}'::regclass[]) AS target;
 
 -- These get more parameters.
 DROP FUNCTION IF EXISTS skein_announce_ends(TEXT[]), skein_cancel(TEXT, BIGINT[], DOUBLE PRECISION);
