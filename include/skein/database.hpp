@@ -388,8 +388,8 @@ public:
     /// Throws: `errc::invalid_argument` for invalid options; `errc::closed`, `errc::file_replaced`,
     /// `errc::forked`, `errc::schema_too_new` and `errc::storage_failure` for a corrupt file, which
     /// are final.
-    /// Cost: works in slices of at most 500 rows, or 2,000 keys on a server, each its own commit,
-    /// so that others do not wait long.
+    /// Cost: works in slices of at most 500 rows or pages, or 2,000 keys on a server, each its own
+    /// commit, so that others do not wait long.
     [[nodiscard]] asio::awaitable<void> maintain(maintenance_options options = {},
                                                  std::stop_token stop = {}) const;
 

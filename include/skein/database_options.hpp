@@ -70,7 +70,7 @@ struct sqlite_options {
 
     /// Called for each connection that skein opens, before anything is read. Register collations
     /// and functions here, give SQLCipher its key, or run `PRAGMA foreign_keys = ON`. Statements
-    /// that change the file, such as `PRAGMA auto_vacuum`, are only for `connection_role::main`.
+    /// that change the file, such as `PRAGMA page_size`, are only for `connection_role::main`.
     ///
     /// It may be called on any thread. Its exception comes out of the constructor, or of the
     /// operation that needed the connection. If it fails for `connection_role::checkpoint`, a
@@ -79,6 +79,8 @@ struct sqlite_options {
     /// Otherwise connections have SQLite's defaults, so foreign keys are not enforced. Afterwards
     /// skein sets `journal_mode`, `synchronous`, `journal_size_limit`, `temp_store`, `cache_size`
     /// and `wal_autocheckpoint`. Leave no transaction open, and set no hook and no busy handler.
+    /// If the file is still empty after this call, skein also sets `auto_vacuum = INCREMENTAL`, so
+    /// that maintenance can shrink it.
     std::function<void(SQLite::Database&, connection_role)> on_open = {};
 
     /// How long an operation waits for a lock held by another process before it fails with

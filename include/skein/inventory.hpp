@@ -50,8 +50,8 @@ struct inventory {
     /// Of the write-ahead log (`-wal`), in bytes, which comes on top. Zero on PostgreSQL.
     std::uint64_t log_size = 0;
     std::uint64_t page_size = 0; ///< in bytes
-    /// Pages of a file that are free. They are used before the file grows; VACUUM gives them back
-    /// to the disk. Zero on PostgreSQL.
+    /// Pages of a file that are free. They are used before the file grows; `maintenance_options`
+    /// says when they go back to the disk. Zero on PostgreSQL.
     std::uint64_t free_pages = 0;
     /// The versions that skein has recorded, by name: of each schema, and of optional triggers.
     std::map<std::string, std::int64_t> additions;

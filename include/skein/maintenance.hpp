@@ -17,6 +17,11 @@ namespace skein::inline v0_3 {
 /// say so.
 ///
 /// While any job waits for other jobs, a pass also calls `queue::sweep_expired` for all queues.
+///
+/// Each pass ends by giving the free pages of a SQLite file back to the file system, once they
+/// amount to 256 KiB and a tenth of the file. It also empties a write-ahead log of 256 KiB or more.
+/// Both need `PRAGMA auto_vacuum = INCREMENTAL`, which skein sets only for the files that it
+/// creates. If another connection is using the log, the room comes back with a later pass.
 struct maintenance_options {
     /// The dead letters of each queue. By default all are kept.
     retention dead_letters = {};
@@ -48,6 +53,9 @@ struct maintenance_report {
     std::size_t events = 0;
     std::size_t rate_limits = 0;
     std::size_t signals = 0;
+
+    /// Pages that were removed from a file; see `inventory::page_size`. Zero on PostgreSQL.
+    std::size_t free_pages = 0;
 
     friend bool operator==(const maintenance_report&, const maintenance_report&) = default;
 };

@@ -147,10 +147,15 @@ removed_count sweep_for_dependents(driver_handle driver, maintenance_options /*o
     co_return count;
 }
 
+removed_count prune_free_pages(driver_handle driver, maintenance_options /*options*/)
+{
+    return run_bulk(driver->engine(), driver->shrink());
+}
+
 /// Prunes one kind of row, and says where to report the count, if anywhere.
 struct maintenance_step {
     std::size_t maintenance_report::* count;
-    backend::feature tables;
+    std::optional<backend::feature> tables; ///< absent if the step needs none
     removed_count (*prune)(driver_handle, maintenance_options);
 };
 
@@ -184,6 +189,7 @@ std::vector<maintenance_step> steps_for(const maintenance_options& options)
     if (has_limit(options.events)) {
         steps.push_back({&report::events, feature::streams, prune_events});
     }
+    steps.push_back({&report::free_pages, std::nullopt, prune_free_pages}); // the others free them
     return steps;
 }
 
@@ -196,8 +202,11 @@ asio::awaitable<maintenance_report> run_pass(driver_handle driver, maintenance_o
     std::exception_ptr first_failure;
     for (const maintenance_step& step : steps) {
         try {
-            const runtime::request<bool> lookup = driver->has_tables(step.tables);
-            const bool has_tables = co_await runtime::await_request(driver->engine(), lookup);
+            bool has_tables = true;
+            if (step.tables) {
+                const runtime::request<bool> lookup = driver->has_tables(*step.tables);
+                has_tables = co_await runtime::await_request(driver->engine(), lookup);
+            }
             if (has_tables) {
                 const std::size_t removed = co_await step.prune(driver, options);
                 if (step.count != nullptr) {

@@ -138,6 +138,9 @@ public:
     [[nodiscard]] virtual bulk_operation
     prune_notifications(core::retention_limits limits) const = 0;
     [[nodiscard]] virtual bulk_operation prune_rate_limits(std::int64_t older_than) const = 0;
+    /// Gives unused room back to the file system, and counts its pages. It needs no tables. It has
+    /// no steps if the engine leaves that to a server.
+    [[nodiscard]] virtual bulk_operation shrink() const { return {}; }
 
 protected:
     explicit driver(std::shared_ptr<runtime::engine> engine) : engine_(std::move(engine)) {}

@@ -10,6 +10,7 @@
 #include "sqlite/engine/checkpoint_guard.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/store/file_facts.hpp"
+#include "sqlite/store/free_pages.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 #include "sqlite/store/transport/repair.hpp"
@@ -197,6 +198,9 @@ public:
         }
         database_->createFunction("skein_is_short_name", 1, true, nullptr, is_short_name);
         file_.use_full_sync();
+        if (is_new) {
+            sqlite::store::make_shrinkable_if_new(file_);
+        }
         execute(file_sql::configure);
         // Other programs may write their own tables meanwhile, so SQLite's checkpoints are unsafe.
         if (sqlite::engine::journal_of(file_) == "wal") {

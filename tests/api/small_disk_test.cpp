@@ -143,6 +143,47 @@ TEST_F(SmallDisk, LetsANewWorkerFinishABacklogThatHasFilledIt)
     });
 }
 
+TEST_F(SmallDisk, GetsItsRoomBackFromMaintenanceWhenNoByteIsLeft)
+{
+    on_small_disk([&] {
+        const skein::queue backlog = db_->database().queue("backlog");
+        for (int count = 0; count < 160; ++count) {
+            db_->run(backlog.enqueue(json_of_size(20'000)));
+        }
+        fill_with_jobs(20'000); // these are at the end of the file, and must move
+        db_->run(backlog.cancel_many({.all = true}));
+        fill_with_other_file();
+        db_->run(db_->database().maintain_once());
+        EXPECT_GT(std::filesystem::space(path_).available, 3'000'000U);
+        expect_worker_finishes_all_jobs();
+    });
+}
+
+TEST_F(SmallDisk, KeepsTheLogThroughMaintenanceWhileAnotherProgramFillsIt)
+{
+    on_small_disk([&] {
+        fill_with_jobs(20'000);
+        fill_with_other_file();
+        db_->run(db_->database().maintain_once());
+        fill_with_other_file();
+        expect_worker_finishes_all_jobs();
+    });
+}
+
+TEST_F(SmallDisk, AcceptsJobsWhileAReaderKeepsTheFileFromShrinking)
+{
+    on_small_disk([&] {
+        fill_with_jobs(20'000);
+        db_->run(jobs().cancel_many({.all = true}));
+        open();
+        SQLite::Database reader(path_);
+        reader.exec("BEGIN; SELECT count(*) FROM _honker_live");
+        EXPECT_GT(db_->run(db_->database().maintain_once()).free_pages, 2000U);
+        std::ofstream(folder_ / "other") << std::string(200'000, 'x'); // a part of the reserve
+        EXPECT_FALSE(code_of([&] { db_->run(jobs().enqueue("1")); }));
+    });
+}
+
 TEST_F(SmallDisk, RefusesEveryKindOfAdditionWhenItIsNearlyFull)
 {
     on_small_disk([&] {

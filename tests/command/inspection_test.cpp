@@ -122,7 +122,7 @@ TEST_F(CommandInspection, PrunesOnlyWhatItMay)
     EXPECT_EQ(run("skein prune --dead 0s").code, 2) << "without a terminal, nobody says yes";
     const std::string counts = "{\"dead_letters\":0,\"results\":0,\"finished_jobs\":0,"
                                "\"unique_keys\":0,\"notifications\":0,\"events\":1,"
-                               "\"rate_limits\":0,\"signals\":0}\n";
+                               "\"rate_limits\":0,\"signals\":0,\"free_pages\":0}\n";
     EXPECT_EQ(output_of("sqlite3 app.db 'UPDATE _honker_stream SET created_at = created_at - 7200';"
                         " skein prune --events 1h --dry-run --json;"
                         " skein prune --events 1h --dry-run"),

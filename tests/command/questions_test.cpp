@@ -65,4 +65,14 @@ TEST_F(CommandQuestion, LimitsAnActionToTheEventsThatItCounted)
                 ContainsRegex("events +1"));
 }
 
+TEST_F(CommandQuestion, LetsPruneGiveBackTheRoomOfWhatWasConfirmed)
+{
+    output_of("skein stream publish t 1 2; sqlite3 app.db "
+              "'UPDATE _honker_stream SET created_at = created_at - 7200,"
+              " payload = json_quote(hex(zeroblob(500000)))'");
+    EXPECT_THAT(answer_after("prune --events 1h", "and 2 events ", "true"),
+                ContainsRegex("free_pages +4[0-9][0-9]"));
+    EXPECT_LT(std::stoi(output_of("cat app.db* | wc -c")), 600'000);
+}
+
 } // namespace

@@ -468,6 +468,15 @@ TEST_F(PostgresTransfer, IsRefusedWhereThereIsSomethingElse)
         errc::invalid_argument, "was moved elsewhere");
 }
 
+TEST_F(PostgresTransfer, CreatesAFileThatMaintenanceCanShrink)
+{
+    sync_wait(db_.queue("q").enqueue('"' + std::string(500'000, 'x') + '"'));
+    sync_wait(with("new.db").to_file());
+    const database db(folder_ / "new.db");
+    sync_wait(db.queue("q").cancel_many({.all = true}));
+    EXPECT_GT(sync_wait(db.maintain_once()).free_pages, 100U);
+}
+
 TEST_F(PostgresTransfer, HarmsNoFileOfAnotherDatabase)
 {
     sync_wait(db_.queue("q").enqueue("1"));

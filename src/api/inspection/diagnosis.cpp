@@ -29,7 +29,6 @@ constexpr std::chrono::seconds max_clock_lag{5};
 
 constexpr std::uint64_t megabyte = std::uint64_t{1024} * 1024;
 constexpr std::uint64_t large_wal_bytes = 128 * megabyte;
-constexpr std::uint64_t large_free_bytes = 64 * megabyte;
 
 /// Returns `log_level::info` for a value within its threshold.
 template <class Value>
@@ -336,14 +335,6 @@ void diagnose_storage(const inventory& contents, std::vector<finding>& findings)
              "end the transaction that some program keeps open, even if it only reads. A tool "
              "that replicates the log, such as Litestream, does that on purpose: see that it "
              "keeps up"});
-    }
-    const std::uint64_t free = contents.free_pages * contents.page_size;
-    if (free > large_free_bytes && free > contents.size / 2) {
-        findings.push_back(
-            {log_level::info,
-             std::to_string(free / megabyte) + " of the " +
-                 std::to_string(contents.size / megabyte) + " MB of the file are free",
-             "nothing, if it will grow again; otherwise run VACUUM while the programs rest"});
     }
 }
 

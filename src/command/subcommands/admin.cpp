@@ -126,19 +126,23 @@ asio::awaitable<maintenance_report> prune_after_question(skein::database db,
     const old_data old = co_await find_old_data(db, options);
     co_await confirm("Remove " + counted(old.counts.dead_letters, "dead letter") + " and " +
                      counted(old.counts.events, "event") + " for good?");
-    options.dead_letters = {};
-    options.events = {};
-    maintenance_report removed = co_await db.maintain_once(options);
+    maintenance_report confirmed;
     for (const std::string& queue : old.queues) {
         const skein::dead_letters letters = db.queue(queue).dead_letters();
         const std::size_t count = co_await letters.purge_many(old.letters);
-        removed.dead_letters += count;
+        confirmed.dead_letters += count;
     }
     for (const auto& topic : old.topics) {
         const skein::stream events = db.stream(topic.first);
         const std::size_t count = co_await events.prune(topic.second);
-        removed.events += count;
+        confirmed.events += count;
     }
+    // The pass comes last, so that it gives back the room of those rows too.
+    options.dead_letters = {};
+    options.events = {};
+    maintenance_report removed = co_await db.maintain_once(options);
+    removed.dead_letters = confirmed.dead_letters;
+    removed.events = confirmed.events;
     co_return removed;
 }
 
@@ -176,7 +180,8 @@ asio::awaitable<exit_code> prune(session ctx, prune_arguments args)
         .add("notifications", removed.notifications)
         .add("events", removed.events)
         .add("rate_limits", removed.rate_limits)
-        .add("signals", removed.signals);
+        .add("signals", removed.signals)
+        .add("free_pages", removed.free_pages);
     if (ctx.out.is_json()) {
         ctx.out.print(object);
         co_return exit_code::done;

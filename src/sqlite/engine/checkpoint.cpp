@@ -3,6 +3,7 @@
 #include "sqlite/c_api/statement.hpp"
 #include "sqlite/engine/engine.hpp"
 #include "sqlite/engine/open.hpp"
+#include "sqlite/store/free_pages.hpp"
 
 #include <SQLiteCpp/Database.h>
 
@@ -60,6 +61,9 @@ checkpointer::~checkpointer()
 
 void checkpointer::run_if_due()
 {
+    if (std::exchange(should_shorten_, false)) {
+        shorten_files();
+    }
     // After a batch that has written nothing, the last checkpoint would only be repeated.
     if (!std::exchange(has_committed_, false) || pages_ < retry_at_) {
         return;
@@ -110,6 +114,28 @@ void checkpointer::make_room()
     // Otherwise the log keeps its file, since the program that fills the disk would take the space.
     if ((space_.take_refused_growth() || space_.is_log_file_wasteful()) && is_copied) {
         static_cast<void>(run(checkpoint_guard::mode::truncating));
+    }
+}
+
+void checkpointer::shorten_files_after_batch()
+{
+    should_shorten_ = journal_of(connection_) == "wal" &&
+                      std::cmp_greater_equal(space_.returnable_bytes(), store::min_returned_bytes);
+}
+
+/// SQLite shortens the file in any checkpoint that reaches the end of the log.
+void checkpointer::shorten_files()
+{
+    using mode = checkpoint_guard::mode;
+    // Other writers wait only for the pages that they have added during the first checkpoint.
+    if (run(mode::beside_writers).code != SQLITE_OK ||
+        run(mode::with_write_lock).code != SQLITE_OK) {
+        return;
+    }
+    space_.measure();
+    if (space_.can_spare_log_file() && run(mode::truncating).code == SQLITE_OK) {
+        pages_ = 0;
+        on_log_restart();
     }
 }
 

@@ -34,14 +34,21 @@ public:
     /// it after a write has failed for lack of space.
     void make_room();
 
+    /// Makes the next `run_if_due` give the log and the unused end of the file back to the file
+    /// system, if that is worth a checkpoint. Call it inside a batch. It is tried only once, and
+    /// other connections that read or write at that moment can prevent it.
+    void shorten_files_after_batch();
+
+    [[nodiscard]] int pages_between_checkpoints() const noexcept;
+
 private:
     static int on_commit(void* self, sqlite3* handle, const char* schema, int pages);
     void on_log_restart() noexcept;
     void copy_log();
+    void shorten_files();
     [[nodiscard]] checkpoint_guard::outcome run(checkpoint_guard::mode how);
     void limit_log_file();
     void emit_finished(int in_log, int copied, runtime::steady_time begin);
-    [[nodiscard]] int pages_between_checkpoints() const noexcept;
     [[nodiscard]] bool needs_write_lock() const noexcept;
     void back_off(const std::string& reason);
 
@@ -52,6 +59,7 @@ private:
     const std::int64_t page_size_;     ///< in bytes
     std::uint64_t log_file_limit_ = 0; ///< what SQLite was last told, in bytes
     bool has_committed_ = false;       ///< since the last call of `run_if_due`
+    bool should_shorten_ = false;      ///< in the next call of `run_if_due`
     bool has_guard_failed_ = false;    ///< in the last checkpoint
     int logs_with_lock_ = 0;           ///< how many more logs are checkpointed under the write lock
 

@@ -75,12 +75,13 @@ public:
 
     [[nodiscard]] const database_options& options() const noexcept { return options_; }
 
-    // For the committer and the checkpointer, on the strand.
+    // For the committer, the checkpointer and operations, on the strand.
 
     using runtime::engine::grace;
     using runtime::engine::time;
 
     [[nodiscard]] store::file_tables& tables() noexcept { return file_->tables; }
+    [[nodiscard]] checkpointer& checkpoints() noexcept { return file_->checkpoints; }
 
     /// Queues the operations submitted since the batch began. Returns whether the batch has more to
     /// do.

@@ -7,6 +7,7 @@
 #include "sqlite/c_api/statement.hpp"
 #include "sqlite/engine/batch.hpp"
 #include "sqlite/engine/errors.hpp"
+#include "sqlite/store/free_pages.hpp"
 #include "text/database_names.hpp"
 #include "text/percent_codes.hpp"
 
@@ -129,8 +130,11 @@ void set_up(sqlite::connection connection, const database_options& options)
     if (options.durability != durability::off) {
         connection.use_full_sync(); // with `normal` too, or a power cut could corrupt the file
     }
-    set_journal(connection, options);
     connection.execute("PRAGMA synchronous = " + std::string(pragma_value(options.durability)));
+    if (!options.read_only) {
+        store::make_shrinkable_if_new(connection);
+    }
+    set_journal(connection, options);
     // Savepoints keep copies of changed pages. Writing them to a file would be wasted.
     connection.execute("PRAGMA temp_store = MEMORY");
     // A batch changes many pages. Those that do not fit are spilled to the log and read again.

@@ -14,6 +14,7 @@
 #include "sqlite/operations/queue/results.hpp"
 #include "sqlite/operations/rate_limit.hpp"
 #include "sqlite/operations/scheduler.hpp"
+#include "sqlite/operations/shrink.hpp"
 #include "sqlite/operations/stream.hpp"
 #include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/operations/workers.hpp"
@@ -230,6 +231,8 @@ public:
     {
         return operations::prune_rate_limits(*file_, older_than);
     }
+
+    backend::bulk_operation shrink() const override { return shrink_file(); }
 
 private:
     const std::shared_ptr<engine::file_engine> file_;

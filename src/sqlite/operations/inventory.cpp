@@ -21,6 +21,7 @@
 #include "sqlite/sql/schedule/read.hpp"
 #include "sqlite/sql/streams.hpp"
 #include "sqlite/store/file_facts.hpp"
+#include "sqlite/store/free_pages.hpp"
 #include "sqlite/store/log.hpp"
 #include "sqlite/store/rate_limits.hpp"
 
@@ -39,6 +40,7 @@ namespace {
 constexpr std::int64_t max_rate_limits = 1000;
 
 constexpr std::uintmax_t low_space_threshold = std::uintmax_t{100} * 1024 * 1024;
+constexpr std::uint64_t large_free_bytes = std::uint64_t{64} * 1024 * 1024;
 
 /// Takes the inventory of one snapshot of a file, feature by feature.
 class inventory_reader {
@@ -227,6 +229,24 @@ void check_pages(sqlite::connection connection, std::vector<finding>& findings)
     }
 }
 
+void check_free_pages(sqlite::connection connection, const inventory& contents,
+                      std::vector<finding>& findings)
+{
+    const std::uint64_t free = contents.free_pages * contents.page_size;
+    if (free <= large_free_bytes || free <= contents.size / 2) {
+        return;
+    }
+    findings.push_back(
+        {log_level::info,
+         std::to_string(free / 1024 / 1024) + " of the " +
+             std::to_string(contents.size / 1024 / 1024) + " MB of the file are free",
+         store::is_shrinkable(connection)
+             ? "nothing, if it will grow again; otherwise run skein prune or database::maintain"
+             : "nothing, if it will grow again; otherwise stop the programs and run "
+               "\"PRAGMA auto_vacuum = INCREMENTAL; VACUUM\" once. From then on, maintenance "
+               "gives free pages back"});
+}
+
 void check_schema(sqlite::connection connection, std::int64_t now, std::vector<finding>& findings)
 {
     for (const std::string& index : store::find_altered_indexes(connection)) {
@@ -256,6 +276,7 @@ backend::storage_check run_checks(engine::file_engine& engine, const engine::rea
         check_pages(connection, check.findings);
         check_schema(connection, runtime::to_seconds(engine.wall_now()), check.findings);
         check.contents = inventory_reader(engine, context).read();
+        check_free_pages(connection, *check.contents, check.findings);
     } catch (const sqlite::api_error& failure) {
         if (failure.primary_code() != SQLITE_CORRUPT) {
             throw;

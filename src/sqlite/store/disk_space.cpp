@@ -91,10 +91,11 @@ void disk_space::require_room_to_add(std::uint64_t bytes)
     if (is_ample() && (!disk_ || bytes < unmeasured_margin / 4)) {
         return;
     }
-    const std::uint64_t growth = growth_to(bytes_in("PRAGMA page_count"));
-    const std::uint64_t free_pages = bytes_in("PRAGMA freelist_count");
+    const std::uint64_t size = bytes_in("PRAGMA page_count");
+    const std::uint64_t growth = growth_to(size);
+    const std::uint64_t in_file = bytes_in("PRAGMA freelist_count") + shrinkage_to(size);
     const std::uint64_t on_disk = disk_->available + std::min(log_file_size_, usual_log_size());
-    if (on_disk + free_pages < reserve() + 2 * (growth + bytes)) {
+    if (on_disk + in_file < reserve() + 2 * (growth + bytes)) {
         throw sqlite::api_error(
             SQLITE_FULL, "the disk is full: the last " + in_kilobytes(reserve()) +
                              " are reserved for finishing jobs. New jobs, messages and events are "
@@ -133,6 +134,16 @@ bool disk_space::is_log_file_wasteful() const noexcept
     return !is_ample_ && log_file_size_ > 2 * usual_log_size();
 }
 
+std::uint64_t disk_space::returnable_bytes() const
+{
+    return size_on_disk(log_file_) + shrinkage_to(bytes_in("PRAGMA page_count"));
+}
+
+bool disk_space::can_spare_log_file() const noexcept
+{
+    return !disk_ || disk_->available >= reserve();
+}
+
 bool disk_space::is_ample() noexcept
 {
     if (!is_ample_ || pages_written() - pages_written_then_ >= pages_between_measurements ||
@@ -162,6 +173,12 @@ std::uint64_t disk_space::bytes_in(const char* page_count_pragma) const
 std::uint64_t disk_space::growth_to(std::uint64_t database_size) const noexcept
 {
     return database_size - std::min(database_size, size_on_disk(file_));
+}
+
+/// How much the file shrinks when the log is copied into it, because free pages were removed.
+std::uint64_t disk_space::shrinkage_to(std::uint64_t database_size) const noexcept
+{
+    return std::max(database_size, size_on_disk(file_)) - database_size;
 }
 
 std::uint64_t disk_space::usual_log_size() const noexcept

@@ -49,12 +49,20 @@ public:
     /// transaction of any connection leaves it so, even if it is rolled back.
     [[nodiscard]] bool is_log_file_wasteful() const noexcept;
 
+    /// The size of the log's file, and of the end of the file that the database no longer uses.
+    [[nodiscard]] std::uint64_t returnable_bytes() const;
+
+    /// Whether the reserve was free at the last measurement. Otherwise the log must keep its file,
+    /// since the program that fills the disk would take that space too.
+    [[nodiscard]] bool can_spare_log_file() const noexcept;
+
 private:
     /// Measures if the last result may be out of date. Returns whether the room is ample.
     [[nodiscard]] bool is_ample() noexcept;
     [[nodiscard]] std::uint32_t pages_written() const noexcept;
     [[nodiscard]] std::uint64_t bytes_in(const char* page_count_pragma) const;
     [[nodiscard]] std::uint64_t growth_to(std::uint64_t database_size) const noexcept;
+    [[nodiscard]] std::uint64_t shrinkage_to(std::uint64_t database_size) const noexcept;
     [[nodiscard]] std::uint64_t usual_log_size() const noexcept;
     [[nodiscard]] std::uint64_t reserve() const noexcept;
 
