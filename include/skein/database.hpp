@@ -372,7 +372,7 @@ public:
     ///     co_await db.maintain({.dead_letters = {.older_than = 24h * 30}}, stopper.get_token());
     ///
     /// Run it with the same options in every process that uses the database. One of them works,
-    /// under a named lock; the others wait. If its process dies, another takes over within 30 s.
+    /// under a named lock; the others wait. If its process dies, another takes over within 5 min.
     ///
     /// Taking that lock is a write, so it creates or upgrades the main schema of a file, unless
     /// `database_options::create_schema` is false. On PostgreSQL, it does not create the tables of
@@ -395,7 +395,8 @@ public:
 
     /// Does the same with another pause between two passes; `maintain` pauses for 5 minutes.
     ///
-    /// `interval`: more than zero.
+    /// `interval`: more than zero. It is also how long others wait if this process dies, but that
+    /// is at least 30 s and at most 5 minutes.
     [[nodiscard]] asio::awaitable<void> maintain_every(duration interval,
                                                        maintenance_options options = {},
                                                        std::stop_token stop = {}) const;

@@ -16,7 +16,7 @@ namespace skein::inline v0_3 {
 
 /// One call of `run`, as it has last reported itself; see `database::workers`.
 ///
-/// A worker reports when it starts, 2 s after its numbers have changed, and otherwise every 30 s.
+/// A worker reports when it starts, 2 s after its numbers have changed, and otherwise every 60 s.
 /// It removes its entry when it stops. Times are whole seconds of the database's clock.
 struct worker_info {
     std::string name; ///< see `worker_options::worker`

@@ -75,7 +75,7 @@ struct worker_options {
     time_to_live result_ttl = {};
 
     /// Whether `run` reports itself and its work; see `worker_info` and `work_totals`. That costs
-    /// one small write in 30 s while it is idle, and at most one in 2 s while it works. A stop
+    /// one small write in 60 s while it is idle, and at most one in 2 s while it works. A stop
     /// waits for the last report, for at most 1 s. `testing::drain` never reports.
     bool registers = true;
 };

@@ -26,7 +26,8 @@ using removed_count = asio::awaitable<std::size_t>;
 
 // Only the holder of this lock runs periodic passes.
 constexpr std::string_view maintenance_lock = "skein maintenance";
-constexpr std::chrono::seconds maintenance_lock_ttl{30};
+constexpr std::chrono::seconds min_maintenance_lock_ttl{30};
+constexpr std::chrono::minutes max_maintenance_lock_ttl{5};
 
 constexpr std::chrono::days default_notification_age{7};
 constexpr std::chrono::days default_rate_limit_age{32};
@@ -227,10 +228,14 @@ asio::awaitable<maintenance_report> run_pass(driver_handle driver, maintenance_o
     co_return report;
 }
 
-std::shared_ptr<const backend::named_lock> make_maintenance_lock(const backend::driver& driver)
+/// Each renewal of the lock is a write. A lock that lasts for one interval needs few of them, and
+/// the death of its holder still costs at most one pass.
+std::shared_ptr<const backend::named_lock> make_maintenance_lock(const backend::driver& driver,
+                                                                 runtime::timeout interval)
 {
-    return driver.make_lock(
-        arguments::checked_lock(*driver.engine(), maintenance_lock, maintenance_lock_ttl, {}));
+    const duration ttl = std::clamp<duration>(interval.limit.value_or(max_maintenance_lock_ttl),
+                                              min_maintenance_lock_ttl, max_maintenance_lock_ttl);
+    return driver.make_lock(arguments::checked_lock(*driver.engine(), maintenance_lock, ttl, {}));
 }
 
 /// One call of `database::maintain`.
@@ -238,8 +243,8 @@ class maintenance_run final : public exclusive_run {
 public:
     maintenance_run(const asio::any_io_executor& executor, driver_handle driver,
                     const maintenance_options& options, runtime::timeout interval)
-        : exclusive_run(executor, {make_maintenance_lock(*driver), "maintenance has failed",
-                                   initial_retry_pause, max_retry_pause}),
+        : exclusive_run(executor, {make_maintenance_lock(*driver, interval),
+                                   "maintenance has failed", initial_retry_pause, max_retry_pause}),
           driver_(std::move(driver)), options_(options), interval_(interval)
     {
     }

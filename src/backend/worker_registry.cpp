@@ -158,7 +158,7 @@ std::vector<worker_info> decode_workers(const core::registry_rows& rows)
         } catch (const nlohmann::json::exception&) {
             continue;
         }
-        workers.back().is_alive = silence <= 3 * report_interval.count();
+        workers.back().is_alive = silence <= max_worker_silence.count();
     }
     std::ranges::sort(workers, [](const worker_info& a, const worker_info& b) {
         return std::tie(b.is_alive, a.name, a.started_at, a.queues) <

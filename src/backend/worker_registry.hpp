@@ -15,8 +15,15 @@
 
 namespace skein::backend {
 
-/// The longest time between two reports of a worker. After three of these, it counts as dead.
-inline constexpr std::chrono::seconds report_interval{30};
+/// A worker counts as dead after this long without a report. Older versions use the same limit.
+inline constexpr std::chrono::seconds max_worker_silence{90};
+
+/// The longest time between two reports of a worker. They are all that an idle worker writes.
+inline constexpr std::chrono::seconds report_interval{60};
+
+/// The pause after a failed report. It leaves two more tries before the worker counts as dead.
+inline constexpr std::chrono::seconds report_retry_pause =
+    (max_worker_silence - report_interval) / 2;
 
 /// Stores what workers report. Reads create no tables, and find nothing without them.
 class worker_registry {

@@ -244,7 +244,8 @@ void reporter::on_written(bool was_last, const std::exception_ptr& failure)
 void reporter::wait_for_next_report(bool has_failed)
 {
     const auto time_left = [this, has_failed, start = engine_->read_clocks()] {
-        const auto until_heartbeat = backend::report_interval - engine_->time_since(start);
+        const auto pause = has_failed ? backend::report_retry_pause : backend::report_interval;
+        const auto until_heartbeat = pause - engine_->time_since(start);
         const std::lock_guard lock(mutex_);
         if (!changed_at_ || has_failed) {
             return until_heartbeat;

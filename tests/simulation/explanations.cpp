@@ -9,11 +9,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A worker reports 2 s after its start, and then every 30 s. A step of the clock may make it look
+/// A worker reports 2 s after its start, and then every 60 s. A step of the clock may make it look
 /// dead until its next report.
 bool is_surely_registered(const worker& runner, const world& clocks)
 {
-    return clocks.now() >= runner.started_at + 3s && clocks.now() > clocks.stepped_at() + 31s &&
+    return clocks.now() >= runner.started_at + 3s && clocks.now() > clocks.stepped_at() + 61s &&
            !runner.stopper.stop_requested() && runner.host->backs_off_until < runner.started_at &&
            !runner.host->was_impaired_since(runner.started_at);
 }

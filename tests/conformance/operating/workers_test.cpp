@@ -45,11 +45,11 @@ TEST_F(WorkerRegistry, ListsAnIdleWorkerUntilItStops)
     EXPECT_THAT(workers(), IsEmpty());
 }
 
-TEST_F(WorkerRegistry, GetsOneWriteInHalfAMinuteFromAnIdleWorker)
+TEST_F(WorkerRegistry, GetsOneWriteAMinuteFromAnIdleWorker)
 {
     auto run = start_waiting(0, {});
-    for (const int second : {100, 130, 160}) {
-        db_.pass(29s, 1s);
+    for (const int second : {100, 160, 220}) {
+        db_.pass(59s, 1s);
         EXPECT_EQ(workers().at(0).last_heartbeat, at(second));
         db_.advance(1s);
     }
@@ -61,10 +61,10 @@ TEST_F(WorkerRegistry, StoresAllReportsThatAreDueTogether)
     auto first = start_waiting(0, {.worker = "a"});
     auto second = start_waiting(0, {.worker = "b"});
     auto third = start_waiting(0, {.worker = "c"});
-    db_.advance(30s);
+    db_.advance(60s);
     ASSERT_THAT(workers(), SizeIs(3));
     for (const worker_info& worker : workers()) {
-        EXPECT_EQ(worker.last_heartbeat, at(130)) << worker.name;
+        EXPECT_EQ(worker.last_heartbeat, at(160)) << worker.name;
     }
     stop(first);
     stop(second);

@@ -134,6 +134,20 @@ TEST_F(Maintenance, TakesThePlaceOfAProcessThatHasDied)
     EXPECT_EQ(results(), "0");
 }
 
+TEST_F(Maintenance, TakesItsLockForOneIntervalWithinLimits)
+{
+    const auto lock_seconds = [&](duration interval) {
+        auto run = db_.launch(db_.database().maintain_every(interval));
+        const int expiry = std::stoi(value("SELECT expires_at FROM _honker_locks"));
+        run.cancel();
+        db_.settle();
+        return expiry - support::second_of(db_.now());
+    };
+    EXPECT_EQ(lock_seconds(1s), 30);
+    EXPECT_EQ(lock_seconds(2min), 120);
+    EXPECT_EQ(lock_seconds(24h), 300);
+}
+
 TEST_F(Maintenance, FinishesWhatAKilledProcessHasBegun)
 {
     leave_results(1200);
@@ -145,7 +159,7 @@ TEST_F(Maintenance, FinishesWhatAKilledProcessHasBegun)
     EXPECT_EQ(results(), "700");
     const auto run = start_maintaining();
     EXPECT_EQ(results(), "700") << "the lock of the other is not over";
-    db_.advance(30s);
+    db_.advance(5min);
     EXPECT_EQ(results(), "0");
     EXPECT_FALSE(run.is_done());
 }

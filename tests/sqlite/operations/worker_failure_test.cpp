@@ -44,6 +44,18 @@ protected:
     int calls_ = 0;
 };
 
+TEST_F(WorkerFailure, OfTwoReportsInARowDoesNotMakeTheWorkerLookDead)
+{
+    auto run = start(counting());
+    other_.sql("CREATE TRIGGER refusal BEFORE UPDATE ON _skein_workers"
+               " BEGIN SELECT RAISE(ABORT, 'not now'); END");
+    db_.pass(89s, 1s);
+    other_.sql("DROP TRIGGER refusal");
+    db_.pass(2s, 1s);
+    EXPECT_TRUE(db_.run(db_.database().workers()).at(0).is_alive);
+    stop(run);
+}
+
 TEST_F(WorkerFailure, OfAClaimIsSaidAndTriedAgain)
 {
     auto run = start(counting());

@@ -55,14 +55,14 @@ TEST_F(WorkerLease, CostsNothingWhenNothingIsHeld)
     stop(run);
 }
 
-TEST_F(WorkerLease, CostsOnlyAReportInHalfAMinuteWhenNothingIsHeld)
+TEST_F(WorkerLease, CostsOnlyAReportAMinuteWhenNothingIsHeld)
 {
     auto run = start_waiting(0, {.visibility = 30s});
     const support::statement_counter statements(db_.handle());
     for (int second = 0; second < 300; ++second) {
         db_.advance(1s);
     }
-    EXPECT_EQ(statements.count("COMMIT"), 10U);
+    EXPECT_EQ(statements.count("COMMIT"), 5U);
     stop(run);
 }
 

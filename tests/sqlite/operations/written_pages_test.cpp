@@ -1,0 +1,97 @@
+// Guards the figures of "Write less to flash" in the guide.
+
+#include "support/manual_database.hpp"
+#include "support/plain_connection.hpp"
+
+#include <skein/skein.hpp>
+
+#include <SQLiteCpp/Database.h>
+#include <gtest/gtest.h>
+#include <sqlite3.h>
+
+#include <string>
+#include <utility>
+
+namespace {
+
+using namespace std::chrono_literals;
+
+class WrittenPages : public ::testing::Test {
+protected:
+    WrittenPages() { db_.run(queue_.sweep_expired()); } // creates the tables
+
+    /// How many pages have gone into the log since the last call.
+    int take_count()
+    {
+        int total = 0;
+        int highest = 0;
+        sqlite3_db_status(db_.handle(), SQLITE_DBSTATUS_CACHE_WRITE, &total, &highest, 0);
+        return total - std::exchange(counted_, total);
+    }
+
+    int count_in_ten_minutes_of(asio::awaitable<void> task)
+    {
+        auto running = db_.launch(std::move(task));
+        take_count();
+        db_.pass(10min, 5s);
+        const int count = take_count();
+        running.cancel();
+        db_.settle();
+        return count;
+    }
+
+    static asio::awaitable<void> finish(skein::job& /*job*/) { co_return; }
+
+    skein::support::manual_database db_;
+    const skein::queue queue_ = db_.database().queue("q");
+    int counted_ = 0;
+};
+
+TEST_F(WrittenPages, AreOnlyThoseOfTheSharedFormatForAJob)
+{
+    take_count();
+    db_.run(queue_.enqueue('"' + std::string(98, 'x') + '"'));
+    EXPECT_EQ(take_count(), 3) << "the row, the index of ready jobs and the last id";
+    skein::job claimed = db_.run(queue_.claim());
+    EXPECT_EQ(take_count(), 3) << "the row, and the indexes of ready and of claimed jobs";
+    EXPECT_TRUE(db_.run(claimed.ack()));
+    EXPECT_EQ(take_count(), 2) << "the row, and the index of claimed jobs";
+}
+
+TEST_F(WrittenPages, AreOneAMinuteForAnIdleWorker)
+{
+    EXPECT_EQ(count_in_ten_minutes_of(skein::run(queue_, finish)), 10);
+}
+
+TEST_F(WrittenPages, AreNoneForAnIdleWorkerThatDoesNotRegister)
+{
+    EXPECT_EQ(count_in_ten_minutes_of(skein::run(queue_, finish, {.registers = false})), 0);
+}
+
+TEST_F(WrittenPages, AreOnlyTheRenewalsOfItsLockForIdleMaintenance)
+{
+    EXPECT_EQ(count_in_ten_minutes_of(db_.database().maintain()), 6 * 2);
+}
+
+TEST_F(WrittenPages, AreNoneForASinglePassWithNothingToRemove)
+{
+    take_count();
+    db_.run(db_.database().maintain_once());
+    EXPECT_EQ(take_count(), 0);
+}
+
+TEST_F(WrittenPages, HaveTheSizeThatOnOpenSetsInAFileThatCanStillShrink)
+{
+    skein::database_options options = skein::support::manual_database::quick();
+    options.sqlite.on_open = [](SQLite::Database& connection, skein::connection_role role) {
+        if (role == skein::connection_role::main) {
+            connection.exec("PRAGMA page_size = 1024");
+        }
+    };
+    const skein::support::manual_database device(options);
+    const skein::support::plain_connection file(device.path());
+    EXPECT_EQ(file.value("PRAGMA page_size"), "1024");
+    EXPECT_EQ(file.value("PRAGMA auto_vacuum"), "2");
+}
+
+} // namespace
