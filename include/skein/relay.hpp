@@ -1,17 +1,25 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/stream_event.hpp>
 
 #include <chrono>
 #include <optional>
+#include <string>
 
 namespace skein::inline v0_3 {
 
+/// One of the events that a relay hands to a sink for batches; see `stream::relay`.
+struct relayed_event {
+    std::string id;     ///< `<topic>:<offset>`, the same in each delivery
+    stream_event event; ///< as it was published
+};
+
 /// How a relay works; `stream::relay` runs one.
 ///
-/// A relay delivers the events of a topic to a sink outside the file, one at a time and in order.
-/// With it, what you write in one transaction with your own rows reaches a broker or another
-/// service once it is committed, and only then.
+/// A relay delivers the events of a topic to a sink outside the file, in order: one at a time, or
+/// in batches. With it, what you write in one transaction with your own rows reaches a broker or
+/// another service once it is committed, and only then.
 ///
 ///     auto send = [&](std::string_view id,
 ///                     const skein::stream_event& event) -> asio::awaitable<void> {

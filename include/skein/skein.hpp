@@ -32,6 +32,8 @@
 
 // Workers and handlers
 #include <skein/backoff.hpp>         // pauses between attempts, with jitter
+#include <skein/batch.hpp>           // a handler for many jobs at once
+#include <skein/batch_options.hpp>   // the size of a batch, and how long it waits to fill
 #include <skein/blocking.hpp>        // runs a plain function as a handler
 #include <skein/handler_outcome.hpp> // what a handler throws to fail or snooze its job
 #include <skein/handlers.hpp>        // one handler for each kind of job

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/asio.hpp>
+#include <skein/batch_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/consumer.hpp>
 #include <skein/database_handle.hpp>
@@ -23,6 +24,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -181,6 +183,34 @@ public:
             [&] { return relay_into(name, std::forward<Sink>(sink), options, std::move(stop)); });
     }
 
+    /// Does the same with a sink that takes many events at once; see <skein/batch.hpp>:
+    ///
+    ///     co_await outbox.relay("broker", skein::batched(send, {.max_size = 50, .max_wait = 1s}));
+    ///
+    /// The offset is saved after each batch, so a crash repeats at most one. A stop does not
+    /// deliver a batch that is still filling. If the sink throws, the next batch begins with the
+    /// same event, and fills anew. If it throws `permanent_failure` for several events, each of
+    /// them is delivered again alone, so that only the bad ones are skipped.
+    ///
+    /// `sink`: made by `batched` from a coroutine that takes `std::span<const relayed_event>`. The
+    /// span is in order, never empty, and valid until the coroutine ends.
+    template <class Sink>
+        requires detail::is_batched<std::decay_t<Sink>>
+    [[nodiscard]] asio::awaitable<void> relay(std::string_view name, Sink&& sink,
+                                              relay_options options = {},
+                                              std::stop_token stop = {}) const
+    {
+        return detail::defer_errors([&] {
+            std::decay_t<Sink> owned(std::forward<Sink>(sink));
+            const batch_options batches = owned.options();
+            auto send = std::move(owned).into_sink();
+            static_assert(std::is_constructible_v<batch_sink, decltype(send)>,
+                          "a sink for batches is a coroutine: it takes std::span<const "
+                          "skein::relayed_event>, and returns asio::awaitable<void>");
+            return relay_into(name, std::move(send), batches, options, std::move(stop));
+        });
+    }
+
     /// Returns all consumers of this topic in the file, whichever process made them. Only reads;
     /// creates no tables.
     ///
@@ -224,12 +254,18 @@ public:
 private:
     friend class database;
 
+    using batch_sink = std::function<asio::awaitable<void>(const std::span<const relayed_event>&)>;
+
     explicit stream(std::shared_ptr<const backend::topic> state) noexcept;
 
     [[nodiscard]] asio::awaitable<void> relay_into(
         std::string_view name,
         std::function<asio::awaitable<void>(const std::string_view&, const stream_event&)> sink,
         relay_options options, std::stop_token stop) const;
+    [[nodiscard]] asio::awaitable<void> relay_into(std::string_view name, batch_sink sink,
+                                                   std::optional<batch_options> batches,
+                                                   relay_options options,
+                                                   std::stop_token stop) const;
 
     std::shared_ptr<const backend::topic> state_;
 };

@@ -79,6 +79,9 @@ std::optional<std::string> limit_key_of(Key& key, Held& held, payload_part part)
     if constexpr (std::same_as<Key, no_limit_key>) {
         return std::nullopt;
     } else {
+        static_assert(std::same_as<Held, job> || std::same_as<Held, message>,
+                      "a batch takes one permit for all of its jobs, so it has no key; store a "
+                      "rate for each concurrency key with queue::configure");
         static_assert(has_signature<Key>,
                       "the key of skein::throttled is a member of the payload (&T::host), or "
                       "a function whose parameter types are written out instead of auto");

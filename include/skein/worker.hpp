@@ -47,7 +47,7 @@ namespace skein::inline v0_3 {
 /// `run` copies the handler and keeps the copy until its last call has
 /// ended; pass one that cannot be copied with `moved`. Use `handlers` for a handler per kind of
 /// job, and `around` to wrap one in middleware. A plain function, which may block or compute for
-/// long, becomes a handler through `blocking`.
+/// long, becomes a handler through `blocking`. For many jobs in one call, see `batched`.
 ///
 /// Each call runs on its own strand over the executor of `run`. On an `io_context` with several
 /// threads, calls run in parallel, and what they share needs a lock; if `run` is spawned on a

@@ -19,7 +19,8 @@ namespace skein::inline v0_3 {
 /// means no limit.
 struct worker_options {
     /// How many handlers run at once; 1 to 1000. Only as many jobs are leased, apart from those
-    /// of `prefetch`. Absent: 10 in `run`, and 1 in `testing::drain`.
+    /// of `prefetch`. Absent: 10 in `run`, and 1 in `testing::drain`. With `batched`, each
+    /// handler has a whole batch of jobs.
     std::optional<std::size_t> concurrency = {};
 
     /// How many more jobs are leased ahead; 0 to 1000. A free slot then starts its next job at

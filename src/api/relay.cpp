@@ -1,7 +1,9 @@
+#include "api/arguments/batches.hpp"
 #include "api/arguments/common.hpp"
 #include "api/arguments/deadlines.hpp"
 #include "api/consumer.hpp"
 #include "api/exclusive_run.hpp"
+#include "api/relay_delivery.hpp"
 #include "backend/lock.hpp"
 #include "backend/stream.hpp"
 #include "runtime/asio.hpp"
@@ -26,6 +28,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <span>
 #include <stdexcept>
 #include <stop_token>
 #include <string>
@@ -45,11 +48,20 @@ struct relay_state {
     runtime::steady_time::duration initial_pause;
     runtime::steady_time::duration max_pause;
     arguments::deadlines deadlines;
+    std::optional<arguments::batch_limits> batches; ///< absent if the sink takes single events
 };
 
-/// The id is passed by reference, so that a sink may take it by reference and then suspend.
-using relay_sink =
+/// Views are passed by reference, so that a sink may take them by reference and then suspend.
+using relay_sink = std::function<asio::awaitable<void>(const std::span<const relayed_event>&)>;
+using single_sink =
     std::function<asio::awaitable<void>(const std::string_view&, const stream_event&)>;
+
+/// The sink and the event belong to the `sink_call` that awaits this.
+asio::awaitable<void> call_single_sink(const single_sink* sink, const relayed_event* only)
+{
+    const std::string_view id = only->id;
+    co_await (*sink)(id, only->event);
+}
 
 /// One call of a relay's sink, for `runtime::await_run`. It owns everything that the sink refers
 /// to, so that a stop can leave behind a sink that ignores its cancellation. Used on the relay's
@@ -59,7 +71,7 @@ public:
     /// The sink is cancelled once `holds_lock` returns false. That is called only until the caller
     /// has been resumed.
     sink_call(runtime::strand strand, std::shared_ptr<const relay_state> relay,
-              std::shared_ptr<relay_sink> sink, stream_event event,
+              std::shared_ptr<relay_sink> sink, relay_delivery part,
               std::function<bool()> holds_lock);
 
     /// Calls the sink. Resumes `caller` when the sink has ended, or at the hard deadline of a stop.
@@ -88,8 +100,7 @@ private:
     const runtime::strand strand_;
     const std::shared_ptr<const relay_state> relay_;
     const std::shared_ptr<relay_sink> sink_;
-    const stream_event event_;
-    const std::string id_;
+    const relay_delivery delivery_;
     const std::function<bool()> holds_lock_;
     std::unique_ptr<runtime::caller> caller_; ///< null once it has been resumed
     asio::cancellation_signal signal_;
@@ -110,11 +121,10 @@ std::exception_ptr sink_failure(const char* text)
 }
 
 sink_call::sink_call(runtime::strand strand, std::shared_ptr<const relay_state> relay,
-                     std::shared_ptr<relay_sink> sink, stream_event event,
+                     std::shared_ptr<relay_sink> sink, relay_delivery part,
                      std::function<bool()> holds_lock)
     : strand_(std::move(strand)), relay_(std::move(relay)), sink_(std::move(sink)),
-      event_(std::move(event)), id_(relay_->topic->name() + ':' + std::to_string(event_.offset)),
-      holds_lock_(std::move(holds_lock))
+      delivery_(std::move(part)), holds_lock_(std::move(holds_lock))
 {
 }
 
@@ -136,8 +146,7 @@ void sink_call::start(std::unique_ptr<runtime::caller> caller)
 
 asio::awaitable<void> sink_call::call(std::shared_ptr<sink_call> self)
 {
-    const std::string_view id = self->id_;
-    co_await (*self->sink_)(id, self->event_);
+    co_await (*self->sink_)(self->delivery_.events);
 }
 
 void sink_call::cancel()
@@ -194,7 +203,7 @@ void sink_call::warn_of_hang()
 {
     relay_->topic->engine()->log_soon(
         log_level::warning,
-        "the sink of event " + std::to_string(event_.offset) +
+        "the sink of " + delivery_.name() +
             " has not ended after its cancellation; it keeps the relay's lock until it does");
 }
 
@@ -296,22 +305,54 @@ private:
         }
     }
 
+    /// Waits for at least one event. For a sink that takes batches, a page is one batch.
+    static asio::awaitable<relay_page> read_page(self_handle self)
+    {
+        const relay_state& state = *self->state_;
+        const runtime::engine& engine = *state.topic->engine();
+        const std::size_t max_size = state.batches ? state.batches->max_size : max_unsaved_events;
+        const auto page = std::make_shared<std::vector<relayed_event>>();
+        std::vector<stream_event> events = co_await self->reader_->next_many(max_size);
+        const runtime::steady_time began = engine.steady_now();
+        while (!events.empty()) {
+            for (stream_event& event : events) {
+                std::string id = state.topic->name() + ':' + std::to_string(event.offset);
+                page->push_back({std::move(id), std::move(event)});
+            }
+            if (!state.batches || page->size() == max_size) {
+                break;
+            }
+            const duration time_left = state.batches->max_wait - (engine.steady_now() - began);
+            events = co_await self->reader_->next_many_within(time_left, max_size - page->size());
+        }
+        co_return page;
+    }
+
     /// Returns false, after backing off, if the sink has failed. Saves the offset before backing
     /// off or stopping, since either may take long.
     static asio::awaitable<bool> deliver_page(self_handle self)
     {
-        std::vector<stream_event> events = co_await self->reader_->next_many(max_unsaved_events);
+        const relay_page page = co_await read_page(self);
         self->unsaved_since_ = self->state_->topic->engine()->steady_now();
-        for (std::size_t next = 0; next != events.size() && self->holds_lock(); ++next) {
+        std::size_t count = self->state_->batches ? page->size() : 1;
+        std::size_t next = 0;
+        while (next != page->size() && self->holds_lock()) {
             self->throw_if_stopping();
-            const std::string event = "event " + std::to_string(events[next].offset);
-            const std::exception_ptr failure = co_await deliver(self, std::move(events[next]));
+            const relay_delivery part(page, next, count);
+            const std::exception_ptr failure = co_await deliver(self, part);
+            if (failure && is_a<permanent_failure>(failure)) {
+                count = 1; // to find the events of the batch that are to blame
+                continue;
+            }
+            next += count;
             if (failure || self->is_stopping() || self->is_save_overdue()) {
                 co_await save(self);
             }
             self->throw_if_stopping();
             if (failure) {
-                co_await back_off(self, event + " was not taken: " + runtime::one_line_of(failure));
+                const std::string reason =
+                    part.name() + " was not taken: " + runtime::one_line_of(failure);
+                co_await back_off(self, reason);
                 co_return false;
             }
         }
@@ -319,14 +360,14 @@ private:
         co_return true;
     }
 
-    /// Returns the sink's failure, or null if the event was delivered or skipped.
-    static asio::awaitable<std::exception_ptr> deliver(self_handle self, stream_event event)
+    /// Returns the sink's failure, or null if the events were delivered or a single one is skipped.
+    static asio::awaitable<std::exception_ptr> deliver(self_handle self, relay_delivery part)
     {
-        const std::int64_t offset = event.offset;
+        const std::int64_t offset = part.last_offset();
         const shield delivering(*self);
         std::exception_ptr failure;
         self->call_ =
-            std::make_shared<sink_call>(self->strand(), self->state_, self->sink_, std::move(event),
+            std::make_shared<sink_call>(self->strand(), self->state_, self->sink_, part,
                                         [relay = self.get()] { return relay->holds_lock(); });
         try {
             co_await runtime::await_run(self->call_);
@@ -337,7 +378,7 @@ private:
             self->left_behind_ = self->call_;
         }
         self->call_.reset();
-        if (failure && is_a<permanent_failure>(failure)) {
+        if (failure && part.events.size() == 1 && is_a<permanent_failure>(failure)) {
             self->log_skipped(offset, std::exchange(failure, nullptr));
         }
         if (!failure) {
@@ -426,7 +467,17 @@ runtime::steady_time::duration checked_pause(duration pause, duration shortest,
 
 } // namespace
 
-asio::awaitable<void> stream::relay_into(std::string_view name, api::relay_sink sink,
+asio::awaitable<void> stream::relay_into(std::string_view name, api::single_sink sink,
+                                         relay_options options, std::stop_token stop) const
+{
+    auto send_one = [sink = std::move(sink)](std::span<const relayed_event> events) {
+        return api::call_single_sink(&sink, &events.front());
+    };
+    return relay_into(name, std::move(send_one), std::nullopt, options, std::move(stop));
+}
+
+asio::awaitable<void> stream::relay_into(std::string_view name, batch_sink sink,
+                                         std::optional<batch_options> batches,
                                          relay_options options, std::stop_token stop) const
 {
     return runtime::await_verb(state_->engine(), [&] {
@@ -434,12 +485,14 @@ asio::awaitable<void> stream::relay_into(std::string_view name, api::relay_sink 
         const auto longest = checked_pause(options.max_pause, options.initial_pause, "max_pause");
         const arguments::deadlines deadlines = arguments::checked_deadlines(
             options.time_limit, options.soft_deadline, options.hard_deadline);
+        const auto limits =
+            batches ? std::optional(arguments::checked_batch_limits(*batches)) : std::nullopt;
         std::string owned_name = arguments::owned_name("name", name);
         auto lock = state_->make_lock(arguments::checked_lock(
             *state_->engine(), relay_lock_name(owned_name, topic()), options.lock_ttl, {}));
         state_->engine()->require_writable("a relay");
         auto state = std::make_shared<const api::relay_state>(api::relay_state{
-            state_, std::move(lock), std::move(owned_name), first, longest, deadlines});
+            state_, std::move(lock), std::move(owned_name), first, longest, deadlines, limits});
         return api::run_relay(std::move(state), std::move(sink), std::move(stop));
     });
 }

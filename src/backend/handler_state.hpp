@@ -25,10 +25,11 @@ public:
 
     /// The flag that says that the worker stops. It is set before the handler is called.
     const std::atomic<bool>* is_worker_stopping = nullptr;
-    /// How many calls of a plain function wait for a thread. A call leaves this count before it
-    /// reads `is_worker_stopping`, so one that a stopping worker finds here never begins.
+    /// How many calls of a plain function wait for a thread, or of a batch handler for a permit. A
+    /// call leaves this count before it reads `is_worker_stopping`, so one that a stopping worker
+    /// finds here never begins.
     std::atomic<int> queued_calls = 0;
-    /// Whether a plain function was not called because the worker stops.
+    /// Whether such a call has not begun because the worker stops.
     std::atomic<bool> is_withdrawn = false;
 
 private:

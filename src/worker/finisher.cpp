@@ -29,6 +29,15 @@ bool withhold_result(ended_task& ended, const std::exception_ptr& failure)
 
 } // namespace
 
+std::size_t finisher::uncommitted() const noexcept
+{
+    std::size_t count = unwritten_.size() + stuck_.size();
+    for (const std::shared_ptr<write_batch>& batch : submitted_) {
+        count += batch->tasks.size();
+    }
+    return count;
+}
+
 bool finisher::is_idle() const noexcept
 {
     return unwritten_.empty() && !is_writing_ && stuck() == 0;

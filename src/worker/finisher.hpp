@@ -46,6 +46,8 @@ public:
     [[nodiscard]] std::size_t stuck() const noexcept { return stuck_.size() + retried_; }
     /// The number of outcomes that wait for the write in flight.
     [[nodiscard]] std::size_t unwritten() const noexcept { return unwritten_.size(); }
+    /// The number of all outcomes that are not committed yet.
+    [[nodiscard]] std::size_t uncommitted() const noexcept;
     [[nodiscard]] bool is_idle() const noexcept;
     /// Whether outcomes are being written for the first time.
     [[nodiscard]] bool is_writing() const noexcept { return is_writing_; }

@@ -76,7 +76,8 @@ void intake::on_claim_completed(const std::exception_ptr& failure)
 
 void intake::on_claimed(std::vector<std::shared_ptr<task>> claimed)
 {
-    should_prefetch_ = run_.settings.prefetch != 0 && claimed.size() == max_count_ &&
+    should_prefetch_ = (run_.settings.prefetch != 0 || run_.settings.batches) &&
+                       claimed.size() == max_count_ &&
                        std::ranges::all_of(claimed, &task::can_be_prefetched);
     if (claimed.empty() && kind_ == claim_kind::prefetch) {
         run_.request_update(); // other tasks may be due, so this must not end a drain

@@ -38,6 +38,8 @@ public:
     void stop();
 
     [[nodiscard]] bool is_idle() const noexcept { return claim_.op == nullptr; }
+    /// Whether it backs off after a failure.
+    [[nodiscard]] bool is_paused() const noexcept { return pause_ != nullptr; }
 
 private:
     void begin_claim(std::size_t max_count, claim_kind kind);

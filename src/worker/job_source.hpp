@@ -65,6 +65,7 @@ public:
     worker_info describe() const override;
     task_claim make_claim(std::size_t max_count, claim_kind kind) override;
     asio::awaitable<handled> handle(task& claimed) override;
+    const detail::batch_function* batch_handler() const override { return handler_.batches.get(); }
     std::int64_t count_refusal(const task& refused) override;
     finish_request finish(const std::vector<ended_task>& ended,
                           backend::lock_wait waiting) const override;

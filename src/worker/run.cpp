@@ -8,6 +8,7 @@
 #include "worker/message_source.hpp"
 #include "worker/worker_run.hpp"
 
+#include <skein/detail/batch.hpp>
 #include <skein/testing/drain.hpp>
 #include <skein/worker.hpp>
 
@@ -51,6 +52,17 @@ std::shared_ptr<task_source> source_of(const transport& source, handler_function
     return std::make_shared<message_source>(state, settings, options, std::move(handler));
 }
 
+template <class Held, class Options>
+run_settings settings_for(const handler_function<Held>& handler, const Options& options,
+                          run_mode mode)
+{
+    run_settings settings = checked_settings(options, mode);
+    if (handler.batches) {
+        add_batches(settings, handler.batches->options);
+    }
+    return settings;
+}
+
 asio::awaitable<void> run_until_stopped(std::shared_ptr<task_source> source, run_settings settings,
                                         std::stop_token stop)
 {
@@ -64,7 +76,7 @@ asio::awaitable<void> run_tasks(const Source& source, handler_function<Held> han
                                 const Options& options, std::stop_token stop)
 {
     return runtime::await_verb(engine_of(source), [&] {
-        const run_settings settings = checked_settings(options, run_mode::endless);
+        const run_settings settings = settings_for(handler, options, run_mode::endless);
         return run_until_stopped(source_of(source, std::move(handler), options, settings), settings,
                                  std::move(stop));
     });
@@ -111,7 +123,7 @@ drain_tasks(const Source& source, handler_function<Held> handler, const Options&
             detail::drain_purpose purpose)
 {
     return runtime::await_verb(engine_of(source), [&] {
-        run_settings settings = checked_settings(options, run_mode::until_empty);
+        run_settings settings = settings_for(handler, options, run_mode::until_empty);
         settings.is_for_tests = purpose == detail::drain_purpose::test;
         settings.registers = settings.registers && !settings.is_for_tests;
         return run_until_empty(source_of(source, std::move(handler), options, settings), settings);

@@ -84,6 +84,14 @@ run_settings checked_settings(const message_worker_options& options, run_mode mo
     return checked_settings(shared, mode);
 }
 
+void add_batches(run_settings& settings, const batch_options& options)
+{
+    if (settings.prefetch != 0) {
+        refuse("prefetch", std::to_string(settings.prefetch), "with a batch handler, only 0");
+    }
+    settings.batches = arguments::checked_batch_limits(options);
+}
+
 void require_lease(duration visibility)
 {
     if (!(visibility >= std::chrono::seconds{1})) {

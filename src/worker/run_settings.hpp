@@ -1,5 +1,6 @@
 #pragma once
 
+#include "api/arguments/batches.hpp"
 #include "api/arguments/deadlines.hpp"
 
 #include <skein/backoff.hpp>
@@ -35,11 +36,15 @@ struct run_settings {
     run_mode mode = run_mode::endless;
     /// Whether it is a `testing::drain`, which also fires schedules and keeps all errors.
     bool is_for_tests = false;
+    std::optional<arguments::batch_limits> batches = {}; ///< set if the handler takes batches
 };
 
 /// Throws `errc::invalid_argument`.
 [[nodiscard]] run_settings checked_settings(const worker_options& options, run_mode mode);
 [[nodiscard]] run_settings checked_settings(const message_worker_options& options, run_mode mode);
+
+/// Adds the options of a batch handler. Throws `errc::invalid_argument`.
+void add_batches(run_settings& settings, const batch_options& options);
 
 /// Throws `errc::invalid_argument` if leases are shorter than a second.
 void require_lease(duration visibility);

@@ -24,6 +24,27 @@ running_handlers::handler_call::handler_call(std::shared_ptr<task> item,
 {
 }
 
+std::span<const std::shared_ptr<task>> running_handlers::handler_call::tasks() const noexcept
+{
+    return batch ? std::span(batch->tasks) : std::span(&claimed, 1);
+}
+
+/// A lease that an open transaction protects comes last, so that it does not hide another one.
+const task*
+running_handlers::handler_call::most_urgent(const runtime::clock_reading& now) const noexcept
+{
+    const auto rank = [&](const task& member) {
+        return std::pair(member.lease().is_in_transaction.load(), member.lease().time_left(now));
+    };
+    const task* first = nullptr;
+    for (const std::shared_ptr<task>& member : tasks()) {
+        if (!member->lease().has_ended() && (first == nullptr || rank(*member) < rank(*first))) {
+            first = member.get();
+        }
+    }
+    return first;
+}
+
 void running_handlers::add(std::shared_ptr<task> claimed)
 {
     shared_call call = std::make_shared<handler_call>(claimed, run_.executor);
@@ -32,6 +53,12 @@ void running_handlers::add(std::shared_ptr<task> claimed)
     if (!lease_alarm_) {
         check_leases_after(lease_check_interval);
     }
+}
+
+void running_handlers::add_batch(std::vector<std::shared_ptr<task>> tasks)
+{
+    add(tasks.front());
+    unstarted_.back()->batch = std::make_unique<batch_call>(std::move(tasks));
 }
 
 void running_handlers::launch()
@@ -66,13 +93,16 @@ void running_handlers::return_to_run(Step step)
 void running_handlers::begin(const shared_call& call)
 {
     const runtime::clock_reading now = run_.engine().read_clocks();
-    const backend::lease& lease = call->claimed->lease();
+    const task* const urgent = call->most_urgent(now);
+    const backend::lease& lease = (urgent != nullptr ? *urgent : *call->claimed).lease();
     // If another handler blocked the thread, the lease may have run out while this call waited, and
     // another worker may have claimed the task.
     if (run_.is_stop_requested || lease.has_run_out(now)) {
         return_to_run([this, call] {
             remove(*call);
-            run_.give_back(call->claimed);
+            for (const std::shared_ptr<task>& member : call->tasks()) {
+                run_.give_back(member);
+            }
         });
     } else if (is_behind_blocking_call(now.steady)) {
         return_to_run([this, call] {
@@ -108,8 +138,10 @@ void running_handlers::spawn(const shared_call& call)
                           const std::exception_ptr& failure, handled&& outcome) {
         on_ended(*ended, failure, std::move(outcome));
     };
+    auto work = call->batch ? call->batch->handle(*run_.source->batch_handler())
+                            : run_.source->handle(*call->claimed);
     asio::co_spawn(
-        call->strand, run_.source->handle(*call->claimed),
+        call->strand, std::move(work),
         asio::bind_cancellation_slot(call->signal.slot(),
                                      asio::bind_executor(run_.strand, std::move(completion))));
 }
@@ -143,7 +175,11 @@ void running_handlers::watch_limit(const shared_call& call, runtime::steady_time
 
 void running_handlers::cancel(const backend::lease& lease, cancel_reason reason)
 {
-    const auto entry = calls_.find(&lease);
+    const auto takes_blame = [&](const auto& known) {
+        return known.second->batch->blame(lease, reason);
+    };
+    const auto entry =
+        run_.settings.batches ? std::ranges::find_if(calls_, takes_blame) : calls_.find(&lease);
     if (entry != calls_.end()) {
         cancel(entry->second, reason);
     }
@@ -210,10 +246,12 @@ void running_handlers::check_leases(const std::optional<runtime::clock_reading>&
     const runtime::clock_reading now = run_.engine().read_clocks();
     const bool is_locked = run_.engine().is_write_lock_taken();
     duration next_check = lease_check_interval;
-    for (const auto& [lease, call] : calls_) {
-        if (call->has_run_out || lease->has_ended()) {
+    for (const auto& [first_lease, call] : calls_) {
+        const task* const urgent = call->most_urgent(now);
+        if (call->has_run_out || urgent == nullptr) {
             continue;
         }
+        const backend::lease* const lease = &urgent->lease();
         const bool is_late_by_skip =
             skipped_from && lease->time_left(*skipped_from) >= run_.source->shortest_lease() / 2;
         if (is_locked || lease->is_in_transaction || is_late_by_skip) {
@@ -221,7 +259,7 @@ void running_handlers::check_leases(const std::optional<runtime::clock_reading>&
         }
         if (lease->has_run_out(now) && call->spared_until <= now.steady) {
             call->has_run_out = true;
-            run_.warn(runtime::in_one_line("the lease of " + call->claimed->name() +
+            run_.warn(runtime::in_one_line("the lease of " + urgent->name() +
                                            " has run out, so its handler is cancelled"));
             cancel(call, cancel_reason::run_out);
         } else {
@@ -242,7 +280,10 @@ void running_handlers::measure(const handler_call& call) const
 {
     const runtime::steady_time began = call.began_at;
     if (run_.settings.registers && began != runtime::steady_time::max()) {
-        call.claimed->running_time = run_.engine().steady_now() - began;
+        const duration length = run_.engine().steady_now() - began;
+        for (const std::shared_ptr<task>& member : call.tasks()) {
+            member->running_time = length;
+        }
     }
 }
 
@@ -296,7 +337,13 @@ void running_handlers::on_ended(handler_call& ended, const std::exception_ptr& f
         ended.reason = cancel_reason::stopping;
     }
     measure(ended);
-    run_.on_handled(ended.claimed, std::move(outcome), ended.reason);
+    if (!ended.batch) {
+        run_.on_handled(ended.claimed, std::move(outcome), ended.reason);
+        return;
+    }
+    for (batch_call::ending& end : ended.batch->take_endings(std::move(outcome), ended.reason)) {
+        run_.on_handled(std::move(end.claimed), std::move(end.outcome), end.reason);
+    }
 }
 
 } // namespace skein::worker

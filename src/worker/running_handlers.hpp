@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/asio.hpp"
+#include "worker/batch_call.hpp"
 #include "worker/run_context.hpp"
 
 #include <skein/clock.hpp>
@@ -11,6 +12,7 @@
 #include <exception>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -26,6 +28,8 @@ public:
 
     /// Adds a call. It occupies a slot immediately, and starts after the next `launch`.
     void add(std::shared_ptr<task> claimed);
+    /// Adds one call of the batch handler for all of these tasks.
+    void add_batch(std::vector<std::shared_ptr<task>> tasks);
 
     /// Starts the calls that have not started yet. If one of them blocks the thread, the rest are
     /// postponed until the next `launch`, so that outcomes and a stop need not wait for all of
@@ -38,7 +42,8 @@ public:
     void cancel(const backend::lease& lease, cancel_reason reason);
     void cancel_all(cancel_reason reason);
 
-    /// Cancels the calls whose plain function still waits for a thread.
+    /// Cancels the calls whose plain function still waits for a thread, or whose batch for a
+    /// permit.
     void withdraw_queued();
 
     /// Makes all calls count as hung.
@@ -55,7 +60,12 @@ private:
     struct handler_call {
         handler_call(std::shared_ptr<task> item, const asio::any_io_executor& executor);
 
-        const std::shared_ptr<task> claimed;
+        [[nodiscard]] std::span<const std::shared_ptr<task>> tasks() const noexcept;
+        /// Returns the task whose lease runs out first; null if all leases have ended.
+        [[nodiscard]] const task* most_urgent(const runtime::clock_reading& now) const noexcept;
+
+        const std::shared_ptr<task> claimed; ///< the first one, if it has a batch
+        std::unique_ptr<batch_call> batch;   ///< null for a handler of single tasks
         const runtime::strand strand;
         asio::cancellation_signal signal; ///< emitted on `strand`
         cancel_reason reason = cancel_reason::none;
@@ -88,7 +98,7 @@ private:
     void on_ended(handler_call& ended, const std::exception_ptr& failure, handled&& outcome);
 
     run_context& run_;
-    std::unordered_map<const backend::lease*, shared_call> calls_;
+    std::unordered_map<const backend::lease*, shared_call> calls_; ///< by their first lease
     std::vector<shared_call> unstarted_;
     std::unique_ptr<skein::alarm> lease_alarm_; ///< runs `check_leases`; null without calls
     bool has_postponed_ = false;

@@ -115,6 +115,9 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
         decision.delay = outcome.delay;
         decision.permit_wait = std::move(outcome.permit_wait);
         return decision;
+    case handled::way::released:
+        decision.type = verdict::kind::give_back;
+        return decision;
     case handled::way::failed_for_good:
         decision.type = verdict::kind::dead_letter;
         decision.delay = retry_policy.max;
@@ -124,7 +127,8 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
     case handled::way::failed:
         break;
     }
-    if (reason == cancel_reason::stopping || reason == cancel_reason::run_out) {
+    if (reason == cancel_reason::stopping || reason == cancel_reason::run_out ||
+        reason == cancel_reason::other_job) {
         return interrupted();
     }
     if (reason == cancel_reason::stop_requested) {

@@ -38,8 +38,8 @@ using detail::handler_function;
 
 /// Why a handler was cancelled. `stop_requested` concerns its job, and `stopping` the whole run.
 /// A lease that has `run_out` could not be extended in time; one that is `lost` belongs to nobody
-/// or to another worker.
-enum class cancel_reason { none, lost, run_out, stop_requested, time_limit, stopping };
+/// or to another worker. `other_job` means that another job of its batch was the cause.
+enum class cancel_reason { none, lost, run_out, stop_requested, time_limit, stopping, other_job };
 
 /// What a worker does with a job or message once its handler has ended.
 struct verdict {
@@ -239,6 +239,8 @@ public:
 
     [[nodiscard]] virtual task_claim make_claim(std::size_t max_count, claim_kind kind) = 0;
     [[nodiscard]] virtual asio::awaitable<handled> handle(task& claimed) = 0;
+    /// Returns the handler that replaces `handle` in a run with batches; otherwise null.
+    [[nodiscard]] virtual const detail::batch_function* batch_handler() const { return nullptr; }
 
     /// Notes that the handler does not know the task's kind. Returns how many claims of the task
     /// are known, including this one.

@@ -14,10 +14,12 @@
 #include "runtime/errors.hpp"
 #include "runtime/standing_clock.hpp"
 
+#include <skein/detail/batch.hpp>
 #include <skein/throttled.hpp>
 
 #include <algorithm>
 #include <cstdint>
+#include <exception>
 #include <optional>
 #include <string>
 
@@ -103,6 +105,38 @@ asio::awaitable<void> admit_message(const keyed_limit& limit)
     return take_permit(limit, std::min(half_a_turn, max_wait_in_slot));
 }
 
+/// Lets a stop of the worker withdraw a call at once, for as long as it exists.
+class withdrawable_wait {
+public:
+    explicit withdrawable_wait(backend::handler_state& handler) : handler_(handler)
+    {
+        ++handler_.queued_calls;
+    }
+    withdrawable_wait(const withdrawable_wait&) = delete;
+    withdrawable_wait& operator=(const withdrawable_wait&) = delete;
+    ~withdrawable_wait() { --handler_.queued_calls; }
+
+private:
+    backend::handler_state& handler_;
+};
+
+/// A batch waits in its slot. A waiting list would release one job for each permit, and so break
+/// the batch up.
+asio::awaitable<void> admit_batch(rate_limit limit, std::shared_ptr<backend::lease> first)
+{
+    backend::handler_state& handler = first->handler;
+    {
+        const withdrawable_wait waiting(handler);
+        if (!*handler.is_worker_stopping) {
+            co_await limit.take();
+        }
+    }
+    if (*handler.is_worker_stopping) {
+        handler.is_withdrawn = true;
+        std::rethrow_exception(runtime::cancelled_failure());
+    }
+}
+
 /// Excludes its lifetime from a handler's time limit.
 class uncounted_wait {
 public:
@@ -159,6 +193,15 @@ asio::awaitable<void> await_turn(const rate_limit& limit, const std::optional<st
     const std::shared_ptr<backend::message_lease>& lease = backend::message_lease::of(held);
     return worker::await_admission(worker::admit_message(keyed), keyed.name(), lease,
                                    lease->transport->engine());
+}
+
+asio::awaitable<void> await_turn(const rate_limit& limit, const std::optional<std::string>& /*key*/,
+                                 const batch_base& held)
+{
+    const auto& first = backend::job_lease::of(batch_access::first_job(held));
+    return worker::await_admission(worker::admit_batch(limit, first),
+                                   backend::rate_limit::of(limit)->settings().name, first,
+                                   first->queue->engine());
 }
 
 } // namespace skein::detail

@@ -100,15 +100,53 @@ void worker_run::on_claimed(std::vector<std::shared_ptr<task>> claimed)
 
 void worker_run::start_or_queue(std::shared_ptr<task> claimed)
 {
-    if (handlers_.size() < settings.concurrency && prefetched_.is_empty()) {
+    if (settings.batches) {
+        add_to_batch(std::move(claimed));
+    } else if (handlers_.size() < settings.concurrency && prefetched_.is_empty()) {
         handlers_.add(std::move(claimed));
     } else {
         prefetched_.add(std::move(claimed));
     }
 }
 
+/// A task that must run alone ends the batch before it. It never waits for a slot, because a crash
+/// of that batch would cost it an attempt that it cannot spare.
+void worker_run::add_to_batch(std::shared_ptr<task> claimed)
+{
+    if (filling_.admits(*claimed)) {
+        filling_.add(std::move(claimed));
+        return;
+    }
+    if (!filling_.is_empty()) {
+        handlers_.add_batch(filling_.take_all());
+    }
+    if (handlers_.size() < settings.concurrency) {
+        handlers_.add_batch({std::move(claimed)});
+    } else {
+        give_back(std::move(claimed));
+    }
+}
+
+/// Even an overdue batch first takes the tasks that are due. It also outwaits the claim in flight,
+/// whose task would otherwise have no slot.
+void worker_run::start_batch_if_due()
+{
+    const bool may_find_more = intake_.should_prefetch() && !intake_.is_paused();
+    if (filling_.room() != 0 && (!filling_.is_overdue() || may_find_more)) {
+        return;
+    }
+    if (intake_.is_idle()) {
+        handlers_.add_batch(filling_.take_all());
+    } else {
+        intake_.look_again();
+    }
+}
+
 void worker_run::start_due_tasks()
 {
+    if (!filling_.is_empty()) {
+        start_batch_if_due();
+    }
     while (!prefetched_.is_empty() && free_slots() != 0) {
         handlers_.add(prefetched_.take_next());
     }
@@ -116,6 +154,9 @@ void worker_run::start_due_tasks()
 
 void worker_run::give_back_waiting_tasks()
 {
+    for (std::shared_ptr<task>& claimed : filling_.take_all()) {
+        give_back(std::move(claimed));
+    }
     while (std::shared_ptr<task> claimed = prefetched_.take_next()) {
         give_back(std::move(claimed));
     }
@@ -134,7 +175,7 @@ void worker_run::finish(std::shared_ptr<task> claimed, verdict decision)
     if (claimed->declared_kind != nullptr) {
         decision = with_backoff_of(*claimed, std::move(decision));
     }
-    if (prefetched_.is_enabled() && !claimed->can_be_prefetched()) {
+    if ((prefetched_.is_enabled() || settings.batches) && !claimed->can_be_prefetched()) {
         must_write_first_ = true;
     }
     finisher_.add({std::move(claimed), std::move(decision)});
@@ -165,7 +206,8 @@ void worker_run::take_lease_events()
                                              ? cancel_reason::lost
                                              : cancel_reason::stop_requested;
             handlers_.cancel(*lease, reason);
-            if (std::shared_ptr<task> unstarted = prefetched_.take(*lease)) {
+            if (std::shared_ptr<task> unstarted =
+                    settings.batches ? filling_.take(*lease) : prefetched_.take(*lease)) {
                 on_handled(std::move(unstarted), {}, reason);
             }
         }
@@ -304,6 +346,10 @@ void worker_run::claim_more()
     if (settings.mode == run_mode::until_empty && !list_pacer_.is_idle()) {
         return; // a higher rate may make jobs due
     }
+    if (settings.batches) {
+        claim_for_batch();
+        return;
+    }
     // A server runs claims beside acks. If those are slower, their jobs must not pile up here.
     if (finisher_.unwritten() >= settings.concurrency + settings.prefetch) {
         return;
@@ -320,10 +366,27 @@ void worker_run::claim_more()
     }
 }
 
+void worker_run::claim_for_batch()
+{
+    const std::size_t max_size = settings.batches->max_size;
+    const std::size_t uncommitted_batches = (finisher_.uncommitted() + max_size - 1) / max_size;
+    if (handlers_.size() + uncommitted_batches >= settings.concurrency) {
+        return;
+    }
+    if (intake_.should_prefetch()) {
+        intake_.prefetch(filling_.room());
+    } else if (settings.mode == run_mode::until_empty && is_idle()) {
+        intake_.claim_without_waiting(1);
+    } else {
+        intake_.claim(1);
+    }
+}
+
 /// Whether no handler runs, and all outcomes are written.
 bool worker_run::is_idle() const noexcept
 {
-    return handlers_.size() == 0 && prefetched_.is_empty() && finisher_.is_idle();
+    return handlers_.size() == 0 && prefetched_.is_empty() && filling_.is_empty() &&
+           finisher_.is_idle();
 }
 
 std::size_t worker_run::free_slots() const noexcept

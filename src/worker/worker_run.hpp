@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/caller.hpp"
+#include "worker/filling_batch.hpp"
 #include "worker/finisher.hpp"
 #include "worker/heartbeat.hpp"
 #include "worker/intake.hpp"
@@ -32,6 +33,10 @@ namespace skein::worker {
 ///
 /// A task frees its slot as soon as the finisher receives it, so that the next claim shares a
 /// commit with its outcome. If that write fails, the task occupies a slot again.
+///
+/// For a batch handler, tasks gather in the `filling_batch`, and then share a call and a slot. The
+/// run claims only while a slot is free, and a batch keeps its slot until its outcomes are
+/// committed. So with one slot, no task overtakes one that is given back.
 class worker_run final : public run_context {
 public:
     using run_context::run_context;
@@ -82,11 +87,14 @@ private:
     [[nodiscard]] verdict decide_call(const task& claimed, handled& outcome, cancel_reason reason);
     void finish(std::shared_ptr<task> claimed, verdict decision);
     void start_or_queue(std::shared_ptr<task> claimed);
+    void add_to_batch(std::shared_ptr<task> claimed);
     void start_due_tasks();
+    void start_batch_if_due();
     void give_back_waiting_tasks();
     [[nodiscard]] bool may_launch();
     void update();
     void claim_more();
+    void claim_for_batch();
     [[nodiscard]] bool is_idle() const noexcept;
     [[nodiscard]] std::size_t free_slots() const noexcept;
     void stop(runtime::steady_time at);
@@ -104,11 +112,13 @@ private:
     list_pacer list_pacer_{*this};
     running_handlers handlers_{*this};
     prefetch_buffer prefetched_{*this};
+    filling_batch filling_{*this};
     finisher finisher_{*this};
     unknown_kinds unknown_kinds_{*this};
     run_stage stage_ = run_stage::working;
     /// Whether no handler starts until the outcomes are written: because a crash suspect is about
-    /// to start, or because a run that prefetches has an outcome that must not be lost to a crash.
+    /// to start, or because a run with prefetch or batches has an outcome that must not be lost
+    /// to a crash.
     bool must_write_first_ = false;
     testing::drain_counts counts_;
     std::vector<testing::failed_attempt> failures_;

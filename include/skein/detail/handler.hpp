@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/asio.hpp>
+#include <skein/batch_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/detail/await_argument.hpp>
 #include <skein/detail/handler_kinds.hpp>
@@ -34,7 +35,15 @@ namespace skein::detail {
 
 /// The outcome of one call of a handler.
 struct handled {
-    enum class way { returned, failed, failed_for_good, snoozed, suspended, kind_unknown };
+    enum class way {
+        returned,
+        failed,
+        failed_for_good,
+        snoozed,
+        released,
+        suspended,
+        kind_unknown
+    };
 
     way how = way::failed;
     std::string reason;                ///< why it failed, or why it has no result
@@ -60,12 +69,16 @@ struct handled {
 [[nodiscard]] SKEIN_EXPORT std::stop_token stop_token_of(const job& held);
 [[nodiscard]] SKEIN_EXPORT std::stop_token stop_token_of(const message& held);
 
+struct batch_function;
+
 /// A handler in the form that `run` takes. `Held` is `job` or `message`.
 template <class Held>
 struct handler_function {
     std::function<asio::awaitable<handled>(Held&)> call; ///< throws nothing
     handler_kinds kinds;
     std::vector<rate_limit> limits = {}; ///< of each `throttled` in it
+    /// Replaces `call` if the handler is made by `batched`.
+    std::shared_ptr<const batch_function> batches = {};
 };
 
 /// The part of a payload that a handler gets; absent: all of it. A job's payload is not read before
@@ -361,9 +374,10 @@ consteval void require_callable()
         static_assert(form_of<Held, Handler>::are_accepted,
                       "a handler takes the job (job&), its payload (T), or both (job&, T), and may "
                       "take a std::stop_token last; one for a transport takes message& instead of "
-                      "job&");
+                      "job&, and one in skein::batched takes skein::batch<T>&");
         static_assert(std::same_as<Held, job> || std::is_void_v<result_of<Handler>>,
-                      "a message has no result: its handler returns nothing");
+                      "a message has no result: its handler returns nothing. So does the handler "
+                      "of a batch, which keeps results with mark_done(result)");
         static_assert(storable<result_of<Handler>>,
                       "what a handler returns is kept as JSON: it returns JSON text, a type with "
                       "a payload_codec (see <skein/json.hpp>), or nothing");
@@ -371,7 +385,7 @@ consteval void require_callable()
             static_assert(
                 decodable<std::remove_cvref_t<typename form_of<Held, Handler>::payload>>,
                 "a payload is taken as std::string_view, as std::string, or as a type with a "
-                "payload_codec (see <skein/json.hpp>)");
+                "payload_codec (see <skein/json.hpp>); a handler of batches needs skein::batched");
         }
     }
 }
@@ -424,6 +438,15 @@ handler_function<Held> make_handler(Argument&& handler)
     auto raw = make_raw<Held, type>(std::forward<Argument>(handler));
     return {[raw = std::move(raw)](Held& held) { return outcome_of(raw(held, std::nullopt)); },
             std::move(kinds), std::move(limits)};
+}
+
+/// Does the same for a handler that is made by `batched`.
+template <class Held, class Argument>
+    requires is_batched<std::decay_t<Argument>>
+handler_function<Held> make_handler(Argument&& handler)
+{
+    require_passable<Argument>();
+    return std::decay_t<Argument>(std::forward<Argument>(handler)).template into_function<Held>();
 }
 
 } // namespace skein::detail

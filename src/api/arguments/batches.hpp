@@ -1,0 +1,19 @@
+#pragma once
+
+#include <skein/batch_options.hpp>
+
+#include <chrono>
+#include <cstddef>
+
+namespace skein::arguments {
+
+/// The checked form of `batch_options`.
+struct batch_limits {
+    std::size_t max_size = 1;
+    std::chrono::nanoseconds max_wait{0};
+};
+
+/// Throws `errc::invalid_argument`, naming the option.
+[[nodiscard]] batch_limits checked_batch_limits(const batch_options& options);
+
+} // namespace skein::arguments
