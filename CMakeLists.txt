@@ -60,6 +60,12 @@ elseif(MINGW)
     add_compile_options(-Wa,-mbig-obj)
 endif()
 
+# Without this, `stat` and `open` fail on a 32-bit system for files over 2 GiB and for large inode
+# numbers. No type in skein's headers depends on it.
+if(UNIX AND CMAKE_SIZEOF_VOID_P EQUAL 4)
+    add_compile_definitions(_FILE_OFFSET_BITS=64)
+endif()
+
 include(GenerateExportHeader)
 include(GNUInstallDirs)
 include(cmake/dependencies.cmake)

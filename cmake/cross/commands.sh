@@ -120,6 +120,12 @@ cross_arm64() {
     check_suites arm64 conformance threads
 }
 
+cross_armhf() {
+    need $build_tools g++-arm-linux-gnueabihf qemu-user tzdata
+    copy_sources
+    check_suites armhf conformance
+}
+
 cross_boost() {
     if [ -n "$builds_only" ]; then
         need $library $testing $(packages_of_preset boost)
@@ -182,7 +188,7 @@ cross() {
         *) help >&2; exit 2 ;;
     esac
     case $1 in
-        windows | macos | arm64 | debian13 | boost | fetch) "cross_$1" ;;
+        windows | macos | arm64 | armhf | debian13 | boost | fetch) "cross_$1" ;;
         libc++) cross_libcxx ;;
         *) help >&2; exit 2 ;;
     esac

@@ -22,10 +22,10 @@ using support::expect_refused;
 using ::testing::StartsWith;
 
 /// Two gigabytes of address space without memory behind them: reading one byte of the text would
-/// end the test.
+/// end the test. A 32-bit process has room for only one gigabyte, which is still too long.
 class LongTexts : public ::testing::Test {
 protected:
-    static constexpr std::size_t size = std::size_t{1} << 31;
+    static constexpr std::size_t size = std::size_t{1} << (sizeof(void*) == 4 ? 30 : 31);
 
     static void expect_refused(const std::string& argument, const std::function<void()>& call)
     {
@@ -36,7 +36,7 @@ protected:
             EXPECT_EQ(refused.code(),
                       argument == "payload" ? errc::payload_too_large : errc::invalid_argument);
             // The limits of texts (nearly 1e9), of names and of groups.
-            const std::string start = argument + ": 2147483648 bytes; at most ";
+            const std::string start = argument + ": " + std::to_string(size) + " bytes; at most ";
             EXPECT_THAT(refused.what(), ::testing::AnyOf(StartsWith(start + "99999"),
                                                          StartsWith(start + "1000 are"),
                                                          StartsWith(start + "2684 are")));
