@@ -36,6 +36,7 @@ function(skein_client path library)
     set_target_properties(${name} PROPERTIES CXX_EXTENSIONS OFF RUNTIME_OUTPUT_DIRECTORY clients)
 endfunction()
 
+skein_client(smallest_program skein::skein)
 skein_client(soak_service skein::skein)
 skein_client(peers/peer_client skein::skein)
 skein_benchmark(throughput throughput.cpp support/plain_loop.cpp)

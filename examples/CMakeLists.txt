@@ -150,6 +150,13 @@ else()
     message(STATUS "examples/server is left out. It needs: apt-get install librestinio-dev prometheus-cpp-dev")
 endif()
 
+find_library(SKEIN_LIBMOSQUITTO mosquitto)
+if(LINUX AND SKEIN_LIBMOSQUITTO)
+    add_subdirectory(store_and_forward)
+else()
+    message(STATUS "examples/store_and_forward is left out. It needs Linux, and: apt-get install libmosquitto-dev")
+endif()
+
 find_package(Protobuf QUIET)
 if(Protobuf_FOUND AND Protobuf_PROTOC_EXECUTABLE)
     protobuf_generate_cpp(image_sources image_headers images.proto)

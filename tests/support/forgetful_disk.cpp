@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <iterator>
 #include <utility>
 
 namespace skein::support {
@@ -59,6 +60,11 @@ void forgetful_disk::note_open(const sqlite3_file* file, const char* name)
 {
     const std::lock_guard lock(mutex_);
     paths_[file] = name != nullptr ? name : "";
+    // Only before the first lock on a file: closing it here would release this process's locks.
+    if (name != nullptr && !contents_.contains(name)) {
+        std::ifstream existing(name, std::ios::binary);
+        contents_[name].synced.assign(std::istreambuf_iterator<char>(existing), {});
+    }
 }
 
 void forgetful_disk::note_write(const sqlite3_file* file, const void* data, int length,

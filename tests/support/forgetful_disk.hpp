@@ -12,7 +12,8 @@
 
 namespace skein::support {
 
-/// A disk that can lose its power. See `disk_shim`. Databases are created while it lives.
+/// A disk that can lose its power. See `disk_shim`. What a file holds when it is first opened
+/// counts as synced.
 class forgetful_disk final : public disk_shim {
 public:
     forgetful_disk() = default;
