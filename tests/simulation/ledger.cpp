@@ -114,7 +114,7 @@ ledger::running_call ledger::begin(call started)
     if (items_[started.item].is_acknowledged) {
         world_.fail(started.item + " runs again after it was acknowledged", {started.item});
     }
-    if (++runner.running > runner.concurrency) {
+    if (started.occupies_slot() && ++runner.running > runner.concurrency) {
         world_.fail(runner.name + " runs more handlers than its concurrency", {started.item});
     }
     started.places.insert(started.places.begin(), started.item);
@@ -141,7 +141,7 @@ void ledger::end(running_call ended, ending how)
     item.own_failures += how == ending::fails || has_timed_out ? 1 : 0;
     item.has_succeeded = item.has_succeeded || how == ending::succeeds;
     item.has_failed_for_good = item.has_failed_for_good || how == ending::fails_for_good;
-    --ended->runner->running;
+    ended->runner->running -= ended->occupies_slot() ? 1U : 0U;
     calls_.erase(ended);
 }
 
@@ -181,10 +181,13 @@ void ledger::on_last_attempt(const std::string& message)
 /// A locked file and a step of the clock are no reasons.
 bool ledger::had_reason_to_cancel(const call& ended)
 {
-    const item_record& item = items_[ended.item];
+    const auto gives_reason = [&](const std::string& name) {
+        const item_record& item = items_[name];
+        return item.is_cancelled || item.is_asked_to_stop ||
+               item.had_impaired_holder(ended.runner->host);
+    };
     return has_passed_time_limit(ended, world_.now()) || ended.runner->stopper.stop_requested() ||
-           item.is_cancelled || item.is_asked_to_stop ||
-           item.had_impaired_holder(ended.runner->host);
+           gives_reason(ended.item) || std::ranges::any_of(ended.batch, gives_reason);
 }
 
 bool ledger::is_running(const std::string& item) const

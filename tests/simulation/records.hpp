@@ -54,6 +54,10 @@ struct call {
     std::optional<instant> time_limit;
     instant began_at{};
     bool is_of_suspect = false;
+    /// All items of its batch, which have an entry each; empty if the handler takes no batches.
+    std::vector<std::string> batch = {};
+
+    [[nodiscard]] bool occupies_slot() const { return batch.empty() || batch.front() == item; }
 };
 
 /// How a handler ends.

@@ -105,6 +105,8 @@ struct scenario {
 
     /// Runs with bursts take long enough without it.
     [[nodiscard]] bool has_bounded_queue() const { return !has_bursts; }
+    /// Whether workers and relays may take batches. Those handlers follow no scripts.
+    [[nodiscard]] bool has_batches() const { return !has_workflows; }
 
     /// Set for the last part of a run, in which every new handler succeeds at once.
     bool is_winding_down = false;

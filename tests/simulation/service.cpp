@@ -2,12 +2,15 @@
 
 #include "simulation/workflow_call.hpp"
 
+#include <skein/batch.hpp>
 #include <skein/blocking.hpp>
 #include <skein/handlers.hpp>
 #include <skein/throttled.hpp>
 #include <skein/worker.hpp>
 
 #include <algorithm>
+#include <list>
+#include <span>
 #include <stdexcept>
 #include <utility>
 #include <vector>
@@ -252,6 +255,84 @@ auto blocking_handler(const stage& parts, worker& runner)
     });
 }
 
+/// Begins a performance for each job. The first one decides how long the call works.
+std::list<performance> begin_batch(const stage& parts, worker& runner, const batch<>& jobs,
+                                   std::size_t max_size, const std::stop_token& stop)
+{
+    std::vector<std::string> names;
+    for (const batch_item<>& item : jobs) {
+        names.push_back(name_of_job(item.job().id()));
+    }
+    parts.surroundings.note("", runner.name + " has a batch of " + std::to_string(jobs.size()));
+    std::list<performance> acts;
+    for (const batch_item<>& item : jobs) {
+        const job& held = item.job();
+        if (jobs.size() > (held.attempt() == held.max_attempts() ? 1 : max_size)) {
+            parts.surroundings.fail(name_of_job(held.id()) + " is in too large a batch", names);
+        }
+        call started = held.kind().empty()
+                           ? call_for(parts, runner, held, held.payload<plain_job>(), stop)
+                           : call_for(parts, runner, held, held.payload<brief_job>(), stop);
+        started.time_limit = runner.time_limit; // the handler declares no kind
+        started.batch = names;
+        acts.emplace_back(parts, std::move(started));
+    }
+    return acts;
+}
+
+/// Marks one job after the other, and may throw before it has marked them all.
+void conclude_batch(const stage& parts, std::list<performance>& acts, batch<>& jobs)
+{
+    auto item = jobs.begin();
+    for (performance& act : acts) {
+        if (parts.plan.has_failures && !parts.plan.is_winding_down &&
+            parts.surroundings.one_in(10)) {
+            throw std::runtime_error("the whole batch is broken");
+        }
+        try {
+            act.conclude();
+            item->mark_done();
+        } catch (const snooze& request) {
+            item->mark_snoozed(request.delay());
+        } catch (const permanent_failure& failure) {
+            item->mark_dead(failure.what());
+        } catch (const std::runtime_error& failure) {
+            item->mark_failed(failure.what());
+        }
+        ++item;
+    }
+}
+
+batch_options choose_batches(world& chance)
+{
+    return {.max_size = chance.one_of<std::size_t>({2, 5, 50}),
+            .max_wait = chance.one_of<duration>({0s, 300ms, 2s})};
+}
+
+asio::awaitable<void> run_batches(const stage& parts, worker& runner, const worker_options& options)
+{
+    const batch_options sizes = choose_batches(parts.surroundings);
+    const auto coroutine = [parts, &runner, sizes](batch<>& jobs,
+                                                   std::stop_token stop) -> asio::awaitable<void> {
+        std::list<performance> acts = begin_batch(parts, runner, jobs, sizes.max_size, stop);
+        co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
+        auto work = runner.host->sleep(acts.front().work, acts.front().heeded_stop());
+        co_await std::move(work);
+        conclude_batch(parts, acts, jobs);
+    };
+    const auto function = [parts, &runner, sizes](batch<>& jobs, const std::stop_token& stop) {
+        std::list<performance> acts = begin_batch(parts, runner, jobs, sizes.max_size, stop);
+        runner.host->block(acts.front().work, acts.front().heeded_stop());
+        conclude_batch(parts, acts, jobs);
+    };
+    const queue source = runner.host->db().queue(runner.queue);
+    const std::stop_token stop = runner.stopper.get_token();
+    return parts.surroundings.one_in(3)
+               ? run(source, batched(blocking(runner.host->threads(), function), sizes), options,
+                     stop)
+               : run(source, batched(coroutine, sizes), options, stop);
+}
+
 /// Chooses the options that workers on jobs and on messages have in common.
 template <class Options>
 Options choose_options(world& chance, const worker& runner)
@@ -276,6 +357,9 @@ asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
 {
     world& chance = parts.surroundings;
     auto options = choose_options<worker_options>(chance, runner);
+    if (parts.plan.has_batches() && runner.queue == plain_queue && !chance.one_in(3)) {
+        return run_batches(parts, runner, options);
+    }
     options.prefetch = chance.one_of<std::size_t>({0, 0, 4, 50});
     const database& db = runner.host->db();
     const auto run_with = [&](auto handler) {
@@ -339,7 +423,16 @@ void service::start(process& host)
     if (stage_.plan.has_scheduler) {
         host.spawn(host.db().scheduler().run());
     }
-    if (stage_.plan.has_relay) {
+    if (stage_.plan.has_relay && stage_.plan.has_batches()) {
+        const auto sink = [&book = stage_.book, &host](std::span<const relayed_event> events) {
+            for (const relayed_event& next : events) {
+                book.on_relayed(next.event.offset);
+            }
+            return host.sleep(tick);
+        };
+        const auto in_batches = batched(sink, choose_batches(stage_.surroundings));
+        host.spawn(host.db().stream("events").relay("relay", in_batches, {.lock_ttl = 3s}));
+    } else if (stage_.plan.has_relay) {
         const auto sink = [&book = stage_.book, &host](std::string_view /*id*/,
                                                        const stream_event& event) {
             book.on_relayed(event.offset);
