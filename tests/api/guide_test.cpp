@@ -63,6 +63,44 @@ asio::awaitable<void> deliver_one(skein::queue emails)
     co_await job.ack();
 }
 
+asio::awaitable<std::vector<int>> post_all_to_mail_service(std::vector<email> mails)
+{
+    std::vector<int> statuses;
+    for (const email& mail : mails) {
+        const int status = co_await post_to_mail_service(mail);
+        statuses.push_back(status);
+    }
+    co_return statuses;
+}
+
+asio::awaitable<void> deliver_many(skein::batch<email>& mails)
+{
+    std::vector<email> request;
+    for (const auto& item : mails) {
+        request.push_back(item.payload());
+    }
+    const std::vector<int> statuses = co_await post_all_to_mail_service(request);
+    for (std::size_t index = 0; index != mails.size(); ++index) {
+        if (statuses.at(index) != 200) {
+            mails[index].mark_failed("HTTP " + std::to_string(statuses[index]));
+        }
+    }
+}
+
+TEST(Guide, FailsOneJobOfABatch)
+{
+    const skein::database db{":memory:"};
+    const skein::queue emails = db.queue("emails");
+    for (const char* const address : {"ann@example.org", "500", "ben@example.org"}) {
+        const email mail{address};
+        skein::sync_wait(emails.enqueue(mail));
+    }
+    const auto handler = skein::batched(deliver_many, {.max_size = 100, .max_wait = 1s});
+    const auto report = skein::sync_wait(skein::testing::drain(emails, handler));
+    EXPECT_EQ(report.finished, 2U);
+    EXPECT_EQ(report.failures.at(0).error, "HTTP 500");
+}
+
 TEST(Guide, EnqueuesWithOptionsAndClaimsByHand)
 {
     const skein::database db{":memory:"};

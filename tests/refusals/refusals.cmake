@@ -105,6 +105,10 @@ refusal(kind_missing -DHANDLER_WITHOUT_KIND "the payload of this handler declare
 refusal(kind_twice -DTWO_HANDLERS_OF_KIND "two handlers are for the same kind")
 refusal(kind_renamed -DRENAMED_KIND "without skein::of_kind.*without skein::on.*a fallback gets")
 refusal(middleware -DPLAIN_MIDDLEWARE "a middleware is a coroutine")
+refusal(
+    batches -DMISUSED_BATCHES
+    "batched takes skein::batch.*a transport has no batches.*goes outermost.*so it has no key"
+)
 refusal(task -DTASK_WITHOUT_TOKEN "a task takes a std::stop_token")
 refusal(relay -DTEMPORARY_SINK "Name the sink first")
 # This text is the compiler's: the guide quotes it, so that a search finds it.

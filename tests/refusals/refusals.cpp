@@ -1,5 +1,6 @@
 // What g++ 12 would destroy twice is refused at compile time; see CMakeLists.txt.
 
+#include <skein/batch.hpp>
 #include <skein/database.hpp>
 #include <skein/handlers.hpp>
 #include <skein/middleware.hpp>
@@ -236,6 +237,14 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     co_await database.rate_limit("r", skein::paced(2.5, skein::duration(1))).take();
 #elif defined(FRACTION_IN_WINDOW)
     co_await database.rate_limit("r", skein::fixed_window(2.5, skein::duration(1))).take();
+#elif defined(MISUSED_BATCHES)
+    const auto upload = [](skein::batch<reading>&) -> asio::awaitable<void> { co_return; };
+    const skein::rate_limit limit = database.rate_limit("r", skein::paced(1, skein::duration(1)));
+    co_await skein::run(database.queue("q"), skein::batched(record));
+    co_await skein::run(database.transport(), skein::batched(upload));
+    co_await skein::run(database.queue("q"), skein::throttled(limit, skein::batched(upload)));
+    co_await skein::run(database.queue("q"),
+                        skein::batched(skein::throttled(limit, &reading::text, upload)));
 #elif defined(PLAIN_SINK)
     const auto sink = [](std::string_view, const skein::stream_event&) {};
     co_await database.stream("t").relay("r", sink);

@@ -107,7 +107,7 @@ asio::awaitable<void> run_on_messages(arguments args)
 
 /// Works on the queue 'q' until nothing is left to do at once; one of its jobs kills the process.
 /// The first start enqueues the jobs. Each restart is an hour later, when the leases have lapsed.
-/// Arguments: the file, the restarts, `concurrency`, `prefetch` and `max_attempts`.
+/// Arguments: the file, the restarts, `concurrency`, `prefetch` or "batches", and `max_attempts`.
 asio::awaitable<void> work_until_crash(arguments args)
 {
     const int restarts = std::stoi(args.at(1));
@@ -132,10 +132,19 @@ asio::awaitable<void> work_until_crash(arguments args)
         }
         co_return;
     };
+    const auto batch_handler = [&](batch<>& taken) -> asio::awaitable<void> {
+        for (const batch_item<>& item : taken) {
+            co_await handler(item.payload());
+        }
+    };
     std::stop_source stopper;
-    const worker_options options{.concurrency = std::stoul(args.at(2)),
-                                 .prefetch = std::stoul(args.at(3))};
-    settle(run(jobs, handler, options, stopper.get_token()));
+    worker_options options{.concurrency = std::stoul(args.at(2))};
+    if (args.at(3) == "batches") {
+        settle(run(jobs, batched(batch_handler, {.max_size = 10}), options, stopper.get_token()));
+    } else {
+        options.prefetch = std::stoul(args.at(3));
+        settle(run(jobs, handler, options, stopper.get_token()));
+    }
     stopper.request_stop();
     context.poll();
     co_return;

@@ -227,6 +227,13 @@ TEST(WorkerThatCrashes, LosesOnlyTheJobThatCrashesIt)
     expect_only_the_crashing_job_to_die("10", "0", 3);
 }
 
+TEST(WorkerThatCrashes, LosesNoOtherJobOfTheBatch)
+{
+    for (const int max_attempts : {1, 2, 3}) {
+        expect_only_the_crashing_job_to_die("1", "batches", max_attempts);
+    }
+}
+
 TEST(WorkerThatCrashes, LosesNoJobThatItHasPrefetched)
 {
     for (const int max_attempts : {1, 2, 3}) {
