@@ -1,5 +1,7 @@
 #include "core/workflow.hpp"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -41,8 +43,8 @@ step_kind step_kind_of(std::string_view name) noexcept
 
 std::string dependency_error(std::int64_t dependency_id, job_outcome outcome)
 {
-    return std::string(dependency_error_prefix) + "job " + std::to_string(dependency_id) +
-           words_for_failure(outcome);
+    return absl::StrCat(std::string(dependency_error_prefix), "job ", dependency_id,
+                        words_for_failure(outcome));
 }
 
 std::string unknown_dependency_error(std::int64_t dependency_id)

@@ -38,7 +38,7 @@ namespace table_sql = sql::tables;
 const schema& main_schema()
 {
     using enum optional_triggers;
-    static const schema instance{.record = {"main", 1},
+    static const schema instance{.record = version_row{"main", 1},
                                  .scripts = {{table_sql::versions::statements},
                                              {table_sql::retired::statements},
                                              {table_sql::jobs::statements},
@@ -84,7 +84,7 @@ schema transport_schema(std::string_view prefix)
 const schema& worker_schema()
 {
     static const schema instance{
-        .record = {"workers", 1},
+        .record = version_row{"workers", 1},
         .scripts = {{table_sql::versions::statements}, {table_sql::workers::statements}}};
     return instance;
 }
@@ -92,7 +92,7 @@ const schema& worker_schema()
 const schema& notification_schema()
 {
     static const schema instance{
-        .record = {"notifications", 1},
+        .record = version_row{"notifications", 1},
         .scripts = {{table_sql::versions::statements}, {table_sql::notifications::statements}}};
     return instance;
 }
