@@ -129,6 +129,18 @@ TEST_F(BatchWorker, RunsABatchThatAKeyKeepsFromFilling)
     stop(run);
 }
 
+TEST_F(BatchWorker, RunsABatchThatACapacityKeepsFromFilling)
+{
+    db_.run(queue_.configure({.max_jobs = 2}));
+    add_jobs(2);
+    auto run = start_batches({.max_size = 3, .max_wait = 1s});
+    auto third = db_.launch(queue_.enqueue("3"));
+    db_.pass(3s, 1s);
+    EXPECT_THAT(batches_, ElementsAre("1 2", "3"));
+    EXPECT_TRUE(third.is_done());
+    stop(run);
+}
+
 TEST_F(BatchWorker, UsesOnePermitOfAStoredRateForEachJob)
 {
     db_.run(queue_.configure({.rate = paced(1, 1min, 3)}));
