@@ -93,7 +93,6 @@ void checkpointer::copy_log()
         return;
     }
     has_tried_ = true;
-    held_back_ = result.in_log - result.copied;
     const bool can_restart = result.had_write_lock && held_back_ == 0;
     if ((wants_lock && !can_restart) || held_back_ > pages_between_checkpoints()) {
         ++blocked_count_;
@@ -156,6 +155,7 @@ checkpoint_guard::outcome checkpointer::run(checkpoint_guard::mode how)
     }
     has_guard_failed_ = false;
     if (result.code == SQLITE_OK && how != checkpoint_guard::mode::truncating) {
+        held_back_ = result.in_log - result.copied;
         emit_finished(result.in_log, result.copied, begin);
     }
     return result;
@@ -174,6 +174,11 @@ void checkpointer::limit_log_file()
 int checkpointer::pages_between_checkpoints() const noexcept
 {
     return static_cast<int>(space_.log_size() / static_cast<std::uint64_t>(page_size_));
+}
+
+bool checkpointer::is_held_back() const noexcept
+{
+    return held_back_ > pages_between_checkpoints() / 2;
 }
 
 void checkpointer::emit_finished(int in_log, int copied, runtime::steady_time begin)

@@ -41,6 +41,10 @@ public:
 
     [[nodiscard]] int pages_between_checkpoints() const noexcept;
 
+    /// Whether a reader kept the last checkpoint from copying much of the log, which then grows
+    /// with every write.
+    [[nodiscard]] bool is_held_back() const noexcept;
+
 private:
     static int on_commit(void* self, sqlite3* handle, const char* schema, int pages);
     void on_log_restart() noexcept;

@@ -34,11 +34,16 @@ backend::slice_result run_shrink_slice(engine::batch& batch, const backend::slic
     if (!store::is_shrinkable(batch.connection())) {
         return slice;
     }
-    if (!range.is_first || store::has_many_free_pages(batch.connection())) {
+    // Beside a long reader, every page that moves would stay in the log and could fill the disk.
+    // The first slice moves none, so that its checkpoint can find such a reader.
+    engine::checkpointer& checkpoints = batch.engine().checkpoints();
+    if (range.is_first) {
+        slice.has_more = store::has_many_free_pages(batch.connection());
+    } else if (!checkpoints.is_held_back()) {
         slice = remove_some_free_pages(batch, range);
     }
-    if (!slice.has_more) {
-        batch.engine().checkpoints().shorten_files_after_batch();
+    if (range.is_first || !slice.has_more) {
+        checkpoints.shorten_files_after_batch();
     }
     return slice;
 }

@@ -216,6 +216,24 @@ TEST_F(Shrinking, IsFinishedByTheNextPassIfAReaderWasInTheWay)
     EXPECT_LT(size_with_log(), small_file);
 }
 
+TEST_F(Shrinking, DoesNotFillTheLogBesideALongReader)
+{
+    options_.sqlite.log_size = 400'000;
+    open();
+    drain_backlog(1200, 1200);
+    db_->reopen();
+    const std::uintmax_t size = size_with_log();
+    const skein::support::plain_connection reader(path_);
+    reader.sql("BEGIN; SELECT count(*) FROM _honker_live");
+    shrink();
+    EXPECT_LT(size_with_log(), size + 1'000'000);
+    db_->reopen();
+    EXPECT_EQ(shrink(), 0U) << "a new process finds the reader before it moves a page";
+    reader.sql("COMMIT");
+    shrink();
+    EXPECT_LT(size_with_log(), size - 4'000'000);
+}
+
 TEST_F(Shrinking, IsAdvisedByCheck)
 {
     open();
