@@ -14,7 +14,7 @@ namespace {
 using namespace std::chrono_literals;
 using namespace skein;
 
-constexpr int writers = 4;
+constexpr int writer_count = 4;
 constexpr int transactions = 100; // of each writer
 constexpr int together = 10;      // jobs or messages in a transaction
 
@@ -28,7 +28,7 @@ protected:
     void write_late(Write write) const
     {
         std::vector<std::thread> all;
-        for (int writer = 0; writer != writers; ++writer) {
+        for (int writer = 0; writer != writer_count; ++writer) {
             all.emplace_back([this, writer, write] {
                 const support::plain_server_connection own(support::postgres_connection());
                 const postgres::outbox outbox(own.handle(), {.schema = schema_});
@@ -52,7 +52,7 @@ protected:
     static void work(const Handle& from, std::atomic<int>& done)
     {
         std::set<std::string> seen;
-        for (int in_vain = 0; done != writers * transactions * together && in_vain != 150;) {
+        for (int in_vain = 0; done != writer_count * transactions * together && in_vain != 150;) {
             auto claimed = sync_wait(from.claim_many_within(200ms, 20));
             in_vain = claimed.empty() ? in_vain + 1 : 0;
             for (auto& claimed_job : claimed) {
@@ -104,7 +104,7 @@ protected:
         for (std::thread& worker : workers) {
             worker.join();
         }
-        EXPECT_EQ(done, writers * transactions * together);
+        EXPECT_EQ(done, writer_count * transactions * together);
     }
 };
 
