@@ -279,7 +279,7 @@ asio::awaitable<exit_code> configure(session ctx, configure_arguments args)
 void add_capacity_options(CLI::App& command, configure_arguments& args, CLI::Option* key)
 {
     add_setting(command, "--max-jobs", args.max_jobs, parse_limit,
-                "How many waiting and running jobs the queue holds")
+                "How many unfinished jobs the queue holds")
         .type_name("NUMBER")
         ->excludes(key);
     add_setting(command, "--max-bytes", args.max_bytes, parse_size,
