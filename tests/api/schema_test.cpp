@@ -85,6 +85,7 @@ protected:
         job stepping = database.run(later.claim());
         database.run(stepping.sleep("not at all", std::chrono::seconds{0}));
         EXPECT_TRUE(database.run(stepping.ack()));
+        database.run(later.configure({.max_jobs = 10}));
     }
 
     support::temporary_directory directory_;

@@ -173,12 +173,16 @@ TEST_F(SmallDisk, KeepsTheLogThroughMaintenanceWhileAnotherProgramFillsIt)
 TEST_F(SmallDisk, AcceptsJobsWhileAReaderKeepsTheFileFromShrinking)
 {
     on_small_disk([&] {
-        fill_with_jobs(20'000);
-        db_->run(jobs().cancel_many({.all = true}));
+        // So few free pages that maintenance removes them all, even beside a reader.
+        const auto last_id = static_cast<std::int64_t>(fill_with_jobs(20'000));
+        for (std::int64_t id = last_id; id > last_id - 80; --id) {
+            db_->run(jobs().cancel(id));
+        }
         open();
         SQLite::Database reader(path_);
         reader.exec("BEGIN; SELECT count(*) FROM _honker_live");
-        EXPECT_GT(db_->run(db_->database().maintain_once()).free_pages, 2000U);
+        EXPECT_GT(db_->run(db_->database().maintain_once()).free_pages, 350U);
+        EXPECT_EQ(db_->run(db_->database().inspect()).free_pages, 0U);
         std::ofstream(folder_ / "other") << std::string(200'000, 'x'); // a part of the reserve
         EXPECT_FALSE(code_of([&] { db_->run(jobs().enqueue("1")); }));
     });
