@@ -26,6 +26,17 @@ constexpr std::chrono::seconds grace_period{2};
 constexpr std::chrono::milliseconds notification_interval{5};
 constexpr std::chrono::milliseconds max_notice_backoff{100};
 
+/// Completes an operation whose answer nobody will read. The server may still commit what it got.
+void fail_unanswered(op& operation, const std::string& database)
+{
+    if (operation.is_sent && dynamic_cast<const waiter*>(&operation) == nullptr) {
+        operation.complete(std::make_exception_ptr(error(
+            errc::outcome_unknown, database + ": its executor ended before the server answered")));
+    } else {
+        operation.complete(closed_failure(database));
+    }
+}
+
 } // namespace
 
 std::shared_ptr<server_engine> server_engine::open(const asio::any_io_executor& strand,
@@ -212,6 +223,12 @@ void server_engine::release() noexcept
     lease_commands_.close(name());
     retries_.for_each([this](op& operation) { operation.complete(closed_failure(name())); });
     retries_.clear();
+    // Batches still run only if the context has ended. Their callers may be on another context.
+    for (const shared_batch& current : running_) {
+        for (const call_group& group : current->groups) {
+            group.for_each([this](op& operation) { fail_unanswered(operation, name()); });
+        }
+    }
     running_.clear();
     pool_.clear();
     if (listener_) {
