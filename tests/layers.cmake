@@ -32,7 +32,7 @@ set(may_include_postgres/engine ${wire})
 set(may_include_postgres/operations ${wire} ${neutral} postgres/engine)
 
 set(may_include_transfer ${store} ${wire} sqlite/engine postgres/engine postgres/operations)
-set(may_include_extension ${store})
+set(may_include_extension ${store} text/percent_codes.hpp)
 set(may_include_command text)
 set(may_include_web text core/utf8.hpp)
 

@@ -11,7 +11,7 @@ db.loadExtension(EXTENSION);
 db.exec("SELECT honker_bootstrap()");
 db.exec("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer)");
 
-const enqueue = db.prepare("SELECT skein_enqueue(?, ?, '{}')");
+const enqueue = db.prepare("SELECT skein_enqueue(?, ?)");
 const insertOrder = db.prepare("INSERT INTO orders VALUES (?, ?)");
 
 const placeOrder = db.transaction((orderId, customer) => {

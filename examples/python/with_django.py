@@ -39,7 +39,7 @@ def place_order(order_id, customer):
     Order.objects.create(id=order_id, customer=customer)
     payload = json.dumps({"order": order_id, "to": customer})
     with connection.cursor() as cursor:
-        cursor.execute("SELECT skein_enqueue('receipts', %s, '{}')", [payload])
+        cursor.execute("SELECT skein_enqueue('receipts', %s)", [payload])
 
 
 with connection.schema_editor() as editor:

@@ -38,7 +38,7 @@ def begin_with_write_lock(connection):
 def place_order(order_id, customer):
     payload = json.dumps({"order": order_id, "to": customer})
     with Session(engine) as session, session.begin():
-        session.scalar(select(func.skein_enqueue("receipts", payload, "{}")))
+        session.scalar(select(func.skein_enqueue("receipts", payload)))
         session.add(Order(id=order_id, customer=customer))
 
 

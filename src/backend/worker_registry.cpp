@@ -14,18 +14,16 @@ namespace skein::backend {
 
 namespace {
 
-/// Calls `visit(name, member)` for each counter. A bucket is named after its bound, so that its
-/// meaning does not depend on the other buckets.
+static_assert(duration_histogram::bounds == core::duration_bounds);
+
+/// Calls `visit(name, member)` for each counter.
 template <class Totals, class Visit>
 void visit_counters(Totals& totals, const Visit& visit)
 {
     const auto visit_histogram = [&](const std::string& name, auto& histogram) {
-        const auto& bounds = duration_histogram::bounds;
-        for (std::size_t index = 0; index != bounds.size(); ++index) {
-            visit(name + std::to_string(std::lround(bounds[index] * 1000)) + "ms",
-                  histogram.counts[index]);
+        for (std::size_t index = 0; index != histogram.counts.size(); ++index) {
+            visit(name + core::bucket_name(index), histogram.counts[index]);
         }
-        visit(name + "longer", histogram.counts.back());
         visit(name + "seconds", histogram.sum);
     };
     visit("finished", totals.finished);

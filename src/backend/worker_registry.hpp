@@ -21,7 +21,8 @@ inline constexpr std::chrono::seconds max_worker_silence{90};
 /// The longest time between two reports of a worker. They are all that an idle worker writes.
 inline constexpr std::chrono::seconds report_interval{60};
 
-/// The pause after a failed report. It leaves two more tries before the worker counts as dead.
+/// The pause after a failed report. It leaves time for another try before the worker counts as
+/// dead.
 inline constexpr std::chrono::seconds report_retry_pause =
     (max_worker_silence - report_interval) / 2;
 

@@ -441,4 +441,24 @@ cron_expression parse_cron(std::string_view text, cron_grammar grammar)
     }
 }
 
+void require_unambiguous_days(std::string_view text, bool match_both_days)
+{
+    const cron_expression parsed = parse_cron(text, cron_grammar::registered);
+    if (!parsed.restricts_both_days()) {
+        return;
+    }
+    if (parsed.zone.empty() && !match_both_days) {
+        throw invalid_argument(
+            "expression: \"" + parsed.text +
+            "\" restricts the day of the month and the day of the week. If either is "
+            "enough, write \"CRON_TZ=<zone> " +
+            parsed.text + "\"; if both must fit, confirm it with match_both_days");
+    }
+    if (!parsed.zone.empty() && match_both_days) {
+        throw invalid_argument(
+            "match_both_days: given with the time zone \"" + parsed.zone +
+            "\"; with one, either day is enough. It is accepted without a time zone");
+    }
+}
+
 } // namespace skein::core

@@ -69,4 +69,8 @@ inline constexpr std::int64_t cron_horizon = std::int64_t{36525} * 86400;
 /// Throws `core::invalid_argument`; the text says where and why.
 [[nodiscard]] cron_expression parse_cron(std::string_view text, cron_grammar grammar);
 
+/// Checks an expression to register. Cron programs disagree about one that restricts both day
+/// fields, so it needs either a time zone or `match_both_days`. Throws `core::invalid_argument`.
+void require_unambiguous_days(std::string_view text, bool match_both_days);
+
 } // namespace skein::core

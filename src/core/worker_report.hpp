@@ -1,5 +1,7 @@
 #pragma once
 
+#include <array>
+#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -13,6 +15,20 @@ namespace skein::core {
 /// How long a worker and the totals of a queue are kept after their last report.
 inline constexpr std::int64_t worker_retention = 3600;
 inline constexpr std::int64_t totals_retention = std::int64_t{30} * 86400;
+
+/// The upper bounds of the buckets in which durations are counted, in seconds. PostgreSQL repeats
+/// them in `skein_report`.
+inline constexpr std::array<double, 11> duration_bounds{0.005, 0.025, 0.1, 0.5, 1,   5,
+                                                        15,    60,    300, 900, 3600};
+
+/// The end of a counter's name for the bucket at `index`, which may be the one above all bounds. A
+/// bucket is named after its bound, so that its meaning does not depend on the other buckets.
+[[nodiscard]] inline std::string bucket_name(std::size_t index)
+{
+    return index < duration_bounds.size()
+               ? std::to_string(std::lround(duration_bounds.at(index) * 1000)) + "ms"
+               : "longer";
+}
 
 struct stored_worker {
     std::string description; ///< a JSON object

@@ -169,54 +169,33 @@ struct definition {
     std::shared_ptr<host_connection> host;
 };
 
-void set_error(sqlite3_context* context, const std::string& text, int code = SQLITE_ERROR)
-{
-    sqlite3_result_error(context, text.data(), static_cast<int>(text.size()));
-    if (code != SQLITE_ERROR) {
-        sqlite3_result_error_code(context, code);
-    }
-}
-
 /// Keeps the error code of a lock, so that the program knows when to retry, and that of an
 /// interrupt, which it has requested.
-void set_error(sqlite3_context* context, const sqlite::api_error& failure)
+int code_to_report(const sqlite::api_error& failure)
 {
     const int code = failure.primary_code();
     const bool keeps_code =
         code == SQLITE_BUSY || code == SQLITE_LOCKED || code == SQLITE_INTERRUPT;
-    set_error(context, failure.what(), keeps_code ? failure.extended_code() : SQLITE_ERROR);
+    return keeps_code ? failure.extended_code() : SQLITE_ERROR;
 }
 
-void run(sqlite3_context* context, const definition& target, sqlite3_value** arguments)
-{
-    host_connection& host = *target.host;
-    host.enter();
-    try {
-        function_call call(context, target.signature.name, target.signature.parameters, arguments,
-                           host);
-        target.signature.run(call);
-    } catch (...) {
-        host.leave(true);
-        throw;
-    }
-    host.leave(false);
-}
-
-void call_function(sqlite3_context* context, int /*count*/, sqlite3_value** arguments) noexcept
+void call_function(sqlite3_context* context, int count, sqlite3_value** arguments) noexcept
 {
     const auto& target = *static_cast<const definition*>(sqlite3_user_data(context));
+    const function& signature = target.signature;
     try {
-        run(context, target, arguments);
-    } catch (const sqlite::api_error& failure) {
-        set_error(context, failure);
-    } catch (const core::invalid_argument& failure) {
-        set_error(context, std::string(target.signature.name) + ": " + failure.what());
-    } catch (const core::invalid_payload& failure) {
-        set_error(context, "honker: " + std::string(failure.what()));
-    } catch (const std::bad_alloc&) {
-        sqlite3_result_error_nomem(context);
-    } catch (const std::exception& failure) {
-        set_error(context, failure.what());
+        function_call call(context, signature.name,
+                           std::span(signature.parameters).first(static_cast<std::size_t>(count)),
+                           arguments, *target.host);
+        target.host->run_call([&] { signature.run(call); });
+    } catch (...) {
+        const call_error error = current_error(signature.name);
+        if (error.code == SQLITE_NOMEM) {
+            sqlite3_result_error_nomem(context);
+            return;
+        }
+        sqlite3_result_error(context, error.message.data(), static_cast<int>(error.message.size()));
+        sqlite3_result_error_code(context, error.code);
     }
 }
 
@@ -227,19 +206,38 @@ void destroy_definition(void* data)
 
 } // namespace
 
+call_error current_error(std::string_view function) noexcept
+{
+    try {
+        throw;
+    } catch (const sqlite::api_error& failure) {
+        return {failure.what(), code_to_report(failure)};
+    } catch (const core::invalid_argument& failure) {
+        return {std::string(function) + ": " + failure.what()};
+    } catch (const core::invalid_payload& failure) {
+        return {"honker: " + std::string(failure.what())};
+    } catch (const std::bad_alloc&) {
+        return {{}, SQLITE_NOMEM};
+    } catch (const std::exception& failure) {
+        return {failure.what()};
+    }
+}
+
 void define(const std::shared_ptr<host_connection>& host, const std::vector<function>& functions,
             int flags)
 {
     const sqlite::connection connection = host->connection();
     for (const function& signature : functions) {
-        // SQLite frees it, even when it refuses the function.
-        auto owned = std::make_unique<definition>(definition{signature, host});
-        const int code = sqlite3_create_function_v2(
-            connection.handle(), signature.name, static_cast<int>(signature.parameters.size()),
-            SQLITE_UTF8 | flags, owned.release(), call_function, nullptr, nullptr,
-            destroy_definition);
-        if (code != SQLITE_OK) {
-            throw connection.last_error();
+        for (std::size_t omitted = 0; omitted <= signature.optional_count; ++omitted) {
+            // SQLite frees it, even when it refuses the function.
+            auto owned = std::make_unique<definition>(definition{signature, host});
+            const int code = sqlite3_create_function_v2(
+                connection.handle(), signature.name,
+                static_cast<int>(signature.parameters.size() - omitted), SQLITE_UTF8 | flags,
+                owned.release(), call_function, nullptr, nullptr, destroy_definition);
+            if (code != SQLITE_OK) {
+                throw connection.last_error();
+            }
         }
     }
 }

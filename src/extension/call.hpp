@@ -13,6 +13,8 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <variant>
 #include <vector>
 
 namespace skein::extension {
@@ -24,9 +26,20 @@ class bad_argument : public std::runtime_error {
     using std::runtime_error::runtime_error;
 };
 
+/// A column of a row that a table function returns; by default NULL.
+using column_value = std::variant<std::monostate, std::int64_t, double, std::string>;
+using result_rows = std::vector<std::vector<column_value>>;
+
+template <class Value>
+[[nodiscard]] column_value nullable(std::optional<Value> value)
+{
+    return value ? column_value(*std::move(value)) : column_value();
+}
+
 /// One call of a function from SQL: its arguments, result and connection. Indexes count from 0.
 class function_call {
 public:
+    /// `context` is null for a table function, which returns its rows instead of calling `result`.
     function_call(sqlite3_context* context, std::string_view function,
                   std::span<const std::string_view> parameters, sqlite3_value** arguments,
                   host_connection& host) noexcept
@@ -97,7 +110,7 @@ struct retention {
 /// Reads two arguments from `index` on. Throws `bad_argument` if both are NULL or one is negative.
 [[nodiscard]] retention retention_of(const function_call& call, std::size_t index);
 
-/// A SQL function. Forms of one name with different numbers of parameters are separate functions.
+/// A SQL function that returns one value.
 struct function {
     function(const char* function_name, std::initializer_list<std::string_view> parameter_names,
              void (*body)(function_call&))
@@ -105,10 +118,27 @@ struct function {
     {
     }
 
+    function(const char* function_name, std::initializer_list<std::string_view> required,
+             std::initializer_list<std::string_view> optional, void (*body)(function_call&))
+        : name(function_name), parameters(required), optional_count(optional.size()), run(body)
+    {
+        parameters.insert(parameters.end(), optional);
+    }
+
     const char* name;
     std::vector<std::string_view> parameters;
+    std::size_t optional_count = 0; ///< how many of the last parameters a call may leave out
     void (*run)(function_call&);
 };
+
+/// The error of the statement whose function has thrown.
+struct call_error {
+    std::string message;
+    int code = SQLITE_ERROR;
+};
+
+/// Converts the exception that is being handled.
+[[nodiscard]] call_error current_error(std::string_view function) noexcept;
 
 /// Registers the functions on the connection. Whatever they throw becomes the error of the calling
 /// statement. Triggers and views may call them, too, unless the program distrusts its schema or

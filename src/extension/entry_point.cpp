@@ -2,7 +2,9 @@
 #include "extension/export.hpp"
 #include "extension/functions/functions.hpp"
 #include "extension/host.hpp"
+#include "extension/interface/interface.hpp"
 #include "extension/sqlite_routines.hpp"
+#include "extension/table_functions.hpp"
 #include "platform/process.hpp"
 
 #include <memory>
@@ -38,6 +40,12 @@ void load_into(sqlite3* handle)
           result_functions, notification_functions, stream_functions, lock_functions,
           rate_limit_functions, schedule_functions, transport_functions}) {
         define(host, list_functions());
+    }
+    for (const auto& list_functions : {enqueue_interface, lease_interface, limit_interface,
+                                       log_interface, message_interface, report_interface}) {
+        const interface_functions functions = list_functions();
+        define(host, functions.values);
+        define(host, functions.tables);
     }
     // Triggers and views must not call these: a hostile file could open any other file, or make
     // its readers wait.

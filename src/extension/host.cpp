@@ -5,7 +5,6 @@
 #include "sqlite/store/schema/long_names.hpp"
 
 #include <algorithm>
-#include <new>
 
 namespace skein::extension {
 
@@ -219,119 +218,6 @@ void host_connection::undo_once(bool is_outermost)
         }
         throw;
     }
-}
-
-// The virtual table `skein_at_close`
-
-namespace {
-
-using shared_host = std::shared_ptr<host_connection>;
-
-/// SQLite makes one for a connection when the table is first mentioned.
-struct close_hook : sqlite3_vtab {
-    shared_host host;
-};
-
-int connect(sqlite3* handle, void* data, int /*count*/, const char* const* /*arguments*/,
-            sqlite3_vtab** result, char** /*error*/)
-{
-    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it views a whole string literal
-    const int code = sqlite3_declare_vtab(handle, host_sql::declare_close_hook.data());
-    if (code != SQLITE_OK) {
-        return code;
-    }
-    auto* const created = new (std::nothrow) close_hook{{}, *static_cast<shared_host*>(data)};
-    *result = created;
-    return created == nullptr ? SQLITE_NOMEM : SQLITE_OK;
-}
-
-int disconnect(sqlite3_vtab* base)
-{
-    auto* const hook = static_cast<close_hook*>(base);
-    hook->host->release();
-    delete hook;
-    return SQLITE_OK;
-}
-
-int choose_plan(sqlite3_vtab* /*table*/, sqlite3_index_info* /*plan*/)
-{
-    return SQLITE_OK;
-}
-
-int open(sqlite3_vtab* /*table*/, sqlite3_vtab_cursor** result)
-{
-    *result = new (std::nothrow) sqlite3_vtab_cursor{};
-    return *result == nullptr ? SQLITE_NOMEM : SQLITE_OK;
-}
-
-int close(sqlite3_vtab_cursor* cursor)
-{
-    delete cursor;
-    return SQLITE_OK;
-}
-
-int begin(sqlite3_vtab_cursor* /*cursor*/, int /*plan*/, const char* /*name*/, int /*count*/,
-          sqlite3_value** /*arguments*/)
-{
-    return SQLITE_OK;
-}
-
-int next(sqlite3_vtab_cursor* /*cursor*/)
-{
-    return SQLITE_OK;
-}
-
-int is_at_end(sqlite3_vtab_cursor* /*cursor*/)
-{
-    return 1; // there are no rows
-}
-
-int column(sqlite3_vtab_cursor* /*cursor*/, sqlite3_context* /*context*/, int /*number*/)
-{
-    return SQLITE_OK;
-}
-
-int rowid(sqlite3_vtab_cursor* /*cursor*/, sqlite3_int64* number)
-{
-    *number = 0;
-    return SQLITE_OK;
-}
-
-sqlite3_module make_module()
-{
-    sqlite3_module module{}; // without xCreate, the table is in no schema
-    module.xConnect = connect;
-    module.xBestIndex = choose_plan;
-    module.xDisconnect = disconnect;
-    module.xOpen = open;
-    module.xClose = close;
-    module.xFilter = begin;
-    module.xNext = next;
-    module.xEof = is_at_end;
-    module.xColumn = column;
-    module.xRowid = rowid;
-    return module;
-}
-
-void destroy_host(void* data)
-{
-    delete static_cast<shared_host*>(data);
-}
-
-} // namespace
-
-void release_at_close(const std::shared_ptr<host_connection>& host)
-{
-    static const sqlite3_module module = make_module();
-    const sqlite::connection connection = host->connection();
-    // SQLite frees it, even when it refuses the module.
-    auto data = std::make_unique<shared_host>(host);
-    if (sqlite3_create_module_v2(connection.handle(), "skein_at_close", &module, data.release(),
-                                 destroy_host) != SQLITE_OK) {
-        throw connection.last_error();
-    }
-    sqlite::statement query(connection, std::string(host_sql::connect_close_hook));
-    query.run();
 }
 
 } // namespace skein::extension

@@ -6,6 +6,7 @@
 #include "sqlite/store/disk_space.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,10 +19,20 @@ public:
 
     [[nodiscard]] sqlite::connection connection() const noexcept { return connection_; }
 
-    /// Called around each call. Calls nest when triggers on our tables call functions; `enter`
-    /// throws `bad_argument` when they nest too deep.
-    void enter();
-    void leave(bool has_failed) noexcept;
+    /// Runs the body of a function. Calls nest when triggers on our tables call functions. Throws
+    /// `bad_argument` when they nest too deep.
+    template <class Body>
+    void run_call(Body body)
+    {
+        enter();
+        try {
+            body();
+        } catch (...) {
+            leave(true);
+            throw;
+        }
+        leave(false);
+    }
 
     /// The statements of the current call. A nested call gets its own, since those of its caller
     /// are in use. Those of an outermost call are kept for later calls, until `release`.
@@ -114,6 +125,10 @@ public:
     /// The check of `add`, for a function that has taken the write lock in another way.
     void require_room(std::size_t bytes) { space_.require_room_to_add(bytes); }
 
+    /// When the last claim should be repeated, in epoch seconds; see `skein_next_claim_in`. Absent
+    /// if time alone brings no work.
+    std::optional<double> next_claim_at = 0.0;
+
 private:
     struct reader_flag {
         bool& is_set;
@@ -154,6 +169,8 @@ private:
         return result;
     }
 
+    void enter();
+    void leave(bool has_failed) noexcept;
     [[nodiscard]] store::file_tables& checked_file();
     void begin(const function_call& call);
     [[nodiscard]] bool try_begin();
@@ -167,10 +184,5 @@ private:
     bool is_closing_ = false;
     bool has_reader_ = false; ///< see `run_beside_reader`
 };
-
-/// Makes the host release its statements just before its connection closes, which SQLite would
-/// otherwise refuse or put off. Only virtual tables are told of that time, so this adds an empty
-/// one, `skein_at_close`, which is in no schema. Throws `sqlite::api_error`.
-void release_at_close(const std::shared_ptr<host_connection>& host);
 
 } // namespace skein::extension

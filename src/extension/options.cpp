@@ -1,9 +1,11 @@
 #include "extension/options.hpp"
 
+#include "core/error.hpp"
 #include "core/job_due.hpp"
 #include "core/json.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 
 namespace skein::extension {
@@ -19,15 +21,44 @@ std::string listed(std::span<const char* const> names)
     return list;
 }
 
+/// Some languages write every number with a fraction.
+bool is_whole_number(const json& value)
+{
+    if (value.is_number_float()) {
+        const auto number = value.get<double>();
+        return std::trunc(number) == number && std::abs(number) <= 0x1p53;
+    }
+    // nlohmann::json compares an unsigned number with a signed one as if both were signed.
+    constexpr auto largest = std::uint64_t{std::numeric_limits<std::int64_t>::max()};
+    return value.is_number_unsigned() ? value.get<std::uint64_t>() <= largest
+                                      : value.is_number_integer();
+}
+
 } // namespace
 
+std::optional<std::string> stored_headers(const json& headers)
+{
+    if (headers.is_null() || headers == json::object()) {
+        return std::nullopt;
+    }
+    const bool are_strings = headers.is_object() && !headers.contains("") &&
+                             std::ranges::all_of(headers, &json::is_string);
+    std::string text = are_strings ? text_of(headers) : "";
+    if (!are_strings || text.size() > core::max_headers_bytes) {
+        throw core::invalid_argument("headers must be an object of named strings, of at most " +
+                                     std::to_string(core::max_headers_bytes) + " bytes");
+    }
+    return text;
+}
+
 json_options::json_options(const function_call& call, std::size_t index,
-                           std::span<const char* const> accepted_names, const std::string& example)
+                           std::span<const char* const> accepted_names)
     : function_(call.function()),
       values_(index < call.count() ? json::parse(call.text(index), nullptr, false) : json::object())
 {
     if (!values_.is_object()) {
-        throw bad_argument(function_ + ": options must be a JSON object, such as " + example);
+        throw bad_argument(function_ + ": options must be a JSON object, with any of " +
+                           listed(accepted_names));
     }
     for (const auto& member : values_.items()) {
         if (std::ranges::find(accepted_names, member.key()) == accepted_names.end()) {
@@ -36,89 +67,113 @@ json_options::json_options(const function_call& call, std::size_t index,
     }
 }
 
-std::optional<std::int64_t> json_options::number_or_null(const char* name) const
+const json& json_options::value(const char* name) const
 {
-    const json& value = values_.at(name);
-    if (value.is_null()) {
-        return std::nullopt;
-    }
-    // nlohmann::json compares an unsigned number with a signed one as if both were signed.
-    constexpr auto largest = std::uint64_t{std::numeric_limits<std::int64_t>::max()};
-    const bool is_too_large = value.is_number_unsigned() && value.get<std::uint64_t>() > largest;
-    if (!value.is_number_integer() || is_too_large) {
-        refuse(name, "must be a whole number");
-    }
-    return value.get<std::int64_t>();
+    static const json absent;
+    const auto member = values_.find(name);
+    return member == values_.end() ? absent : *member;
 }
 
 std::int64_t json_options::number(const char* name) const
 {
-    const std::optional<std::int64_t> value = number_or_null(name);
-    if (!value) {
+    if (!is_whole_number(value(name))) {
         refuse(name, "must be a whole number");
     }
-    return *value;
+    return value(name).get<std::int64_t>();
 }
 
-void json_options::read_seconds(const char* name, std::optional<core::exact_time>& target) const
+std::optional<std::int64_t> json_options::number_or_null(const char* name,
+                                                         std::int64_t lowest) const
 {
     if (!has(name)) {
-        return;
+        return std::nullopt;
     }
-    const json& value = values_.at(name);
-    if (!value.is_number()) {
+    if (number(name) < lowest) {
+        refuse(name, "must be at least " + std::to_string(lowest));
+    }
+    return number(name);
+}
+
+std::vector<std::int64_t> json_options::numbers(const char* name) const
+{
+    if (!has(name)) {
+        return {};
+    }
+    if (!value(name).is_array() || !std::ranges::all_of(value(name), is_whole_number)) {
+        refuse(name, "must be an array of whole numbers");
+    }
+    return value(name).get<std::vector<std::int64_t>>();
+}
+
+std::optional<core::exact_time> json_options::seconds(const char* name) const
+{
+    if (!has(name)) {
+        return std::nullopt;
+    }
+    if (!value(name).is_number()) {
         refuse(name, "must be a number");
     }
-    target = value.is_number_float() ? core::length_of_seconds(value.get<double>()) : number(name);
+    return is_whole_number(value(name)) ? number(name)
+                                        : core::length_of_seconds(value(name).get<double>());
+}
+
+std::optional<core::exact_time> json_options::positive_seconds(const char* name) const
+{
+    const std::optional<core::exact_length> length = seconds(name);
+    if (length && *length <= core::exact_length()) {
+        refuse(name, "must be more than zero");
+    }
+    return length;
+}
+
+std::optional<core::exact_time> json_options::nonnegative_seconds(const char* name) const
+{
+    const std::optional<core::exact_length> length = seconds(name);
+    if (length && *length < core::exact_length()) {
+        refuse(name, "must be zero or more");
+    }
+    return length;
 }
 
 const std::string& json_options::text(const char* name) const
 {
-    const json& value = values_.at(name);
-    if (!value.is_string()) {
-        refuse(name, "must be a text");
+    if (!value(name).is_string()) {
+        refuse(name, "must be a string");
     }
-    return value.get_ref<const std::string&>();
+    return value(name).get_ref<const std::string&>();
 }
 
 std::optional<std::string_view> json_options::text_or_null(const char* name) const
 {
-    return values_.at(name).is_null() ? std::nullopt : std::optional<std::string_view>(text(name));
+    return has(name) ? std::optional<std::string_view>(text(name)) : std::nullopt;
 }
 
 std::optional<std::vector<std::string>> json_options::texts_or_null(const char* name) const
 {
-    const json& value = values_.at(name);
-    if (value.is_null()) {
+    if (!has(name)) {
         return std::nullopt;
     }
-    const auto is_text = [](const json& element) { return element.is_string(); };
-    if (!value.is_array() || !std::ranges::all_of(value, is_text)) {
-        refuse(name, "must be an array of texts");
+    if (!value(name).is_array() || !std::ranges::all_of(value(name), &json::is_string)) {
+        refuse(name, "must be an array of strings");
     }
-    return value.get<std::vector<std::string>>();
+    return value(name).get<std::vector<std::string>>();
 }
 
 bool json_options::flag(const char* name) const
 {
-    const json& value = values_.at(name);
-    if (!value.is_boolean()) {
+    if (has(name) && !value(name).is_boolean()) {
         refuse(name, "must be true or false");
     }
-    return value.get<bool>();
+    return value(name) == true;
 }
 
-std::string json_options::headers(const char* name) const
+void json_options::require_with(const char* needed, std::initializer_list<const char*> names) const
 {
-    const json& value = values_.at(name);
-    const bool are_texts =
-        value.is_object() && !value.contains("") && std::ranges::all_of(value, &json::is_string);
-    const std::string text = are_texts ? text_of(value) : "";
-    if (!are_texts || text.size() > core::max_headers_bytes) {
-        refuse(name, "must be an object of texts that have names, of at most " +
-                         std::to_string(core::max_headers_bytes) + " bytes");
+    for (const char* name : names) {
+        if (!has(needed) && has(name)) {
+            refuse(name, std::string("needs a \"") + needed + "\"");
+        }
     }
-    return text;
 }
 
 void json_options::refuse_together(const char* name, const char* other) const

@@ -9,6 +9,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
+#include <limits>
 #include <optional>
 #include <span>
 #include <string>
@@ -42,35 +44,40 @@ inline void add_headers(json& object, const std::optional<std::string>& stored)
     }
 }
 
+/// The form in which headers are stored; nothing if there are none. Throws
+/// `core::invalid_argument`.
+[[nodiscard]] std::optional<std::string> stored_headers(const json& headers);
+
 /// An argument that is a JSON object of options, for functions where these are many and optional.
-/// It may be missing if the function has a form without it; there are no options then. Check `has`
-/// before reading an option. Throws `bad_argument` for unknown options and wrong types.
+/// It may be missing if the function has a form without it; there are no options then. An option
+/// that is null counts as absent. Check `has` before reading an option, unless the result is
+/// optional. Throws `bad_argument` for unknown options and wrong types.
 class json_options {
 public:
-    /// `example`: a valid object, for error messages.
     json_options(const function_call& call, std::size_t index,
-                 std::span<const char* const> accepted_names, const std::string& example);
+                 std::span<const char* const> accepted_names);
 
-    [[nodiscard]] bool has(const char* name) const { return values_.contains(name); }
-    /// Whether it is given and not null.
-    [[nodiscard]] bool has_value(const char* name) const
-    {
-        return has(name) && !values_.at(name).is_null();
-    }
+    [[nodiscard]] bool has(const char* name) const { return !value(name).is_null(); }
+    /// Whether it is given, if only as null. That is how a change removes a value.
+    [[nodiscard]] bool mentions(const char* name) const { return values_.contains(name); }
+    [[nodiscard]] const json& value(const char* name) const;
 
     [[nodiscard]] std::int64_t number(const char* name) const;
-    /// Nothing for null.
-    [[nodiscard]] std::optional<std::int64_t> number_or_null(const char* name) const;
+    [[nodiscard]] std::optional<std::int64_t>
+    number_or_null(const char* name,
+                   std::int64_t lowest = std::numeric_limits<std::int64_t>::min()) const;
+    /// The whole numbers of an array; none if it is absent.
+    [[nodiscard]] std::vector<std::int64_t> numbers(const char* name) const;
+    /// A time or a length, as a number of seconds that may have a fraction.
+    [[nodiscard]] std::optional<core::exact_time> seconds(const char* name) const;
+    [[nodiscard]] std::optional<core::exact_time> positive_seconds(const char* name) const;
+    [[nodiscard]] std::optional<core::exact_time> nonnegative_seconds(const char* name) const;
     /// Valid as long as this object.
     [[nodiscard]] const std::string& text(const char* name) const;
-    /// Nothing for null; otherwise as `text`.
     [[nodiscard]] std::optional<std::string_view> text_or_null(const char* name) const;
-    /// The texts of an array; nothing for null.
     [[nodiscard]] std::optional<std::vector<std::string>> texts_or_null(const char* name) const;
+    /// False if it is absent.
     [[nodiscard]] bool flag(const char* name) const;
-
-    /// An object of texts, in the form in which headers are stored.
-    [[nodiscard]] std::string headers(const char* name) const;
 
     /// Returns the choice whose `text_of(choice)` is given.
     template <class Choices, class TextOf>
@@ -95,9 +102,8 @@ public:
         }
     }
 
-    /// Assigns a time or a length to `target` if the option is given. It is a number of seconds,
-    /// and may have a fraction.
-    void read_seconds(const char* name, std::optional<core::exact_time>& target) const;
+    /// Refuses the options `names` unless the option `needed` is given.
+    void require_with(const char* needed, std::initializer_list<const char*> names) const;
 
     /// Refuses two options that set the same thing.
     void refuse_together(const char* name, const char* other) const;

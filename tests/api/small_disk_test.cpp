@@ -225,7 +225,7 @@ TEST_F(SmallDisk, IsNotFilledThroughTheSqlFunctions)
         for (const std::string call :
              {enqueue.c_str(), "SELECT skein_enqueue('jobs', ?, '{}')", "SELECT notify('c', ?)",
               "SELECT honker_stream_publish('s', NULL, ?)",
-              "SELECT skein_transport_publish('g', ?)"}) {
+              "SELECT skein_publish_message('g', ?)"}) {
             EXPECT_EQ(own.tryExec(with_payload(call, 100'000)), SQLITE_ERROR) << call;
             EXPECT_THAT(own.getErrorMsg(), ::testing::HasSubstr("reserved for finishing jobs"));
         }

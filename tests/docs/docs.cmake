@@ -39,14 +39,8 @@ foreach(orm django sqlalchemy)
     )
 endforeach()
 
-set(node_folder ${CMAKE_CURRENT_BINARY_DIR}/node)
-skein_test(
-    docs.better_sqlite3.install NIGHTLY NEEDS npm
-    COMMAND ${here}/install_better_sqlite3 ${node_folder}
-    PROPERTIES FIXTURES_SETUP better_sqlite3
-)
 skein_test(
     docs.better_sqlite3 NIGHTLY NEEDS npm python
     COMMAND ${recipe_test} node ${examples}/node/with_better_sqlite3.cjs
-    PROPERTIES FIXTURES_REQUIRED better_sqlite3 ENVIRONMENT NODE_PATH=${node_folder}/node_modules
+    PROPERTIES FIXTURES_REQUIRED node_drivers ENVIRONMENT NODE_PATH=${node_folder}/node_modules
 )

@@ -106,10 +106,10 @@ TEST_F(AddedFunctions, GiveJobsBackWithoutAnAttempt)
     EXPECT_EQ(value("SELECT state, worker_id, max_attempts - attempts FROM _honker_live"),
               "pending|NULL|1");
     claim("q");
-    EXPECT_EQ(call("skein_snooze(1, 'w', 30, 2)"), "1");
+    EXPECT_EQ(call("skein_snooze(1, 'w', 2, '{\"delay_s\":30}')"), "1");
     EXPECT_EQ(value("SELECT state, run_at, max_attempts - attempts FROM _honker_live"),
               "scheduled|1030|1");
-    EXPECT_EQ(call("skein_snooze(1, 'w', 30, 2)"), "0");
+    EXPECT_EQ(call("skein_snooze(1, 'w', 2, '{\"delay_s\":30}')"), "0");
 }
 
 TEST_F(AddedFunctions, AddSchedulesWithOptions)
@@ -216,7 +216,7 @@ TEST_F(AddedFunctions, RefuseOptionsThatAreNone)
     }
     EXPECT_THAT(refused("{\"run\":1}"), HasSubstr("option \"run\" is not known"));
     for (const char* const number :
-         {"null", "1.5", "\"1\"", "9223372036854775808", "18446744073709551615", "1e30", "true"}) {
+         {"1.5", "\"1\"", "9223372036854775808", "18446744073709551615", "1e30", "true"}) {
         EXPECT_THAT(refused("{\"priority\":" + std::string(number) + "}"),
                     HasSubstr("option \"priority\" must be a whole number"))
             << number;

@@ -30,15 +30,15 @@ TEST_F(JobControlFunctions, AskAJobThatRunsToStop)
     enqueue("q");
     EXPECT_EQ(call("skein_job_request_stop('q', 1)"), "0");
     claim("q");
-    EXPECT_EQ(call("skein_heartbeat(1, 'w', 90, 1)"), "1");
+    EXPECT_EQ(call("skein_heartbeat(1, 'w', 1)"), "extended");
     EXPECT_EQ(call("skein_job_request_stop('q', 1)"), "1");
-    EXPECT_EQ(call("skein_heartbeat(1, 'w', 90, 1)"), "2");
-    EXPECT_EQ(value("SELECT claim_expires_at FROM _honker_live"), "1090");
+    EXPECT_EQ(call("skein_heartbeat(1, 'w', 1)"), "stop_requested");
+    EXPECT_EQ(value("SELECT claim_expires_at FROM _honker_live"), "1300");
     EXPECT_EQ(call("honker_heartbeat(1, 'w', 90, 1)"), "1");
     call("honker_retry(1, 'w', 0, '', 1)");
     claim("q");
-    EXPECT_EQ(call("skein_heartbeat(1, 'w', 90, 1)"), "0");
-    EXPECT_EQ(call("skein_heartbeat(1, 'w', 90, 2)"), "1");
+    EXPECT_EQ(call("skein_heartbeat(1, 'w', 1)"), "stale");
+    EXPECT_EQ(call("skein_heartbeat(1, 'w', 2)"), "extended");
 }
 
 TEST_F(JobControlFunctions, PauseQueues)

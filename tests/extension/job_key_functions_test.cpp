@@ -108,9 +108,9 @@ TEST_F(JobKeyFunctions, TakeHeadersAndShowThemWhereThereAreSome)
 
 TEST_F(JobKeyFunctions, RefuseHeadersThatAreNoTexts)
 {
-    for (const std::string wrong : {"7", R"({"a":1})", R"({"":"x"})", "[]", "null"}) {
+    for (const std::string wrong : {"7", R"({"a":1})", R"({"":"x"})", "[]"}) {
         EXPECT_THAT(refused("{\"headers\":" + wrong + "}"),
-                    HasSubstr("option \"headers\" must be an object of texts"));
+                    HasSubstr("headers must be an object of named strings"));
     }
     EXPECT_THAT(refused("{\"headers\":{\"a\":\"" + std::string(8192, 'x') + "\"}}"),
                 HasSubstr("of at most 8192 bytes"));
@@ -123,13 +123,14 @@ TEST_F(JobKeyFunctions, RefuseWhatTheyDoNotKnow)
                 HasSubstr("option \"uniq\" is not known; run_at, delay_s, priority"));
     EXPECT_THAT(refused(R"({"run_at":1,"delay_s":1})"),
                 HasSubstr("option \"run_at\" does not go with \"delay_s\""));
-    EXPECT_THAT(refused(R"({"unique_key":7})"), HasSubstr("option \"unique_key\" must be a text"));
+    EXPECT_THAT(refused(R"({"unique_key":7})"),
+                HasSubstr("option \"unique_key\" must be a string"));
     EXPECT_THAT(refused(R"({"unique_key":"u","unique_scope":"forever"})"),
                 HasSubstr("must be \"waiting\" or \"waiting_or_running\""));
     EXPECT_THAT(refused(R"({"unique_key":"u","unique_period_s":0})"),
-                HasSubstr("unique period must be at least 1 s, got 0 s"));
+                HasSubstr("\"unique_period_s\" must be more than zero"));
     EXPECT_THAT(refused(R"({"concurrency_key":"c","concurrency_limit":0})"),
-                HasSubstr("concurrency limit must be at least 1, got 0"));
+                HasSubstr("\"concurrency_limit\" must be at least 1"));
     EXPECT_THAT(refused(R"({"on_conflict":"skip"})"),
                 HasSubstr("option \"on_conflict\" needs a \"unique_key\""));
     EXPECT_THAT(refused(R"({"concurrency_limit":2})"),

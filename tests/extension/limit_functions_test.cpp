@@ -96,26 +96,30 @@ TEST_F(RateLimitFunctions, SweepOldWindows)
 
 TEST_F(RateLimitFunctions, CountPacesOfOneNameApart)
 {
-    EXPECT_EQ(call("skein_rate_limit_try_paced('p', 1, 3600, 1)"), "1");
+    EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 3600, json_object('burst', 1))"),
+              "1");
     for (now_ = 1001; now_ != 1010; ++now_) {
-        EXPECT_EQ(call("skein_rate_limit_try_paced('p', 1, 1, 1)"), "1");
-        EXPECT_EQ(call("skein_rate_limit_try_paced('p', 1, 3600, 1)"), "0");
+        EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 1, json_object('burst', 1))"),
+                  "1");
+        EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 3600, json_object('burst', 1))"),
+                  "0");
     }
 }
 
 TEST_F(RateLimitFunctions, SpreadPermitsOverTime)
 {
-    EXPECT_EQ(call("skein_rate_limit_try_paced('p', 1, 10, 2)"), "1");
-    EXPECT_EQ(call("skein_rate_limit_try_paced('p', 1, 10, 2)"), "1");
-    EXPECT_EQ(call("skein_rate_limit_try_paced('p', 1, 10, 2)"), "0");
+    EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 10, json_object('burst', 2))"), "1");
+    EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 10, json_object('burst', 2))"), "1");
+    EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 10, json_object('burst', 2))"), "0");
     now_ = 1009;
-    EXPECT_EQ(call("skein_rate_limit_try_paced('p', 1, 10, 2)"), "0");
+    EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 10, json_object('burst', 2))"), "0");
     now_ = 1010;
-    EXPECT_EQ(call("skein_rate_limit_try_paced('p', 1, 10, 2)"), "1");
-    EXPECT_THAT(refusal_of("skein_rate_limit_try_paced('p', 0, 1, 1)"),
-                HasSubstr("must be positive"));
-    EXPECT_EQ(call("skein_rate_limit_try_paced('huge', 1, 9223372036854775807,"
-                   " 9223372036854775807)"),
+    EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 10, json_object('burst', 2))"), "1");
+    EXPECT_THAT(
+        refusal_of("is_taken FROM skein_rate_limit_try('p', 0, 1, json_object('burst', 1))"),
+        HasSubstr("must be positive"));
+    EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('huge', 1, 9223372036854775807,"
+                   " json_object('burst', 9223372036854775807))"),
               "1");
 }
 

@@ -77,7 +77,8 @@ TEST_F(LockConflicts, OfReadersThatKeepACommitBack)
          {"honker_enqueue('q', '{}', NULL, NULL, 0, 3, NULL)",
           "honker_claim_batch('q', 'w', 1, 60)", "honker_cancel(1)", "honker_scheduler_tick(1060)",
           "honker_scheduler_update('present', NULL, '1', NULL, NULL, 0)",
-          "honker_lock_acquire('l', 'o', 60)", "skein_rate_limit_try_paced('r', 1, 1, 1)"}) {
+          "honker_lock_acquire('l', 'o', 60)",
+          "is_taken FROM skein_rate_limit_try('r', 1, 1, json_object('burst', 1))"}) {
         EXPECT_EQ(code_of(std::string("SELECT ") + expression), SQLITE_BUSY) << expression;
         EXPECT_FALSE(in_transaction()) << expression;
     }

@@ -38,7 +38,7 @@ protected:
         start_parent();
         ids_ = sync_wait(parent_->enqueue_children("children", children_,
                                                    std::vector<new_job>(count, new_job{"1"})));
-        other_.sql("SELECT skein_claim('children', 'w', 1000, '1 day')");
+        other_.sql("SELECT skein_claim('children', 'w', 1000, '{\"visibility_s\":86400}')");
     }
 
     static std::string ack(std::int64_t id)

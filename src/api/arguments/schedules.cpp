@@ -18,23 +18,7 @@ constexpr std::int64_t unlimited = std::numeric_limits<std::int64_t>::max();
 
 void require_expression(std::string_view text, bool match_both_days)
 {
-    const core::cron_expression parsed =
-        checked([&] { return core::parse_cron(text, core::cron_grammar::registered); });
-    if (!parsed.restricts_both_days()) {
-        return;
-    }
-    if (parsed.zone.empty() && !match_both_days) {
-        throw error(errc::invalid_argument,
-                    "expression: \"" + parsed.text +
-                        "\" restricts the day of the month and the day of the week. If either is "
-                        "enough, write \"CRON_TZ=<zone> " +
-                        parsed.text + "\"; if both must fit, confirm it with match_both_days");
-    }
-    if (!parsed.zone.empty() && match_both_days) {
-        throw error(errc::invalid_argument,
-                    "match_both_days: given with the time zone \"" + parsed.zone +
-                        "\"; with one, either day is enough. It is accepted without a time zone");
-    }
+    checked([&] { core::require_unambiguous_days(text, match_both_days); });
 }
 
 /// The checked form of `schedule_options::missed`.

@@ -1,4 +1,5 @@
-// The SQL functions, by feature. README.md lists them.
+// The functions of honker's contract, and those for the operators of a file; README.md lists them.
+// The functions that both engines have are in `interface`, except those for schedules.
 
 #pragma once
 
@@ -22,6 +23,9 @@ namespace skein::extension {
 [[nodiscard]] std::vector<function> schedule_functions();
 [[nodiscard]] std::vector<function> transport_functions();
 [[nodiscard]] std::vector<function> watcher_functions();
+
+/// The body of both `honker_lock_release` and `skein_lock_release`.
+void release_lock(function_call& call);
 
 /// Creates the notification tables, which programs expect once the extension is loaded. Does
 /// nothing if they exist or the file is read-only. Throws `sqlite::api_error`.

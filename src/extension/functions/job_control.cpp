@@ -5,7 +5,6 @@
 #include "extension/host.hpp"
 #include "extension/options.hpp"
 #include "sqlite/store/queue/control.hpp"
-#include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 
 #include <array>
@@ -23,11 +22,11 @@ void change_job(function_call& call)
     const std::int64_t id = call.integer(1);
     core::job_change change;
     change.payload = call.text_or_null(2);
-    const json_options options(call, 3, change_options, R"({"priority":5,"delay_s":30})");
+    const json_options options(call, 3, change_options);
     options.refuse_together("run_at", "delay_s");
     options.read_number("priority", change.priority);
-    options.read_seconds("run_at", change.run_at);
-    options.read_seconds("delay_s", change.delay);
+    change.run_at = options.seconds("run_at");
+    change.delay = options.seconds("delay_s");
     core::require_change(change);
     call.result(call.host().atomically(call, [&] {
         return store::change_job(call.host().tables(), queue, id, change, call.exact_now());
@@ -41,21 +40,6 @@ void request_stop(function_call& call)
     host_connection& host = call.host();
     call.result(host.atomically(
         call, [&] { return store::request_job_stop(host.tables(), queue, id, call.now()); }));
-}
-
-/// Like `honker_heartbeat`, but returns 2 when the lease was extended and its holder is to stop.
-void heartbeat_or_stop(function_call& call)
-{
-    const core::job_fence fence{call.integer(0), std::string(call.text(1)), call.integer(3)};
-    const std::int64_t seconds = call.integer(2);
-    host_connection& host = call.host();
-    call.result(host.with_write_lock([&]() -> std::int64_t {
-        sqlite::session& db = host.tables();
-        if (!store::extend_job(db, fence, seconds, call.now())) {
-            return 0;
-        }
-        return store::is_job_stop_requested(db, fence) ? 2 : 1;
-    }));
 }
 
 /// The most jobs that one call moves, since it holds the write lock meanwhile.
@@ -97,7 +81,6 @@ std::vector<function> job_control_functions()
 {
     return {{"skein_job_change", {"queue", "job_id", "payload", "options"}, change_job},
             {"skein_job_request_stop", {"queue", "job_id"}, request_stop},
-            {"skein_heartbeat", {"job_id", "worker_id", "extend_s", "attempt"}, heartbeat_or_stop},
             {"skein_queue_pause", {"queue"}, pause_queue},
             {"skein_queue_resume", {"queue"}, resume_queue},
             {"skein_queue_is_paused", {"queue"}, is_paused}};

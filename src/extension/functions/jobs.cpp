@@ -2,7 +2,6 @@
 
 #include "extension/functions/functions.hpp"
 
-#include "extension/functions/job_keys.hpp"
 #include "extension/host.hpp"
 #include "extension/options.hpp"
 #include "sqlite/sql/queue/finish.hpp"
@@ -14,8 +13,6 @@
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/sweep.hpp"
-
-#include <array>
 
 namespace skein::extension {
 
@@ -39,45 +36,6 @@ void enqueue(function_call& call)
     };
     // A due time takes a second statement. A job without one does not pay for a savepoint.
     call.result(job.run_at || job.delay ? host.atomically_anywhere(add_job) : add_job());
-}
-
-constexpr std::array enqueue_options{"run_at",           "delay_s",           "priority",
-                                     "max_attempts",     "expires_s",         "unique_key",
-                                     "unique_scope",     "unique_period_s",   "on_conflict",
-                                     "concurrency_key",  "concurrency_limit", "headers",
-                                     "unique_max_wait_s"};
-
-void read_job(const json_options& options, core::new_job& job)
-{
-    options.refuse_together("run_at", "delay_s");
-    options.read_seconds("run_at", job.run_at);
-    options.read_seconds("delay_s", job.delay);
-    options.read_number("priority", job.priority);
-    options.read_number("max_attempts", job.max_attempts);
-    options.read_number("expires_s", job.expires_in);
-}
-
-void enqueue_with_options(function_call& call)
-{
-    core::new_job job;
-    job.queue = call.text(0);
-    job.payload = call.text(1);
-    const json_options options(call, 2, enqueue_options,
-                               R"({"delay_s":30,"unique_key":"user-42"})");
-    read_job(options, job);
-    core::job_keys keys = read_keys(options);
-    const std::string headers = options.has("headers") ? options.headers("headers") : "";
-    if (!headers.empty()) {
-        keys.headers = headers;
-    }
-    core::require_job(job);
-    core::require_keys(keys);
-    host_connection& host = call.host();
-    const enqueued_job enqueued = host.atomically(call, [&] {
-        host.require_room(job.payload.size());
-        return store::enqueue_job(host.tables(), job, keys, call.exact_now());
-    });
-    call.result(text_of(outcome_json(enqueued)));
 }
 
 json to_json(const core::claimed_job& job, std::string_view queue)
@@ -282,21 +240,6 @@ void heartbeat(function_call& call)
            [&](sqlite::session& db) { return store::extend_job(db, fence, seconds, call.now()); });
 }
 
-void release(function_call& call)
-{
-    const core::job_fence fence = fence_of(call, 2);
-    finish(call, [&](sqlite::session& db) { return store::release_job(db, fence, call.now()); });
-}
-
-void snooze(function_call& call)
-{
-    const core::job_fence fence = fence_of(call, 3);
-    const core::exact_length delay = core::length_of_seconds(call.number(2));
-    finish(call, [&](sqlite::session& db) {
-        return store::snooze_job(db, fence, delay, call.exact_now());
-    });
-}
-
 } // namespace
 
 std::vector<function> job_functions()
@@ -320,10 +263,7 @@ std::vector<function> job_functions()
             {"honker_fail", {"job_id", "worker_id", "error"}, fail},
             {"honker_fail", {"job_id", "worker_id", "error", "attempt"}, fail},
             {"honker_heartbeat", {"job_id", "worker_id", "extend_s"}, heartbeat},
-            {"honker_heartbeat", {"job_id", "worker_id", "extend_s", "attempt"}, heartbeat},
-            {"skein_release", {"job_id", "worker_id", "attempt"}, release},
-            {"skein_snooze", {"job_id", "worker_id", "delay_s", "attempt"}, snooze},
-            {"skein_enqueue", {"queue", "payload", "options"}, enqueue_with_options}};
+            {"honker_heartbeat", {"job_id", "worker_id", "extend_s", "attempt"}, heartbeat}};
 }
 
 } // namespace skein::extension

@@ -29,16 +29,6 @@ void renew(function_call& call)
         [&] { return store::renew_lock(call.host().tables(), request, call.now()); }));
 }
 
-void release_lock(function_call& call)
-{
-    const std::string_view name = call.text(0);
-    const std::string_view owner = call.text(1);
-    call.result(call.host().with_write_lock([&] {
-        return sqlite::sql::locks::release(call.host().tables(), {.name = name, .owner = owner}) ==
-               1;
-    }));
-}
-
 void holder(function_call& call)
 {
     const std::string_view name = call.text(0);
@@ -55,6 +45,16 @@ void holder(function_call& call)
 }
 
 } // namespace
+
+void release_lock(function_call& call)
+{
+    const std::string_view name = call.text(0);
+    const std::string_view owner = call.text(1);
+    call.result(call.host().with_write_lock([&] {
+        return sqlite::sql::locks::release(call.host().tables(), {.name = name, .owner = owner}) ==
+               1;
+    }));
+}
 
 std::vector<function> lock_functions()
 {

@@ -4,8 +4,9 @@
 
 #include "core/cron_occurrence.hpp"
 #include "core/error.hpp"
-#include "extension/functions/job_keys.hpp"
 #include "extension/host.hpp"
+#include "extension/interface/arguments.hpp"
+#include "extension/job_keys.hpp"
 #include "extension/options.hpp"
 #include "sqlite/sql/schedule/read.hpp"
 #include "sqlite/store/schedule/last_jobs.hpp"
@@ -163,26 +164,28 @@ void cron_next_after(function_call& call)
 // policies, and the keys and headers of their jobs.
 
 constexpr std::array schedule_options{
-    "priority",    "expires_s",       "max_attempts",    "ends_at",           "runs",
-    "missed",      "grace_s",         "overlap",         "unique_key",        "unique_scope",
-    "on_conflict", "unique_period_s", "concurrency_key", "concurrency_limit", "headers"};
+    "priority",       "expires_s",       "max_attempts",    "ends_at",           "runs",
+    "missed",         "grace_s",         "overlap",         "unique_key",        "unique_scope",
+    "on_conflict",    "unique_period_s", "concurrency_key", "concurrency_limit", "headers",
+    "match_both_days"};
 
 /// Reads the options; null clears a value that may be absent.
-core::schedule_change read_options(const function_call& call, std::size_t index)
+core::schedule_change read_options(const json_options& options)
 {
-    const json_options options(call, index, schedule_options, R"({"runs":3,"overlap":"skip"})");
-    const auto read_number_or_null = [&](const char* name, auto& target) {
-        if (options.has(name)) {
-            target = options.number_or_null(name);
-        }
-    };
     core::schedule_change change;
     options.read_number("priority", change.priority);
     options.read_number("max_attempts", change.max_attempts);
-    options.read_number("grace_s", change.grace);
-    read_number_or_null("expires_s", change.expires_in);
-    read_number_or_null("ends_at", change.ends_at);
-    read_number_or_null("runs", change.runs);
+    change.grace = rounded_up(options.nonnegative_seconds("grace_s"));
+    if (options.mentions("expires_s")) {
+        change.expires_in = rounded_up(options.seconds("expires_s"));
+    }
+    if (options.mentions("ends_at")) {
+        const std::optional<core::exact_time> end = options.seconds("ends_at");
+        change.ends_at = end ? std::optional(end->second) : std::nullopt;
+    }
+    if (options.mentions("runs")) {
+        change.runs = options.number_or_null("runs");
+    }
     const auto as_text = [](auto choice) { return core::text_of(choice); };
     if (options.has("missed")) {
         using enum missed_moments;
@@ -195,15 +198,14 @@ core::schedule_change read_options(const function_call& call, std::size_t index)
             options.choice("overlap", std::array{allow, skip}, as_text, R"("allow" or "skip")");
     }
     const core::job_options jobs = core::copy_of(read_keys(options));
-    if (options.has("unique_key")) {
+    if (options.mentions("unique_key")) {
         change.unique = jobs.unique;
     }
-    if (options.has("concurrency_key")) {
+    if (options.mentions("concurrency_key")) {
         change.limit = jobs.limit;
     }
-    if (options.has("headers")) {
-        change.headers =
-            options.has_value("headers") ? std::optional(options.headers("headers")) : std::nullopt;
+    if (options.mentions("headers")) {
+        change.headers = stored_headers(options.value("headers"));
     }
     return change;
 }
@@ -211,11 +213,13 @@ core::schedule_change read_options(const function_call& call, std::size_t index)
 void add(function_call& call)
 {
     core::new_schedule schedule;
-    schedule.name = call.text(0);
-    schedule.queue = call.text(1);
+    schedule.name = checked_name("name", call.text(0));
+    schedule.queue = checked_name("queue", call.text(1));
     schedule.expression = call.text(2);
     schedule.payload = call.text(3);
-    const core::schedule_change options = read_options(call, 4);
+    const json_options given(call, 4, schedule_options);
+    const core::schedule_change options = read_options(given);
+    core::require_unambiguous_days(schedule.expression, given.flag("match_both_days"));
     schedule.priority = options.priority.value_or(schedule.priority);
     schedule.expires_in = options.expires_in.value_or(schedule.expires_in);
     schedule.max_attempts = options.max_attempts.value_or(schedule.max_attempts);
@@ -236,7 +240,11 @@ void change(function_call& call)
     const std::string_view name = call.text(0);
     const std::optional<std::string_view> expression = call.text_or_null(1);
     const std::optional<std::string_view> payload = call.text_or_null(2);
-    core::schedule_change changes = read_options(call, 3);
+    const json_options given(call, 3, schedule_options);
+    core::schedule_change changes = read_options(given);
+    if (expression) {
+        core::require_unambiguous_days(*expression, given.flag("match_both_days"));
+    }
     changes.expression = expression;
     changes.payload = payload;
     change_schedules(call, [&](sqlite::session& db) {
@@ -337,6 +345,17 @@ void list_with_options(function_call& call)
     call.result(text_of(list));
 }
 
+void next_due(function_call& call)
+{
+    const std::string_view name = call.text(0);
+    const auto schedule = store::find_schedule(call.host().tables_to_read(), name);
+    if (schedule && schedule->next_fire_at) {
+        call.result(*schedule->next_fire_at);
+    } else {
+        call.result_null();
+    }
+}
+
 void run_now(function_call& call)
 {
     const std::string_view name = call.text(0);
@@ -376,7 +395,11 @@ std::vector<function> schedule_functions()
             {"honker_scheduler_soonest", {}, soonest},
             {"honker_scheduler_tick", {"now"}, tick},
             {"honker_cron_next_after", {"cron_expr", "from"}, cron_next_after},
-            {"skein_scheduler_add", {"name", "queue", "cron_expr", "payload", "options"}, add},
+            {"skein_scheduler_add", {"name", "queue", "expression", "payload"}, {"options"}, add},
+            {"skein_scheduler_remove", {"name"}, unregister},
+            {"skein_scheduler_pause", {"name"}, pause},
+            {"skein_scheduler_resume", {"name"}, resume},
+            {"skein_scheduler_next_due", {"name"}, next_due},
             {"skein_scheduler_change", {"name", "cron_expr", "payload", "options"}, change},
             {"skein_scheduler_find", {"name"}, find},
             {"skein_scheduler_list", {}, list_with_options},

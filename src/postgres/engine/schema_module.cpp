@@ -10,6 +10,8 @@
 #include "postgres/sql/functions/common/workers.hpp"
 #include "postgres/sql/functions/interface/arguments.hpp"
 #include "postgres/sql/functions/interface/messages.hpp"
+#include "postgres/sql/functions/interface/options.hpp"
+#include "postgres/sql/functions/interface/workers.hpp"
 #include "postgres/sql/migrations/common.hpp"
 #include "postgres/sql/prepare_migration.hpp"
 #include "postgres/sql/schema.hpp"
@@ -83,7 +85,9 @@ const shared_module& common_schema()
                        functions::low_watermarks::statements, functions::time::statements,
                        functions::wake::statements, functions::workers::statements,
                        sql::functions::interface::arguments::statements,
-                       sql::functions::interface::messages::statements}});
+                       sql::functions::interface::options::statements,
+                       sql::functions::interface::messages::statements,
+                       sql::functions::interface::workers::statements}});
     return common;
 }
 

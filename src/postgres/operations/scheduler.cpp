@@ -1,4 +1,4 @@
-// Only the client understands cron expressions. So a tick or an edit takes two calls: it reads the
+// The client computes the occurrences. So a tick or an edit takes two calls: it reads the
 // schedules with their versions, computes, and writes only those whose version is still the same.
 
 #include "postgres/operations/scheduler.hpp"

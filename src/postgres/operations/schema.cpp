@@ -3,8 +3,13 @@
 #include "api/arguments/common.hpp"
 #include "core/message.hpp"
 #include "postgres/operations/transport/transport.hpp"
-#include "postgres/sql/functions/interface/jobs.hpp"
+#include "postgres/sql/functions/interface/enqueue.hpp"
+#include "postgres/sql/functions/interface/leases.hpp"
+#include "postgres/sql/functions/interface/locks.hpp"
 #include "postgres/sql/functions/interface/logs.hpp"
+#include "postgres/sql/functions/interface/rate_limits.hpp"
+#include "postgres/sql/functions/interface/schedules.hpp"
+#include "postgres/sql/functions/interface/settings.hpp"
 #include "postgres/sql/functions/locks/locks.hpp"
 #include "postgres/sql/functions/logs/events.hpp"
 #include "postgres/sql/functions/logs/notifications.hpp"
@@ -34,6 +39,7 @@
 #include "postgres/sql/functions/queues/waiting_lists.hpp"
 #include "postgres/sql/functions/queues/wrong_clock.hpp"
 #include "postgres/sql/functions/rate_limits/rate_limits.hpp"
+#include "postgres/sql/functions/schedules/cron.hpp"
 #include "postgres/sql/functions/schedules/schedules.hpp"
 #include "postgres/sql/functions/transport/claim.hpp"
 #include "postgres/sql/functions/transport/finish.hpp"
@@ -100,25 +106,39 @@ call encode_message_renewal(const schema_module& self, std::optional<double> clo
 const shared_module& queue_schema()
 {
     namespace functions = sql::functions::queues;
-    static const shared_module queues = make_module(
-        {.name = "queues",
-         .migrations = sql::migrations::queues::all,
-         // A function in the language SQL must come after those that it calls.
-         .functions =
-             {functions::admission::statements,      functions::capacity::statements,
-              functions::claim::statements,          functions::control::statements,
-              functions::dead_letters::statements,   functions::dependencies::statements,
-              functions::due_times::statements,      functions::enqueue::statements,
-              functions::finish::statements,         functions::inspect::statements,
-              functions::keys::statements,           functions::leases::statements,
-              functions::low_watermarks::statements, functions::passed_jobs::statements,
-              functions::permits::statements,        functions::results::statements,
-              functions::reviews::statements,        functions::settings::statements,
-              functions::signals::statements,        functions::slots::statements,
-              functions::steps::statements,          functions::sweep::statements,
-              functions::turns::statements,          functions::waiting_lists::statements,
-              functions::wrong_clock::statements,    sql::functions::interface::jobs::statements},
-         .encode_renewal = encode_job_renewal});
+    static const shared_module queues =
+        make_module({.name = "queues",
+                     .migrations = sql::migrations::queues::all,
+                     // A function in the language SQL must come after those that it calls.
+                     .functions = {functions::admission::statements,
+                                   functions::capacity::statements,
+                                   functions::claim::statements,
+                                   functions::control::statements,
+                                   functions::dead_letters::statements,
+                                   functions::dependencies::statements,
+                                   functions::due_times::statements,
+                                   functions::enqueue::statements,
+                                   functions::finish::statements,
+                                   functions::inspect::statements,
+                                   functions::keys::statements,
+                                   functions::leases::statements,
+                                   functions::low_watermarks::statements,
+                                   functions::passed_jobs::statements,
+                                   functions::permits::statements,
+                                   functions::results::statements,
+                                   functions::reviews::statements,
+                                   functions::settings::statements,
+                                   functions::signals::statements,
+                                   functions::slots::statements,
+                                   functions::steps::statements,
+                                   functions::sweep::statements,
+                                   functions::turns::statements,
+                                   functions::waiting_lists::statements,
+                                   functions::wrong_clock::statements,
+                                   sql::functions::interface::enqueue::statements,
+                                   sql::functions::interface::leases::statements,
+                                   sql::functions::interface::settings::statements},
+                     .encode_renewal = encode_job_renewal});
     return queues;
 }
 
@@ -127,7 +147,8 @@ const shared_module& lock_schema()
     static const shared_module locks =
         make_module({.name = "locks",
                      .migrations = sql::migrations::locks::all,
-                     .functions = {sql::functions::locks::locks::statements},
+                     .functions = {sql::functions::locks::locks::statements,
+                                   sql::functions::interface::locks::statements},
                      .encode_renewal = encode_lock_renewal});
     return locks;
 }
@@ -137,7 +158,8 @@ const shared_module& rate_limit_schema()
     static const shared_module rate_limits =
         make_module({.name = "rate limits",
                      .migrations = sql::migrations::rate_limits::all,
-                     .functions = {sql::functions::rate_limits::rate_limits::statements}});
+                     .functions = {sql::functions::rate_limits::rate_limits::statements,
+                                   sql::functions::interface::rate_limits::statements}});
     return rate_limits;
 }
 
@@ -146,7 +168,9 @@ const shared_module& schedule_schema()
     static const shared_module schedules =
         make_module({.name = "schedules",
                      .migrations = sql::migrations::schedules::all,
-                     .functions = {sql::functions::schedules::schedules::statements},
+                     .functions = {sql::functions::schedules::cron::statements,
+                                   sql::functions::schedules::schedules::statements,
+                                   sql::functions::interface::schedules::statements},
                      .base = queue_schema()});
     return schedules;
 }

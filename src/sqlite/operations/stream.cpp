@@ -112,9 +112,7 @@ constexpr std::int64_t min_offset = std::numeric_limits<std::int64_t>::min();
 /// not count as missed.
 backend::log_cursor cursor_before_first(session& db, store::log_id topic)
 {
-    const std::optional<std::int64_t> first = sql::streams::first_offset(db, {.topic = topic.name});
-    return {first ? core::saturating_subtract(*first, 1) : store::end_of_log(db, topic),
-            store::last_removed(db, topic)};
+    return {store::offset_before_first(db, topic.name), store::last_removed(db, topic)};
 }
 
 backend::log_cursor start_cursor(session& db, store::log_id topic,

@@ -6,6 +6,10 @@ VALUES (:id, :description, :started_at, :now)
 ON CONFLICT (id) DO UPDATE SET description = excluded.description, reported_at = :now,
     started_at = iif(abs(started_at - :started_at) > :MAX_CLOCK_SKEW, :started_at, started_at);
 
+-- name: find_worker(id: text) -> one (started_at: int, finished: int, failed: int)
+SELECT started_at, description ->> 'finished' AS finished, description ->> 'failed' AS failed
+FROM _skein_workers WHERE id = :id;
+
 -- name: remove_worker(id: text)
 DELETE FROM _skein_workers WHERE id = :id;
 

@@ -1,6 +1,7 @@
 #include "sqlite/store/streams.hpp"
 
 #include "core/page_size.hpp"
+#include "core/saturating.hpp"
 #include "sqlite/store/slices.hpp"
 
 #include <cstddef>
@@ -76,6 +77,12 @@ std::optional<std::int64_t> saved_offset(session& db, std::string_view consumer,
                                                      " of offset in _honker_stream_consumers");
     }
     return saved->offset;
+}
+
+std::int64_t offset_before_first(session& db, std::string_view topic)
+{
+    const std::optional<std::int64_t> first = sql::streams::first_offset(db, {.topic = topic});
+    return first ? core::saturating_subtract(*first, 1) : end_of_log(db, {log_kind::events, topic});
 }
 
 std::int64_t trim_older(session& db, std::string_view topic, std::int64_t created_before,

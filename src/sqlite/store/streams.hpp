@@ -32,6 +32,9 @@ struct event_page {
 [[nodiscard]] std::optional<std::int64_t> saved_offset(session& db, std::string_view consumer,
                                                        std::string_view topic);
 
+/// The offset after which a reader finds the first event that remains.
+[[nodiscard]] std::int64_t offset_before_first(session& db, std::string_view topic);
+
 /// Removes the events that were created before this time, up to the first that was not. An event
 /// that is dated in the future, or before the clock was set, is removed with a later one.
 std::int64_t trim_older(session& db, std::string_view topic, std::int64_t created_before,

@@ -81,14 +81,3 @@ skein_host_test(
     ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/examples/python/with_sqlite3.py ${library}
 )
 skein_host_test(python.closing python ${SKEIN_PYTHON} ${here}/closing.py ${library})
-
-# The module that users copy, beside workers on the C++ interface.
-skein_host_test(
-    python.module python
-    ${SKEIN_PYTHON}
-    ${here}/module.py
-    ${library}
-    ${PROJECT_SOURCE_DIR}/examples/python
-    $<TARGET_FILE:skein_interop>
-    $<TARGET_FILE:skein_process>
-)

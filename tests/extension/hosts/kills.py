@@ -73,13 +73,12 @@ def connect(path, extension):
 def try_stale_fences(db):
     """Those of earlier claims of messages that are there. Returns how many those were."""
     fences = db.execute(
-            "SELECT l.seq, name, old FROM ledger l JOIN harel_transport_messages m USING (seq)"
+            "SELECT 'harel/' || l.seq || '/' || old FROM ledger l JOIN harel_transport_messages m USING (seq)"
             " WHERE old IS NOT NULL AND old IS NOT m.locked_by AND old IS NOT new"
             " ORDER BY id DESC LIMIT 3").fetchall()
     for fence in fences:
         answers = db.execute(
-            "SELECT skein_transport_ack(?1, ?2, ?3), skein_transport_nack(?1, ?2, ?3, 0),"
-            " skein_transport_extend(?1, ?2, ?3, 60)", fence).fetchone()
+            "SELECT skein_ack_message(?1), skein_nack_message(?1), skein_extend_message(?1)", fence).fetchone()
         if answers != (0, 0, 0):
             sys.exit(f"a stale fence was accepted: {fence} {answers}")
     return len(fences)
@@ -122,7 +121,7 @@ def main(extension, cpp, ruby, shell, seed=None):
         db.execute("SELECT skein_transport_bootstrap()")
         db.executescript(TRIGGERS)
         for i in range(GROUPS * PER_GROUP):
-            db.execute("SELECT skein_transport_publish(?, ?)", (f"g{i % GROUPS}", str(FOLLOWERS)))
+            db.execute("SELECT skein_publish_message(?, ?)", (f"g{i % GROUPS}", str(FOLLOWERS)))
         commands = {
             "cpp": [cpp, "transport.count_down", path, "cpp", str(LEASE)],
             "python": [sys.executable, f"{here}/transport_worker.py", extension, path, "python",

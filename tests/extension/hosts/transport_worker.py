@@ -9,11 +9,12 @@ import sqlite3
 import sys
 import time
 
-FINISH = """SELECT iif(skein_transport_ack(:seq, :group, :token),
-    iif(:left > 0, skein_transport_publish(:group, CAST(:left - 1 AS TEXT)), 0), NULL)"""
+FINISH = """SELECT iif(skein_ack_message(:token),
+    iif(:left > 0, skein_publish_message(:group_id, CAST(:left - 1 AS TEXT)), 0), NULL)"""
 
 extension, path, name, lease = sys.argv[1:]
 db = sqlite3.connect(path, isolation_level=None, timeout=60)
+db.row_factory = sqlite3.Row
 db.enable_load_extension(True)
 db.load_extension(extension)
 
@@ -24,10 +25,10 @@ def ask(expression, *values):
 
 watcher = ask("honker_update_watcher_open(?, NULL)", path)
 while True:
-    claimed = json.loads(ask("skein_transport_claim(?, 2, ?)", name, float(lease)))
+    claimed = [dict(row) for row in db.execute(
+        "SELECT * FROM skein_claim_messages(?, 2, ?)", (name, json.dumps({"visibility_s": float(lease)})))]
     if not claimed:
-        due = ask("skein_transport_next_due()")
-        wait = 60 if due is None else max(0, due - time.time())
+        wait = ask("skein_next_claim_in()")
         ask("honker_update_watcher_wait(?, ?)", watcher, round(wait * 1000) + 1)
     for message in claimed:
         message["left"] = int(message["payload"])

@@ -18,19 +18,17 @@ end
 
 watcher = ask("honker_update_watcher_open(?, NULL)", path)
 loop do
-  claimed = JSON.parse(ask("skein_transport_claim(?, 1, ?)", name, lease.to_f))
+  claimed = DB.execute("SELECT * FROM skein_claim_messages(?, 1, ?)", [name, { visibility_s: lease.to_f }.to_json])
   if claimed.empty?
-    due = ask("skein_transport_next_due()")
-    wait = due ? [0, due - Time.now.to_f].max : 60
+    wait = ask("skein_next_claim_in()")
     ask("honker_update_watcher_wait(?, ?)", watcher, (wait * 1000).round + 1)
   end
-  claimed.each do |message|
-    seq, group, token = message.values_at("seq", "group", "token")
-    left = message["payload"].to_i
+  claimed.each do |token, group, seq, payload|
+    left = payload.to_i
     sleep 0.005
     DB.execute("BEGIN IMMEDIATE")
-    is_ours = ask("skein_transport_ack(?, ?, ?)", seq, group, token) == 1
-    ask("skein_transport_publish(?, ?)", group, (left - 1).to_s) if is_ours && left.positive?
+    is_ours = ask("skein_ack_message(?)", token) == 1
+    ask("skein_publish_message(?, ?)", group, (left - 1).to_s) if is_ours && left.positive?
     DB.execute("COMMIT")
     puts "#{is_ours ? 'done' : 'stale'} #{seq}"
     $stdout.flush

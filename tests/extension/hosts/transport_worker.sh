@@ -11,7 +11,8 @@ sql() {
 }
 
 while true; do
-    claimed=$(sql "SELECT skein_transport_claim('$name', 1, $lease)")
+    claimed=$(sql "SELECT json_group_array(json_object('seq', seq, 'group', group_id, 'token', token,
+        'payload', payload)) FROM skein_claim_messages('$name', 1, json_object('visibility_s', $lease))")
     if [ "$claimed" = '[]' ]; then
         sleep 0.05
         continue
@@ -21,8 +22,8 @@ while true; do
             value ->> 'token' AS token, CAST(value ->> 'payload' AS INTEGER) AS left
             FROM json_each('$claimed');
         BEGIN IMMEDIATE;
-        SELECT iif(iif(skein_transport_ack(seq, name, token), iif(left > 0,
-            skein_transport_publish(name, CAST(left - 1 AS TEXT)), 1), 0), 'done ', 'stale ') || seq
+        SELECT iif(iif(skein_ack_message(token), iif(left > 0,
+            skein_publish_message(name, CAST(left - 1 AS TEXT)), 1), 0), 'done ', 'stale ') || seq
             FROM m;
         COMMIT")
     echo "$ended"

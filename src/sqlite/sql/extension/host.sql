@@ -21,10 +21,10 @@ SELECT unixepoch() AS seconds, CAST(strftime('%s', 'now') AS INTEGER) AS system_
 -- Fails if the connection was interrupted while another statement runs.
 SELECT 1;
 
--- text: declare_close_hook
--- The columns of the virtual table `skein_at_close`.
-CREATE TABLE t (unused);
-
 -- text: connect_close_hook
 -- SQLite connects a virtual table when a statement first names it.
 SELECT 1 FROM skein_at_close;
+
+-- text: create_temporary_function
+-- Gives a table function that writes a table in `temp`; extension/table_functions.hpp says why.
+DROP TABLE IF EXISTS temp.<name>; CREATE VIRTUAL TABLE temp.<name> USING <name>;

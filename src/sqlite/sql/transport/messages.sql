@@ -44,6 +44,9 @@ DELETE FROM harel_transport_messages WHERE seq IN :ids;
 SELECT event AS payload, lock_expiry AS expires_at, headers, attempts FROM {{messages_with_notes}}
 WHERE {{fence_matches}};
 
+-- name: find_group_id(seq: int) -> one text
+SELECT group_id FROM harel_transport_messages WHERE seq = :seq;
+
 -- name: peek(group_id: text) -> one (seq: int, payload: text, headers: text?, attempts: int)
 SELECT seq, event AS payload, headers, attempts FROM {{messages_with_notes}}
 WHERE group_id = :group_id ORDER BY seq LIMIT 1;

@@ -47,6 +47,10 @@ SELECT 1 FROM _skein_dependencies WHERE {{has_failed}} LIMIT 1;
 
 -- ---- Holds -------------------------------------------------------------------------------------
 
+-- name: find_failure(job_id: int) -> one (dependency_id: int, outcome: text)
+SELECT place AS dependency_id, subject AS outcome FROM _skein_holds
+WHERE id = :job_id AND reason = 'failed_dependency';
+
 -- name: add_hold(job_id: int, began_at: int, run_at: int?)
 INSERT OR REPLACE INTO _skein_holds (id, queue, reason, subject, place, run_at, attempt)
 SELECT id, queue, 'jobs', '', :began_at, coalesce(:run_at, run_at), attempts

@@ -1,7 +1,11 @@
 #include "sqlite/store/queue/results.hpp"
 
+#include "core/error.hpp"
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
+#include "core/workflow.hpp"
+#include "sqlite/sql/workflow/dependencies.hpp"
+#include "sqlite/store/workflow/dependencies.hpp"
 
 #include <cstddef>
 #include <utility>
@@ -149,6 +153,23 @@ std::optional<stored_job_end> find_end_of_row(session& db, std::int64_t id)
     if (end.state == job_outcome::gone && results_sql::has_result(db, {.id = id})) {
         end.state = job_outcome::finished;
     }
+    return end;
+}
+
+stored_job_end predict_dead_letter(session& db, std::int64_t id, bool is_exhausted,
+                                   std::int64_t now)
+{
+    stored_job_end end;
+    end.state = job_outcome::dead;
+    dead_job& dead = end.death.emplace();
+    dead.id = id;
+    dead.last_error = is_exhausted ? core::lapsed_error : core::expired_error;
+    if (const auto failed = sql::workflow::dependencies::find_failure(db, {.job_id = id})) {
+        dead.last_error = core::dependency_error(
+            failed->dependency_id, parse_outcome(failed->outcome).value_or(job_outcome::gone));
+    }
+    dead.died_at.second =
+        sql::queue::results::find_time_of_death(db, {.id = id, .now = now}).value_or(now);
     return end;
 }
 

@@ -71,6 +71,11 @@ struct stored_job_end {
 [[nodiscard]] std::optional<stored_job_end> find_job_end(session& db, std::int64_t id,
                                                          std::int64_t now);
 
+/// Predicts the dead letter of a job that can no longer run, but that no sweep has moved yet.
+/// `is_exhausted` says whether the job has used up its attempts.
+[[nodiscard]] stored_job_end predict_dead_letter(session& db, std::int64_t id, bool is_exhausted,
+                                                 std::int64_t now);
+
 /// Like `find_job_end`, but a result does not end a job, and is not read. Needs a transaction.
 [[nodiscard]] std::optional<stored_job_end> find_end_of_row(session& db, std::int64_t id);
 

@@ -7,25 +7,6 @@
 
 namespace skein::sqlite::store {
 
-namespace {
-
-/// Predicts the dead letter of a job that has expired or used up its attempts, but has not been
-/// moved yet.
-stored_job_end predict_dead_letter(session& db, std::int64_t id, bool is_exhausted,
-                                   std::int64_t now)
-{
-    stored_job_end end;
-    end.state = job_outcome::dead;
-    dead_job& dead = end.death.emplace();
-    dead.id = id;
-    dead.last_error = is_exhausted ? core::lapsed_error : core::expired_error;
-    dead.died_at.second =
-        sql::queue::results::find_time_of_death(db, {.id = id, .now = now}).value_or(now);
-    return end;
-}
-
-} // namespace
-
 std::optional<last_job> find_last_job(session& db, const core::schedule& schedule, std::int64_t now)
 {
     if (!schedule.last_job) {

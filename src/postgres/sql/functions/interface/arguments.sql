@@ -1,5 +1,8 @@
 -- Checks the arguments of the SQL interface, as `src/api/arguments` does for C++. Each check returns
 -- the value in the form that is stored. Those that are STRICT let an absent option pass.
+--
+-- A parameter that takes JSON has the type ANYCOMPATIBLE, so that one function accepts `text`, `json`,
+-- `jsonb`, and a literal or a placeholder without a type.
 
 CREATE OR REPLACE FUNCTION skein_refuse(argument TEXT, value TEXT, accepted TEXT) RETURNS VOID
 LANGUAGE plpgsql AS $$
@@ -26,26 +29,16 @@ BEGIN
     RETURN value;
 END $$;
 
--- Returns seconds.
-CREATE OR REPLACE FUNCTION skein_checked_length(argument TEXT, value INTERVAL, must_be_positive BOOLEAN = true)
+-- `accepted` is 'any number', 'zero or more' or 'more than zero'. The result fits a BIGINT.
+CREATE OR REPLACE FUNCTION skein_checked_seconds(argument TEXT, value NUMERIC, accepted TEXT)
 RETURNS DOUBLE PRECISION LANGUAGE plpgsql STRICT AS $$
 BEGIN
-    IF NOT isfinite(value) THEN
-        PERFORM skein_refuse(argument, value::text, 'a finite interval');
-    ELSIF must_be_positive AND extract(epoch FROM value) <= 0 THEN
-        PERFORM skein_refuse(argument, value::text, 'more than zero');
+    IF value IN ('NaN', 'Infinity', '-Infinity') THEN
+        PERFORM skein_refuse(argument, value::text, 'a finite number');
+    ELSIF value < 0 AND accepted <> 'any number' OR value = 0 AND accepted = 'more than zero' THEN
+        PERFORM skein_refuse(argument, value::text, accepted);
     END IF;
-    RETURN extract(epoch FROM value);
-END $$;
-
--- Returns seconds.
-CREATE OR REPLACE FUNCTION skein_checked_visibility(value INTERVAL) RETURNS DOUBLE PRECISION
-LANGUAGE plpgsql AS $$
-BEGIN
-    IF value IS NULL OR extract(epoch FROM value) < 0 THEN
-        PERFORM skein_refuse('visibility', value::text, 'zero or more');
-    END IF;
-    RETURN skein_checked_length('visibility', value, false);
+    RETURN least(greatest(value, -9.2e18), 9.2e18);
 END $$;
 
 -- The next functions do what wire/escaped_text.hpp describes, for texts that PostgreSQL accepts. They
@@ -134,40 +127,62 @@ BEGIN
     RETURN value;
 END $$;
 
--- Only the functions of 0.3 call this, until their modules have been upgraded too.
-CREATE OR REPLACE FUNCTION skein_stored_name(name TEXT, is_written BOOLEAN = true, max_bytes INTEGER = 1000)
-RETURNS TEXT LANGUAGE sql STRICT AS $$ SELECT skein_checked_name('name', name, max_bytes) $$;
+CREATE OR REPLACE FUNCTION skein_required_name(argument TEXT, value TEXT) RETURNS TEXT
+LANGUAGE sql AS $$ SELECT skein_checked_name(argument, skein_required(argument, value)) $$;
 
--- Refuses JSON that some decoders cannot read; see `core::require_json`.
-CREATE OR REPLACE FUNCTION skein_checked_json(argument TEXT, value JSON) RETURNS TEXT
-LANGUAGE plpgsql STRICT AS $$
+-- Cuts an error as `core::storable_error_text` does: after 4,096 bytes, but not within a character.
+CREATE OR REPLACE FUNCTION skein_storable_error(error TEXT) RETURNS TEXT LANGUAGE plpgsql STRICT AS $$
 DECLARE
-    parsed JSONB;
+    bytes CONSTANT BYTEA := convert_to(error, getdatabaseencoding());
+    kept INTEGER := 4096;
 BEGIN
-    IF octet_length(value::text) <= 256 AND value::text !~ E'\\\\u[dD]|[0-9][eE]' THEN
-        -- It is too short to be deep, and has neither a surrogate nor an exponent.
-        RETURN skein_escaped(value::text);
-    END IF;
-    parsed := replace(value::text, E'\\u0000', E'\\u0001'); -- JSONB refuses lone surrogates, but also NUL
-    IF parsed @? 'strict $.**{128} ? (@.type() == "array" || @.type() == "object")'
-        OR parsed @? 'strict $.** ? (@.abs() > 1.7976931348623158e308)'
-    THEN
-        PERFORM skein_refuse(argument, value::text,
-            'JSON of up to 128 levels, with numbers that fit a double,');
-    END IF;
-    RETURN skein_escaped(value::text);
+    WHILE (CASE WHEN length(bytes) > kept THEN get_byte(bytes, kept) / 64 = 2 AND kept > 0 END) LOOP
+        kept := kept - 1;
+    END LOOP;
+    RETURN skein_escaped(convert_from(substr(bytes, 1, kept), getdatabaseencoding()));
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_checked_headers(value JSON) RETURNS TEXT
+CREATE OR REPLACE FUNCTION skein_parsed_json(argument TEXT, value TEXT) RETURNS JSONB
 LANGUAGE plpgsql STRICT AS $$
 BEGIN
-    IF (CASE WHEN json_typeof(value) <> 'object' OR octet_length(value::text) > 8192 THEN true
-        ELSE EXISTS (SELECT FROM json_each(value) AS h WHERE h.key = '' OR json_typeof(h.value) <> 'string')
-        END)
+    RETURN value::jsonb;
+EXCEPTION WHEN data_exception OR statement_too_complex THEN
+    PERFORM skein_refuse(argument, value, 'valid JSON');
+END $$;
+
+-- Refuses JSON that some decoders cannot read; see `core::require_json`.
+CREATE OR REPLACE FUNCTION skein_checked_payload(argument TEXT, value TEXT) RETURNS TEXT
+LANGUAGE plpgsql STRICT AS $$
+DECLARE
+    -- JSONB refuses lone surrogates. It also refuses NUL, and escapes that the database's encoding lacks.
+    parsed CONSTANT JSONB := skein_parsed_json(argument, CASE WHEN strpos(value, E'\\u') = 0 THEN value
+        ELSE regexp_replace(value, E'\\\\u(?![dD][89a-fA-F])[[:xdigit:]]{4}', E'\\\\u0001', 'g') END);
+BEGIN
+    -- A short text is not deep, and has a large number only with an exponent.
+    IF (octet_length(value) > 256 OR value ~ '[0-9][eE]')
+        AND (parsed @? 'strict $.**{128} ? (@.type() == "array" || @.type() == "object")'
+            OR parsed @? 'strict $.** ? (@.abs() > 1.7976931348623158e308)')
     THEN
-        PERFORM skein_refuse('headers', value::text, 'an object of named strings, up to 8192 bytes,');
+        PERFORM skein_refuse(argument, value, 'JSON of up to 128 levels, with numbers that fit a double,');
     END IF;
-    RETURN skein_escaped(nullif(value::text, '{}'));
+    RETURN skein_escaped(value);
+END $$;
+
+-- Writes headers as C++ does, in the order of their names and without blanks. The limit is for that form.
+CREATE OR REPLACE FUNCTION skein_stored_headers(headers JSONB) RETURNS TEXT LANGUAGE plpgsql STRICT AS $$
+DECLARE
+    stored TEXT;
+    is_refused BOOLEAN := headers <> 'null';
+BEGIN
+    IF jsonb_typeof(headers) = 'object' THEN
+        SELECT '{' || string_agg(concat(to_json(h.key), ':', h.value), ',' ORDER BY h.key COLLATE "C") || '}',
+            bool_or(h.key = '' OR jsonb_typeof(h.value) <> 'string')
+        INTO stored, is_refused FROM jsonb_each(headers) AS h;
+    END IF;
+    IF is_refused OR octet_length(stored) > 8192 THEN
+        PERFORM skein_refuse('headers', headers::text, 'an object of named strings, up to 8192 bytes,');
+    END IF;
+    RETURN skein_escaped(stored);
 END $$;
 
 -- For functions that must see every commit: a claim moves low watermarks, and a missing job counts as
@@ -179,3 +194,13 @@ BEGIN
             'for this function, only read committed');
     END IF;
 END $$;
+
+-- Only the functions of 0.3 call the following ones, until their modules have been upgraded too.
+CREATE OR REPLACE FUNCTION skein_stored_name(name TEXT, is_written BOOLEAN = true, max_bytes INTEGER = 1000)
+RETURNS TEXT LANGUAGE sql STRICT AS $$ SELECT skein_checked_name('name', name, max_bytes) $$;
+
+CREATE OR REPLACE FUNCTION skein_checked_json(argument TEXT, value JSON) RETURNS TEXT
+LANGUAGE sql AS $$ SELECT skein_checked_payload(argument, value::text) $$;
+
+CREATE OR REPLACE FUNCTION skein_checked_headers(value JSON) RETURNS TEXT
+LANGUAGE sql AS $$ SELECT skein_stored_headers(value::jsonb) $$;

@@ -1,4 +1,4 @@
--- The SQL interface for messages, which README.md describes. Each transport has functions of its own,
+-- The SQL interface for messages. Each transport has functions of its own,
 -- which these find by its prefix. A token is `<prefix>/<seq>/<locked_by>`.
 
 CREATE OR REPLACE FUNCTION skein_checked_prefix(prefix TEXT) RETURNS TEXT LANGUAGE plpgsql AS $$
@@ -10,48 +10,63 @@ BEGIN
     RETURN lower(prefix);
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_publish_message(group_id TEXT, payload TEXT, priority BIGINT = 0,
-    routing_key TEXT = NULL, headers JSON = NULL, fair_turns BOOLEAN = false, prefix TEXT = 'harel',
-    anchor REGCLASS = 'skein_parts')
-RETURNS VOID LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+CREATE OR REPLACE FUNCTION skein_prefix_option(options JSONB) RETURNS TEXT LANGUAGE sql AS $$
+    SELECT skein_checked_prefix(coalesce(skein_option(options, 'prefix', 'string'), 'harel'))
+$$;
+
+CREATE OR REPLACE FUNCTION skein_lease_option(options JSONB) RETURNS DOUBLE PRECISION LANGUAGE sql AS $$
+    SELECT coalesce(skein_seconds_option(options, 'visibility_s', 'zero or more'), 30)
+$$;
+
+CREATE OR REPLACE FUNCTION skein_publish_message(group_id TEXT, payload TEXT,
+    options ANYCOMPATIBLE = '{}', anchor REGCLASS = 'skein_parts')
+RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    given CONSTANT JSONB := skein_checked_options(options::text,
+        '{priority,routing_key,fair_turns,headers,prefix}');
 BEGIN
-    EXECUTE format('SELECT FROM skein_%s_publish($1, $2, $3, $4, $5, $6)', skein_checked_prefix(prefix))
+    EXECUTE format('SELECT FROM skein_%s_publish($1, $2, $3, $4, $5, $6)', skein_prefix_option(given))
     USING ARRAY[skein_checked_name('group_id', skein_required('group_id', group_id), max_bytes => 2684)],
         ARRAY[skein_escaped(skein_required('payload', payload))],
-        ARRAY[skein_checked_number('priority', priority, 0, skein_top_class())],
-        ARRAY[skein_checked_name('routing_key', routing_key)], ARRAY[skein_required('fair_turns', fair_turns)],
-        ARRAY[skein_checked_headers(headers)];
+        ARRAY[coalesce(skein_number_option(given, 'priority', 0, skein_top_class()), 0)],
+        ARRAY[skein_name_option(given, 'routing_key')], ARRAY[skein_flag_option(given, 'fair_turns')],
+        ARRAY[skein_stored_headers(given -> 'headers')];
+    RETURN true;
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_claim_messages(worker TEXT, max_count BIGINT = 1,
-    visibility INTERVAL = '30 seconds', min_priority BIGINT = 0, routing_keys TEXT[] = NULL,
-    prefix TEXT = 'harel', anchor REGCLASS = 'skein_parts')
-RETURNS TABLE (token TEXT, group_id TEXT, seq BIGINT, payload TEXT, headers TEXT,
-    leased_until TIMESTAMPTZ)
+    options ANYCOMPATIBLE = '{}', anchor REGCLASS = 'skein_parts')
+RETURNS TABLE (token TEXT, group_id TEXT, seq BIGINT, payload TEXT, headers TEXT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET plan_cache_mode = force_generic_plan AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    given CONSTANT JSONB := skein_checked_options(options::text,
+        '{visibility_s,min_priority,routing_keys,or_without_key,prefix}');
+    routing_keys CONSTANT TEXT[] := skein_array_option(given, 'routing_keys', 'string');
     holders CONSTANT TEXT[] := ARRAY(
         SELECT skein_escaped(skein_required('worker', worker)) || '#' || gen_random_uuid()
         FROM generate_series(1, skein_checked_number('max_count', max_count, 1, 1000)));
+    pause DOUBLE PRECISION;
 BEGIN
     PERFORM skein_require_read_committed();
-    RETURN QUERY EXECUTE format($query$
-        SELECT concat_ws('/', %1$L, m.seq, $4[m.number]), skein_unescaped(m.group_id),
-            m.seq, skein_unescaped(m.event), skein_unescaped(m.headers), to_timestamp(m.lease_end)
-        FROM skein_%1$s_claim($1, $2, $3, NULL, $4, $5, '{}') AS m WHERE m.number > 0$query$,
-        skein_checked_prefix(prefix))
-    USING skein_checked_number('min_priority', min_priority, 0, skein_top_class()),
-        CASE WHEN routing_keys IS NOT NULL THEN ARRAY(SELECT DISTINCT skein_escaped(key)
-            FROM unnest(routing_keys) AS key WHERE key IS NOT NULL) END,
-        coalesce(num_nulls(VARIADIC routing_keys) > 0, false), holders,
-        array_fill(skein_checked_visibility(visibility), ARRAY[cardinality(holders)]);
+    FOR pause, token, group_id, seq, payload, headers IN EXECUTE format($query$
+            SELECT m.pause, concat_ws('/', %1$L, m.seq, $4[m.number]), skein_unescaped(m.group_id),
+                m.seq, skein_unescaped(m.event), skein_unescaped(m.headers)
+            FROM skein_%1$s_claim($1, $2, $3, NULL, $4, $5, '{}') AS m$query$, skein_prefix_option(given))
+        USING coalesce(skein_number_option(given, 'min_priority', 0, skein_top_class()), 0),
+            CASE WHEN routing_keys IS NOT NULL THEN ARRAY(SELECT DISTINCT skein_escaped(unnest(routing_keys))) END,
+            skein_flag_option(given, 'or_without_key'), holders,
+            array_fill(skein_lease_option(given), ARRAY[cardinality(holders)])
+    LOOP
+        CONTINUE WHEN seq IS NULL;
+        RETURN NEXT;
+    END LOOP;
+    PERFORM skein_note_next_claim(CASE WHEN seq IS NULL THEN pause ELSE 0 END);
 END $$;
 
 -- Applies a verb of `functions/transport/finish.sql`. Returns false if the token is stale.
@@ -81,23 +96,25 @@ BEGIN
     RETURN skein_finish_message(token, 'ack', NULL);
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_nack_message(token TEXT, delay INTERVAL = NULL,
+CREATE OR REPLACE FUNCTION skein_nack_message(token TEXT, options ANYCOMPATIBLE = '{}',
     anchor REGCLASS = 'skein_parts')
 RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    given CONSTANT JSONB := skein_checked_options(options::text, '{delay_s}');
+    delay CONSTANT DOUBLE PRECISION := skein_seconds_option(given, 'delay_s');
 BEGIN
-    RETURN skein_finish_message(token, CASE WHEN delay > '0' THEN 'park' ELSE 'release' END,
-        skein_checked_length('delay', delay, false));
+    RETURN skein_finish_message(token, CASE WHEN delay > 0 THEN 'park' ELSE 'release' END, delay);
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_extend_message(token TEXT, visibility INTERVAL = '30 seconds',
+CREATE OR REPLACE FUNCTION skein_extend_message(token TEXT, options ANYCOMPATIBLE = '{}',
     anchor REGCLASS = 'skein_parts')
 RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    given CONSTANT JSONB := skein_checked_options(options::text, '{visibility_s}');
 BEGIN
-    RETURN skein_finish_message(token, 'extend', skein_checked_visibility(visibility));
+    RETURN skein_finish_message(token, 'extend', skein_lease_option(given));
 END $$;

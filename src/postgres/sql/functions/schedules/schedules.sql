@@ -1,5 +1,4 @@
--- Enqueues the jobs of schedules. Only the client understands cron expressions, so it computes the
--- occurrences and passes them in.
+-- Enqueues the jobs of schedules. The client computes their occurrences and passes them in.
 
 -- Enqueues one job of a schedule whose row the caller has locked. A schedule that avoids overlaps
 -- skips it while its last job is running or can still run.

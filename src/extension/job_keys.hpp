@@ -12,6 +12,8 @@ namespace skein::extension {
 /// result views the options. Throws `bad_argument`.
 [[nodiscard]] core::job_keys read_keys(const json_options& options);
 
+[[nodiscard]] std::string_view outcome_text(enqueue_outcome outcome);
+
 /// The outcome of an enqueue: `{"id":7,"outcome":"created"}`.
 [[nodiscard]] json outcome_json(const enqueued_job& job);
 

@@ -1,0 +1,239 @@
+// What a producer does: it enqueues, cancels and signals jobs, and asks for their outcomes.
+
+#include "extension/interface/interface.hpp"
+
+#include "core/error.hpp"
+#include "extension/host.hpp"
+#include "extension/interface/arguments.hpp"
+#include "extension/job_keys.hpp"
+#include "sqlite/sql/schedule/jobs.hpp"
+#include "sqlite/store/queue/control.hpp"
+#include "sqlite/store/queue/enqueue.hpp"
+#include "sqlite/store/queue/results.hpp"
+#include "sqlite/store/workflow/signals.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+namespace skein::extension {
+
+namespace {
+
+constexpr std::array enqueue_options{"run_at",       "delay_s",         "priority",
+                                     "max_attempts", "expires_s",       "unique_key",
+                                     "unique_scope", "unique_period_s", "unique_max_wait_s",
+                                     "on_conflict",  "concurrency_key", "concurrency_limit",
+                                     "headers",      "after",           "even_if_failed"};
+
+/// The checked queue and options of an enqueue, which are its first and third argument.
+class enqueue_request {
+public:
+    explicit enqueue_request(function_call& call)
+        : call_(call), options_(call, 2, enqueue_options), keys_(read_keys(options_)),
+          headers_(stored_headers(options_.value("headers"))), after_(options_.numbers("after")),
+          lifetime_(options_.seconds("expires_s"))
+    {
+        options_.refuse_together("run_at", "delay_s");
+        job_.queue = checked_name("queue", call.text(0));
+        job_.run_at = options_.seconds("run_at");
+        job_.delay = options_.seconds("delay_s");
+        options_.read_number("priority", job_.priority);
+        options_.read_number("max_attempts", job_.max_attempts);
+        core::require_max_attempts(job_.max_attempts);
+
+        std::ranges::sort(after_);
+        after_.erase(std::ranges::unique(after_).begin(), after_.end());
+        keys_.after = after_;
+        keys_.even_if_failed = options_.flag("even_if_failed");
+        keys_.headers = headers_;
+        core::require_keys(keys_);
+    }
+    enqueue_request(const enqueue_request&) = delete;
+    enqueue_request& operator=(const enqueue_request&) = delete;
+
+    /// Call it under the write lock.
+    enqueued_job add(std::string_view payload)
+    {
+        const core::exact_time now = call_.exact_now();
+        job_.payload = payload;
+        if (lifetime_) {
+            job_.expires_in = whole_seconds_from(now, *lifetime_);
+        }
+        if (const auto period = options_.seconds("unique_period_s"); period && keys_.unique) {
+            keys_.unique->period = whole_seconds_from(now, *period);
+        }
+        call_.host().require_room(payload.size());
+        sqlite::session& db = call_.host().tables();
+        return keys_.any() ? store::enqueue_job(db, job_, keys_, now)
+                           : enqueued_job{store::enqueue_job(db, job_, now)};
+    }
+
+private:
+    function_call& call_;
+    json_options options_;
+    core::new_job job_;
+    core::job_keys keys_;
+    std::optional<std::string> headers_;
+    std::vector<std::int64_t> after_;
+    std::optional<core::exact_length> lifetime_;
+};
+
+/// The form that triggers can call. With options, it returns its row as JSON.
+void enqueue_as_value(function_call& call)
+{
+    const std::string_view payload = checked_json("payload", call.text(1));
+    enqueue_request request(call);
+    const enqueued_job job = call.host().atomically_anywhere([&] { return request.add(payload); });
+    if (call.count() > 2) {
+        call.result(text_of(outcome_json(job)));
+    } else {
+        call.result(job.id);
+    }
+}
+
+result_rows enqueue_all(function_call& call, const std::vector<std::string_view>& payloads)
+{
+    enqueue_request request(call);
+    return call.host().atomically(call, [&] {
+        result_rows rows;
+        for (const std::string_view payload : payloads) {
+            const enqueued_job job = request.add(payload);
+            rows.push_back({job.id, std::string(outcome_text(job.outcome))});
+        }
+        return rows;
+    });
+}
+
+result_rows enqueue_as_row(function_call& call)
+{
+    return enqueue_all(call, {checked_json("payload", call.text(1))});
+}
+
+std::string_view without_blanks(std::string_view text)
+{
+    constexpr std::string_view blanks = " \t\n\r";
+    text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
+    return text.substr(0, text.find_last_not_of(blanks) + 1);
+}
+
+/// Splits a valid JSON array. A parser would not keep the elements byte for byte.
+std::vector<std::string_view> elements_of(std::string_view array)
+{
+    std::vector<std::string_view> elements;
+    std::size_t start = 1;
+    int depth = 0;
+    bool is_in_string = false;
+    for (std::size_t index = 1; index < array.size(); ++index) {
+        const char character = array[index];
+        if (character == '\\') {
+            ++index;
+        } else if (character == '"') {
+            is_in_string = !is_in_string;
+        } else if (is_in_string) {
+            continue;
+        } else if (depth == 0 && (character == ',' || character == ']')) {
+            elements.push_back(without_blanks(array.substr(start, index - start)));
+            start = index + 1;
+        } else if (character == '[' || character == '{') {
+            ++depth;
+        } else if (character == ']' || character == '}') {
+            --depth;
+        }
+    }
+    std::erase(elements, ""); // of an empty array
+    return elements;
+}
+
+result_rows enqueue_many(function_call& call)
+{
+    const std::string_view array = without_blanks(checked_json("payloads", call.text(1)));
+    if (!array.starts_with('[')) {
+        throw core::invalid_argument("payloads must be a JSON array");
+    }
+    return enqueue_all(call, elements_of(array));
+}
+
+void cancel(function_call& call)
+{
+    const std::int64_t id = call.integer(0);
+    host_connection& host = call.host();
+    call.result(host.atomically_anywhere([&] { return store::cancel_job(host.tables(), id); }));
+}
+
+void send_signal(function_call& call)
+{
+    const json_options options(call, 2, std::array{"ttl_s"});
+    const core::new_signal signal{
+        .name = std::string(checked_name("name", call.text(0))),
+        .value = std::string(call.count() > 1 ? checked_json("value", call.text(1)) : "null"),
+        .ttl = time_to_live_of(options, "ttl_s")};
+    if (signal.name.empty()) {
+        throw core::invalid_argument("name: empty; 1 to 1000 bytes are accepted");
+    }
+    host_connection& host = call.host();
+    call.result(host.atomically_anywhere(
+        [&] { return store::send_signal(host.tables(), signal, call.exact_now()).is_stored; }));
+}
+
+std::string outcome_name(job_outcome outcome)
+{
+    switch (outcome) {
+    case job_outcome::finished:
+        return "finished";
+    case job_outcome::dead:
+        return "dead";
+    case job_outcome::cancelled:
+        return "cancelled";
+    case job_outcome::dropped:
+        return "dropped";
+    case job_outcome::gone:
+        return "gone";
+    case job_outcome::unknown:
+        break;
+    }
+    return "unknown";
+}
+
+result_rows find_result(function_call& call)
+{
+    const std::int64_t id = call.integer(0);
+    sqlite::session& db = call.host().tables_to_read();
+    std::optional<store::stored_job_end> end = store::find_job_end(db, id, call.now());
+    if (!end) {
+        const auto live =
+            sqlite::sql::schedule::jobs::find_live_job(db, {.job = id, .now = call.now()});
+        if (!live || live->is_alive) {
+            return {{column_value(), column_value(), column_value()}};
+        }
+        end = store::predict_dead_letter(db, id, live->is_exhausted, call.now());
+    }
+    return {{outcome_name(end->state), nullable(end->result),
+             end->death ? nullable(end->death->last_error) : column_value()}};
+}
+
+} // namespace
+
+interface_functions enqueue_interface()
+{
+    return {.values = {{"skein_enqueue", {"queue", "payload"}, {"options"}, enqueue_as_value},
+                       {"skein_cancel", {"id"}, cancel},
+                       {"skein_signal", {"name"}, {"value", "options"}, send_signal}},
+            .tables = {{.name = "skein_enqueue",
+                        .parameters = {"queue", "payload", "options"},
+                        .columns = {"id", "outcome"},
+                        .writes = true,
+                        .run = enqueue_as_row},
+                       {.name = "skein_enqueue_many",
+                        .parameters = {"queue", "payloads", "options"},
+                        .optional_count = 1,
+                        .columns = {"id", "outcome"},
+                        .writes = true,
+                        .run = enqueue_many},
+                       {.name = "skein_result",
+                        .parameters = {"id"},
+                        .columns = {"outcome", "result", "error"},
+                        .run = find_result}}};
+}
+
+} // namespace skein::extension

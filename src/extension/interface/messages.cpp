@@ -1,0 +1,155 @@
+// The messages of ordered groups. A token is `<prefix>/<seq>/<locked_by>`.
+
+#include "extension/interface/interface.hpp"
+
+#include "core/error.hpp"
+#include "extension/functions/functions.hpp"
+#include "extension/host.hpp"
+#include "extension/interface/arguments.hpp"
+#include "sqlite/sql/transport/groups.hpp"
+#include "sqlite/sql/transport/messages.hpp"
+#include "sqlite/store/transport/claim.hpp"
+#include "sqlite/store/transport/messages.hpp"
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_split.h>
+#include <array>
+#include <string>
+
+namespace skein::extension {
+
+namespace {
+
+int priority_of(const json_options& options, const char* name)
+{
+    const std::int64_t priority = options.number_or_null(name).value_or(0);
+    core::require_priority(name, priority);
+    return static_cast<int>(priority);
+}
+
+double lease_seconds_of(const json_options& options)
+{
+    constexpr std::int64_t default_seconds = 30;
+    return core::seconds_of_length(
+        options.nonnegative_seconds("visibility_s").value_or(default_seconds));
+}
+
+void publish_message(function_call& call)
+{
+    const json_options options(
+        call, 2, std::array{"priority", "routing_key", "fair_turns", "headers", "prefix"});
+    const std::optional<std::string> headers = stored_headers(options.value("headers"));
+    store::new_message message{.group_id =
+                                   checked_name("group_id", call.text(0), core::max_group_bytes),
+                               .payload = call.text(1),
+                               .priority = priority_of(options, "priority"),
+                               .takes_last_turn = options.flag("fair_turns"),
+                               .headers = headers};
+    if (options.has("routing_key")) {
+        message.routing_key = checked_name("routing_key", options.text("routing_key"));
+    }
+    host_connection& host = call.host();
+    call.result(host.atomically_anywhere([&] {
+        host.require_room(message.payload.size());
+        store::publish_message(transport_to_write(host, prefix_of(options)), message);
+        return true;
+    }));
+}
+
+/// When a lease or a delay next ends, in epoch seconds. It still holds at its very end, so the
+/// result is one step of SQLite's clock later.
+std::optional<double> next_lapse(sqlite::session& db, double now)
+{
+    constexpr double clock_step = 0.001;
+    const std::optional<double> end = sqlite::sql::transport::groups::next_lapse(db, {.now = now});
+    return end ? std::optional(*end + clock_step) : std::nullopt;
+}
+
+result_rows claim_messages(function_call& call)
+{
+    const json_options options(
+        call, 2,
+        std::array{"visibility_s", "min_priority", "routing_keys", "or_without_key", "prefix"});
+    const std::vector<store::claim_request> requests(
+        static_cast<std::size_t>(max_count_of(call, 1, 1)),
+        {call.text(0), lease_seconds_of(options)});
+    const core::claim_filter filter{.min_priority = priority_of(options, "min_priority"),
+                                    .routing_keys = options.texts_or_null("routing_keys"),
+                                    .or_without_key = options.flag("or_without_key")};
+    const std::string prefix = core::checked_prefix(prefix_of(options));
+    host_connection& host = call.host();
+    return host.atomically(call, [&] {
+        sqlite::session& db = transport_to_write(host, prefix);
+        const double now = host.read_exact_clock();
+        store::claim_result claimed = store::claim_messages(db, filter, requests, now);
+        const bool is_drained = claimed.is_finished && claimed.messages.size() < requests.size();
+        host.next_claim_at = is_drained ? next_lapse(db, now) : 0.0;
+        result_rows rows;
+        for (core::claimed_message& message : claimed.messages) {
+            const core::message_fence& fence = message.fence;
+            rows.push_back({prefix + '/' + std::to_string(fence.seq) + '/' + fence.locked_by,
+                            fence.group_id, fence.seq, std::move(message.payload),
+                            nullable(message.metadata.headers)});
+        }
+        return rows;
+    });
+}
+
+/// Calls `work` with the session and the fence of the first argument, unless the message is gone.
+template <class Work>
+void with_token(function_call& call, Work work)
+{
+    const std::string token(call.text(0));
+    const std::vector<std::string> parts = absl::StrSplit(token, absl::MaxSplits('/', 2));
+    std::int64_t seq = 0;
+    if (parts.size() != 3 || !absl::SimpleAtoi(parts[1], &seq)) {
+        throw core::invalid_argument("token must be one that skein_claim_messages has returned");
+    }
+    call.result(call.host().atomically_anywhere([&] {
+        sqlite::session& db = transport_to_write(call.host(), parts[0]);
+        const auto group = sqlite::sql::transport::messages::find_group_id(db, {.seq = seq});
+        return group && work(db, core::message_fence{seq, *group, parts[2]});
+    }));
+}
+
+void ack_message(function_call& call)
+{
+    with_token(call, store::ack_message);
+}
+
+void nack_message(function_call& call)
+{
+    const json_options options(call, 1, std::array{"delay_s"});
+    const double delay = core::seconds_of_length(options.seconds("delay_s").value_or(0));
+    with_token(call, [&](sqlite::session& db, const core::message_fence& fence) {
+        return store::nack_message(db, fence, delay, call.host().read_exact_clock());
+    });
+}
+
+void extend_message(function_call& call)
+{
+    const double seconds = lease_seconds_of({call, 1, std::array{"visibility_s"}});
+    with_token(call, [&](sqlite::session& db, const core::message_fence& fence) {
+        const double now = call.host().read_exact_clock();
+        return store::extend_message(db, fence, now + seconds, now);
+    });
+}
+
+} // namespace
+
+interface_functions message_interface()
+{
+    return {
+        .values = {{"skein_publish_message", {"group_id", "payload"}, {"options"}, publish_message},
+                   {"skein_ack_message", {"token"}, ack_message},
+                   {"skein_nack_message", {"token"}, {"options"}, nack_message},
+                   {"skein_extend_message", {"token"}, {"options"}, extend_message}},
+        .tables = {{.name = "skein_claim_messages",
+                    .parameters = {"worker", "max_count", "options"},
+                    .optional_count = 2,
+                    .columns = {"token", "group_id", "seq", "payload", "headers"},
+                    .writes = true,
+                    .run = claim_messages}}};
+}
+
+} // namespace skein::extension

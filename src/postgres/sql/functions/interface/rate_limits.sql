@@ -1,0 +1,27 @@
+-- Rate limits in the SQL interface.
+
+CREATE OR REPLACE FUNCTION skein_rate_limit_try(name TEXT, permits BIGINT, per_s DOUBLE PRECISION,
+    options ANYCOMPATIBLE = '{}', anchor REGCLASS = 'skein_parts')
+RETURNS TABLE (is_taken BOOLEAN, retry_after_s DOUBLE PRECISION)
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    stored_name CONSTANT TEXT := skein_required_name('name', name);
+    given CONSTANT JSONB := skein_checked_options(options::text, '{burst}');
+    burst CONSTANT BIGINT := skein_number_option(given, 'burst', 1);
+    max_time CONSTANT BIGINT := skein_max_bigint() / 2;
+    spacing BIGINT;
+BEGIN
+    permits := skein_checked_number('permits', permits, 1);
+    PERFORM skein_checked_seconds('per_s', skein_required('per_s', per_s)::numeric, 'more than zero');
+    IF burst IS NULL THEN
+        RETURN QUERY SELECT p.number > 0, coalesce(p.pause, 0)
+        FROM skein_take_in_window(NULL, stored_name, permits, ceil(least(per_s, max_time))::bigint, 1) AS p;
+    ELSE -- with the numbers of `core::permit_spacing`, and the key of `backend::rate_limit`
+        spacing := least((skein_period_of(per_s) - 1) / permits + 1, max_time / least(burst, max_time));
+        RETURN QUERY SELECT p.number > 0, coalesce(p.pause, 0)
+        FROM skein_take_paced(NULL, format('permit %s/%s/%s %s', permits, skein_period_of(per_s), burst, stored_name),
+            spacing, (least(burst, max_time) - 1) * spacing, 1) AS p;
+    END IF;
+END $$;

@@ -1,0 +1,122 @@
+-- Schedules in the SQL interface.
+
+-- A new schedule, with the columns that follow from the expression and the options.
+CREATE OR REPLACE FUNCTION skein_new_schedule(expression TEXT, options TEXT, OUT added skein_schedules)
+LANGUAGE plpgsql AS $$
+DECLARE
+    given CONSTANT JSONB := skein_checked_options(options, '{priority, expires_s, max_attempts, ends_at, runs,
+        missed, grace_s, overlap, unique_key, unique_scope, on_conflict, unique_period_s, concurrency_key,
+        concurrency_limit, headers, match_both_days}');
+BEGIN
+    SELECT j.priority, j.max_attempts, ceil(j.lifetime), j.headers, j.unique_key, j.is_unique_running,
+        ceil(j.unique_period), j.on_conflict, j.limit_key, j.slots
+    INTO added.priority, added.max_attempts, added.expires_in, added.headers, added.unique_key,
+        added.is_unique_running, added.unique_period, added.on_conflict, added.limit_key, added.most
+    FROM skein_job_options(given) AS j;
+    SELECT * INTO added.expression, added.next_at
+    FROM skein_read_cron(expression, skein_now(NULL), skein_flag_option(given, 'match_both_days'));
+    added.is_enabled := true;
+    added.ends_at := floor(skein_seconds_option(given, 'ends_at'));
+    added.runs_left := skein_number_option(given, 'runs', 1);
+    added.missed := skein_choice_option(given, 'missed', '{all,once,skip}');
+    added.grace := coalesce(ceil(skein_seconds_option(given, 'grace_s', 'zero or more')), 60);
+    added.overlap := skein_choice_option(given, 'overlap', '{allow,skip}');
+    IF added.overlap = 'skip' THEN
+        PERFORM skein_refuse_together(given, 'overlap', 'unique_key');
+    END IF;
+END $$;
+
+-- What is stored when `added` replaces `old`; see `core::added_schedule`.
+CREATE OR REPLACE FUNCTION skein_replacing_schedule(old skein_schedules, INOUT added skein_schedules)
+LANGUAGE plpgsql AS $$
+DECLARE
+    -- A greater number of runs may be the one with which the schedule began.
+    keeps_runs CONSTANT BOOLEAN :=
+        coalesce(added.runs_left >= old.runs_left, num_nonnulls(added.runs_left, old.runs_left) = 0);
+BEGIN
+    IF old.expression = added.expression AND num_nonnulls(old.next_at, old.ends_at, old.runs_left) > 0 THEN
+        added.runs_left := CASE WHEN keeps_runs THEN old.runs_left ELSE added.runs_left END;
+        IF old.next_at IS NOT NULL OR keeps_runs AND added.ends_at IS NOT DISTINCT FROM old.ends_at THEN
+            added.next_at := old.next_at;
+        END IF;
+    END IF;
+    IF added.next_at > added.ends_at THEN
+        PERFORM skein_refuse('expression', added.expression, 'one with an occurrence before ends_at');
+    ELSIF added.runs_left = 0 THEN
+        added.next_at := NULL;
+    END IF;
+END $$;
+
+CREATE OR REPLACE FUNCTION skein_scheduler_add(name TEXT, queue TEXT, expression TEXT,
+    payload ANYCOMPATIBLE, options ANYCOMPATIBLE = '{}', anchor REGCLASS = 'skein_parts')
+RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    added skein_schedules := skein_new_schedule(expression, options::text);
+    old skein_schedules;
+BEGIN
+    added.name := skein_required_name('name', name);
+    added.queue := skein_required_name('queue', queue);
+    added.payload := skein_checked_payload('payload', skein_required('payload', payload::text));
+    -- This adds the schedule, or locks the one of its name.
+    INSERT INTO skein_schedules AS s OVERRIDING USER VALUE SELECT added.*
+    ON CONFLICT ON CONSTRAINT skein_schedules_pkey DO UPDATE SET version = DEFAULT RETURNING s.* INTO old;
+    added := skein_replacing_schedule(old, added);
+    UPDATE skein_schedules s SET queue = added.queue, expression = added.expression,
+        payload = added.payload, priority = added.priority, expires_in = added.expires_in,
+        max_attempts = added.max_attempts, next_at = added.next_at, ends_at = added.ends_at,
+        runs_left = added.runs_left, missed = added.missed, grace = added.grace, overlap = added.overlap,
+        unique_key = added.unique_key, is_unique_running = added.is_unique_running,
+        unique_period = added.unique_period, on_conflict = added.on_conflict, limit_key = added.limit_key,
+        most = added.most, headers = added.headers
+    WHERE s.name = added.name;
+    PERFORM skein_wake('schedules');
+    RETURN true;
+END $$;
+
+CREATE OR REPLACE FUNCTION skein_scheduler_remove(name TEXT, anchor REGCLASS = 'skein_parts')
+RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    stored_name CONSTANT TEXT := skein_escaped(skein_required('name', name));
+BEGIN
+    DELETE FROM skein_schedules s WHERE s.name = stored_name;
+    PERFORM skein_wake('schedules') WHERE FOUND;
+    RETURN FOUND;
+END $$;
+
+CREATE OR REPLACE FUNCTION skein_scheduler_pause(name TEXT, anchor REGCLASS = 'skein_parts')
+RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    stored_name CONSTANT TEXT := skein_escaped(skein_required('name', name));
+BEGIN
+    UPDATE skein_schedules s SET version = DEFAULT, is_enabled = false WHERE s.name = stored_name AND s.is_enabled;
+    PERFORM skein_wake('schedules') WHERE FOUND;
+    RETURN FOUND;
+END $$;
+
+CREATE OR REPLACE FUNCTION skein_scheduler_resume(name TEXT, anchor REGCLASS = 'skein_parts')
+RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    stored_name CONSTANT TEXT := skein_escaped(skein_required('name', name));
+BEGIN
+    UPDATE skein_schedules s SET version = DEFAULT, is_enabled = true WHERE s.name = stored_name AND NOT s.is_enabled;
+    PERFORM skein_wake('schedules') WHERE FOUND;
+    RETURN FOUND;
+END $$;
+
+CREATE OR REPLACE FUNCTION skein_scheduler_next_due(name TEXT, anchor REGCLASS = 'skein_parts')
+RETURNS BIGINT LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    stored_name CONSTANT TEXT := skein_escaped(skein_required('name', name));
+BEGIN
+    RETURN (SELECT s.next_at FROM skein_schedules s WHERE s.name = stored_name);
+END $$;

@@ -1,0 +1,77 @@
+-- What the workers of jobs and of messages have in common in the SQL interface: when they claim again,
+-- and their reports. backend/worker_registry.cpp reads the JSON of those.
+
+-- Remembers the pause of a claim in the session. NULL means that time alone brings no work soon.
+CREATE OR REPLACE FUNCTION skein_note_next_claim(pause DOUBLE PRECISION) RETURNS TEXT LANGUAGE sql AS $$
+    SELECT set_config('skein.next_claim_at', (skein_instant(NULL) + least(pause, skein_poll_interval()))::text, false)
+$$;
+
+CREATE OR REPLACE FUNCTION skein_next_claim_in(anchor REGCLASS = 'skein_parts')
+RETURNS DOUBLE PRECISION LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    due_at CONSTANT DOUBLE PRECISION := nullif(current_setting('skein.next_claim_at', true), '');
+BEGIN
+    RETURN least(greatest(due_at - skein_instant(NULL), 0), skein_poll_interval());
+END $$;
+
+-- What a report adds to the totals, or NULL. The buckets are those of `core::duration_bounds`.
+CREATE OR REPLACE FUNCTION skein_reported_counters(options JSONB) RETURNS TEXT LANGUAGE plpgsql AS $$
+DECLARE
+    bounds_in_ms CONSTANT INTEGER[] := '{5,25,100,500,1000,5000,15000,60000,300000,900000,3600000}';
+    durations CONSTANT NUMERIC[] := skein_array_option(options, 'running_s', 'number');
+BEGIN
+    IF 0 > ANY (durations) OR 1e9 <= ANY (durations) THEN
+        PERFORM skein_refuse('running_s', options ->> 'running_s', 'an array of seconds, each from 0 to below 1e9,');
+    END IF;
+    RETURN (SELECT jsonb_object_agg(counter.name, counter.value) FROM (
+        SELECT name, skein_number_option(options, name, 0) FROM unnest('{finished,retried,dead}'::text[]) AS name
+        UNION ALL
+        SELECT 'running_seconds', sum(seconds) FROM unnest(durations) AS seconds
+        UNION ALL
+        SELECT 'running_' || coalesce(bucket.bound || 'ms', 'longer'), count(*)
+        FROM unnest(durations) AS seconds,
+            LATERAL (SELECT min(ms) AS bound FROM unnest(bounds_in_ms) AS ms WHERE ms >= seconds * 1000) AS bucket
+        GROUP BY bucket.bound) AS counter (name, value) WHERE counter.value > 0);
+END $$;
+
+-- The names in a report are read as percent-encoded.
+CREATE OR REPLACE FUNCTION skein_reported_name(name TEXT) RETURNS TEXT
+LANGUAGE sql AS $$ SELECT skein_escaped(replace(name, '%', '%25')) $$;
+
+CREATE OR REPLACE FUNCTION skein_report(worker TEXT, options ANYCOMPATIBLE,
+    anchor REGCLASS = 'skein_parts')
+RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    given CONSTANT JSONB := skein_checked_options(options::text,
+        '{queue,prefix,host,pid,slots,busy_slots,finished,retried,dead,running_s,has_stopped}');
+    prefix CONSTANT TEXT := CASE WHEN given ->> 'prefix' IS NOT NULL THEN skein_prefix_option(given) END;
+    source CONSTANT TEXT := coalesce(prefix, skein_required('queue', skein_name_option(given, 'queue')));
+    worker_id CONSTANT TEXT := concat_ws(' ', length(worker), skein_required_name('worker', worker), prefix IS NULL, source);
+    counters CONSTANT TEXT := skein_reported_counters(given);
+    size CONSTANT INTEGER[] := ARRAY[num_nonnulls(counters)];
+    previous skein_workers;
+    description TEXT;
+BEGIN
+    PERFORM skein_refuse_together(given, 'queue', 'prefix');
+    SELECT * INTO previous FROM skein_workers w WHERE w.id = worker_id;
+    description := jsonb_strip_nulls(jsonb_build_object('name', skein_reported_name(worker), 'version', 'SQL',
+        'host', coalesce(skein_reported_name(skein_option(given, 'host', 'string')), ''),
+        'pid', skein_number_option(given, 'pid', 0), 'transport', prefix,
+        'queues', array_remove(ARRAY[skein_reported_name(given ->> 'queue')], NULL),
+        'slots', coalesce(skein_number_option(given, 'slots', 1), 1),
+        'busy_slots', skein_number_option(given, 'busy_slots', 0),
+        'finished', (SELECT sum(n::numeric)
+            FROM unnest(ARRAY[previous.description ->> 'finished', given ->> 'finished']) AS n),
+        'failed', (SELECT sum(n::numeric)
+            FROM unnest(ARRAY[previous.description ->> 'failed', given ->> 'retried', given ->> 'dead']) AS n)));
+    PERFORM skein_report_worker(NULL, worker_id,
+        CASE WHEN NOT skein_flag_option(given, 'has_stopped') THEN description END,
+        coalesce(skein_now(NULL) - previous.started_at, 0), array_fill(prefix IS NOT NULL, size),
+        array_fill(source, size), array_fill(counters, size), NULL, '{}', '{}', '{}',
+        worker_retention => 3600, totals_retention => 30 * 86400); -- as in core/worker_report.hpp
+    RETURN true;
+END $$;

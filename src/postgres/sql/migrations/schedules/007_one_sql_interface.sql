@@ -1,0 +1,3 @@
+-- compatible: programs of the previous version call only internal functions, which stay.
+--
+-- The SQL interface gets functions for schedules.

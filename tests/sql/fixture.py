@@ -1,0 +1,75 @@
+"""What the tests of this folder share. Each is called as
+
+    <test>.py <skein> <library_way> sqlite <extension> <language> [<options of unittest>]
+    <test>.py <skein> <library_way> postgres <file of the server> <language> [<options of unittest>]
+"""
+import json
+import os
+import shlex
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+import urllib.parse
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "examples/python"))
+import worker
+
+SKEIN, LIBRARY_WAY, ENGINE, ENGINE_FILE, LANGUAGE = (sys.argv.pop(1) for _ in range(5))
+SCHEMA = f"sql_{os.getpid()}"
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + 120
+    while not (value := condition()):
+        assert time.monotonic() < deadline, "the condition has never held"
+        time.sleep(0.02)
+    return value
+
+
+def server_uri(**more):
+    """The form of a connection string that every driver reads."""
+    words = dict(word.split("=", 1) for word in shlex.split(Path(ENGINE_FILE).read_text()))
+    database = words.pop("dbname")
+    return f"postgresql:///{database}?" + urllib.parse.urlencode(words | more, quote_via=urllib.parse.quote)
+
+
+class Fixture(unittest.TestCase):
+    """A new database. `address` has the arguments with which the examples connect to it."""
+
+    def setUp(self):
+        if ENGINE == "sqlite":
+            folder = self.enterContext(tempfile.TemporaryDirectory())
+            self.address = [f"{folder}/app.db", ENGINE_FILE]
+        else:
+            import psycopg
+            owner = self.enterContext(psycopg.connect(server_uri(), autocommit=True))
+            owner.execute(f"CREATE SCHEMA {SCHEMA}")
+            self.addCleanup(owner.execute, f"DROP SCHEMA {SCHEMA} CASCADE")
+            self.address = [server_uri(options=f"-c search_path={SCHEMA}", application_name=SCHEMA)]
+        self.skein("init")
+        self.database = worker.connect(*self.address)
+        self.database.query("PRAGMA busy_timeout = 100000" if ENGINE == "sqlite" else "SELECT 1")
+        self.db = self.database.db
+        self.addCleanup(self.db.close)
+
+    def skein(self, *arguments):
+        return subprocess.check_output([SKEIN, "--db", self.address[0], *map(str, arguments)], text=True)
+
+    def records(self, *arguments):
+        return [json.loads(line) for line in self.skein(*arguments, "--json").splitlines()]
+
+    def start(self, *command, **options):
+        process = self.enterContext(
+            subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, **options))
+        self.addCleanup(process.kill)
+        return process
+
+    def rows(self, query, *values):
+        return self.database.query("SELECT " + query, *values)
+
+    def value(self, query, *values):
+        return self.rows(query, *values)[0][0]

@@ -1,0 +1,15 @@
+// Runs the statements of the scenarios on the connection of the example for Node.js; see scenarios_test.py.
+const readline = require("node:readline");
+const { connect } = require("../../examples/node/worker.cjs");
+
+const { types } = require("pg");
+types.setTypeParser(types.builtins.INT8, Number);
+
+async function main() {
+  const database = connect(...process.argv.slice(2));
+  for await (const line of readline.createInterface({ input: process.stdin })) {
+    console.log(JSON.stringify(await database.query(...JSON.parse(line)).catch((error) => error.message)));
+  }
+}
+
+main();

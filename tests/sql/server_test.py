@@ -1,0 +1,116 @@
+"""What only the SQL interface of a server has; see fixture.py."""
+import json
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import psycopg
+
+from fixture import ROOT, SCHEMA, Fixture, server_uri, wait_until
+
+
+class Server(Fixture):
+    def connect(self, server=None):
+        connection = psycopg.connect(server or self.address[0])
+        self.addCleanup(connection.close)
+        return connection
+
+    def enqueue(self, payload, options=""):
+        return self.value(f"skein_enqueue('q', '{payload}'{options and ', '}{options})")
+
+    def claim(self):
+        return [json.loads(payload) for payload, in self.rows("payload FROM skein_claim('q', 'w', 100)")]
+
+    def test_an_enqueue_takes_named_arguments(self):
+        self.enqueue(1)
+        self.enqueue(2, "5")
+        self.enqueue(3, "run_at => now() - interval '1 day'")
+        self.enqueue(4, "delay => '1 hour'")
+        self.enqueue(5, "expires_in => '0'")
+        first = self.enqueue(6, "unique_key => 'k', unique_while_running => true")
+        self.assertEqual(self.enqueue(7, "unique_key => 'k', on_conflict => 'replace_payload'"), first)
+        self.assertEqual(self.claim(), [2, 3, 1, 7])
+        self.assertEqual(self.enqueue(8, "unique_key => 'k'"), first)
+        for option in ["priority => NULL", "max_attempts => 0", "run_at => 'infinity'", "headers => '[]'",
+                       "unique_period => '0', unique_key => 'k'", "concurrency_limit => 0, concurrency_key => 'k'"]:
+            self.assertRaisesRegex(psycopg.DataError, "^" + option.split()[0], self.enqueue, 1, option)
+
+    def test_json_arguments_may_have_any_of_three_types(self):
+        for kind in "text", "json", "jsonb":
+            value, options = f"'[1]'::{kind}", f"'{{}}'::{kind}"
+            self.rows(f"skein_enqueue('q', {value}), skein_enqueue('q', {value}, {options}),"
+                      f"skein_enqueue('q', '[1]', {options}), skein_enqueue_many('q', {value}, {options}),"
+                      f"skein_ack(0, 'w', 1, {value}, {options}), skein_notify('c', {value}, {options})")
+            self.assertCountEqual(self.claim(), [[1], [1], [1], 1])
+
+    def test_the_other_forms_of_0_3_are_refused(self):
+        for call in ["skein_claim('q', 'w', 1, '60')", "skein_claim('q', 'w', visibility => '1 hour')",
+                     "leased_until FROM skein_claim('q', 'w')", "created_at FROM skein_read_events('t')",
+                     "skein_heartbeat(1, 'w', 1, interval '1 min')", "skein_retry(1, 'w', 1, '', '0')",
+                     "skein_ack(1, 'w', 1, '7', NULL)", "skein_publish_message('g', 'm', 3)",
+                     "skein_nack_message('harel/1/w', '1 hour')"]:
+            self.assertRaisesRegex(psycopg.Error, "^options: |does not exist", self.value, call)
+
+    def test_a_qualified_call_leaves_the_search_path_alone(self):
+        writer = self.connect(server_uri())
+        for call in ["enqueue('q', '1')", "enqueue('q', '2', '{}'::jsonb)", "notify('c', '1')", "next_claim_in()",
+                     "scheduler_add('s', 'q', 'CRON_TZ=Asia/Tokyo @daily', '1')"]:
+            writer.execute(f"SELECT {SCHEMA}.skein_{call}")
+        self.assertNotIn(SCHEMA, writer.execute("SHOW search_path").fetchone()[0])
+        self.assertEqual(writer.execute("SHOW timezone").fetchone(), self.db.execute("SHOW timezone").fetchone())
+        writer.commit()
+        self.assertEqual(self.claim(), [1, 2])
+
+    def test_the_first_occurrence_of_a_schedule_is_that_of_the_library(self):
+        for name, stride in ("plain", 2), ("zoned", 8), ("zoned-dst", 1):
+            for case in json.loads((ROOT / f"tests/core/cron/{name}.json").read_text())[::stride]:
+                self.rows("set_config('timezone', ?, false)", case["zone"] if name == "plain" else "UTC")
+                prefix = "" if name == "plain" else f"CRON_TZ={case['zone']} "
+                for after, expected in zip([case["from"], *case["next"][:1]], case["next"]):
+                    first = self.value("first_at FROM skein_read_cron(?, ?, ?)", prefix + case["expr"], after, not prefix)
+                    self.assertEqual(first, expected, case)
+
+    def test_an_open_claim_stops_no_other_worker(self):
+        self.db.execute("SET lock_timeout = '5s'")
+        slow = self.connect()
+        for _ in "first use of the queue", "later":
+            self.rows("skein_enqueue('q', '1') FROM generate_series(1, 200)")
+            slow.execute("SELECT FROM skein_claim('q', 'slow', 100)")
+            self.assertEqual(len(self.claim()), 100)
+            self.enqueue(2, "delay => '1 ms'")
+            self.assertEqual(wait_until(self.claim), [2])
+            slow.commit()
+
+    def test_an_open_claim_locks_no_key(self):
+        self.db.execute("SET lock_timeout = '5s'")
+        self.enqueue(1, "concurrency_key => 'k'")
+        self.claim()
+        self.db.execute("UPDATE skein_job_limits SET look_at = 0; UPDATE skein_sweeps SET swept_at = -1")
+        slow = self.connect()
+        slow.execute("SELECT FROM skein_claim('q', 'slow')")
+        self.assertTrue(self.value("skein_ack(1, 'w', 1)"))
+        slow.commit()
+        self.assertEqual(self.value("count(*) FROM skein_job_limits"), 0)
+
+    def test_commits_do_not_deadlock_on_keys(self):
+        def write(keys):
+            writer = self.connect()
+            for _ in range(20):
+                for key in keys:
+                    writer.execute("SELECT skein_enqueue('q', '1', concurrency_key => %s)", [key])
+                together.wait(60)
+                writer.commit()
+
+        together = threading.Barrier(2)
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(write, ["abcdef", "fedcba"]))
+        self.assertEqual(len(self.claim()), 6)
+
+    def test_a_claim_and_a_result_refuse_an_old_snapshot(self):
+        self.db.execute("SET default_transaction_isolation = 'repeatable read'")
+        self.enqueue(1)
+        self.assertRaisesRegex(psycopg.DataError, "read committed", self.claim)
+        self.assertRaisesRegex(psycopg.DataError, "read committed", self.value, "skein_result(1)")
+
+
+unittest.main()

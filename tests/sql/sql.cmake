@@ -1,0 +1,51 @@
+# The suite `sql`: the SQL interface beside the library and the command, on both engines.
+
+skein_test_program(library_way sql/library_way.cpp skein::skein nlohmann_json::nlohmann_json)
+if(TARGET skein::postgres)
+    target_link_libraries(library_way PRIVATE skein::postgres)
+endif()
+
+# The drivers for Node.js come from the npm registry, on which CI does not depend.
+set(node_folder ${CMAKE_CURRENT_BINARY_DIR}/node)
+skein_test(
+    sql.install_node_drivers NIGHTLY NEEDS npm
+    COMMAND ${CMAKE_CURRENT_LIST_DIR}/install_node_drivers ${node_folder}
+    PROPERTIES FIXTURES_SETUP node_drivers
+)
+
+function(skein_sql_test file engine language)
+    set(name sql.${file}.${engine}.${language})
+    if(engine STREQUAL sqlite)
+        set(tools python)
+        set(python ${SKEIN_PYTHON})
+        set(engine_file $<TARGET_FILE:skein_extension>)
+    else()
+        set(tools libpq postgres psycopg)
+        set(python ${SKEIN_PYTHON_WITH_PSYCOPG})
+        set(engine_file ${CMAKE_CURRENT_BINARY_DIR}/postgres_server)
+    endif()
+    set(tier EXTENDED)
+    if(language STREQUAL node)
+        set(tier NIGHTLY)
+        list(APPEND tools npm)
+    endif()
+    skein_test(
+        ${name} ${tier} NEEDS ${tools} BUILDS library_way skein_command skein_extension
+        COMMAND
+            ${python} -B ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/${file}_test.py $<TARGET_FILE:skein_command>
+            $<TARGET_FILE:library_way> ${engine} ${engine_file} ${language}
+        PROPERTIES ENVIRONMENT NODE_PATH=${node_folder}/node_modules
+    )
+    if(language STREQUAL node)
+        set_property(TEST ${name} APPEND PROPERTY FIXTURES_REQUIRED node_drivers)
+    endif()
+endfunction()
+
+foreach(engine sqlite postgres)
+    skein_sql_test(page ${engine} python)
+    foreach(language python node)
+        skein_sql_test(scenarios ${engine} ${language})
+        skein_sql_test(workers ${engine} ${language})
+    endforeach()
+endforeach()
+skein_sql_test(server postgres python)
