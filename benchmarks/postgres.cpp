@@ -21,7 +21,6 @@
 #include "support/shared.hpp"
 #include "support/side_by_side.hpp"
 
-#include <skein/postgres/execute.hpp>
 #include <skein/postgres/open.hpp>
 #include <skein/postgres/schema_text.hpp>
 #include <skein/sync_wait.hpp>
@@ -197,7 +196,7 @@ private:
     void drop() const
     {
         const auto work = [this](skein::transaction& tx) {
-            skein::postgres::execute(tx, "DROP SCHEMA IF EXISTS " + schema_ + " CASCADE");
+            tx.execute("DROP SCHEMA IF EXISTS " + schema_ + " CASCADE");
         };
         skein::sync_wait(skein::postgres::open(server()).transaction(work));
     }

@@ -5,7 +5,6 @@
 
 #include <skein/skein.hpp>
 
-#include <SQLiteCpp/Database.h>
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 
@@ -46,8 +45,8 @@ asio::awaitable<void> finish_together(skein::database db, skein::queue mails)
 {
     const std::vector<skein::job> sent = co_await mails.claim_many(2);
     auto finish = [&](skein::transaction& tx) {
-        tx.sqlite().exec("CREATE TABLE IF NOT EXISTS sent (mails INTEGER)");
-        tx.sqlite().exec("INSERT INTO sent VALUES (2)");
+        tx.execute("CREATE TABLE IF NOT EXISTS sent (mails INTEGER)");
+        tx.execute("INSERT INTO sent VALUES (2)");
         return mails.ack_many(tx, sent);
     };
     const std::vector<bool> is_ours = co_await db.transaction(finish);

@@ -6,8 +6,6 @@
 
 #include <skein/skein.hpp>
 
-#include <SQLiteCpp/Database.h>
-#include <SQLiteCpp/Statement.h>
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 
@@ -18,9 +16,7 @@
 asio::awaitable<void> place_order(skein::database db, skein::transport shipments, int goods)
 {
     const auto place = [=](skein::transaction& tx) {
-        SQLite::Statement insert(tx.sqlite(), "INSERT INTO orders (goods) VALUES (?)");
-        insert.bind(1, goods);
-        insert.exec();
+        tx.execute("INSERT INTO orders (goods) VALUES ($1)", goods);
         shipments.publish(tx, "customer-3", std::to_string(goods));
         if (goods > 100) {
             throw std::invalid_argument("more than there is"); // neither the row nor the message
@@ -44,9 +40,7 @@ asio::awaitable<void> ship(skein::database db, skein::transport shipments)
         if (!message.ack(tx)) {
             return; // the lease has ended, and another worker has the message
         }
-        SQLite::Statement update(tx.sqlite(), "UPDATE stock SET goods = goods - ?");
-        update.bind(1, goods);
-        update.exec();
+        tx.execute("UPDATE stock SET goods = goods - $1", goods);
     };
     co_await db.transaction(book);
 }
@@ -54,8 +48,9 @@ asio::awaitable<void> ship(skein::database db, skein::transport shipments)
 asio::awaitable<void> trade(skein::database db)
 {
     const auto prepare = [](skein::transaction& tx) {
-        tx.sqlite().exec("CREATE TABLE orders (id INTEGER PRIMARY KEY, goods INTEGER);"
-                         "CREATE TABLE stock (goods INTEGER); INSERT INTO stock VALUES (100)");
+        tx.execute("CREATE TABLE orders (id INTEGER PRIMARY KEY, goods INTEGER)");
+        tx.execute("CREATE TABLE stock (goods INTEGER)");
+        tx.execute("INSERT INTO stock VALUES (100)");
     };
     co_await db.transaction(prepare);
     const skein::transport shipments = db.transport();
@@ -63,10 +58,8 @@ asio::awaitable<void> trade(skein::database db)
     co_await place_order(db, shipments, 500);
     co_await ship(db, shipments);
 
-    const auto count_stock = [](const SQLite::Database& file) {
-        SQLite::Statement query(file, "SELECT goods FROM stock");
-        query.executeStep();
-        return query.getColumn(0).getInt();
+    const auto count_stock = [](skein::read_transaction& tx) {
+        return tx.execute("SELECT goods FROM stock").one().get<int>("goods");
     };
     const int left = co_await db.read(count_stock);
     std::cout << left << " left in stock\n";

@@ -7,7 +7,6 @@
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
 
-#include <SQLiteCpp/SQLiteCpp.h>
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 
@@ -42,9 +41,7 @@ asio::awaitable<void> book_all(skein::database db, skein::consumer booking)
             if (!booking.save(tx, event->offset)) {
                 return; // another process has booked it
             }
-            SQLite::Statement add(tx.sqlite(), "UPDATE account SET cents = cents + ?");
-            add.bind(1, event->value<payment>().cents);
-            add.exec();
+            tx.execute("UPDATE account SET cents = cents + $1", event->value<payment>().cents);
         };
         co_await db.transaction(book);
         std::cout << event->key.value_or("?") << " paid: " << event->payload << '\n';
@@ -54,8 +51,8 @@ asio::awaitable<void> book_all(skein::database db, skein::consumer booking)
 asio::awaitable<void> run(skein::database db, bool& is_right)
 {
     const auto make_account = [](skein::transaction& tx) {
-        tx.sqlite().exec("CREATE TABLE account (cents INTEGER);"
-                         "INSERT INTO account VALUES (0)");
+        tx.execute("CREATE TABLE account (cents INTEGER)");
+        tx.execute("INSERT INTO account VALUES (0)");
     };
     co_await db.transaction(make_account);
     const skein::stream payments = db.stream("payments");
@@ -67,10 +64,8 @@ asio::awaitable<void> run(skein::database db, bool& is_right)
     skein::consumer again = co_await payments.consumer("booking"); // for example after a restart
     co_await book_all(db, std::move(again));
 
-    const auto read_account = [](const SQLite::Database& file) {
-        SQLite::Statement query(file, "SELECT cents FROM account");
-        query.executeStep();
-        return query.getColumn(0).getInt();
+    const auto read_account = [](skein::read_transaction& tx) {
+        return tx.execute("SELECT cents FROM account").one().get<int>("cents");
     };
     const int cents = co_await db.read(read_account);
     const std::size_t pruned = co_await payments.prune({.passed_by_all = true});

@@ -6,7 +6,6 @@
 
 #include <skein/skein.hpp>
 
-#include <SQLiteCpp/Database.h>
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
@@ -41,7 +40,7 @@ asio::awaitable<bool> lose_it(skein::database db, skein::lock_guard guard)
 {
     // As if this process had been suspended and another had taken the lock.
     const auto take_away = [](skein::transaction& tx) {
-        tx.sqlite().exec("UPDATE _honker_locks SET owner = 'another'");
+        tx.execute("UPDATE _honker_locks SET owner = 'another'");
     };
     co_await db.transaction(take_away);
     bool was_lost = false;

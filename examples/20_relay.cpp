@@ -6,7 +6,6 @@
 
 #include <skein/skein.hpp>
 
-#include <SQLiteCpp/SQLiteCpp.h>
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 
@@ -17,16 +16,14 @@
 asio::awaitable<void> place_orders(skein::database db, skein::stream outgoing)
 {
     const auto make_table = [](skein::transaction& tx) {
-        tx.sqlite().exec("CREATE TABLE orders (id INTEGER PRIMARY KEY)");
+        tx.execute("CREATE TABLE orders (id INTEGER PRIMARY KEY)");
     };
     co_await db.transaction(make_table);
     for (int order = 1; order <= 3; ++order) {
         const skein::headers metadata{{"tenant", "7"},
                                       {"traceparent", "00-" + std::to_string(order)}};
         const auto place = [&](skein::transaction& tx) {
-            SQLite::Statement insert(tx.sqlite(), "INSERT INTO orders VALUES (?)");
-            insert.bind(1, order);
-            insert.exec();
+            tx.execute("INSERT INTO orders VALUES ($1)", order);
             outgoing.publish(tx, std::to_string(order), {.headers = &metadata});
         };
         co_await db.transaction(place);

@@ -6,7 +6,6 @@
 #include "rethrow.hpp"
 
 #include <skein/json.hpp>
-#include <skein/postgres/execute.hpp>
 #include <skein/skein.hpp>
 
 #include <asio/co_spawn.hpp>
@@ -41,7 +40,7 @@ asio::awaitable<delivery> deliver(email mail)
 asio::awaitable<std::int64_t> order(skein::database db, skein::queue emails, email receipt)
 {
     const auto place = [&](skein::transaction& tx) {
-        skein::postgres::execute(tx, "INSERT INTO orders (customer) VALUES ($1)", {receipt.to});
+        tx.execute("INSERT INTO orders (customer) VALUES ($1)", receipt.to);
         return emails.enqueue(tx, receipt).id;
     };
     const std::int64_t job = co_await db.transaction(place);
@@ -52,7 +51,7 @@ asio::awaitable<std::int64_t> order(skein::database db, skein::queue emails, ema
 asio::awaitable<void> use(skein::database db, std::stop_source& stopper)
 {
     const auto prepare = [](skein::transaction& tx) {
-        skein::postgres::execute(tx, "CREATE TABLE IF NOT EXISTS orders (customer TEXT)");
+        tx.execute("CREATE TABLE IF NOT EXISTS orders (customer TEXT)");
     };
     co_await db.transaction(prepare);
     const skein::queue emails = db.queue("emails");

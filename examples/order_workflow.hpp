@@ -6,9 +6,6 @@
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
 
-#include <SQLiteCpp/Database.h>
-#include <SQLiteCpp/Statement.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -53,19 +50,15 @@ inline asio::awaitable<void> refund([[maybe_unused]] std::string payment)
 
 inline void create_tables(skein::transaction& tx)
 {
-    tx.sqlite().exec("CREATE TABLE IF NOT EXISTS shipments (order_number, payment, grams)");
+    tx.execute("CREATE TABLE IF NOT EXISTS shipments (order_number INT, payment TEXT, grams INT)");
 }
 
 inline void ship(skein::transaction& tx, int order_number, const std::string& payment,
                  const std::vector<skein::job_end>& parcels)
 {
-    SQLite::Statement insert(tx.sqlite(), "INSERT INTO shipments VALUES (?, ?, ?)");
     for (const skein::job_end& packed : parcels) {
-        insert.bind(1, order_number);
-        insert.bind(2, payment);
-        insert.bind(3, packed.value<parcel>().grams);
-        insert.exec();
-        insert.reset();
+        const int grams = packed.value<parcel>().grams;
+        tx.execute("INSERT INTO shipments VALUES ($1, $2, $3)", order_number, payment, grams);
     }
 }
 

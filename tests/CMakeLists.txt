@@ -66,7 +66,7 @@ endif()
 
 # Only these sources differ between the builds of the quick suites with and without PostgreSQL. So
 # `./cmake/dev test all` does not compile again what `./cmake/dev test` has compiled.
-set(engine_sources support/engines/choose_engine.cpp support/engines/server_sql.cpp)
+set(engine_sources support/engines/choose_engine.cpp)
 if(TARGET skein::postgres)
     list(APPEND engine_sources support/postgres/service_storage.cpp)
 endif()

@@ -2,9 +2,9 @@
 
 #include "../rethrow.hpp"
 #include "../temporary_directory.hpp"
-#include "own_sql.hpp"
 #include "publisher.hpp"
 #include "queue.hpp"
+#include "scratch_schema.hpp"
 #include "worker_process.hpp"
 
 #include <asio/co_spawn.hpp>
@@ -83,11 +83,7 @@ outcome demo::run()
 
 asio::awaitable<void> demo::direct()
 {
-    // After a signal, the callback may run while `db_` is being destroyed, so it must not use that.
-    const auto create = [engine = db_.engine()](skein::transaction& tx) {
-        ledger::create(sql_on(engine, tx));
-    };
-    co_await db_.transaction(create);
+    co_await db_.transaction(&ledger::create);
     co_await start_workers();
 
     const auto begin = last_progress_ = steady::now();
@@ -112,7 +108,7 @@ asio::awaitable<void> demo::start_workers()
     }
     for (std::size_t present = 0; present < workers_.size();) {
         co_await pause();
-        present = co_await read(db_, ledger::count_signed_in);
+        present = co_await db_.read(&ledger::count_signed_in);
     }
 }
 
@@ -121,11 +117,11 @@ asio::awaitable<void> demo::kill_a_worker()
 {
     while (outcome_.in_hand == 0 && !is_over()) {
         co_await look();
-        const ledger::shares before = co_await read(db_, ledger::in_hand);
+        const ledger::shares before = co_await db_.read(&ledger::in_hand);
         const std::size_t victim = before[1] > before[0] ? 1 : 0;
         if (before[victim] > 0) {
             workers_[victim]->kill();
-            const ledger::shares left = co_await read(db_, ledger::in_hand);
+            const ledger::shares left = co_await db_.read(&ledger::in_hand);
             outcome_.killed = victim;
             outcome_.in_hand = left[victim];
             workers_[victim].emplace(where_, ledger::workers[victim]);
@@ -145,7 +141,7 @@ asio::awaitable<void> demo::watch_until(std::size_t processed)
 asio::awaitable<void> demo::look()
 {
     co_await pause();
-    const ledger::progress now = co_await read(db_, ledger::measure);
+    const ledger::progress now = co_await db_.read(&ledger::measure);
     if (now.total() != outcome_.progress.total()) {
         outcome_.progress = now;
         last_progress_ = steady::now();
@@ -161,8 +157,8 @@ bool demo::is_over() const
 
 asio::awaitable<void> demo::count()
 {
-    outcome_.totals = co_await read(db_, ledger::count);
-    outcome_.states = co_await read(db_, ledger::states);
+    outcome_.totals = co_await db_.read(&ledger::count);
+    outcome_.states = co_await db_.read(&ledger::states);
 }
 
 /// A worker that ends during the pause has failed.

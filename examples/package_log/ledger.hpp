@@ -1,7 +1,9 @@
 #pragma once
 
 #include "log_file.hpp"
-#include "own_sql.hpp"
+
+#include <skein/read_transaction.hpp>
+#include <skein/transaction.hpp>
 
 #include <array>
 #include <cstddef>
@@ -19,20 +21,20 @@ inline const std::array<std::string, 2> workers{"worker 1", "worker 2"};
 /// One number per worker.
 using shares = std::array<std::size_t, workers.size()>;
 
-void create(const sql& run);
+void create(skein::transaction& tx);
 
 /// Records that a worker has started and claims from now on.
-void sign_in(const sql& run, const std::string& worker);
+void sign_in(skein::transaction& tx, const std::string& worker);
 
-[[nodiscard]] std::size_t count_signed_in(const sql& run);
+[[nodiscard]] std::size_t count_signed_in(skein::read_transaction& tx);
 
 /// Records that a worker got the message and begins with it. Committed separately, before the work,
 /// so that a killed worker leaves it behind.
-void note_delivery(const sql& run, std::int64_t seq, const std::string& worker);
+void note_delivery(skein::transaction& tx, std::int64_t seq, const std::string& worker);
 
 /// The effect of an event: the package's state, and that the event was processed. Call it in the
 /// transaction that acknowledges the message.
-void process(const sql& run, std::int64_t seq, const std::string& worker,
+void process(skein::transaction& tx, std::int64_t seq, const std::string& worker,
              const std::string& package, const package_event& event);
 
 /// How many events each worker has processed.
@@ -42,10 +44,10 @@ struct progress {
     [[nodiscard]] std::size_t total() const { return by_worker[0] + by_worker[1]; }
 };
 
-[[nodiscard]] progress measure(const sql& run);
+[[nodiscard]] progress measure(skein::read_transaction& tx);
 
 /// How many messages each worker was given and has not finished.
-[[nodiscard]] shares in_hand(const sql& run);
+[[nodiscard]] shares in_hand(skein::read_transaction& tx);
 
 struct totals {
     std::size_t processed = 0;    ///< different events
@@ -54,7 +56,7 @@ struct totals {
     std::size_t redelivered = 0;  ///< deliveries beyond one per message
 };
 
-[[nodiscard]] totals count(const sql& run);
+[[nodiscard]] totals count(skein::read_transaction& tx);
 
 struct package_state {
     std::string state;
@@ -65,6 +67,6 @@ struct package_state {
 using package_states = std::map<std::string, package_state>;
 
 /// The state of each package after the processed events.
-[[nodiscard]] package_states states(const sql& run);
+[[nodiscard]] package_states states(skein::read_transaction& tx);
 
 } // namespace package_log::ledger

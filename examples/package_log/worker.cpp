@@ -2,8 +2,8 @@
 
 #include "../rethrow.hpp"
 #include "ledger.hpp"
-#include "own_sql.hpp"
 #include "queue.hpp"
+#include "scratch_schema.hpp"
 
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
@@ -37,7 +37,7 @@ asio::awaitable<void> do_other_work()
 asio::awaitable<void> process_one(skein::database db, skein::message message, std::string worker)
 {
     const auto begin = [&](skein::transaction& tx) {
-        ledger::note_delivery(sql_on(db.engine(), tx), message.seq(), worker);
+        ledger::note_delivery(tx, message.seq(), worker);
     };
     co_await db.transaction(begin);
     const auto event = message.payload<package_event>();
@@ -50,7 +50,7 @@ asio::awaitable<void> process_one(skein::database db, skein::message message, st
             message.ack(tx); // false if this worker was too slow and another has it
         if (is_acked) {
             const std::string package(message.group());
-            ledger::process(sql_on(db.engine(), tx), message.seq(), worker, package, event);
+            ledger::process(tx, message.seq(), worker, package, event);
         }
     };
     co_await db.transaction(finish);
@@ -86,9 +86,7 @@ void stop_when_closed(std::exception_ptr end)
 
 asio::awaitable<void> start(skein::database db, std::string worker)
 {
-    const auto sign_in = [&](skein::transaction& tx) {
-        ledger::sign_in(sql_on(db.engine(), tx), worker);
-    };
+    const auto sign_in = [&](skein::transaction& tx) { ledger::sign_in(tx, worker); };
     co_await db.transaction(sign_in);
     const auto executor = co_await asio::this_coro::executor;
     for (int i = 0; i < coroutines; ++i) {

@@ -57,9 +57,7 @@ struct consumer_options {
 ///             if (!billing.save(tx, event.offset)) {
 ///                 return; // another process has booked it
 ///             }
-///             SQLite::Statement insert(tx.sqlite(), "INSERT INTO bills VALUES (?)");
-///             insert.bind(1, event.payload);
-///             insert.exec();
+///             tx.execute("INSERT INTO bills VALUES ($1)", event.payload);
 ///         };
 ///         co_await db.transaction(book);
 ///     }

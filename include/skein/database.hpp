@@ -18,6 +18,7 @@
 #include <skein/notification.hpp>
 #include <skein/queue.hpp>
 #include <skein/rate_limit.hpp>
+#include <skein/read_transaction.hpp>
 #include <skein/results.hpp>
 #include <skein/retention.hpp>
 #include <skein/scheduler.hpp>
@@ -41,10 +42,6 @@
 #include <type_traits>
 #include <vector>
 
-namespace SQLite {
-class Database;
-}
-
 namespace skein::backend {
 class driver;
 class database_owner;
@@ -61,10 +58,10 @@ enum class engine_kind {
 /// A SQLite file or a PostgreSQL database with queues in it, and the strand that serves them.
 ///
 /// The constructors open a file. `skein::open` opens whatever a configuration names, and
-/// `skein::postgres::open` opens a server. All functions work on both engines, except `read`,
-/// `read_long` and `backup`. Operations that wait together are committed together. Other processes,
-/// and other programs that know the tables, may use the database at the same time. To order two
-/// operations, await the first one.
+/// `skein::postgres::open` opens a server. All functions work on both engines, except `backup`.
+/// Operations that wait together are committed together. Other processes, and other programs that
+/// know the tables, may use the database at the same time. To order two operations, await the first
+/// one.
 ///
 /// **A file** has one strand, which writes on one connection in the order of arrival. Calls that
 /// count or list (`queue::counts`, `transport::groups`, …) can take long in a large file, so they
@@ -414,7 +411,7 @@ public:
     /// `function` throws, everything is rolled back and the `co_await` rethrows.
     ///
     ///     auto place = [&](skein::transaction& tx) {
-    ///         tx.sqlite().exec("INSERT INTO orders (id) VALUES (7)"); // or postgres::execute
+    ///         tx.execute("INSERT INTO orders (id) VALUES ($1)", 7);
     ///         shipments.publish(tx, "customer-3", R"({"order":7})");
     ///     };
     ///     co_await db.transaction(place);
@@ -449,22 +446,30 @@ public:
         });
     }
 
-    /// Runs `function(const SQLite::Database&)` on one consistent state of the file, without taking
-    /// the write lock. It cannot write.
+    /// Runs `function(tx)` on one consistent state of the database. It cannot write, and does not
+    /// take the write lock.
     ///
-    /// It runs on the database's strand, between two batches. All other operations wait meanwhile:
-    /// keep it short, or use `read_long`.
+    ///     auto count = [](skein::read_transaction& tx) {
+    ///         return tx.execute("SELECT count(*) FROM orders").one().get<int>(0);
+    ///     };
+    ///     const int orders = co_await db.read(count);
+    ///
+    /// For a file it runs on the database's strand, between two batches. All other operations wait
+    /// meanwhile: keep it short, or use `read_long`. For a server it runs on one of the threads and
+    /// connections of `transaction`.
     /// `function`: as for `transaction`, but it cannot call anything of this database.
     /// Returns: what `function` returns.
-    /// Throws: `errc::invalid_argument` on PostgreSQL; use `transaction`.
+    /// Throws: what `function` throws; `errc::unavailable` if the connection to a server is lost.
     /// Cancellation: until it begins.
+    /// Cost: on a server, three round trips, and one for each statement.
     template <class Function>
     [[nodiscard]] auto read(Function&& function) const
     {
         return read_with(&database::run_read, std::forward<Function>(function));
     }
 
-    /// Does the same on a thread of its own, for long reads.
+    /// Does the same on a thread of its own, for long reads of a file. On a server it is the same
+    /// as `read`, and the rest of this description does not apply.
     ///
     ///     const auto report = co_await db.read_long(make_report);
     ///
@@ -500,10 +505,9 @@ private:
 
     [[nodiscard]] asio::awaitable<void>
     run_transaction(std::function<void(skein::transaction&)> work) const;
+    [[nodiscard]] asio::awaitable<void> run_read(std::function<void(read_transaction&)> work) const;
     [[nodiscard]] asio::awaitable<void>
-    run_read(std::function<void(const SQLite::Database&)> work) const;
-    [[nodiscard]] asio::awaitable<void>
-    run_long_read(std::function<void(const SQLite::Database&)> work) const;
+    run_long_read(std::function<void(read_transaction&)> work) const;
 
     template <class Runner, class Function>
     auto read_with(Runner runner, Function&& function) const
@@ -511,10 +515,10 @@ private:
         static_assert(is_safe_await_argument<Function>,
                       "this temporary is always refused, because inside co_await g++ 12 would "
                       "destroy it twice. Name the callback "
-                      "first: auto look = [...](auto& file) {...}; co_await db.read(look);");
-        require_plain_callback<std::decay_t<Function>, const SQLite::Database&>();
+                      "first: auto look = [...](auto& tx) {...}; co_await db.read(look);");
+        require_plain_callback<std::decay_t<Function>, read_transaction&>();
         return detail::defer_errors(
-            [&] { return run<const SQLite::Database&>(runner, std::forward<Function>(function)); });
+            [&] { return run<read_transaction&>(runner, std::forward<Function>(function)); });
     }
 
     template <class Argument, class Runner, class Function>

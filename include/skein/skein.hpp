@@ -10,7 +10,10 @@
 #include <skein/error.hpp>            // the exception that skein throws, and its codes
 #include <skein/open.hpp>             // opens a file or a server, depending on the name
 #include <skein/outbox.hpp>           // enqueues and publishes on your own SQLite connection
+#include <skein/read_transaction.hpp> // reads your own tables
 #include <skein/schema.hpp>           // the tables as SQL, for your own migrations
+#include <skein/sql_result.hpp>       // the rows that your own SQL returns
+#include <skein/sql_value.hpp>        // the values that your own SQL takes
 #include <skein/transaction.hpp>      // commits your own writes together with skein's
 
 // Queues and jobs

@@ -1,6 +1,12 @@
 #pragma once
 
 #include <skein/export.hpp>
+#include <skein/sql_result.hpp>
+#include <skein/sql_value.hpp>
+
+#include <concepts>
+#include <string_view>
+#include <vector>
 
 namespace SQLite {
 class Database;
@@ -15,8 +21,7 @@ namespace skein::inline v0_3 {
 /// The write transaction in which the callback of `database::transaction` runs.
 ///
 /// Valid only in that callback, while it runs. The callback's own SQL statements and the functions
-/// that take a transaction are one commit. Those functions work on both engines. Your own SQL names
-/// its engine: use `sqlite()` for a file, and `postgres::execute` for a server.
+/// that take a transaction are one commit. All of them work on both engines, except `sqlite()`.
 ///
 /// A function that throws has done nothing, so the callback may catch the error and go on, with two
 /// exceptions. On SQLite, the whole transaction fails if a statement with RETURNING is unfinished
@@ -33,13 +38,43 @@ public:
     transaction(const transaction&) = delete;
     transaction& operator=(const transaction&) = delete;
 
-    /// Returns the connection to the file, for your own statements:
+    /// Run one statement of your own, on either engine.
+    ///
+    ///     tx.execute("INSERT INTO orders (id, customer) VALUES ($1, $2)", 7, "ann");
+    ///     for (const skein::sql_row& row : tx.execute("SELECT id FROM orders")) {
+    ///         ship(row.get<std::int64_t>("id"));
+    ///     }
+    ///
+    /// `sql`: reaches the database unchanged; no dialect is translated. PostgreSQL searches tables
+    /// in `postgres_options::schema`, and then where the role finds them anyway.
+    /// `values`: for `$1`, `$2` and so on, which may appear in any order and more than once. See
+    /// `sql_value` for the types, and pass a vector if their number varies. PostgreSQL infers the
+    /// type of a placeholder from the statement; where nothing implies one, as in `SELECT $1`,
+    /// write `CAST($1 AS BIGINT)`.
+    /// Returns: all rows of the statement, and the number of rows that it has changed.
+    /// Throws: `errc::invalid_argument`, before anything has run, unless there is exactly one
+    /// statement and one value for each placeholder; for COPY, PREPARE and statements that begin or
+    /// end a transaction or a savepoint; and for NaN and strings that are not UTF-8 or contain NUL.
+    /// A statement that the database refuses throws the errors of a `database`, usually
+    /// `errc::storage_failure` with an `error::sqlite_code` or an `error::sqlstate`. PostgreSQL can
+    /// then only roll back, so use `ON CONFLICT` for failures that you expect. A statement that
+    /// exceeds `postgres_options::timeout` ends the transaction with `errc::unavailable`. After
+    /// `std::bad_alloc`, the statement may have run, so let that exception leave the callback.
+    /// Cost: each call prepares its statement. On a server, it takes one round trip.
+    template <std::convertible_to<sql_value>... Values>
+    sql_result execute(std::string_view sql, const Values&... values) const
+    {
+        return execute(sql, std::vector<sql_value>{sql_value(values)...});
+    }
+    sql_result execute(std::string_view sql, const std::vector<sql_value>& values) const;
+
+    /// Returns the connection to the file, for SQLiteCpp:
     ///
     ///     SQLite::Statement insert(tx.sqlite(), "INSERT INTO orders (id) VALUES (?)");
     ///
     /// Statements that would end the transaction (COMMIT, ROLLBACK and the like) are refused.
     ///
-    /// Throws: `errc::invalid_argument` on PostgreSQL; see <skein/postgres/execute.hpp>.
+    /// Throws: `errc::invalid_argument` on PostgreSQL.
     [[nodiscard]] SQLite::Database& sqlite() const;
 
 private:

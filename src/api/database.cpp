@@ -216,6 +216,20 @@ asio::awaitable<void> database::run_transaction(std::function<void(skein::transa
     return runtime::await_request(impl.engine(), impl.transaction(std::move(work)));
 }
 
+asio::awaitable<void> database::run_read(std::function<void(read_transaction&)> work) const
+{
+    const driver& impl = driver::of(*this);
+    return runtime::await_request(impl.engine(),
+                                  impl.read(std::move(work), backend::read_kind::brief));
+}
+
+asio::awaitable<void> database::run_long_read(std::function<void(read_transaction&)> work) const
+{
+    const driver& impl = driver::of(*this);
+    return runtime::await_request(impl.engine(),
+                                  impl.read(std::move(work), backend::read_kind::lengthy));
+}
+
 asio::awaitable<void> database::close() const
 {
     return detail::defer_errors([&] { return runtime::await_closing(driver::of(*this).engine()); });
@@ -225,6 +239,22 @@ asio::any_io_executor database_handle::get_executor() const
 {
     engine_->require_not_forked();
     return engine_->user_executor();
+}
+
+sql_result read_transaction::execute(std::string_view sql,
+                                     const std::vector<sql_value>& values) const
+{
+    return sql_result(open_.execute(sql, values));
+}
+
+sql_result transaction::execute(std::string_view sql, const std::vector<sql_value>& values) const
+{
+    return sql_result(open_.execute(sql, values));
+}
+
+const SQLite::Database& read_transaction::sqlite() const
+{
+    return open_.database();
 }
 
 SQLite::Database& transaction::sqlite() const

@@ -55,6 +55,9 @@ enum class feature {
     signals
 };
 
+/// Tells `database::read` from `database::read_long`.
+enum class read_kind { brief, lengthy };
+
 /// What an engine contributes to `database::check`.
 struct storage_check {
     std::vector<finding> findings;
@@ -111,6 +114,8 @@ public:
 
     [[nodiscard]] virtual runtime::request<void>
     transaction(std::function<void(skein::transaction&)> work) const = 0;
+    [[nodiscard]] virtual runtime::request<void> read(std::function<void(read_transaction&)> work,
+                                                      read_kind length) const = 0;
     [[nodiscard]] virtual runtime::request<std::optional<job_info>>
     find_job(std::int64_t id) const = 0;
     [[nodiscard]] virtual runtime::request<bool> cancel_job(std::int64_t id) const = 0;

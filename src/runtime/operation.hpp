@@ -2,6 +2,7 @@
 
 #include "runtime/caller.hpp"
 #include "runtime/errors.hpp"
+#include "runtime/user_sql.hpp"
 
 #include <skein/transaction.hpp>
 
@@ -158,6 +159,10 @@ public:
     /// Runs an operation of the same engine immediately. It is atomic even if the callback catches
     /// its error and continues.
     virtual void run(const std::shared_ptr<operation>& op) = 0;
+
+    /// Runs a user's statement, if it passes `check_statement`. Throws public errors.
+    [[nodiscard]] virtual statement_result execute(std::string_view text,
+                                                   const std::vector<sql_value>& values) = 0;
 
     /// The connection, for the user's own statements. Throws `errc::invalid_argument` unless the
     /// engine is SQLite.

@@ -212,11 +212,6 @@ TEST_F(AwaitedFailure, OfAnArgumentOfAnyOtherHandleReachesTheCallback)
                  {"maintain_once", database_.maintain_once({.rate_limits = -1s})},
                  {"backup", database_.backup(database_.path())},
                  {"ping", database_.ping(0s)}});
-    if (database_.engine() == engine_kind::postgres) {
-        const auto look = [](const SQLite::Database& /*file*/) { return 1; };
-        expect_code(errc::invalid_argument,
-                    {{"read", database_.read(look)}, {"read_long", database_.read_long(look)}});
-    }
 }
 
 TEST_F(AwaitedFailure, OfAPayloadReachesTheCallback)
@@ -259,7 +254,7 @@ TEST_F(AwaitedFailure, OfACodecReachesTheCallback)
 TEST_F(AwaitedFailure, OfCopyingAFunctionReachesTheCallback)
 {
     const auto write = [capture = uncopyable_capture()](transaction& /*tx*/) { return 1; };
-    const auto look = [capture = uncopyable_capture()](const SQLite::Database& /*file*/) {};
+    const auto look = [capture = uncopyable_capture()](read_transaction& /*tx*/) {};
     const auto handler = [capture = uncopyable_capture()](job& held) { return take_job(held); };
     const auto reader = [capture = uncopyable_capture()](message& held) {
         return take_message(held);

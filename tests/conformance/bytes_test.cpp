@@ -1,5 +1,4 @@
 #include "conformance/worker/worker_fixture.hpp"
-#include "support/engines/server_sql.hpp"
 #include "support/refusal.hpp"
 #include "support/typed_payloads.hpp"
 
@@ -107,10 +106,10 @@ TEST_F(Bytes, CanBeTakenFromTheRowInSql)
     db_.run(queue_.enqueue(page));
     const auto read = [&](transaction& tx) {
         if (db_.database().engine() == engine_kind::postgres) {
-            const std::size_t rows = support::execute_on_server(
-                tx, "SELECT 1 FROM skein_jobs"
-                    " WHERE decode(payload::json ->> 'payload', 'base64') = '\\x00fffefb'");
-            return rows == 1;
+            const sql_result rows =
+                tx.execute("SELECT 1 FROM skein_jobs"
+                           " WHERE decode(payload::json ->> 'payload', 'base64') = '\\x00fffefb'");
+            return rows.size() == 1;
         }
         // SQLite has no function for base64.
         return tx.sqlite()

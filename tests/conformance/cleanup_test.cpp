@@ -1,7 +1,6 @@
 // More expired jobs, or groups without messages, than one transaction removes.
 
 #include "conformance/queue_fixture.hpp"
-#include "support/engines/server_sql.hpp"
 
 #include <string>
 #include <vector>
@@ -29,13 +28,7 @@ protected:
                                 " WHERE i < " +
                                 std::to_string(backlog) + ") INSERT INTO " + target + " SELECT " +
                                 values + " FROM n";
-        const auto write = [&](transaction& tx) {
-            if (db_.database().engine() == engine_kind::postgres) {
-                support::execute_on_server(tx, sql);
-            } else {
-                tx.sqlite().exec(sql);
-            }
-        };
+        const auto write = [&](transaction& tx) { tx.execute(sql); };
         db_.run(db_.database().transaction(write));
     }
 

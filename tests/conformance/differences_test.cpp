@@ -1,6 +1,5 @@
 // What differs between the engines. Each test is one line of the table in src/postgres/README.md.
 
-#include "support/engines/server_sql.hpp"
 #include "support/manual_fixture.hpp"
 #include "support/odd_names.hpp"
 #include "support/recording_observer.hpp"
@@ -37,18 +36,23 @@ protected:
     const queue queue_ = database_.queue("q");
 };
 
-TEST_F(Differences, OwnSqlIsForOneEngine)
+TEST_F(Differences, OnlyAFileHasAConnectionForSQLiteCpp)
 {
     const auto read = [](const SQLite::Database& file) { return file.tableExists("orders"); };
     const auto for_file = [](transaction& tx) { tx.sqlite().exec("SELECT 1"); };
     expect_only_on_file([&] { db_.run(database_.read(read)); });
     expect_only_on_file([&] { db_.run(database_.read_long(read)); });
     expect_only_on_file([&] { db_.run(database_.transaction(for_file)); });
-    if (support::has_postgres_engine()) {
-        const auto for_server = [](transaction& tx) { support::execute_on_server(tx, "SELECT 1"); };
-        EXPECT_EQ(code_of([&] { db_.run(database_.transaction(for_server)); }),
-                  is_file_ ? errc::invalid_argument : std::error_code());
-    }
+}
+
+TEST_F(Differences, OnlyAFileTakesTheTypeOfAPlaceholderFromItsValue)
+{
+    const auto look = [](read_transaction& tx) {
+        return tx.execute("SELECT $1, CAST($2 AS BIGINT)", 7, 8);
+    };
+    const sql_row found = db_.run(database_.read(look)).one();
+    expect_only_on_file([&] { return found.get<int>(0); });
+    EXPECT_EQ(found.get<int>(1), 8);
 }
 
 TEST_F(Differences, OnlyAFileHasAPathABackupAndUnprefixedTables)

@@ -42,13 +42,11 @@ protected:
         db_.run(db_.database().transaction(callback));
     }
 
-    /// Runs it in a callback that reads, which only SQLite has.
+    /// Runs it in a callback that reads.
     void look(const std::function<void()>& work)
     {
-        const auto callback = [&](const SQLite::Database&) { work(); };
-        if (is_on_sqlite_) {
-            db_.run(db_.database().read(callback));
-        }
+        const auto callback = [&](read_transaction&) { work(); };
+        db_.run(db_.database().read(callback));
     }
 
     /// Why the call is refused.
@@ -269,10 +267,8 @@ TEST_F(InsideACallback, OtherVerbsOfTheRemainingHandlesAreRefused)
     expect_refused("list", [&] { return database_.scheduler().list(); });
     const auto nothing = [](transaction&) {};
     expect_refused("transaction", [&] { return database_.transaction(nothing); });
-    const auto look_at_nothing = [](const SQLite::Database&) {};
-    if (is_on_sqlite_) {
-        expect_refused("read", [&] { return database_.read(look_at_nothing); });
-    }
+    const auto look_at_nothing = [](read_transaction&) {};
+    expect_refused("read", [&] { return database_.read(look_at_nothing); });
 }
 
 // Nobody could await the error about the argument there.

@@ -1,9 +1,6 @@
 // Tables of a transport that another program has made, and that skein has never written to.
 
-#include "support/engines/server_sql.hpp"
 #include "support/manual_fixture.hpp"
-
-#include <SQLiteCpp/Database.h>
 
 #include <string>
 
@@ -41,13 +38,7 @@ protected:
 
     void execute(const std::string& sql)
     {
-        const auto write = [&](transaction& tx) {
-            if (db_.database().engine() == engine_kind::postgres) {
-                support::execute_on_server(tx, sql);
-            } else {
-                tx.sqlite().exec(sql);
-            }
-        };
+        const auto write = [&](transaction& tx) { tx.execute(sql); };
         db_.run(db_.database().transaction(write));
     }
 };

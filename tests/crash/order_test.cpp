@@ -33,10 +33,8 @@ long expect_one_shipment_after_kill_at(long fatal_call)
 
     EXPECT_EQ(sync_wait(db.results().get(id)), "true");
     EXPECT_EQ(sync_wait(db.inspect()).last_job, id + 2) << "each child is enqueued once";
-    const auto list_grams = [](const SQLite::Database& tables) {
-        SQLite::Statement grams(tables, "SELECT group_concat(grams) FROM shipments");
-        grams.executeStep();
-        return grams.getColumn(0).getString();
+    const auto list_grams = [](read_transaction& tx) {
+        return tx.execute("SELECT group_concat(grams) FROM shipments").one().get<std::string>(0);
     };
     EXPECT_EQ(sync_wait(db.read(list_grams)), "500,400");
     return end.calls;

@@ -9,8 +9,8 @@ namespace skein::support {
 
 asio::awaitable<void> short_of_memory::add_row_and(const std::function<void(transaction&)>& work)
 {
-    return db().transaction([this, &work](transaction& tx) {
-        storage_.execute(tx, "INSERT INTO own VALUES (1)");
+    return db().transaction([&work](transaction& tx) {
+        tx.execute("INSERT INTO own VALUES (1)");
         work(tx);
     });
 }

@@ -4,8 +4,6 @@
 #include "support/plain_connection.hpp"
 #include "support/temporary_directory.hpp"
 
-#include <SQLiteCpp/Database.h>
-
 #include <vector>
 
 namespace skein::support {
@@ -27,8 +25,6 @@ public:
         const database_options options{.durability = durability::off};
         return executor ? database(*executor, path_, options) : database(path_, options);
     }
-
-    void execute(transaction& tx, const char* statement) override { tx.sqlite().exec(statement); }
 
 private:
     temporary_directory directory_;
@@ -55,11 +51,6 @@ public:
                                        .postgres = {.schema = schema_}};
         return executor ? postgres::open(*executor, connection_, options)
                         : postgres::open(connection_, options);
-    }
-
-    void execute(transaction& tx, const char* statement) override
-    {
-        postgres::execute(tx, statement);
     }
 
 private:

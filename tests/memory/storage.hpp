@@ -24,9 +24,6 @@ public:
 
     /// Absent: on a thread of its own.
     [[nodiscard]] virtual database open(const std::optional<asio::any_io_executor>& executor) = 0;
-
-    /// Runs a statement of the program's own in a transaction.
-    virtual void execute(transaction& tx, const char* statement) = 0;
 };
 
 [[nodiscard]] std::unique_ptr<storage> new_file();

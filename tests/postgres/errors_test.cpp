@@ -50,11 +50,11 @@ TEST_F(PostgresErrors, HaveTheSqlstateOfAVerb)
 
 TEST_F(PostgresErrors, HaveTheSqlstateOfAStatementAndOfACommit)
 {
-    const auto divide = [](transaction& tx) { postgres::execute(tx, "SELECT 1 / 0"); };
+    const auto divide = [](transaction& tx) { tx.execute("SELECT 1 / 0"); };
     EXPECT_EQ(failure_of(db_.transaction(divide)).sqlstate(), "22012");
     const auto repeat_key = [](transaction& tx) {
-        postgres::execute(tx, "CREATE TEMPORARY TABLE t (n INT UNIQUE INITIALLY DEFERRED)");
-        postgres::execute(tx, "INSERT INTO t VALUES (1), (1)");
+        tx.execute("CREATE TEMPORARY TABLE t (n INT UNIQUE INITIALLY DEFERRED)");
+        tx.execute("INSERT INTO t VALUES (1), (1)");
     };
     EXPECT_EQ(failure_of(db_.transaction(repeat_key)).sqlstate(), "23505");
 }

@@ -30,20 +30,8 @@ TEST_F(PostgresOpen, OpensWhateverANameSaysWithOneValueOfOptions)
 
 TEST_F(PostgresOpen, RefusesWhatOnlyAFileHas)
 {
-    const auto nothing = [](const SQLite::Database&) {};
-    support::expect_refused("postgres::execute", [&] { return db_.read(nothing); });
-    support::expect_refused("postgres::execute", [&] { return db_.read_long(nothing); });
     support::expect_refused("pg_dump", [&] { return db_.backup("copy.db"); });
     EXPECT_TRUE(db_.path().empty());
-}
-
-TEST_F(PostgresOpen, RefusesItsStatementsInTheTransactionOfAFile)
-{
-    const auto work = [](transaction& tx) {
-        support::expect_refused("tx.sqlite()", [&] { return postgres::execute(tx, "SELECT 1"); });
-    };
-    const database file(":memory:");
-    sync_wait(file.transaction(work));
 }
 
 } // namespace

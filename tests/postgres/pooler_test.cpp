@@ -81,7 +81,7 @@ TEST_F(PostgresPooler, LetsATransactionChooseItsIsolationLevel)
     const support::own_server pooler(pooler_in("transaction"));
     const database pooled = postgres::open(pooler.connection(), {.postgres = {.schema = schema_}});
     sync_wait(pooled.transaction([&](transaction& tx) {
-        postgres::execute(tx, "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
+        tx.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
         pooled.queue("q").enqueue(tx, "1");
     }));
     EXPECT_TRUE(sync_wait(db_.queue("q").try_claim()));

@@ -3,7 +3,6 @@
 #include "support/postgres_server.hpp"
 #include "support/postgres_storage.hpp"
 
-#include <skein/postgres/execute.hpp>
 #include <skein/postgres/open.hpp>
 #include <skein/skein.hpp>
 

@@ -206,8 +206,8 @@ TEST_F(PostgresRace, OfAnAckWithAnOlderSnapshotAndAPublisherLosesNoMessage)
     sync_wait(messages.publish("g", "1"));
     message first = sync_wait(messages.claim());
     const auto finish = [&](transaction& tx) {
-        postgres::execute(tx, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
-        postgres::execute(tx, "SELECT 1");
+        tx.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+        tx.execute("SELECT 1");
         postgres::outbox(other_.handle(), {.schema = schema_}).publish("g", "2");
         EXPECT_TRUE(first.ack(tx));
     };

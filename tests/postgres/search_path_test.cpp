@@ -146,9 +146,9 @@ TEST_F(PostgresSearchPath, OfATransactionAppliesOnlyToItsOwnStatements)
                " FOR EACH ROW EXECUTE FUNCTION audit()");
     const database db = open_on_path();
     const auto work = [&](transaction& tx) {
-        postgres::execute(tx, "SET LOCAL search_path = " + second_);
+        tx.execute("SET LOCAL search_path = " + second_);
         static_cast<void>(db.queue("new").enqueue(tx, "1"));
-        postgres::execute(tx, "INSERT INTO orders VALUES (7)");
+        tx.execute("INSERT INTO orders VALUES (7)");
         static_cast<void>(db.queue("new").enqueue(tx, "2"));
     };
     sync_wait(db.transaction(work));

@@ -24,7 +24,7 @@ protected:
                          const std::function<void(transaction&)>& last) const
     {
         const auto work = [&](transaction& tx) {
-            postgres::execute(tx, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+            tx.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
             first(tx);
             for (int count = 0; count != 3; ++count) {
                 time_->advance(40s);
@@ -35,7 +35,7 @@ protected:
         sync_wait(timed_.transaction(work));
     }
 
-    static void read(transaction& tx) { postgres::execute(tx, "SELECT 1"); }
+    static void read(transaction& tx) { tx.execute("SELECT 1"); }
 
     /// Heartbeats go through a second handle, as if from another process.
     std::function<void()> heartbeat_of(job& held) const

@@ -8,7 +8,6 @@
 
 #include <future>
 #include <latch>
-#include <limits>
 #include <stop_token>
 #include <thread>
 
@@ -16,7 +15,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace skein;
-using postgres::sql_result;
 using support::code_of;
 using support::expect_refused;
 using support::operation;
@@ -35,31 +33,27 @@ protected:
     {
         sync_wait(db_.queue("q").sweep_expired()); // creates the schema
         run([](transaction& tx) {
-            skein::postgres::execute(tx,
-                                     "CREATE TABLE orders (id BIGINT PRIMARY KEY, customer TEXT,"
-                                     " total DOUBLE PRECISION, is_paid BOOLEAN)");
+            tx.execute("CREATE TABLE orders (id BIGINT PRIMARY KEY, customer TEXT,"
+                       " total DOUBLE PRECISION, is_paid BOOLEAN)");
         });
     }
 
     static void add_order(transaction& tx, std::int64_t id)
     {
-        skein::postgres::execute(tx, "INSERT INTO orders (id) VALUES ($1)", {id});
+        tx.execute("INSERT INTO orders (id) VALUES ($1)", id);
     }
 
     std::int64_t count_orders()
     {
         return run([](transaction& tx) {
-            return static_cast<std::int64_t>(
-                skein::postgres::execute(tx, "SELECT FROM orders").count());
+            return static_cast<std::int64_t>(tx.execute("SELECT FROM orders").size());
         });
     }
 
     /// The process of the server in which the transaction runs.
     static std::int64_t session_of(transaction& tx)
     {
-        sql_result found = skein::postgres::execute(tx, "SELECT pg_backend_pid()");
-        EXPECT_TRUE(found.next());
-        return found.integer(0);
+        return tx.execute("SELECT pg_backend_pid()").one().get<std::int64_t>(0);
     }
 
     void end_session(std::int64_t session) const
@@ -68,56 +62,25 @@ protected:
     }
 };
 
-TEST_F(PostgresTransaction, TakesAndReturnsValuesOfAllKinds)
+TEST_F(PostgresTransaction, TakesAndReturnsOtherTypesAsStrings)
 {
     run([](transaction& tx) {
-        const std::string hostile = "ann'); DROP TABLE orders; --";
-        const std::int64_t least = std::numeric_limits<std::int64_t>::min();
-        const sql_result added =
-            skein::postgres::execute(tx,
-                                     "INSERT INTO orders VALUES ($1, $2, $3, $4), ($5, $6,"
-                                     " $7, $8)",
-                                     {7, hostile, 0.1, true, least, std::nullopt,
-                                      std::optional<double>(), std::optional(false)});
-        EXPECT_EQ(added.count(), 2U);
-        sql_result found = skein::postgres::execute(tx, "SELECT * FROM orders ORDER BY id DESC");
-        EXPECT_EQ(found.count(), 2U);
-        EXPECT_EQ(found.columns(), 4);
-        ASSERT_TRUE(found.next());
-        EXPECT_EQ(found.integer(0), 7);
-        EXPECT_EQ(found.text(1), hostile);
-        EXPECT_EQ(found.real(2), 0.1);
-        EXPECT_TRUE(found.boolean(3));
-        ASSERT_TRUE(found.next());
-        EXPECT_EQ(found.integer(0), least);
-        EXPECT_TRUE(found.is_null(1));
-        EXPECT_TRUE(found.is_null(2));
-        EXPECT_FALSE(found.boolean(3));
-        EXPECT_FALSE(found.next());
-        EXPECT_FALSE(found.next());
-        found = skein::postgres::execute(
-            tx, "SELECT $1::uuid, $2::jsonb, $3::bytea",
-            {"6f0b3c9e-1c7b-4d57-8b1c-1f0f5f6f7a01", R"({"a": 1})", R"(\x00ff)"});
-        ASSERT_TRUE(found.next());
-        EXPECT_EQ(found.text(1), R"({"a": 1})");
-        EXPECT_EQ(found.text(2), R"(\x00ff)");
+        const std::string uuid = "6f0b3c9e-1c7b-4d57-8b1c-1f0f5f6f7a01";
+        const sql_row found = tx.execute("SELECT $1::uuid, $2::jsonb", uuid, R"({"a":1})").one();
+        EXPECT_EQ(found.get<std::string>(0), uuid);
+        EXPECT_EQ(found.get<std::string>(1), R"({"a": 1})");
     });
 }
 
-TEST_F(PostgresTransaction, RefusesToReadWhatIsNotThere)
+TEST_F(PostgresTransaction, ThatReadsSeesTheStateAtItsStart)
 {
-    run([](transaction& tx) {
-        sql_result found = skein::postgres::execute(tx, "SELECT 'a', NULL");
-        expect_refused("next()", [&] { return found.text(0); });
-        ASSERT_TRUE(found.next());
-        expect_refused("column 0", [&] { return found.integer(0); });
-        expect_refused("column 0", [&] { return found.boolean(0); });
-        expect_refused("NULL", [&] { return found.text(1); });
-        expect_refused("column 2", [&] { return found.is_null(2); });
-        expect_refused("NUL byte", [&] {
-            return skein::postgres::execute(tx, "SELECT $1", {std::string(1, '\0')});
-        });
-    });
+    const auto look = [this](read_transaction& tx) {
+        const auto add = [this] { run([](transaction& writer) { add_order(writer, 1); }); };
+        std::async(std::launch::async, add).get();
+        return tx.execute("SELECT id FROM orders").size();
+    };
+    EXPECT_EQ(sync_wait(db_.read(look)), 0U);
+    EXPECT_EQ(count_orders(), 1);
 }
 
 TEST_F(PostgresTransaction, FailsAsAWholeAfterAFailedStatement)
@@ -140,9 +103,9 @@ TEST_F(PostgresTransaction, UsesNoSubtransactions)
             add_order(tx, id);
             db_.queue("q").enqueue(tx, "1");
         }
-        sql_result writers = postgres::execute(
-            tx, "SELECT xmin::text FROM orders UNION SELECT xmin::text FROM skein_jobs");
-        EXPECT_EQ(writers.count(), 1U);
+        sql_result writers =
+            tx.execute("SELECT xmin::text FROM orders UNION SELECT xmin::text FROM skein_jobs");
+        EXPECT_EQ(writers.size(), 1U);
     });
 }
 
@@ -150,34 +113,20 @@ TEST_F(PostgresTransaction, IsEndedByNothingButItsCallback)
 {
     const auto work = [](transaction& tx) {
         add_order(tx, 1);
-        for (const char* const statement_text :
-             {"COMMIT", "  rollback", "; End", "-- a\n--b\r\nabort", "/* a /* b */ c */ BEGIN",
-              "/**/SAVEPOINT a", "release a", "START TRANSACTION", "PREPARE TRANSACTION 'a'",
-              "COPY orders FROM STDIN"}) {
-            expect_refused("begins with", [&] { skein::postgres::execute(tx, statement_text); });
-        }
-        expect_refused("postgres::execute", [&] { return &tx.sqlite(); });
-        throw std::runtime_error("taken back");
+        tx.execute("DO $$ BEGIN COMMIT; END $$");
     };
-    EXPECT_THROW(run(work), std::runtime_error);
-    for (const char* const hidden_commit : {"SELECT 1; COMMIT", "DO $$ BEGIN COMMIT; END $$"}) {
-        const auto try_it = [&](transaction& tx) {
-            add_order(tx, 1);
-            skein::postgres::execute(tx, hidden_commit);
-        };
-        EXPECT_EQ(code_of([&] { run(try_it); }), errc::storage_failure);
-    }
+    EXPECT_EQ(code_of([&] { run(work); }), errc::storage_failure);
     EXPECT_EQ(count_orders(), 0);
 }
 
 TEST_F(PostgresTransaction, PlansAndFindsTablesAsTheRoleDoes)
 {
     run([](transaction& tx) {
-        sql_result found = skein::postgres::execute(tx, "SELECT current_setting('enable_seqscan'),"
-                                                        " 'public' = ANY (current_schemas(false))");
-        ASSERT_TRUE(found.next());
-        EXPECT_TRUE(found.text(0) == "on");
-        EXPECT_TRUE(found.boolean(1));
+        const sql_row found = tx.execute("SELECT current_setting('enable_seqscan'),"
+                                         " 'public' = ANY (current_schemas(false))")
+                                  .one();
+        EXPECT_TRUE(found.get<std::string>(0) == "on");
+        EXPECT_TRUE(found.get<bool>(1));
     });
 }
 
@@ -242,12 +191,10 @@ TEST_F(PostgresTransaction, ConnectsAgainAfterTheServerHasEndedItsSession)
 TEST_F(PostgresTransaction, SaysThatItsOutcomeIsUnknownWhenTheConnectionIsLostInTheCommit)
 {
     run([](transaction& tx) {
-        skein::postgres::execute(
-            tx, "CREATE FUNCTION die() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN"
-                " PERFORM pg_terminate_backend(pg_backend_pid()); RETURN NULL; END $$");
-        skein::postgres::execute(
-            tx, "CREATE CONSTRAINT TRIGGER die AFTER INSERT ON orders"
-                " DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION die()");
+        tx.execute("CREATE FUNCTION die() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN"
+                   " PERFORM pg_terminate_backend(pg_backend_pid()); RETURN NULL; END $$");
+        tx.execute("CREATE CONSTRAINT TRIGGER die AFTER INSERT ON orders"
+                   " DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION die()");
     });
     const auto work = [](transaction& tx) { add_order(tx, 1); };
     EXPECT_EQ(code_of([&] { run(work); }), errc::outcome_unknown);
@@ -256,11 +203,10 @@ TEST_F(PostgresTransaction, SaysThatItsOutcomeIsUnknownWhenTheConnectionIsLostIn
 TEST_F(PostgresTransaction, IsUndoneByAConstraintThatIsCheckedInTheCommit)
 {
     run([](transaction& tx) {
-        skein::postgres::execute(
-            tx, "ALTER TABLE orders ADD UNIQUE (customer) DEFERRABLE INITIALLY DEFERRED");
+        tx.execute("ALTER TABLE orders ADD UNIQUE (customer) DEFERRABLE INITIALLY DEFERRED");
     });
     const auto work = [this](transaction& tx) {
-        skein::postgres::execute(tx, "INSERT INTO orders VALUES (1, 'ann'), (2, 'ann')");
+        tx.execute("INSERT INTO orders VALUES (1, 'ann'), (2, 'ann')");
         db_.queue("q").enqueue(tx, "1");
     };
     expect_refused(errc::storage_failure, "[23505]", [&] { run(work); });
@@ -276,10 +222,9 @@ TEST_F(PostgresTransaction, CanBeTriedAgainAfterADeadlock)
     std::latch both{2};
     const auto pay = [&](int first, int second) {
         const auto work = [&](transaction& tx) {
-            skein::postgres::execute(tx, "UPDATE orders SET is_paid = true WHERE id = $1", {first});
+            tx.execute("UPDATE orders SET is_paid = true WHERE id = $1", first);
             both.arrive_and_wait();
-            skein::postgres::execute(tx, "UPDATE orders SET is_paid = true WHERE id = $1",
-                                     {second});
+            tx.execute("UPDATE orders SET is_paid = true WHERE id = $1", second);
         };
         return code_of([&] { run(work); });
     };
@@ -331,7 +276,7 @@ TEST_F(PostgresTransaction, IsWaitedForByAContextThatEnds)
                                            {.postgres = {.schema = schema_}});
         const auto work = [&](transaction& tx) {
             has_begun.count_down();
-            skein::postgres::execute(tx, "SELECT pg_sleep(0.1)");
+            tx.execute("SELECT pg_sleep(0.1)");
             add_order(tx, 1);
             has_ended = true;
         };

@@ -2,19 +2,16 @@
 
 #include <skein/skein.hpp>
 
-#include <SQLiteCpp/SQLiteCpp.h>
-
 #include <iostream>
 
 asio::awaitable<void> place_order(skein::database db, std::string customer)
 {
     const auto write_order = [&](skein::transaction& tx) {
-        tx.sqlite().exec("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer)");
-        SQLite::Statement insert(tx.sqlite(), "INSERT INTO orders (customer) VALUES (?)");
-        insert.bind(1, customer);
-        insert.exec();
+        tx.execute("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer TEXT)");
+        const skein::sql_row added =
+            tx.execute("INSERT INTO orders (customer) VALUES ($1) RETURNING id", customer).one();
 
-        const receipt mail{.order = tx.sqlite().getLastInsertRowid(), .to = customer};
+        const receipt mail{.order = added.get<std::int64_t>("id"), .to = customer};
         return db.queue("receipts").enqueue(tx, mail);
     };
     const skein::enqueued_job job = co_await db.transaction(write_order);

@@ -64,8 +64,7 @@ server_engine::server_engine(asio::any_io_executor strand, std::string settings,
 
 runtime::callback_mode server_engine::running_callback() const noexcept
 {
-    return server_transaction::is_open_on_this_thread(*this) ? runtime::callback_mode::writing
-                                                             : runtime::callback_mode::off;
+    return server_transaction::mode_on_this_thread(*this);
 }
 
 std::optional<double> server_engine::clock_argument() const

@@ -4,6 +4,7 @@
 #include "postgres/sql/schema.hpp"
 #include "postgres/sql/transaction.hpp"
 #include "postgres/wire/errors.hpp"
+#include "postgres/wire/user_sql.hpp"
 #include "runtime/asio.hpp"
 
 #include <skein/error.hpp>
@@ -18,7 +19,7 @@ namespace skein::postgres {
 
 namespace {
 
-thread_local const server_engine* engine_of_callback = nullptr;
+thread_local const server_transaction* transaction_of_callback = nullptr;
 
 /// The caller blocks until this has ended, so `outcomes` outlives it.
 asio::awaitable<void> run_calls(shared_connection link, std::vector<call> calls,
@@ -35,9 +36,16 @@ server_transaction::server_transaction(server_engine& owner)
 {
 }
 
-bool server_transaction::is_open_on_this_thread(const server_engine& owner) noexcept
+runtime::callback_mode server_transaction::mode_on_this_thread(const server_engine& owner) noexcept
 {
-    return engine_of_callback == &owner;
+    const server_transaction* const open = transaction_of_callback;
+    return open != nullptr && &open->owner_ == &owner ? open->request_->mode
+                                                      : runtime::callback_mode::off;
+}
+
+bool server_transaction::is_read() const noexcept
+{
+    return request_->mode == runtime::callback_mode::reading;
 }
 
 const runtime::engine& server_transaction::owner() const noexcept
@@ -47,8 +55,8 @@ const runtime::engine& server_transaction::owner() const noexcept
 
 SQLite::Database& server_transaction::database() const
 {
-    throw error(errc::invalid_argument, "tx.sqlite(): this database is PostgreSQL; write "
-                                        "skein::postgres::execute(tx, sql, values)");
+    throw error(errc::invalid_argument, "tx.sqlite(): this database is PostgreSQL, so it has no "
+                                        "SQLite::Database; use tx.execute(sql, values...)");
 }
 
 void server_transaction::run_and_commit(user_transaction& request)
@@ -58,13 +66,13 @@ void server_transaction::run_and_commit(user_transaction& request)
     path_ = search_path::of_user;
     begin();
     std::exception_ptr failure;
-    engine_of_callback = &owner_;
+    transaction_of_callback = this;
     try {
         request.call(*this);
     } catch (...) {
         failure = std::current_exception();
     }
-    engine_of_callback = nullptr;
+    transaction_of_callback = nullptr;
     if (failure || refusal_) {
         const std::exception_ptr refusal = refusal_;
         roll_back();
@@ -75,11 +83,9 @@ void server_transaction::run_and_commit(user_transaction& request)
 
 void server_transaction::begin()
 {
-    call begin_call = sql::transaction::begin.unprepared();
-    begin_call.precedes_settings = true; // the user may still choose an isolation level
     if (connection_->is_open()) {
         try {
-            send(begin_call, search_path::of_user);
+            send_begin();
             if (!connection_->is_demoted()) {
                 return;
             }
@@ -90,7 +96,7 @@ void server_transaction::begin()
     }
     try {
         block_on(owner_.connections().open(connection_, session::user, request_->gives_up_at));
-        send(begin_call, search_path::of_user);
+        send_begin();
     } catch (...) {
         const std::exception_ptr failure = std::current_exception();
         request_->connection_failure = is_transient(failure) ? failure : nullptr;
@@ -98,9 +104,20 @@ void server_transaction::begin()
     }
 }
 
+void server_transaction::send_begin()
+{
+    call begin_call = is_read() ? sql::transaction::begin_read.unprepared()
+                                : sql::transaction::begin.unprepared();
+    begin_call.precedes_settings = true; // the user may still choose an isolation level
+    send(std::move(begin_call), search_path::of_user);
+    if (is_read()) {
+        send(sql::transaction::take_snapshot.unprepared(), search_path::of_user);
+    }
+}
+
 void server_transaction::commit()
 {
-    const bool can_commit = connection_->is_open();
+    const bool can_commit = connection_->is_open() && !is_read();
     try {
         // The user's deferred triggers run in the commit.
         send(sql::transaction::commit.unprepared(), search_path::of_user);
@@ -145,11 +162,17 @@ void server_transaction::run(const std::shared_ptr<runtime::operation>& operatio
     }
 }
 
-shared_result server_transaction::execute(call request)
+runtime::statement_result server_transaction::execute(std::string_view text,
+                                                      const std::vector<sql_value>& values)
 {
+    call request = make_user_call(text, values);
     try {
-        return send(std::move(request), search_path::of_user);
+        return read_user_result(send(std::move(request), search_path::of_user));
     } catch (...) {
+        if (is_read() && is_read_only_refusal(std::current_exception())) {
+            refusal_ = std::make_exception_ptr(runtime::write_in_read_error());
+            throw runtime::write_in_read_error();
+        }
         std::rethrow_exception(to_public_error(std::current_exception(), owner_.name(), false));
     }
 }

@@ -3,6 +3,7 @@
 #include "postgres/engine/op.hpp"
 #include "postgres/wire/connection.hpp"
 #include "runtime/asio.hpp"
+#include "runtime/engine.hpp"
 #include "runtime/operation.hpp"
 
 #include <functional>
@@ -22,8 +23,9 @@ public:
     /// `owner` must outlive this.
     explicit server_transaction(server_engine& owner);
 
-    /// Whether the calling thread is inside a user's transaction of this engine.
-    [[nodiscard]] static bool is_open_on_this_thread(const server_engine& owner) noexcept;
+    /// The mode of this engine's callback on the calling thread; `off` without one.
+    [[nodiscard]] static runtime::callback_mode
+    mode_on_this_thread(const server_engine& owner) noexcept;
 
     /// Runs a user's function in a transaction and commits it, or rolls it back if the function
     /// throws. Records in `request` what has run.
@@ -40,9 +42,8 @@ public:
     [[nodiscard]] const runtime::engine& owner() const noexcept override;
     void run(const std::shared_ptr<runtime::operation>& operation) override;
     [[nodiscard]] SQLite::Database& database() const override;
-
-    /// Runs a user's statement.
-    [[nodiscard]] shared_result execute(call request);
+    [[nodiscard]] runtime::statement_result execute(std::string_view text,
+                                                    const std::vector<sql_value>& values) override;
 
     /// Sends a call, and returns its result. For `op::run_inside`.
     ///
@@ -57,7 +58,10 @@ private:
 
     shared_result send(call request, search_path needed);
 
+    [[nodiscard]] bool is_read() const noexcept;
+
     void begin();
+    void send_begin();
     void commit();
     void roll_back() noexcept;
 

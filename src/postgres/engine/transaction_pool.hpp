@@ -2,6 +2,7 @@
 
 #include "postgres/engine/connection_pool.hpp"
 #include "postgres/engine/op.hpp"
+#include "runtime/engine.hpp"
 
 #include <skein/asio.hpp>
 #include <skein/transaction.hpp>
@@ -21,8 +22,8 @@ namespace skein::postgres {
 /// A user's function, to be run in a transaction.
 class user_transaction final : public op {
 public:
-    explicit user_transaction(std::function<void(transaction&)> work)
-        : op(nullptr), work_(std::move(work))
+    user_transaction(std::function<void(transaction&)> work, runtime::callback_mode access)
+        : op(nullptr), mode(access), work_(std::move(work))
     {
     }
 
@@ -30,6 +31,8 @@ public:
 
     /// Runs the function, unless its caller is gone or has cancelled it.
     void call(server_transaction& tx);
+
+    const runtime::callback_mode mode;
 
     // Once it has ended.
     std::vector<std::shared_ptr<op>> ops;           ///< the operations that have run in it

@@ -70,6 +70,23 @@ private:
 };
 
 /// Creates the handles and operations of a PostgreSQL database.
+/// A user's read is a transaction that the server keeps from writing.
+class server_read final : public runtime::open_read {
+public:
+    explicit server_read(runtime::open_transaction& tx) : tx_(tx) {}
+
+    runtime::statement_result execute(std::string_view text,
+                                      const std::vector<sql_value>& values) override
+    {
+        return tx_.execute(text, values);
+    }
+
+    const SQLite::Database& database() const override { return tx_.database(); }
+
+private:
+    runtime::open_transaction& tx_;
+};
+
 class server_driver final : public backend::driver {
 public:
     explicit server_driver(const std::shared_ptr<server_engine>& engine)
@@ -135,7 +152,18 @@ public:
 
     runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override
     {
-        return std::make_shared<user_transaction>(std::move(work));
+        return std::make_shared<user_transaction>(std::move(work), runtime::callback_mode::writing);
+    }
+
+    runtime::request<void> read(std::function<void(read_transaction&)> work,
+                                backend::read_kind /*length*/) const override
+    {
+        auto look = [work = std::move(work)](skein::transaction& tx) {
+            server_read reading(runtime::open_transaction::of(tx));
+            read_transaction handle = reading.handle();
+            work(handle);
+        };
+        return std::make_shared<user_transaction>(std::move(look), runtime::callback_mode::reading);
     }
 
     runtime::request<std::optional<job_info>> find_job(std::int64_t id) const override

@@ -3,6 +3,13 @@
 -- name: begin()
 BEGIN;
 
+-- name: begin_read()
+BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY;
+
+-- name: take_snapshot()
+-- The first query fixes the state that a read sees. After it, SET TRANSACTION cannot allow writes.
+SELECT;
+
 -- name: commit()
 -- After a failure, this rolls back.
 COMMIT;

@@ -3,6 +3,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/engine/engine.hpp"
 #include "sqlite/engine/operation.hpp"
+#include "sqlite/engine/user_sql.hpp"
 #include "sqlite/engine/wait_queue.hpp"
 #include "sqlite/sql/event_log.hpp"
 
@@ -79,6 +80,13 @@ void batch::run(const std::shared_ptr<runtime::operation>& op)
         at_end([this, op] { static_cast<file_operation&>(*op).transaction_ends(*this); });
         after_commit([op] { static_cast<file_operation&>(*op).committed(); });
     });
+}
+
+runtime::statement_result batch::execute(std::string_view text,
+                                         const std::vector<sql_value>& values)
+{
+    owner_.require_not_forked();
+    return run_user_sql(database_, owner_.name(), runtime::callback_mode::writing, text, values);
 }
 
 sqlite::connection batch::connection() const noexcept

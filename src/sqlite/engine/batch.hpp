@@ -98,6 +98,8 @@ public:
     [[nodiscard]] const runtime::engine& owner() const noexcept override;
     [[nodiscard]] SQLite::Database& database() const noexcept override { return database_; }
     void run(const std::shared_ptr<runtime::operation>& op) override;
+    [[nodiscard]] runtime::statement_result execute(std::string_view text,
+                                                    const std::vector<sql_value>& values) override;
 
     [[nodiscard]] file_engine& engine() const noexcept { return owner_; }
     [[nodiscard]] sqlite::connection connection() const noexcept;

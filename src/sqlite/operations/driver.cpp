@@ -4,6 +4,7 @@
 #include "sqlite/engine/engine.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/engine/operation.hpp"
+#include "sqlite/engine/user_sql.hpp"
 #include "sqlite/engine/watch.hpp"
 #include "sqlite/operations/backup.hpp"
 #include "sqlite/operations/generic_ops.hpp"
@@ -45,6 +46,36 @@ namespace {
 class ping_op final : public engine::read_op {
 public:
     void run(const engine::read_context& /*context*/) override {}
+};
+
+class callback_read_op final : public engine::read_op, private runtime::open_read {
+public:
+    callback_read_op(std::function<void(read_transaction&)> work, engine::read_length length,
+                     std::string file)
+        : read_op(length), work_(std::move(work)), file_(std::move(file))
+    {
+    }
+
+    void run(const engine::read_context& context) override
+    {
+        database_ = &context.database;
+        read_transaction tx = handle();
+        run_for_caller([&] { work_(tx); });
+    }
+
+private:
+    runtime::statement_result execute(std::string_view text,
+                                      const std::vector<sql_value>& values) override
+    {
+        return engine::run_user_sql(*database_, file_, runtime::callback_mode::reading, text,
+                                    values);
+    }
+
+    const SQLite::Database& database() const override { return *database_; }
+
+    std::function<void(read_transaction&)> work_;
+    const std::string file_;
+    const SQLite::Database* database_ = nullptr; ///< valid during `run`
 };
 
 /// Whether any program has used the feature, so that maintenance creates no tables in a file that
@@ -152,6 +183,15 @@ public:
         return std::make_shared<transaction_op>(std::move(work));
     }
 
+    runtime::request<void> read(std::function<void(read_transaction&)> work,
+                                backend::read_kind length) const override
+    {
+        const bool is_brief = length == backend::read_kind::brief;
+        return std::make_shared<callback_read_op>(
+            std::move(work), is_brief ? engine::read_length::lookup : engine::read_length::report,
+            file_->name());
+    }
+
     runtime::request<std::optional<job_info>> find_job(std::int64_t id) const override
     {
         return operations::find_job(*file_, id);
@@ -255,45 +295,6 @@ backend::driver::factory file_factory(const std::filesystem::path& path,
 
 namespace skein::inline v0_3 {
 
-namespace {
-
-class callback_read_op final : public sqlite::engine::read_op {
-public:
-    callback_read_op(std::function<void(const SQLite::Database&)> work,
-                     sqlite::engine::read_length length)
-        : read_op(length), work_(std::move(work))
-    {
-    }
-
-    void run(const sqlite::engine::read_context& context) override
-    {
-        run_for_caller([&] { work_(context.database); });
-    }
-
-private:
-    std::function<void(const SQLite::Database&)> work_;
-};
-
-/// Throws `errc::invalid_argument` for a PostgreSQL database, with a message that recommends
-/// `alternative`.
-std::shared_ptr<sqlite::engine::file_engine>
-file_of(const database& db, const std::string& function, const char* alternative)
-{
-    auto file =
-        std::dynamic_pointer_cast<sqlite::engine::file_engine>(backend::driver::of(db).engine());
-    if (file == nullptr) {
-        throw error(errc::invalid_argument, function +
-                                                ": this database is PostgreSQL; a SQLite file is "
-                                                "accepted. For a server, use " +
-                                                alternative);
-    }
-    return file;
-}
-
-constexpr const char* postgres_alternative = "transaction and skein::postgres::execute";
-
-} // namespace
-
 database::database(const std::filesystem::path& path, database_options options)
     : database(backend::driver::make_database(runtime::io_thread::idle_mode::busy_poll,
                                               sqlite::operations::file_factory(path, options)))
@@ -321,8 +322,12 @@ const std::filesystem::path& database::path() const noexcept
 asio::awaitable<void> database::backup(const std::filesystem::path& to) const
 {
     return runtime::await_verb(backend::driver::of(*this).engine(), [&] {
-        const std::shared_ptr<sqlite::engine::file_engine> file =
-            file_of(*this, "backup", "pg_dump");
+        const auto file = std::dynamic_pointer_cast<sqlite::engine::file_engine>(
+            backend::driver::of(*this).engine());
+        if (file == nullptr) {
+            throw error(errc::invalid_argument, "backup: this database is PostgreSQL; a SQLite "
+                                                "file is accepted. For a server, use pg_dump");
+        }
         sqlite::engine::require_path("to", to);
         std::error_code ignored;
         const std::filesystem::path target = std::filesystem::absolute(to);
@@ -333,21 +338,6 @@ asio::awaitable<void> database::backup(const std::filesystem::path& to) const
         return runtime::await_operation(file,
                                         std::make_shared<sqlite::operations::backup>(file, target));
     });
-}
-
-asio::awaitable<void> database::run_read(std::function<void(const SQLite::Database&)> work) const
-{
-    return runtime::await_operation(
-        file_of(*this, "read", postgres_alternative),
-        std::make_shared<callback_read_op>(std::move(work), sqlite::engine::read_length::lookup));
-}
-
-asio::awaitable<void>
-database::run_long_read(std::function<void(const SQLite::Database&)> work) const
-{
-    return runtime::await_operation(
-        file_of(*this, "read_long", postgres_alternative),
-        std::make_shared<callback_read_op>(std::move(work), sqlite::engine::read_length::report));
 }
 
 } // namespace skein::inline v0_3

@@ -1,7 +1,6 @@
 // What a worker learns about its leases while handlers run, and how it keeps them when clocks jump.
 
 #include "conformance/queue_fixture.hpp"
-#include "support/engines/server_sql.hpp"
 #include "support/gate.hpp"
 
 #include <skein/observer.hpp>
@@ -284,7 +283,7 @@ private:
     {
         const auto work = [&](transaction& tx) {
             if (db_.database().engine() == engine_kind::postgres) {
-                support::execute_on_server(tx, for_postgres);
+                tx.execute(for_postgres);
             } else {
                 tx.sqlite().exec(for_sqlite);
             }

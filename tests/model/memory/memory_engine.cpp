@@ -68,6 +68,11 @@ public:
     {
         refuse();
     }
+    runtime::request<void> read(std::function<void(read_transaction&)> /*work*/,
+                                backend::read_kind /*length*/) const override
+    {
+        refuse();
+    }
     runtime::request<std::optional<job_info>> find_job(std::int64_t /*id*/) const override
     {
         refuse();

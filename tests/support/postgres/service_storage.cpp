@@ -33,6 +33,7 @@ namespace {
 constexpr auto tests_of_the_owner = std::to_array<std::string_view>({
     // They create or change tables.
     "ForeignTransport.",
+    "OwnSql.",
     "RefusedHeartbeat.",
     "Inventory.CountsWhatComesToEachQueueAndEndsOnlyWhereAsked",
     // They create transports with other prefixes.

@@ -141,7 +141,7 @@ public:
 
     runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override
     {
-        return std::make_shared<user_transaction>(std::move(work));
+        return std::make_shared<user_transaction>(std::move(work), runtime::callback_mode::writing);
     }
 
     runtime::request<std::vector<step_info>> steps(std::int64_t job_id) const override

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <skein/skein.hpp>
+
+#include <exception>
+#include <iostream>
+#include <utility>
+
+namespace package_log {
+
+/// On a server, the program keeps everything in a schema of its own.
+inline const skein::database_options database_options{.postgres = {.schema = "package_log"}};
+
+/// On a server, the schema `package_log`: new, and removed in the end. A file needs none.
+class scratch_schema {
+public:
+    explicit scratch_schema(skein::database db) : db_(std::move(db))
+    {
+        execute("DROP SCHEMA IF EXISTS package_log CASCADE"); // a killed demo has left it
+        execute("CREATE SCHEMA package_log");
+    }
+
+    scratch_schema(const scratch_schema&) = delete;
+    scratch_schema& operator=(const scratch_schema&) = delete;
+
+    ~scratch_schema()
+    {
+        try {
+            execute("DROP SCHEMA IF EXISTS package_log CASCADE");
+        } catch (const std::exception& failure) {
+            std::cerr << "package_log: its schema remains on the server: " << failure.what()
+                      << '\n';
+        }
+    }
+
+private:
+    void execute(const char* statement) const
+    {
+        if (db_.engine() == skein::engine_kind::postgres) {
+            const auto work = [&](skein::transaction& tx) { tx.execute(statement); };
+            skein::sync_wait(db_.transaction(work));
+        }
+    }
+
+    const skein::database db_;
+};
+
+} // namespace package_log
