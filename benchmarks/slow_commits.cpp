@@ -4,7 +4,7 @@
 //
 //   silent_per_s     jobs a second through outboxes that wake nobody
 //   database         the rate through databases, against that one
-//   outbox           the same for outboxes that wake waiters, with NOTIFY in their transactions
+//   outbox           the same for outboxes that wake waiters
 //   claims_per_job   of all workers together, while the databases write
 
 #include "support/own_server.hpp"

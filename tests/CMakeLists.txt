@@ -316,6 +316,14 @@ if(TARGET postgres_tests)
     skein_register(postgres NEEDS postgres python ONLY PostgresTls.*)
     skein_register(faults NEEDS postgres faketime ONLY WildClock.*)
 endif()
+if(TARGET postgres_tests AND TARGET skein_command AND NOT sanitized)
+    skein_test(
+        postgres.sql_writers EXTENDED NEEDS postgres psycopg BUILDS skein_command
+        COMMAND
+            ${SKEIN_PYTHON_WITH_PSYCOPG} ${CMAKE_CURRENT_SOURCE_DIR}/postgres/sql_writers_test.py
+            $<TARGET_FILE:skein_command>
+    )
+endif()
 if(on_linux AND TARGET skein_command AND NOT sanitized)
     include(sql/sql.cmake)
 endif()

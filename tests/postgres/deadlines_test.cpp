@@ -154,7 +154,7 @@ protected:
     {
         return support::plain_server_connection(server.connection())
                    .sql("SELECT count(*) FROM pg_stat_activity"
-                        " WHERE query = 'LISTEN skein' AND state = 'idle'") != "0";
+                        " WHERE query ~ 'skein_watch_wakes' AND state = 'idle'") != "0";
     }
 
     const support::own_server primary_;

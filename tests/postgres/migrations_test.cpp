@@ -88,7 +88,8 @@ protected:
             std::ranges::for_each(files_in("migrations", entry), add);
             std::ranges::for_each(files_in("functions", entry), add);
         }
-        for (const char* const file : {"arguments.sql", "jobs.sql", "logs.sql", "messages.sql"}) {
+        for (const char* const file :
+             {"arguments.sql", "jobs.sql", "logs.sql", "messages.sql", "waiting.sql"}) {
             add(sql_folder() / "functions/interface" / file);
         }
         return std::system(command.c_str());

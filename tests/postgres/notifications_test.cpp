@@ -1,4 +1,4 @@
-// NOTIFY holds a lock of the whole server through the commit, and wakes every process.
+// NOTIFY holds a lock of the whole server through the commit. See also sql_writers_test.py.
 
 #include "postgres/own_server.hpp"
 #include "postgres/postgres_fixture.hpp"
@@ -16,13 +16,23 @@ using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::Not;
 
-/// On a server of its own, since all schemas share the channel.
+/// On a server of its own, since a test stops all commits that notify.
 class PostgresNotifications : private support::own_server, public support::postgres_fixture {
 protected:
     PostgresNotifications() : postgres_fixture(connection())
     {
         sync_wait(db_.queue("q").try_claim()); // makes the tables
         other_.sql("SET search_path TO \"" + schema_ + "\"; LISTEN skein");
+        other_.sql("LISTEN \"" + other_.sql("SELECT skein_schema_channel()") + '"');
+    }
+
+    [[nodiscard]] support::test_storage storage_in(const std::string& schema) const
+    {
+        return support::test_storage(
+            [this, schema](const asio::any_io_executor* executor, database_options options) {
+                options.postgres.schema = schema;
+                return postgres::open(*executor, server_, options);
+            });
     }
 
     /// What is notified while `work` uses a database, until that is closed.
@@ -78,15 +88,11 @@ TEST_F(PostgresNotifications, AreSentAfterTheLastHandleIsDropped)
 /// The clock stands still, so the waiter never polls.
 TEST_F(PostgresNotifications, OfAnEnqueueInSqlWakeAClaim)
 {
-    support::manual_database waiting(support::test_storage(
-        [this](const asio::any_io_executor* executor, database_options options) {
-            options.postgres.schema = schema_;
-            return postgres::open(*executor, server_, options);
-        }));
+    support::manual_database waiting(storage_in("fresh")); // it listens before its schema exists
     const queue jobs = waiting.database().queue("q");
     for (const std::string payload : {"1", "2", "3"}) { // a listener that starts also polls
         auto claim = waiting.launch(jobs.claim());
-        other_.sql("SELECT skein_enqueue('q', '" + payload + "')");
+        other_.sql("SELECT fresh.skein_enqueue('q', '" + payload + "')");
         waiting.await_foreign_commit(claim);
         job claimed = claim.result();
         EXPECT_EQ(claimed.payload(), payload);
@@ -94,9 +100,36 @@ TEST_F(PostgresNotifications, OfAnEnqueueInSqlWakeAClaim)
     }
 }
 
+/// A prepared transaction does not notify. This one commits after the claim has looked.
+TEST_F(PostgresNotifications, AreNotNeededForACommitThatWasUnderWayWhenTheClaimCame)
+{
+    const support::plain_server_connection writer(server_);
+    writer.sql("BEGIN; SELECT \"" + schema_ +
+               "\".skein_enqueue('q', '1'); PREPARE TRANSACTION 'a'");
+    support::manual_database waiting(storage_in(schema_));
+    auto claim = waiting.launch(waiting.database().queue("q").claim());
+    std::set<std::string> reads;
+    support::wait_until([&] {
+        waiting.settle();
+        reads.insert(other_.sql("SELECT max(query_start) FROM pg_stat_activity"
+                                " WHERE query ~ 'skein_watch_wakes' AND state = 'idle'"));
+        return reads.size() > 5;
+    });
+    writer.sql("COMMIT PREPARED 'a'");
+    waiting.await_foreign_commit(claim);
+    EXPECT_EQ(claim.result().payload(), "1");
+}
+
 /// The other transaction holds the lock of NOTIFY, as it does during a slow commit.
 TEST_F(PostgresNotifications, DelayNoCommit)
 {
+    sync_wait(db_.close()); // so that nobody sleeps
+    support::wait_until([&] {
+        return other_.sql(
+                   "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'skein'") ==
+                   "0" &&
+               other_.sql("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'") == "0";
+    });
     const support::plain_server_connection slow(server_);
     slow.sql("SET synchronous_commit = local");
     slow.sql("ALTER SYSTEM SET synchronous_standby_names = 'nobody'");
@@ -114,6 +147,7 @@ TEST_F(PostgresNotifications, DelayNoCommit)
                "1";
     });
 
+    other_.sql("SET synchronous_commit = off; SELECT skein_enqueue('q', '0')");
     const database db = open({.durability = durability::off});
     const queue jobs = db.queue("q");
     EXPECT_TRUE(sync_wait(jobs.enqueue("1")).is_created());
@@ -132,6 +166,7 @@ TEST_F(PostgresNotifications, CanBeLeftOutByAnOutboxForATwoPhaseCommit)
         outbox.enqueue("q", "2", {.concurrency = {.key = "k"}});
         own.sql("PREPARE TRANSACTION 'a'");
         own.sql("COMMIT PREPARED 'a'");
+        EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_wakes"), "0");
     };
     EXPECT_THAT(notified_by(write), ElementsAre());
     EXPECT_EQ(sync_wait(db_.queue("q").counts()).pending, 2U);

@@ -20,6 +20,7 @@ public:
     {
         session_.sql("SET search_path TO \"" + schema + "\"; SET statement_timeout = 120000;" +
                      "SET plan_cache_mode = force_generic_plan;" + settings);
+        session_.sql("SET skein.wakes = off"); // one wake in 256, at random, also removes old ones
     }
 
     /// The pages of skein's tables and indexes that one call reads; it is undone.

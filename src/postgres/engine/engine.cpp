@@ -423,10 +423,14 @@ void server_engine::start_listening()
         waits_.notify_all_waiters();
         schedule_work();
     };
+    const auto on_wake = [this](const std::string& source) {
+        waits_.on_notice(source);
+        schedule_work();
+    };
     const auto created = std::make_shared<commit_listener>(
         strand(), connector_,
         commit_listener::callbacks{
-            [this](const auto& notices) { on_notices(notices); }, on_any_change,
+            [this](const auto& notices) { on_notices(notices); }, on_wake, on_any_change,
             [this](const std::string& text) { log(log_level::info, text); }});
     spawn(commit_listener::run(created));
     listener_ = created;

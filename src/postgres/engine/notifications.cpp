@@ -13,6 +13,7 @@ namespace skein::postgres {
 namespace {
 
 constexpr std::chrono::milliseconds deaf_poll_interval{250};
+constexpr std::chrono::milliseconds schema_choice_check{5};
 
 // After the server has refused to listen, or a connection for that.
 constexpr std::chrono::seconds pause_after_refusal{5};
@@ -128,12 +129,76 @@ asio::awaitable<void> commit_listener::listen()
     std::vector<call> calls{sql::session::listen.unprepared()};
     const std::vector<outcome> outcomes = co_await link_->run(std::move(calls));
     require_success(outcomes);
-    failures_ = 0;
-    has_reported_ = false;
-    target_.on_any_change();
+    // Another connection chooses the schema, since this one may have a different search path.
+    while (!is_stopped_ && source_.schema().name.empty()) {
+        co_await link_->next_notices(std::chrono::steady_clock::now() + schema_choice_check);
+    }
+    const std::string schema = source_.schema().name;
+    bool has_own_channel = false;
     while (!is_stopped_) {
-        const std::vector<connection::notice> notices = co_await link_->next_notices();
-        target_.on_notices(notices);
+        if (!has_own_channel) {
+            has_own_channel = co_await find_own_channel(schema);
+        }
+        real_time next_read = real_time::max();
+        if (has_own_channel) {
+            next_read = co_await read_wakes();
+        } else {
+            target_.on_any_change();
+        }
+        failures_ = 0;
+        has_reported_ = false;
+        co_await pass_on_notices(schema, next_read);
+    }
+}
+
+/// Returns false if the schema has yet to be created or upgraded.
+asio::awaitable<bool> commit_listener::find_own_channel(std::string schema)
+{
+    std::vector<call> calls{sql::session::configure_listener.unprepared({.schema = schema}),
+                            sql::session::has_own_channel.unprepared()};
+    const std::vector<outcome> outcomes = co_await link_->run(std::move(calls));
+    require_success(outcomes);
+    co_return sql::session::has_own_channel.read(rows(outcomes.back().result));
+}
+
+/// Reports what applications have changed in SQL. Returns when to read again without being
+/// notified.
+asio::awaitable<real_time> commit_listener::read_wakes()
+{
+    std::vector<call> calls{sql::session::watch()};
+    const std::vector<outcome> outcomes = co_await link_->run(std::move(calls));
+    require_success(outcomes);
+    const auto wakes = sql::session::watch.read(rows(outcomes.front().result));
+    for (const auto& wake : wakes) {
+        if (wake.is_new) {
+            target_.on_any_change();
+        } else if (wake.changed) {
+            target_.on_wake(*wake.changed);
+        }
+    }
+    const std::optional<double> pause = wakes.front().pause;
+    if (!pause) {
+        co_return real_time::max();
+    }
+    co_return std::chrono::steady_clock::now() +
+        std::chrono::ceil<real_time::duration>(duration(*pause));
+}
+
+/// Returns at the deadline, after an application has notified, or when the schema has a new
+/// channel.
+asio::awaitable<void> commit_listener::pass_on_notices(std::string schema, real_time deadline)
+{
+    const std::string migrated = "schema " + schema;
+    while (!is_stopped_ && std::chrono::steady_clock::now() < deadline) {
+        const std::vector<connection::notice> notices = co_await link_->next_notices(deadline);
+        if (!notices.empty()) {
+            target_.on_notices(notices);
+        }
+        for (const connection::notice& notice : notices) {
+            if (notice.payload.empty() || notice.payload == migrated) {
+                co_return;
+            }
+        }
     }
 }
 

@@ -51,7 +51,8 @@ public:
     /// What it reports to. None of these is called after `stop`.
     struct callbacks {
         std::function<void(const std::vector<connection::notice>&)> on_notices;
-        std::function<void()> on_any_change; ///< notifications may have been missed
+        std::function<void(const std::string&)> on_wake; ///< an application has changed a source
+        std::function<void()> on_any_change;             ///< notifications may have been missed
         std::function<void(const std::string&)> log;
     };
 
@@ -71,6 +72,9 @@ public:
 private:
     [[nodiscard]] asio::awaitable<void> listen_until_lost();
     [[nodiscard]] asio::awaitable<void> listen();
+    [[nodiscard]] asio::awaitable<bool> find_own_channel(std::string schema);
+    [[nodiscard]] asio::awaitable<real_time> read_wakes();
+    [[nodiscard]] asio::awaitable<void> pass_on_notices(std::string schema, real_time deadline);
     [[nodiscard]] asio::awaitable<void> poll_until_next_attempt();
     void pause_for(std::chrono::nanoseconds length) noexcept;
     void report_once(const std::string& reason);

@@ -11,6 +11,7 @@
 #include "postgres/sql/functions/interface/arguments.hpp"
 #include "postgres/sql/functions/interface/messages.hpp"
 #include "postgres/sql/functions/interface/options.hpp"
+#include "postgres/sql/functions/interface/waiting.hpp"
 #include "postgres/sql/functions/interface/workers.hpp"
 #include "postgres/sql/migrations/common.hpp"
 #include "postgres/sql/prepare_migration.hpp"
@@ -87,6 +88,7 @@ const shared_module& common_schema()
                        sql::functions::interface::arguments::statements,
                        sql::functions::interface::options::statements,
                        sql::functions::interface::messages::statements,
+                       sql::functions::interface::waiting::statements,
                        sql::functions::interface::workers::statements}});
     return common;
 }

@@ -28,6 +28,7 @@
 #include "postgres/sql/functions/queues/low_watermarks.hpp"
 #include "postgres/sql/functions/queues/passed_jobs.hpp"
 #include "postgres/sql/functions/queues/permits.hpp"
+#include "postgres/sql/functions/queues/repeated_changes.hpp"
 #include "postgres/sql/functions/queues/results.hpp"
 #include "postgres/sql/functions/queues/reviews.hpp"
 #include "postgres/sql/functions/queues/settings.hpp"
@@ -125,6 +126,7 @@ const shared_module& queue_schema()
                                    functions::low_watermarks::statements,
                                    functions::passed_jobs::statements,
                                    functions::permits::statements,
+                                   functions::repeated_changes::statements,
                                    functions::results::statements,
                                    functions::reviews::statements,
                                    functions::settings::statements,

@@ -43,8 +43,22 @@ SELECT set_config('lock_timeout', :milliseconds::bigint::text, true);
 SELECT pg_backend_pid();
 
 -- name: listen()
--- The payload of a notification names what has changed, such as "queue emails".
+-- All schemas share this channel. Programs of 0.3 name their changes on it, and a migration says when a
+-- schema has got a channel of its own.
 LISTEN skein;
+
+-- name: configure_listener(schema: text)
+SELECT set_config('search_path', quote_ident(:schema::text), false),
+    set_config('default_transaction_isolation', 'read committed', false),
+    set_config('synchronous_commit', 'off', false), set_config('lock_timeout', '500', false);
+
+-- name: has_own_channel() -> exists
+SELECT 1 WHERE to_regproc('skein_watch_wakes') IS NOT NULL;
+
+-- name: watch() -> many (is_new: bool, pause: real?, changed: text?)
+-- Returns at least one row; see functions/common/wake.sql.
+SELECT w.is_new, w.pause, changed
+FROM skein_watch_wakes(NULL) AS w LEFT JOIN unnest(w.sources) AS changed ON true;
 
 -- name: end_if_unread(milliseconds: int)
 -- A server process that cannot deliver a notification waits inside a transaction, and so keeps vacuum
@@ -53,7 +67,7 @@ SELECT set_config('tcp_user_timeout', :milliseconds::bigint::text, false);
 
 -- name: notify(sources: text[])
 -- Its transaction writes nothing, so its commit does not wait for the disk.
-SELECT count(pg_notify('skein', source)) FROM unnest(:sources::text[]) AS source;
+SELECT skein_notify_waiters(:sources::text[]);
 
 -- text: outbox_condition
 -- An outbox appends this to its call, with 'on' or 'off'. The server evaluates it before the call.

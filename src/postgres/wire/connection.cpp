@@ -412,7 +412,8 @@ asio::awaitable<std::vector<outcome>> connection::run(std::vector<call> calls)
     }
 }
 
-asio::awaitable<std::vector<connection::notice>> connection::next_notices()
+asio::awaitable<std::vector<connection::notice>>
+connection::next_notices(std::chrono::steady_clock::time_point deadline)
 {
     const std::shared_ptr<connection> self = shared_from_this();
     std::vector<notice> notices;
@@ -421,10 +422,13 @@ asio::awaitable<std::vector<connection::notice>> connection::next_notices()
             const std::unique_ptr<PGnotify, void (*)(void*)> owned(next, PQfreemem);
             notices.push_back({unescaped(next->extra), next->be_pid});
         }
-        if (!notices.empty()) {
+        const socket_stream::length left = deadline == std::chrono::steady_clock::time_point::max()
+                                               ? socket_stream::length::max()
+                                               : deadline - std::chrono::steady_clock::now();
+        if (!notices.empty() || left <= socket_stream::length::zero()) {
             co_return notices;
         }
-        co_await stream_.receive_unasked();
+        co_await stream_.receive_unasked(left);
     }
 }
 

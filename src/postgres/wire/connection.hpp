@@ -87,8 +87,10 @@ public:
         std::string payload;
         int sender = 0;
     };
-    /// Waits for notifications.
-    [[nodiscard]] asio::awaitable<std::vector<notice>> next_notices();
+    /// Waits for notifications. Returns none once `deadline` has passed, which may be the largest
+    /// time.
+    [[nodiscard]] asio::awaitable<std::vector<notice>>
+    next_notices(std::chrono::steady_clock::time_point deadline);
 
     /// The id of the server process of this connection; 0 if it is closed or pooled.
     [[nodiscard]] int server_process() const noexcept { return is_open() ? server_process_ : 0; }

@@ -175,10 +175,10 @@ asio::awaitable<void> socket_stream::receive()
     }
 }
 
-asio::awaitable<void> socket_stream::receive_unasked()
+asio::awaitable<void> socket_stream::receive_unasked(length limit)
 {
     if (!may_have_buffered_input_) {
-        co_await wait(readiness::wait_read, length::max());
+        co_await wait(readiness::wait_read, limit);
     }
     read_input();
 }

@@ -65,8 +65,8 @@ public:
     /// Gives libpq more of the answer. May return without any.
     [[nodiscard]] asio::awaitable<void> receive();
 
-    /// The same, but it waits for as long as it takes.
-    [[nodiscard]] asio::awaitable<void> receive_unasked();
+    /// The same, but silence is no failure. It waits for at most `limit`.
+    [[nodiscard]] asio::awaitable<void> receive_unasked(length limit);
 
 private:
     struct closer {

@@ -75,7 +75,7 @@ BEGIN
         JOIN pg_class c ON d.classid = 'pg_class'::regclass AND c.oid = d.objid
         WHERE d.refclassid = 'pg_namespace'::regclass
             AND d.refobjid = quote_ident(current_schema())::regnamespace
-            AND c.relkind IN ('r', 'S') AND c.relname <> 'skein_parts'
+            AND c.relkind IN ('r', 'S') AND c.relname NOT IN ('skein_parts', 'skein_wake_secret')
     LOOP
         EXECUTE format(CASE item.relkind WHEN 'r' THEN 'DELETE FROM %s'
             ELSE 'SELECT setval(%L, 1, false)' END, item.name);

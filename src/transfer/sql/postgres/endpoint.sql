@@ -78,7 +78,8 @@ EXECUTE FUNCTION skein_refuse_moved(<reason>);
 -- text: list_tables
 -- All that must be closed, except those that transports share with other programs.
 SELECT relname FROM pg_class
-WHERE relkind = 'r' AND relname LIKE 'skein\_%' AND relname NOT IN ('skein_transfer', 'skein_parts')
+WHERE relkind = 'r' AND relname LIKE 'skein\_%'
+    AND relname NOT IN ('skein_transfer', 'skein_parts', 'skein_wakes', 'skein_wake_secret')
     AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
 ORDER BY relname;
 

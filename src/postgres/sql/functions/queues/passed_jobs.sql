@@ -10,10 +10,12 @@
 CREATE OR REPLACE FUNCTION skein_is_passed_over(job_id BIGINT, now BIGINT) RETURNS BOOLEAN
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
+    -- A join might begin with the job, which can have many versions; see repeated_changes.sql.
     RETURN EXISTS (SELECT FROM skein_passed_jobs p
         WHERE p.id = job_id AND (p.passed_at > now - 2 * skein_poll_interval()) IS TRUE
             AND EXISTS (SELECT FROM skein_jobs j
-                WHERE j.id = job_id AND (j.state = skein_pending() AND j.attempts = p.attempts) IS TRUE));
+                WHERE j.id = job_id AND (j.state = skein_pending() AND j.attempts = p.attempts) IS TRUE
+                OFFSET 0));
 END $$;
 
 -- Records the first jobs that a claim has left pending before the position `stopped_at`, which is
