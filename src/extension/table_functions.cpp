@@ -122,7 +122,7 @@ result_rows run_table_function(const function_table& table, std::size_t count,
     }
     if (signature.writes && !table.is_temporary && !host.connection().has_write_lock()) {
         throw bad_argument(std::string(signature.name) +
-                           ": the connection has lost the extension's temporary tables; load the"
+                           ": the connection lacks the extension's temporary tables; load the"
                            " extension after PRAGMA temp_store, and outside a transaction");
     }
     function_call call(nullptr, signature.name, std::span(signature.parameters).first(count),
@@ -216,12 +216,20 @@ void create_module(const sqlite3_module& module, const table_definition& target)
 
 void create_temporary_table(sqlite::connection connection, const char* name)
 {
-    const std::string statements(sqlite::sql::extension::host::create_temporary_function);
+    namespace statements = sqlite::sql::extension::host;
+    const auto execute = [&](std::string_view statement) {
+        connection.execute(absl::StrReplaceAll(std::string(statement), {{"<name>", name}}));
+    };
     try {
-        connection.execute(absl::StrReplaceAll(statements, {{"<name>", name}}));
+        // A table of an earlier load would go on using the state of that load.
+        if (sqlite::session db(connection);
+            statements::has_temporary_function(db, {.name = name})) {
+            execute(statements::drop_temporary_function);
+        }
+        execute(statements::create_temporary_function);
     } catch (const sqlite::api_error& failure) {
-        // A connection with PRAGMA query_only has no use for a function that writes.
-        if (failure.primary_code() != SQLITE_READONLY) {
+        // PRAGMA query_only or an authorizer must not keep a program from the other functions.
+        if (failure.primary_code() != SQLITE_READONLY && failure.primary_code() != SQLITE_AUTH) {
             throw;
         }
     }

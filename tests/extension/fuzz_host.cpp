@@ -154,7 +154,7 @@ void host::learn_parameters(function& called)
             } else if (called.parameters[i].type == "INTEGER") {
                 sqlite3_bind_int(probe.get(), position, 1);
             } else {
-                sqlite3_bind_text(probe.get(), position, "1", 1, SQLITE_STATIC);
+                sqlite3_bind_text(probe.get(), position, "{}", 2, SQLITE_STATIC);
             }
         }
     } while (sqlite3_step(probe.get()) == SQLITE_ERROR &&

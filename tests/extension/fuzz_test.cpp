@@ -17,7 +17,7 @@ namespace {
 using skein::fuzz::host;
 using skein::fuzz::input;
 
-constexpr int files = 20;
+constexpr int files = 30;
 constexpr int calls_in_a_run = 300;
 
 void call_everything(std::uint64_t seed, std::map<std::string, int>& successes)

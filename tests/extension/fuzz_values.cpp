@@ -151,6 +151,29 @@ std::string options_text(input& from)
     return "{" + text + "}";
 }
 
+std::string likely_text(const std::string& parameter, input& from)
+{
+    // A function with several parameters should accept all of its arguments now and then.
+    const bool is_simple = from.one_in(2);
+    if (parameter == "payload" || parameter == "value" || parameter == "result" ||
+        parameter == "ids_json") {
+        return is_simple ? "[]" : json_text(from);
+    }
+    if (parameter == "options" || parameter == "headers") {
+        return options_text(from);
+    }
+    if (parameter == "cron_expr" || parameter == "expression") {
+        return is_simple ? "@hourly" : cron_text(from);
+    }
+    if (parameter == "report") {
+        return is_simple ? R"({"queue":"a","dead":1,"running_s":[0.5]})" : options_text(from);
+    }
+    if (from.one_in(16)) {
+        return any_text(from);
+    }
+    return parameter == "token" ? "harel/1/w" : std::string(1, from.one_of("ab"sv));
+}
+
 std::string readable(const std::string& text)
 {
     std::string hexadecimal;
@@ -259,16 +282,7 @@ std::string bind_likely(sqlite3_stmt* statement, int position, const accepted& a
         sqlite3_bind_int64(statement, position, number);
         return std::to_string(number);
     }
-    const bool is_json = accepted_values.name == "payload" || accepted_values.name == "value" ||
-                         accepted_values.name == "ids_json";
-    // A function with several parameters should accept all of its arguments now and then.
-    const bool is_simple = from.one_in(2);
-    const std::string text = is_json ? (is_simple ? "[]" : json_text(from))
-                             : accepted_values.name == "options" ? options_text(from)
-                             : accepted_values.name == "cron_expr"
-                                 ? (is_simple ? "@hourly" : cron_text(from))
-                             : from.one_in(16) ? any_text(from)
-                                               : std::string(1, from.one_of("ab"sv));
+    const std::string text = likely_text(accepted_values.name, from);
     sqlite3_bind_text(statement, position, text.data(), static_cast<int>(text.size()),
                       SQLITE_TRANSIENT);
     return readable(text);

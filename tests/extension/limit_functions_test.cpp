@@ -117,7 +117,7 @@ TEST_F(RateLimitFunctions, SpreadPermitsOverTime)
     EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 10, json_object('burst', 2))"), "1");
     EXPECT_THAT(
         refusal_of("is_taken FROM skein_rate_limit_try('p', 0, 1, json_object('burst', 1))"),
-        HasSubstr("must be positive"));
+        HasSubstr("must be at least 1"));
     EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('huge', 1, 9223372036854775807,"
                    " json_object('burst', 9223372036854775807))"),
               "1");

@@ -31,7 +31,7 @@ TEST_F(TableFunctions, ExplainThatTheTemporaryTablesAreGoneUntilTheNextLoad)
     sql("PRAGMA temp_store = memory");
     EXPECT_THAT(refusal("SELECT * FROM skein_claim('q', 'w')"),
                 HasSubstr("after PRAGMA temp_store"));
-    for (int load = 0; load != 2; ++load) {
+    for (int loads = 0; loads != 2; ++loads) {
         ASSERT_EQ(sqlite3_load_extension(connection_.handle(), skein::support::paths::extension,
                                          nullptr, nullptr),
                   SQLITE_OK);

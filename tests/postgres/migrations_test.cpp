@@ -88,10 +88,9 @@ protected:
             std::ranges::for_each(files_in("migrations", entry), add);
             std::ranges::for_each(files_in("functions", entry), add);
         }
-        for (const char* const file :
-             {"arguments.sql", "jobs.sql", "logs.sql", "messages.sql", "waiting.sql"}) {
-            add(sql_folder() / "functions/interface" / file);
-        }
+        add(sql_folder() / "functions/interface/arguments.sql"); // the other files need these two
+        add(sql_folder() / "functions/interface/options.sql");
+        std::ranges::for_each(files_in("functions", {"interface", ""}), add);
         return std::system(command.c_str());
     }
 

@@ -55,12 +55,17 @@ class Fixture(unittest.TestCase):
         self.database.query("PRAGMA busy_timeout = 100000" if ENGINE == "sqlite" else "SELECT 1")
         self.db = self.database.db
         self.addCleanup(self.db.close)
+        if ENGINE == "sqlite":
+            self.addCleanup(self.value, "honker_update_watcher_close(?)", self.database.watcher)
 
     def skein(self, *arguments):
         return subprocess.check_output([SKEIN, "--db", self.address[0], *map(str, arguments)], text=True)
 
     def records(self, *arguments):
-        return [json.loads(line) for line in self.skein(*arguments, "--json").splitlines()]
+        """The command's exit code is 1 if there are none."""
+        done = subprocess.run([SKEIN, "--db", self.address[0], "--json", *map(str, arguments)], capture_output=True)
+        self.assertIn(done.returncode, (0, 1), done.stderr)
+        return [json.loads(line) for line in done.stdout.splitlines()]
 
     def start(self, *command, **options):
         process = self.enterContext(

@@ -280,7 +280,8 @@ json claim_messages(const skein::database& db, json& call)
 {
     json& given = call[2];
     const auto prefix = value_or<std::string>(given["prefix"], "harel");
-    const auto keys = value_or<std::vector<std::string>>(given["routing_keys"]);
+    const auto names = value_or<std::vector<std::string>>(given["routing_keys"]);
+    const std::vector<std::string_view> keys(names.begin(), names.end());
     skein::message_claim_options options{.worker = text(call[0]),
                                          .min_priority = value_or(given["min_priority"], 0)};
     if (!given["routing_keys"].is_null()) {

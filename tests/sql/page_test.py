@@ -35,16 +35,16 @@ class Page(Fixture):
         self.assertEqual(self.rows("* FROM skein_claim('q', 'w')"), [])
 
     def test_a_report_reaches_the_operator(self):
-        job = self.value("skein_enqueue('é%41', '1')")
+        job = self.value("skein_enqueue(?, '1')", "é%41")
         self.assertIn("no live worker", self.skein("why", job))
         report = {"queue": "é%41", "host": "h", "slots": 4, "finished": 2, "retried": 1, "running_s": [0.1, 0.2, 4000]}
         for _ in range(2):
-            self.value("skein_report('w%41', ?)", json.dumps(report))
+            self.value("skein_report(?, ?)", "w%41", json.dumps(report))
         self.assertNotIn("no live worker", self.skein("why", job))
         [worker] = self.records("workers")
         self.assertEqual([worker[key] for key in ("name", "host", "slots", "finished", "failed")], ["w%41", "h", 4, 4, 2])
         for bound, count in (r"0\.1", 2), (r"0\.5", 4), (r"\+Inf", 6):
-            self.assertRegex(self.skein("metrics"), rf'run\w+_bucket{{queue="é%41",le="{bound}"}} {count}\n')
+            self.assertRegex(self.skein("metrics"), rf'run\w+_bucket{{queue="é%2541",le="{bound}"}} {count}\n')
         self.value("""skein_report('x', '{"prefix":"harel"}')""")
         self.assertEqual(self.records("workers")[1]["transport"], "harel")
 

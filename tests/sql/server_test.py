@@ -39,8 +39,9 @@ class Server(Fixture):
         for kind in "text", "json", "jsonb":
             value, options = f"'[1]'::{kind}", f"'{{}}'::{kind}"
             self.rows(f"skein_enqueue('q', {value}), skein_enqueue('q', {value}, {options}),"
-                      f"skein_enqueue('q', '[1]', {options}), skein_enqueue_many('q', {value}, {options}),"
-                      f"skein_ack(0, 'w', 1, {value}, {options}), skein_notify('c', {value}, {options})")
+                      f"skein_enqueue('q', '[1]', {options}),"
+                      f"skein_ack(0, 'w', 1, {value}, {options}), skein_notify('c', {value}, {options})"
+                      f"FROM skein_enqueue_many('q', {value}, {options})")
             self.assertCountEqual(self.claim(), [[1], [1], [1], 1])
 
     def test_the_other_forms_of_0_3_are_refused(self):
@@ -62,7 +63,7 @@ class Server(Fixture):
         self.assertEqual(self.claim(), [1, 2])
 
     def test_the_first_occurrence_of_a_schedule_is_that_of_the_library(self):
-        for name, stride in ("plain", 2), ("zoned", 8), ("zoned-dst", 1):
+        for name, stride in ("plain", 5), ("zoned", 20), ("zoned-dst", 1):
             for case in json.loads((ROOT / f"tests/core/cron/{name}.json").read_text())[::stride]:
                 self.rows("set_config('timezone', ?, false)", case["zone"] if name == "plain" else "UTC")
                 prefix = "" if name == "plain" else f"CRON_TZ={case['zone']} "

@@ -46,8 +46,8 @@ class Workers(Fixture):
 
     def test_extend_their_lease_and_stop_when_it_is_lost(self):
         job, worker = self.start_long_job(6)
-        first_end = self.records("job", job)[0]["leased_until"]
-        wait_until(lambda: self.records("job", job)[0].get("leased_until") != first_end)
+        first_end = self.records("show", job)[0]["leased_until"]
+        wait_until(lambda: self.records("show", job)[0].get("leased_until") != first_end)
         self.assertTrue(self.value("skein_cancel(?)", job))
         self.assertEqual(worker.stdout.readline(), "interrupted\n")
 
@@ -73,9 +73,10 @@ class Workers(Fixture):
         self.assertEqual(self.end_of(self.enqueue({"to": "bob"}))[0], "finished")
 
     def test_lose_no_job_when_they_and_cpp_workers_are_killed(self):
-        jobs = [self.enqueue({"to": f"user {n}", "seconds": 0.05}, max_attempts=50, concurrency_key=str(n % 9))
-                for n in range(40)]
-        for _ in range(3):
+        jobs = []
+        for first in 0, 12, 24:
+            jobs += [self.enqueue({"to": f"user {n}", "seconds": 0.05}, max_attempts=50, concurrency_key=str(n % 9))
+                     for n in range(first, first + 12)]
             victim = self.start_worker(1)
             rival = self.start(SKEIN, "--db", self.address[0], "work", "emails", "--lease", "1s", "--", "sleep", "3600")
             for _ in range(4):
@@ -84,7 +85,7 @@ class Workers(Fixture):
             rival.kill()
         for _ in range(2):
             self.start_worker()
-        self.assertEqual([json.loads(self.end_of(job)[1]) for job in jobs], [{"sent_to": f"user {n}"} for n in range(40)])
+        self.assertEqual([json.loads(self.end_of(job)[1]) for job in jobs], [{"sent_to": f"user {n}"} for n in range(36)])
 
 
 unittest.main()

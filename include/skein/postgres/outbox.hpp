@@ -30,9 +30,9 @@ struct outbox_options {
     text_ref prefix = "harel";
     bool fair_turns = false;
 
-    /// Whether the commit wakes waiting workers and readers, with NOTIFY. PostgreSQL commits such
-    /// transactions one at a time, and cannot prepare them for a two-phase commit. Without it,
-    /// those who wait find what was written within 5 seconds.
+    /// Whether the commit wakes waiting workers and readers. It uses NOTIFY only if one sleeps and
+    /// no other commit is waking it. Without this, and after a two-phase commit, those who wait
+    /// find what was written within 5 seconds.
     bool wakes_waiters = true;
 };
 

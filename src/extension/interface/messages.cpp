@@ -102,7 +102,7 @@ void with_token(function_call& call, Work work)
     const std::string token(call.text(0));
     const std::vector<std::string> parts = absl::StrSplit(token, absl::MaxSplits('/', 2));
     std::int64_t seq = 0;
-    if (parts.size() != 3 || !absl::SimpleAtoi(parts[1], &seq)) {
+    if (parts.size() != 3 || parts[2].empty() || !absl::SimpleAtoi(parts[1], &seq)) {
         throw core::invalid_argument("token must be one that skein_claim_messages has returned");
     }
     call.result(call.host().atomically_anywhere([&] {

@@ -115,7 +115,7 @@ void report_worker(function_call& call)
 
 interface_functions report_interface()
 {
-    return {.values = {{"skein_report", {"worker", "options"}, report_worker}}, .tables = {}};
+    return {.values = {{"skein_report", {"worker", "report"}, report_worker}}, .tables = {}};
 }
 
 } // namespace skein::extension

@@ -27,4 +27,10 @@ SELECT 1 FROM skein_at_close;
 
 -- text: create_temporary_function
 -- Gives a table function that writes a table in `temp`; extension/table_functions.hpp says why.
-DROP TABLE IF EXISTS temp.<name>; CREATE VIRTUAL TABLE temp.<name> USING <name>;
+CREATE VIRTUAL TABLE temp.<name> USING <name>;
+
+-- name: has_temporary_function(name: text) -> exists
+SELECT 1 FROM sqlite_temp_schema WHERE name = :name AND rootpage = 0;
+
+-- text: drop_temporary_function
+DROP TABLE temp.<name>;

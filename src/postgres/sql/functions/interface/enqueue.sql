@@ -67,37 +67,34 @@ END $$;
 
 -- Without a form for each type of `options`, a call would be ambiguous with the one that has a `priority`.
 CREATE OR REPLACE FUNCTION skein_enqueue(queue TEXT, payload ANYCOMPATIBLE, options TEXT,
-    anchor REGCLASS = 'skein_parts')
-RETURNS TABLE (id BIGINT, outcome TEXT)
+    anchor REGCLASS = 'skein_parts', OUT id BIGINT, OUT outcome TEXT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
-    RETURN QUERY SELECT * FROM skein_enqueue_checked(queue,
+    SELECT * INTO id, outcome FROM skein_enqueue_checked(queue,
         ARRAY[skein_checked_payload('payload', skein_required('payload', payload::text))], options::text);
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_enqueue(queue TEXT, payload ANYCOMPATIBLE, options JSON,
-    anchor REGCLASS = 'skein_parts')
-RETURNS TABLE (id BIGINT, outcome TEXT)
+    anchor REGCLASS = 'skein_parts', OUT id BIGINT, OUT outcome TEXT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
-    RETURN QUERY SELECT * FROM skein_enqueue(queue, payload, options::text);
+    SELECT * INTO id, outcome FROM skein_enqueue(queue, payload, options::text);
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_enqueue(queue TEXT, payload ANYCOMPATIBLE, options JSONB,
-    anchor REGCLASS = 'skein_parts')
-RETURNS TABLE (id BIGINT, outcome TEXT)
+    anchor REGCLASS = 'skein_parts', OUT id BIGINT, OUT outcome TEXT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
-    RETURN QUERY SELECT * FROM skein_enqueue(queue, payload, options::text);
+    SELECT * INTO id, outcome FROM skein_enqueue(queue, payload, options::text);
 END $$;
 
 -- The form without options, or with named arguments in their place.

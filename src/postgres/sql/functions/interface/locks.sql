@@ -32,7 +32,7 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    stored_name CONSTANT TEXT := skein_required_name('name', name);
+    stored_name CONSTANT TEXT := skein_escaped(skein_required('name', name));
     stored_owner CONSTANT TEXT := skein_escaped(skein_required('owner', owner));
 BEGIN
     DELETE FROM skein_locks l WHERE l.name = stored_name AND l.owner = stored_owner;

@@ -1,7 +1,8 @@
 -- Schedules in the SQL interface.
 
--- A new schedule, with the columns that follow from the expression and the options.
-CREATE OR REPLACE FUNCTION skein_new_schedule(expression TEXT, options TEXT, OUT added skein_schedules)
+-- Checks the arguments of `skein_scheduler_add`, and returns the row of a new schedule.
+CREATE OR REPLACE FUNCTION skein_new_schedule(name TEXT, queue TEXT, expression TEXT, payload TEXT, options TEXT,
+    OUT added skein_schedules)
 LANGUAGE plpgsql AS $$
 DECLARE
     given CONSTANT JSONB := skein_checked_options(options, '{priority, expires_s, max_attempts, ends_at, runs,
@@ -15,6 +16,9 @@ BEGIN
     FROM skein_job_options(given) AS j;
     SELECT * INTO added.expression, added.next_at
     FROM skein_read_cron(expression, skein_now(NULL), skein_flag_option(given, 'match_both_days'));
+    added.name := skein_required_name('name', name);
+    added.queue := skein_required_name('queue', queue);
+    added.payload := skein_checked_payload('payload', skein_required('payload', payload));
     added.is_enabled := true;
     added.ends_at := floor(skein_seconds_option(given, 'ends_at'));
     added.runs_left := skein_number_option(given, 'runs', 1);
@@ -47,21 +51,13 @@ BEGIN
     END IF;
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_scheduler_add(name TEXT, queue TEXT, expression TEXT,
-    payload ANYCOMPATIBLE, options ANYCOMPATIBLE = '{}', anchor REGCLASS = 'skein_parts')
-RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+CREATE OR REPLACE FUNCTION skein_store_schedule(added skein_schedules) RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
-    own_path CONSTANT TEXT := set_config('search_path',
-        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    added skein_schedules := skein_new_schedule(expression, options::text);
     old skein_schedules;
 BEGIN
-    added.name := skein_required_name('name', name);
-    added.queue := skein_required_name('queue', queue);
-    added.payload := skein_checked_payload('payload', skein_required('payload', payload::text));
     -- This adds the schedule, or locks the one of its name.
     INSERT INTO skein_schedules AS s OVERRIDING USER VALUE SELECT added.*
-    ON CONFLICT ON CONSTRAINT skein_schedules_pkey DO UPDATE SET version = DEFAULT RETURNING s.* INTO old;
+    ON CONFLICT (name) DO UPDATE SET version = DEFAULT RETURNING s.* INTO old;
     added := skein_replacing_schedule(old, added);
     UPDATE skein_schedules s SET queue = added.queue, expression = added.expression,
         payload = added.payload, priority = added.priority, expires_in = added.expires_in,
@@ -72,6 +68,16 @@ BEGIN
         most = added.most, headers = added.headers
     WHERE s.name = added.name;
     PERFORM skein_wake('schedules');
+END $$;
+
+CREATE OR REPLACE FUNCTION skein_scheduler_add(name TEXT, queue TEXT, expression TEXT,
+    payload ANYCOMPATIBLE, options ANYCOMPATIBLE = '{}', anchor REGCLASS = 'skein_parts')
+RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+BEGIN
+    PERFORM skein_store_schedule(skein_new_schedule(name, queue, expression, payload::text, options::text));
     RETURN true;
 END $$;
 

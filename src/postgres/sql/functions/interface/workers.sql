@@ -40,20 +40,20 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_reported_name(name TEXT) RETURNS TEXT
 LANGUAGE sql AS $$ SELECT skein_escaped(replace(name, '%', '%25')) $$;
 
-CREATE OR REPLACE FUNCTION skein_report(worker TEXT, options ANYCOMPATIBLE,
+CREATE OR REPLACE FUNCTION skein_report(worker TEXT, report ANYCOMPATIBLE,
     anchor REGCLASS = 'skein_parts')
 RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    given CONSTANT JSONB := skein_checked_options(options::text,
+    given CONSTANT JSONB := skein_checked_options(report::text,
         '{queue,prefix,host,pid,slots,busy_slots,finished,retried,dead,running_s,has_stopped}');
     prefix CONSTANT TEXT := CASE WHEN given ->> 'prefix' IS NOT NULL THEN skein_prefix_option(given) END;
     source CONSTANT TEXT := coalesce(prefix, skein_required('queue', skein_name_option(given, 'queue')));
     worker_id CONSTANT TEXT := concat_ws(' ', length(worker), skein_required_name('worker', worker), prefix IS NULL, source);
     counters CONSTANT TEXT := skein_reported_counters(given);
     size CONSTANT INTEGER[] := ARRAY[num_nonnulls(counters)];
-    previous skein_workers;
+    previous RECORD;
     description TEXT;
 BEGIN
     PERFORM skein_refuse_together(given, 'queue', 'prefix');

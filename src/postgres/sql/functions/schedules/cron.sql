@@ -69,6 +69,9 @@ RETURNS BIGINT LANGUAGE sql STABLE AS $$
             FROM generate_series(0, 59) AS second WHERE (masks[1] >> second) & 1 = 1) AS occurrence
     WHERE shown::date = day AND skein_cron_has(masks[3], 'hour', shown) AND skein_cron_has(masks[2], 'minute', shown)
         AND occurrence.at > after
+        -- This only saves time.
+        AND (minute.local > minute.reached + '1 minute'
+            OR skein_cron_has(masks[3], 'hour', minute.local) AND skein_cron_has(masks[2], 'minute', minute.local))
 $$;
 
 -- Returns NULL if there is no occurrence within 100 years. `AT TIME ZONE` would take a zone such as CET for
