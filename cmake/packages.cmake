@@ -113,7 +113,7 @@ skein_package(
     "look into durable queues, and work with them from a shell"
     "Shows what is stuck and mends it, enqueues and publishes, and runs a program
 for each job, on SQLite files and PostgreSQL."
-    "libskein${soname} ${same_version}, libskein-postgres${soname} ${same_version}, libskein-web${soname} ${same_version}"
+    "libskein${soname} ${same_version}, libskein-postgres${soname} ${same_version}, libskein-web${soname} ${same_version}, systemd-standalone-sysusers | systemd-sysusers"
 )
 skein_package(
     skein_documentation skein-doc doc
@@ -155,12 +155,14 @@ install(
 
 # The units name /usr/bin/skein, so only the package has them.
 set(services ${PROJECT_SOURCE_DIR}/src/command/services)
-file(GLOB units ${services}/*.service)
+file(GLOB units ${services}/*.service ${services}/*.timer)
 install(FILES ${units} DESTINATION lib/systemd/system COMPONENT skein_command)
 install(
     FILES ${services}/sysusers.conf
     DESTINATION lib/sysusers.d RENAME skein.conf COMPONENT skein_command
 )
-set(CPACK_DEBIAN_SKEIN_COMMAND_PACKAGE_CONTROL_EXTRA ${services}/postinst)
+set(CPACK_DEBIAN_SKEIN_COMMAND_PACKAGE_CONTROL_EXTRA
+    ${services}/postinst ${services}/prerm ${services}/postrm
+)
 
 include(CPack)

@@ -1,6 +1,18 @@
-// Traces across processes: the header "traceparent" travels with a job, and a middleware continues
-// the trace around the handler. The attributes are OpenTelemetry's for messaging; a service passes
-// them to its tracing library instead of printing them.
+// One trace across processes, with opentelemetry-cpp and the semantic conventions for messaging.
+// The trace context travels in the headers of a job:
+//
+//     POST /orders
+//     └─ send orders
+//        ├─ process orders     attempt 1 fails
+//        │  ├─ step charge
+//        │  └─ step label      throws
+//        ├─ process orders     attempt 2 skips the stored step, and is suspended
+//        │  └─ step label
+//        └─ process orders     attempt 2 goes on after a signal
+//           └─ step ship
+//
+// Each span gets its parent as an argument. OpenTelemetry keeps the active span for each thread, so
+// a `trace::Scope` that lasts across a co_await would also adopt the spans of other jobs.
 
 #include "rethrow.hpp"
 #include "temporary_directory.hpp"
@@ -10,87 +22,202 @@
 
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
+#include <opentelemetry/context/propagation/text_map_propagator.h>
+#include <opentelemetry/exporters/ostream/span_exporter_factory.h>
+#include <opentelemetry/sdk/resource/resource.h>
+#include <opentelemetry/sdk/trace/provider.h>
+#include <opentelemetry/sdk/trace/simple_processor_factory.h>
+#include <opentelemetry/sdk/trace/tracer_provider_factory.h>
+#include <opentelemetry/trace/context.h>
+#include <opentelemetry/trace/propagation/http_trace_context.h>
+#include <opentelemetry/trace/provider.h>
 
-#include <cstddef>
-#include <iostream>
-#include <random>
+#include <chrono>
+#include <exception>
+#include <map>
+#include <memory>
+#include <stdexcept>
 #include <string>
-#include <string_view>
+#include <typeinfo>
+#include <utility>
+#include <vector>
 
-struct span {
-    std::string trace;
-    std::string id;
-    std::string parent;
+using namespace std::chrono_literals;
+
+namespace otel = opentelemetry;
+namespace trace = opentelemetry::trace;
+
+/// A span ends with its last pointer.
+using span_ptr = otel::nostd::shared_ptr<trace::Span>;
+
+otel::nostd::shared_ptr<trace::Tracer> tracer()
+{
+    return trace::Provider::GetTracerProvider()->GetTracer("shop");
+}
+
+/// Lets a propagator read and write the headers of a job.
+struct header_carrier : otel::context::propagation::TextMapCarrier {
+    otel::nostd::string_view Get(otel::nostd::string_view name) const noexcept override
+    {
+        const auto found = headers.find(std::string(name));
+        return found == headers.end() ? "" : found->second.c_str();
+    }
+
+    void Set(otel::nostd::string_view name, otel::nostd::string_view value) noexcept override
+    {
+        headers[std::string(name)] = std::string(value);
+    }
+
+    skein::headers headers;
 };
 
-std::string random_id(std::size_t digits)
+skein::headers headers_for(const span_ptr& span)
 {
-    static std::random_device random;
-    std::string id;
-    for (std::size_t i = 0; i != digits; ++i) {
-        id += "0123456789abcdef"[random() % 16];
+    header_carrier carrier;
+    otel::context::Context empty;
+    trace::propagation::HttpTraceContext().Inject(carrier, trace::SetSpan(empty, span));
+    return carrier.headers;
+}
+
+/// The result is invalid for a job without a trace. As a parent, it then begins a new one.
+trace::SpanContext sender_of(const skein::job& job)
+{
+    header_carrier carrier;
+    carrier.headers = job.headers();
+    otel::context::Context empty;
+    const auto extracted = trace::propagation::HttpTraceContext().Extract(carrier, empty);
+    return trace::GetSpan(extracted)->GetContext();
+}
+
+span_ptr start_messaging_span(trace::SpanKind kind, const std::string& queue,
+                              const trace::SpanContext& parent)
+{
+    const bool is_consumer = kind == trace::SpanKind::kConsumer;
+    const std::string operation = is_consumer ? "process" : "send";
+    // A sampler sees only the attributes and links that a span has from its start.
+    using attributes = std::map<std::string, std::string>;
+    const attributes messaging{{"messaging.system", "skein"},
+                               {"messaging.destination.name", queue},
+                               {"messaging.operation.name", operation},
+                               {"messaging.operation.type", operation}};
+    std::vector<std::pair<trace::SpanContext, attributes>> links;
+    if (is_consumer && parent.IsValid()) {
+        links.emplace_back(parent, attributes());
     }
-    return id;
+    trace::StartSpanOptions options;
+    options.kind = kind;
+    options.parent = parent;
+    return tracer()->StartSpan(operation + ' ' + queue, messaging, links, options);
 }
 
-/// `traceparent`: W3C Trace Context, 00-<trace>-<span>-01. If empty, a new trace begins.
-span begin_span(std::string_view traceparent)
+/// Awaits `work`, and records in the span how it has failed. A job that waits has not failed.
+template <class Value>
+asio::awaitable<Value> in_span(span_ptr span, asio::awaitable<Value> work)
 {
-    if (traceparent.size() != 55) {
-        return {random_id(32), random_id(16), ""};
+    try {
+        co_return co_await std::move(work);
+    } catch (const skein::suspension&) {
+        span->AddEvent("suspended");
+        throw;
+    } catch (const skein::snooze&) {
+        span->AddEvent("snoozed");
+        throw;
+    } catch (const std::exception& failure) {
+        span->SetAttribute("error.type", typeid(failure).name());
+        span->SetStatus(trace::StatusCode::kError, failure.what());
+        throw;
     }
-    return {std::string(traceparent.substr(3, 32)), random_id(16),
-            std::string(traceparent.substr(36, 16))};
 }
 
-void report(const span& done, std::string_view operation, std::string_view queue)
+asio::awaitable<void> traced_enqueue(skein::queue queue, span_ptr parent, std::string payload)
 {
-    std::cout << operation << ' ' << queue << " trace=" << done.trace << " span=" << done.id
-              << " parent=" << done.parent << " messaging.system=skein"
-              << " messaging.destination.name=" << queue
-              << " messaging.operation.name=" << operation << '\n';
+    const span_ptr span = start_messaging_span(trace::SpanKind::kProducer,
+                                               std::string(queue.name()), parent->GetContext());
+    const skein::headers context = headers_for(span);
+    const skein::enqueued_job job =
+        co_await in_span(span, queue.enqueue(payload, {.headers = &context}));
+    span->SetAttribute("messaging.message.id", std::to_string(job.id));
 }
 
-/// Handles a request, in one process.
-asio::awaitable<void> order(skein::queue receipts)
+/// Returns a handler that calls `handler(job, span)`, with a new span for each call.
+template <class Handler>
+auto traced(Handler handler)
 {
-    const span request = begin_span("");
-    const skein::headers metadata{
-        {"traceparent", "00-" + request.trace + '-' + request.id + "-01"}};
-    co_await receipts.enqueue(R"({"order":7})", {.headers = &metadata});
-    report(request, "send", "receipts");
+    return [handler](skein::job& job) {
+        const span_ptr span = start_messaging_span(trace::SpanKind::kConsumer,
+                                                   std::string(job.queue()), sender_of(job));
+        span->SetAttribute("messaging.message.id", std::to_string(job.id()));
+        span->SetAttribute("messaging.skein.attempt", job.attempt());
+        return in_span(span, handler(job, span));
+    };
 }
 
-const auto traced = [](skein::job& job, const auto& next) -> asio::awaitable<void> {
-    const auto found = job.headers().find("traceparent");
-    const span processing = begin_span(found == job.headers().end() ? "" : found->second);
-    co_await next();
-    report(processing, "process", job.queue());
-};
-
-asio::awaitable<void> print_receipt(std::string_view /*order*/)
+/// `job.step` for a coroutine. The span begins inside the step, so a skipped step has none.
+template <class Function>
+auto traced_step(skein::job& job, const span_ptr& parent, const std::string& name,
+                 Function function)
 {
+    trace::StartSpanOptions options;
+    options.parent = parent->GetContext();
+    const auto with_span = [options, name, function] {
+        return in_span(tracer()->StartSpan("step " + name, options), function());
+    };
+    return job.step(name, with_span);
+}
+
+asio::awaitable<void> call_service(bool is_up)
+{
+    if (!is_up) {
+        throw std::runtime_error("the service is down");
+    }
     co_return;
 }
 
-/// Works on the jobs, in another process.
-asio::awaitable<void> work(skein::queue receipts)
+asio::awaitable<void> fulfil(skein::job& job, span_ptr span)
 {
-    auto handler = skein::around(traced, print_receipt);
-    co_await skein::testing::drain(receipts, handler); // a service calls skein::run
+    co_await traced_step(job, span, "charge", [] { return call_service(true); });
+    co_await traced_step(job, span, "label", [&] { return call_service(job.attempt() > 1); });
+    co_await job.wait_for<std::string>("truck", 24h);
+    co_await traced_step(job, span, "ship", [] { return call_service(true); });
+}
+
+/// Handles a request, in one process.
+asio::awaitable<void> take_order(skein::database db)
+{
+    const span_ptr request = tracer()->StartSpan("POST /orders");
+    co_await traced_enqueue(db.queue("orders"), request, R"({"order":7})");
+}
+
+/// Works on the jobs, in another process. A service calls `skein::run` instead of `drain`.
+asio::awaitable<void> work(skein::database db)
+{
+    const skein::queue orders = db.queue("orders");
+    const auto handler = traced(fulfil);
+    const skein::worker_options options{.backoff = {.initial = 0s}};
+    co_await skein::testing::drain(orders, handler, options);
+    co_await db.signal("truck", "true");
+    co_await skein::testing::drain(orders, handler, options);
+}
+
+/// Prints each span. A service uses an OTLP exporter, with a batch processor that does not block.
+void print_spans()
+{
+    namespace sdk = otel::sdk::trace;
+    auto exporter = otel::exporter::trace::OStreamSpanExporterFactory::Create();
+    const std::shared_ptr<trace::TracerProvider> provider = sdk::TracerProviderFactory::Create(
+        sdk::SimpleSpanProcessorFactory::Create(std::move(exporter)),
+        otel::sdk::resource::Resource::Create({{"service.name", "shop"}}));
+    sdk::Provider::SetTracerProvider(provider);
 }
 
 int main(int argc, char* argv[])
 {
     const temporary_directory directory(argc, argv);
-    asio::io_context io;
-    {
-        const skein::database front{directory.path() / "app.db"};
-        asio::co_spawn(io, order(front.queue("receipts")), rethrow);
+    print_spans();
+    for (const auto part : {take_order, work}) { // they share nothing but the file
+        asio::io_context io;
+        const skein::database db(directory.path() / "app.db");
+        asio::co_spawn(io, part(db), rethrow);
         io.run();
     }
-    io.restart();
-    const skein::database back{directory.path() / "app.db"};
-    asio::co_spawn(io, work(back.queue("receipts")), rethrow);
-    io.run();
 }

@@ -22,7 +22,7 @@ function(skein_example name)
     endif()
     add_executable(${name} ${sources})
     target_link_libraries(${name} PRIVATE skein::skein)
-    if(TARGET example_headers AND name MATCHES "^[0-9]" AND NOT name MATCHES "first_program|postgres")
+    if(TARGET example_headers AND name MATCHES "^[0-9]" AND NOT name MATCHES "first_program|postgres|traces")
         target_precompile_headers(${name} REUSE_FROM example_headers)
     endif()
     set_target_properties(
@@ -83,15 +83,25 @@ else()
     message(STATUS "examples/24_metrics is left out. It needs: apt-get install prometheus-cpp-dev")
 endif()
 
-# Both spans belong to one trace, and the second is a child of the first.
-skein_example(25_traces)
-skein_test(example.25_traces EXTENDED BUILDS 25_traces COMMAND 25_traces)
-set_tests_properties(
-    example.25_traces
-    PROPERTIES
-        PASS_REGULAR_EXPRESSION
-        "send receipts trace=[0-9a-f]+ span=[0-9a-f]+ parent= .*process receipts trace=[0-9a-f]+ span=[0-9a-f]+ parent=[0-9a-f]+ "
+# Debian 12 has no package of it. ./cmake/dev installs that of conda-forge for the nightly tests.
+find_package(
+    opentelemetry-cpp CONFIG QUIET
+    COMPONENTS api sdk exporters_ostream PATHS ${PROJECT_BINARY_DIR}/opentelemetry
 )
+if(opentelemetry-cpp_FOUND)
+    skein_example(25_traces)
+    target_link_libraries(
+        25_traces PRIVATE opentelemetry-cpp::trace opentelemetry-cpp::ostream_span_exporter
+    )
+    # The build of conda-forge needs the newer libstdc++ that lies beside it.
+    target_link_directories(25_traces PRIVATE ${OPENTELEMETRY_CPP_LIBRARY_DIRS})
+    skein_test(
+        example.25_traces NIGHTLY NEEDS python BUILDS 25_traces
+        COMMAND ${here}/check_trace.py $<TARGET_FILE:25_traces>
+    )
+else()
+    message(STATUS "examples/25_traces is left out. It needs opentelemetry-cpp: see examples/README.md")
+endif()
 
 # It starts itself through /proc, and asks dpkg.
 if(LINUX)

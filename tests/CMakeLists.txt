@@ -254,6 +254,13 @@ if(TARGET command_tests AND TARGET skein_web)
         command.services EXTENDED NEEDS python restinio systemd
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/command/services_test.py $<TARGET_FILE:skein_command>
     )
+    skein_test(
+        command.systemd NIGHTLY NEEDS python restinio
+        COMMAND
+            ${CMAKE_CURRENT_SOURCE_DIR}/command/systemd_test.py $<TARGET_FILE:skein_command>
+            ${CMAKE_CURRENT_BINARY_DIR}/debian.tar
+        PROPERTIES SKIP_RETURN_CODE 77
+    )
 endif()
 if(TARGET crash_tests)
     skein_test_program(crash_service crash/service_main.cpp skein::postgres PostgreSQL::PostgreSQL)

@@ -23,7 +23,7 @@ set(may_include_sqlite/c_api platform core)
 set(may_include_sqlite/sql "")
 set(may_include_sqlite/store ${store})
 set(may_include_sqlite/engine ${store} runtime text)
-set(may_include_sqlite/operations ${store} ${neutral} sqlite/engine)
+set(may_include_sqlite/operations ${store} ${neutral} sqlite/engine text)
 
 set(wire platform core runtime postgres/wire postgres/sql)
 set(may_include_postgres/wire ${wire})

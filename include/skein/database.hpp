@@ -13,6 +13,7 @@
 #include <skein/inventory.hpp>
 #include <skein/job_explanation.hpp>
 #include <skein/job_info.hpp>
+#include <skein/job_search.hpp>
 #include <skein/maintenance.hpp>
 #include <skein/named_lock.hpp>
 #include <skein/notification.hpp>
@@ -25,6 +26,7 @@
 #include <skein/stream.hpp>
 #include <skein/transaction.hpp>
 #include <skein/transport.hpp>
+#include <skein/work_history.hpp>
 #include <skein/worker_info.hpp>
 #include <skein/workflow_info.hpp>
 
@@ -223,6 +225,20 @@ public:
     /// Returns: nothing when there is no such job, or no longer.
     [[nodiscard]] asio::awaitable<std::optional<job_info>> find_job(std::int64_t id) const;
 
+    /// Runs one step of a search through the jobs of all queues and states. Only reads.
+    ///
+    /// The search goes from the highest id to the lowest, except that the job whose id is
+    /// `job_search::text` comes first. So it finds a job once, even if its state changes between
+    /// two steps. It misses jobs that are added after its first step.
+    ///
+    /// `options`: `after` takes only the `next` of an earlier step, and no `job_info::cursor`.
+    /// Returns: the matches of this step. There may be none although later steps have some.
+    /// Throws: `errc::invalid_argument` for an empty condition, a limit of 0, or a wrong cursor.
+    /// Cost: reads at most 1,000 jobs, fewer if they exceed 1 MB, and then each match. No index
+    /// helps, so a complete search reads every payload, on PostgreSQL over the network.
+    [[nodiscard]] asio::awaitable<search_page> search_jobs(job_search search,
+                                                           list_options options = {}) const;
+
     /// Reads the steps of a job in any queue, what it waits for, and its parent and children. Only
     /// reads.
     ///
@@ -255,7 +271,8 @@ public:
     /// Says in words why a job of any queue is not running, and what would change that. Only reads.
     ///
     /// Returns: at least one reason, also for an id that no job has had.
-    /// Cost: for a job that waits, that of `queue::counts`.
+    /// Cost: grows with the processing jobs of its queue and with its dependencies. It stops
+    /// counting the jobs ahead of it at 10,000.
     [[nodiscard]] asio::awaitable<job_explanation> explain_job(std::int64_t id) const;
 
     /// Lists the workers of all processes, including idle ones, with the jobs that they hold. Only
@@ -264,6 +281,14 @@ public:
     /// Returns: the live ones first, then by name; none if no worker is registered.
     /// Cost: that of listing the processing jobs of their queues.
     [[nodiscard]] asio::awaitable<std::vector<worker_info>> workers() const;
+
+    /// Returns throughput, failures, backlog and durations over the last hour, day or month, as
+    /// workers have reported them. Only reads.
+    ///
+    /// Returns: empty series if nothing was reported, or if the schema has not been upgraded.
+    /// Throws: `errc::invalid_argument` for a span that is none of `history_span`.
+    /// Cost: up to about 300 rows for each series, however many jobs and other queues there are.
+    [[nodiscard]] asio::awaitable<work_history> history(history_options options = {}) const;
 
     /// Cancels a job in any queue; see `queue::cancel`.
     ///
@@ -285,9 +310,13 @@ public:
     /// Returns everything that is in the database. In a file, all jobs and messages are counted in
     /// one state. Creates no tables.
     ///
-    /// Cost: that of `queue::counts` for each queue, of `transport::counts` for each transport and
-    /// of `stream::backlog` for each consumer, and an index entry of each notification. It lists
-    /// the schedules if one is overdue. Other operations go on meanwhile.
+    /// Large counts are estimated from a sample, and marked: see `queue_counts::estimated`. A count
+    /// of up to 100 is always exact. The larger ones share a budget: if there are n of them, those
+    /// of up to 50,000 / n are exact too. `queue::counts` and `transport::counts` never estimate.
+    ///
+    /// Cost: grows with the number of queues, channels, consumers and held locks, but not with the
+    /// jobs, messages and notifications that wait. Tables that have not been upgraded may be
+    /// counted in full. It lists the schedules if one is overdue. Other operations go on meanwhile.
     [[nodiscard]] asio::awaitable<inventory> inspect() const;
 
     /// Checks that the database answers, for health checks: reads the file's header, or makes one
@@ -311,8 +340,8 @@ public:
     /// Returns: the worst first; none when all is well.
     /// Throws: `errc::invalid_argument` for a negative threshold.
     /// Cancellation: at any time.
-    /// Cost: reads the whole file, on a thread of its own as `read_long` describes. On a server,
-    /// that of `inspect`.
+    /// Cost: that of `inspect`. A file of up to 32 MB is also searched for damage, on a thread of
+    /// its own as `read_long` describes. For a larger file, a note says how to do that.
     [[nodiscard]] asio::awaitable<std::vector<finding>> check(check_options options = {}) const;
 
     /// Copies the file while work goes on. The copy is one state of it, which includes every commit

@@ -55,7 +55,8 @@ struct dead_letter_filter {
     std::optional<list_ref<std::int64_t>> ids = {};
 };
 
-/// Dead letters whose errors differ only in numbers, ids and mail addresses.
+/// Dead letters whose errors differ only in numbers, ids and mail addresses. Status codes, as in
+/// "HTTP 503", "404 Not Found" and "exit code 2", do tell groups apart.
 struct error_group {
     /// Twelve hexadecimal digits that depend only on the pattern.
     std::string id;
@@ -68,6 +69,10 @@ struct error_group {
     clock::wall_time last_died_at;
     std::int64_t sample_id = 0; ///< the newest letter of the group
     std::string sample_error;   ///< the error of that letter
+
+    /// Whether older letters were left unread. `count` is then a lower bound, and the group may
+    /// have begun before `first_died_at`.
+    bool is_partial = false;
 };
 
 /// The order of a list of dead letters, by their time of death.
@@ -116,7 +121,8 @@ public:
     ///
     /// Returns: the largest group first; none if there are no such letters.
     /// Throws: as `list`.
-    /// Cost: that of listing them.
+    /// Cost: that of listing the newest 5,000 of them. It reads no more; see
+    /// `error_group::is_partial`. `dead_letter_filter::died_before` reaches the older ones.
     [[nodiscard]] asio::awaitable<std::vector<error_group>>
     errors(dead_letter_filter filter = {}) const;
 

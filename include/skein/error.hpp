@@ -3,6 +3,7 @@
 #include <skein/export.hpp>
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -70,10 +71,25 @@ public:
     /// `errc::queue_full`, although jobs that exceed the whole capacity never fit.
     [[nodiscard]] bool is_retryable() const noexcept;
 
+    /// Returns how many jobs, dead letters, events or other items a bulk operation had changed or
+    /// removed when it failed. Those changes stay, and the code describes only the slice that has
+    /// failed. A pause or a resumption that has taken effect counts as one item. The result is zero
+    /// for all other operations.
+    [[nodiscard]] std::size_t completed() const noexcept { return completed_; }
+
+    /// Returns a copy whose `completed` is `count`, for work that takes several calls.
+    [[nodiscard]] error with_completed(std::size_t count) const noexcept
+    {
+        error copy = *this;
+        copy.completed_ = count;
+        return copy;
+    }
+
 private:
     std::shared_ptr<const std::string> message_; // shared, so that copies do not throw
     int sqlite_code_;
     std::array<char, 6> sqlstate_{}; // ends with a NUL
+    std::size_t completed_ = 0;
 };
 
 /// Thrown by readers of a log (`listener`, `consumer`) when entries were removed before they were

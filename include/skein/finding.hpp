@@ -24,8 +24,51 @@ enum class finding_subject {
     worker,
 };
 
-/// Something that `database::check` has found.
+/// What is wrong. The names are stable, so programs and alert rules can rely on them. Later
+/// versions may add kinds.
+enum class finding_kind {
+    no_worker,        ///< jobs or messages wait, and nobody works on them
+    backlog,          ///< jobs or messages wait for too long
+    limited_backlog,  ///< jobs wait for too long behind their queue's own limit or rate
+    long_running,     ///< a job or a message has been in its handler for unusually long
+    crashing_job,     ///< a job keeps losing its worker, or has become a dead letter that way
+    crashing_workers, ///< the workers of a queue or a transport die one after the other
+    lapsed_leases,    ///< leases have lapsed, and no worker takes over
+    unknown_kind,     ///< no live worker has a handler for a kind
+    paused,           ///< a paused queue has jobs
+    queue_full,       ///< a queue has reached its capacity
+    dropped_jobs,     ///< a bounded queue has dropped jobs or dead letters
+    waiting_jobs,     ///< jobs wait for signals or for other jobs
+    dead_letters,     ///< a queue has dead letters
+    parked_groups,    ///< groups wait for the delay of their first message
+    orphaned_groups,  ///< claims cannot find groups, because their rows are missing
+    empty_groups,     ///< rows of groups are left without messages
+    consumer_lag,     ///< a consumer is far behind its stream
+    overdue_schedule, ///< a schedule has not fired in time
+    dead_worker,      ///< a worker has stopped reporting
+    hung_handler,     ///< a handler ignores its cancellation
+    low_disk,         ///< the disk of a file has little room left
+    disk_full,        ///< the disk of a file is so full that new work is refused
+    damage,           ///< a file is damaged
+    unchecked,        ///< a part of a file was not checked for damage
+    large_log,        ///< the write-ahead log keeps growing
+    free_pages,       ///< most of a large file is unused
+    wrong_clock,      ///< the clock is behind the stored times
+    unsafe_location,  ///< a file is stored where SQLite cannot protect it
+    sqlite_bug,       ///< the loaded SQLite has a bug that can affect other programs
+    altered_index,    ///< an index is not defined as skein needs it
+    older_program,    ///< a program that is too old shares the file
+    open_transaction, ///< a transaction on the server stays open
+    unsafe_function,  ///< the schema has a function that any role can abuse
+    ambiguous_schema, ///< the search path may lead to the wrong installation
+};
+
+/// Returns the name of the enumerator, such as "no_worker".
+[[nodiscard]] SKEIN_EXPORT std::string to_string(finding_kind kind);
+
+/// Something that `database::check` has found. The wording of its texts may change.
 struct finding {
+    finding_kind kind = finding_kind::no_worker;
     log_level level = log_level::info; ///< how bad it is
     std::string what;                  ///< a sentence without its full stop
     std::string advice;                ///< what to do about it, likewise
@@ -36,9 +79,12 @@ struct finding {
 /// The thresholds of `database::check`. A value above its threshold is a warning, and one above ten
 /// times the threshold is an error. Durations are zero or more; the longest switches a check off.
 struct check_options {
-    /// How long a job may wait once it is due. If nobody works on its queue, a tenth of this is
-    /// already a warning. If the queue's own limit or rate keeps the job waiting, the finding is
-    /// one level lower.
+    /// How long a job may wait once it is due, and a message once it is published. If nobody works
+    /// on its queue or transport, a tenth of this is already a warning. If the queue's own limit or
+    /// rate keeps the job waiting, the finding is one level lower.
+    ///
+    /// A handler gets a warning once it has run for longer than this, than 15 minutes, and than ten
+    /// times the average of its queue or transport.
     duration max_job_age = std::chrono::minutes{10};
 
     /// How old the first event may be that a consumer has not read.

@@ -7,6 +7,7 @@
 #include <skein/rate_limit.hpp>
 #include <skein/stream_backlog.hpp>
 #include <skein/transport_inspection.hpp>
+#include <skein/vitals.hpp>
 #include <skein/worker_info.hpp>
 #include <skein/workflow_info.hpp>
 
@@ -75,12 +76,17 @@ struct inventory {
     /// The jobs that wait for signals or for other jobs, ordered by queue and kind.
     std::vector<queue_waits> waits;
 
+    /// By name and by prefix. A queue without jobs and a transport without messages may be missing.
+    std::map<std::string, job_vitals> queue_vitals;
+    std::map<std::string, message_vitals> transport_vitals;
+
     std::vector<worker_info> workers;                    ///< as `database::workers`, without jobs
     std::map<std::string, work_totals> queue_totals;     ///< by name
     std::map<std::string, work_totals> transport_totals; ///< by prefix
 
     std::map<std::string, stream_inventory> streams; ///< by topic: those that have events
     std::map<std::string, std::size_t> channels;     ///< how many notifications each one has
+    std::set<std::string> estimated_channels;        ///< those whose count is an estimate
 
     std::size_t active_schedules = 0; ///< those that fire again: neither paused nor ended
     std::optional<clock::wall_time> next_schedule_at; ///< when the first of them is due

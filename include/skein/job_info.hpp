@@ -111,6 +111,22 @@ struct job_info {
     std::string cursor;
 };
 
+/// Which members of a `queue_counts` are estimates; see `database::inspect`.
+struct estimated_counts {
+    bool pending = false;
+    bool scheduled = false;
+    bool held = false;
+    bool processing = false; ///< also stands for `lapsed`
+    bool finished = false;
+    bool dead = false;
+
+    /// Whether the sum of the pending, scheduled and processing jobs is an estimate.
+    [[nodiscard]] bool live() const noexcept { return pending || scheduled || processing; }
+
+    /// Whether any count is an estimate.
+    [[nodiscard]] bool any() const noexcept { return live() || finished || dead; }
+};
+
 /// How many jobs a queue has, by state.
 struct queue_counts {
     std::size_t pending = 0;
@@ -125,6 +141,10 @@ struct queue_counts {
     std::optional<clock::wall_time> oldest_ready;
     /// When the first scheduled job that is not held is due, exactly.
     std::optional<clock::wall_time> next_due;
+
+    /// Only an `inventory` has estimates. If `pending` is one, `oldest_ready` considers only the
+    /// front of the queue and the first job of each of its 20 lowest priorities.
+    estimated_counts estimated = {};
 };
 
 } // namespace skein::inline v0_3

@@ -301,13 +301,13 @@ public:
     /// Lists a page of the live jobs that match a filter; by default all. Scheduled jobs come
     /// first, in the order they fall due, with those that have become pending since the last claim;
     /// then the other pending jobs, in the order of their claim; then processing jobs, in the order
-    /// their leases end.
+    /// their leases end. The order of held jobs depends on the engine.
     ///
     /// Returns: a page; see `list_page` for reading all of them. A job that keeps its state comes
     /// once; one that changes state meanwhile may come again.
     /// Throws: `errc::invalid_argument` for a limit of zero, for an empty text that a payload
     /// should contain, and for `all` together with a condition.
-    /// Cost: that of the page, however many jobs there are.
+    /// Cost: that of the page, however many jobs there are. A server sorts the processing jobs.
     [[nodiscard]] asio::awaitable<list_page<job_info>> list(job_filter filter = {},
                                                             list_options options = {}) const;
 

@@ -25,6 +25,7 @@
 #include <skein/job_info.hpp>       // a job as the database holds it
 #include <skein/job_keys.hpp>       // due times, unique keys and concurrency keys
 #include <skein/job_progress.hpp>   // the progress that a worker reports
+#include <skein/job_search.hpp>     // searches the jobs of all queues and states
 #include <skein/job_state.hpp>      // the states of a job, and the outcomes of its changes
 #include <skein/queue.hpp>          // enqueues, claims, lists and changes jobs
 #include <skein/queue_choice.hpp>   // claims from several queues, in order of preference
@@ -81,6 +82,7 @@
 #include <skein/rate_limit.hpp> // a rate limit that processes share
 
 // Monitoring and maintenance
+#include <skein/examination.hpp>     // the findings of a check, with their inventory
 #include <skein/finding.hpp>         // a problem that `database::check` has found
 #include <skein/inventory.hpp>       // everything that a database holds
 #include <skein/job_explanation.hpp> // why a job runs, or does not
@@ -89,6 +91,8 @@
 #include <skein/observer.hpp>        // hooks for metrics and tracing
 #include <skein/observer_events.hpp> // the events that an observer receives
 #include <skein/retention.hpp>       // what is kept when old rows are removed
+#include <skein/vitals.hpp>          // the size, the age and the crashes of stored work
+#include <skein/work_history.hpp>    // throughput, backlog and durations over time
 #include <skein/worker_info.hpp>     // a running worker, as it has reported itself
 
 // Utilities

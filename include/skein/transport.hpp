@@ -244,7 +244,7 @@ public:
     /// reading all of them.
     /// Throws: `errc::invalid_argument` for a limit of 0; as `counts`.
     /// Cost: that of the page, however many groups there are: one lookup per listed group, and a
-    /// scan of the index entries of its messages.
+    /// count of its messages, which `transport_group::has_more_messages` limits.
     [[nodiscard]] asio::awaitable<list_page<transport_group>>
     groups(group_filter filter = {}, list_options options = {}) const;
 

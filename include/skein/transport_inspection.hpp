@@ -24,7 +24,7 @@ struct transport_counts {
     std::size_t parked = 0;    ///< messages given back with a delay that is not over
 
     /// The waiting message that was published first: its position in the order of all messages.
-    /// Absent when none waits. The file does not store when it was published.
+    /// Absent when none waits. `message_vitals` has its age.
     std::optional<std::int64_t> oldest_waiting_seq;
     std::string oldest_waiting_group; ///< the group of that message; empty when none waits
 
@@ -34,6 +34,11 @@ struct transport_counts {
     std::size_t orphans = 0;
     /// Rows of groups without messages, left in the same way. Claims remove those they find.
     std::size_t ghosts = 0;
+
+    /// Whether the counts are estimates, as in the `inventory` of a transport with more than 20,000
+    /// messages or groups. Orphans, ghosts and the oldest waiting message are then searched for
+    /// only among the first 5,000 messages and groups.
+    bool is_estimated = false;
 };
 
 /// The state of a group's oldest message; the others wait behind it.
@@ -55,6 +60,9 @@ struct transport_group {
     std::optional<clock::wall_time> until;
     /// The worker named in the claim; empty unless the group is in flight.
     std::string worker;
+    /// Whether counting has stopped at `messages`. It stops at 100,000 divided by the limit of the
+    /// page, but not before 100.
+    bool has_more_messages = false;
 };
 
 /// The first message of a group, as returned by `transport::peek`.
@@ -66,6 +74,8 @@ struct message_info {
     /// about 2 s; see `message_worker_options::registers`. It is kept for an hour beyond the
     /// longest pause after that attempt.
     std::optional<std::string> last_error;
+    /// When it was published, redriven or moved to this group. Older programs do not record that.
+    std::optional<clock::wall_time> published_at = {};
 };
 
 /// Selects the groups that meet every given condition.

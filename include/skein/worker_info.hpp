@@ -66,6 +66,16 @@ struct duration_histogram {
     std::array<std::int64_t, bounds.size() + 1> counts{};
 
     duration sum{0};
+
+    /// Adds the durations of another histogram.
+    duration_histogram& operator+=(const duration_histogram& other) noexcept
+    {
+        for (std::size_t index = 0; index != counts.size(); ++index) {
+            counts[index] += other.counts[index];
+        }
+        sum += other.sum;
+        return *this;
+    }
 };
 
 /// What all registered workers, past and present, have done with one queue or transport.
@@ -82,6 +92,17 @@ struct work_totals {
     duration_histogram waiting;
     /// From the start of a handler to its end.
     duration_histogram running;
+
+    /// Adds other work to this.
+    work_totals& operator+=(const work_totals& other) noexcept
+    {
+        finished += other.finished;
+        retried += other.retried;
+        dead += other.dead;
+        waiting += other.waiting;
+        running += other.running;
+        return *this;
+    }
 };
 
 } // namespace skein::inline v0_3

@@ -78,6 +78,11 @@ struct queue_waits {
     clock::wall_time since;       ///< when its wait began
     std::string signal;           ///< the signal that it waits for; otherwise empty
     std::int64_t awaited_job = 0; ///< the first job that it waits for; otherwise 0
+
+    /// Whether there were too many waits to read them all. `count` is then a lower bound, and the
+    /// other members describe the oldest wait that was read. Of more than 5,000 waits for signals,
+    /// those of some queues may not be read at all.
+    bool is_partial = false;
 };
 
 } // namespace skein::inline v0_3

@@ -17,7 +17,11 @@ asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
         bool has_more = true;
         if (step.find_last) {
             const runtime::request<backend::row_position> bound = step.find_last();
-            range.last = co_await runtime::await_request(engine, bound);
+            try {
+                range.last = co_await runtime::await_request(engine, bound);
+            } catch (const error& failure) {
+                throw failure.with_completed(count);
+            }
             has_more = range.last != range.after;
         }
         while (has_more) {
@@ -31,7 +35,7 @@ asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
                 const bool lacks_room =
                     failure.code() == errc::disk_full || failure.code() == errc::queue_full;
                 if (!lacks_room || range.max_rows == 1) {
-                    throw;
+                    throw failure.with_completed(count);
                 }
                 range.max_rows = (range.max_rows + 3) / 4;
                 continue;

@@ -12,7 +12,7 @@
 namespace skein::api {
 
 /// Runs a bulk operation slice by slice, and returns how many rows it has changed or removed. A
-/// cancellation or an error ends it between two slices.
+/// cancellation or an error ends it between two slices; see `error::completed`.
 [[nodiscard]] asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
                                                     backend::bulk_operation steps,
                                                     progress_callback on_progress = {});

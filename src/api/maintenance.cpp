@@ -5,6 +5,7 @@
 #include "backend/driver.hpp"
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
+#include "text/partial_work.hpp"
 
 #include <skein/asio.hpp>
 #include <skein/database.hpp>
@@ -107,7 +108,8 @@ removed_count prune_dead_letters(driver_handle driver, maintenance_options optio
     for (const std::string& queue : queues) {
         const backend::bulk_operation steps =
             driver->make_queue(queue, {})->remove_dead_letters({}, limits);
-        const std::size_t removed = co_await run_bulk(driver->engine(), steps);
+        const std::size_t removed =
+            co_await text::after_items(count, run_bulk(driver->engine(), steps));
         count += removed;
     }
     co_return count;
@@ -121,7 +123,7 @@ removed_count prune_events(driver_handle driver, maintenance_options options)
     std::size_t count = 0;
     for (const std::string& topic : topics) {
         removed_count removal = prune_topic(driver->make_topic(topic), options.events);
-        const std::size_t removed = co_await std::move(removal);
+        const std::size_t removed = co_await text::after_items(count, std::move(removal));
         count += removed;
     }
     co_return count;
@@ -142,7 +144,8 @@ removed_count sweep_for_dependents(driver_handle driver, maintenance_options /*o
     const auto queues = co_await runtime::await_request(driver->engine(), listing);
     for (const auto& queue : queues) {
         const backend::bulk_operation sweep = driver->make_queue(queue.first, {})->sweep();
-        const std::size_t swept = co_await run_bulk(driver->engine(), sweep);
+        const std::size_t swept =
+            co_await text::after_items(count, run_bulk(driver->engine(), sweep));
         count += swept;
     }
     co_return count;
@@ -194,13 +197,53 @@ std::vector<maintenance_step> steps_for(const maintenance_options& options)
     return steps;
 }
 
+/// The first failure of a pass, and how many rows the whole pass has removed.
+class pass_failure {
+public:
+    void count(const maintenance_step& step, std::size_t removed) noexcept
+    {
+        removed_ += step.count == &maintenance_report::free_pages ? 0 : removed;
+    }
+
+    /// Throws at once if the other steps cannot succeed either.
+    void add(const maintenance_step& step, const std::exception_ptr& failure)
+    {
+        const bool is_final = runtime::is_final_or_corrupt(failure);
+        first_ = first_ && !is_final ? first_ : failure;
+        try {
+            std::rethrow_exception(failure);
+        } catch (const error& thrown) {
+            count(step, thrown.completed());
+        } catch (...) { // NOLINT(bugprone-empty-catch): other exceptions have no count
+        }
+        if (is_final) {
+            throw_if_failed();
+        }
+    }
+
+    void throw_if_failed() const
+    {
+        try {
+            if (first_) {
+                std::rethrow_exception(first_);
+            }
+        } catch (const error& thrown) {
+            throw thrown.with_completed(removed_);
+        }
+    }
+
+private:
+    std::exception_ptr first_;
+    std::size_t removed_ = 0;
+};
+
 /// Runs each step whose tables exist. Continues after a failed step, and throws the first failure
 /// at the end.
 asio::awaitable<maintenance_report> run_pass(driver_handle driver, maintenance_options options)
 {
     const std::vector<maintenance_step> steps = steps_for(options);
     maintenance_report report;
-    std::exception_ptr first_failure;
+    pass_failure outcome;
     for (const maintenance_step& step : steps) {
         try {
             bool has_tables = true;
@@ -210,21 +253,16 @@ asio::awaitable<maintenance_report> run_pass(driver_handle driver, maintenance_o
             }
             if (has_tables) {
                 const std::size_t removed = co_await step.prune(driver, options);
+                outcome.count(step, removed);
                 if (step.count != nullptr) {
                     report.*step.count = removed;
                 }
             }
         } catch (...) {
-            const std::exception_ptr failure = std::current_exception();
-            if (runtime::is_final_or_corrupt(failure)) {
-                throw;
-            }
-            first_failure = first_failure ? first_failure : failure;
+            outcome.add(step, std::current_exception());
         }
     }
-    if (first_failure) {
-        std::rethrow_exception(first_failure);
-    }
+    outcome.throw_if_failed();
     co_return report;
 }
 

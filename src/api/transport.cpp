@@ -5,6 +5,7 @@
 #include "backend/worker_registry.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
+#include "runtime/time.hpp"
 
 #include <skein/error.hpp>
 #include <skein/transport.hpp>
@@ -91,9 +92,13 @@ read_first_message(std::shared_ptr<const backend::transport> transport, std::str
     }
     const auto registry = transport->make_registry();
     auto last_error = co_await registry->find_error(transport->prefix(), first->fence.seq);
+    std::optional<clock::wall_time> published_at;
+    if (first->published_at) {
+        published_at = runtime::from_epoch(*first->published_at);
+    }
     co_return message_info{first->fence.seq, std::move(first->payload),
                            backend::read_headers(first->metadata.headers.value_or("{}")),
-                           std::move(last_error)};
+                           std::move(last_error), published_at};
 }
 
 /// A park is a lease without a worker, so a parked message fails like a claimed one.

@@ -118,6 +118,11 @@ public:
                                                       read_kind length) const = 0;
     [[nodiscard]] virtual runtime::request<std::optional<job_info>>
     find_job(std::int64_t id) const = 0;
+    /// Reads up to `limit` jobs of any queue and state, from `highest_id` downwards. It stops early
+    /// once they have about `core::max_page_bytes`, so only an empty result means that none is
+    /// left.
+    [[nodiscard]] virtual runtime::request<std::vector<job_texts>>
+    read_job_texts(std::int64_t highest_id, std::int64_t limit) const = 0;
     [[nodiscard]] virtual runtime::request<bool> cancel_job(std::int64_t id) const = 0;
     [[nodiscard]] virtual runtime::request<std::map<std::string, queue_counts>> queues() const = 0;
     [[nodiscard]] virtual runtime::request<std::int64_t> changed(std::int64_t seen) const = 0;

@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace skein::backend {
@@ -161,6 +162,32 @@ struct job_action {
     }
     return holds;
 }
+
+/// The strings of a job that a search checks.
+struct job_texts {
+    std::int64_t id = 0;
+    std::string queue;
+    std::string payload;
+    std::optional<std::string> unique_key;      ///< absent for a finished job
+    std::optional<std::string> concurrency_key; ///< absent for a finished job
+    std::optional<std::string> headers;         ///< see `header_text`
+    std::optional<std::string> errors;          ///< a JSON array of objects with a member `text`
+    std::optional<std::string> last_error;      ///< of a dead letter
+
+    /// Takes the strings out of the row of an engine's query.
+    template <class Row>
+    [[nodiscard]] static job_texts from(Row row)
+    {
+        return {row.id,
+                std::move(row.queue),
+                std::move(row.payload),
+                std::move(row.unique_key),
+                std::move(row.concurrency_key),
+                std::move(row.headers),
+                std::move(row.errors),
+                std::move(row.last_error)};
+    }
+};
 
 /// A position in a list of jobs. It stays valid whatever happens to the job at that position.
 struct job_cursor {

@@ -38,6 +38,8 @@ public:
     [[nodiscard]] virtual runtime::request<void> write(core::worker_report report) const = 0;
 
     [[nodiscard]] virtual asio::awaitable<core::registry_rows> read() const = 0;
+    [[nodiscard]] virtual asio::awaitable<core::history_rows>
+    read_history(core::history_request request) const = 0;
     [[nodiscard]] virtual asio::awaitable<std::optional<std::string>>
     find_error(std::string transport, std::int64_t seq) const = 0;
 };

@@ -2,6 +2,7 @@
 
 #include "command/terminal/plain_text.hpp"
 #include "text/advice.hpp"
+#include "text/partial_work.hpp"
 
 #include <skein/error.hpp>
 
@@ -41,7 +42,8 @@ failure explained(const error& thrown)
         return {exit_code::unusable, text + ". Install that version of skein, or a newer one"};
     }
     if (thrown.code() == errc::disk_full) {
-        return {exit_code::unusable, text + ". Nothing was written: make room, then try again"};
+        return {exit_code::unusable,
+                text + ". Make room, then try again; `skein ls` shows the size of each queue"};
     }
     if (sqlite_code == not_a_database) {
         return {exit_code::unusable, text + ". This is no SQLite file: check --db and SKEIN_DB"};
@@ -82,7 +84,8 @@ exit_code report(const std::exception_ptr& thrown)
     } catch (const failure& reason) {
         return print(reason);
     } catch (const error& rejection) {
-        return print(explained(rejection));
+        const failure reason = explained(rejection);
+        return print({reason.code(), reason.what() + text::completed_work(rejection)});
     } catch (const std::exception& other) {
         return print({exit_code::unusable, other.what()});
     }

@@ -38,9 +38,9 @@ std::string help_formatter::make_option_opts(const CLI::Option* option) const
 std::string help_formatter::make_footer(const CLI::App* app) const
 {
     const std::string text = app->get_footer().empty() ? "" : app->get_footer() + '\n';
-    return app->get_parent() == nullptr
-               ? text
-               : text + "Every command takes --db, --timeout and --json: see `skein --help`.\n";
+    return app->get_parent() == nullptr ? text
+                                        : text + "Every command takes --db, --schema, --timeout "
+                                                 "and --json: see `skein --help`.\n";
 }
 
 std::string usage_of(const CLI::App& command)

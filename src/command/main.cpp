@@ -62,6 +62,7 @@ void parse_plainly(CLI::App& app, int count, const char* const* arguments)
 /// The options that every command takes, in front of its name or after it.
 struct common_options {
     std::string database;
+    std::string schema;
     duration timeout = std::chrono::seconds{5};
     bool is_json = false;
 };
@@ -72,6 +73,10 @@ void add_common(CLI::App& app, common_options& options)
                    "The SQLite file, or a PostgreSQL connection: postgresql://host/name")
         ->envname("SKEIN_DB")
         ->type_name("DATABASE");
+    app.add_option("--schema", options.schema,
+                   "The schema on a server (default: chosen by the search path)")
+        ->envname("SKEIN_SCHEMA")
+        ->type_name("NAME");
     add_duration(app, "--timeout", options.timeout,
                  "How long to wait for a locked file, or for a server (default: 5s)");
     app.add_flag("--json", options.is_json, "Print JSON: one object a line");
@@ -170,12 +175,13 @@ exit_code run_program(int count, const char* const* arguments)
     }
     if (!options.database.empty()) {
         // Child processes inherit the database.
-        ::setenv("SKEIN_DB", options.database.c_str(), 1); // NOLINT(concurrency-mt-unsafe)
+        ::setenv("SKEIN_DB", options.database.c_str(), 1);   // NOLINT(concurrency-mt-unsafe)
+        ::setenv("SKEIN_SCHEMA", options.schema.c_str(), 1); // NOLINT(concurrency-mt-unsafe)
     }
     try {
         const stop_signals signals;
         const session ctx(output(options.is_json, signals.descriptor()), options.database,
-                          options.timeout);
+                          options.schema, options.timeout);
         return signals.run(chosen(ctx));
     } catch (...) {
         return report(std::current_exception());

@@ -1,6 +1,7 @@
 #include "command/session.hpp"
 
 #include "command/failure.hpp"
+#include "command/process/descriptors.hpp"
 #include "command/process/own_process.hpp"
 #include "command/terminal/input.hpp"
 #include "command/terminal/plain_text.hpp"
@@ -19,10 +20,11 @@ namespace skein::command {
 
 namespace {
 
+/// The database's thread calls this, so everything would wait with it.
 void print_warning(log_level level, std::string_view text)
 {
     if (level == log_level::warning) {
-        print_error("warning: " + std::string(text));
+        log_without_blocking("skein: warning: " + without_controls(text));
     }
 }
 
@@ -84,6 +86,7 @@ skein::database session::open(intent access) const
     options.sqlite.journal = access == intent::add ? journal_mode::wal : journal_mode::unchanged;
     options.sqlite.busy_timeout = timeout_;
     options.postgres.timeout = timeout_;
+    options.postgres.schema = schema_;
     return skein::open(database(), std::move(options));
 }
 

@@ -37,8 +37,8 @@ void require_file(const skein::database& db, std::string_view purpose);
 /// The context of a command: its output and its database. Cheap to copy.
 class session {
 public:
-    session(output stream, std::string database, duration timeout)
-        : out(stream), database_(std::move(database)), timeout_(timeout)
+    session(output stream, std::string database, std::string schema, duration timeout)
+        : out(stream), database_(std::move(database)), schema_(std::move(schema)), timeout_(timeout)
     {
     }
 
@@ -52,8 +52,12 @@ public:
     /// Returns the value of `--db` or SKEIN_DB. Throws a `failure` if neither is set.
     [[nodiscard]] const std::string& database() const;
 
+    /// Returns the value of `--schema` or SKEIN_SCHEMA, which may be empty.
+    [[nodiscard]] const std::string& schema() const noexcept { return schema_; }
+
 private:
     std::string database_;
+    std::string schema_;
     duration timeout_;
 };
 

@@ -3,6 +3,7 @@
 #include "core/hash.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 
 namespace skein::core {
@@ -70,6 +71,56 @@ bool is_id(std::string_view word, bool follows_underscore)
            (word.size() >= min_id && !tail.empty() && !is_quantity);
 }
 
+/// Returns the last word of a pattern in lower case. It skips the version in "HTTP/1.1 503".
+std::string last_word_of(std::string_view pattern)
+{
+    pattern = pattern.substr(0, pattern.find_last_not_of(" :=\"'([") + 1);
+    if (pattern.ends_with("/#")) {
+        pattern.remove_suffix(2);
+    }
+    std::string word(pattern.substr(pattern.find_last_not_of(word_characters) + 1));
+    for (char& letter : word) {
+        letter = letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
+    }
+    return word;
+}
+
+/// Whether a word is a status code: a number that has few values, each with a cause of its own.
+/// Only the words around it can tell, because the group of an error must not depend on other
+/// errors. `before` is the pattern so far, and `rest` is what follows the word.
+bool is_status_code(std::string_view before, std::string_view word, std::string_view rest)
+{
+    constexpr std::size_t max_code = 5;
+    static constexpr auto labels = std::to_array<std::string_view>(
+        {"code", "errno", "error", "exit", "http", "signal", "status", "statuscode"});
+    static constexpr auto reply_labels =
+        std::to_array<std::string_view>({"answered", "got", "httperror", "replied", "responded",
+                                         "response", "returned", "smtp", "with"});
+    if (word.size() > max_code || span_of(word, decimal_characters) == 0) {
+        return false;
+    }
+    const std::string label = last_word_of(before);
+    const bool continues = rest.size() >= 2 && span_of(rest, ".,:-/") == 1 &&
+                           span_of(rest.substr(1), decimal_characters) != 0;
+    if (label == "sqlstate") {
+        return true;
+    }
+    if (continues || rest.starts_with('@') || span_of(word, decimal_characters) != word.size()) {
+        return false;
+    }
+    // "Error: 17 rows are missing" has a count, and "zip code 10115" has many values.
+    const bool is_heading = label == "error" && before.ends_with(": ");
+    if (word.size() < max_code && !is_heading && std::ranges::count(labels, label) != 0) {
+        return true;
+    }
+    // A failure of HTTP or SMTP: "503 Service Unavailable", "550 5.1.1", "the server returned 410".
+    const bool has_phrase = rest.size() >= 2 && rest[0] == ' ' && rest[1] >= 'A' && rest[1] <= 'Z';
+    const bool begins_message = before.empty() || before.ends_with(": ");
+    return word.size() == 3 && (word[0] == '4' || word[0] == '5') &&
+           (begins_message || (has_phrase && !label.empty()) ||
+            std::ranges::count(reply_labels, label) != 0);
+}
+
 /// Joins the parts of "1,024.5", "10.0.0.7:25" and "2026-12-24" into one mask.
 void append_mask(std::string& pattern)
 {
@@ -92,6 +143,11 @@ std::string error_pattern(std::string_view error)
         if (word.empty()) {
             pattern += error.front();
             error.remove_prefix(1);
+            continue;
+        }
+        if (is_status_code(pattern, word, error.substr(word.size()))) {
+            pattern += word;
+            error.remove_prefix(word.size());
             continue;
         }
         const std::size_t id_length = is_id(word, pattern.ends_with('_')) ? word.size() : 0;

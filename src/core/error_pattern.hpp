@@ -5,7 +5,8 @@
 
 namespace skein::core {
 
-/// Replaces the numbers, ids and mail addresses of an error with `#`.
+/// Replaces the numbers, ids and mail addresses of an error with `#`. It keeps status codes, which
+/// it recognizes by the words around them.
 [[nodiscard]] std::string error_pattern(std::string_view error);
 
 /// Returns a short name that all errors with the same pattern share.

@@ -192,6 +192,10 @@ struct job_filter {
     [[nodiscard]] bool selects_all() const { return *this == job_filter(); }
 };
 
+/// The limits of a `job_standing`.
+inline constexpr std::int64_t max_jobs_ahead = 10'000;
+inline constexpr std::int64_t max_key_holders = 10;
+
 /// Where a live job stands among the others of its queue.
 struct job_standing {
     std::int64_t jobs_ahead = 0; ///< those that are due, not held, and claimed before it
@@ -200,6 +204,10 @@ struct job_standing {
     std::int64_t claimed_of_key = 0; ///< the jobs of that key that are processing
     /// Whether its due time decides when it is ready. Otherwise it is due whatever the clock says.
     bool is_delayed = false;
+    bool may_have_more_ahead = false;  ///< whether counting has stopped early
+    std::int64_t claimed_of_queue = 0; ///< the jobs of its queue that are processing
+    /// The first jobs that have a slot of its key, the processing ones first.
+    std::vector<std::int64_t> key_holders = {};
 };
 
 /// Selects dead letters of one queue that meet every given condition.

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/history.hpp"
+
 #include <array>
 #include <cmath>
 #include <cstdint>
@@ -57,6 +59,10 @@ struct worker_report {
     std::vector<stored_totals> increments; ///< ordered by name; each counter is added to its total
     std::string transport;                 ///< of `errors`
     std::vector<message_error> errors;
+    /// Ordered by name and kind; empty if the worker is idle. The total of a queue also has its
+    /// backlog counted, once a minute, and may have no counters.
+    std::vector<history_entry> history;
+    std::int64_t backlog_limit = max_counted_backlog;
 };
 
 struct registry_rows {

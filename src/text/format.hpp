@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/finding.hpp>
 #include <skein/job_filter.hpp>
 #include <skein/job_info.hpp>
 #include <skein/log.hpp>
@@ -12,6 +13,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <ctime>
 #include <memory>
 #include <optional>
@@ -36,6 +38,21 @@ namespace skein::text {
 [[nodiscard]] inline std::string counted(std::uint64_t number, std::string_view noun)
 {
     return grouped(number) + ' ' + std::string(noun) + (number == 1 ? "" : "s");
+}
+
+/// Returns a size: "1.4 MB".
+[[nodiscard]] inline std::string size_in_words(std::uint64_t size)
+{
+    constexpr std::array<std::string_view, 5> units{"bytes", "kB", "MB", "GB", "TB"};
+    auto value = static_cast<double>(size);
+    std::size_t unit = 0;
+    for (; value >= 1000 && unit + 1 < units.size(); ++unit) {
+        value /= 1000;
+    }
+    std::array<char, 32> text{};
+    const int length = std::snprintf(text.data(), text.size(),
+                                     unit == 0 || value >= 100 ? "%.0f " : "%.1f ", value);
+    return std::string(text.data(), static_cast<std::size_t>(length)) + std::string(units.at(unit));
 }
 
 /// Reads a whole number. Returns nothing for any other text, and for one that is too large.
@@ -137,6 +154,13 @@ template <std::integral Number = std::int64_t>
         text += hold.name;
     }
     return text;
+}
+
+[[nodiscard]] inline std::string_view name_of(finding_subject subject)
+{
+    constexpr std::array names{"database", "queue",    "dead_letters", "transport",
+                               "stream",   "schedule", "worker"};
+    return names.at(static_cast<std::size_t>(subject));
 }
 
 /// Returns the label of a finding's severity.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <skein/inventory.hpp>
 #include <skein/job_info.hpp>
 #include <skein/worker_info.hpp>
 
@@ -21,6 +22,17 @@ template <class Value>
     return entry == entries.end() ? std::nullopt : std::optional<Value>(entry->second);
 }
 
+[[nodiscard]] inline job_vitals queue_vitals(const inventory& contents, const std::string& name)
+{
+    return find_named(contents.queue_vitals, name).value_or(job_vitals());
+}
+
+[[nodiscard]] inline message_vitals transport_vitals(const inventory& contents,
+                                                     const std::string& prefix)
+{
+    return find_named(contents.transport_vitals, prefix).value_or(message_vitals());
+}
+
 /// Adds up the counts of queues; of the times, the earliest ones are kept.
 [[nodiscard]] inline queue_counts sum_of(const std::map<std::string, queue_counts>& queues)
 {
@@ -38,6 +50,11 @@ template <class Value>
         sum.lapsed += counts.lapsed;
         sum.finished += counts.finished;
         sum.dead += counts.dead;
+        for (const auto flag : {&estimated_counts::pending, &estimated_counts::scheduled,
+                                &estimated_counts::held, &estimated_counts::processing,
+                                &estimated_counts::finished, &estimated_counts::dead}) {
+            sum.estimated.*flag = sum.estimated.*flag || counts.estimated.*flag;
+        }
         keep_earlier(sum.oldest_ready, counts.oldest_ready);
         keep_earlier(sum.next_due, counts.next_due);
     }

@@ -1,10 +1,12 @@
 #pragma once
 
 #include "core/utf8.hpp"
+#include "text/estimates.hpp"
 #include "text/format.hpp"
 #include "text/inventories.hpp"
 #include "text/percent_codes.hpp"
 
+#include <skein/finding.hpp>
 #include <skein/inventory.hpp>
 
 #include <algorithm>
@@ -13,13 +15,15 @@
 #include <sstream>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace skein::text {
 
 /// Writes an inventory in the text format of Prometheus, for `skein metrics` and `/metrics`.
 class metrics_writer {
 public:
-    [[nodiscard]] static std::string format(const inventory& contents)
+    [[nodiscard]] static std::string format(const inventory& contents,
+                                            const std::vector<finding>& findings)
     {
         metrics_writer writer(contents);
         for (const auto& [name, counts] : contents.queues) {
@@ -33,6 +37,7 @@ public:
         }
         writer.add_consumers();
         writer.add_database();
+        writer.add_findings(findings);
         std::string page;
         for (const auto& [name, lines] : writer.families_) {
             page += lines.str();
@@ -125,8 +130,14 @@ private:
         add(jobs, queue + R"(,state="lapsed")", counts.lapsed);
         add(jobs, queue + R"(,state="finished")", counts.finished);
         add(jobs, queue + R"(,state="dead")", counts.dead);
+        for (const std::string& state : estimated_names(counts.estimated)) {
+            add({"jobs_estimated", "1 for each series of skein_jobs that is an estimate."},
+                queue + ',' + label("state", state), 1);
+        }
         add({"oldest_due_job_age_seconds", "How long the oldest pending job has been due."}, queue,
             seconds_since(counts.oldest_ready));
+        add({"queue_stored_bytes", "The estimated size of all payloads, also of ended jobs."},
+            queue, queue_vitals(contents_, name).payload_bytes);
         add({"queue_paused", "1 if the queue is paused."}, queue,
             contents_.paused_queues.count(name));
 
@@ -172,6 +183,17 @@ private:
         add(messages, transport + R"(,state="waiting")", counts.waiting);
         add(messages, transport + R"(,state="in_flight")", counts.in_flight);
         add(messages, transport + R"(,state="parked")", counts.parked);
+        if (counts.is_estimated) {
+            add({"messages_estimated", "1 if the series of skein_messages are estimates."},
+                transport, 1);
+        }
+        const message_vitals vitals = transport_vitals(contents_, prefix);
+        if (vitals.waiting_since || counts.waiting == 0) {
+            add({"oldest_message_age_seconds", "The age of the oldest waiting message, if known."},
+                transport, seconds_since(vitals.waiting_since));
+        }
+        add({"transport_stored_bytes", "The estimated size of all payloads."}, transport,
+            vitals.payload_bytes);
         add({"transport_workers", "Live workers that are registered."}, transport,
             transport_capacity(contents_.workers, prefix).workers);
 
@@ -213,6 +235,21 @@ private:
         }
         add({"database_size_bytes", "The size of the database, with the log of a file."}, "",
             contents_.size + contents_.log_size);
+    }
+
+    /// Findings can share all labels, for example those about two consumers of one stream.
+    void add_findings(const std::vector<finding>& findings)
+    {
+        std::map<std::string, int> counts;
+        for (const finding& problem : findings) {
+            ++counts[label("kind", to_string(problem.kind)) + ',' +
+                     label("severity", name_of(problem.level)) + ',' +
+                     label("subject", name_of(problem.subject)) + ',' +
+                     label("name", problem.name)];
+        }
+        for (const auto& [labels, count] : counts) {
+            add({"findings", "What skein check finds."}, labels, count);
+        }
     }
 
     const inventory& contents_;

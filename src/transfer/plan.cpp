@@ -125,6 +125,11 @@ void add_schedules_and_limits(plan_builder steps)
     continue_ids(steps, "_skein_lock_fences", "skein_fences");
 }
 
+void add_history(plan_builder steps)
+{
+    steps.copy("", "skein_history", source::history, target::history);
+}
+
 void add_transport(plan_builder steps)
 {
     constexpr std::string_view messages = "<prefix>_transport_messages";
@@ -148,6 +153,7 @@ plan plan_to_postgres(const std::vector<std::string>& prefixes)
     to_postgres::add_workflows(plan_builder(steps));
     to_postgres::add_events(plan_builder(steps));
     to_postgres::add_schedules_and_limits(plan_builder(steps));
+    to_postgres::add_history(plan_builder(steps));
     for (const std::string& prefix : prefixes) {
         to_postgres::add_transport(plan_builder(steps, prefix));
     }
@@ -293,6 +299,11 @@ void add_schedules_and_limits(plan_builder steps)
     continue_ids(steps, "_skein_lock_fences", steps.bind(source::last_of_sequence, "skein_fences"));
 }
 
+void add_history(plan_builder steps)
+{
+    steps.copy("", "_skein_history", source::history, target::history);
+}
+
 void add_transport(plan_builder steps, const std::string& prefix)
 {
     constexpr std::string_view messages = "<prefix>_transport_messages";
@@ -319,6 +330,7 @@ plan plan_to_sqlite(const std::vector<std::string>& prefixes)
     to_sqlite::add_held_jobs(plan_builder(steps));
     to_sqlite::add_events(plan_builder(steps));
     to_sqlite::add_schedules_and_limits(plan_builder(steps));
+    to_sqlite::add_history(plan_builder(steps));
     for (const std::string& prefix : prefixes) {
         to_sqlite::add_transport(plan_builder(steps, prefix), prefix);
     }

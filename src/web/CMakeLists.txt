@@ -1,6 +1,6 @@
 # The files that browsers get become constants.
 set(version "")
-foreach(asset frame.html style.css live.js icon.svg)
+foreach(asset frame.html style.css live.js patch.js sorting.js tickets.js icon.svg)
     file(READ assets/${asset} text)
     cmake_path(GET asset STEM name)
     set(${name} "${text}")

@@ -1,8 +1,11 @@
 #include <skein/web/dashboard.hpp>
 
 #include "web/assets.hpp"
+#include "web/http/client_sockets.hpp"
 #include "web/http/routes.hpp"
+#include "web/pages/job_actions.hpp"
 
+#include <asio/bind_cancellation_slot.hpp>
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 
@@ -61,7 +64,7 @@ request read_request(const request_handle& incoming, const std::string& user_hea
             return std::tolower(a) == std::tolower(b);
         });
     });
-    result.user = user_fields == 1 ? field(user_header) : "";
+    result.user = user_fields == 1 && !user_header.empty() ? field(user_header) : "";
     result.sender = field("X-Forwarded-For");
     result.sender +=
         (result.sender.empty() ? "" : ", ") + incoming->remote_endpoint().address().to_string();
@@ -106,10 +109,25 @@ void respond(const request_handle& incoming, reply answer)
     response.set_body(is_head ? std::string() : std::move(answer.body)).done();
 }
 
+/// A stream keeps its connection, so streams must leave some for other requests. Readers and
+/// editors have this many each, so that readers cannot take those of the editors.
+constexpr std::size_t max_streams = 25;
+
 /// The state of a connection for server-sent events.
 struct event_reader {
     std::atomic<bool> is_busy = false; ///< the last event is still being written
     std::atomic<bool> is_gone = false;
+};
+
+class counted_stream {
+public:
+    explicit counted_stream(std::size_t& count) : count_(++count) {}
+    counted_stream(const counted_stream&) = delete;
+    counted_stream& operator=(const counted_stream&) = delete;
+    ~counted_stream() { --count_; }
+
+private:
+    std::size_t& count_;
 };
 
 asio::awaitable<void> send_events(std::shared_ptr<monitor> state, request_handle incoming)
@@ -135,14 +153,57 @@ asio::awaitable<void> send_events(std::shared_ptr<monitor> state, request_handle
     response.done();
 }
 
+/// Lets the work on a page be cancelled.
+struct page_work {
+    asio::cancellation_signal stop;
+    bool is_done = false;
+};
+
+/// Whether it changes nothing. The question before an action on all jobs only counts them.
+bool only_looks(const request& wanted)
+{
+    return wanted.method != "POST" ||
+           (wanted.page == "queue" && wanted.body["which"] == "all" && !wanted.body.find("sure") &&
+            find_command(wanted.body["do"]) != nullptr);
+}
+
+asio::awaitable<void> cancel_if_abandoned(const client_sockets* clients,
+                                          asio::ip::tcp::endpoint client,
+                                          std::shared_ptr<page_work> work)
+{
+    const std::chrono::milliseconds interval{250};
+    do {
+        co_await sleep_for(interval);
+    } while (!work->is_done && !clients->has_left(client));
+    if (!work->is_done) {
+        work->stop.emit(asio::cancellation_type::terminal);
+    }
+}
+
+/// An application's own server does not show its sockets, so there a page is always completed.
+void watch_client(const monitor& state, const request_handle& incoming,
+                  const std::shared_ptr<page_work>& work)
+{
+    asio::execution_context& context = asio::query(state.strand(), asio::execution::context);
+    if (asio::has_service<client_sockets>(context)) {
+        asio::co_spawn(state.strand(),
+                       cancel_if_abandoned(&asio::use_service<client_sockets>(context),
+                                           incoming->remote_endpoint(), work),
+                       asio::detached);
+    }
+}
+
 asio::awaitable<void> serve(std::shared_ptr<monitor> state, request_handle incoming,
-                            std::optional<access> granted, std::string user)
+                            std::optional<access> granted, std::string user,
+                            std::shared_ptr<page_work> work)
 {
     auto ctx = std::make_shared<page_context>();
     ctx->monitor = state;
     ctx->request = read_request(incoming, state->guard.options().user_header);
     if (granted) {
         ctx->request.user = std::move(user);
+    } else if (state->guard.has_wrong_token(ctx->request)) {
+        state->wrong_tokens.add(state->guard.options().audit_log, ctx->request.sender);
     }
     ctx->rights = granted ? state->guard.limited(*granted) : state->guard.access_of(ctx->request);
     std::optional<reply> asset = find_asset(ctx->request.page);
@@ -150,9 +211,15 @@ asio::awaitable<void> serve(std::shared_ptr<monitor> state, request_handle incom
                               !state->guard.refusal_reason(ctx->request);
     if (asset) {
         respond(incoming, std::move(*asset));
+    } else if (wants_events && state->open_streams[ctx->rights] >= max_streams) {
+        respond(incoming, {503, "text/plain; charset=utf-8", "too many pages are open\n"});
     } else if (wants_events) {
+        const counted_stream counted(state->open_streams[ctx->rights]);
         co_await send_events(state, incoming);
     } else {
+        if (only_looks(ctx->request)) {
+            watch_client(*state, incoming, work);
+        }
         reply response = co_await answer(ctx);
         respond(incoming, std::move(response));
     }
@@ -162,8 +229,10 @@ restinio::request_handling_status_t begin(const std::shared_ptr<monitor>& state,
                                           const request_handle& incoming,
                                           std::optional<access> granted, std::string user)
 {
-    asio::co_spawn(state->strand(), serve(state, incoming, granted, std::move(user)),
-                   asio::detached);
+    const auto work = std::make_shared<page_work>();
+    const auto ended = [work](const std::exception_ptr& /*failure*/) { work->is_done = true; };
+    asio::co_spawn(state->strand(), serve(state, incoming, granted, std::move(user), work),
+                   asio::bind_cancellation_slot(work->stop.slot(), ended));
     return restinio::request_accepted();
 }
 

@@ -1,5 +1,7 @@
 #include <skein/web/server.hpp>
 
+#include "web/http/client_sockets.hpp"
+
 #include <skein/web/dashboard.hpp>
 
 #include <asio/io_context.hpp>
@@ -22,7 +24,12 @@ class idle_sockets final : public asio::execution_context::service {
 public:
     using key_type = idle_sockets;
 
-    explicit idle_sockets(asio::execution_context& context) : service(context) {}
+    explicit idle_sockets(asio::execution_context& context)
+        : service(context), clients(asio::use_service<client_sockets>(context))
+    {
+    }
+
+    client_sockets& clients;
 
     /// `direction`: what an eviction shuts down. A socket that is listed keeps its place.
     void add(asio::ip::tcp::socket& socket, asio::socket_base::shutdown_type direction)
@@ -45,6 +52,7 @@ public:
         }
         asio::error_code ignored;
         static_cast<void>(entries_.front().socket->shutdown(entries_.front().direction, ignored));
+        clients.ignore(*entries_.front().socket);
         entries_.pop_front();
         return true;
     }
@@ -70,12 +78,17 @@ public:
     {
     }
     evictable_socket(evictable_socket&&) noexcept = default;
-    ~evictable_socket() { idle_->remove(*this); }
+    ~evictable_socket()
+    {
+        idle_->remove(*this);
+        idle_->clients.remove(*this);
+    }
 
     template <class Buffers, class Handler>
     void async_read_some(const Buffers& buffers, Handler&& handler)
     {
         idle_->add(*this, shutdown_receive); // a request that has arrived is still answered
+        idle_->clients.add(*this);
         basic_stream_socket::async_read_some(buffers, std::forward<Handler>(handler));
     }
 

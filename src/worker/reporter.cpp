@@ -5,6 +5,7 @@
 #include "platform/process.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
+#include "text/percent_codes.hpp"
 
 #include <skein/error.hpp>
 #include <skein/version.hpp>
@@ -27,6 +28,10 @@ constexpr std::size_t max_reported_unknown_kinds = 20;
 constexpr std::size_t max_reported_kind_bytes = 1000;
 /// Much longer than the pause of a task of that kind, which other workers may claim in between.
 constexpr std::chrono::minutes unknown_kind_lifetime{5};
+/// Half of the history's shortest interval, so that each interval gets such a report.
+constexpr std::chrono::seconds all_queues_interval{30};
+/// The most pending jobs that one report counts in all its queues together.
+constexpr std::int64_t backlog_budget = 10 * core::max_counted_backlog;
 
 std::string make_run_id(const runtime::engine& database)
 {
@@ -45,19 +50,41 @@ void observe(duration_histogram& histogram, duration length)
     histogram.sum += length;
 }
 
-void merge(duration_histogram& sum, const duration_histogram& part)
+work_totals work_of(const task& ended, task_end end)
 {
-    std::ranges::transform(sum.counts, part.counts, sum.counts.begin(), std::plus());
-    sum.sum += part.sum;
+    work_totals work;
+    ++(end == task_end::finished ? work.finished
+       : end == task_end::dead   ? work.dead
+                                 : work.retried);
+    if (const std::optional<duration> waited = ended.time_in_queue()) {
+        observe(work.waiting, *waited);
+    }
+    if (ended.running_time) {
+        observe(work.running, *ended.running_time);
+    }
+    return work;
 }
 
-void merge(work_totals& sum, const work_totals& part)
+/// This runs for every task, so it does not parse an envelope that skein itself has written.
+std::string reported_kind_of(std::string_view payload)
 {
-    sum.finished += part.finished;
-    sum.retried += part.retried;
-    sum.dead += part.dead;
-    merge(sum.waiting, part.waiting);
-    merge(sum.running, part.running);
+    constexpr std::string_view opening = R"({"kind":")";
+    if (payload.starts_with(opening)) {
+        const std::string_view rest = payload.substr(opening.size());
+        const std::string_view kind = rest.substr(0, rest.find_first_of("\"\\"));
+        if (rest.substr(kind.size()).starts_with(R"(","payload":)")) {
+            return std::string(kind);
+        }
+    }
+    return core::kind_of(payload);
+}
+
+void add_to_kind(std::map<std::string, work_totals>& kinds, const std::string& kind,
+                 const work_totals& work)
+{
+    if (kinds.size() < core::max_history_kinds || kinds.contains(kind)) {
+        kinds[kind] += work;
+    }
 }
 
 void keep_error(std::map<std::int64_t, core::message_error>& errors, core::message_error latest)
@@ -120,15 +147,13 @@ void reporter::record(const task& ended, const verdict& decision, task_end end)
     if (!has_failed && end != task_end::finished) {
         return;
     }
+    const work_totals work = work_of(ended, end);
+    const std::string kind = reported_kind_of(ended.payload());
     const std::lock_guard lock(mutex_);
     ++(has_failed ? worker_.failed : worker_.finished);
-    work_totals& totals = recent_.totals[ended.source_name()];
-    ++(!has_failed ? totals.finished : end == task_end::dead ? totals.dead : totals.retried);
-    if (const std::optional<duration> waited = ended.time_in_queue()) {
-        observe(totals.waiting, *waited);
-    }
-    if (ended.running_time) {
-        observe(totals.running, *ended.running_time);
+    recent_.totals[ended.source_name()] += work;
+    if (!kind.empty() && kind.size() <= core::max_history_kind_bytes) {
+        add_to_kind(recent_.kinds[ended.source_name()], kind, work);
     }
     if (has_failed && worker_.transport && !decision.reason.empty()) {
         const duration longest_pause = std::max(decision.delay, decision.retry_policy.max);
@@ -192,7 +217,12 @@ core::worker_report reporter::make_report()
 {
     const std::lock_guard lock(mutex_);
     for (const auto& [name, totals] : std::exchange(recent_.totals, {})) {
-        merge(unconfirmed_.totals[name], totals);
+        unconfirmed_.totals[name] += totals;
+    }
+    for (const auto& [name, kinds] : std::exchange(recent_.kinds, {})) {
+        for (const auto& [kind, totals] : kinds) {
+            add_to_kind(unconfirmed_.kinds[name], kind, totals);
+        }
     }
     for (auto& [seq, failure] : std::exchange(recent_.errors, {})) {
         keep_error(unconfirmed_.errors, std::move(failure));
@@ -215,7 +245,37 @@ core::worker_report reporter::make_report()
     for (const auto& [seq, failure] : unconfirmed_.errors) {
         report.errors.push_back(failure);
     }
+    add_history(report);
     return report;
+}
+
+/// Needs the lock.
+void reporter::add_history(core::worker_report& report)
+{
+    std::map<std::string, std::string> counters_by_name;
+    for (const core::stored_totals& increment : report.increments) {
+        counters_by_name.emplace(increment.name, increment.counters);
+    }
+    // A backlog matters most where nothing ends: behind slow handlers, or in a starved queue.
+    const runtime::steady_time now = engine_->steady_now();
+    if (worker_.busy_slots != 0 &&
+        (!all_queues_reported_at_ || now - *all_queues_reported_at_ >= all_queues_interval)) {
+        all_queues_reported_at_ = now;
+        for (const std::string& name : worker_.queues) {
+            counters_by_name.emplace(name, "{}");
+        }
+    }
+    for (const auto& [name, counters] : counters_by_name) {
+        const core::history_source source{
+            worker_.transport ? core::history_scope::transport : core::history_scope::queue, name};
+        report.history.push_back({source, "", counters});
+        for (const auto& [kind, totals] : unconfirmed_.kinds[name]) {
+            report.history.push_back(
+                {source, text::percent_encoded(kind), backend::encode_totals(totals)});
+        }
+    }
+    const auto queue_count = std::max<std::int64_t>(std::ssize(worker_.queues), 1);
+    report.backlog_limit = std::min(backlog_budget / queue_count, core::max_counted_backlog);
 }
 
 void reporter::on_written(bool was_last, const std::exception_ptr& failure)

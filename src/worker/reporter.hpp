@@ -45,7 +45,8 @@ public:
 private:
     /// What has happened since the last report.
     struct activity {
-        std::map<std::string, work_totals> totals; ///< by queue or transport
+        std::map<std::string, work_totals> totals;                       ///< by queue or transport
+        std::map<std::string, std::map<std::string, work_totals>> kinds; ///< the same, by kind
         std::map<std::int64_t, core::message_error> errors;
     };
 
@@ -56,6 +57,7 @@ private:
 
     void write();
     [[nodiscard]] core::worker_report make_report();
+    void add_history(core::worker_report& report);
     void on_written(bool was_last, const std::exception_ptr& failure);
     void wait_for_next_report(bool has_failed);
     [[nodiscard]] std::chrono::nanoseconds continue_stop(runtime::steady_time deadline);
@@ -75,6 +77,7 @@ private:
     std::weak_ptr<runtime::operation> stop_;
 
     activity unconfirmed_; ///< sent, but not known to be committed
+    std::optional<runtime::steady_time> all_queues_reported_at_;
     std::weak_ptr<runtime::operation> write_;
     bool is_writing_ = false;
     bool is_stopping_ = false;

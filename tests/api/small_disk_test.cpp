@@ -121,6 +121,17 @@ private:
     }
 };
 
+TEST_F(SmallDisk, IsReportedAsFullWithItsLargestQueue)
+{
+    on_small_disk([this] {
+        db_->run(db_->database().queue("small").enqueue("1"));
+        fill_with_jobs(50'000);
+        const skein::finding worst = db_->run(db_->database().check()).at(0);
+        EXPECT_EQ(worst.kind, skein::finding_kind::disk_full);
+        EXPECT_THAT(worst.advice, ::testing::HasSubstr("The queue \"jobs\" is the largest"));
+    });
+}
+
 TEST_F(SmallDisk, IsNotFilledByTheLogOfAnEmptyQueue)
 {
     on_small_disk([&] {

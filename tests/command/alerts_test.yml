@@ -1,44 +1,42 @@
-# For `promtool test rules`. Each alert fires for the series named "bad", and for no other.
+# For `promtool test rules`. Alerts fire for the database and for what is named "bad", and for nothing else.
 rule_files: [../../src/command/services/alerts.yml]
 tests:
   - interval: 1m
     input_series:
       - {series: 'skein_workers{state="alive"}', values: 1+0x60}
-      - {series: 'skein_oldest_due_job_age_seconds{queue="bad"}', values: 900+0x60}
-      - {series: 'skein_queue_workers{queue="bad"}', values: 0+0x60}
-      - {series: 'skein_jobs{queue="bad",state="processing"}', values: 0+0x60}
-      - {series: 'skein_oldest_due_job_age_seconds{queue="busy"}', values: 300+0x60}
-      - {series: 'skein_queue_workers{queue="busy"}', values: 1+0x60}
-      - {series: 'skein_jobs{queue="busy",state="processing"}', values: 0+0x60}
-      - {series: 'skein_oldest_due_job_age_seconds{queue="unregistered"}', values: 300+0x60}
-      - {series: 'skein_queue_workers{queue="unregistered"}', values: 0+0x60}
-      - {series: 'skein_jobs{queue="unregistered",state="processing"}', values: 1+0x60}
-      - {series: 'skein_oldest_due_job_age_seconds{queue="empty"}', values: 0+0x60}
-      - {series: 'skein_queue_workers{queue="empty"}', values: 0+0x60}
-      - {series: 'skein_jobs{queue="empty",state="processing"}', values: 0+0x60}
+      - {series: 'skein_findings{kind="no_worker",severity="warning",subject="queue",name="bad"}', values: 1+0x60}
+      - {series: 'skein_findings{kind="no_worker",severity="note",subject="transport",name="bad"}', values: 1+0x60}
+      - {series: 'skein_findings{kind="no_worker",severity="warning",subject="queue",name="brief"}', values: _x39 1 1}
+      - {series: 'skein_findings{kind="long_running",severity="warning",subject="queue",name="bad"}', values: _x36 1+0x24}
+      - {series: 'skein_findings{kind="crashing_job",severity="warning",subject="dead_letters",name="bad"}', values: 1+0x60}
+      - {series: 'skein_findings{kind="disk_full",severity="error",subject="database",name=""}', values: 1+0x60}
+      - {series: 'skein_findings{kind="backlog",severity="warning",subject="transport",name="bad"}', values: 1+0x39 stale}
+      - {series: 'skein_findings{kind="backlog",severity="error",subject="transport",name="bad"}', values: _x40 1+0x20}
+      - {series: 'skein_findings{kind="dead_letters",severity="note",subject="dead_letters",name="few"}', values: 1+0x60}
+      - {series: 'skein_findings{kind="parked_groups",severity="note",subject="transport",name="bad"}', values: 1+0x60}
+      - {series: 'skein_findings{kind="parked_groups",severity="note",subject="transport",name="brief"}', values: _x20 1+0x40}
       - {series: 'skein_job_attempts_total{queue="bad",outcome="finished"}', values: 0+80x60}
       - {series: 'skein_job_attempts_total{queue="bad",outcome="retried"}', values: 0+20x60}
       - {series: 'skein_job_attempts_total{queue="busy",outcome="finished"}', values: 0+95x60}
       - {series: 'skein_job_attempts_total{queue="busy",outcome="retried"}', values: 0+5x60}
-      - {series: 'skein_jobs{queue="bad",state="dead"}', values: 5000+0x60}
-      - {series: 'skein_jobs{queue="busy",state="dead"}', values: 100+0x60}
-      - {series: 'skein_messages{transport="bad",state="parked"}', values: 1+0x60}
-      - {series: 'skein_messages{transport="brief",state="parked"}', values: 0+0x20 1+0x40}
-      - {series: 'skein_consumer_lag_seconds{topic="t",consumer="bad"}', values: 0+60x60}
-      - {series: 'skein_consumer_lag_seconds{topic="t",consumer="quick"}', values: 5+0x60}
-      - {series: 'skein_schedule_overdue_seconds{schedule="bad"}', values: 0+60x60}
-      - {series: 'skein_schedule_overdue_seconds{schedule="frequent"}', values: 1+0x60}
+      - {series: 'skein_message_attempts_total{transport="bad",outcome="finished"}', values: 0+80x60}
+      - {series: 'skein_message_attempts_total{transport="bad",outcome="retried"}', values: 0+20x60}
+      - {series: 'skein_message_attempts_total{transport="busy",outcome="finished"}', values: 0+95x60}
+      - {series: 'skein_message_attempts_total{transport="busy",outcome="retried"}', values: 0+5x60}
     promql_expr_test:
-      - expr: sum without (alertstate, severity, state) (ALERTS{alertstate="firing"})
+      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
         eval_time: 40m
         exp_samples:
-          - {labels: '{alertname="SkeinQueueWithoutWorker",queue="bad"}', value: 1}
-          - {labels: '{alertname="SkeinBacklog",queue="bad"}', value: 1}
+          - {labels: '{alertname="SkeinNoWorker",kind="no_worker",subject="queue",name="bad"}', value: 1}
+          - {labels: '{alertname="SkeinNoWorker",kind="no_worker",subject="transport",name="bad"}', value: 1}
+          - {labels: '{alertname="SkeinWarning",kind="long_running",subject="queue",name="bad"}', value: 1}
+          - {labels: '{alertname="SkeinWarning",kind="crashing_job",subject="dead_letters",name="bad"}', value: 1}
+          - {labels: '{alertname="SkeinWarning",kind="backlog",subject="transport",name="bad"}', value: 1}
+          - {labels: '{alertname="SkeinWarning",kind="disk_full",subject="database"}', value: 1}
+          - {labels: '{alertname="SkeinError",kind="disk_full",subject="database"}', value: 1}
+          - {labels: '{alertname="SkeinGroupsParked",kind="parked_groups",subject="transport",name="bad"}', value: 1}
           - {labels: '{alertname="SkeinJobsFailing",queue="bad"}', value: 1}
-          - {labels: '{alertname="SkeinDeadLetters",queue="bad"}', value: 1}
-          - {labels: '{alertname="SkeinGroupsParked",transport="bad"}', value: 1}
-          - {labels: '{alertname="SkeinConsumerLagging",topic="t",consumer="bad"}', value: 1}
-          - {labels: '{alertname="SkeinScheduleOverdue",schedule="bad"}', value: 1}
+          - {labels: '{alertname="SkeinMessagesFailing",transport="bad"}', value: 1}
       - expr: sum by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 90m
         exp_samples:

@@ -34,8 +34,8 @@ TEST_F(CommandInspection, ListsObjectsOfOneShapeForScripts)
     EXPECT_THAT(
         output_of("skein ls --json"),
         MatchesRegex(
-            R"(\{"kind":"queue","name":"mail","is_paused":false,"pending":0,"scheduled":1,"held":0,"processing":0,"lapsed":0,"finished":0,"dead":0,"next_due":"20[-0-9T:]+Z"\}
-\{"kind":"transport","name":"harel","messages":1,"groups":1,"waiting":1,"in_flight":0,"parked":0,"orphans":0,"ghosts":0,"last_seq":1\}
+            R"(\{"kind":"queue","name":"mail","is_paused":false,"pending":0,"scheduled":1,"held":0,"processing":0,"lapsed":0,"finished":0,"dead":0,"next_due":"20[-0-9T:]+Z","bytes":[1-9][0-9]*,"estimated":\[\]\}
+\{"kind":"transport","name":"harel","messages":1,"groups":1,"waiting":1,"in_flight":0,"parked":0,"orphans":0,"ghosts":0,"last_seq":1,"waiting_since":"20[-0-9T:]+Z","bytes":[1-9][0-9]*,"is_estimated":false\}
 )"));
 }
 
@@ -165,7 +165,8 @@ TEST_F(CommandInspection, ListsAndFreesGroups)
     EXPECT_EQ(output_of("skein group ls --begins b"), "GROUP  MESSAGES  STATE  UNTIL  WORKER\n"
                                                       "ben           2  free          \n");
     EXPECT_EQ(output_of("skein group ls --json -n 1"),
-              "{\"name\":\"ann\",\"messages\":1,\"state\":\"free\",\"priority\":0}\n");
+              "{\"name\":\"ann\",\"messages\":1,\"has_more_messages\":false,"
+              "\"state\":\"free\",\"priority\":0}\n");
     output_of("sqlite3 app.db \"UPDATE harel_transport_messages SET locked_by = '__parked__', "
               "lock_expiry = 9999999999 WHERE group_id = 'ann'\"");
     EXPECT_THAT(output_of("skein group ls --state parked"), HasSubstr("ann"));

@@ -68,7 +68,7 @@ TEST_F(CommandJobs, AreShownWithTheirKindAndSelectedByIt)
 {
     EXPECT_EQ(output_of(R"(
 skein enqueue q '{"kind":"mail","payload":1}' '{"payload":2,"kind":"bill"}' '"bill"' --attempts 1 > /dev/null
-skein find q --kind bill | awk '{print $1, $2}'
+skein find q --kind bill 2> /dev/null | awk '{print $1, $2}'
 skein find q --json | grep -c ',"kind":"mail",'
 skein cancel q --kind mail --yes --json
 skein work q --until-empty -- false 2> /dev/null

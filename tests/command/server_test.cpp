@@ -42,6 +42,15 @@ skein ls | grep -c harel)sh"),
               "all done\n\"A B\"\n\"last_error\":\"broken\"\n1 removed\n1\n");
 }
 
+TEST_F(CommandOnPostgres, UseTheSchemaThatAnOptionNames)
+{
+    EXPECT_EQ(output_of(R"sh(
+skein --db "${SKEIN_DB% options=*}" --schema "${SKEIN_DB##*=}" enqueue q 7
+skein work q --until-empty -- cat)sh")
+                  .substr(0, 3),
+              "1\n7");
+}
+
 TEST_F(CommandOnPostgres, PrintASchemaThatPsqlCanRunTwiceAndThatIsComplete)
 {
     output_of(R"sh(set -e

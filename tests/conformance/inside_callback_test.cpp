@@ -199,14 +199,17 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     expect_refused("counts", [&] { return queue.counts(); });
     expect_refused("next_due", [&] { return queue.next_due(); });
     expect_refused("find_job", [&] { return database_.find_job(1); });
+    expect_refused("search_jobs", [&] { return database_.search_jobs({}); });
     expect_refused("queues", [&] { return database_.queues(); });
     expect_refused("workers", [&] { return database_.workers(); });
+    expect_refused("history", [&] { return database_.history(); });
     expect_refused("explain_job", [&] { return database_.explain_job(1); });
     expect_refused("count", [&] { return queue.count({}); });
     expect_refused("dead count", [&] { return queue.dead_letters().count({}); });
     expect_refused("errors", [&] { return queue.dead_letters().errors(); });
     expect_refused("inspect", [&] { return database_.inspect(); });
     expect_refused("check", [&] { return database_.check(); });
+    expect_refused("examine", [&] { return skein::examine(database_); });
     if (is_on_sqlite_) {
         expect_refused("backup", [&] { return database_.backup("copy"); });
     }

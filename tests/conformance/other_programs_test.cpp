@@ -50,6 +50,27 @@ TEST_F(ForeignTransport, IsInTheInventory)
     EXPECT_EQ(found.last_seqs["bus"], 2);
 }
 
+TEST_F(ForeignTransport, GetsPublishTimesOnlyForNewMessages)
+{
+    const transport bus = db_.database().transport({.prefix = "bus"});
+    EXPECT_FALSE(db_.run(bus.peek("g")).value().published_at);
+    db_.run(bus.publish("h", "3"));
+    EXPECT_FALSE(db_.run(bus.peek("g")).value().published_at);
+    EXPECT_EQ(db_.run(bus.peek("h")).value().published_at, support::at(100));
+}
+
+TEST_F(ForeignTransport, KeepsThePublishTimesOfANewerProgram)
+{
+    execute("ALTER TABLE bus_transport_messages ADD COLUMN published_at DOUBLE PRECISION");
+    execute("UPDATE bus_transport_messages SET published_at = 40");
+    const auto since = [this] {
+        return db_.run(db_.database().inspect()).transport_vitals.at("bus").waiting_since;
+    };
+    EXPECT_EQ(since(), support::at(40));
+    db_.run(db_.database().transport({.prefix = "bus"}).publish("h", "3"));
+    EXPECT_EQ(since(), support::at(40));
+}
+
 TEST_F(ForeignTransport, IsChecked)
 {
     execute("DELETE FROM bus_transport_groups");

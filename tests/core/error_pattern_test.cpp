@@ -16,6 +16,25 @@ TEST(ErrorPattern, MasksNumbersIdsAndAddresses)
     EXPECT_EQ(error_pattern("<ann.lee+a@example.org>: unknown"), "<#>: unknown");
 }
 
+TEST(ErrorPattern, KeepsStatusCodes)
+{
+    for (const char* const error :
+         {"HTTP 503", "HTTP Error 410: Gone", "404 Client Error", "GET failed: 502", "exit code 2",
+          "[Errno 111] refused", "status_code=429", R"({"statusCode":301})", "SQLSTATE 40P01",
+          "the server returned 500", "upstream said 503 Service Unavailable"}) {
+        EXPECT_EQ(error_pattern(error), error);
+    }
+    EXPECT_EQ(error_pattern("HTTP/1.1 503 for order 503"), "HTTP/# 503 for order #");
+    EXPECT_EQ(error_pattern("550 5.1.1 ann@example.org"), "550 # #");
+}
+
+TEST(ErrorPattern, MasksNumbersThatOnlyResembleStatusCodes)
+{
+    EXPECT_EQ(error_pattern("Error: 17 rows, zip code 10115"), "Error: # rows, zip code #");
+    EXPECT_EQ(error_pattern("status 10.0.0.7:443 Refused"), "status # Refused");
+    EXPECT_EQ(error_pattern("404@example.org got 500ms"), "# got #ms");
+}
+
 TEST(ErrorPattern, KeepsWords)
 {
     for (const char* const error :

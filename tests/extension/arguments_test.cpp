@@ -66,7 +66,7 @@ const std::vector<signature>& signatures()
         {"skein_ack", "itiT"},
         {"skein_ack", "itiTt"},
         {"skein_ack_message", "t"},
-        {"skein_cancel", "i"},
+        {"skein_cancel_job", "i"},
         {"skein_configure", "tt"},
         {"skein_configure_key", "ttt"},
         {"skein_dead_letter_prune", "tII"},

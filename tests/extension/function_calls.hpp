@@ -71,7 +71,7 @@ inline constexpr const char* writing_calls[] = {
     "skein_retry(1, 'w', 1, '')",
     "skein_retry(1, 'w', 1, '', '{}')",
     "skein_fail(1, 'w', 1, '')",
-    "skein_cancel(1)",
+    "skein_cancel_job(1)",
     "skein_signal('s')",
     "skein_signal('s', '1')",
     "skein_signal('s', '1', '{}')",

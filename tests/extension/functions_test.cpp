@@ -37,7 +37,7 @@ TEST_F(Functions, AreThoseOfTheContractAndOurs)
             " ORDER BY name, narg) GROUP BY name ORDER BY name"),
         ::testing::ElementsAreArray({"skein_ack 3 4 5",
                                      "skein_ack_message 1",
-                                     "skein_cancel 1",
+                                     "skein_cancel_job 1",
                                      "skein_configure 2",
                                      "skein_configure_key 3",
                                      "skein_dead_letter_prune 3",

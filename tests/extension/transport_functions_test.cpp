@@ -239,6 +239,12 @@ TEST_F(TransportFunctions, SeeWhatOthersMakeOfTheTables)
     }
 }
 
+TEST_F(TransportFunctions, RecordWhenAMessageWasPublished)
+{
+    publish("g", "m");
+    EXPECT_EQ(call("(SELECT published_at > 0 FROM harel_transport_messages)"), "1");
+}
+
 TEST_F(TransportFunctions, LeaveUpgradesThatDropAnIndexToTheBootstrap)
 {
     publish("g", "m");

@@ -37,6 +37,7 @@ TEST_F(PostgresOutbox, WritesWithTheTransactionOrNotAtAll)
     outbox_.publish("ann", "two");
     other_.sql("COMMIT");
     EXPECT_EQ(sync_wait(emails_.claim()).payload(), "3");
+    EXPECT_TRUE(sync_wait(orders_.peek("ann")).value().published_at);
     EXPECT_EQ(sync_wait(orders_.claim()).payload(), "two");
 }
 

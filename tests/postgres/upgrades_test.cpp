@@ -130,6 +130,9 @@ TEST_F(PostgresUpgrade, GivesNewTablesThePrivilegesOfTheOldOnes)
     pass_job(db_);
     other_.sql("DROP TABLE skein_slot_requests, skein_watermarks, skein_watermark_requests CASCADE;"
                "DROP TABLE skein_workers, skein_work_totals, skein_message_errors;"
+               "DROP FUNCTION skein_enqueue(TEXT, ANYCOMPATIBLE, TEXT, REGCLASS),"
+               " skein_enqueue(TEXT, ANYCOMPATIBLE, JSON, REGCLASS),"
+               " skein_enqueue(TEXT, ANYCOMPATIBLE, JSONB, REGCLASS);"
                "UPDATE skein_parts SET version = 9 WHERE name = 'queues';"
                "UPDATE skein_parts SET version = 2 WHERE name = 'common'; CREATE ROLE " +
                name_ +

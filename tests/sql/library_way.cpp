@@ -130,7 +130,7 @@ void add_producers(function_table& table, const skein::database& db)
         }
         return rows;
     };
-    table["cancel"] = [&](json& call) { return single(sync_wait(db.cancel_job(call[0]))); };
+    table["cancel_job"] = [&](json& call) { return single(sync_wait(db.cancel_job(call[0]))); };
     table["signal"] = [&](json& call) {
         const auto value = value_or<std::string>(call[1], "null");
         return single(sync_wait(db.signal(text(call[0]), value, time_to_live(call[2]["ttl_s"]))));

@@ -34,6 +34,15 @@ class Page(Fixture):
         self.db.execute("ROLLBACK")
         self.assertEqual(self.rows("* FROM skein_claim('q', 'w')"), [])
 
+    def test_a_report_adds_to_the_history_unless_its_worker_is_idle(self):
+        self.value("skein_enqueue('q', '1')")
+        for report in ({"queue": "idle"}, {"queue": "slow", "busy_slots": 1}, {"queue": "q", "kind": "mail", "finished": 2}):
+            self.value("skein_report('w', ?)", json.dumps(report))
+        table = "_skein_history" if ENGINE == "sqlite" else "skein_history"
+        rows = self.db.execute(f"SELECT name, kind, counters ->> 'finished', backlog FROM {table}"
+                               " WHERE scope = 'queue' ORDER BY name, kind").fetchall()
+        self.assertEqual(printed(rows), "q||2|1, q|mail|2|NULL, slow||NULL|0")
+
     def test_a_report_reaches_the_operator(self):
         job = self.value("skein_enqueue(?, '1')", "é%41")
         self.assertIn("no live worker", self.skein("why", job))

@@ -48,7 +48,7 @@ class Workers(Fixture):
         job, worker = self.start_long_job(6)
         first_end = self.records("show", job)[0]["leased_until"]
         wait_until(lambda: self.records("show", job)[0].get("leased_until") != first_end)
-        self.assertTrue(self.value("skein_cancel(?)", job))
+        self.assertTrue(self.value("skein_cancel_job(?)", job))
         self.assertEqual(worker.stdout.readline(), "interrupted\n")
 
     def test_stop_their_handler_when_heartbeats_hang_and_go_on_afterwards(self):

@@ -107,6 +107,23 @@ TEST_F(PostgresTransfer, KeepsJobsWithTheirAttemptsErrorsAndCheckpoints)
     });
 }
 
+TEST_F(PostgresTransfer, KeepsTheHistory)
+{
+    const auto fill = [this](const database& db) {
+        sync_wait(db.queue("mail").enqueue("1"));
+        support::plain_connection(folder_ / "app.db")
+            .sql("INSERT INTO _skein_history VALUES (60, unixepoch() / 60 * 60 - 60, 'all', '', '',"
+                 " json_object('finished', 7), 9, 1)");
+    };
+    expect_both_ways(fill, [](const database& db, auto& /*time*/) {
+        const history_series series = sync_wait(db.history()).all_queues;
+        ASSERT_EQ(series.size(), 1U);
+        EXPECT_EQ(series.begin()->second.work.finished, 7);
+        EXPECT_EQ(series.begin()->second.backlog, 9U);
+        EXPECT_TRUE(series.begin()->second.is_backlog_capped);
+    });
+}
+
 TEST_F(PostgresTransfer, KeepsTheUncountedAttemptsAndTheLapsesOfJobsInEveryState)
 {
     const auto fill = [this](const database& db) {
@@ -578,6 +595,26 @@ TEST_F(PostgresTransfer, SkipsLeftoversWithLongNames)
     const transfer_counts moved = sync_wait(with("app.db").to_server());
     EXPECT_EQ(moved.at("jobs"), 1U);
     EXPECT_EQ(moved.at("rate_limits"), 2U) << "those whose name has exactly 1,000 bytes";
+}
+
+TEST_F(PostgresTransfer, KeepsWhenMessagesWerePublished)
+{
+    const auto fill = [this](const database& db) {
+        for (const char* const group : {"dated", "undated", "garbled"}) {
+            sync_wait(db.transport().publish(group, "1"));
+        }
+        support::plain_connection(folder_ / "app.db")
+            .sql("UPDATE harel_transport_messages"
+                 " SET published_at = CASE seq WHEN 1 THEN 1790000000 WHEN 3 THEN 'noon' END");
+    };
+    expect_both_ways(fill, [](const database& db, auto& /*time*/) {
+        const auto time_in = [&](const char* group) {
+            return sync_wait(db.transport().peek(group)).value().published_at;
+        };
+        EXPECT_EQ(time_in("dated"), clock::wall_time(1'790'000'000s));
+        EXPECT_FALSE(time_in("undated"));
+        EXPECT_FALSE(time_in("garbled"));
+    });
 }
 
 TEST_F(PostgresTransfer, TakesAlongTheTransportsOfOtherPrograms)

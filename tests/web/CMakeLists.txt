@@ -4,9 +4,16 @@ set(program $<TARGET_FILE:skein_command>)
 skein_test(
     web.http EXTENDED NEEDS python BUILDS skein_command COMMAND ${folder}/http_test.py ${program}
 )
+skein_test(web.findings EXTENDED NEEDS python COMMAND ${folder}/findings_test.py ${program})
+skein_test(web.resilience EXTENDED NEEDS python COMMAND ${folder}/resilience_test.py ${program})
 skein_test(
     web.browser EXTENDED NEEDS python chromium
     COMMAND ${folder}/browser_test.py ${program} ${CMAKE_CURRENT_BINARY_DIR}/pictures
+)
+skein_test(web.search EXTENDED NEEDS python chromium COMMAND ${folder}/search_test.py ${program})
+skein_test(
+    web.accessibility NIGHTLY NEEDS python chromium npm PROPERTIES TIMEOUT 900
+    COMMAND ${folder}/accessibility_test.py ${program} ${CMAKE_CURRENT_BINARY_DIR}/accessibility
 )
 skein_test(
     web.incidents.sqlite EXTENDED NEEDS python chromium promtool
@@ -20,6 +27,10 @@ if(TARGET skein::postgres)
     skein_test(
         web.incidents.postgres EXTENDED NEEDS python chromium promtool postgres
         COMMAND ${folder}/incidents_test.py ${program} postgres
+    )
+    skein_test(
+        web.backlog EXTENDED NEEDS python postgres
+        COMMAND ${folder}/backlog_test.py ${program} ${PROJECT_BINARY_DIR}/tests/postgres_server
     )
     skein_test(
         web.postgres EXTENDED NEEDS python postgres

@@ -14,7 +14,7 @@ class ItsUser(InABrowser):
     def test_pages_follow_the_database_by_themselves(self):
         self.assertIn("There are no jobs yet", self.text())
         self.enqueue("emails", "1", "2")
-        self.browser.wait_until("document.querySelector('#queues a')?.innerText === 'emails'")
+        self.browser.wait_until("document.querySelector('#queues tbody a')?.innerText === 'emails'")
         self.open("queue?name=emails")
         self.enqueue("emails", "3")
         self.browser.wait_until("document.querySelectorAll('td.pick').length === 3")
@@ -44,20 +44,20 @@ class ItsUser(InABrowser):
 
     def test_the_overview_shows_the_arrivals_in_a_queue(self):
         self.enqueue("emails", "1", "2")
-        self.browser.wait_until("/^emails.*\\t2\\t0\\t0$/s.test(document.querySelector('#queues tbody tr')?.innerText)")
+        self.browser.wait_until("document.querySelector('#queues td.n')?.innerText === '2'")
         self.assertEqual(self.browser.problems, [])
 
     def test_a_chart_shows_its_values_under_the_pointer(self):
-        self.enqueue("emails", "1", "2", attempts=1)
+        self.enqueue("emails", "1", attempts=1)
         self.fail_all("emails")
         self.browser.wait_until("document.querySelector('.tile .line.failed')")
-        # The page may still be from a moment between the two failures.
-        self.browser.wait_until("/failed,[^;]*,2$/.test(document.querySelector('.tile:last-child .chart').dataset.lines)")
         self.assertIn("1 h ago", self.text())
-        box = self.browser.run("document.querySelector('.tile:last-child .chart').getBoundingClientRect().toJSON()")
-        self.browser.call("Input.dispatchMouseEvent", type="mouseMoved", x=box["right"] - 1, y=box["top"] + 5)
-        self.browser.wait_until("document.getElementById('values')")
-        self.assertIn("2 out, 2 failed", self.text())
+        self.browser.look()
+        self.open("history?name=emails&span=day")  # not live, so the line stays where it is
+        box = self.browser.run("document.querySelector('.area.failed').getBoundingClientRect().toJSON()")
+        for x, expected in (box["right"] - 2, ": 0 finished, 1 failed"), (box["left"] - 50, ": nothing reported"):
+            self.browser.call("Input.dispatchMouseEvent", type="mouseMoved", x=x, y=box["top"] + 5)
+            self.browser.wait_for_text(expected, "#values")
         self.assertEqual(self.browser.problems, [])
 
     def test_a_short_step_is_visible_beside_a_long_sleep(self):
@@ -94,8 +94,8 @@ class ItsUser(InABrowser):
     def test_hostile_text_does_nothing(self):
         name = "<img src=x onerror=document.title=1>"
         self.enqueue(name, '"</pre><script>document.title=1</script>"')
-        self.browser.wait_until("document.querySelector('#queues a')")
-        self.browser.click("#queues a")
+        self.browser.wait_until("document.querySelector('#queues tbody a')")
+        self.browser.click("#queues tbody a")
         self.assertIn(name, self.text())
         self.browser.click("#jobs th a")
         self.assertIn("<script>document.title=1</script>", self.text())
@@ -109,7 +109,7 @@ class OnEveryScreen(InABrowser):
     pictures = None
     pages = {"overview": "", "queue": "queue?name=emails", "dead": "queue?name=emails&state=dead",
              "job": "job?queue=emails&id=1", "groups": "groups", "stream": "stream?topic=orders",
-             "schedules": "schedules", "locks": "locks", "errors": "errors?name=emails",
+             "schedules": "schedules", "locks": "locks", "errors": "errors?name=emails", "history": "history?name=emails",
              "workers": "workers", "group": "group?name=customer-7", "streams": "streams",
              "workflow": "job?id=95"}
 

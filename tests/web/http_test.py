@@ -13,7 +13,8 @@ from dashboard import Dashboard, Page
 from urllib.parse import quote, urlsplit
 
 PAGES = ("", "queue?name=emails", "queue?name=emails&state=dead", "job?queue=emails&id=1", "groups",
-         "streams", "stream?topic=orders", "schedules", "locks", "workers", "errors?name=emails", "group?name=g",
+         "streams", "stream?topic=orders", "schedules", "locks", "workers", "errors?name=emails", "history?name=emails",
+         "history?transport=harel", "group?name=g",
          "settings?name=emails")
 
 
@@ -115,24 +116,27 @@ class Pages(Dashboard):
         self.assertNotIn("page 21;", answer.page.text)
         self.assertLess(len(answer.body), 100_000)
 
-    def test_derive_arrivals_from_the_backlog_and_the_reports_of_workers(self):
-        self.wait_for("", "There are no jobs yet")
-        self.enqueue("emails", "1")
-        self.wait_for("queue?name=emails", "1 in, 0 out")
-        self.enqueue("emails", "2", "3")
+    def test_show_the_history_and_the_finished_jobs_after_a_restart(self):
+        self.assertIn("nothing reported", self.get("").page.text)
+        self.enqueue("emails", "1", "2", '{"kind":"<b>","payload":3}')
         self.skein("work", "emails", "--until-empty", "--", "true")
-        self.wait_for("queue?name=emails", "3 in, 3 out")
-        self.assertIn("In / min", self.get("").page.text)
+        self.stop()
+        self.start()
+        for page in ("", "history?all=1&span=day", "history?name=emails&span=month"):
+            self.assertIn("3 finished", self.get(page).page.text)
+        [kind] = [link for link in self.get("history?name=emails").page.links if "kind=" in link]
+        self.assertIn("1 finished", self.get(kind).page.text)
+        self.assertEqual(self.get("history?name=emails&span=year").status, 400)
+        self.assertIn("Finished 3 (0 kept)", self.get("queue?name=emails").page.text)
         self.assertIn(b"\nskein_jobs_enqueued_total 3\n", self.get("metrics").body)
 
-    def test_show_no_negative_arrivals_when_jobs_leave_without_a_report(self):
-        self.enqueue("emails", "1", "2")
-        self.stop()
-        self.start()  # these jobs are older than its history
-        self.wait_for("queue?name=emails", "Pending 2")
-        self.skein("cancel", "emails", "--all", "--yes")
-        self.wait_for("queue?name=emails", "Pending 0")
-        self.assertRegex(self.get("queue?name=emails").page.text, r"(?<!\d)0 in, 0 out")
+    def test_show_percentiles_and_a_capped_backlog_as_bounds(self):
+        counters = '{"running_25ms":50,"running_500ms":49,"running_longer":1,"waiting_5ms":98,"waiting_longer":2}'
+        with sqlite3.connect(self.environment["SKEIN_DB"]) as file:
+            file.execute("INSERT INTO _skein_history VALUES (60, unixepoch() / 60 * 60, 'queue', 'q', '', ?, 10000, 1)",
+                         (counters,))
+        for text in ("≤ 25 ms p50, ≤ 500 ms p99", "≤ 1 s p50, > 60 min p99", "≥ 10,000 pending"):
+            self.assertIn(text, self.get("history?name=q").page.text)
 
     def test_show_hostile_names_and_payloads_as_text(self):
         names = ["<script>alert(1)</script>", "\"'><img src=x onerror=alert(1)>", "\u202egnp.exe",

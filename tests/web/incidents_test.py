@@ -107,6 +107,7 @@ class OnCall(InABrowser):
                 self.browser.run(f"document.querySelector('.lookup input').value = {job};"
                                  "document.querySelector('.lookup').requestSubmit()")
                 self.browser.wait_for_page()
+                self.browser.click("#matches tbody a")
                 self.assertIn(reason, self.text())
         self.assertIn("skein resume 'paused one'", self.skein("why", "7"))
         self.assertEqual(self.objects("why", "2")[0]["reasons"][0]["blocking_jobs"], [1])

@@ -30,8 +30,7 @@ class OnPostgres(Dashboard):
         self.assertIn("1 job removed.", self.do(dead, do="purge", id=2, sure=1))
         self.do(dead, do="redrive", which="all", sure=1)
         self.wait_for("task?id=3", "Finished: 1 job.")
-        self.enqueue("emails", "4", "5")
-        self.wait_for("queue?name=emails", "5 in, 2 out, 2 failed")  # of six, less the cancelled one
+        self.wait_for("history?name=emails", "0 finished, 2 failed")
         for page in ("streams", "schedules", "locks", "queue?name=emails"):
             self.assertEqual(self.get(page).status, 200, page)
 

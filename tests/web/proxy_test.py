@@ -67,7 +67,7 @@ class BehindNginx(Dashboard):
     def pause_new_queue(self, name):
         self.enqueue(name, "1")
         self.browser.wait_for_text(name, "#queues")
-        self.browser.click(f"#queues a[href$={name}]")
+        self.browser.click(f"#queues tbody a[href$={name}]")
         self.browser.click("button[value=pause]")
         self.browser.wait_for_text("The queue is paused")
 
@@ -105,7 +105,7 @@ class BehindNginx(Dashboard):
         self.visit(f"/kept/?token={TOKEN}")
         self.browser.wait_for_text("Nobody works on the queue")
         self.skein("claim", "mail")
-        self.browser.wait_for_text("1", ".tile:nth-child(2) b")
+        self.browser.wait_for_text("1 processing", ".tile")
         self.assertNotIn("Nobody works", self.browser.run("document.body.innerText"))
 
 

@@ -33,8 +33,8 @@ class dashboard_owner;
 /// well as TLS. Its `handle_request_timeout` must be longer than 15 s, or pages stop updating
 /// themselves.
 ///
-/// It looks at the database after each commit of anybody, at most once a second, and keeps an hour
-/// of history in memory. Each look costs what `database::inspect` costs; it spends at most a tenth
+/// It looks at the database after each commit of anybody, at most once a second. Its charts show
+/// `database::history`. Each look costs what `database::inspect` costs; it spends at most a tenth
 /// of the time on them.
 ///
 /// A handle: cheap to copy, safe from any thread. It stops looking with its last copy.

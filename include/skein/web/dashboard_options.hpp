@@ -1,8 +1,10 @@
 #pragma once
 
+#include <skein/database.hpp>
 #include <skein/finding.hpp>
 #include <skein/log.hpp>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -48,8 +50,15 @@ struct dashboard_options {
 
     /// Receives a line for each change, on the dashboard's executor:
     /// `user="ann" from="10.0.0.7" action="redrive" target="queue mail: all state=dead" count=3`.
-    /// An action on all jobs that match also has a line when it starts. Empty: standard error.
+    /// An action on all jobs that match also has a line when it starts, and so do the first, tenth,
+    /// hundredth and so on of a minute's wrong tokens. Every page waits while this function runs.
+    /// Empty: `std::cerr`.
     log_function audit_log = {};
+
+    /// Opens the database again after its file was replaced, for example by a restore. The
+    /// dashboard closes the old database, and calls this on its executor until the new one can be
+    /// read. It may throw `skein::error`. Empty: all pages go on reporting `errc::file_replaced`.
+    std::function<database()> reopen = {};
 };
 
 } // namespace skein::web

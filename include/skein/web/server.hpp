@@ -19,8 +19,9 @@ struct server_options {
 
     std::uint16_t port = 8080; ///< 0: any that is free
 
-    /// Each open page needs one. At the limit, a new connection replaces the one that has waited
-    /// longest for a request; if all are being answered, it is closed at once.
+    /// Each open page needs one, for up to 25 pages of readers and 25 of editors. At the limit, a
+    /// new connection replaces the one that has waited longest for a request; if all are being
+    /// answered, it is closed at once.
     std::size_t connections = 100;
 };
 

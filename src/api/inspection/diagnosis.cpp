@@ -6,6 +6,7 @@
 #include "backend/capacity.hpp"
 #include "runtime/time.hpp"
 #include "text/capacity.hpp"
+#include "text/estimates.hpp"
 #include "text/workers.hpp"
 
 #include <algorithm>
@@ -65,6 +66,7 @@ public:
     {
         for (const auto& [prefix, counts] : inventory_.transports) {
             check_groups(prefix, counts);
+            check_messages(prefix, counts);
             if (counts.messages != 0) {
                 check_kinds(known_kinds::of_transport(inventory_.workers, prefix),
                             finding_subject::transport, prefix);
@@ -76,7 +78,7 @@ public:
                 check_kinds(known_kinds::of_queue(inventory_.workers, name), finding_subject::queue,
                             name);
             }
-            check_dead_letters(name, counts.dead);
+            check_dead_letters(name, counts.dead, counts.estimated.dead);
         }
         for (const auto& [name, usage] : inventory_.bounded_queues) {
             check_capacity(name, usage);
@@ -89,6 +91,7 @@ public:
         }
         check_schedules();
         check_workers();
+        diagnose_handlers(inventory_, options_, findings_);
         sort_worst_first(findings_);
         return std::move(findings_);
     }
@@ -103,38 +106,74 @@ private:
     {
         const std::string transport = "the transport " + in_quotes(prefix);
         if (counts.orphans != 0) {
-            findings_.push_back({log_level::warning,
-                                 "claims cannot find " + counted(counts.orphans, "group") + " of " +
-                                     transport + ", whose row is missing",
+            findings_.push_back({finding_kind::orphaned_groups, log_level::warning,
+                                 "claims cannot find " + text::at_least(counts.is_estimated) +
+                                     counted(counts.orphans, "group") + " of " + transport +
+                                     ", whose row is missing",
                                  "repair the transport, unless another program is just publishing",
                                  finding_subject::transport, prefix});
         }
         if (counts.parked != 0) { // only a note, since every retry parks its group for a while
             findings_.push_back(
-                {log_level::info, transport + " has " + counted(counts.parked, "parked group"),
+                {finding_kind::parked_groups, log_level::info,
+                 transport + " has " + text::about(counts.is_estimated) +
+                     counted(counts.parked, "parked group"),
                  "if one stays parked, read its error, then fix the cause or skip the message",
                  finding_subject::transport, prefix});
         }
         if (counts.ghosts != 0) {
-            findings_.push_back(
-                {log_level::info,
-                 transport + " has " + counted(counts.ghosts, "group") + " without messages",
-                 "nothing: claims remove them; a repair does it at once",
-                 finding_subject::transport, prefix});
+            findings_.push_back({finding_kind::empty_groups, log_level::info,
+                                 transport + " has " + text::at_least(counts.is_estimated) +
+                                     counted(counts.ghosts, "group") + " without messages",
+                                 "nothing: claims remove them; a repair does it at once",
+                                 finding_subject::transport, prefix});
+        }
+    }
+
+    /// Messages without an age may have just arrived, so they only get a note.
+    void check_messages(const std::string& prefix, const transport_counts& counts)
+    {
+        const std::optional<clock::wall_time> since =
+            text::transport_vitals(inventory_, prefix).waiting_since;
+        const duration age = age_of(since.value_or(inventory_.at));
+        const log_level level = severity_of(age, options_.max_job_age);
+        const text::worker_capacity capacity = text::transport_capacity(inventory_.workers, prefix);
+        const std::string transport = "the transport " + in_quotes(prefix);
+        const std::string backlog =
+            text::about(counts.is_estimated) + counted(counts.waiting, "message") +
+            (since ? ": the oldest has waited for " + format_duration(age) : " of unknown age");
+        const bool is_unattended = capacity.workers == 0 && counts.in_flight == 0 &&
+                                   counts.groups > counts.parked + counts.orphans;
+        if (is_unattended && (!since || age > options_.max_job_age / error_factor)) {
+            findings_.push_back({finding_kind::no_worker,
+                                 since ? std::max(level, log_level::warning) : log_level::info,
+                                 "nobody works on " + transport + ", which has " + backlog,
+                                 "start a worker for the transport", finding_subject::transport,
+                                 prefix});
+        } else if (level != log_level::info) {
+            findings_.push_back({finding_kind::backlog, level,
+                                 transport + " has a backlog of " + backlog,
+                                 "see whether the group " + in_quotes(counts.oldest_waiting_group) +
+                                     " is parked or slow, or has no worker for its routing key; "
+                                     "otherwise add workers",
+                                 finding_subject::transport, prefix});
         }
     }
 
     /// Workers need not register, so a lease that holds also shows that somebody works.
     void check_queue(const std::string& name, const queue_counts& counts)
     {
-        const auto add = [&](log_level level, std::string what, const char* advice) {
-            findings_.push_back({level, std::move(what), advice, finding_subject::queue, name});
+        const auto add = [&](finding_kind kind, log_level level, std::string what,
+                             const char* advice) {
+            findings_.push_back(
+                {kind, level, std::move(what), advice, finding_subject::queue, name});
         };
         const std::string queue = "the queue " + in_quotes(name);
         if (inventory_.paused_queues.contains(name)) {
             if (const std::size_t waiting = counts.pending + counts.scheduled; waiting != 0) {
-                add(log_level::info,
-                    queue + " is paused, with " + counted(waiting, "job") + " in it",
+                add(finding_kind::paused, log_level::info,
+                    queue + " is paused, with " + text::about(counts.estimated.live()) +
+                        counted(waiting, "job") + " in it",
                     "resume it when its jobs may run again");
             }
             return;
@@ -144,15 +183,15 @@ private:
         const log_level level = severity_of(age, options_.max_job_age);
         const std::string wait = ": a job has waited for " + format_duration(age);
         if (capacity.workers == 0 && counts.lapsed != 0) {
-            add(log_level::warning,
-                "in " + queue + ", the lease of " + counted(counts.lapsed, "job") +
-                    " has lapsed, and no worker takes over",
+            add(finding_kind::lapsed_leases, log_level::warning,
+                "in " + queue + ", the lease of " + text::about(counts.estimated.processing) +
+                    counted(counts.lapsed, "job") + " has lapsed, and no worker takes over",
                 "start a worker for the queue");
         }
         if (capacity.workers == 0 && counts.processing == counts.lapsed &&
             age > options_.max_job_age / error_factor) {
-            add(std::max(level, log_level::warning), "nobody works on " + queue + wait,
-                "start a worker for the queue");
+            add(finding_kind::no_worker, std::max(level, log_level::warning),
+                "nobody works on " + queue + wait, "start a worker for the queue");
         } else if (level != log_level::info) {
             check_backlog(name, counts, level, wait);
         }
@@ -166,10 +205,12 @@ private:
         const std::optional<std::string> setting = find_binding_setting(
             text::find_named(inventory_.configured_queues, name).value_or(queue_settings()), counts,
             capacity);
-        const std::string backlog =
-            "the queue " + in_quotes(name) + " has a backlog of " + counted(counts.pending, "job");
+        const std::string backlog = "the queue " + in_quotes(name) + " has a backlog of " +
+                                    text::about(counts.estimated.pending) +
+                                    counted(counts.pending, "job");
         if (setting) {
-            findings_.push_back({level == log_level::error ? log_level::warning : log_level::info,
+            findings_.push_back({finding_kind::limited_backlog,
+                                 level == log_level::error ? log_level::warning : log_level::info,
                                  backlog + " behind " + *setting + wait,
                                  "raise that setting if the jobs must not wait so long",
                                  finding_subject::queue, name});
@@ -177,7 +218,7 @@ private:
         }
         const std::string workers =
             capacity.workers == 0 ? "" : " (" + format_capacity(capacity) + ')';
-        findings_.push_back({level, backlog + wait + workers,
+        findings_.push_back({finding_kind::backlog, level, backlog + wait + workers,
                              "add workers or slots, or find out why its jobs are slow",
                              finding_subject::queue, name});
     }
@@ -192,7 +233,7 @@ private:
         if (!backend::capacity_of(settings).holds({usage.jobs + 1, usage.bytes + average_bytes})) {
             constexpr std::array effects{"its producers wait", "it refuses new jobs",
                                          "it drops its oldest jobs"};
-            findings_.push_back({log_level::warning,
+            findings_.push_back({finding_kind::queue_full, log_level::warning,
                                  queue + " is full, with " +
                                      text::load_in_words(usage.jobs, usage.bytes) + ", so " +
                                      effects.at(static_cast<std::size_t>(settings.when_full)),
@@ -203,9 +244,10 @@ private:
                                  finding_subject::queue, name});
         }
         if (usage.dropped_jobs != 0 || usage.dropped_dead_letters != 0) {
-            findings_.push_back(
-                {log_level::info, queue + " has dropped " + text::drops_in_words(usage),
-                 "raise its capacity if it must keep more", finding_subject::queue, name});
+            findings_.push_back({finding_kind::dropped_jobs, log_level::info,
+                                 queue + " has dropped " + text::drops_in_words(usage),
+                                 "raise its capacity if it must keep more", finding_subject::queue,
+                                 name});
         }
     }
 
@@ -216,9 +258,9 @@ private:
         const std::string subject = is_for_signal ? "the signal " + in_quotes(waits.signal)
                                                   : "job " + std::to_string(waits.awaited_job);
         findings_.push_back(
-            {log_level::info,
-             "in the queue " + in_quotes(waits.queue) + ", " + counted(waits.count, "job") +
-                 (waits.count == 1 ? " waits for " : " wait for ") +
+            {finding_kind::waiting_jobs, log_level::info,
+             "in the queue " + in_quotes(waits.queue) + ", " + text::at_least(waits.is_partial) +
+                 counted(waits.count, "job") + (waits.count == 1 ? " waits for " : " wait for ") +
                  (is_for_signal ? "a signal" : "other jobs") + ": job " +
                  std::to_string(waits.oldest_job) + " has waited for " + subject + " for " +
                  format_duration(std::max(age_of(waits.since), duration::zero())),
@@ -233,21 +275,22 @@ private:
             (subject == finding_subject::queue ? "the queue " : "the transport ") + in_quotes(name);
         for (const std::string& kind : known.missing()) {
             findings_.push_back(
-                {log_level::warning,
+                {finding_kind::unknown_kind, log_level::warning,
                  "no live worker of " + source + " knows the kind " + in_quotes(kind),
                  unknown_kind_advice, subject, name});
         }
     }
 
-    void check_dead_letters(const std::string& queue, std::size_t count)
+    void check_dead_letters(const std::string& queue, std::size_t count, bool is_estimated)
     {
         if (count != 0) {
-            findings_.push_back(
-                {severity_of(static_cast<double>(count),
-                             static_cast<double>(options_.max_dead_letters)),
-                 counted(count, "dead letter") + " in the queue " + in_quotes(queue),
-                 "read their errors, then redrive or remove them", finding_subject::dead_letters,
-                 queue});
+            findings_.push_back({finding_kind::dead_letters,
+                                 severity_of(static_cast<double>(count),
+                                             static_cast<double>(options_.max_dead_letters)),
+                                 text::about(is_estimated) + counted(count, "dead letter") +
+                                     " in the queue " + in_quotes(queue),
+                                 "read their errors, then redrive or remove them",
+                                 finding_subject::dead_letters, queue});
         }
     }
 
@@ -256,7 +299,7 @@ private:
         for (const auto& [consumer, backlog] : stream.backlogs) {
             const log_level level = severity_of(duration(backlog.age), options_.max_consumer_lag);
             if (level != log_level::info) {
-                findings_.push_back({level,
+                findings_.push_back({finding_kind::consumer_lag, level,
                                      "the consumer " + in_quotes(consumer) + " is " +
                                          format_duration(backlog.age) + " behind the stream " +
                                          in_quotes(topic),
@@ -271,7 +314,7 @@ private:
         for (const auto& [name, due_at] : inventory_.overdue_schedules) {
             const log_level level = severity_of(age_of(due_at), options_.max_schedule_delay);
             if (level != log_level::info) {
-                findings_.push_back({level,
+                findings_.push_back({finding_kind::overdue_schedule, level,
                                      "the schedule " + in_quotes(name) + " is overdue by " +
                                          format_duration(age_of(due_at)),
                                      "run a scheduler, or pause the schedule",
@@ -285,14 +328,14 @@ private:
     {
         for (const worker_info& worker : inventory_.workers) {
             if (!worker.is_alive) {
-                findings_.push_back({log_level::info,
+                findings_.push_back({finding_kind::dead_worker, log_level::info,
                                      "the worker " + in_quotes(worker.name) +
                                          " has not reported for " +
                                          format_duration(age_of(worker.last_heartbeat)),
                                      "find out whether its process has crashed or hangs",
                                      finding_subject::worker, worker.name});
             } else if (!worker.hung_handlers.empty()) {
-                findings_.push_back({log_level::warning,
+                findings_.push_back({finding_kind::hung_handler, log_level::warning,
                                      "the worker " + in_quotes(worker.name) +
                                          " has cancelled work that does not end: " +
                                          runtime::in_one_line(text::hung_handlers_of(worker)),
@@ -306,6 +349,22 @@ private:
     std::vector<finding> findings_;
 };
 
+/// Returns a sentence to append to some advice; empty if nothing is stored.
+std::string name_largest_payloads(const inventory& contents)
+{
+    std::pair<std::uint64_t, std::string> largest;
+    for (const auto& [name, vitals] : contents.queue_vitals) {
+        largest = std::max(largest, std::pair(vitals.payload_bytes, "queue " + in_quotes(name)));
+    }
+    for (const auto& [prefix, vitals] : contents.transport_vitals) {
+        largest =
+            std::max(largest, std::pair(vitals.payload_bytes, "transport " + in_quotes(prefix)));
+    }
+    return largest.first == 0 ? ""
+                              : ". The " + largest.second + " is the largest, with about " +
+                                    text::size_in_words(largest.first) + " of payloads";
+}
+
 } // namespace
 
 void require_thresholds(const check_options& options)
@@ -318,18 +377,23 @@ void require_thresholds(const check_options& options)
 
 void diagnose_storage(const inventory& contents, std::vector<finding>& findings)
 {
+    for (finding& problem : findings) {
+        if (problem.kind == finding_kind::low_disk || problem.kind == finding_kind::disk_full) {
+            problem.advice += name_largest_payloads(contents);
+        }
+    }
     const duration clock_lag =
         runtime::time_between(contents.at, contents.newest.value_or(contents.at));
     if (clock_lag > max_clock_lag) {
         findings.push_back(
-            {log_level::warning,
+            {finding_kind::wrong_clock, log_level::warning,
              "the clock is " + format_duration(clock_lag) +
                  " behind the newest job, event or notification",
              "set the clock, and keep it right with NTP: leases and delays depend on it"});
     }
     if (contents.log_size > large_wal_bytes) {
         findings.push_back(
-            {log_level::warning,
+            {finding_kind::large_log, log_level::warning,
              "the write-ahead log has grown to " + std::to_string(contents.log_size / megabyte) +
                  " MB",
              "end the transaction that some program keeps open, even if it only reads. A tool "

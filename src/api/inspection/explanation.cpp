@@ -9,6 +9,8 @@
 #include "core/error.hpp"
 #include "core/true_time.hpp"
 #include "runtime/await.hpp"
+#include "text/estimates.hpp"
+#include "text/excerpt.hpp"
 
 #include <skein/database.hpp>
 #include <skein/job_explanation.hpp>
@@ -32,14 +34,14 @@ struct job_surroundings {
     std::vector<job_info> key_holders;
     queue_settings settings;
     std::optional<paced> key_rate;
-    std::size_t running_jobs = 0; ///< only counted if the queue has a limit
+    std::size_t running_jobs = 0;
     workflow_info workflow;
 };
 
 std::string excerpt_of(const std::string& error)
 {
     constexpr std::size_t max_bytes = 300;
-    return in_quotes(core::storable_error_text(error, max_bytes));
+    return in_quotes(core::storable_error_text(text::error_excerpt(error, max_bytes)));
 }
 
 std::string attempt_of(const job_info& job)
@@ -260,9 +262,13 @@ void add_queue_settings(const job_info& job, const job_surroundings& facts,
 job_reason reason_for_position(const job_surroundings& facts)
 {
     const auto ahead = static_cast<std::size_t>(facts.standing.jobs_ahead);
-    std::string what = ahead == 0
-                           ? "it is next in its queue"
-                           : counted(ahead, "job") + (ahead == 1 ? " is" : " are") + " ahead of it";
+    const bool is_partial = facts.standing.may_have_more_ahead;
+    std::string what = text::at_least(is_partial) + counted(ahead, "job") +
+                       (ahead == 1 ? " is" : " are") + " ahead of it";
+    if (ahead == 0) {
+        what =
+            is_partial ? "it is among many jobs that have fallen due" : "it is next in its queue";
+    }
     if (facts.capacity.workers == 0) {
         return {reason_kind::queued, what, ahead == 0 ? "" : "raise its priority"};
     }
@@ -352,19 +358,12 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
 asio::awaitable<std::vector<job_info>> read_key_holders(std::shared_ptr<const backend::queue> queue,
                                                         core::job_standing standing)
 {
-    static constexpr std::array states{live_state::processing, live_state::pending};
     std::vector<job_info> holders;
-    for (const live_state state : states) {
-        const core::job_filter filter{.state = state, .concurrency_key = standing.concurrency_key};
-        std::optional<backend::job_cursor> after;
-        bool has_more = true;
-        while (has_more && std::ssize(holders) < std::min(max_blocking_jobs, standing.key_slots)) {
-            const auto request =
-                queue->list(filter, after, max_blocking_jobs - std::ssize(holders));
-            const auto page = co_await runtime::await_request(queue->engine(), request);
-            holders.insert(holders.end(), page.begin(), page.end());
-            after = backend::job_cursor::from(page.next);
-            has_more = after.has_value();
+    for (const std::int64_t id : standing.key_holders) {
+        const auto request = queue->find(id);
+        std::optional<job_info> holder = co_await runtime::await_request(queue->engine(), request);
+        if (holder) {
+            holders.push_back(*std::move(holder));
         }
     }
     co_return holders;
@@ -388,11 +387,7 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     }
     const auto find_settings = queue->find_settings();
     facts.settings = co_await runtime::await_request(driver->engine(), find_settings);
-    if (facts.settings.concurrency) {
-        const auto count = queue->counts();
-        const queue_counts counts = co_await runtime::await_request(driver->engine(), count);
-        facts.running_jobs = counts.processing;
-    }
+    facts.running_jobs = static_cast<std::size_t>(facts.standing.claimed_of_queue);
     co_return facts;
 }
 

@@ -7,6 +7,7 @@
 #include "runtime/await.hpp"
 
 #include <skein/database.hpp>
+#include <skein/examination.hpp>
 
 #include <algorithm>
 #include <iterator>
@@ -98,7 +99,7 @@ asio::awaitable<inventory> take_inventory(shared_driver driver)
     co_return contents;
 }
 
-asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_options options)
+asio::awaitable<examination> run_examination(shared_driver driver, check_options options)
 {
     backend::storage_check check = co_await driver->check();
     if (check.contents) {
@@ -116,7 +117,14 @@ asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_opt
         std::ranges::move(diagnose(*check.contents, options), std::back_inserter(check.findings));
     }
     sort_worst_first(check.findings);
-    co_return std::move(check.findings);
+    examination result{std::move(check.findings), std::move(check.contents)};
+    co_return result;
+}
+
+asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_options options)
+{
+    examination result = co_await run_examination(driver, options);
+    co_return std::move(result.findings);
 }
 
 /// A restarted worker often has the name of the dead one, so the time of the claim counts too.
@@ -174,6 +182,15 @@ asio::awaitable<std::vector<finding>> database::check(check_options options) con
     return runtime::await_verb(owner_->driver()->engine(), [&] {
         api::require_thresholds(options);
         return api::run_checks(owner_->driver(), options);
+    });
+}
+
+asio::awaitable<examination> examine(const database& db, check_options options)
+{
+    const backend::driver& driver = backend::driver::of(db);
+    return runtime::await_verb(driver.engine(), [&] {
+        api::require_thresholds(options);
+        return api::run_examination({std::make_shared<database>(db), &driver}, options);
     });
 }
 

@@ -5,6 +5,7 @@
 #include "api/arguments/jobs.hpp"
 #include "api/arguments/streams.hpp"
 #include "api/bulk.hpp"
+#include "backend/census.hpp"
 #include "core/error_pattern.hpp"
 #include "core/saturating.hpp"
 #include "core/true_time.hpp"
@@ -25,7 +26,7 @@ asio::awaitable<void> visit_jobs(std::shared_ptr<const backend::queue> queue,
                                  std::variant<core::job_filter, core::dead_letter_filter> filter,
                                  std::function<void(job_info&)> visit)
 {
-    constexpr std::int64_t page_size = 5000; // a server sorts the queue for each page
+    constexpr std::int64_t page_size = 5000;
     const auto* const live = std::get_if<core::job_filter>(&filter);
     const auto* const dead = std::get_if<core::dead_letter_filter>(&filter);
     std::optional<backend::job_cursor> after;
@@ -74,24 +75,39 @@ asio::awaitable<std::size_t> count_jobs(std::shared_ptr<const backend::queue> qu
     co_return count;
 }
 
+void add_older_letter(std::map<std::string, error_group>& by_id, const job_info& letter)
+{
+    const std::string error = letter.last_error.value_or("");
+    error_group& group = by_id[core::error_group_of(error)];
+    group.first_died_at = letter.died_at.value_or(clock::wall_time());
+    if (++group.count == 1) {
+        group.last_died_at = group.first_died_at;
+        group.sample_id = letter.id;
+        group.sample_error = error;
+    }
+}
+
 asio::awaitable<std::vector<error_group>> group_errors(std::shared_ptr<const backend::queue> queue,
                                                        core::dead_letter_filter filter)
 {
     std::map<std::string, error_group> by_id;
-    auto visits = visit_jobs(queue, filter, [&](const job_info& letter) {
-        const std::string error = letter.last_error.value_or("");
-        error_group& group = by_id[core::error_group_of(error)];
-        group.last_died_at = letter.died_at.value_or(clock::wall_time());
-        if (++group.count == 1) {
-            group.first_died_at = group.last_died_at;
+    filter.newest_first = true;
+    std::optional<backend::job_cursor> after;
+    std::int64_t left = backend::max_examined_rows + 1; // the last only shows that there are more
+    do {
+        const auto request = queue->list_dead_letters(filter, after, left);
+        const auto page = co_await runtime::await_request(queue->engine(), request);
+        for (const job_info& letter : page) {
+            if (--left != 0) {
+                add_older_letter(by_id, letter);
+            }
         }
-        group.sample_id = letter.id;
-        group.sample_error = error;
-    });
-    co_await std::move(visits);
+        after = backend::job_cursor::from(page.next);
+    } while (after && left != 0);
     std::vector<error_group> groups;
     for (auto& [id, group] : by_id) {
         group.id = id;
+        group.is_partial = left == 0;
         group.pattern = core::error_pattern(group.sample_error);
         groups.push_back(std::move(group));
     }

@@ -2,6 +2,7 @@
 
 #include "command/format/values.hpp"
 #include "command/terminal/plain_text.hpp"
+#include "text/excerpt.hpp"
 #include "text/format.hpp"
 
 #include <algorithm>
@@ -43,15 +44,15 @@ std::string detail_of(const job_info& job)
     }
     if (job.state == job_state::dead) {
         return distance(job.died_at) + ": " +
-               shortened(without_controls(job.last_error.value_or("no reason given")),
-                         widest_error);
+               without_controls(
+                   text::error_excerpt(job.last_error.value_or("no reason given"), widest_error));
     }
     if (job.is_held) {
         return shortened(without_controls(text::describe_holds(job)), widest_error);
     }
     if (!job.finished_at && !job.errors.empty()) {
-        return distance(job.run_at) +
-               ", after: " + shortened(without_controls(job.errors.back().text), widest_error);
+        return distance(job.run_at) + ", after: " +
+               without_controls(text::error_excerpt(job.errors.back().text, widest_error));
     }
     return distance(job.finished_at ? *job.finished_at : job.run_at);
 }
@@ -100,7 +101,7 @@ json_object object_of(const job_info& job)
     return object;
 }
 
-void print_jobs(const output& out, const std::vector<job_info>& jobs)
+void print_jobs(const output& out, const std::vector<job_info>& jobs, queue_column queues)
 {
     if (out.is_json()) {
         std::string text;
@@ -110,13 +111,16 @@ void print_jobs(const output& out, const std::vector<job_info>& jobs)
         out.write_stored(text);
         return;
     }
-    constexpr std::size_t widest_kind = 30;
+    constexpr std::size_t widest_name = 30;
     const bool shows_kinds =
         std::ranges::any_of(jobs, [](const job_info& job) { return !job.kind.empty(); });
     std::vector<column> columns{
         {"ID", true}, {"STATE"}, {"ATTEMPTS", true}, {"DETAIL"}, {"PAYLOAD"}};
     if (shows_kinds) {
         columns.insert(columns.begin() + 1, column{"KIND"});
+    }
+    if (queues == queue_column::shown) {
+        columns.insert(columns.begin() + 1, column{"QUEUE"});
     }
     table rows(std::move(columns));
     for (const job_info& job : jobs) {
@@ -125,12 +129,32 @@ void print_jobs(const output& out, const std::vector<job_info>& jobs)
         std::vector<cell> cells{job.id, text::name_of(job.state), attempts, detail_of(job),
                                 job.payload};
         if (shows_kinds) {
-            cells.emplace(cells.begin() + 1, shortened(without_controls(job.kind), widest_kind));
+            cells.emplace(cells.begin() + 1, shortened(without_controls(job.kind), widest_name));
+        }
+        if (queues == queue_column::shown) {
+            cells.emplace(cells.begin() + 1, shortened(without_controls(job.queue), widest_name));
         }
         rows.add(std::move(cells));
     }
     if (!rows.empty()) {
         out.print(rows);
+    }
+}
+
+void print_or_collect(const output& out, std::vector<job_info>&& page, std::vector<job_info>& rows)
+{
+    constexpr std::size_t longest_in_table = 4096;
+    if (out.is_json()) {
+        print_jobs(out, page);
+        return;
+    }
+    for (job_info& job : page) {
+        if (job.payload.size() > longest_in_table) {
+            job.payload = shortened(without_controls(job.payload.substr(0, longest_in_table)),
+                                    longest_in_table / 4);
+            job.payload.shrink_to_fit();
+        }
+        rows.push_back(std::move(job));
     }
 }
 
@@ -140,8 +164,6 @@ asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> li
     constexpr std::size_t usual = 100;
     constexpr std::size_t jobs_of_a_page = 500;
     const std::size_t max_count = limit.value_or(usual);
-    // A table needs all of its rows at once, so it gets only the beginning of a long payload.
-    constexpr std::size_t longest_in_table = 4096;
     std::vector<job_info> rows;
     std::size_t count = 0;
     std::optional<std::string> next;
@@ -150,18 +172,7 @@ asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> li
         list_page<job_info> page = co_await read(options);
         count += page.size();
         next = page.next;
-        if (out.is_json()) {
-            print_jobs(out, page);
-            continue;
-        }
-        for (job_info& job : page) {
-            if (job.payload.size() > longest_in_table) {
-                job.payload = shortened(without_controls(job.payload.substr(0, longest_in_table)),
-                                        longest_in_table / 4);
-                job.payload.shrink_to_fit();
-            }
-            rows.push_back(std::move(job));
-        }
+        print_or_collect(out, std::move(page), rows);
     } while (next && count < max_count);
     print_jobs(out, rows);
     if (next && !limit) {

@@ -20,8 +20,15 @@ namespace skein::command {
 /// Returns a job as JSON, in the format that all commands share.
 [[nodiscard]] json_object object_of(const job_info& job);
 
+enum class queue_column { hidden, shown };
+
 /// Prints live, finished or dead jobs: a table, or the objects above.
-void print_jobs(const output& out, const std::vector<job_info>& jobs);
+void print_jobs(const output& out, const std::vector<job_info>& jobs,
+                queue_column queues = queue_column::hidden);
+
+/// Prints a page as JSON, or else adds it to `rows`. A table needs all of its rows at once, so it
+/// gets only the beginning of a long payload.
+void print_or_collect(const output& out, std::vector<job_info>&& page, std::vector<job_info>& rows);
 
 using page_reader = std::function<asio::awaitable<list_page<job_info>>(list_options)>;
 

@@ -26,7 +26,7 @@ namespace skein::command {
 
 namespace {
 
-// Leaves room for the exit status within the 4096 bytes of a dead letter's error.
+// Leaves room for the exit status and a summary within the 4096 bytes of a dead letter's error.
 constexpr std::size_t kept_errors = 3800;
 
 /// Returns pointers into `texts` for `execve`. The caller appends the terminating null.

@@ -2,11 +2,13 @@
 
 #include <asio/use_awaitable.hpp>
 
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <mutex>
 #include <system_error>
 
 namespace skein::command {
@@ -58,6 +60,24 @@ std::string contents_of(const file_descriptor& memory_file)
         done += static_cast<std::size_t>(count);
     }
     return text;
+}
+
+void log_without_blocking(std::string_view line)
+{
+    constexpr std::size_t max_bytes = 4000; // a pipe that can be written has room for a page
+    static std::mutex mutex;
+    static std::size_t dropped = 0;
+    const std::scoped_lock lock(mutex);
+    std::string text;
+    if (dropped != 0) {
+        text =
+            "skein: warning: nobody read the log; lines dropped: " + std::to_string(dropped) + '\n';
+    }
+    text.append(line.substr(0, max_bytes)).push_back('\n');
+    ::pollfd log{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+    const bool is_written = ::poll(&log, 1, 0) == 1 && log.revents == POLLOUT &&
+                            ::write(log.fd, text.data(), text.size()) > 0;
+    dropped = is_written ? 0 : dropped + 1;
 }
 
 readable_descriptors::readable_descriptors(const asio::any_io_executor& executor)

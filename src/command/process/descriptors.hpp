@@ -36,6 +36,10 @@ private:
 /// Returns all that was written to such a file.
 [[nodiscard]] std::string contents_of(const file_descriptor& memory_file);
 
+/// Writes a line to standard error, from any thread. If that would block because nobody reads, the
+/// line is dropped, and a later line says how many were. Lines are cut after 4,000 bytes.
+void log_without_blocking(std::string_view line);
+
 /// Waits until one of several file descriptors can be read, and leaves their flags alone: asio
 /// would make each non-blocking, and standard input is shared with the shell.
 class readable_descriptors {

@@ -1,4 +1,5 @@
-# Prometheus alert rules for `skein metrics` and /metrics, with the thresholds of `skein check`.
+# Prometheus alert rules for `skein metrics` and /metrics. Every warning and error of `skein check`
+# raises an alert. Their thresholds are options of `skein metrics` and `skein web`.
 groups:
   - name: skein
     rules:
@@ -9,21 +10,35 @@ groups:
         annotations:
           summary: "No metrics of skein arrive. Is the dashboard or its database down?"
 
-      - alert: SkeinQueueWithoutWorker
-        expr: >
-          skein_oldest_due_job_age_seconds > 60 and skein_queue_workers == 0
-          and ignoring (state) skein_jobs{state="processing"} == 0
+      # The sums leave out the severity, so that an alert goes on when its finding gets worse.
+      - alert: SkeinNoWorker
+        expr: sum without (severity) (skein_findings{kind="no_worker"})
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "Nobody works on the queue {{ $labels.queue }}. See `skein workers`."
+          summary: "Nobody works on the {{ $labels.subject }} {{ $labels.name }}. See `skein workers`."
 
-      - alert: SkeinBacklog
-        expr: skein_oldest_due_job_age_seconds > 600
-        for: 5m
+      - alert: SkeinWarning
+        expr: sum without (severity) (skein_findings{severity!="note", kind!="no_worker"})
+        for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Jobs of {{ $labels.queue }} wait for more than 10 minutes."
+          summary: "{{ $labels.kind }}: {{ $labels.subject }} {{ $labels.name }}. `skein check` says what to do."
+
+      - alert: SkeinError
+        expr: skein_findings{severity="error", kind!="no_worker"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.kind }}: {{ $labels.subject }} {{ $labels.name }}. `skein check` says what to do."
+
+      # The remaining rules watch a period, whereas a check sees one moment.
+      - alert: SkeinGroupsParked
+        expr: skein_findings{kind="parked_groups"}
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Groups of {{ $labels.name }} stay parked. See `skein group ls --state parked`."
 
       - alert: SkeinJobsFailing
         expr: >
@@ -34,30 +49,11 @@ groups:
         annotations:
           summary: "More than a tenth of the attempts in {{ $labels.queue }} fail."
 
-      - alert: SkeinDeadLetters
-        expr: skein_jobs{state="dead"} > 100
-        for: 5m
+      - alert: SkeinMessagesFailing
+        expr: >
+          sum without (outcome) (rate(skein_message_attempts_total{outcome!="finished"}[10m]))
+          > 0.1 * sum without (outcome) (rate(skein_message_attempts_total[10m]))
+        for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.queue }} has {{ $value }} dead letters. See `skein dead errors`."
-
-      - alert: SkeinGroupsParked
-        expr: skein_messages{state="parked"} > 0
-        for: 30m
-        labels: {severity: warning}
-        annotations:
-          summary: "Groups of {{ $labels.transport }} stay parked. See `skein group ls --state parked`."
-
-      - alert: SkeinConsumerLagging
-        expr: skein_consumer_lag_seconds > 600
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.consumer }} is more than 10 minutes behind {{ $labels.topic }}."
-
-      - alert: SkeinScheduleOverdue
-        expr: skein_schedule_overdue_seconds > 60
-        for: 2m
-        labels: {severity: warning}
-        annotations:
-          summary: "The schedule {{ $labels.schedule }} is overdue. Does a scheduler run?"
+          summary: "More than a tenth of the attempts in {{ $labels.transport }} fail."

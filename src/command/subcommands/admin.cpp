@@ -4,6 +4,7 @@
 #include "command/session.hpp"
 #include "command/subcommands.hpp"
 #include "text/format.hpp"
+#include "text/partial_work.hpp"
 
 #include <skein/dead_letters.hpp>
 #include <skein/named_lock.hpp>
@@ -129,18 +130,21 @@ asio::awaitable<maintenance_report> prune_after_question(skein::database db,
     maintenance_report confirmed;
     for (const std::string& queue : old.queues) {
         const skein::dead_letters letters = db.queue(queue).dead_letters();
-        const std::size_t count = co_await letters.purge_many(old.letters);
+        const std::size_t count =
+            co_await text::after_items(confirmed.dead_letters, letters.purge_many(old.letters));
         confirmed.dead_letters += count;
     }
     for (const auto& topic : old.topics) {
         const skein::stream events = db.stream(topic.first);
-        const std::size_t count = co_await events.prune(topic.second);
+        const std::size_t count = co_await text::after_items(
+            confirmed.dead_letters + confirmed.events, events.prune(topic.second));
         confirmed.events += count;
     }
     // The pass comes last, so that it gives back the room of those rows too.
     options.dead_letters = {};
     options.events = {};
-    maintenance_report removed = co_await db.maintain_once(options);
+    maintenance_report removed = co_await text::after_items(
+        confirmed.dead_letters + confirmed.events, db.maintain_once(options));
     removed.dead_letters = confirmed.dead_letters;
     removed.events = confirmed.events;
     co_return removed;

@@ -6,6 +6,9 @@
 #include "command/format/workflows.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/plain_text.hpp"
+#include "text/estimates.hpp"
+#include "text/excerpt.hpp"
+#include "text/partial_work.hpp"
 
 #include <skein/dead_letters.hpp>
 
@@ -111,14 +114,17 @@ void print_error_group(const output& out, const error_group& group)
                       .add("first_died_at", json_time(group.first_died_at))
                       .add("last_died_at", json_time(group.last_died_at))
                       .add("sample_id", group.sample_id)
-                      .add("sample_error", group.sample_error));
+                      .add("sample_error", group.sample_error)
+                      .add("is_partial", group.is_partial));
         return;
     }
     constexpr std::size_t widest_error = 300; // `dead show` has all of it
     const auto in_one_line = [](const std::string& error) {
-        return error.empty() ? "no reason given" : shortened(without_controls(error), widest_error);
+        return error.empty() ? "no reason given"
+                             : without_controls(text::error_excerpt(error, widest_error));
     };
-    out.print(out.paint(colour::bold, grouped(group.count) + " x " + in_one_line(group.pattern)));
+    out.print(out.paint(colour::bold, text::or_more(group.count, group.is_partial) + " x " +
+                                          in_one_line(group.pattern)));
     out.print("    --group " + group.id + ", first " + distance(group.first_died_at) + ", last " +
               distance(group.last_died_at));
     out.print("    job " + std::to_string(group.sample_id) + ": " +
@@ -136,6 +142,9 @@ asio::awaitable<exit_code> list_errors(session ctx, dead_arguments args)
     }
     if (shown != groups.size() && !args.limit) {
         print_error("these are the largest of " + counted(groups.size(), "group") + ": see -n");
+    }
+    if (!groups.empty() && groups.front().is_partial) {
+        print_error("only the newest 5,000 dead letters were counted; a filter reaches older ones");
     }
     co_return groups.empty() ? exit_code::nothing : exit_code::done;
 }
@@ -187,7 +196,7 @@ asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
         count = co_await dead_jobs.redrive_many(dead_filter_of(args));
     }
     for (const std::int64_t id : args.ids) {
-        const bool existed = co_await dead_jobs.redrive(id);
+        const bool existed = co_await text::after_items(count, dead_jobs.redrive(id));
         count += existed ? 1 : 0;
     }
     const exit_code code = ctx.out.print_count(count, "redriven");
@@ -211,7 +220,7 @@ asio::awaitable<exit_code> purge(session ctx, dead_arguments args)
         count = co_await dead_jobs.purge_many(dead_filter_of(args));
     }
     for (const std::int64_t id : args.ids) {
-        const bool existed = co_await dead_jobs.purge(id);
+        const bool existed = co_await text::after_items(count, dead_jobs.purge(id));
         count += existed ? 1 : 0;
     }
     co_return ctx.out.print_count(count, "removed");

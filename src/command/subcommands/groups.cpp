@@ -4,6 +4,8 @@
 #include "command/payloads.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/plain_text.hpp"
+#include "text/estimates.hpp"
+#include "text/partial_work.hpp"
 
 #include <array>
 #include <memory>
@@ -76,6 +78,7 @@ json_object group_object(const transport_group& group)
     json_object object;
     object.add("name", group.name)
         .add("messages", group.messages)
+        .add("has_more_messages", group.has_more_messages)
         .add("state", std::string(name_of(group.state)))
         .add("until", json_time(group.until))
         .add("priority", group.priority)
@@ -92,8 +95,8 @@ void print_groups(const output& out, const std::vector<transport_group>& groups)
     table rows({{"GROUP"}, {"MESSAGES", true}, {"STATE"}, {"UNTIL"}, {"WORKER"}});
     std::string objects;
     for (const transport_group& group : groups) {
-        rows.add({group.name, group.messages, name_of(group.state), distance(group.until),
-                  group.worker});
+        rows.add({group.name, text::or_more(group.messages, group.has_more_messages),
+                  name_of(group.state), distance(group.until), group.worker});
         objects += group_object(group).text() + '\n';
     }
     if (out.is_json()) {
@@ -135,6 +138,7 @@ void print_first_message(const output& out, const transport_group& group, const 
 {
     if (out.is_json()) {
         out.print(group_object(group)
+                      .add("published_at", json_time(first.published_at))
                       .add("seq", first.seq)
                       .add("last_error", first.last_error)
                       .add("headers", first.headers)
@@ -143,6 +147,9 @@ void print_first_message(const output& out, const transport_group& group, const 
     }
     print_groups(out, {group});
     out.print("\nmessage " + std::to_string(first.seq) + ": " + without_controls(first.payload));
+    if (first.published_at) {
+        out.print("published " + distance(first.published_at));
+    }
     if (first.last_error) {
         out.print("last error: " + without_controls(*first.last_error, "\n\t"));
     }
@@ -189,7 +196,7 @@ asio::awaitable<exit_code> unpark(session ctx, group_arguments args)
     const skein::transport transport = db.transport({.prefix = args.transport});
     std::size_t count = 0;
     for (const std::string& name : args.names) {
-        const bool was_parked = co_await transport.unpark(name);
+        const bool was_parked = co_await text::after_items(count, transport.unpark(name));
         count += was_parked ? 1 : 0;
     }
     co_return ctx.out.print_count(count, "unparked");
@@ -237,7 +244,7 @@ void add_groups(const command_group& program)
 
     CLI::App& listing = add_group_command(group.add("ls", "List groups", args, list_groups), *args);
     listing.footer(R"text(With --json, each has the members name, messages, state, until, priority,
-routing_key, last_claimed_at and worker.)text");
+routing_key, last_claimed_at, worker and has_more_messages.)text");
     listing.add_option("--begins", args->beginning, "Names that begin with this");
     listing.add_option("--state", args->state, "free, in_flight or parked")
         ->check(CLI::IsMember(std::vector<std::string>(state_names.begin(), state_names.end())));

@@ -5,6 +5,8 @@
 #include "command/format/workflows.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/output.hpp"
+#include "text/estimates.hpp"
+#include "text/format.hpp"
 #include "text/inventories.hpp"
 
 #include <skein/inventory.hpp>
@@ -38,10 +40,16 @@ public:
         text_ += text_.empty() ? "" : ", ";
         text_ += text;
     }
-    void add(std::size_t count, std::string_view label)
+    void add(std::size_t count, std::string_view label, bool is_estimated = false)
     {
         if (count != 0) {
-            add(grouped(count) + ' ' + std::string(label));
+            add(text::marked(count, is_estimated) + ' ' + std::string(label));
+        }
+    }
+    void add_size(std::uint64_t bytes)
+    {
+        if (bytes != 0) {
+            add("about " + text::size_in_words(bytes));
         }
     }
     [[nodiscard]] std::string take() { return std::move(text_); }
@@ -68,15 +76,17 @@ inventory_entry describe(const std::string& name, const queue_counts& counts,
     if (snapshot.configured_queues.contains(name)) {
         detail.add("limited");
     }
-    detail.add(counts.pending, "pending");
-    detail.add(counts.processing - counts.lapsed, "processing");
-    detail.add(counts.lapsed, "without their worker");
-    detail.add(counts.scheduled, "scheduled");
-    detail.add(counts.finished, "finished");
-    detail.add(counts.dead, "dead");
+    detail.add(counts.pending, "pending", counts.estimated.pending);
+    detail.add(counts.processing - counts.lapsed, "processing", counts.estimated.processing);
+    detail.add(counts.lapsed, "without their worker", counts.estimated.processing);
+    detail.add(counts.scheduled, "scheduled", counts.estimated.scheduled);
+    detail.add(counts.finished, "finished", counts.estimated.finished);
+    detail.add(counts.dead, "dead", counts.estimated.dead);
     if (counts.oldest_ready) {
         detail.add("the first due " + distance(counts.oldest_ready));
     }
+    const std::uint64_t bytes = text::queue_vitals(snapshot, name).payload_bytes;
+    detail.add_size(bytes);
     json_object object = begin_object("queue", name);
     object.add("is_paused", is_paused)
         .add("pending", counts.pending)
@@ -87,8 +97,12 @@ inventory_entry describe(const std::string& name, const queue_counts& counts,
         .add("finished", counts.finished)
         .add("dead", counts.dead)
         .add("oldest_ready", json_time(counts.oldest_ready))
-        .add("next_due", json_time(counts.next_due));
-    return {"queue", name, grouped(counts.pending + counts.scheduled + counts.processing),
+        .add("next_due", json_time(counts.next_due))
+        .add("bytes", bytes)
+        .add("estimated", text::estimated_names(counts.estimated));
+    return {"queue", name,
+            text::marked(counts.pending + counts.scheduled + counts.processing,
+                         counts.estimated.live()),
             detail.take(), object};
 }
 
@@ -96,11 +110,16 @@ inventory_entry describe(const std::string& prefix, const transport_counts& coun
                          const inventory& snapshot)
 {
     parts detail;
-    detail.add(counts.groups, counts.groups == 1 ? "group" : "groups");
-    detail.add(counts.waiting, "waiting");
-    detail.add(counts.in_flight, "in flight");
-    detail.add(counts.parked, "parked");
-    detail.add(counts.orphans, "groups lost: see `skein check`");
+    detail.add(counts.groups, counts.groups == 1 ? "group" : "groups", counts.is_estimated);
+    detail.add(counts.waiting, "waiting", counts.is_estimated);
+    detail.add(counts.in_flight, "in flight", counts.is_estimated);
+    detail.add(counts.parked, "parked", counts.is_estimated);
+    detail.add(counts.orphans, "groups lost: see `skein check`", counts.is_estimated);
+    const message_vitals vitals = text::transport_vitals(snapshot, prefix);
+    if (vitals.waiting_since) {
+        detail.add("the first published " + distance(vitals.waiting_since));
+    }
+    detail.add_size(vitals.payload_bytes);
     json_object object = begin_object("transport", prefix);
     object.add("messages", counts.messages)
         .add("groups", counts.groups)
@@ -109,8 +128,12 @@ inventory_entry describe(const std::string& prefix, const transport_counts& coun
         .add("parked", counts.parked)
         .add("orphans", counts.orphans)
         .add("ghosts", counts.ghosts)
-        .add("last_seq", snapshot.last_seqs.at(prefix));
-    return {"transport", prefix, grouped(counts.messages), detail.take(), object};
+        .add("last_seq", snapshot.last_seqs.at(prefix))
+        .add("waiting_since", json_time(vitals.waiting_since))
+        .add("bytes", vitals.payload_bytes)
+        .add("is_estimated", counts.is_estimated);
+    return {"transport", prefix, text::marked(counts.messages, counts.is_estimated), detail.take(),
+            object};
 }
 
 inventory_entry describe(const std::string& topic, const stream_inventory& stream)
@@ -126,11 +149,13 @@ inventory_entry describe(const std::string& topic, const stream_inventory& strea
     return {"stream", topic, "", detail.take(), object};
 }
 
-inventory_entry describe(const std::string& channel, std::size_t notifications)
+inventory_entry describe(const std::string& channel, std::size_t notifications,
+                         const inventory& snapshot)
 {
+    const bool is_estimated = snapshot.estimated_channels.contains(channel);
     json_object object = begin_object("channel", channel);
-    object.add("notifications", notifications);
-    return {"channel", channel, grouped(notifications), "", object};
+    object.add("notifications", notifications).add("is_estimated", is_estimated);
+    return {"channel", channel, text::marked(notifications, is_estimated), "", object};
 }
 
 inventory_entry describe(const std::string& name, const lock_holder& lock)
@@ -185,7 +210,7 @@ std::vector<inventory_entry> list_entries(const inventory& snapshot)
     add_described(entries, snapshot.queues, snapshot);
     add_described(entries, snapshot.transports, snapshot);
     add_described(entries, snapshot.streams);
-    add_described(entries, snapshot.channels);
+    add_described(entries, snapshot.channels, snapshot);
     if (snapshot.active_schedules != 0) {
         entries.push_back(describe_schedules(snapshot));
     }
@@ -323,11 +348,16 @@ void add_ls(const command_group& program)
     CLI::App& command =
         add_listing(program, "List what is in the database: queues, streams, locks, …", "");
     command.group("Database");
-    command.footer(R"text(With --json, each has a kind, a name, and its counts and times:
+    command.footer(
+        R"text(~ marks a count that is estimated from a sample. With --json, a queue names such
+counts in `estimated`, and a transport or a channel has `is_estimated`.
+
+With --json, each has a kind, a name, and its counts and times:
 
   queue      is_paused pending scheduled held processing lapsed finished dead
-             oldest_ready next_due
+             oldest_ready next_due bytes
   transport  messages groups waiting in_flight parked orphans ghosts last_seq
+             waiting_since bytes
   stream     first_offset last_offset consumers
   channel    notifications
   schedules  active next_at (there is no name)

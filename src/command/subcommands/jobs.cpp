@@ -1,10 +1,12 @@
-// find, cancel, change, stop, pause and resume: commands on the live jobs of a queue.
+// find, cancel, change, stop, pause and resume: commands on jobs.
 
 #include "command/format/jobs.hpp"
 #include "command/failure.hpp"
 #include "command/format/values.hpp"
+#include "command/search.hpp"
 #include "command/subcommands.hpp"
 #include "text/format.hpp"
+#include "text/partial_work.hpp"
 
 #include <skein/job_filter.hpp>
 
@@ -44,6 +46,9 @@ struct job_selection {
     /// state "finished".
     [[nodiscard]] job_filter filter() const;
 
+    /// Returns whether there is a condition that applies only to live jobs.
+    [[nodiscard]] bool has_live_conditions() const;
+
     /// Returns whether there is a condition besides the state.
     [[nodiscard]] bool has_other_conditions() const;
 
@@ -72,10 +77,14 @@ job_filter job_selection::filter() const
     return filter;
 }
 
+bool job_selection::has_live_conditions() const
+{
+    return unique_key || limit_key || min_priority || created_before || due_before || is_retrying;
+}
+
 bool job_selection::has_other_conditions() const
 {
-    return unique_key || limit_key || min_priority || created_before || due_before || payload ||
-           kind || is_retrying;
+    return has_live_conditions() || payload || kind;
 }
 
 void job_selection::require_one_selection() const
@@ -86,10 +95,8 @@ void job_selection::require_one_selection() const
     }
 }
 
-/// Adds the queue and the conditions.
 void add_conditions(CLI::App& command, job_selection& selection)
 {
-    command.add_option("QUEUE", selection.queue, "The queue")->required();
     command.add_option("--state", selection.state, "Jobs in this state")
         ->check(CLI::IsMember({"pending", "scheduled", "processing", "finished"}));
     command.add_flag("--retrying", selection.is_retrying, "Jobs with an attempt that has failed");
@@ -106,6 +113,7 @@ void add_conditions(CLI::App& command, job_selection& selection)
 /// Adds the queue, ids, the conditions, `--all`, `--dry-run` and `--yes`.
 void add_selection(CLI::App& command, job_selection& selection)
 {
+    command.add_option("QUEUE", selection.queue, "The queue")->required();
     add_conditions(command, selection);
     command.add_option("ID", selection.ids, "Jobs, instead of conditions");
     command.add_flag("--all", selection.is_all, "All jobs of the queue");
@@ -116,6 +124,7 @@ void add_selection(CLI::App& command, job_selection& selection)
 struct find_arguments {
     job_selection jobs;
     std::optional<std::size_t> limit;
+    search_arguments search = {};
 };
 
 struct change_arguments {
@@ -125,7 +134,7 @@ struct change_arguments {
     due_arguments due;
 };
 
-asio::awaitable<exit_code> find(session ctx, find_arguments args)
+asio::awaitable<exit_code> list_queue_jobs(session ctx, find_arguments args)
 {
     const skein::database db = ctx.open(intent::read);
     const skein::queue queue = db.queue(args.jobs.queue);
@@ -138,6 +147,30 @@ asio::awaitable<exit_code> find(session ctx, find_arguments args)
     co_return code;
 }
 
+/// Searches all states, unless the arguments ask for a list of one queue.
+asio::awaitable<exit_code> find(session ctx, find_arguments args)
+{
+    job_selection& jobs = args.jobs;
+    search_arguments& search = args.search;
+    const bool needs_list = jobs.state || jobs.has_live_conditions();
+    const bool needs_search =
+        !search.queue || search.text || search.key || search.header || search.error || search.after;
+    if (needs_list && needs_search) {
+        throw failure(exit_code::misuse,
+                      "--state, --retrying, --unique, --limit-key, --priority and the times need a "
+                      "QUEUE, and exclude --text, --key, --header, --error and --after");
+    }
+    if (needs_search || (!needs_list && jobs.has_other_conditions())) {
+        search.kind = jobs.kind;
+        search.payload = jobs.payload;
+        const exit_code code = co_await print_search(ctx, search, args.limit.value_or(100));
+        co_return code;
+    }
+    jobs.queue = *search.queue;
+    const exit_code code = co_await list_queue_jobs(ctx, args);
+    co_return code;
+}
+
 /// Lists the selected jobs, for `--dry-run`.
 asio::awaitable<exit_code> preview(session ctx, job_selection jobs, std::string outcome)
 {
@@ -146,7 +179,7 @@ asio::awaitable<exit_code> preview(session ctx, job_selection jobs, std::string 
     if (jobs.ids.empty()) {
         const std::size_t count = co_await queue.count(jobs.filter());
         const find_arguments listing{jobs, std::numeric_limits<std::size_t>::max()};
-        co_await find(ctx, listing);
+        co_await list_queue_jobs(ctx, listing);
         co_return end_dry_run(count, "job", outcome);
     }
     std::vector<job_info> live_jobs;
@@ -189,7 +222,7 @@ asio::awaitable<exit_code> cancel(session ctx, job_selection jobs)
         count = co_await queue.cancel_many(jobs.filter());
     }
     for (const std::int64_t id : jobs.ids) {
-        const bool existed = co_await queue.cancel(id);
+        const bool existed = co_await text::after_items(count, queue.cancel(id));
         count += existed ? 1 : 0;
     }
     co_return ctx.out.print_count(count, "cancelled");
@@ -224,7 +257,7 @@ asio::awaitable<exit_code> change(session ctx, change_arguments args)
         count = co_await queue.change_many(args.jobs.filter(), changes);
     }
     for (const std::int64_t id : args.jobs.ids) {
-        const bool was_unclaimed = co_await queue.change(id, changes);
+        const bool was_unclaimed = co_await text::after_items(count, queue.change(id, changes));
         count += was_unclaimed ? 1 : 0;
     }
     co_return ctx.out.print_count(count, "changed");
@@ -236,7 +269,7 @@ asio::awaitable<exit_code> stop(session ctx, job_selection jobs)
     const skein::queue queue = db.queue(jobs.queue);
     std::size_t count = 0;
     for (const std::int64_t id : jobs.ids) {
-        const bool is_processing = co_await queue.request_stop(id);
+        const bool is_processing = co_await text::after_items(count, queue.request_stop(id));
         count += is_processing ? 1 : 0;
     }
     co_return ctx.out.print_count(count, "asked to stop");
@@ -245,10 +278,22 @@ asio::awaitable<exit_code> stop(session ctx, job_selection jobs)
 void add_find(const command_group& program)
 {
     const auto args = std::make_shared<find_arguments>();
-    CLI::App& command = program.add("find", "List jobs of a queue", args, find);
+    CLI::App& command =
+        program.add("find", "Search all jobs, or list those of a queue", args, find);
     command.group("Jobs");
+    search_arguments& search = args->search;
+    command.add_option("QUEUE", search.queue, "The queue (default: all)");
+    command.add_option("--text", search.text, "Jobs with this id, or with this text anywhere");
+    command.add_option("--key", search.key, "Jobs with a key that contains this text");
+    command.add_option("--header", search.header, "Jobs with this text in a header's NAME=VALUE");
+    command.add_option("--error", search.error, "Jobs with an error that contains this text");
     add_conditions(command, args->jobs);
     add_count(command, args->limit);
+    command.add_option("--after", search.after, "Go on where an earlier search has stopped");
+    command.footer(
+        R"text(--text, --kind, --key, --header, --error and --payload search live, finished
+and dead jobs, the newest first. Case matters. A QUEUE alone, or with one of the
+other conditions, lists its live jobs, or those of --state.)text");
 }
 
 void add_change(const command_group& program)
@@ -270,9 +315,12 @@ struct queue_state_options {
 /// Queues need not be created, so a mistyped name would go unnoticed.
 asio::awaitable<void> warn_if_unused(skein::queue queue)
 {
-    const queue_counts counts = co_await queue.counts();
-    if (counts.pending + counts.scheduled + counts.processing + counts.finished + counts.dead ==
-        0) {
+    const list_options first{.limit = 1};
+    const skein::dead_letters letters = queue.dead_letters();
+    const list_page<job_info> live = co_await queue.list({}, first);
+    const list_page<job_info> finished = co_await queue.list_finished(first);
+    const list_page<job_info> dead = co_await letters.list({}, first);
+    if (live.empty() && finished.empty() && dead.empty()) {
         print_error("warning: the queue '" + std::string(queue.name()) +
                     "' has no jobs, and may never have been used. `skein ls` lists the queues");
     }

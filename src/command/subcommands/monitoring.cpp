@@ -8,6 +8,8 @@
 #include "text/metrics.hpp"
 #include "text/workers.hpp"
 
+#include <skein/examination.hpp>
+
 #include <algorithm>
 #include <array>
 #include <exception>
@@ -32,7 +34,10 @@ void print_finding(const output& out, const finding& problem)
         out.print(json_object()
                       .add("severity", name)
                       .add("what", problem.what)
-                      .add("advice", problem.advice));
+                      .add("advice", problem.advice)
+                      .add("kind", to_string(problem.kind))
+                      .add("subject", text::name_of(problem.subject))
+                      .add("name", problem.name));
         return;
     }
     constexpr std::array colours{colour::dim, colour::yellow, colour::red};
@@ -70,8 +75,9 @@ asio::awaitable<void> repair_all(session ctx, skein::database db)
 exit_code code_of(const finding& problem)
 {
     if (problem.level == log_level::error) {
-        return problem.subject == finding_subject::database ? exit_code::unusable
-                                                            : exit_code::critical;
+        const bool is_unusable =
+            problem.subject == finding_subject::database && problem.kind != finding_kind::disk_full;
+        return is_unusable ? exit_code::unusable : exit_code::critical;
     }
     return problem.level == log_level::warning ? exit_code::nothing : exit_code::done;
 }
@@ -86,8 +92,11 @@ asio::awaitable<exit_code> check(session ctx, check_arguments args)
         }
         findings = co_await db.check(args.thresholds);
     } catch (const error&) {
-        // Monitors know no code above 3.
-        co_return std::min(report(std::current_exception()), exit_code::unusable);
+        const exit_code code = report(std::current_exception());
+        if (code == exit_code::later) {
+            print_error("the check got no answer, so the state of the database is unknown");
+        }
+        co_return std::min(code, exit_code::unusable); // monitors know no code above 3
     }
     auto worst = exit_code::done;
     for (const finding& problem : findings) {
@@ -100,11 +109,14 @@ asio::awaitable<exit_code> check(session ctx, check_arguments args)
     co_return worst;
 }
 
-asio::awaitable<exit_code> print_metrics(session ctx)
+asio::awaitable<exit_code> print_metrics(session ctx, check_options thresholds)
 {
     const skein::database db = ctx.open(intent::read);
-    const inventory snapshot = co_await db.inspect();
-    const std::string metrics = text::metrics_writer::format(snapshot);
+    const examination found = co_await examine(db, thresholds);
+    if (!found.contents) {
+        throw failure(exit_code::unusable, found.findings.front().what);
+    }
+    const std::string metrics = text::metrics_writer::format(*found.contents, found.findings);
     if (ctx.out.is_json()) {
         ctx.out.print(json_object().add("text", metrics));
     } else {
@@ -284,7 +296,7 @@ asio::awaitable<exit_code> explain(session ctx, why_arguments args)
 void add_thresholds(CLI::App& command, check_options& thresholds)
 {
     add_duration(command, "--max-age", thresholds.max_job_age,
-                 "How long a due job may wait (default: 10min); without a worker, a tenth of it");
+                 "How long a job or message may wait (default: 10min); a tenth without a worker");
     add_duration(command, "--max-lag", thresholds.max_consumer_lag,
                  "How far a consumer may be behind (default: 10min)");
     add_duration(command, "--max-overdue", thresholds.max_schedule_delay,
@@ -309,13 +321,16 @@ void add_check(const command_group& program)
 worst finding comes first. The exit code is that of a Nagios plugin: 0 if all is
 well, 1 after a warning, 2 after an error, and 3 if the database is damaged or
 cannot be read. With --json, each finding has the members severity (note,
-warning or error), what and advice.)text");
+warning or error), what, advice, kind, subject and name.)text");
 }
 
 void add_metrics(const command_group& program)
 {
-    program.add("metrics", "Print metrics in the text format of Prometheus", print_metrics)
-        .group("Database");
+    const auto thresholds = std::make_shared<check_options>();
+    CLI::App& command = program.add("metrics", "Print metrics in the text format of Prometheus",
+                                    thresholds, print_metrics);
+    command.group("Database");
+    add_thresholds(command, *thresholds);
 }
 
 void add_workers(const command_group& program)

@@ -45,10 +45,10 @@ asio::awaitable<postgres::transfer_counts> move_all(std::string from, std::strin
     co_return counts;
 }
 
-asio::awaitable<exit_code> reopen(std::string location)
+asio::awaitable<exit_code> reopen(std::string location, std::string schema)
 {
     if (is_server(location)) {
-        const postgres::transfer undone("", location);
+        const postgres::transfer undone("", location, {.schema = std::move(schema)});
         co_await undone.reopen_server();
     } else {
         const postgres::transfer undone(location, "");
@@ -80,7 +80,7 @@ asio::awaitable<exit_code> move(session ctx, move_arguments args)
 {
     const std::string& from = ctx.database();
     if (args.is_undone) {
-        const exit_code code = co_await reopen(from);
+        const exit_code code = co_await reopen(from, ctx.schema());
         co_return code;
     }
     for (const std::string& location : {from, args.target}) {
@@ -94,6 +94,7 @@ asio::awaitable<exit_code> move(session ctx, move_arguments args)
                       "where to? Everything moves from a file to a PostgreSQL server, or back");
     }
     postgres::transfer_options options;
+    options.schema = ctx.schema();
     options.patience = args.timeout;
     options.is_trial = args.is_dry_run;
     postgres::transfer_counts counts;

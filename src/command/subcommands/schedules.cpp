@@ -4,6 +4,7 @@
 #include "command/format/records.hpp"
 #include "command/format/values.hpp"
 #include "command/payloads.hpp"
+#include "command/process/service_manager.hpp"
 #include "command/subcommands.hpp"
 #include "text/cron_words.hpp"
 
@@ -168,7 +169,9 @@ asio::awaitable<exit_code> fire_schedule(session ctx, listing_arguments args)
 
 asio::awaitable<exit_code> serve_schedules(session ctx)
 {
+    const service_manager manager;
     const skein::database db = ctx.open(intent::change);
+    co_await manager.report_ready(db);
     co_await db.scheduler().run();
     co_return exit_code::done;
 }

@@ -3,6 +3,7 @@
 #include "command/format/values.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/live_view.hpp"
+#include "text/estimates.hpp"
 
 #include <algorithm>
 #include <array>
@@ -104,6 +105,7 @@ struct load {
     std::size_t scheduled = 0;
     std::size_t dead = 0;
     std::optional<clock::wall_time> oldest;
+    estimated_counts estimated = {};
 
     [[nodiscard]] std::size_t depth() const { return pending + processing + scheduled; }
 };
@@ -114,11 +116,15 @@ std::vector<load> loads_of(const inventory& snapshot)
     loads.reserve(snapshot.queues.size() + snapshot.transports.size());
     for (const auto& [name, counts] : snapshot.queues) {
         loads.push_back({"queue", name, snapshot.paused_queues.contains(name), counts.pending,
-                         counts.processing, counts.scheduled, counts.dead, counts.oldest_ready});
+                         counts.processing, counts.scheduled, counts.dead, counts.oldest_ready,
+                         counts.estimated});
     }
     for (const auto& [prefix, counts] : snapshot.transports) {
         loads.push_back({"transport", prefix, false, counts.waiting, counts.in_flight,
                          counts.parked, 0, std::nullopt});
+        if (counts.is_estimated) {
+            loads.back().estimated = {.pending = true, .scheduled = true, .processing = true};
+        }
     }
     return loads;
 }
@@ -160,6 +166,9 @@ public:
             rows.add(cells_of(load, has_history));
         }
         std::vector<std::string> result = out_.format(rows);
+        if (std::ranges::any_of(loads_, &estimated_counts::any, &load::estimated)) {
+            result.push_back(out_.paint(colour::dim, text::estimate_legend));
+        }
         if (has_history) {
             result.push_back(throughput());
         }
@@ -179,7 +188,8 @@ public:
                 .add("processing", load.processing)
                 .add("scheduled", load.scheduled)
                 .add("dead", load.dead)
-                .add("oldest", json_time(load.oldest));
+                .add("oldest", json_time(load.oldest))
+                .add("estimated", text::estimated_names(load.estimated));
             result.push_back(object.text());
         }
         return result;
@@ -205,10 +215,11 @@ private:
     {
         std::vector<cell> cells{{row.kind, colour::dim},
                                 row.name + (row.is_paused ? " (paused)" : ""),
-                                grouped(row.pending),
-                                grouped(row.processing),
-                                grouped(row.scheduled),
-                                {grouped(row.dead), row.dead == 0 ? colour::plain : colour::red},
+                                text::marked(row.pending, row.estimated.pending),
+                                text::marked(row.processing, row.estimated.processing),
+                                text::marked(row.scheduled, row.estimated.scheduled),
+                                {text::marked(row.dead, row.estimated.dead),
+                                 row.dead == 0 ? colour::plain : colour::red},
                                 distance(row.oldest)};
         if (has_history) {
             const std::string key = row.kind + ' ' + row.name;
@@ -274,7 +285,8 @@ void add_stats(const command_group& program)
     command.footer(R"text(With --json, each queue and transport has the members at, kind, name,
 is_paused, pending, processing, scheduled, dead and oldest; with --watch, again
 after each change. The waiting messages of a transport count as pending, those
-in flight as processing, and parked ones as scheduled.)text");
+in flight as processing, and parked ones as scheduled. The list `estimated`
+names the states whose counts are estimated from a sample.)text");
 }
 
 } // namespace skein::command

@@ -7,6 +7,7 @@
 #include "command/process/stop_signals.hpp"
 #include "command/session.hpp"
 #include "command/subcommands.hpp"
+#include "text/estimates.hpp"
 #include "text/format.hpp"
 #include "text/inventories.hpp"
 
@@ -282,7 +283,8 @@ asio::awaitable<exit_code> list_consumers(session ctx, topic_arguments args)
             ctx.out.print(object);
         } else {
             const std::string since = backlog.events > 0 ? distance(text::ago(backlog.age)) : "";
-            rows.add({consumer, saved, grouped(backlog.events), since});
+            rows.add(
+                {consumer, saved, text::or_more(backlog.events, text::is_capped(backlog)), since});
         }
     }
     if (!rows.empty()) {

@@ -1,22 +1,28 @@
 // web: serves the dashboard.
 
 #include "command/failure.hpp"
+#include "command/process/descriptors.hpp"
+#include "command/process/service_manager.hpp"
 #include "command/process/stop_signals.hpp"
 #include "command/subcommands.hpp"
 #include "text/format.hpp"
 
 #include <skein/web/server.hpp>
 
+#include <asio/buffer.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
 #include <asio/this_coro.hpp>
 #include <asio/use_awaitable.hpp>
 
+#include <array>
 #include <cstdint>
 #include <iostream>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 
 namespace skein::command {
@@ -99,6 +105,26 @@ void print_links(const output& out, const web::server& server,
     }
 }
 
+/// Only the link has the port that the system has chosen, and an address that can be reached.
+asio::ip::tcp::endpoint endpoint_of(const web::server& server)
+{
+    const std::string link = server.link(web::access::read);
+    const std::size_t begin = link.find("//") + 2;
+    const web::server_options bound = address_of(link.substr(begin, link.find('/', begin) - begin));
+    return {asio::ip::make_address(bound.address), bound.port};
+}
+
+/// Sends a request, and waits for the beginning of any response.
+asio::awaitable<void> await_http_response(asio::ip::tcp::endpoint server)
+{
+    constexpr std::string_view request = "GET /healthz HTTP/1.0\r\n\r\n";
+    asio::ip::tcp::socket client(co_await asio::this_coro::executor);
+    co_await client.async_connect(server, asio::use_awaitable);
+    co_await client.async_send(asio::buffer(request), asio::use_awaitable);
+    std::array<char, 1024> response{};
+    co_await client.async_receive(asio::buffer(response), asio::use_awaitable);
+}
+
 asio::awaitable<void> wait_forever()
 {
     asio::steady_timer timer(co_await asio::this_coro::executor,
@@ -106,8 +132,24 @@ asio::awaitable<void> wait_forever()
     co_await timer.async_wait(asio::use_awaitable);
 }
 
+skein::database open_again(const session& ctx, intent access)
+{
+    try {
+        return ctx.open(access);
+    } catch (const failure& missing) {
+        throw error(errc::unavailable, missing.what());
+    }
+}
+
+void write_audit_line(log_level /*level*/, std::string_view line)
+{
+    log_without_blocking("time=" + text::utc(std::chrono::system_clock::now()) + ' ' +
+                         std::string(line));
+}
+
 asio::awaitable<exit_code> serve_pages(session ctx, web_arguments args)
 {
+    const service_manager manager;
     const web::server_options endpoint = address_of(args.listen);
     if (!is_loopback(endpoint.address)) {
         std::cerr << "skein: warning: others on the network can read what your browser sends, the "
@@ -117,9 +159,16 @@ asio::awaitable<exit_code> serve_pages(session ctx, web_arguments args)
         print_error("warning: whoever reaches this address can claim to be any user. Let only the "
                     "proxy reach it");
     }
-    const skein::database db = ctx.open(args.options.is_read_only ? intent::read : intent::change);
+    const intent access = args.options.is_read_only ? intent::read : intent::change;
+    const skein::database db = ctx.open(access);
+    args.options.reopen = [ctx, access] { return open_again(ctx, access); };
+    args.options.audit_log = write_audit_line;
     const web::server server(db, endpoint, args.options);
     print_links(ctx.out, server, args.options);
+    const service_manager::probe ask_server = [own = endpoint_of(server)] {
+        return await_http_response(own);
+    };
+    co_await manager.report_ready(db, ask_server);
     co_await until_stopped(wait_forever());
     co_return exit_code::done;
 }

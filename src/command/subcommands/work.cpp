@@ -3,9 +3,11 @@
 #include "command/format/values.hpp"
 #include "command/process/child_process.hpp"
 #include "command/process/own_process.hpp"
+#include "command/process/service_manager.hpp"
 #include "command/process/stop_signals.hpp"
 #include "command/process/supervisor.hpp"
 #include "command/subcommands.hpp"
+#include "text/excerpt.hpp"
 
 #include <skein/headers.hpp>
 #include <skein/json.hpp>
@@ -56,6 +58,18 @@ struct skein::payload_codec<skein::command::printed_result> {
 namespace skein::command {
 
 namespace {
+
+/// Repeats the last line of a long error at its beginning. That line usually has the cause, and a
+/// job that is retried keeps only the first 1024 bytes.
+std::string with_last_line_first(const std::string& errors)
+{
+    constexpr std::size_t always_kept = 900;
+    constexpr std::size_t longest_line = 200;
+    if (errors.size() <= always_kept) {
+        return errors;
+    }
+    return text::error_excerpt(errors.substr(errors.rfind('\n') + 1), longest_line) + '\n' + errors;
+}
 
 /// How a command of the user runs, once for each job or message.
 struct run_arguments {
@@ -185,7 +199,7 @@ asio::awaitable<std::string> run_command(duration later, child_options options)
         throw snooze(duration::zero());
     }
     if (code != 0) {
-        const std::string errors = child.last_errors();
+        const std::string errors = with_last_line_first(child.last_errors());
         throw std::runtime_error(end.text + (errors.empty() ? "" : ": " + errors));
     }
     co_return options.keeps_output ? child.output() : "";
@@ -239,12 +253,14 @@ asio::awaitable<printed_result> with_result(asio::awaitable<std::string> work)
 asio::awaitable<exit_code> work(session ctx, work_arguments args)
 {
     require_program(args.runs.command.front());
+    const service_manager manager;
     const skein::database db = ctx.open(intent::change);
     const skein::queue queue = db.queue(args.queue);
     const auto options = options_of<worker_options>(args.runs);
     // A worker that is stopped may leave a handler behind, so the handler shares ownership of the
     // arguments.
     const auto shared_args = std::make_shared<const work_arguments>(args);
+    co_await manager.report_ready(db);
     if (args.keeps_result) {
         const auto handler = [shared_args](skein::job& job) {
             return with_result(run_command(shared_args->runs.later, child_for(*shared_args, job)));
@@ -282,6 +298,7 @@ child_options child_for_message(const run_arguments& args, const message& item)
 asio::awaitable<exit_code> work_on_groups(session ctx, group_work_arguments args)
 {
     require_program(args.runs.command.front());
+    const service_manager manager;
     const skein::database db = ctx.open(intent::change);
     const std::vector<std::string_view> keys(args.routing_keys.begin(), args.routing_keys.end());
     auto options = options_of<message_worker_options>(args.runs);
@@ -298,6 +315,7 @@ asio::awaitable<exit_code> work_on_groups(session ctx, group_work_arguments args
         return run_silently(shared_args->later, child_for_message(*shared_args, item));
     };
     const skein::transport transport = db.transport({.prefix = args.transport});
+    co_await manager.report_ready(db);
     co_await work_with(transport, handler, options, args.runs.until_empty);
     co_return exit_code::done;
 }

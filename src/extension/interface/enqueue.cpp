@@ -217,7 +217,7 @@ result_rows find_result(function_call& call)
 interface_functions enqueue_interface()
 {
     return {.values = {{"skein_enqueue", {"queue", "payload"}, {"options"}, enqueue_as_value},
-                       {"skein_cancel", {"id"}, cancel},
+                       {"skein_cancel_job", {"id"}, cancel},
                        {"skein_signal", {"name"}, {"value", "options"}, send_signal}},
             .tables = {{.name = "skein_enqueue",
                         .parameters = {"queue", "payload", "options"},

@@ -51,7 +51,8 @@ void publish_message(function_call& call)
     host_connection& host = call.host();
     call.result(host.atomically_anywhere([&] {
         host.require_room(message.payload.size());
-        store::publish_message(transport_to_write(host, prefix_of(options)), message);
+        sqlite::session& db = transport_to_write(host, prefix_of(options));
+        store::publish_message(db, message, host.read_exact_clock());
         return true;
     }));
 }

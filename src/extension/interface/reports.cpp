@@ -13,14 +13,15 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <vector>
 
 namespace skein::extension {
 
 namespace {
 
-constexpr std::array report_options{"queue", "prefix",     "host",       "pid",
-                                    "slots", "busy_slots", "finished",   "retried",
-                                    "dead",  "running_s",  "has_stopped"};
+constexpr std::array report_options{"queue", "prefix",     "host",     "pid",
+                                    "slots", "busy_slots", "finished", "retried",
+                                    "dead",  "running_s",  "kind",     "has_stopped"};
 
 std::int64_t count_of(const json_options& options, const char* name)
 {
@@ -82,6 +83,24 @@ json description_of(std::string_view worker, const core::stored_totals& source,
     return description;
 }
 
+std::vector<core::history_entry> history_entries_of(const core::stored_totals& increment,
+                                                    const json_options& options)
+{
+    const core::history_source source{increment.is_transport ? core::history_scope::transport
+                                                             : core::history_scope::queue,
+                                      increment.name};
+    const std::string kind(options.text_or_null("kind").value_or(""));
+    const bool has_work = increment.counters != "{}";
+    std::vector<core::history_entry> entries;
+    if (has_work || count_of(options, "busy_slots") != 0) {
+        entries.push_back({source, "", increment.counters});
+    }
+    if (has_work && !kind.empty() && kind.size() <= core::max_history_kind_bytes) {
+        entries.push_back({source, text::percent_encoded(kind), increment.counters});
+    }
+    return entries;
+}
+
 void report_worker(function_call& call)
 {
     const std::string_view worker = checked_name("worker", call.text(0));
@@ -93,6 +112,7 @@ void report_worker(function_call& call)
     if (increment.counters != "{}") {
         report.increments = {increment};
     }
+    report.history = history_entries_of(increment, options);
     call.result(call.host().atomically_anywhere([&] {
         sqlite::session& db = call.host().tables();
         const auto last = sqlite::sql::workers::find_worker(db, {.id = report.id})

@@ -40,6 +40,13 @@ std::size_t count_operations(const batch& groups) noexcept
     return count;
 }
 
+bool has_only_abandoned_reads(const batch& groups) noexcept
+{
+    return !groups.empty() && std::ranges::all_of(groups, [](const call_group& group) {
+        return group.only_reads() && group.commands.front()->is_complete();
+    });
+}
+
 bool fit_together(const batch& first, const batch& second) noexcept
 {
     return count_operations(first) + count_operations(second) <= max_batch_size &&

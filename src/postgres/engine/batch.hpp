@@ -48,6 +48,9 @@ using batch = std::vector<call_group>;
 
 [[nodiscard]] std::size_t count_operations(const batch& groups) noexcept;
 
+/// Whether the batch consists of reads whose callers no longer wait for them.
+[[nodiscard]] bool has_only_abandoned_reads(const batch& groups) noexcept;
+
 /// Whether two batches together are within the limits of one.
 [[nodiscard]] bool fit_together(const batch& first, const batch& second) noexcept;
 

@@ -81,6 +81,9 @@ asio::awaitable<void> server_engine::run_batch(shared_batch current)
         current->link->close(); // it may be inside the transaction of a migration
         on_connection_failure(failure);
     }
+    if (has_only_abandoned_reads(unsettled)) {
+        failure = nullptr; // `withdraw` has closed the connection, which says nothing of the server
+    }
     if ((failure && (was_sent || is_transient(failure))) || current->read_only_refusal) {
         grace().note_obstacle(started_at);
     }
@@ -144,7 +147,7 @@ asio::awaitable<void> server_engine::complete_reads_without_tables(shared_batch 
     for (auto group = groups.begin(); group != groups.end();) {
         const std::optional<runtime::steady_time> started_at = observed_now();
         bool has_tables = true;
-        if (group->only_reads()) {
+        if (group->only_reads() && group->commands.front()->required_schema()) {
             const std::shared_ptr<command> reader = group->commands.front();
             has_tables = co_await migrator_.can_read(current->link, reader->required_schema());
             if (std::ranges::count(migrator_.unchecked(reader->required_schema()),
@@ -465,7 +468,7 @@ void server_engine::settle(const call_group& group, const shared_result& result)
 void server_engine::fail(const call_group& group, const std::exception_ptr& failure, bool was_sent)
 {
     for (const std::shared_ptr<command>& member : group.commands) {
-        member->complete(to_public_error(failure, name(), was_sent));
+        member->complete(to_public_error(failure, name(), was_sent && !member->only_reads()));
     }
     if (!group.waiters.empty()) {
         waits_.fail(group.waiters, failure, was_sent, steady_now());

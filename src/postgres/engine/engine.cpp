@@ -26,6 +26,13 @@ constexpr std::chrono::seconds grace_period{2};
 constexpr std::chrono::milliseconds notification_interval{5};
 constexpr std::chrono::milliseconds max_notice_backoff{100};
 
+/// Whether its answer decides nothing, so that a cancellation need not wait for it.
+bool is_plain_read(const op& operation) noexcept
+{
+    const auto* const reader = dynamic_cast<const command*>(&operation);
+    return reader != nullptr && reader->only_reads() && !reader->is_about_leases();
+}
+
 /// Completes an operation whose answer nobody will read. The server may still commit what it got.
 void fail_unanswered(op& operation, const std::string& database)
 {
@@ -116,6 +123,14 @@ void server_engine::withdraw(const std::shared_ptr<runtime::operation>& cancelle
     const auto operation = std::static_pointer_cast<op>(cancelled);
     if (const auto tx = std::dynamic_pointer_cast<user_transaction>(operation)) {
         transactions_.cancel(tx);
+    } else if (operation->is_sent && is_plain_read(*operation)) {
+        operation->complete(runtime::cancelled_failure());
+        for (const shared_batch& current : running_) {
+            if (has_only_abandoned_reads(current->groups) &&
+                current->groups.front().commands.front()->is_sent) {
+                current->link->close(); // the server notices that, and ends the statement
+            }
+        }
     } else if (operation->is_sent) {
         hurry(operation);
     } else {

@@ -3,6 +3,7 @@
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/functions/common/failover.hpp"
 #include "postgres/sql/functions/common/grants.hpp"
+#include "postgres/sql/functions/common/history.hpp"
 #include "postgres/sql/functions/common/lease_extensions.hpp"
 #include "postgres/sql/functions/common/low_watermarks.hpp"
 #include "postgres/sql/functions/common/time.hpp"
@@ -82,7 +83,8 @@ const shared_module& common_schema()
         {.name = "common",
          .migrations = sql::migrations::common::all,
          .functions = {sql::constants::statements, functions::failover::statements,
-                       functions::grants::statements, functions::lease_extensions::statements,
+                       functions::grants::statements, functions::history::statements,
+                       functions::lease_extensions::statements,
                        functions::low_watermarks::statements, functions::time::statements,
                        functions::wake::statements, functions::workers::statements,
                        sql::functions::interface::arguments::statements,

@@ -171,6 +171,12 @@ public:
         return postgres::find_job(*server_, id);
     }
 
+    runtime::request<std::vector<backend::job_texts>>
+    read_job_texts(std::int64_t highest_id, std::int64_t limit) const override
+    {
+        return postgres::read_job_texts(highest_id, limit);
+    }
+
     runtime::request<bool> cancel_job(std::int64_t id) const override
     {
         return postgres::cancel_job(*server_, id);

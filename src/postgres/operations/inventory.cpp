@@ -4,8 +4,10 @@
 #include "backend/rate_limit.hpp"
 #include "core/pace.hpp"
 #include "postgres/engine/query.hpp"
+#include "postgres/operations/census.hpp"
 #include "postgres/operations/queue/inspect.hpp"
 #include "postgres/operations/transport/transport.hpp"
+#include "postgres/operations/vitals.hpp"
 #include "postgres/sql/inventory.hpp"
 #include "postgres/sql/queue/capacity.hpp"
 #include "postgres/sql/schema.hpp"
@@ -27,21 +29,7 @@ namespace {
 
 using shared_engine = std::shared_ptr<server_engine>;
 
-/// Runs a call, without creating or upgrading tables, and returns its result.
-template <class Result>
-auto fetch(const shared_engine& engine, typed_call<Result> request)
-{
-    return runtime::await_result(engine, make_query(nullptr, std::move(request)));
-}
-
-/// The same for a query without parameters.
-template <class Parameters, class Result>
-auto fetch(const shared_engine& engine, const query<Parameters, Result>& source)
-{
-    return fetch(engine, source.unprepared());
-}
-
-/// The same for a query whose only parameter is the clock.
+/// Like `fetch`, for a query whose only parameter is the clock.
 template <class Query>
 auto fetch_with_clock(const shared_engine& engine, const Query& source)
 {
@@ -109,23 +97,21 @@ asio::awaitable<void> inspect_transports(shared_engine engine, inventory* conten
 {
     const std::vector<std::string> prefixes = co_await fetch(engine, sql::transport::prefixes);
     for (const std::string& prefix : prefixes) {
-        auto count_call =
-            prefixed_call(sql::transport::counts, prefix, {.clock = engine->clock_argument()});
         const std::string table = prefix + "_transport_messages";
-        const auto counts = co_await fetch(engine, std::move(count_call));
+        const transport_counts counts = co_await survey_transport(engine, prefix, contents->at);
         const std::int64_t last_seq = co_await fetch_last_serial(engine, table, "seq");
-        contents->transports[prefix] = to_transport_counts(counts);
+        contents->transports[prefix] = counts;
         contents->last_seqs[prefix] = last_seq;
     }
 }
 
 asio::awaitable<void> inspect_queues(shared_engine engine, inventory* contents)
 {
-    contents->queues = co_await runtime::await_request(engine, count_queues(*engine));
     const std::vector<std::string> paused = co_await fetch(engine, sql::inventory::paused_queues);
+    contents->paused_queues.insert(paused.begin(), paused.end());
+    co_await survey_queues(engine, contents);
     for (const std::string& name : paused) {
         contents->queues.try_emplace(name);
-        contents->paused_queues.insert(name);
     }
     contents->last_job = co_await fetch_last_serial(engine, "skein_jobs", "id");
 }
@@ -162,10 +148,7 @@ asio::awaitable<void> inspect_logs(shared_engine engine, inventory* contents)
         contents->streams[row.topic] = {row.first_offset, row.last_offset,
                                         static_cast<std::size_t>(row.consumers)};
     }
-    const auto channels = co_await fetch(engine, sql::inventory::channels);
-    for (const auto& row : channels) {
-        contents->channels.emplace(row.channel, static_cast<std::size_t>(row.notifications));
-    }
+    co_await survey_channels(engine, contents);
 }
 
 asio::awaitable<void> inspect_schedules(shared_engine engine, inventory* contents)
@@ -239,6 +222,7 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
         co_await fetch_if_allowed(engine, std::move(size_call));
     contents.size = static_cast<std::uint64_t>(size.value_or(0));
     co_await inspect_transports(engine, &contents);
+    co_await read_message_vitals(engine, &contents);
     if (!server->has_modules) {
         co_return contents;
     }
@@ -248,6 +232,7 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
     }
     if (contents.additions.contains("queues")) {
         co_await inspect_queues(engine, &contents);
+        co_await read_job_vitals(engine, &contents);
         co_await inspect_settings(engine, &contents);
     }
     if (contents.additions.contains("logs")) {
@@ -271,7 +256,7 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
     std::vector<finding>& findings = check.findings;
     const transaction_descriptions writers = co_await find_lasting_writers(engine);
     for (const auto& [id, description] : writers) {
-        findings.push_back({log_level::warning,
+        findings.push_back({finding_kind::open_transaction, log_level::warning,
                             description + " and stays open, so calls that need the same rows wait",
                             "commit it or roll it back; pg_terminate_backend ends it"});
     }
@@ -290,17 +275,18 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
     const bool has_unsafe_function = co_await fetch(engine, sql::inventory::has_unsafe_function);
     if (has_unsafe_function) {
         findings.push_back(
-            {log_level::error,
+            {finding_kind::unsafe_function, log_level::error,
              "any role can run code as the owner of the schema, through the function "
              "skein_move_in of skein 0.2",
              "upgrade the schema: run `skein init` as its owner, or the text of "
              "skein::postgres::schema_text"});
     }
     if (const schema_choice schema = engine->connections().schema(); !schema.ambiguity.empty()) {
-        findings.push_back({log_level::warning, schema.ambiguity, ambiguity_remedy});
+        findings.push_back({finding_kind::ambiguous_schema, log_level::warning, schema.ambiguity,
+                            ambiguity_remedy});
     }
     if (hours && *hours != 0) {
-        findings.push_back({log_level::warning,
+        findings.push_back({finding_kind::open_transaction, log_level::warning,
                             "a transaction has been open for " + std::to_string(*hours) +
                                 " h, so that PostgreSQL keeps all rows deleted since",
                             "end it; pg_stat_activity shows whose it is"});

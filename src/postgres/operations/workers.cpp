@@ -34,6 +34,13 @@ typed_call<core::exists> report_call(const core::worker_report& report, std::opt
     }
     arguments.worker_retention = core::worker_retention;
     arguments.totals_retention = core::totals_retention;
+    for (const core::history_entry& entry : report.history) {
+        arguments.entry_scopes.add(entry.source.scope);
+        arguments.entry_names.add(entry.source.name);
+        arguments.entry_kinds.add(entry.kind);
+        arguments.entry_counters.add(entry.counters);
+    }
+    arguments.backlog_limit = report.backlog_limit;
     return sql::workers::report(arguments);
 }
 
@@ -83,6 +90,51 @@ asio::awaitable<core::registry_rows> read_registry(std::shared_ptr<server_engine
     co_return registry;
 }
 
+auto history_call(const core::history_request& request, std::int64_t now)
+{
+    sql::workers::list_history_parameters arguments{};
+    for (const core::history_source& source : request.sources) {
+        arguments.scopes.add(source.scope);
+        arguments.names.add(source.name);
+    }
+    for (const core::history_tier& tier : core::history_tiers) {
+        if (tier.width <= request.tier.width) {
+            arguments.widths.add(tier.width);
+        }
+    }
+    arguments.after = now - request.tier.span;
+    arguments.now = now;
+    arguments.includes_kinds = request.includes_kinds;
+    return sql::workers::list_history.unprepared(arguments);
+}
+
+std::vector<core::history_row> to_history_rows(std::vector<sql::workers::list_history_row> found)
+{
+    std::vector<core::history_row> converted;
+    converted.reserve(found.size());
+    for (auto& row : found) {
+        converted.push_back({row.starts_at,
+                             {{std::move(row.scope), std::move(row.name)},
+                              std::move(row.kind),
+                              std::move(row.counters)},
+                             row.backlog,
+                             row.is_capped});
+    }
+    return converted;
+}
+
+asio::awaitable<core::history_rows> read_stored_history(std::shared_ptr<server_engine> engine,
+                                                        core::history_request request)
+{
+    const registry_probe probe = co_await probe_registry(engine);
+    core::history_rows history{.now = probe.now};
+    if (probe.has_history) {
+        const auto list = make_query(nullptr, history_call(request, probe.now), to_history_rows);
+        history.rows = co_await runtime::await_result(engine, list);
+    }
+    co_return history;
+}
+
 asio::awaitable<std::optional<std::string>> read_error(std::shared_ptr<server_engine> engine,
                                                        std::string transport, std::int64_t seq)
 {
@@ -112,6 +164,11 @@ public:
     }
 
     asio::awaitable<core::registry_rows> read() const override { return read_registry(server_); }
+
+    asio::awaitable<core::history_rows> read_history(core::history_request request) const override
+    {
+        return read_stored_history(server_, std::move(request));
+    }
 
     asio::awaitable<std::optional<std::string>> find_error(std::string transport,
                                                            std::int64_t seq) const override

@@ -40,9 +40,6 @@ SELECT t.topic, (SELECT min(id) FROM skein_events e WHERE e.topic = t.topic) AS 
     (SELECT count(*) FROM skein_consumers c WHERE c.topic = t.topic) AS consumers
 FROM topics t WHERE t.topic IS NOT NULL;
 
--- name: channels() -> many (channel: text, notifications: int)
-SELECT channel, count(*) AS notifications FROM skein_notifications GROUP BY channel;
-
 -- name: active_schedules() -> one (count: int, next_at: int?)
 SELECT count(*) AS count, min(next_at) AS next_at FROM skein_schedules
 WHERE is_enabled AND next_at IS NOT NULL;

@@ -15,6 +15,8 @@ SET transaction_isolation = 'read committed';
 --   user's statements must still find the user's own tables.
 -- * A stronger `synchronous_commit` is kept, and set explicitly, so that a reload of the server's
 --   configuration cannot weaken it.
+-- * The server ends a statement whose client has gone. On some other systems than Linux it refuses that
+--   setting.
 -- * The functions in common/wake.sql and queues/slots.sql explain skein's own settings.
 SELECT count(set_config(name, value, :is_local::bool)) FROM (VALUES
     ('enable_seqscan', 'off', :is_engine::bool),
@@ -32,6 +34,7 @@ SELECT count(set_config(name, value, :is_local::bool)) FROM (VALUES
     (CASE WHEN :is_local::bool THEN '' ELSE 'default_' END || 'transaction_read_only', 'on',
         :is_read_only::bool),
     ('lock_timeout', :lock_timeout::bigint::text, :is_engine OR current_setting('lock_timeout') = '0'),
+    ('client_connection_check_interval', '500', version() LIKE '%-linux%'),
     ('skein.wakes', 'client', true),
     ('skein.commits_at_once', 'on', :is_engine)
 ) AS setting (name, value, applies) WHERE applies;

@@ -6,6 +6,12 @@
 SELECT * FROM skein_harel_publish(:groups, :payloads, :priorities, :routing_keys, :take_last_turn,
     :headers);
 
+-- name: publish_at(clock: real?, groups: text[], payloads: text[], priorities: int[],
+--     routing_keys: text[], take_last_turn: bool[], headers: text[]) -> many int
+-- An outbox uses `publish` instead, because it must also work before the schema is upgraded.
+SELECT * FROM skein_harel_publish_at(:clock, :groups, :payloads, :priorities, :routing_keys,
+    :take_last_turn, :headers);
+
 -- name: claim(min_priority: int, routing_keys: text[]?, or_without_key: bool, clock: real?,
 --     tokens: text[], lease_lengths: real[], count_attempt: bool[], max_attempts: int,
 --     may_take_suspect: bool)
@@ -30,10 +36,11 @@ WHERE m.seq = :seq AND m.group_id = :group_id
     AND (g.locked_by = :token) IS TRUE;
 
 -- name: peek(group_id: text)
---     -> one (seq: int, payload: text, headers: text?, attempts: int?)
+--     -> one (seq: int, payload: text, headers: text?, attempts: int?, published_at: real?)
 -- See `groups` for `to_jsonb`.
 SELECT m.seq, m.event AS payload, to_jsonb(m) ->> 'headers' AS headers,
-    (to_jsonb(m) ->> 'attempts')::bigint AS attempts
+    (to_jsonb(m) ->> 'attempts')::bigint AS attempts,
+    (to_jsonb(m) ->> 'published_at')::float8 AS published_at
 FROM harel_transport_messages m
 WHERE m.group_id = (SELECT g.group_id FROM harel_transport_groups g WHERE g.group_id = :group_id)
 ORDER BY m.seq LIMIT 1;
@@ -76,25 +83,36 @@ SELECT (SELECT count(*) FROM harel_transport_messages) AS messages,
 FROM heads;
 
 -- name: groups(clock: real?, max_count: int, after: text?, name_prefix: text, state: int?,
---     min_priority: int?, routing_key: text?)
+--     min_priority: int?, routing_key: text?, max_messages: int)
 --     -> many (group_id: text, messages: int, priority: int, routing_key: text?,
---     claimed_at: real?, state: int, lock_expiry: real?, locked_by: text?)
--- A page of groups in the order of their names.
+--     claimed_at: real?, state: int, lock_expiry: real?, locked_by: text?, is_match: bool, is_last_checked: bool)
+-- A page of groups in the order of their names. If a filter has rejected too many, the page ends with the
+-- last group that was checked, so that the next page can go on from there.
 -- `to_jsonb` reads the two columns that are missing if only other programs have used the table.
 SELECT g.group_id,
-    (SELECT count(*) FROM harel_transport_messages m WHERE m.group_id = g.group_id) AS messages,
+    (SELECT count(*) FROM (SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id
+        LIMIT :max_messages) AS m) AS messages,
     g.priority, to_jsonb(g) ->> 'routing_key' AS routing_key,
-    (to_jsonb(g) ->> 'claimed_at')::float8 AS claimed_at, s.state, g.lock_expiry, g.locked_by
-FROM harel_transport_groups g CROSS JOIN LATERAL (
-    SELECT CASE WHEN g.locked_by IS NULL OR g.lock_expiry < {{now}} THEN skein_group_free()
-        WHEN g.locked_by = '__parked__' THEN skein_group_parked()
-        ELSE skein_group_in_flight() END::bigint AS state) AS s
-WHERE g.group_id COLLATE "C" >= coalesce(:after::text, '') AND g.group_id IS DISTINCT FROM :after
-    AND starts_with(g.group_id, :name_prefix)
-    AND (:state::bigint IS NULL OR s.state = :state)
-    AND (:min_priority::bigint IS NULL OR g.priority >= :min_priority)
-    AND (:routing_key::text IS NULL OR to_jsonb(g) ->> 'routing_key' = :routing_key)
-ORDER BY g.group_id COLLATE "C" LIMIT :max_count;
+    (to_jsonb(g) ->> 'claimed_at')::float8 AS claimed_at, g.state, g.lock_expiry, g.locked_by, g.is_match,
+    g.is_last_checked
+FROM (
+    SELECT g.*, (:state::bigint IS NULL OR g.state = :state)
+            AND (:min_priority::bigint IS NULL OR g.priority >= :min_priority)
+            AND (:routing_key::text IS NULL OR to_jsonb(g) ->> 'routing_key' = :routing_key) AS is_match,
+        row_number() OVER (ROWS UNBOUNDED PRECEDING) = {{max_checked}} AS is_last_checked
+    FROM (
+        SELECT g.*, CASE WHEN g.locked_by IS NULL OR g.lock_expiry < {{now}} THEN skein_group_free()
+            WHEN g.locked_by = '__parked__' THEN skein_group_parked()
+            ELSE skein_group_in_flight() END::bigint AS state
+        FROM harel_transport_groups g
+        WHERE g.group_id COLLATE "C" >= greatest(:after::text COLLATE "C", :name_prefix::text)
+            AND g.group_id IS DISTINCT FROM :after
+        ORDER BY g.group_id COLLATE "C" LIMIT {{max_checked}}) AS g
+) AS g
+WHERE starts_with(g.group_id, :name_prefix) AND (g.is_match OR g.is_last_checked) LIMIT :max_count;
+
+-- fragment: max_checked
+(least(:max_count::bigint, 1000000000) + 1000)
 
 -- name: repair() -> one (created: int, removed: int)
 -- Creates the missing groups of messages, and removes groups without messages.

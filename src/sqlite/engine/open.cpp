@@ -359,7 +359,8 @@ std::vector<skein::finding> opening_warnings(sqlite::connection connection)
 {
     std::vector<skein::finding> warnings;
     const auto warn = [&](std::string problem, std::string advice) {
-        warnings.push_back({log_level::warning, std::move(problem), std::move(advice)});
+        warnings.push_back({finding_kind::unsafe_location, log_level::warning, std::move(problem),
+                            std::move(advice)});
     };
     const std::string file = sqlite::database_file(connection);
     if (const auto network = platform::network_file_system_of(file)) {

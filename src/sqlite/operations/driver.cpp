@@ -197,6 +197,12 @@ public:
         return operations::find_job(*file_, id);
     }
 
+    runtime::request<std::vector<backend::job_texts>>
+    read_job_texts(std::int64_t highest_id, std::int64_t limit) const override
+    {
+        return operations::read_job_texts(*file_, highest_id, limit);
+    }
+
     runtime::request<bool> cancel_job(std::int64_t id) const override
     {
         return operations::cancel_job(*file_, id);

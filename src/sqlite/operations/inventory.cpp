@@ -8,22 +8,25 @@
 #include "sqlite/c_api/wal_reset_bug.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/engine/operation.hpp"
+#include "sqlite/operations/census.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/lock.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/operations/transport/transport.hpp"
+#include "sqlite/operations/vitals.hpp"
 #include "sqlite/sql/locks.hpp"
-#include "sqlite/sql/notifications.hpp"
 #include "sqlite/sql/queue/capacity.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/sql/rate_limits.hpp"
 #include "sqlite/sql/schedule/read.hpp"
 #include "sqlite/sql/streams.hpp"
+#include "sqlite/store/disk_space.hpp"
 #include "sqlite/store/file_facts.hpp"
 #include "sqlite/store/free_pages.hpp"
 #include "sqlite/store/log.hpp"
 #include "sqlite/store/rate_limits.hpp"
+#include "text/format.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -40,6 +43,7 @@ namespace {
 constexpr std::int64_t max_rate_limits = 1000;
 
 constexpr std::uintmax_t low_space_threshold = std::uintmax_t{100} * 1024 * 1024;
+constexpr std::int64_t max_checked_bytes = std::int64_t{32} * 1024 * 1024;
 constexpr std::uint64_t large_free_bytes = std::uint64_t{64} * 1024 * 1024;
 
 /// Takes the inventory of one snapshot of a file, feature by feature.
@@ -59,10 +63,11 @@ public:
         session& db = tables_.to_read();
         read_queues(db);
         read_streams(db);
-        read_channels(db);
+        survey_channels(db, inventory_);
         read_schedules(db);
         read_locks(db);
         read_rate_limits(db);
+        read_vitals(tables_, inventory_);
         return std::move(inventory_);
     }
 
@@ -91,7 +96,8 @@ private:
     {
         for (const std::string& prefix : store::transport_prefixes(connection_)) {
             session& db = tables_.to_read(store::transport_schema(prefix));
-            inventory_.transports[prefix] = count_messages(db, runtime::to_epoch(wall_now_));
+            inventory_.transports[prefix] =
+                survey_transport(db, prefix, runtime::to_epoch(wall_now_));
             inventory_.last_seqs[prefix] =
                 store::last_number(connection_, prefix + "_transport_messages");
         }
@@ -99,9 +105,7 @@ private:
 
     void read_queues(session& db)
     {
-        for (const auto& [name, counts] : count_queues(db, now_)) {
-            inventory_.queues[name] = counts;
-        }
+        survey_queues(db, now_, inventory_);
         for (const std::string& name : sql::queue::held_jobs::list_paused(db)) {
             inventory_.queues.try_emplace(name);
             inventory_.paused_queues.insert(name);
@@ -124,13 +128,6 @@ private:
                 sql::streams::first_offset(db, {.topic = topic}).value_or(0),
                 store::end_of_log(db, {store::log_kind::events, topic}),
                 sql::streams::list_consumers(db, {.topic = topic}).size()};
-        }
-    }
-
-    void read_channels(session& db)
-    {
-        for (const auto& count : sql::notifications::count_by_channel(db)) {
-            inventory_.channels[count.channel] = to_size(count.notifications);
         }
     }
 
@@ -178,19 +175,39 @@ private:
 
 finding damage_finding(const std::string& text)
 {
-    return {log_level::error, "the file is damaged: " + text,
+    return {finding_kind::damage, log_level::error, "the file is damaged: " + text,
             "stop the programs that use it, keep a copy, and restore a backup; the command "
             "\".recover\" of sqlite3 saves what can still be read"};
 }
 
-void check_disk_space(const std::filesystem::path& file, std::vector<finding>& findings)
+/// Asks for the room of a small batch, since a producer is refused before the last byte is used.
+bool refuses_new_work(sqlite::connection connection)
+{
+    constexpr std::uint64_t batch_bytes = 128'000;
+    try {
+        store::disk_space(connection).require_room_to_add(batch_bytes);
+    } catch (const sqlite::api_error& refusal) {
+        return refusal.primary_code() == SQLITE_FULL;
+    }
+    return false;
+}
+
+void check_disk_space(sqlite::connection connection, const std::filesystem::path& file,
+                      std::vector<finding>& findings)
 {
     std::error_code failure;
     const std::filesystem::space_info space = std::filesystem::space(file, failure);
-    if (!failure && space.available < std::min(low_space_threshold, space.capacity / 4)) {
-        findings.push_back({log_level::warning,
-                            "the disk has only " + std::to_string(space.available / 1024 / 1024) +
-                                " MB left for the file",
+    if (failure || space.available >= std::min(low_space_threshold, space.capacity / 4)) {
+        return;
+    }
+    const std::string rest = text::size_in_words(space.available);
+    if (refuses_new_work(connection)) {
+        findings.push_back({finding_kind::disk_full, log_level::error,
+                            "the disk is full, with " + rest + " left, so new work is refused",
+                            "make room on the disk, or finish or remove jobs"});
+    } else {
+        findings.push_back({finding_kind::low_disk, log_level::warning,
+                            "the disk has only " + rest + " left for the file",
                             "make room, since new jobs are refused when the disk is nearly full"});
     }
 }
@@ -201,7 +218,7 @@ void check_sqlite_version(sqlite::connection connection, std::vector<finding>& f
     if (sqlite::has_wal_reset_bug(sqlite3_libversion_number()) &&
         engine::journal_of(connection) == "wal") {
         findings.push_back(
-            {log_level::info,
+            {finding_kind::sqlite_bug, log_level::info,
              "SQLite " + std::string(sqlite3_libversion()) +
                  " has the WAL-reset bug. skein avoids it, but a checkpoint of any other "
                  "connection "
@@ -215,13 +232,22 @@ void check_sqlite_version(sqlite::connection connection, std::vector<finding>& f
 
 void check_pages(sqlite::connection connection, std::vector<finding>& findings)
 {
+    const store::file_facts facts = store::read_file_facts(connection);
+    if ((facts.pages - facts.free_pages) * facts.page_size > max_checked_bytes) {
+        findings.push_back(
+            {finding_kind::unchecked, log_level::info,
+             "the file was not searched for damage, because it holds more than 32 MB",
+             "run `sqlite3 -readonly FILE 'PRAGMA quick_check'` now and then, which reads all of "
+             "it"});
+        return;
+    }
     const store::damage_report report = store::find_damage(connection);
     for (const std::string& text : report.damage) {
         findings.push_back(damage_finding(text));
     }
     for (const std::string& table : report.unchecked_tables) {
         findings.push_back(
-            {log_level::info,
+            {finding_kind::unchecked, log_level::info,
              "the table " + runtime::in_one_line(table) +
                  " was not checked for damage: it needs a collation, a function or a "
                  "module of its application",
@@ -237,7 +263,7 @@ void check_free_pages(sqlite::connection connection, const inventory& contents,
         return;
     }
     findings.push_back(
-        {log_level::info,
+        {finding_kind::free_pages, log_level::info,
          std::to_string(free / 1024 / 1024) + " of the " +
              std::to_string(contents.size / 1024 / 1024) + " MB of the file are free",
          store::is_shrinkable(connection)
@@ -251,7 +277,7 @@ void check_schema(sqlite::connection connection, std::int64_t now, std::vector<f
 {
     for (const std::string& index : store::find_altered_indexes(connection)) {
         findings.push_back(
-            {log_level::warning,
+            {finding_kind::altered_index, log_level::warning,
              "the index " + index +
                  " is not defined as skein needs it, which makes operations slow",
              "restart a program that may create skein's tables, which then rebuilds it; "
@@ -259,7 +285,7 @@ void check_schema(sqlite::connection connection, std::int64_t now, std::vector<f
     }
     if (store::has_signs_of_older_workers(connection, now)) {
         findings.push_back(
-            {log_level::warning,
+            {finding_kind::older_program, log_level::warning,
              "a release of honker without the state 'scheduled' uses this file, or was the "
              "last to use it: its workers never claim the delayed jobs of newer programs",
              "upgrade all of its processes, or stop them before skein writes to the queues"});
@@ -271,7 +297,7 @@ backend::storage_check run_checks(engine::file_engine& engine, const engine::rea
     const sqlite::connection connection(context.database.getHandle());
     backend::storage_check check{engine::opening_warnings(connection), std::nullopt};
     check_sqlite_version(connection, check.findings);
-    check_disk_space(engine.path(), check.findings);
+    check_disk_space(connection, engine.path(), check.findings);
     try {
         check_pages(connection, check.findings);
         check_schema(connection, runtime::to_seconds(engine.wall_now()), check.findings);

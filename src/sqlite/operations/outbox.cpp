@@ -204,10 +204,13 @@ std::vector<enqueued_job> write_jobs(sqlite::operations::outbox_state& state,
 void write_messages(sqlite::operations::outbox_state& state, const backend::new_messages& messages)
 {
     state.write(state.transport_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
+        const double now = runtime::to_epoch(state.wall_now());
         for (const backend::new_message& message : messages) {
-            sqlite::store::publish_message(db, {message.group, message.payload, message.priority,
-                                                message.routing_key, message.takes_last_turn,
-                                                message.headers});
+            sqlite::store::publish_message(db,
+                                           {message.group, message.payload, message.priority,
+                                            message.routing_key, message.takes_last_turn,
+                                            message.headers},
+                                           now);
         }
         return messages.size();
     });

@@ -4,6 +4,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/sql/workers.hpp"
+#include "sqlite/store/history.hpp"
 #include "sqlite/store/workers.hpp"
 
 #include <utility>
@@ -22,8 +23,9 @@ public:
     runtime::request<void> write(core::worker_report report) const override
     {
         return make_write_op([report = std::move(report)](engine::batch& batch) {
-            store::write_report(batch.tables(store::worker_schema()), report,
-                                runtime::to_seconds(batch.now()));
+            const bool counts_jobs = report.transport.empty() && !report.history.empty();
+            store::write_report(counts_jobs ? batch.tables() : batch.tables(store::worker_schema()),
+                                report, runtime::to_seconds(batch.now()));
             return true;
         });
     }
@@ -32,6 +34,14 @@ public:
     {
         return runtime::await_result(
             file_, make_scan_op(file_, &store::read_registry, store::worker_schema()));
+    }
+
+    asio::awaitable<core::history_rows> read_history(core::history_request request) const override
+    {
+        const auto scan = [request = std::move(request)](session& db, std::int64_t now) {
+            return store::read_history(db, request, now);
+        };
+        return runtime::await_result(file_, make_scan_op(file_, scan, store::worker_schema()));
     }
 
     asio::awaitable<std::optional<std::string>> find_error(std::string transport,

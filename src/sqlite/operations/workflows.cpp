@@ -1,5 +1,6 @@
 #include "sqlite/operations/workflows.hpp"
 
+#include "backend/census.hpp"
 #include "backend/queue.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
@@ -68,14 +69,16 @@ workflow_info read_workflow(session& db, std::int64_t job_id)
 std::vector<queue_waits> read_waits(session& db, core::exact_time now)
 {
     std::vector<queue_waits> waits;
-    for (auto& row : workflow_sql::inspect::count_waits(db, {.time = now.microseconds()})) {
+    for (auto& row : workflow_sql::inspect::count_waits(
+             db, {.time = now.microseconds(), .limit = backend::max_examined_rows})) {
         waits.push_back({.queue = std::move(row.queue),
                          .kind = core::step_kind_of(row.kind),
                          .count = to_size(row.count),
                          .oldest_job = row.oldest_job,
                          .since = time_of_step(row.since),
                          .signal = std::move(row.signal),
-                         .awaited_job = row.awaited_job});
+                         .awaited_job = row.awaited_job,
+                         .is_partial = row.is_partial});
     }
     return waits;
 }

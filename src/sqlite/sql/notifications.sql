@@ -1,7 +1,7 @@
 -- Counting and pruning the notifications of all channels; log.sql adds and reads them.
 -- Times are epoch seconds. A negative limit means no limit.
 
--- name: count_by_channel() -> many (channel: text, notifications: int)
+-- name: list_channels() -> many text
 -- Finds each channel with one index lookup. Skips names that are BLOBs.
 WITH RECURSIVE names (name) AS (
     SELECT min(channel) FROM _honker_notifications WHERE channel < x''
@@ -10,9 +10,7 @@ WITH RECURSIVE names (name) AS (
         WHERE channel < x'' AND channel > names.name)
     FROM names WHERE name IS NOT NULL
 )
-SELECT name AS channel,
-    (SELECT count(*) FROM _honker_notifications WHERE channel = name) AS notifications
-FROM names WHERE name IS NOT NULL;
+SELECT name FROM names WHERE name IS NOT NULL;
 
 -- name: newest_but(kept: int) -> one int
 -- The newest notification that is not among the `kept` newest. The cost grows with `kept`.

@@ -2,6 +2,7 @@
 
 #include "core/saturating.hpp"
 #include "sqlite/sql/workers.hpp"
+#include "sqlite/store/history.hpp"
 
 #include <utility>
 
@@ -29,6 +30,7 @@ void write_report(session& db, const core::worker_report& report, std::int64_t n
                                        .error = error.text,
                                        .expires_at = core::saturating_add(now, error.retention)});
     }
+    record_history(db, report, now);
     sql::workers::redate_workers(db, {.now = now});
     sql::workers::redate_totals(db, {.now = now});
     sql::workers::prune_workers(db, {.before = now - core::worker_retention});

@@ -1,7 +1,5 @@
-"use strict";
-
 // Pages are complete without this. It keeps them up to date, shows times in the viewer's zone and the
-// values of charts, and selects all rows at once.
+// values of charts, and selects all rows at once. The other scripts are served in front of it, as one file.
 
 const units = [[86400, " days"], [3600, " h"], [60, " min"], [1, " s"]];
 
@@ -17,11 +15,11 @@ function distance(at) {
     return "now";
 }
 
-function showTimes() {
-    for (const time of document.querySelectorAll("time")) {
+function showTimes(page) {
+    for (const time of page.querySelectorAll("time")) {
         const at = new Date(time.dateTime);
         const text = distance(at);
-        if (time.textContent !== text) {
+        if (time.textContent !== text && !isSelected(time)) {
             time.textContent = text;
         }
         time.title = at.toLocaleString(undefined, { dateStyle: "full", timeStyle: "long" });
@@ -30,13 +28,6 @@ function showTimes() {
 
 function picked(part) {
     return part.querySelectorAll("td.pick input:checked");
-}
-
-// What somebody is about to use must not move under the mouse.
-function isInUse(part) {
-    const focused = document.activeElement;
-    return picked(part).length > 0 ||
-        (part.contains(focused) && focused.matches("input, select, textarea"));
 }
 
 function addPicker() {
@@ -73,8 +64,6 @@ function showTab() {
 }
 
 function prepare() {
-    showTimes();
-    showTab();
     addPicker();
     countPicked();
 }
@@ -87,15 +76,16 @@ function showValues(event) {
         return;
     }
     const box = chart.getBoundingClientRect();
-    const minute = Math.max(0, Math.min(59, Math.floor(60 * (event.clientX - box.left) / box.width)));
-    const values = chart.dataset.lines.split(";").map(line => line.split(","))
-        .filter(line => line[minute + 1])
-        .map(line => `${Number(line[minute + 1]).toLocaleString("en")} ${line[0]}`);
-    const time = new Date(Date.now() - (59 - minute) * 60_000);
+    const count = chart.viewBox.baseVal.width;
+    const step = Math.max(0, Math.min(count - 1, Math.floor(count * (event.clientX - box.left) / box.width)));
+    const values = chart.dataset.lines.split(";").map(line => line.split("|"))
+        .filter(line => line[step + 1])
+        .map(line => `${line[step + 1]} ${line[0]}`);
+    const time = new Date(1000 * (Number(chart.dataset.begin) + step * chart.dataset.interval));
+    const format = { dateStyle: chart.dataset.interval > 60 ? "medium" : undefined, timeStyle: "short" };
     const label = document.createElement("div");
     label.id = "values";
-    label.textContent =
-        `${time.toLocaleTimeString(undefined, { timeStyle: "short" })}: ${values.join(", ") || "no data"}`;
+    label.textContent = `${time.toLocaleString(undefined, format)}: ${values.join(", ") || "nothing reported"}`;
     document.body.append(label);
     const rightmost = document.documentElement.clientWidth - label.offsetWidth;
     label.style.left = Math.max(0, Math.min(rightmost, event.clientX - label.offsetWidth / 2)) + "px";
@@ -103,13 +93,22 @@ function showValues(event) {
 }
 
 // The page is live only while events arrive and the last reading has succeeded.
-function showState(text) {
+function showState(connection) {
+    const text = isPaused ? "not live" : connection;
     const state = document.getElementById("live");
     state.hidden = false;
     if (state.textContent !== text) {
         state.textContent = text;
     }
-    document.body.classList.toggle("stale", text !== "live");
+    document.body.classList.toggle("stale", text !== "live" && !isPaused);
+    document.body.classList.toggle("paused", isPaused);
+}
+
+async function readPage(answer) {
+    const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+    showTimes(page);
+    sortTables(page);
+    return page;
 }
 
 async function refresh() {
@@ -121,26 +120,53 @@ async function refresh() {
     if (events?.readyState === EventSource.OPEN) {
         showState("live");
     }
-    const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
+    const fresh = await readPage(answer);
+    handleTicket(fresh);
+    if (isPaused) {
+        return;
+    }
     for (const part of document.querySelectorAll("[data-live]")) {
         const next = fresh.getElementById(part.id);
-        if (next && !isInUse(part) && next.innerHTML !== part.source) {
-            const focused = part.contains(document.activeElement) && document.activeElement.href;
-            const source = next.innerHTML;
-            const details = next.querySelector("details");
-            if (details) {
-                details.open = part.querySelector("details")?.open ?? false;
-            }
-            part.replaceChildren(...next.childNodes);
-            part.source = source;
-            if (focused) {
-                [...part.querySelectorAll("a")].find(link => link.href === focused)?.focus();
-            }
+        if (next) {
+            patch(part, next);
         }
     }
     prepare();
 }
 
+// "Search on" goes on by itself until it finds something, or is clicked again.
+let search;
+async function searchOn(event) {
+    const onward = () => document.querySelector("#extent a");
+    if (event.target !== onward() || event.ctrlKey || event.metaKey || event.shiftKey) {
+        return;
+    }
+    event.preventDefault();
+    if (search) {
+        search.abort();
+        return;
+    }
+    search = new AbortController();
+    try {
+        do {
+            onward().textContent = "Stop";
+            const fresh = await readPage(await fetch(onward().href, { signal: search.signal }));
+            if (fresh.querySelector("#matches table") || !fresh.getElementById("extent")) {
+                location.assign(onward().href); // to the matches, or to the error
+                break;
+            }
+            patch(document.getElementById("extent"), fresh.getElementById("extent"));
+        } while (onward());
+    } catch {
+        if (!search.signal.aborted) {
+            location.assign(onward().href);
+        }
+    }
+    search = undefined;
+    onward()?.replaceChildren("Search on");
+}
+
+let isPaused = false;
 let events;
 let watchdog;
 let isRefreshing = false;
@@ -170,15 +196,23 @@ function reconnectIn(milliseconds) {
     }, milliseconds);
 }
 
+function togglePause(event) {
+    isPaused = !isPaused;
+    event.target.textContent = isPaused ? "Resume updates" : "Pause updates";
+    showState("connecting");
+    listen();
+}
+
 // A browser has few connections to one host, so pages that nobody sees give theirs back.
 function listen() {
     const longestSilence = 25_000; // the server sends an event about every 10 s
     clearTimeout(watchdog);
     events?.close();
     events = undefined;
-    if (document.hidden || !document.querySelector("[data-live]")) {
+    if (isPaused || document.hidden || !document.querySelector("[data-live]")) {
         return;
     }
+    document.getElementById("pause").hidden = false;
     events = new EventSource("events");
     reconnectIn(longestSilence);
     events.onmessage = () => {
@@ -194,8 +228,10 @@ function listen() {
 
 document.addEventListener("pointermove", showValues);
 document.addEventListener("change", event => event.target.closest("td.pick") && countPicked());
+document.addEventListener("click", searchOn);
 document.addEventListener("visibilitychange", listen);
-setInterval(showTimes, 5000);
+document.getElementById("pause").addEventListener("click", togglePause);
+setInterval(() => isPaused || showTimes(document), 5000);
 
 // A notice is for one reading of the page.
 const address = new URL(location.href);
@@ -203,5 +239,9 @@ if (address.searchParams.has("notice")) {
     address.searchParams.delete("notice");
     history.replaceState(null, "", address);
 }
+handleTicket(document);
+showTimes(document);
+sortTables(document);
+showTab();
 prepare();
 listen();

@@ -2,25 +2,41 @@
 
 #include "web/html/markup.hpp"
 
+#include <skein/clock.hpp>
+
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <string>
 #include <string_view>
 #include <vector>
 
 namespace skein::web {
 
-/// A line of a chart, with a value for each minute of the last hour. NaN where nothing is known.
-struct chart_line {
-    std::vector<float> values;
-    const char* style = "first"; ///< the class that colours it
-    const char* name = "";       ///< follows its value on hover
+struct chart_value {
+    double height = 0;
+    std::string text; ///< without `;` and `|`
 };
 
-/// Draws lines over each other, on one scale that begins with zero.
-///
-/// `description`: the text for screen readers.
-[[nodiscard]] markup chart(const std::vector<chart_line>& lines, std::string_view description);
+struct chart_line {
+    const char* name = "";
+    const char* style = "first";                    ///< the class that colours it
+    std::map<std::size_t, chart_value> values = {}; ///< by interval; the others are unknown
+};
 
-/// The same with the top of its scale and a time axis, for a chart outside a table.
-[[nodiscard]] markup chart_with_axes(const std::vector<chart_line>& lines,
-                                     std::string_view description);
+/// Lines on one scale that begins with zero, over intervals of time that end now.
+struct chart {
+    std::string_view title;
+    clock::wall_time begin;
+    std::chrono::seconds interval{0};
+    std::size_t interval_count = 0;
+    std::vector<chart_line> lines = {};
+};
+
+/// Draws a chart for a cell of a table. Intervals without a value are grey.
+[[nodiscard]] markup sparkline(const chart& data);
+
+/// The same with the top of its scale, a legend and a time axis.
+[[nodiscard]] markup chart_with_axes(const chart& data);
 
 } // namespace skein::web

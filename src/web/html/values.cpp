@@ -1,5 +1,6 @@
 #include "web/html/values.hpp"
 
+#include "text/estimates.hpp"
 #include "text/format.hpp"
 
 #include <nlohmann/json.hpp>
@@ -81,24 +82,23 @@ std::string sentence(std::string text)
     return text.empty() ? text : text + '.';
 }
 
+markup estimate_cell(std::size_t count, bool is_estimated)
+{
+    return is_estimated ? html(R"(<td class="n" title="{}">{}</td>)",
+                               std::string_view(text::estimate_legend), text::marked(count, true))
+                        : number_cell(count);
+}
+
+markup lower_bound_cell(std::size_t count, bool is_lower_bound)
+{
+    return is_lower_bound ? html(R"(<td class="n">{}</td>)", text::or_more(count, true))
+                          : number_cell(count);
+}
+
 markup number_cell(std::size_t number, std::string_view style)
 {
     return html(R"(<td class="n {} {}">{}</td>)", number == 0 ? "zero" : "", style,
                 grouped(number));
-}
-
-std::string bytes(std::uint64_t size)
-{
-    constexpr std::array<std::string_view, 5> units{"bytes", "kB", "MB", "GB", "TB"};
-    auto value = static_cast<double>(size);
-    std::size_t unit = 0;
-    for (; value >= 1000 && unit + 1 < units.size(); ++unit) {
-        value /= 1000;
-    }
-    std::array<char, 32> text{};
-    const int length = std::snprintf(text.data(), text.size(),
-                                     unit == 0 || value >= 100 ? "%.0f " : "%.1f ", value);
-    return std::string(text.data(), static_cast<std::size_t>(length)) + std::string(units.at(unit));
 }
 
 markup time_element(clock::wall_time time)
@@ -123,12 +123,12 @@ markup payload_block(std::string_view payload)
 {
     constexpr std::size_t longest = 100'000;
     if (payload.size() > longest) {
-        return html("<pre>{}…</pre>\n<p>These are the first 100 kB of {}.</p>",
-                    beginning(payload, longest), bytes(payload.size()));
+        return html("<pre tabindex=\"0\">{}…</pre>\n<p>These are the first 100 kB of {}.</p>",
+                    beginning(payload, longest), size_in_words(payload.size()));
     }
     const std::string formatted =
         nlohmann::json::accept(payload) ? indenter().indent(payload) : std::string(payload);
-    return html("<pre>{}</pre>", formatted);
+    return html("<pre tabindex=\"0\">{}</pre>", formatted);
 }
 
 } // namespace skein::web

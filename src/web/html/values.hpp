@@ -15,6 +15,7 @@ namespace skein::web {
 
 using text::counted;
 using text::grouped;
+using text::size_in_words;
 
 /// Adds a capital and a full stop to a text of the library, unless it is empty.
 [[nodiscard]] std::string sentence(std::string text);
@@ -24,8 +25,9 @@ using text::grouped;
 /// `style`: "wide" hides it on a phone.
 [[nodiscard]] markup number_cell(std::size_t number, std::string_view style = "");
 
-/// Returns a size: "1.4 MB".
-[[nodiscard]] std::string bytes(std::uint64_t size);
+/// The same for a count that may be an estimate, and for one that may be a lower bound.
+[[nodiscard]] markup estimate_cell(std::size_t count, bool is_estimated);
+[[nodiscard]] markup lower_bound_cell(std::size_t count, bool is_lower_bound);
 
 /// Returns a relative time, "3 min ago", with the exact time in UTC as its tooltip. The script
 /// converts that to the viewer's zone.

@@ -1,6 +1,7 @@
 #include "web/http/guard.hpp"
 
 #include "text/percent_codes.hpp"
+#include "web/http/secrets.hpp"
 
 #include <skein/error.hpp>
 
@@ -10,24 +11,11 @@
 #include <array>
 #include <cctype>
 #include <cstddef>
-#include <random>
 #include <utility>
 
 namespace skein::web {
 
 namespace {
-
-std::string make_secret()
-{
-    constexpr std::string_view digits = "0123456789abcdefghijkmnpqrstuvwx"; // 5 bits each
-    constexpr std::size_t length = 26;                                      // 130 bits
-    std::random_device source;
-    std::string secret;
-    for (std::size_t i = 0; i < length; ++i) {
-        secret += digits[source() % digits.size()];
-    }
-    return secret;
-}
 
 std::string checked_secret(const std::string& option, const std::string& secret)
 {
@@ -37,16 +25,6 @@ std::string checked_secret(const std::string& option, const std::string& secret)
                     option + ": too short; 16 characters or more are accepted");
     }
     return secret.empty() ? make_secret() : secret;
-}
-
-/// Compares in constant time.
-bool equals_in_constant_time(std::string_view a, std::string_view b) noexcept
-{
-    unsigned int difference = a.size() == b.size() ? 0 : 1;
-    for (std::size_t i = 0; i < std::min(a.size(), b.size()); ++i) {
-        difference |= static_cast<unsigned char>(a[i]) ^ static_cast<unsigned char>(b[i]);
-    }
-    return difference == 0;
 }
 
 std::string in_lower_case(std::string_view text)
@@ -139,6 +117,16 @@ access guard::access_of(const request& incoming) const
         }
     }
     return best;
+}
+
+bool guard::has_wrong_token(const request& incoming) const
+{
+    if (incoming.query.find("token")) {
+        return access_by(incoming.query["token"]) == access::none;
+    }
+    const bool has_cookie =
+        incoming.cookies.find(cookie_name(incoming.host) + '=') != std::string::npos;
+    return (has_cookie || !incoming.authorization.empty()) && access_of(incoming) == access::none;
 }
 
 std::string guard::cookie(const request& incoming) const

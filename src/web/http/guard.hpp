@@ -28,6 +28,9 @@ public:
     /// Returns what a request may do, by its user, its cookies or its bearer token.
     [[nodiscard]] access access_of(const request& incoming) const;
 
+    /// Returns whether a request offers a token, in its link, a cookie or a header, in vain.
+    [[nodiscard]] bool has_wrong_token(const request& incoming) const;
+
     /// Returns the secret folder that holds the pages for this access.
     ///
     /// Browsers send a cookie to every port of its host, and so to other servers. Only its path can

@@ -1,6 +1,7 @@
 #include "web/http/routes.hpp"
 
 #include "text/metrics.hpp"
+#include "text/partial_work.hpp"
 #include "web/assets.hpp"
 
 #include <skein/error.hpp>
@@ -25,7 +26,7 @@ struct route {
 asio::awaitable<reply> show_metrics(context_ptr ctx)
 {
     co_return reply{200, "text/plain; version=0.0.4; charset=utf-8",
-                    text::metrics_writer::format(ctx->latest())};
+                    text::metrics_writer::format(ctx->latest(), ctx->monitor->findings())};
 }
 
 /// Anybody may ask, so the answer does not say what is wrong.
@@ -41,15 +42,17 @@ asio::awaitable<reply> show_health(context_ptr ctx)
     co_return health;
 }
 
-constexpr std::array<route, 15> routes{{
+constexpr std::array<route, 17> routes{{
     {"", show_overview},
     {"queue", show_queue, change_queue},
     {"settings", show_settings, change_settings},
     {"job", show_job, change_job},
+    {"search", show_search},
     {"payload", show_payload},
     {"groups", show_groups, change_groups},
     {"group", show_group, change_group},
     {"errors", show_errors},
+    {"history", show_history},
     {"workers", show_workers},
     {"metrics", show_metrics},
     {"streams", show_streams},
@@ -75,7 +78,7 @@ reply sign_in(const page_context& ctx, const route* matched)
     const std::string_view page = matched != nullptr ? matched->page : "";
     const bool is_in_folder = ctx.request.folder == guard.folder(rights);
     const std::string folder =
-        (guard.is_folder(ctx.request.folder) ? "../" : "") + guard.folder(rights) + '/';
+        (looks_like_secret(ctx.request.folder) ? "../" : "") + guard.folder(rights) + '/';
     const std::string next = is_in_folder ? url(page, ctx.request.query.with("token", ""))
                                           : url(folder + std::string(page), ctx.request.query);
     reply result =
@@ -85,6 +88,27 @@ reply sign_in(const page_context& ctx, const route* matched)
         result.headers.emplace_back("Set-Cookie", guard.cookie(ctx.request));
     }
     return result;
+}
+
+/// Redirects to the same page in the folder of a ticket, or in this folder if the ticket is
+/// unknown. Our script has started the request, so the browser sends its strict cookie there.
+reply redeem_ticket(const page_context& ctx, const route& matched)
+{
+    std::string folder = ctx.monitor->tickets.folder_of(ctx.request.query["ticket"]);
+    if (!folder.empty()) {
+        folder = (looks_like_secret(ctx.request.folder) ? "../" : "") + folder + '/';
+    }
+    return see_other(url(folder + std::string(matched.page), ctx.request.query.with("ticket", "")));
+}
+
+/// `accepts_ticket`: whether the script may repeat the request with its ticket.
+reply ask_to_sign_in(const page_context& ctx, bool accepts_ticket)
+{
+    return in_frame(ctx, "Who are you?",
+                    html("<h1>Who are you?</h1>\n<p>Open the dashboard with the link that its "
+                         "program has printed, or with your token. Then try again.</p><noscript>"
+                         "<p>If another site has sent you here, reload this page.</p></noscript>"),
+                    401, accepts_ticket ? html(R"(<meta name="ticket" content="">)") : markup());
 }
 
 /// Whether an unknown page may be the dashboard's own path without its last slash. A browser has no
@@ -114,10 +138,12 @@ std::optional<reply> intercept(const page_context& ctx, const route* matched)
     if (ctx.request.method == "GET" && ctx.request.query.find("token")) {
         return sign_in(ctx, matched);
     }
+    const bool reads_page = ctx.request.method == "GET" && matched != nullptr;
+    if (reads_page && ctx.request.query.find("ticket")) {
+        return redeem_ticket(ctx, *matched);
+    }
     if (ctx.rights == access::none) {
-        return message_page(ctx, 401, "Who are you?",
-                            "Open the dashboard with the link that its program has printed. If you "
-                            "already have, and another site has sent you here, reload this page.");
+        return ask_to_sign_in(ctx, reads_page);
     }
     if (matched == nullptr) {
         return message_page(ctx, 404, "No such page", "The address is wrong.");
@@ -143,7 +169,8 @@ reply failure_page(const page_context& ctx, const std::exception_ptr& thrown)
                                refusal.code() == errc::invalid_payload ||
                                refusal.code() == errc::payload_too_large;
         return is_misuse ? message_page(ctx, 400, "That is not possible", refusal.what())
-                         : message_page(ctx, 503, "The database cannot be used", refusal.what());
+                         : message_page(ctx, 503, "The database cannot be used",
+                                        refusal.what() + text::completed_work(refusal));
     } catch (const std::exception& failure) {
         return message_page(ctx, 500, "That failed", failure.what());
     }

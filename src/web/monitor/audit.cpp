@@ -34,4 +34,19 @@ void audit_entry::write(const log_function& log, std::size_t count, std::string_
     }
 }
 
+void wrong_token_log::add(const log_function& log, std::string sender)
+{
+    const auto now = std::chrono::steady_clock::now();
+    if (now >= counted_until_) {
+        counted_until_ = now + std::chrono::minutes{1};
+        count_ = 0;
+        next_logged_ = 1;
+    }
+    if (++count_ == next_logged_) {
+        next_logged_ *= 10;
+        const audit_entry entry{"anonymous", std::move(sender), "sign_in", "dashboard"};
+        entry.write(log, count_, "wrong token");
+    }
+}
+
 } // namespace skein::web

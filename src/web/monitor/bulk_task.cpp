@@ -1,5 +1,7 @@
 #include "web/monitor/bulk_task.hpp"
 
+#include <skein/error.hpp>
+
 #include <asio/co_spawn.hpp>
 #include <asio/redirect_error.hpp>
 #include <asio/steady_timer.hpp>
@@ -73,7 +75,11 @@ asio::awaitable<std::size_t> act_on(std::vector<std::int64_t> ids, job_action ac
         co_await outcomes->all_done.async_wait(asio::redirect_error(asio::use_awaitable, ended));
     }
     if (outcomes->failure) {
-        std::rethrow_exception(outcomes->failure);
+        try {
+            std::rethrow_exception(outcomes->failure);
+        } catch (const error& thrown) {
+            throw thrown.with_completed(outcomes->changed);
+        }
     }
     co_return outcomes->changed;
 }

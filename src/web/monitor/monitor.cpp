@@ -129,6 +129,7 @@ asio::awaitable<void> monitor::commit_loop(pointer self)
             seen = co_await self->db.changed(seen);
         } catch (const error& thrown) {
             failure = thrown.what();
+            seen = 0; // a database that is opened again counts from the start
         }
         self->commits_.notify();
         co_await sleep_for(failure.empty() ? 1s : 5s);
@@ -152,37 +153,43 @@ asio::awaitable<void> monitor::refresh_loop(pointer self)
 asio::awaitable<void> monitor::refresh()
 {
     const pointer self = shared_from_this();
-    // Refresh one at a time: an older inventory after a newer one would count jobs twice.
+    // Refresh one at a time: an older inventory must not replace a newer one.
     while (is_refreshing_ && !is_stopped) {
         co_await updates.wait(updates.count(), 10s);
     }
     is_refreshing_ = true;
     std::string failure;
     try {
+        if (must_reopen_) {
+            co_await db.close(); // closing it later could release the new connection's file locks
+            db = guard.options().reopen();
+        }
         co_await db.ping(); // an inventory would wait much longer for a server that is down
         inventory snapshot = co_await db.inspect();
         work_findings = diagnose(snapshot, guard.options().thresholds);
-        history.add(std::move(snapshot));
+        latest = std::move(snapshot);
     } catch (const error& thrown) {
         failure = thrown.what();
+        must_reopen_ |= thrown.code() == errc::file_replaced && guard.options().reopen;
     }
+    must_reopen_ &= !failure.empty();
     is_refreshing_ = false;
     last_error = failure;
     updates.notify();
 }
 
-/// A check reads the whole database, so checks are spaced to take at most 2 % of the time.
+/// A check may read a whole file, so checks are spaced to take at most 2 % of the time.
 asio::awaitable<void> monitor::check_loop(pointer self)
 {
     while (true) {
         const std::uint64_t seen = self->commits_.count();
         steady::time_point begin = steady::now();
         try {
-            std::vector<finding> latest = co_await self->db.check();
-            std::erase_if(latest, [](const finding& problem) {
+            std::vector<finding> found = co_await self->db.check();
+            std::erase_if(found, [](const finding& problem) {
                 return problem.subject != finding_subject::database;
             });
-            self->storage_findings = std::move(latest);
+            self->storage_findings = std::move(found);
             self->is_checked = true;
             self->updates.notify();
         } catch (const error& thrown) {
@@ -197,12 +204,19 @@ asio::awaitable<void> monitor::check_loop(pointer self)
 asio::awaitable<void> monitor::ready()
 {
     const pointer self = shared_from_this();
-    while (!history.latest() && last_error.empty() && !is_stopped) {
+    while (!latest && last_error.empty() && !is_stopped) {
         co_await updates.wait(updates.count(), 10s);
     }
-    if (!last_error.empty() || !history.latest()) {
+    if (!last_error.empty() || !latest) {
         throw error(errc::unavailable, last_error.empty() ? "the dashboard has ended" : last_error);
     }
+}
+
+std::vector<finding> monitor::findings() const
+{
+    std::vector<finding> all = storage_findings;
+    all.insert(all.end(), work_findings.begin(), work_findings.end());
+    return all;
 }
 
 std::int64_t monitor::begin(std::unique_ptr<bulk_task> task, bulk_task_actions actions)
@@ -228,6 +242,7 @@ asio::awaitable<void> monitor::run(pointer self, std::shared_ptr<bulk_task> task
         task->audit.write(log, task->changed, "finished");
     } catch (const error& thrown) {
         task->state = bulk_task::phase::failed;
+        task->changed = thrown.completed();
         task->last_error = thrown.what();
         task->audit.write(log, task->changed, "failed");
     } catch (const std::system_error&) {

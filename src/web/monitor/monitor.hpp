@@ -1,8 +1,9 @@
 #pragma once
 
 #include "web/http/guard.hpp"
+#include "web/http/secrets.hpp"
+#include "web/monitor/audit.hpp"
 #include "web/monitor/bulk_task.hpp"
-#include "web/monitor/history.hpp"
 
 #include <skein/database.hpp>
 
@@ -16,6 +17,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -46,7 +48,7 @@ private:
 /// Suspends the calling coroutine.
 [[nodiscard]] asio::awaitable<void> sleep_for(std::chrono::steady_clock::duration length);
 
-/// The shared state of a dashboard, and the coroutines that keep it current. Except for `db` and
+/// The shared state of a dashboard, and the coroutines that keep it current. Except for
 /// `guard`, it is used only on its strand.
 class monitor : public std::enable_shared_from_this<monitor> {
 public:
@@ -67,6 +69,9 @@ public:
     /// Takes an inventory now, so that the next page shows what its viewer has just changed.
     [[nodiscard]] asio::awaitable<void> refresh();
 
+    /// Returns all that `database::check` would find, in no particular order.
+    [[nodiscard]] std::vector<finding> findings() const;
+
     /// Starts a bulk task. Returns its id.
     std::int64_t begin(std::unique_ptr<bulk_task> task, bulk_task_actions actions);
 
@@ -83,14 +88,17 @@ public:
     std::int64_t keep_notice(std::string text);
     [[nodiscard]] std::string notice(std::int64_t number) const;
 
-    const skein::database db;
+    skein::database db; ///< replaced when the file is opened again
     const web::guard guard;
-    web::history history;
+    folder_tickets tickets;
+    std::optional<inventory> latest;       ///< absent until the first refresh
     std::vector<finding> work_findings;    ///< from the latest inventory
     std::vector<finding> storage_findings; ///< from the latest check, which may be minutes old
     bool is_checked = false;               ///< whether the first check has ended
     std::string last_error;                ///< why the last refresh failed; empty if it did not
     event_count updates;                   ///< notified when there is something new to show
+    wrong_token_log wrong_tokens;
+    std::map<access, std::size_t> open_streams; ///< of server-sent events
     bool is_stopped = false;
 
 private:
@@ -106,6 +114,7 @@ private:
 
     asio::any_io_executor strand_;
     event_count commits_;
+    bool must_reopen_ = false;
     bool is_refreshing_ = false;
     std::deque<asio::cancellation_signal> watchers_; ///< cancel the three loops
     std::map<std::int64_t, std::shared_ptr<bulk_task>> tasks_;

@@ -1,5 +1,7 @@
 // The dead letters of a queue, grouped by their error. The queue's page acts on a group.
 
+#include "text/estimates.hpp"
+#include "text/excerpt.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/job_actions.hpp"
 
@@ -32,10 +34,10 @@ markup error_row(const page_context& ctx, const error_group& group)
         url("queue", {{"name", ctx.request.query["name"]}, {"state", "dead"}, {"group", group.id}});
     return html(R"(<tr><td class="n dead">{}</td><th scope="row">{}<span class="later">Job {}: {})"
                 R"(</span></th><td class="wide">{}</td><td>{}</td><td class="do">{}</td></tr>)",
-                link(address, grouped(group.count)),
+                link(address, text::or_more(group.count, group.is_partial)),
                 group.pattern.empty() ? "No error was given"
-                                      : beginning(group.pattern, longest_error),
-                job_link(group.sample_id), beginning(group.sample_error, longest_error),
+                                      : text::error_excerpt(group.pattern, longest_error),
+                job_link(group.sample_id), text::error_excerpt(group.sample_error, longest_error),
                 time_element(group.first_died_at), time_element(group.last_died_at),
                 error_buttons(ctx, address));
 }
@@ -56,6 +58,10 @@ markup error_table(const page_context& ctx, const std::vector<error_group>& grou
     if (groups.size() > max_error_groups) {
         content += html("<p>These are the largest of {}.</p>", counted(groups.size(), "group"));
     }
+    if (groups.front().is_partial) {
+        content += html("<p>Only the newest 5,000 dead letters were counted. The links and the "
+                        "buttons also cover the older ones of a group.</p>");
+    }
     return content;
 }
 
@@ -66,9 +72,9 @@ asio::awaitable<reply> show_errors(context_ptr ctx)
     const skein::dead_letters letters =
         ctx->monitor->db.queue(ctx->request.query["name"]).dead_letters();
     const std::vector<error_group> groups = co_await letters.errors();
-    const markup content =
-        html(R"(<div id="errors"><p>Numbers, ids and mail addresses are shown as #.</p>{}</div>)",
-             error_table(*ctx, groups));
+    const markup content = html(
+        R"(<div id="errors"><p>Ids, mail addresses and most numbers are shown as #.</p>{}</div>)",
+        error_table(*ctx, groups));
     co_return in_queue_frame(*ctx, content, false);
 }
 

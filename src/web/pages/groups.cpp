@@ -1,3 +1,5 @@
+#include "text/estimates.hpp"
+#include "text/partial_work.hpp"
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/selection.hpp"
@@ -54,9 +56,9 @@ markup group_row(const page_context& ctx, const transport_group& group)
         pick,
         link(url("group", {{"transport", transport_of(ctx)}, {"name", group.name}}),
              group.name.empty() ? "(no name)" : group.name),
-        number_cell(group.messages), state, state, time_element(group.until), group.worker,
-        time_element(group.last_claimed_at), group.priority, group.routing_key.value_or(""),
-        unpark);
+        lower_bound_cell(group.messages, group.has_more_messages), state, state,
+        time_element(group.until), group.worker, time_element(group.last_claimed_at),
+        group.priority, group.routing_key.value_or(""), unpark);
 }
 
 markup group_table(const page_context& ctx, const list_page<transport_group>& groups)
@@ -95,7 +97,7 @@ markup transport_links(const page_context& ctx, const std::string& current)
         links += html(R"(<li><a href="{}"{}>{} <b>{}</b></a></li>)",
                       url("groups", {{"transport", prefix}}),
                       prefix == current ? html(R"( aria-current="true")") : markup(), prefix,
-                      grouped(counts.groups));
+                      text::marked(counts.groups, counts.is_estimated));
     }
     return links.empty() ? links
                          : html(R"(<ul class="tabs" aria-label="Transports">{}</ul>)", links);
@@ -133,14 +135,18 @@ markup group_details(const page_context& ctx, const transport_group& group,
                    row_button("unpark", group.name, "Unpark"),
                    button("skip", std::to_string(first.seq), "Skip the message", true))
             : markup();
+    const markup age = first.published_at
+                           ? html(" The oldest was published {}.", time_element(first.published_at))
+                           : markup();
     const markup retry =
         is_parked ? html(" The first one is tried again {}.", time_element(group.until)) : markup();
     const markup error =
         first.last_error ? html(R"(<p class="last error">{}</p>)", *first.last_error) : markup();
     return html(R"(<div class="head"><h1>{} <span class="badge {}">{}</span></h1>{}</div>)"
-                "<p>This group has {}.{}</p>{}{}",
+                "<p>This group has {}.{}{}</p>{}{}",
                 beginning(group.name, 200), state, state, buttons,
-                counted(group.messages, "message"), retry, error,
+                text::at_least(group.has_more_messages) + counted(group.messages, "message"), age,
+                retry, error,
                 payload_section(ctx, "Message " + std::to_string(first.seq), first.payload));
 }
 
@@ -176,7 +182,7 @@ asio::awaitable<reply> change_groups(context_ptr ctx)
     }
     std::size_t changed = 0;
     for (const std::string& name : names) {
-        const bool was_parked = co_await transport.unpark(name);
+        const bool was_parked = co_await text::after_items(changed, transport.unpark(name));
         log_change(*ctx, "unpark", audit_name(prefix, name), was_parked ? 1 : 0);
         changed += was_parked ? 1 : 0;
     }

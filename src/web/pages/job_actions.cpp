@@ -1,5 +1,6 @@
 #include "web/pages/job_actions.hpp"
 
+#include "text/excerpt.hpp"
 #include "text/format.hpp"
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
@@ -223,6 +224,16 @@ bulk_action bulk_action_of(const job_command& command, const context_ptr& ctx, c
         return name == "cancel" ? queue.cancel_many(live_jobs(query, among), on_progress)
                                 : queue.change_many(live_jobs(query, among), change, on_progress);
     };
+}
+
+markup error_line(const job_info& job)
+{
+    constexpr std::size_t longest = 160;
+    const std::string reason =
+        job.last_error.value_or(job.errors.empty() ? "" : job.errors.back().text);
+    return reason.empty()
+               ? markup()
+               : html(R"(<span class="error">{}</span>)", text::error_excerpt(reason, longest));
 }
 
 markup state_badge(const job_info& job)

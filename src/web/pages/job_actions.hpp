@@ -35,6 +35,9 @@ struct job_command {
 
 [[nodiscard]] markup state_badge(const job_info& job);
 
+/// Returns the beginning and the end of the latest error of a job, for a list. It may be empty.
+[[nodiscard]] markup error_line(const job_info& job);
+
 /// Lists the jobs that a queue's page asks for: by state and filters.
 ///
 /// `order`: for dead letters.

@@ -47,7 +47,8 @@ markup channels(const inventory& snapshot)
 {
     markup rows;
     for (const auto& [name, count] : snapshot.channels) {
-        rows += html(R"(<tr><th scope="row">{}</th>{}</tr>)", preview(name), number_cell(count));
+        rows += html(R"(<tr><th scope="row">{}</th>{}</tr>)", preview(name),
+                     estimate_cell(count, snapshot.estimated_channels.contains(name)));
     }
     return rows.empty() ? nothing("There are no notifications.")
                         : table("Channels", {{"Channel"}, {"Notifications kept", "n"}}, rows);

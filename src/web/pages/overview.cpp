@@ -1,8 +1,10 @@
+#include "text/estimates.hpp"
 #include "text/format.hpp"
 #include "text/inventories.hpp"
-#include "web/html/chart.hpp"
 #include "web/html/values.hpp"
+#include "web/pages/history.hpp"
 #include "web/pages/page.hpp"
+#include "web/pages/queue_order.hpp"
 
 #include <skein/finding.hpp>
 
@@ -14,7 +16,6 @@ namespace skein::web {
 
 namespace {
 
-constexpr std::size_t max_queues = 100;
 constexpr std::size_t max_findings = 6;
 
 /// Returns the page on which to act on a finding; empty if there is none.
@@ -51,8 +52,7 @@ markup finding_item(const finding& problem)
 /// Notes about the database itself rarely change, so they are folded away.
 markup findings(const page_context& ctx)
 {
-    std::vector<finding> problems = ctx.monitor->storage_findings;
-    std::ranges::copy(ctx.monitor->work_findings, std::back_inserter(problems));
+    std::vector<finding> problems = ctx.monitor->findings();
     std::ranges::sort(problems, [](const finding& a, const finding& b) {
         return std::tie(b.level, a.subject, a.name, a.what) <
                std::tie(a.level, b.subject, b.name, b.what);
@@ -81,80 +81,68 @@ markup findings(const page_context& ctx)
     return content;
 }
 
-markup tile(std::string_view name, std::size_t number, const markup& unit,
-            const std::vector<chart_line>& lines)
-{
-    const std::string description = std::string(name) + " in the last hour, now " + grouped(number);
-    return html(R"(<div class="tile"><h3>{}</h3><p><b>{}</b> {}</p>{}</div>)", name,
-                grouped(number), unit, chart_with_axes(lines, description));
-}
-
-markup tiles(const page_context& ctx)
+markup tiles(const page_context& ctx, const work_history& history)
 {
     const queue_counts totals = text::sum_of(ctx.latest().queues);
-    const series& samples = ctx.monitor->history.jobs();
-    const std::vector<chart_line> depth = depth_lines(samples);
-    const std::vector<chart_line> flow = flow_lines(samples);
-    const std::size_t failed = samples.last_minute(&sample::failed);
-    const markup failures =
-        failed == 0 ? markup()
-                    : html(R"(, <span class="failed">{} failed</span>)", grouped(failed));
-    markup result = tile("Pending", totals.pending, html("jobs"), {depth.front()});
-    result += tile("Processing", totals.processing, html("jobs"), {depth.back()});
-    result +=
-        tile("Enqueued", samples.last_minute(&sample::added), html("per minute"), {flow.front()});
-    result += tile("Ended", samples.last_minute(&sample::ended), html("per minute{}", failures),
-                   {flow.begin() + 1, flow.end()});
-    return html(R"(<div class="tiles">{}</div>)", result);
+    const markup backlog = html("<b>{}</b> pending now, <span>{} processing</span>",
+                                text::marked(totals.pending, totals.estimated.pending),
+                                text::marked(totals.processing, totals.estimated.processing));
+    return html(R"(<div class="tiles">{}{}</div><p class="remark">The charts show what workers )"
+                "have reported in the last hour, and are grey where none reported work. {}</p>",
+                backlog_tile(history, history.all_queues, backlog),
+                work_tiles(history, history.all_queues),
+                link("history?all=1&span=day", "Earlier history"));
 }
 
-markup depth_chart(const series* samples)
+/// A name may be missing, because a newer inventory may arrive while the history is being read.
+const history_series& total_of(const std::map<std::string, source_history>& sources,
+                               const std::string& name)
 {
-    return samples == nullptr ? markup() : chart(depth_lines(*samples), "Depth in the last hour");
-}
-
-markup throughput_cells(const series* samples)
-{
-    const auto rate = [&](float sample::* metric, std::string_view style) {
-        return number_cell(samples == nullptr ? 0 : samples->last_minute(metric), style);
-    };
-    return html(R"(<td class="past wide wider">{}</td>{}{}{})",
-                samples == nullptr ? markup()
-                                   : chart(flow_lines(*samples), "Throughput in the last hour"),
-                rate(&sample::added, "wide"), rate(&sample::ended, "wide"),
-                rate(&sample::failed, "wide failed"));
+    static const history_series unknown;
+    const auto found = sources.find(name);
+    return found == sources.end() ? unknown : found->second.total;
 }
 
 std::vector<column> with_throughput(std::vector<column> columns)
 {
-    columns.insert(columns.end(), {{"Throughput", "wide wider"},
-                                   {"In / min", "n wide"},
-                                   {"Out / min", "n wide"},
-                                   {"Failed / min", "n wide"}});
+    columns.insert(
+        columns.end(),
+        {{"Throughput", "wide wider"}, {"Finished / h", "n wide"}, {"Failed / h", "n wide"}});
     return columns;
 }
 
-markup queue_row(const page_context& ctx, const std::string& name, const queue_counts& counts)
+markup size_cell(std::uint64_t bytes)
+{
+    return html(R"(<td class="n wide" title="An estimate of all payloads">{}{}</td>)",
+                bytes == 0 ? "" : "~", size_in_words(bytes));
+}
+
+markup queue_row(const page_context& ctx, const work_history& history, const std::string& name,
+                 const queue_counts& counts)
 {
     const markup paused = ctx.latest().paused_queues.contains(name)
                               ? html(R"( <span class="badge">paused</span>)")
                               : markup();
-    const markup lapsed =
-        counts.lapsed == 0
-            ? markup()
-            : html(R"( <span class="badge warning">{} lapsed</span>)", grouped(counts.lapsed));
+    const markup lapsed = counts.lapsed == 0
+                              ? markup()
+                              : html(R"( <span class="badge warning">{} lapsed</span>)",
+                                     text::marked(counts.lapsed, counts.estimated.processing));
     const markup dead = counts.dead == 0
                             ? number_cell(0)
                             : html(R"(<td class="n dead">{}</td>)",
-                                   link(url("errors", {{"name", name}}), grouped(counts.dead)));
-    const series* const samples = ctx.monitor->history.queue(name);
-    return html("<tr><th scope=\"row\">{}{}{}</th><td class=\"past wide\">{}</td>{}{}{}{}"
-                "<td class=\"wide\">{}</td>{}{}</tr>\n",
-                queue_link(name), paused, lapsed, depth_chart(samples), number_cell(counts.pending),
-                number_cell(counts.processing), number_cell(counts.scheduled), dead,
+                                   link(url("errors", {{"name", name}}),
+                                        text::marked(counts.dead, counts.estimated.dead)));
+    const history_series& series = total_of(history.queues, name);
+    return html("<tr><th scope=\"row\">{}{}{}</th>{}{}{}{}{}"
+                "<td class=\"wide\">{}</td>{}{}{}</tr>\n",
+                queue_link(name), paused, lapsed, backlog_cell(history, series),
+                estimate_cell(counts.pending, counts.estimated.pending),
+                estimate_cell(counts.processing, counts.estimated.processing),
+                estimate_cell(counts.scheduled, counts.estimated.scheduled), dead,
                 time_element(counts.oldest_ready),
                 number_cell(text::queue_capacity(ctx.latest().workers, name).workers, "wide"),
-                throughput_cells(samples));
+                size_cell(text::queue_vitals(ctx.latest(), name).payload_bytes),
+                throughput_cells(history, series));
 }
 
 markup name_filter(std::string_view search)
@@ -164,57 +152,58 @@ markup name_filter(std::string_view search)
                 search);
 }
 
-markup queue_table(const markup& rows)
+markup queue_table(const page_context& ctx, const markup& rows)
 {
-    std::vector<column> columns{{"Queue"},
-                                {"Last hour", "wide"},
-                                {"Pending", "n"},
-                                {"Processing", "n"},
-                                {"Scheduled", "n"},
-                                {"Dead", "n"},
-                                {"Oldest pending", "wide"},
-                                {"Workers", "n wide"}};
-    return table("Queues", with_throughput(std::move(columns)), rows);
+    std::vector<column> columns{
+        {"Queue"},          {"Backlog", "wide"}, {"Pending", "n"},           {"Processing", "n"},
+        {"Scheduled", "n"}, {"Dead", "n"},       {"Oldest pending", "wide"}, {"Workers", "n wide"},
+        {"Size", "n wide"}};
+    return table("Queues", with_sort_links(ctx, with_throughput(std::move(columns))), rows);
 }
 
-markup queues(const page_context& ctx)
+markup queues(const page_context& ctx, const work_history& history)
 {
-    const std::string_view search = ctx.request.query["name"];
+    const std::vector<std::string> names = sorted_queue_names(ctx);
     const auto& by_name = ctx.latest().queues;
     markup rows;
-    std::size_t count = 0;
-    for (const auto& [name, counts] : by_name) {
-        if (name.find(search) != std::string::npos && ++count <= max_queues) {
-            rows += queue_row(ctx, name, counts);
-        }
+    for (std::size_t index = 0; index < std::min(names.size(), max_shown_queues); ++index) {
+        rows += queue_row(ctx, history, names[index], by_name.at(names[index]));
     }
     if (by_name.empty()) {
         return nothing("There are no jobs yet. A queue appears here with its first job.");
     }
-    markup result = rows.empty() ? nothing("No queue has such a name.") : queue_table(rows);
-    if (count > max_queues) {
-        result += html("<p>These are the first {} of {}.</p>", max_queues, grouped(count));
+    markup result = rows.empty() ? nothing("No queue has such a name.") : queue_table(ctx, rows);
+    if (names.size() > max_shown_queues) {
+        result +=
+            html("<p>These are the first {} of {}.</p>", max_shown_queues, grouped(names.size()));
     }
-    return result += html(R"(<p class="remark">{}</p>)",
-                          "Out and Failed are what registered workers report. In is an estimate: "
-                          "Out plus the growth of the queue.");
+    if (text::sum_of(by_name).estimated.any()) {
+        result += html(R"(<p class="remark">{}</p>)", std::string_view(text::estimate_legend));
+    }
+    return result;
 }
 
-markup transport_row(const page_context& ctx, const std::string& prefix,
-                     const transport_counts& counts)
+markup transport_row(const work_history& history, const std::string& prefix,
+                     const transport_counts& counts, const message_vitals& vitals)
 {
-    const series* const samples = ctx.monitor->history.transport(prefix);
-    return html("<tr><th scope=\"row\">{}</th><td class=\"past wide\">{}</td>{}{}{}{}{}</tr>\n",
-                link(url("groups", {{"transport", prefix}}), prefix), depth_chart(samples),
-                number_cell(counts.waiting), number_cell(counts.in_flight),
-                number_cell(counts.parked), number_cell(counts.groups), throughput_cells(samples));
+    const history_series& series = total_of(history.transports, prefix);
+    return html("<tr><th scope=\"row\">{}</th>{}{}{}{}{}<td class=\"wide\">{}</td>{}{}</tr>\n",
+                link(url("groups", {{"transport", prefix}}), prefix),
+                html("<td>{}</td>", link(url("history", {{"transport", prefix}}), "History")),
+                estimate_cell(counts.waiting, counts.is_estimated),
+                estimate_cell(counts.in_flight, counts.is_estimated),
+                estimate_cell(counts.parked, counts.is_estimated),
+                estimate_cell(counts.groups, counts.is_estimated),
+                time_element(vitals.waiting_since), size_cell(vitals.payload_bytes),
+                throughput_cells(history, series));
 }
 
-markup transports(const page_context& ctx)
+markup transports(const page_context& ctx, const work_history& history)
 {
     markup rows;
     for (const auto& [prefix, counts] : ctx.latest().transports) {
-        rows += transport_row(ctx, prefix, counts);
+        rows +=
+            transport_row(history, prefix, counts, text::transport_vitals(ctx.latest(), prefix));
     }
     if (rows.empty()) {
         return {};
@@ -222,11 +211,13 @@ markup transports(const page_context& ctx)
     return html(R"(<section id="transports" data-live><h2>Messages</h2>{}</section>)",
                 table("Transports",
                       with_throughput({{"Transport"},
-                                       {"Last hour", "wide"},
+                                       {"Charts"},
                                        {"Waiting", "n"},
                                        {"In flight", "n"},
                                        {"Parked", "n"},
-                                       {"Groups", "n"}}),
+                                       {"Groups", "n"},
+                                       {"Oldest waiting", "wide"},
+                                       {"Size", "n wide"}}),
                       rows));
 }
 
@@ -234,14 +225,23 @@ markup transports(const page_context& ctx)
 
 asio::awaitable<reply> show_overview(context_ptr ctx)
 {
+    std::vector<std::string> shown = sorted_queue_names(*ctx);
+    shown.resize(std::min(shown.size(), max_shown_queues));
+    std::vector<std::string> prefixes;
+    for (const auto& [prefix, counts] : ctx->latest().transports) {
+        prefixes.push_back(prefix);
+    }
+    const history_options wanted{.queues = shown, .transports = prefixes};
+    const work_history history = co_await ctx->monitor->db.history(wanted);
     const bool has_many = ctx->latest().queues.size() > 20;
-    const markup content = html(
-        "<h1 class=\"unseen\">Overview</h1>\n"
-        "<section id=\"findings\" data-live aria-label=\"What is wrong\">{}</section>\n"
-        "<section id=\"now\" data-live aria-label=\"All jobs\">{}</section>\n"
-        "<section><h2>Queues</h2>{}<div id=\"queues\" data-live>{}</div></section>\n{}",
-        findings(*ctx), tiles(*ctx), has_many ? name_filter(ctx->request.query["name"]) : markup(),
-        queues(*ctx), transports(*ctx));
+    const markup content =
+        html("<h1 class=\"unseen\">Overview</h1>\n"
+             "<section id=\"findings\" data-live aria-label=\"What is wrong\">{}</section>\n"
+             "<section id=\"now\" data-live aria-label=\"All jobs\">{}</section>\n"
+             "<section><h2>Queues</h2>{}<div id=\"queues\" data-live>{}</div></section>\n{}",
+             findings(*ctx), tiles(*ctx, history),
+             has_many ? name_filter(ctx->request.query["name"]) : markup(), queues(*ctx, history),
+             transports(*ctx, history));
     co_return in_frame(*ctx, "Overview", content);
 }
 

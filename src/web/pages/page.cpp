@@ -2,7 +2,6 @@
 
 #include "web/assets.hpp"
 #include "web/frame.hpp"
-#include "web/html/chart.hpp"
 #include "web/html/values.hpp"
 
 #include <array>
@@ -37,23 +36,31 @@ markup navigation(std::string_view current)
     return links;
 }
 
-markup job_search()
+markup search_box()
 {
-    return html(R"(<form class="lookup" action="job" role="search"><input name="id" required)"
-                R"( inputmode="numeric" pattern="-?[0-9]+" placeholder="Job id")"
-                R"( aria-label="Find a job by its id"></form>)");
+    return html(R"(<form class="lookup" action="search" role="search" aria-label="All jobs">)"
+                R"(<input type="search" name="q" required placeholder="Search jobs")"
+                R"( aria-label="Search jobs"></form>)");
+}
+
+/// The script stores the ticket; see `folder_tickets`.
+markup ticket_element(const page_context& ctx)
+{
+    const std::string ticket =
+        ctx.rights == access::none ? "" : ctx.monitor->tickets.issue(ctx.request.folder);
+    return ticket.empty() ? markup() : html(R"(<meta name="ticket" content="{}">)", ticket);
 }
 
 markup storage_text(const page_context& ctx)
 {
-    if (!ctx.monitor->history.latest() || ctx.rights == access::none) {
+    if (!ctx.monitor->latest || ctx.rights == access::none) {
         return {};
     }
     const inventory& snapshot = ctx.latest();
     markup text = html(R"(<span class="path">{}</span> · {} {} · {})", snapshot.place,
-                       snapshot.engine, snapshot.version, bytes(snapshot.size));
+                       snapshot.engine, snapshot.version, size_in_words(snapshot.size));
     if (snapshot.log_size > 0) {
-        text += html(" + {} of log", bytes(snapshot.log_size));
+        text += html(" + {} of log", size_in_words(snapshot.log_size));
     }
     return text;
 }
@@ -72,15 +79,17 @@ reply in_frame(const page_context& ctx, std::string_view title, const markup& co
                unsigned short status, const markup& head)
 {
     const bool is_known = ctx.rights != access::none;
-    const std::string name = is_known && ctx.monitor->history.latest()
+    const std::string name = is_known && ctx.monitor->latest
                                  ? std::filesystem::path(ctx.latest().place).filename().string()
                                  : "";
     const bool may_lack_slash =
         ctx.request.page.empty() && !ctx.monitor->guard.is_folder(ctx.request.folder);
     const markup page = html(
-        frame, title, html("{}{}", may_lack_slash ? html(assets::add_slash) : markup(), head),
+        frame, title,
+        html("{}{}{}", may_lack_slash ? html(assets::add_slash) : markup(), ticket_element(ctx),
+             head),
         assets::version, assets::version, is_known ? navigation(ctx.request.page) : markup(),
-        is_known ? job_search() : markup(), name,
+        is_known && ctx.request.page != "search" ? search_box() : markup(), name,
         ctx.rights == access::read ? html(R"(<span class="badge">read only</span>)") : markup(),
         notice_text(ctx), content, storage_text(ctx));
     return {status, "text/html; charset=utf-8", page.text()};
@@ -149,26 +158,15 @@ markup table(std::string_view label, const std::vector<column>& columns, const m
     markup heads;
     for (const column& column : columns) {
         const bool is_silent = column.style == "do" || column.style == "pick";
-        heads += html(R"(<th scope="col" class="{}">{}</th>)", column.style,
-                      is_silent ? html(R"(<span class="unseen">{}</span>)", column.name)
-                                : html("{}", column.name));
+        const markup name = column.sort_address.empty() ? html("{}", column.name)
+                                                        : link(column.sort_address, column.name);
+        heads += html(R"(<th scope="col" class="{}"{}>{}</th>)", column.style,
+                      column.order.empty() ? markup() : html(R"( aria-sort="{}")", column.order),
+                      is_silent ? html(R"(<span class="unseen">{}</span>)", name) : name);
     }
     return html(R"(<div class="scroll" tabindex="0" role="region" aria-label="{}"><table>)"
                 "<thead><tr>{}</tr></thead>\n<tbody>{}</tbody></table></div>",
                 label, heads, rows);
-}
-
-std::vector<chart_line> depth_lines(const series& samples)
-{
-    return {{samples.minutes(&sample::pending), "first", "pending"},
-            {samples.minutes(&sample::processing), "second", "processing"}};
-}
-
-std::vector<chart_line> flow_lines(const series& samples)
-{
-    return {{samples.minutes(&sample::added), "second", "in"},
-            {samples.minutes(&sample::ended), "first", "out"},
-            {samples.minutes(&sample::failed), "failed", "failed"}};
 }
 
 markup nothing(std::string_view text)

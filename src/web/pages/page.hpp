@@ -1,6 +1,5 @@
 #pragma once
 
-#include "web/html/chart.hpp"
 #include "web/html/markup.hpp"
 #include "web/http/request.hpp"
 #include "web/monitor/monitor.hpp"
@@ -26,7 +25,7 @@ struct page_context {
     {
         return may_change() || !monitor->guard.options().hides_payloads;
     }
-    [[nodiscard]] const inventory& latest() const { return *monitor->history.latest(); }
+    [[nodiscard]] const inventory& latest() const { return *monitor->latest; }
 
     /// Returns the address of this page, without a notice.
     [[nodiscard]] std::string address() const
@@ -41,11 +40,13 @@ using context_ptr = std::shared_ptr<const page_context>;
 [[nodiscard]] asio::awaitable<reply> show_queue(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_settings(context_ptr ctx); ///< of a queue
 [[nodiscard]] asio::awaitable<reply> show_job(context_ptr ctx);
+[[nodiscard]] asio::awaitable<reply> show_search(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply>
 show_payload(context_ptr ctx); ///< as it is stored, for download
 [[nodiscard]] asio::awaitable<reply> show_groups(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_group(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_errors(context_ptr ctx);
+[[nodiscard]] asio::awaitable<reply> show_history(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_workers(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_streams(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> show_stream(context_ptr ctx);
@@ -68,7 +69,7 @@ show_payload(context_ptr ctx); ///< as it is stored, for download
 [[nodiscard]] reply in_frame(const page_context& ctx, std::string_view title, const markup& content,
                              unsigned short status = 200, const markup& head = {});
 
-/// The same below the name, charts and tabs of a queue. A page that is slow to make is not live.
+/// The same below the name and tabs of a queue. A page that is slow to make is not live.
 [[nodiscard]] reply in_queue_frame(const page_context& ctx, const markup& content, bool is_live);
 
 /// Returns a page with a single message. The heading is also its title.
@@ -98,16 +99,16 @@ void log_change(const page_context& ctx, std::string_view action, std::string ta
 struct column {
     std::string_view name;
     std::string_view style = {};
+    /// If the server sorts the table: the address that sorts by this column, and "ascending" or
+    /// "descending" if the table is sorted by it now. The script sorts all other tables.
+    std::string sort_address = {};
+    std::string_view order = {};
 };
 
 /// A table that can be scrolled where it is too wide. The last column has no visible name if its
 /// style is "do", for buttons; nor has one for checkboxes, "pick".
 [[nodiscard]] markup table(std::string_view label, const std::vector<column>& columns,
                            const markup& rows);
-
-/// The lines of a chart: what is pending and processing, and what comes, ends and fails.
-[[nodiscard]] std::vector<chart_line> depth_lines(const series& samples);
-[[nodiscard]] std::vector<chart_line> flow_lines(const series& samples);
 
 /// Returns the note that replaces an empty table.
 [[nodiscard]] markup nothing(std::string_view text);

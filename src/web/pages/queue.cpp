@@ -1,3 +1,4 @@
+#include "text/estimates.hpp"
 #include "text/inventories.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/job_actions.hpp"
@@ -15,6 +16,18 @@ namespace {
 
 constexpr std::size_t rows_on_a_page = 50;
 
+/// Most queues keep no finished jobs, so their number alone would suggest that nothing finishes.
+markup finished_label(const page_context& ctx, const queue_counts& counts)
+{
+    const std::string name(ctx.request.query["name"]);
+    const auto reported = static_cast<std::size_t>(
+        text::find_named(ctx.latest().queue_totals, name).value_or(work_totals()).finished);
+    const std::string kept = text::marked(counts.finished, counts.estimated.finished);
+    return reported > counts.finished
+               ? html("Finished <b>{} ({} kept)</b>", grouped(reported), kept)
+               : html("Finished <b>({} kept)</b>", kept);
+}
+
 markup state_links(const page_context& ctx, const queue_counts& counts)
 {
     const form queue{{"name", ctx.request.query["name"]}};
@@ -25,45 +38,25 @@ markup state_links(const page_context& ctx, const queue_counts& counts)
         links += html(R"(<li><a href="{}"{}>{}</a></li>)", address,
                       is_current ? html(R"( aria-current="true")") : markup(), label);
     };
-    const auto add_state = [&](std::string_view state, std::string_view label, std::size_t count) {
+    const auto add_state = [&](std::string_view state, std::string_view label, std::size_t count,
+                               bool is_estimated) {
         add(url("queue", queue.with("state", state)),
             page == "queue" && !shows_retries && state == ctx.request.query["state"],
-            html("{} <b>{}</b>", label, grouped(count)));
+            html("{} <b>{}</b>", label, text::marked(count, is_estimated)));
     };
-    add_state("", "All live", counts.pending + counts.scheduled + counts.processing);
-    add_state("pending", "Pending", counts.pending);
-    add_state("scheduled", "Scheduled", counts.scheduled);
-    add_state("processing", "Processing", counts.processing);
+    add_state("", "All live", counts.pending + counts.scheduled + counts.processing,
+              counts.estimated.live());
+    add_state("pending", "Pending", counts.pending, counts.estimated.pending);
+    add_state("scheduled", "Scheduled", counts.scheduled, counts.estimated.scheduled);
+    add_state("processing", "Processing", counts.processing, counts.estimated.processing);
     add(url("queue", queue.with("retrying", "1")), shows_retries, html("Retrying"));
-    add_state("dead", "Dead", counts.dead);
+    add_state("dead", "Dead", counts.dead, counts.estimated.dead);
     add(url("errors", queue), page == "errors", html("Dead by error"));
-    add_state("finished", "Finished", counts.finished);
+    add(url("queue", queue.with("state", "finished")),
+        page == "queue" && ctx.request.query["state"] == "finished", finished_label(ctx, counts));
+    add(url("history", queue), page == "history", html("History"));
     add(url("settings", queue), page == "settings", html("Settings"));
     return html(R"(<ul class="tabs" aria-label="States">{}</ul>)", links);
-}
-
-markup throughput_of(const series& samples)
-{
-    return html(R"(<figure>{}<figcaption><span class="second">{} in</span>, )"
-                R"(<span class="first">{} out</span>, <span class="failed">{} failed</span>)"
-                " per minute</figcaption></figure>",
-                chart_with_axes(flow_lines(samples), "Throughput in the last hour"),
-                grouped(samples.last_minute(&sample::added)),
-                grouped(samples.last_minute(&sample::ended)),
-                grouped(samples.last_minute(&sample::failed)));
-}
-
-markup history_of(const page_context& ctx, const std::string& name)
-{
-    const series* const samples = ctx.monitor->history.queue(name);
-    if (samples == nullptr) {
-        return {};
-    }
-    return html(R"(<div class="figures wide"><figure>{}<figcaption>)"
-                R"(<span class="first">pending</span>, <span class="second">processing</span>)"
-                R"(</figcaption></figure>{}</div>)",
-                chart_with_axes(depth_lines(*samples), "Jobs in the last hour"),
-                throughput_of(*samples));
 }
 
 markup pause_form(const page_context& ctx, bool is_paused)
@@ -71,11 +64,13 @@ markup pause_form(const page_context& ctx, bool is_paused)
     if (!ctx.may_change()) {
         return {};
     }
-    // The parameters of the settings mean nothing to the list of jobs, to which this form leads.
-    const form query = ctx.request.page == "settings" ? form{{"name", ctx.request.query["name"]}}
-                                                      : ctx.request.query.with("notice", "");
+    // The parameters of these pages mean nothing to the list of jobs, to which this form leads.
+    const bool has_own_parameters = ctx.request.page == "settings" || ctx.request.page == "history";
+    const form query = has_own_parameters ? form{{"name", ctx.request.query["name"]}}
+                                          : ctx.request.query.with("notice", "");
     return html(R"(<form method="post" action="{}">{}</form>)", url("queue", query),
-                is_paused ? button("do", "resume", "Resume") : button("do", "pause", "Pause"));
+                is_paused ? button("do", "resume", "Resume queue")
+                          : button("do", "pause", "Pause queue"));
 }
 
 /// Returns the time that matters most in a job's state.
@@ -121,15 +116,11 @@ markup kind_badge(const page_context& ctx, const job_info& job)
 markup job_row(const page_context& ctx, const job_info& job)
 {
     const std::string id = std::to_string(job.id);
-    const std::string reason =
-        job.last_error.value_or(job.errors.empty() ? "" : job.errors.back().text);
-    const markup error =
-        reason.empty() ? markup() : html(R"(<span class="error">{}</span>)", preview(reason));
     return html("<tr>{}<th scope=\"row\" class=\"n\">{}</th><td class=\"{}\">{}</td><td "
                 "class=\"when\">{}</td>"
                 "<td class=\"n wide\">{}/{}</td><td class=\"rest\">{}{}{}</td></tr>\n",
                 pick_cell(ctx, "id", id, "Job " + id), job_link(job.id), state_column(ctx),
-                state_badge(job), time_of(job), job.attempts, job.max_attempts, error,
+                state_badge(job), time_of(job), job.attempts, job.max_attempts, error_line(job),
                 kind_badge(ctx, job), payload_line(ctx, job.payload));
 }
 
@@ -153,6 +144,10 @@ markup command_bar(const page_context& ctx)
 
 markup job_table(const page_context& ctx, const list_page<job_info>& jobs)
 {
+    if (jobs.empty() && !jobs.next && ctx.request.query["state"] == "finished") {
+        return nothing("A finished job is listed only while `keep_finished` keeps it. The history "
+                       "also counts the others.");
+    }
     if (jobs.empty()) {
         return nothing(jobs.next ? "None so far; there is more to search."
                                  : "There are no such jobs.");
@@ -199,10 +194,10 @@ markup page_links(const page_context& ctx, const list_page<job_info>& jobs)
 }
 
 /// Fills a page of jobs. A filtered list may return few matches per call, so this keeps reading for
-/// up to a second.
+/// up to half a second.
 asio::awaitable<list_page<job_info>> fill_page(context_ptr ctx)
 {
-    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds{1};
+    const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds{500};
     list_page<job_info> jobs;
     std::optional<std::string> next(ctx->request.query.find("after"));
     do {
@@ -293,7 +288,15 @@ asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* co
     }
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
     job_action act = action_of(*command, queue, fields);
-    const std::size_t changed = co_await act_on(ids, std::move(act));
+    std::size_t changed = 0;
+    try {
+        changed = co_await act_on(ids, std::move(act));
+    } catch (const error& failure) {
+        if (failure.completed() != 0) {
+            log_change(*ctx, command->name, selection_of(*ctx), failure.completed());
+        }
+        throw;
+    }
     log_change(*ctx, command->name, selection_of(*ctx), changed);
     co_return back(*ctx,
                    done_text(changed, ids.size(), "job", command->done, "had changed meanwhile"));
@@ -311,18 +314,18 @@ reply in_queue_frame(const page_context& ctx, const markup& content, bool is_liv
     const std::string_view title = name.empty() ? "(no name)" : std::string_view(name);
     return in_frame(
         ctx, beginning(title, 100),
-        html("<div id=\"head\"{}><div class=\"head\"><h1>{}{}{}</h1>{}{}</div>\n{}</div>\n{}",
+        html("<div id=\"head\"{}><div class=\"head\"><h1>{}{}{}</h1>{}</div>\n{}</div>\n{}",
              is_live ? html(" data-live") : markup(), title,
              is_paused ? html(R"( <span class="badge">paused</span>)") : markup(),
              is_limited ? html(R"( <span class="badge">limited</span>)") : markup(),
-             pause_form(ctx, is_paused), history_of(ctx, name), state_links(ctx, counts), content));
+             pause_form(ctx, is_paused), state_links(ctx, counts), content));
 }
 
 asio::awaitable<reply> show_queue(context_ptr ctx)
 {
     const list_page<job_info> jobs = co_await fill_page(ctx);
     const bool is_live = !searches_text(*ctx);
-    const markup content = html(R"({}<div id="jobs"{}>{}</div>{})", filter_form(*ctx),
+    const markup content = html(R"({}<div id="jobs"{}>{}{}</div>)", filter_form(*ctx),
                                 is_live ? html(" data-live") : markup(), job_table(*ctx, jobs),
                                 page_links(*ctx, jobs));
     co_return in_queue_frame(*ctx, content, is_live);

@@ -1,5 +1,6 @@
 #include "text/cron_words.hpp"
 #include "text/format.hpp"
+#include "text/partial_work.hpp"
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/selection.hpp"
@@ -164,7 +165,8 @@ asio::awaitable<std::string> do_with_schedules(context_ptr ctx)
         const std::vector<std::string> names = names_for(command.name, ctx->request.body);
         std::size_t changed = 0;
         for (const std::string& name : names) {
-            const bool has_changed = co_await command.act(schedules, name);
+            const bool has_changed =
+                co_await text::after_items(changed, command.act(schedules, name));
             log_change(*ctx, command.name, "schedule " + name, has_changed ? 1 : 0);
             changed += has_changed ? 1 : 0;
         }

@@ -1,3 +1,4 @@
+#include "text/estimates.hpp"
 #include "text/format.hpp"
 #include "text/inventories.hpp"
 #include "text/percent_codes.hpp"
@@ -52,7 +53,8 @@ asio::awaitable<markup> consumer_rows(skein::stream stream)
         }
         const markup since = backlog.events == 0 ? markup() : time_element(text::ago(backlog.age));
         rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>{}<td>{}</td></tr>)",
-                     preview(consumer), saved, number_cell(backlog.events), since);
+                     preview(consumer), saved,
+                     lower_bound_cell(backlog.events, text::is_capped(backlog)), since);
     }
     co_return rows;
 }
@@ -100,7 +102,8 @@ markup lag_cells(const page_context& ctx, const stream_inventory& stream)
     }
     const auto& [consumer, backlog] = *slowest;
     const bool is_late = backlog.age > ctx.monitor->guard.options().thresholds.max_consumer_lag;
-    return html("{}<td>{}{}</td><td>{}</td>", number_cell(backlog.events),
+    return html("{}<td>{}{}</td><td>{}</td>",
+                lower_bound_cell(backlog.events, text::is_capped(backlog)),
                 time_element(text::ago(backlog.age)),
                 is_late ? html(R"( <span class="badge warning">lagging</span>)") : markup(),
                 preview(consumer));

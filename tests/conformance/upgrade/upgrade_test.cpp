@@ -429,6 +429,11 @@ INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::Values("0.2.0", "0.
 /// The features that release 0.3 has added.
 class StoredWorkers : public StoredDatabase {};
 
+TEST_P(StoredWorkers, HaveAnEmptyHistory)
+{
+    EXPECT_TRUE(db_.run(database_.history()).all_queues.empty());
+}
+
 TEST_P(StoredWorkers, AreListedWithTheirTotals)
 {
     const std::vector<worker_info> workers = db_.run(database_.workers());

@@ -77,6 +77,11 @@ public:
     {
         refuse();
     }
+    runtime::request<std::vector<backend::job_texts>>
+    read_job_texts(std::int64_t /*highest_id*/, std::int64_t /*limit*/) const override
+    {
+        refuse();
+    }
     runtime::request<bool> cancel_job(std::int64_t /*id*/) const override { refuse(); }
     runtime::request<std::map<std::string, queue_counts>> queues() const override { refuse(); }
     runtime::request<std::int64_t> changed(std::int64_t /*seen*/) const override { refuse(); }

@@ -92,6 +92,7 @@ TEST_F(OutboxVerbs, PublishAppendsAMessage)
     const std::vector<publication> more = {{"group", "second"}, {"other", "third"}};
     box.publish_many(more);
     const skein::transport messages = db_.database().transport();
+    EXPECT_TRUE(db_.run(messages.peek("group")).value().published_at);
     message first = db_.run(messages.claim({.min_priority = 2}));
     EXPECT_EQ(first.payload(), "any text");
     EXPECT_EQ(db_.run(messages.claim()).payload(), "third");

@@ -63,6 +63,24 @@ TEST_F(WrittenPages, AreOneAMinuteForAnIdleWorker)
     EXPECT_EQ(count_in_ten_minutes_of(skein::run(queue_, finish)), 10);
 }
 
+TEST_F(WrittenPages, AreFewerThanFiveOnAverageForAReportOfWork)
+{
+    constexpr int reports = 180;
+    auto running = db_.launch(skein::run(queue_, finish));
+    int pages = 0;
+    for (int minute = 0; minute != reports; ++minute) {
+        db_.run(queue_.enqueue(R"({"kind":"reading","payload":1})"));
+        take_count();
+        db_.advance(2s);
+        pages += take_count();
+        db_.advance(58s);
+    }
+    EXPECT_GE(pages, 3 * reports) << "the worker, the totals and the history";
+    EXPECT_LT(pages, 5 * reports);
+    running.cancel();
+    db_.settle();
+}
+
 TEST_F(WrittenPages, AreNoneForAnIdleWorkerThatDoesNotRegister)
 {
     EXPECT_EQ(count_in_ten_minutes_of(skein::run(queue_, finish, {.registers = false})), 0);

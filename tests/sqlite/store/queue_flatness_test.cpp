@@ -1,3 +1,4 @@
+#include "sqlite/sql/queue/search.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/list.hpp"
@@ -173,6 +174,10 @@ private:
         }
         const std::int64_t id = client_.enqueue("1", now);
         count("find", [&] { return find_job(client_.db(), id).index(); });
+        count("step of a search", [&] {
+            return skein::sqlite::sql::queue::search::read_texts(client_.db(),
+                                                                 {.highest_id = id, .limit = 1});
+        });
         count("next name", [&] { return next_queue_name(client_.db(), "another"); });
     }
 

@@ -31,7 +31,7 @@ void store_client::publish(std::string_view group, std::string_view payload, int
                            std::optional<std::string_view> routing_key)
 {
     write([&] {
-        publish_message(db(), {group, payload, priority, routing_key});
+        publish_message(db(), {group, payload, priority, routing_key}, 100);
         return true;
     });
 }

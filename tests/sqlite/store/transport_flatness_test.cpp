@@ -158,7 +158,8 @@ protected:
             steps_of(file, [&] { client.publish("fresh" + turn, "m"); });
         result["publish last, " + turn] = steps_of(file, [&] {
             publish_message(client.db(),
-                            {.group_id = "last" + turn, .payload = "m", .takes_last_turn = true});
+                            {.group_id = "last" + turn, .payload = "m", .takes_last_turn = true},
+                            100);
         });
     }
 };
@@ -238,8 +239,8 @@ void publish_claim_and_finish(skein::sqlite::session& db,
                               const claim_filter& filter)
 {
     const auto publish = [&](std::string_view group) {
-        publish_message(db,
-                        {.group_id = group, .payload = "m", .priority = 4, .routing_key = "key7"});
+        publish_message(
+            db, {.group_id = group, .payload = "m", .priority = 4, .routing_key = "key7"}, 100);
     };
     const auto claim = [&](double now, double visibility = 30) {
         const claim_request request{"worker", visibility};

@@ -55,7 +55,8 @@ TEST_F(TransportSchema, HasTheColumnsOfTheFormatInTheirOrder)
     const store_client client(path_);
     EXPECT_THAT(columns(client.file(), "harel_transport_messages"),
                 ElementsAre("seq|INTEGER|0|NULL|1", "group_id|TEXT|1|NULL|0", "event|TEXT|1|NULL|0",
-                            "locked_by|TEXT|0|NULL|0", "lock_expiry|REAL|0|NULL|0"));
+                            "locked_by|TEXT|0|NULL|0", "lock_expiry|REAL|0|NULL|0",
+                            "published_at|REAL|0|NULL|0"));
     EXPECT_THAT(columns(client.file(), "harel_transport_groups"),
                 ElementsAre("group_id|TEXT|0|NULL|1", "last_claimed_at|REAL|1|0.0|0",
                             "priority|INT|1|0|0", "routing_key|TEXT|0|NULL|0",

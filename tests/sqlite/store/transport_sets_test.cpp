@@ -43,7 +43,7 @@ protected:
             all.push_back({texts[index % groups], texts[index]});
         }
         write([&] {
-            publish_messages(client_.db(), all);
+            publish_messages(client_.db(), all, 100);
             return true;
         });
     }
@@ -191,7 +191,7 @@ TEST_F(TransportSets, HaveTheFirstPriorityThatAGroupIsGiven)
     const std::vector<new_message> all{{.group_id = "g", .payload = "1", .priority = 3},
                                        {.group_id = "g", .payload = "2", .priority = 1}};
     write([&] {
-        publish_messages(client_.db(), all);
+        publish_messages(client_.db(), all, 100);
         return true;
     });
     EXPECT_EQ(client_.claim_payload(100, at_least(2)), "1");

@@ -361,7 +361,7 @@ TEST_F(TransportStore, ClaimCombinesKeysKeylessGroupsAndMinimumPriority)
 
 TEST_F(TransportStore, FairTurnsGroupIsFirstInEmptyTransport)
 {
-    publish_message(client_.db(), {.group_id = "g", .payload = "m", .takes_last_turn = true});
+    publish_message(client_.db(), {.group_id = "g", .payload = "m", .takes_last_turn = true}, 100);
     EXPECT_EQ(client_.file().value("SELECT last_claimed_at FROM harel_transport_groups"), "0.0");
     EXPECT_EQ(client_.claim_payload(100), "m");
 }
@@ -372,7 +372,7 @@ TEST_F(TransportStore, ClaimAndPublishRollBackWithTheirTransaction)
     client_.file().sql("BEGIN IMMEDIATE");
     const claim_request request{"w", 30};
     EXPECT_THAT(claim_messages(client_.db(), {}, {&request, 1}, 100).messages, SizeIs(1));
-    publish_message(client_.db(), {"h", "h"});
+    publish_message(client_.db(), {"h", "h"}, 100);
     client_.file().sql("ROLLBACK");
     EXPECT_THAT(messages(), ElementsAre("g|m|NULL|NULL"));
     EXPECT_EQ(client_.claim_payload(100), "m");

@@ -20,6 +20,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace skein::postgres {
@@ -75,6 +76,14 @@ clock::wall_time shown_due_time(std::int64_t second, std::optional<std::int64_t>
                : runtime::from_seconds(core::exact_time::from_microseconds(*due_at).second);
 }
 
+/// The state by which a list sorts a job, which a pause does not change.
+job_state listed_state_of(job_state shown, std::int64_t turn)
+{
+    return shown == job_state::scheduled && turn == sql::constants::turn_pending
+               ? job_state::pending
+               : shown;
+}
+
 job_info to_job_info(sql::queue::inspect::job_row&& row)
 {
     job_info info;
@@ -120,8 +129,8 @@ job_info to_job_info(sql::queue::inspect::job_row&& row)
 
     info.cursor = backend::job_cursor{.priority = row.turn_priority,
                                       .time = row.turn_time,
-                                      .id = info.id,
-                                      .state = info.state}
+                                      .id = row.turn_number,
+                                      .state = listed_state_of(info.state, row.turn)}
                       .text();
     if (row.is_due) {
         info.state = job_state::pending; // after the cursor, since lists sort it as scheduled
@@ -150,6 +159,27 @@ queue_counts to_queue_counts(const sql::queue::inspect::counts_row& row)
     counts.next_due =
         row.next_due_at ? runtime::from_microseconds(*row.next_due_at) : to_wall_time(row.next_due);
     return counts;
+}
+
+core::job_standing to_standing(const std::vector<sql::queue::inspect::standing_row>& found)
+{
+    if (found.empty()) {
+        return {};
+    }
+    const sql::queue::inspect::standing_row& first = found.front();
+    core::job_standing standing{.jobs_ahead = first.jobs_ahead,
+                                .concurrency_key = first.limit_key,
+                                .key_slots = first.slots.value_or(0),
+                                .claimed_of_key = first.claimed_of_key,
+                                .is_delayed = first.is_delayed,
+                                .may_have_more_ahead = first.may_have_more_ahead,
+                                .claimed_of_queue = first.claimed_of_queue};
+    for (const auto& row : found) {
+        if (row.key_holder) {
+            standing.key_holders.push_back(*row.key_holder);
+        }
+    }
+    return standing;
 }
 
 auto find_call(const server_queue& queue, std::int64_t id)
@@ -191,27 +221,37 @@ std::int64_t turn_of(job_state state)
                                        : sql::constants::turn_processing;
 }
 
+/// The position before the first job of a list.
+backend::job_cursor start_of_list(bool is_descending = false)
+{
+    const std::int64_t end = is_descending ? std::numeric_limits<std::int64_t>::max()
+                                           : std::numeric_limits<std::int64_t>::min();
+    return {.time = end, .id = end, .state = job_state::scheduled};
+}
+
 /// Sets the arguments that every list has after its filter, and reads one page. With a test, the
 /// server returns candidates; see candidates.hpp.
 template <class Parameters, class Result>
 runtime::request<list_page<job_info>>
 list_jobs(const server_queue& queue, const query<Parameters, Result>& listing, Parameters arguments,
-          const candidate_test& matches, const std::optional<backend::job_cursor>& after,
-          std::int64_t limit)
+          const candidate_test& matches, const backend::job_cursor& after, std::int64_t limit)
 {
-    if (after) {
-        arguments.after_time = after->time;
-        arguments.after_id = after->id;
-    }
+    arguments.after_time = after.time;
+    arguments.after_id = after.id;
     arguments.limit = limit;
     arguments.clock = queue.clock_argument();
     const auto to_page = [matches, limit](std::vector<sql::queue::inspect::job_row> found) {
+        const bool has_stopped = !found.empty() && found.back().is_last_checked;
+        const bool ends_with_mismatch = has_stopped && !found.back().is_match;
         list_page<job_info> page;
         for (auto& row : found) {
             page.push_back(to_job_info(std::move(row)));
         }
-        if (std::cmp_equal(page.size(), limit) || core::fills_a_page(page)) {
+        if (has_stopped || std::cmp_equal(page.size(), limit) || core::fills_a_page(page)) {
             page.next = page.back().cursor;
+        }
+        if (ends_with_mismatch) {
+            page.pop_back();
         }
         std::erase_if(page, [&](const job_info& job) {
             return matches && !matches(job.id, job.payload, job.last_error.value_or(""));
@@ -228,9 +268,9 @@ list_ended_jobs(const server_queue& queue, std::int64_t state,
 {
     const auto list_with =
         [&]<class Parameters, class Result>(const query<Parameters, Result>& listing) {
-            return list_jobs(queue, listing,
-                             ended_filter_arguments<Parameters>(queue.name(), state, filter),
-                             test_of(filter), after, limit);
+            return list_jobs(
+                queue, listing, ended_filter_arguments<Parameters>(queue.name(), state, filter),
+                test_of(filter), after.value_or(start_of_list(filter.newest_first)), limit);
         };
     return filter.newest_first ? list_with(sql::queue::inspect::list_ended_newest_first)
                                : list_with(sql::queue::inspect::list_ended);
@@ -279,11 +319,10 @@ server_queue::list(core::job_filter filter, const std::optional<backend::job_cur
 {
     auto arguments =
         live_filter_arguments<sql::queue::inspect::list_live_parameters>(name_, filter);
-    if (after) {
-        arguments.after_turn = turn_of(after->state);
-        arguments.after_priority = after->priority;
-    }
-    return list_jobs(*this, sql::queue::inspect::list_live, arguments, test_of(filter), after,
+    const backend::job_cursor start = after.value_or(start_of_list());
+    arguments.after_turn = turn_of(start.state);
+    arguments.after_priority = start.priority;
+    return list_jobs(*this, sql::queue::inspect::list_live, arguments, test_of(filter), start,
                      limit);
 }
 
@@ -325,19 +364,18 @@ runtime::request<std::map<std::string, queue_counts>> count_queues(const server_
 
 runtime::request<core::job_standing> server_queue::standing(std::int64_t id) const
 {
-    const auto to_standing = [](std::optional<sql::queue::inspect::standing_row> row) {
-        if (!row) {
-            return core::job_standing();
-        }
-        return core::job_standing{row->jobs_ahead, std::move(row->limit_key),
-                                  row->slots.value_or(0), row->claimed_of_key, row->is_delayed};
-    };
     const auto reader =
         make_read(queue_schema(),
-                  sql::queue::inspect::standing.unprepared({.id = id, .clock = clock_argument()}),
+                  sql::queue::inspect::standing.unprepared({.id = id,
+                                                            .clock = clock_argument(),
+                                                            .limit = core::max_jobs_ahead,
+                                                            .holders = core::max_key_holders}),
                   to_standing);
     reader->call_for_older_schema = sql::queue::inspect::standing_without_settings.unprepared(
-        {.id = id, .clock = clock_argument()});
+        {.id = id,
+         .clock = clock_argument(),
+         .limit = core::max_jobs_ahead,
+         .holders = core::max_key_holders});
     return reader;
 }
 

@@ -2,6 +2,7 @@
 
 #include "postgres/operations/queue/workflows.hpp"
 
+#include "backend/census.hpp"
 #include "backend/events.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/engine/transaction_pool.hpp"
@@ -102,7 +103,7 @@ std::vector<queue_waits> to_queue_waits(std::vector<workflow_sql::waits_row> gro
         waits.push_back({std::move(row.queue), core::step_kind_of(row.kind),
                          static_cast<std::size_t>(row.count), row.id,
                          runtime::from_microseconds(row.since), std::move(row.signal),
-                         row.awaited_job});
+                         row.awaited_job, row.is_partial});
     }
     return waits;
 }
@@ -238,7 +239,8 @@ public:
 
     runtime::request<std::vector<queue_waits>> waits() const override
     {
-        return make_workflow_read(workflow_sql::waits.unprepared(), to_queue_waits);
+        return make_workflow_read(
+            workflow_sql::waits.unprepared({.limit = backend::max_examined_rows}), to_queue_waits);
     }
 
 private:

@@ -5,6 +5,7 @@
 
 #include <skein/error.hpp>
 
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -16,9 +17,9 @@ namespace {
 class message_publish final : public command {
 public:
     message_publish(std::shared_ptr<const transport_statements> statements,
-                    backend::new_messages messages)
+                    backend::new_messages messages, std::optional<double> clock)
         : command(statements->schema), statements_(std::move(statements)),
-          messages_(std::move(messages))
+          messages_(std::move(messages)), clock_(clock)
     {
     }
 
@@ -28,11 +29,12 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        sql::transport::publish_parameters arguments{};
+        sql::transport::publish_at_parameters arguments{};
+        arguments.clock = clock_;
         for (const std::shared_ptr<command>& member : commands) {
             add_messages(arguments, static_cast<const message_publish&>(*member).messages_);
         }
-        return sql::transport::publish.with(statements_->publish, arguments);
+        return sql::transport::publish_at.with(statements_->publish, arguments);
     }
 
     void decode(rows /*row*/) override {}
@@ -48,6 +50,7 @@ public:
 private:
     const std::shared_ptr<const transport_statements> statements_;
     const backend::new_messages messages_;
+    const std::optional<double> clock_;
 };
 
 } // namespace
@@ -64,23 +67,10 @@ void require_room_for_escapes(const backend::new_messages& messages)
     }
 }
 
-void add_messages(sql::transport::publish_parameters& arguments,
-                  const backend::new_messages& messages)
-{
-    for (const backend::new_message& message : messages) {
-        arguments.groups.add(message.group);
-        arguments.payloads.add(message.payload);
-        arguments.priorities.add(message.priority);
-        arguments.routing_keys.add_optional(optional_view(message.routing_key));
-        arguments.take_last_turn.add(message.takes_last_turn);
-        arguments.headers.add_optional(optional_view(message.headers));
-    }
-}
-
 runtime::request<void> server_transport::publish(backend::new_messages messages) const
 {
     require_room_for_escapes(messages);
-    return std::make_shared<message_publish>(statements, std::move(messages));
+    return std::make_shared<message_publish>(statements, std::move(messages), clock_argument());
 }
 
 } // namespace skein::postgres

@@ -1,5 +1,6 @@
 #include "postgres/operations/transport/transport.hpp"
 
+#include "backend/census.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/bulk.hpp"
 #include "postgres/operations/queue/queue.hpp"
@@ -94,7 +95,7 @@ transport_group to_transport_group(sql::transport::groups_row row)
 
 transport_statements::transport_statements(std::string table_prefix)
     : prefix(std::move(table_prefix)), schema(transport_schema(prefix)),
-      source("transport " + prefix + '_'), publish(prefixed(sql::transport::publish, prefix)),
+      source("transport " + prefix + '_'), publish(prefixed(sql::transport::publish_at, prefix)),
       claim(prefixed(sql::transport::claim, prefix)),
       finish(prefixed(sql::transport::finish, prefix)),
       attach(prefixed(sql::transport::attach, prefix)),
@@ -165,21 +166,26 @@ server_transport::groups(backend::group_query filter) const
     const std::int64_t limit = filter.limit;
     const auto state =
         filter.state ? std::optional(static_cast<std::int64_t>(*filter.state)) : std::nullopt;
-    auto request = sql::transport::groups.with(statements->groups,
-                                               {.clock = clock_argument(),
-                                                .max_count = limit,
-                                                .after = optional_view(filter.after),
-                                                .name_prefix = filter.name_prefix,
-                                                .state = state,
-                                                .min_priority = filter.min_priority,
-                                                .routing_key = optional_view(filter.routing_key)});
+    auto request = sql::transport::groups.with(
+        statements->groups, {.clock = clock_argument(),
+                             .max_count = limit,
+                             .after = optional_view(filter.after),
+                             .name_prefix = filter.name_prefix,
+                             .state = state,
+                             .min_priority = filter.min_priority,
+                             .routing_key = optional_view(filter.routing_key),
+                             .max_messages = backend::share_of_counting(limit) + 1});
     const auto read = [limit](std::vector<sql::transport::groups_row> found) {
         list_page<transport_group> page;
-        if (!found.empty() && std::cmp_equal(found.size(), limit)) {
+        if (!found.empty() &&
+            (found.back().is_last_checked || std::cmp_equal(found.size(), limit))) {
             page.next = found.back().group_id;
         }
         for (sql::transport::groups_row& row : found) {
-            page.push_back(to_transport_group(std::move(row)));
+            if (row.is_match) {
+                page.push_back(to_transport_group(std::move(row)));
+                backend::cap_messages(page.back(), limit);
+            }
         }
         return page;
     };
@@ -199,7 +205,8 @@ server_transport::peek(std::string group) const
         return core::claimed_message{
             .fence = {row->seq, group, {}},
             .payload = std::move(row->payload),
-            .metadata = {std::move(row->headers), row->attempts.value_or(0)}};
+            .metadata = {std::move(row->headers), row->attempts.value_or(0)},
+            .published_at = row->published_at};
     };
     return make_read(statements->schema, std::move(request), read);
 }

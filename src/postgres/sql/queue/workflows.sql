@@ -75,26 +75,43 @@ UNION ALL
 (SELECT 'dependent', job_id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
 FROM dependents WHERE job_id IS DISTINCT FROM (SELECT id FROM parent) ORDER BY job_id LIMIT :limit);
 
--- name: waits() -> many (queue: text, kind: text, count: int, id: int, since: int, signal: text,
---     awaited_job: int)
+-- name: waits(limit: int) -> many (queue: text, kind: text, count: int, id: int, since: int, signal: text,
+--     awaited_job: int, is_partial: bool)
 -- Returns the job of each queue and kind that has waited longest. A held job whose dependencies have all
--- ended is left out, since the next claim releases it.
+-- ended is left out, since the next claim releases it. It reads at most `:limit` waits for signals, and the
+-- queues share as many waits for jobs.
+WITH RECURSIVE names (name) AS (
+    (SELECT queue COLLATE "C" FROM skein_jobs WHERE state = skein_waiting() ORDER BY 1 LIMIT 1)
+    UNION ALL
+    SELECT (SELECT queue COLLATE "C" FROM skein_jobs WHERE state = skein_waiting() AND queue COLLATE "C" > name
+        ORDER BY 1 LIMIT 1)
+    FROM names WHERE name IS NOT NULL
+), share (size) AS (
+    SELECT :limit::bigint / greatest(count(name), 1) + 1 FROM names
+), held AS (
+    SELECT j.*, count(*) OVER (PARTITION BY name) = size AS is_partial FROM share, names, LATERAL (
+        SELECT id, queue, state, attempts, created_at FROM skein_jobs
+        WHERE queue COLLATE "C" = name AND state = skein_waiting() AND hold_reason = 'other_jobs'
+        ORDER BY hold_subject, hold_place, id LIMIT size) AS j
+), signals AS (
+    SELECT job_id, kind, name, began_at, suspended_attempt FROM skein_steps
+    WHERE (kind = 'signal' AND ended_at IS NULL) IS TRUE ORDER BY name LIMIT :limit::bigint
+)
 SELECT DISTINCT ON (w.queue COLLATE "C", w.kind = 'jobs')
     w.queue, w.kind, count(*) OVER (PARTITION BY w.queue, w.kind) AS count, w.id, w.since, w.signal,
-    w.awaited_job
+    w.awaited_job, w.is_partial
 FROM (
-    SELECT j.queue, s.kind, j.id, s.began_at AS since, s.name AS signal, NULL::bigint AS awaited_job
-    FROM skein_steps s CROSS JOIN LATERAL (
+    SELECT j.queue, s.kind, j.id, s.began_at AS since, s.name AS signal, NULL::bigint AS awaited_job,
+        (SELECT count(*) FROM signals) = :limit AS is_partial
+    FROM signals s CROSS JOIN LATERAL (
         SELECT j.id, j.queue FROM skein_jobs j WHERE j.id = s.job_id AND {{is_suspended}} OFFSET 0) AS j
-    WHERE (s.kind = 'signal' AND s.ended_at IS NULL) IS TRUE
     UNION ALL
     SELECT j.queue, 'jobs', j.id,
         coalesce((SELECT min(s.began_at) FROM skein_steps s WHERE s.job_id = j.id AND {{is_suspended}}),
             j.created_at * 1000000),
-        NULL, awaited.dependency_id
-    FROM skein_jobs j CROSS JOIN LATERAL (
+        NULL, awaited.dependency_id, j.is_partial
+    FROM held j CROSS JOIN LATERAL (
         SELECT d.dependency_id FROM skein_dependencies d
         WHERE d.job_id = j.id AND d.is_awaited AND {{is_live}} ORDER BY d.dependency_id LIMIT 1) AS awaited
-    WHERE j.state = skein_waiting() AND j.hold_reason = 'other_jobs'
 ) AS w
 ORDER BY w.queue COLLATE "C", w.kind = 'jobs', w.since, w.id;

@@ -136,6 +136,9 @@ private:
 [[nodiscard]] runtime::request<std::optional<job_info>> find_job(engine::file_engine& engine,
                                                                  std::int64_t id);
 
+[[nodiscard]] runtime::request<std::vector<backend::job_texts>>
+read_job_texts(engine::file_engine& engine, std::int64_t highest_id, std::int64_t limit);
+
 [[nodiscard]] runtime::request<bool> cancel_job(engine::file_engine& engine, std::int64_t id);
 
 [[nodiscard]] runtime::request<std::map<std::string, queue_counts>>

@@ -43,9 +43,9 @@ bool move(engine::batch& batch, const held_message& claim, const message_action&
                                           action.error, runtime::to_seconds(batch.now()))
             .has_value();
     }
-    const std::optional<core::moved_message> moved =
-        store::move_message(transport.tables(batch), claim.fence,
-                            {destination.group, destination.routing_key}, action.error);
+    const std::optional<core::moved_message> moved = store::move_message(
+        transport.tables(batch), claim.fence, {destination.group, destination.routing_key},
+        action.error, runtime::to_epoch(batch.now()));
     if (moved) {
         emit_published(batch, transport.source, destination.group, moved->headers);
     }

@@ -1,5 +1,6 @@
 #include "sqlite/operations/transport/transport.hpp"
 
+#include "backend/census.hpp"
 #include "backend/transport.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
@@ -80,7 +81,7 @@ void publish_op::run_together(std::span<write_op* const> group, engine::batch& b
                             message.takes_last_turn, message.headers});
         }
     }
-    store::publish_messages(transport_->tables(batch), rows);
+    store::publish_messages(transport_->tables(batch), rows, runtime::to_epoch(batch.now()));
     for (const store::new_message& message : rows) {
         emit_published(batch, transport_->source, message.group_id, message.headers);
     }
@@ -272,11 +273,13 @@ list_page<transport_group> read_page(session& db, const backend::group_query& qu
     const store::group_filter filter{.name_prefix = query.name_prefix,
                                      .state = stored_state(query.state),
                                      .min_priority = query.min_priority,
-                                     .routing_key = query.routing_key};
+                                     .routing_key = query.routing_key,
+                                     .max_messages = backend::share_of_counting(query.limit) + 1};
     store::group_page stored = store::list_groups(db, filter, query.limit, query.after, now);
     list_page<transport_group> page;
     for (store::group_row& group : stored.groups) {
         page.push_back(public_group(std::move(group)));
+        backend::cap_messages(page.back(), query.limit);
     }
     page.next = std::move(stored.next);
     return page;

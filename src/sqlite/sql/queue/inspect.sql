@@ -36,26 +36,36 @@ SELECT count(*) AS count, count(*) FILTER (WHERE claim_expires_at < :now) AS lap
 FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue;
 
--- name: count_ahead(queue: text, priority: int, run_at: int, id: int, now: int) -> one int
--- For a job that is due. Three ranges of the index keep it from reading the jobs behind.
-SELECT ({{count_ready}} AND priority > :priority AND run_at <= :now)
-    + ({{count_ready}} AND priority = :priority AND run_at < :run_at)
-    + ({{count_ready}} AND priority = :priority AND run_at = :run_at AND id < :id)
-    + (SELECT count(*) FROM _honker_live INDEXED BY _honker_live_scheduled
-        WHERE state = 'scheduled' AND queue = :queue AND run_at <= :now
-            AND run_at <> :AWAITING_TURN AND (:priority, run_at, id) < (priority, :run_at, :id));
+-- name: count_ahead(queue: text, priority: int, run_at: int, id: int, turn: int, now: int, limit: int)
+--     -> one (ahead: int, checked: int)
+-- For a job that is due. Three ranges of the index keep it from reading the pending jobs behind. A job
+-- that has a turn also follows the pending job `:id`.
+SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
+    {{select_ready}} AND priority > :priority
+    UNION ALL
+    {{select_ready}} AND priority = :priority AND run_at < :run_at
+    UNION ALL
+    {{select_ready}} AND priority = :priority AND run_at = :run_at AND id < :id + (:turn <> 0)
+    UNION ALL
+    SELECT (:priority, run_at, id) < (priority, :run_at, :id + (:turn <> 0)) AND run_at <> :AWAITING_TURN
+    FROM _honker_live INDEXED BY _honker_live_scheduled
+    WHERE state = 'scheduled' AND queue = :queue AND run_at <= :now
+    UNION ALL
+    SELECT (:priority, behind_run_at, behind_id, turn) < (priority, :run_at, :id, :turn)
+    FROM _skein_limited_jobs INDEXED BY _skein_limited_jobs_by_turn WHERE queue = :queue AND turn IS NOT NULL
+    LIMIT :limit);
 
 -- name: find_turn(id: int) -> one (turn: int, behind_run_at: int, behind_id: int)
 SELECT turn, behind_run_at, behind_id FROM _skein_limited_jobs WHERE id = :id AND turn IS NOT NULL;
 
--- name: count_turns_ahead(queue: text, priority: int, run_at: int, id: int, turn: int) -> one int
-SELECT count(*) FROM _skein_limited_jobs INDEXED BY _skein_limited_jobs_by_turn
-WHERE queue = :queue AND turn IS NOT NULL
-    AND (:priority, behind_run_at, behind_id, turn) < (priority, :run_at, :id, :turn);
-
--- fragment: count_ready
-SELECT count(*) FROM _honker_live INDEXED BY _honker_live_ready
+-- fragment: select_ready
+SELECT priority = :priority OR run_at <= :now AS is_ahead FROM _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue
+
+-- name: list_key_holders(queue: text, key: text, limit: int) -> many int
+SELECT jobs.id FROM _skein_limited_jobs AS jobs CROSS JOIN _honker_live AS live ON live.id = jobs.id
+WHERE jobs.queue = :queue AND jobs.key = :key AND jobs.place = :SLOT_GRANTED AND live.run_at <> :HELD_UNTIL
+ORDER BY live.state <> 'processing', jobs.id LIMIT :limit;
 
 -- name: is_paused_with_delay(id: int) -> exists
 -- Keys and waiting lists hold only jobs that are due.

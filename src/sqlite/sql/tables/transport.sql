@@ -3,12 +3,14 @@
 --
 -- Written for the default prefix `harel`; skein substitutes the prefix of the transport.
 
+-- `published_at` is in epoch seconds. Programs from before version 6 of the format leave it NULL.
 CREATE TABLE IF NOT EXISTS harel_transport_messages (
     seq INTEGER PRIMARY KEY AUTOINCREMENT,
     group_id TEXT NOT NULL,
     event TEXT NOT NULL,
     locked_by TEXT,
-    lock_expiry REAL
+    lock_expiry REAL,
+    published_at REAL
 );
 
 CREATE INDEX IF NOT EXISTS harel_transport_messages_by_group

@@ -26,3 +26,16 @@ CREATE TABLE IF NOT EXISTS _skein_message_errors (
 ) WITHOUT ROWID;
 
 CREATE INDEX IF NOT EXISTS _skein_message_errors_by_expiry ON _skein_message_errors (expires_at);
+
+-- See core/history.hpp. The time comes first in the key, so that the rows of a report share a page.
+CREATE TABLE IF NOT EXISTS _skein_history (
+    width INTEGER NOT NULL,
+    starts_at INTEGER NOT NULL,
+    scope TEXT NOT NULL,
+    name TEXT NOT NULL,
+    kind TEXT NOT NULL,
+    counters TEXT NOT NULL,
+    backlog INTEGER,
+    is_capped INTEGER NOT NULL,
+    PRIMARY KEY (width, starts_at, scope, name, kind)
+) WITHOUT ROWID;

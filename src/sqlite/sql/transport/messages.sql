@@ -6,8 +6,8 @@
 INSERT INTO harel_transport_groups (group_id, priority, routing_key, last_claimed_at)
 VALUES (:group_id, :priority, :routing_key, :last_claimed_at) ON CONFLICT (group_id) DO NOTHING;
 
--- name: insert_messages(group_id: text, payload: text)
-INSERT INTO harel_transport_messages (group_id, event) VALUES (:group_id, :payload);
+-- name: insert_messages(group_id: text, now: real, payload: text)
+INSERT INTO harel_transport_messages (group_id, published_at, event) VALUES (:group_id, :now, :payload);
 
 -- name: free_groups_by_message(min_priority: int, now: real, limit: int)
 --     -> many (last_claimed_at: real, rowid: int, routing_key: text?)
@@ -47,8 +47,11 @@ WHERE {{fence_matches}};
 -- name: find_group_id(seq: int) -> one text
 SELECT group_id FROM harel_transport_messages WHERE seq = :seq;
 
--- name: peek(group_id: text) -> one (seq: int, payload: text, headers: text?, attempts: int)
-SELECT seq, event AS payload, headers, attempts FROM {{messages_with_notes}}
+-- name: peek(group_id: text)
+--     -> one (seq: int, payload: text, headers: text?, attempts: int, published_at: real?)
+SELECT seq, event AS payload, headers, attempts,
+    iif(published_at BETWEEN 0 AND 1e15, published_at, NULL) AS published_at
+FROM {{messages_with_notes}}
 WHERE group_id = :group_id ORDER BY seq LIMIT 1;
 
 -- fragment: messages_with_notes

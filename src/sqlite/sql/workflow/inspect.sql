@@ -20,22 +20,35 @@ SELECT min(job_id) FROM _skein_dependencies WHERE dependency_id = :id AND is_chi
 SELECT job_id FROM _skein_dependencies WHERE dependency_id = :id AND job_id IS NOT :parent
 ORDER BY job_id LIMIT :limit;
 
--- name: count_waits(time: int)
+-- name: count_waits(time: int, limit: int)
 --     -> many (queue: text, kind: text, count: int, oldest_job: int, since: int, signal: text,
---     awaited_job: int)
+--     awaited_job: int, is_partial: bool)
+-- Reads at most `:limit` waits for signals. The queues share as many waits for jobs.
+WITH RECURSIVE names (name) AS MATERIALIZED (
+    SELECT min(queue) FROM _skein_holds WHERE NOT is_released
+    UNION
+    SELECT (SELECT min(queue) FROM _skein_holds WHERE NOT is_released AND queue > name)
+    FROM names WHERE name IS NOT NULL
+), share (size) AS MATERIALIZED (
+    SELECT :limit / max(count(name), 1) + 1 FROM names
+), signals AS MATERIALIZED (
+    SELECT job_id, name, began_at, deadline, suspended_attempt
+    FROM _skein_steps INDEXED BY _skein_steps_by_signal WHERE kind = 'signal' AND ended_at IS NULL LIMIT :limit
+)
 SELECT queue, kind, count, id AS oldest_job, since, signal,
     iif(kind = 'jobs',
         (SELECT min(dependency_id) FROM _skein_dependencies WHERE job_id = id AND {{is_open}}),
-        0) AS awaited_job
+        0) AS awaited_job,
+    iif(kind = 'jobs', count = (SELECT size FROM share), (SELECT count(*) FROM signals) = :limit) AS is_partial
 FROM (
     SELECT *, count(*) OVER (PARTITION BY queue, kind) AS count,
         row_number() OVER (PARTITION BY queue, kind ORDER BY since, id) AS position
     FROM (
         SELECT queue, 'signal' AS kind, id, began_at AS since, name AS signal
-        FROM _skein_steps INDEXED BY _skein_steps_by_signal
-        CROSS JOIN _honker_live ON id = job_id AND attempts = suspended_attempt
-        WHERE kind = 'signal' AND ended_at IS NULL AND (deadline IS NULL OR deadline > :time)
+        FROM signals CROSS JOIN _honker_live ON id = job_id AND attempts = suspended_attempt
+        WHERE deadline IS NULL OR deadline > :time
         UNION ALL
-        SELECT queue, 'jobs', id, place, '' FROM _skein_holds
-        WHERE reason = 'jobs' AND NOT is_released))
+        SELECT queue, 'jobs', id, place, '' FROM names CROSS JOIN _skein_holds ON id IN (
+            SELECT id FROM _skein_holds WHERE queue = name AND reason = 'jobs' AND NOT is_released
+            ORDER BY subject, place LIMIT (SELECT size FROM share))))
 WHERE position = 1 ORDER BY queue, kind DESC;

@@ -105,13 +105,15 @@ std::int64_t revive_job(session& db, dead_job dead, std::int64_t now)
 }
 
 void publish_again(session& transport, const dead_letters_sql::find_message_row& message,
-                   const dead_job& letter)
+                   const dead_job& letter, std::int64_t now)
 {
-    publish_message(transport, {.group_id = message.group_id,
-                                .payload = message.payload ? *message.payload : letter.payload,
-                                .priority = static_cast<int>(message.priority),
-                                .routing_key = message.routing_key,
-                                .headers = message.headers});
+    publish_message(transport,
+                    {.group_id = message.group_id,
+                     .payload = message.payload ? *message.payload : letter.payload,
+                     .priority = static_cast<int>(message.priority),
+                     .routing_key = message.routing_key,
+                     .headers = message.headers},
+                    static_cast<double>(now));
 }
 
 } // namespace
@@ -265,7 +267,7 @@ std::optional<redriven_letter> redrive_letter(session& db, const transport_sessi
     }
     redriven_letter redriven{.id = id, .message = dead_letters_sql::find_message(db, {.id = id})};
     if (redriven.message) {
-        publish_again(transports(redriven.message->transport), *redriven.message, *dead);
+        publish_again(transports(redriven.message->transport), *redriven.message, *dead, now);
     } else {
         redriven.id =
             naming_full_queue(queue, [&] { return revive_job(db, *std::move(dead), now); });

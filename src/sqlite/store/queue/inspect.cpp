@@ -43,22 +43,19 @@ std::optional<Value> first_of(std::optional<Value> a, std::optional<Value> b)
     return !a || (b && *b < *a) ? std::move(b) : std::move(a);
 }
 
-std::int64_t count_jobs_ahead(session& db, const live_job& job, std::int64_t now)
+inspect_sql::count_ahead_row count_jobs_ahead(session& db, const live_job& job, std::int64_t now)
 {
     const auto turn = inspect_sql::find_turn(db, {.id = job.id});
     const std::int64_t run_at = turn ? turn->behind_run_at : job.held_run_at.value_or(job.run_at);
     const std::int64_t id = turn ? turn->behind_id : job.id;
-    const auto in_order = inspect_sql::count_ahead(db, {.queue = job.queue,
-                                                        .priority = job.priority,
-                                                        .run_at = run_at,
-                                                        .id = turn ? id + 1 : id,
-                                                        .now = now});
-    const auto in_turn = inspect_sql::count_turns_ahead(db, {.queue = job.queue,
-                                                             .priority = job.priority,
-                                                             .run_at = run_at,
-                                                             .id = id,
-                                                             .turn = turn ? turn->turn : 0});
-    return in_order.value_or(0) + in_turn.value_or(0);
+    return inspect_sql::count_ahead(db, {.queue = job.queue,
+                                         .priority = job.priority,
+                                         .run_at = run_at,
+                                         .id = id,
+                                         .turn = turn ? turn->turn : 0,
+                                         .now = now,
+                                         .limit = core::max_jobs_ahead})
+        .value();
 }
 
 } // namespace
@@ -127,13 +124,19 @@ core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t 
 {
     core::job_standing result;
     if (const std::optional<live_job> job = find_live_job(db, id)) {
-        result.jobs_ahead = count_jobs_ahead(db, *job, now);
+        const inspect_sql::count_ahead_row position = count_jobs_ahead(db, *job, now);
+        result.jobs_ahead = position.ahead;
+        result.may_have_more_ahead = position.checked == core::max_jobs_ahead;
+        result.claimed_of_queue =
+            inspect_sql::count_processing(db, {.queue = job->queue, .now = now}).value().count;
         result.is_delayed = job->held_run_at ? inspect_sql::is_paused_with_delay(db, {.id = id})
                                              : job->state == "scheduled";
         if (auto limit = inspect_sql::find_concurrency_key(db, {.id = id})) {
             result.claimed_of_key =
                 sql::queue::settings::count_running(db, {.queue = job->queue, .key = limit->key})
                     .value_or(0);
+            result.key_holders = inspect_sql::list_key_holders(
+                db, {.queue = job->queue, .key = limit->key, .limit = core::max_key_holders});
             result.concurrency_key = std::move(limit->key);
             result.key_slots = limit->slots;
         }

@@ -61,7 +61,7 @@ struct stored_counts {
 /// Reads one index entry for each live, finished and dead job of the queue.
 [[nodiscard]] stored_counts count_jobs(session& db, std::string_view queue, core::exact_time now);
 
-/// Reads one index entry for each job that is due. Empty if there is no such live job.
+/// Reads at most `core::max_jobs_ahead` jobs that are due. Empty if there is no such live job.
 [[nodiscard]] core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t now);
 
 /// The first queue that has live, finished or dead jobs, in byte order of the names; `nullopt`

@@ -61,17 +61,20 @@ std::optional<std::int64_t> dead_letter_message(session& db, const core::message
 }
 
 std::optional<core::moved_message> move_message(session& db, const core::message_fence& fence,
-                                                const failure_group& target, std::string_view error)
+                                                const failure_group& target, std::string_view error,
+                                                double now)
 {
     const std::optional<core::claimed_message> failed = take_out_message(db, fence);
     if (!failed) {
         return std::nullopt;
     }
     core::moved_message moved = core::as_message(*failed, core::storable_error_text(error));
-    publish_message(db, {.group_id = target.group_id,
-                         .payload = moved.payload,
-                         .routing_key = target.routing_key,
-                         .headers = moved.headers});
+    publish_message(db,
+                    {.group_id = target.group_id,
+                     .payload = moved.payload,
+                     .routing_key = target.routing_key,
+                     .headers = moved.headers},
+                    now);
     return moved;
 }
 

@@ -34,7 +34,7 @@ std::optional<std::int64_t> dead_letter_message(session& db, const core::message
 
 /// Appends the message to another group of the same transport. Returns the moved message.
 std::optional<core::moved_message> move_message(session& db, const core::message_fence& fence,
-                                                const failure_group& target,
-                                                std::string_view error);
+                                                const failure_group& target, std::string_view error,
+                                                double now);
 
 } // namespace skein::sqlite::store

@@ -36,7 +36,8 @@ group_page list_groups(session& db, const group_filter& filter, std::int64_t lim
                                                      .parked = core::parked_marker,
                                                      .state = filter.state,
                                                      .min_priority = filter.min_priority,
-                                                     .routing_key = filter.routing_key});
+                                                     .routing_key = filter.routing_key,
+                                                     .max_messages = filter.max_messages});
         if (group) {
             page.groups.push_back(*std::move(group));
         } else {

@@ -22,6 +22,7 @@ struct group_filter {
     std::optional<std::string_view> state = std::nullopt; ///< as in `group_row`
     std::optional<std::int64_t> min_priority = std::nullopt;
     std::optional<std::string_view> routing_key = std::nullopt;
+    std::int64_t max_messages = -1; ///< where the count of each group stops; negative: nowhere
 };
 
 struct group_page {

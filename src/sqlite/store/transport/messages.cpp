@@ -35,7 +35,7 @@ bool relock_message(session& db, const core::message_fence& fence, std::string_v
 
 } // namespace
 
-void publish_messages(session& db, std::span<const new_message> messages)
+void publish_messages(session& db, std::span<const new_message> messages, double now)
 {
     const double last_turn =
         std::ranges::any_of(messages, &new_message::takes_last_turn) ? largest_stamp(db) : 0;
@@ -47,10 +47,10 @@ void publish_messages(session& db, std::span<const new_message> messages)
                                                      .last_claimed_at =
                                                          message.takes_last_turn ? last_turn : 0.0};
     });
-    const auto insert = [&db](std::span<const new_message> batch) {
-        insert_rows(db, message_sql::insert_messages, batch, [](const new_message& message) {
-            return message_sql::insert_messages_parameters{.group_id = message.group_id,
-                                                           .payload = message.payload};
+    const auto insert = [&db, now](std::span<const new_message> batch) {
+        insert_rows(db, message_sql::insert_messages, batch, [now](const new_message& message) {
+            return message_sql::insert_messages_parameters{
+                .group_id = message.group_id, .now = now, .payload = message.payload};
         });
     };
     while (!messages.empty()) {
@@ -121,6 +121,7 @@ std::optional<core::claimed_message> peek_message(session& db, std::string_view 
     first.fence = {row->seq, std::string(group_id), {}};
     first.payload = std::move(row->payload);
     first.metadata = {std::move(row->headers), row->attempts};
+    first.published_at = row->published_at;
     return first;
 }
 

@@ -28,11 +28,11 @@ struct new_message {
 };
 
 /// Appends the messages in their order.
-void publish_messages(session& db, std::span<const new_message> messages);
+void publish_messages(session& db, std::span<const new_message> messages, double now);
 
-inline void publish_message(session& db, const new_message& message)
+inline void publish_message(session& db, const new_message& message, double now)
 {
-    publish_messages(db, {&message, 1});
+    publish_messages(db, {&message, 1}, now);
 }
 
 /// The message as it was claimed; `nullopt` if the fence is stale.

@@ -269,7 +269,8 @@ ORDER BY turn, group_id;
 
 -- text: messages
 -- In a file, the lease of a group is on its oldest message.
-SELECT m.seq, m.group_id, m.event, g.locked_by, g.lock_expiry
+SELECT m.seq, m.group_id, m.event, g.locked_by, g.lock_expiry,
+    CASE WHEN m.published_at BETWEEN 0 AND 1e15 THEN m.published_at END
 FROM <prefix>_transport_messages m
 LEFT JOIN <prefix>_transport_groups g ON g.group_id = m.group_id AND g.locked_by IS NOT NULL
     AND m.seq = (SELECT min(h.seq) FROM <prefix>_transport_messages h WHERE h.group_id = g.group_id)
@@ -278,6 +279,18 @@ ORDER BY m.seq;
 -- text: message_metadata
 SELECT seq, headers, attempts FROM <prefix>_transport_messages
 WHERE headers IS NOT NULL OR attempts > 0 ORDER BY seq;
+
+-- text: history
+-- A file has no shards, so they are added up.
+SELECT name, scope, width, starts_at, kind,
+    (SELECT coalesce(jsonb_object_agg(key, total), '{}') FROM (
+        SELECT key, sum(value::numeric) AS total FROM unnest(h.shards) AS shard, jsonb_each(shard)
+        GROUP BY key) AS sums),
+    backlog, is_capped::integer
+FROM (SELECT scope, name, width, starts_at, kind, array_agg(counters) AS shards, sum(backlog) AS backlog,
+        bool_or(is_capped) AS is_capped
+    FROM skein_history GROUP BY scope, name, width, starts_at, kind) AS h
+ORDER BY scope, name, width, starts_at, kind;
 
 -- text: last_of_sequence(sequence)
 -- The last number that a sequence has given out; 0 if none.

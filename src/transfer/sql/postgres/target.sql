@@ -103,11 +103,14 @@ COPY skein_paced_limits (key, arrival) FROM STDIN;
 
 -- text: messages
 -- Here and below, <prefix> is that of a transport.
-COPY <prefix>_transport_messages (seq, group_id, event, headers, attempts) FROM STDIN;
+COPY <prefix>_transport_messages (seq, group_id, event, headers, attempts, published_at) FROM STDIN;
 
 -- text: groups
 COPY <prefix>_transport_groups (group_id, locked_by, lock_expiry, priority, routing_key, claimed_at,
     turn) FROM STDIN;
+
+-- text: history
+COPY skein_history (name, scope, width, starts_at, kind, counters, backlog, is_capped) FROM STDIN;
 
 -- text: advance_sequence(sequence, last)
 -- Makes a sequence continue after `last`, unless it is past that already.

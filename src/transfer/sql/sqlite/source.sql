@@ -240,9 +240,14 @@ ORDER BY name;
 
 -- text: messages
 -- Here and below, <prefix> is that of a transport.
-SELECT m.seq, m.group_id, m.event, notes.headers, coalesce(notes.attempts, 0)
+SELECT m.seq, m.group_id, m.event, notes.headers, coalesce(notes.attempts, 0),
+    CASE WHEN m.published_at BETWEEN 0 AND 1e15 THEN m.published_at END
 FROM <prefix>_transport_messages m LEFT JOIN _skein_<prefix>_message_notes notes ON notes.seq = m.seq
 ORDER BY m.seq;
+
+-- text: history
+SELECT name, scope, width, starts_at, kind, counters, backlog, is_capped FROM _skein_history
+WHERE skein_is_short_name(name) ORDER BY width, starts_at, scope, name, kind;
 
 -- text: groups
 -- In a file, the lease is on the group's oldest message, and groups take turns by the time of their

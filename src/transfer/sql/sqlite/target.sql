@@ -193,13 +193,17 @@ INSERT INTO <prefix>_transport_groups (group_id, last_claimed_at, priority, rout
     blocked_until)
 VALUES (:group_id, :last_claimed_at, :priority, :routing_key, :blocked_until);
 
--- text: messages(seq, group_id, event, locked_by, lock_expiry)
-INSERT INTO <prefix>_transport_messages (seq, group_id, event, locked_by, lock_expiry)
-VALUES (:seq, :group_id, :event, :locked_by, :lock_expiry);
+-- text: messages(seq, group_id, event, locked_by, lock_expiry, published_at)
+INSERT INTO <prefix>_transport_messages (seq, group_id, event, locked_by, lock_expiry, published_at)
+VALUES (:seq, :group_id, :event, :locked_by, :lock_expiry, :published_at);
 
 -- text: message_metadata(seq, headers, attempts)
 INSERT INTO _skein_<prefix>_message_notes (seq, headers, attempts)
 VALUES (:seq, :headers, :attempts);
+
+-- text: history(name, scope, width, starts_at, kind, counters, backlog, is_capped)
+INSERT INTO _skein_history (name, scope, width, starts_at, kind, counters, backlog, is_capped)
+VALUES (:name, :scope, :width, :starts_at, :kind, :counters, :backlog, :is_capped);
 
 -- text: add_sequence(table)
 -- SQLite adds this row only with the table's first one.

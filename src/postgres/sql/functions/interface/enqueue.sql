@@ -144,7 +144,7 @@ BEGIN
         ARRAY(SELECT skein_escaped(json_array_elements(payloads::text::json)::text)), options::text);
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_cancel(id BIGINT, anchor REGCLASS = 'skein_parts')
+CREATE OR REPLACE FUNCTION skein_cancel_job(id BIGINT, anchor REGCLASS = 'skein_parts')
 RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE

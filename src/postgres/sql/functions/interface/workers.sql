@@ -40,6 +40,16 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_reported_name(name TEXT) RETURNS TEXT
 LANGUAGE sql AS $$ SELECT skein_escaped(replace(name, '%', '%25')) $$;
 
+-- The kinds of a report's entries in the history, where the empty one is the total.
+CREATE OR REPLACE FUNCTION skein_reported_kinds(options JSONB, has_work BOOLEAN) RETURNS TEXT[] LANGUAGE plpgsql AS $$
+DECLARE
+    kind CONSTANT TEXT := skein_option(options, 'kind', 'string');
+BEGIN
+    RETURN CASE WHEN has_work AND octet_length(kind) BETWEEN 1 AND 100 THEN ARRAY['', skein_reported_name(kind)]
+        WHEN has_work OR skein_number_option(options, 'busy_slots', 0) > 0 THEN ARRAY['']
+        ELSE '{}' END;
+END $$;
+
 CREATE OR REPLACE FUNCTION skein_report(worker TEXT, report ANYCOMPATIBLE,
     anchor REGCLASS = 'skein_parts')
 RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
@@ -47,12 +57,14 @@ DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
     given CONSTANT JSONB := skein_checked_options(report::text,
-        '{queue,prefix,host,pid,slots,busy_slots,finished,retried,dead,running_s,has_stopped}');
+        '{queue,prefix,host,pid,slots,busy_slots,finished,retried,dead,running_s,kind,has_stopped}');
     prefix CONSTANT TEXT := CASE WHEN given ->> 'prefix' IS NOT NULL THEN skein_prefix_option(given) END;
     source CONSTANT TEXT := coalesce(prefix, skein_required('queue', skein_name_option(given, 'queue')));
     worker_id CONSTANT TEXT := concat_ws(' ', length(worker), skein_required_name('worker', worker), prefix IS NULL, source);
     counters CONSTANT TEXT := skein_reported_counters(given);
     size CONSTANT INTEGER[] := ARRAY[num_nonnulls(counters)];
+    kinds CONSTANT TEXT[] := skein_reported_kinds(given, counters IS NOT NULL);
+    entries CONSTANT INTEGER[] := ARRAY[cardinality(kinds)];
     previous RECORD;
     description TEXT;
 BEGIN
@@ -73,5 +85,9 @@ BEGIN
         coalesce(skein_now(NULL) - previous.started_at, 0), array_fill(prefix IS NOT NULL, size),
         array_fill(source, size), array_fill(counters, size), NULL, '{}', '{}', '{}',
         worker_retention => 3600, totals_retention => 30 * 86400); -- as in core/worker_report.hpp
+    PERFORM skein_record_history(NULL,
+        array_fill(CASE WHEN prefix IS NULL THEN 'queue' ELSE 'transport' END, entries),
+        array_fill(source, entries), kinds, array_fill(coalesce(counters, '{}'), entries),
+        backlog_limit => 10000); -- as in core/history.hpp
     RETURN true;
 END $$;

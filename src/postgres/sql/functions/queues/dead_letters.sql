@@ -31,12 +31,13 @@ BEGIN
 END $$;
 
 -- Appends the message behind a removed dead letter to its group.
-CREATE OR REPLACE FUNCTION skein_publish_again(letter skein_jobs) RETURNS VOID LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION skein_publish_again(letter skein_jobs, clock DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM skein_record_ends(ARRAY[letter.id], ARRAY[letter.ended_at]);
-    EXECUTE format('SELECT FROM %I($1, $2, $3, $4, $5, $6)',
-        'skein_' || letter.origin_transport || '_publish')
-    USING ARRAY[letter.origin_group], ARRAY[coalesce(letter.origin_payload, letter.payload)],
+    EXECUTE format('SELECT FROM %I($1, $2, $3, $4, $5, $6, $7)',
+        'skein_' || letter.origin_transport || '_publish_at')
+    USING clock, ARRAY[letter.origin_group], ARRAY[coalesce(letter.origin_payload, letter.payload)],
         ARRAY[letter.origin_priority], ARRAY[letter.origin_routing_key], ARRAY[false],
         ARRAY[letter.origin_headers];
 END $$;
@@ -94,7 +95,7 @@ BEGIN
     IF NOT FOUND THEN
         RETURN;
     ELSIF letter.origin_transport IS NOT NULL THEN
-        PERFORM skein_publish_again(letter);
+        PERFORM skein_publish_again(letter, clock);
     ELSE
         PERFORM skein_revive(letter, skein_now(clock));
     END IF;

@@ -149,7 +149,7 @@ BEGIN
     END IF;
 
     IF 'move' = ANY (verbs) THEN
-        PERFORM skein_harel_publish(array_agg(new_groups[n]), array_agg(new_events[n]),
+        PERFORM skein_harel_publish_at(moment, array_agg(new_groups[n]), array_agg(new_events[n]),
             array_agg(0::BIGINT), array_agg(new_keys[n]), array_agg(false),
             array_agg(new_headers[n]))
         FROM unnest(removed) AS n WHERE verbs[n] = 'move' HAVING count(*) > 0;

@@ -44,8 +44,9 @@ END $$;
 DROP FUNCTION IF EXISTS skein_harel_publish(TEXT[], TEXT[], BIGINT[], TEXT[], BOOLEAN[], TEXT[]);
 
 -- Appends messages, and creates their groups. With `are_last`, a new group waits behind all others.
-CREATE OR REPLACE FUNCTION skein_harel_publish(group_ids TEXT[], events TEXT[], priorities BIGINT[],
-    routing_keys TEXT[], are_last BOOLEAN[], all_headers TEXT[], anchor REGCLASS = 'skein_parts')
+CREATE OR REPLACE FUNCTION skein_harel_publish_at(clock DOUBLE PRECISION, group_ids TEXT[],
+    events TEXT[], priorities BIGINT[], routing_keys TEXT[], are_last BOOLEAN[], all_headers TEXT[],
+    anchor REGCLASS = 'skein_parts')
 RETURNS TABLE (at BIGINT) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
@@ -83,7 +84,20 @@ BEGIN
         EXIT WHEN has_snapshot; -- a conflict was with its own row; any other one is an error
     END LOOP;
 
-    INSERT INTO harel_transport_messages (group_id, event, headers)
-    SELECT unnest(group_ids), unnest(events), unnest(all_headers);
+    clock := skein_instant(clock);
+    INSERT INTO harel_transport_messages (group_id, event, headers, published_at)
+    SELECT unnest(group_ids), unnest(events), unnest(all_headers), clock;
     PERFORM skein_wake('transport harel_');
+END $$;
+
+-- The same by the server's clock, for outboxes, the SQL interface and programs of 0.3.
+CREATE OR REPLACE FUNCTION skein_harel_publish(group_ids TEXT[], events TEXT[], priorities BIGINT[],
+    routing_keys TEXT[], are_last BOOLEAN[], all_headers TEXT[], anchor REGCLASS = 'skein_parts')
+RETURNS TABLE (at BIGINT) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    own_path CONSTANT TEXT := set_config('search_path',
+        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+BEGIN
+    PERFORM skein_harel_publish_at(NULL, group_ids, events, priorities, routing_keys, are_last,
+        all_headers, anchor);
 END $$;

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <skein/job_info.hpp>
+#include <skein/list_page.hpp>
+#include <skein/text_ref.hpp>
+
+#include <cstddef>
+#include <optional>
+
+namespace skein::inline v0_3 {
+
+/// Selects the live, finished and dead jobs that meet every given condition; see
+/// `database::search_jobs`. Strings are compared byte for byte, so case matters. Only `queue` may
+/// be an empty string.
+///
+///     const auto page = co_await db.search_jobs({.text = "ann@example.org"});
+struct job_search {
+    /// The id of the job, or a part of its kind, a key, a header, an error or its payload.
+    std::optional<text_ref> text = {};
+
+    /// Keeps `text` from matching payloads and headers, for a viewer who may not see those. It is
+    /// refused together with `header_contains` or `payload_contains`. The jobs that are found still
+    /// have their payloads and headers.
+    bool ignores_contents = false;
+
+    /// Exactly this queue. The search still reads the jobs of the other queues.
+    std::optional<text_ref> queue = {};
+
+    /// Exactly this kind, see `job_info::kind`.
+    std::optional<text_ref> kind = {};
+
+    /// A part of the unique key or the concurrency key. A finished job has no keys.
+    std::optional<text_ref> key_contains = {};
+
+    /// A part of a header, which is written as `name=value`.
+    std::optional<text_ref> header_contains = {};
+
+    /// A part of `job_info::last_error`, or of one of `job_info::errors`.
+    std::optional<text_ref> error_contains = {};
+
+    /// A part of the payload as stored.
+    std::optional<text_ref> payload_contains = {};
+};
+
+/// The jobs that one step of a search has found. The search is complete only when `next` is absent.
+struct search_page : list_page<job_info> {
+    /// How many jobs this step has checked.
+    std::size_t searched = 0;
+};
+
+} // namespace skein::inline v0_3

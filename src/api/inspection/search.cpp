@@ -1,0 +1,208 @@
+// The search through all queues and states. An engine only reads the strings of the next jobs, so
+// that a condition means the same on both.
+
+#include "backend/driver.hpp"
+#include "backend/headers.hpp"
+#include "core/envelope.hpp"
+#include "runtime/await.hpp"
+
+#include <skein/database.hpp>
+#include <skein/error.hpp>
+#include <skein/job_search.hpp>
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+#include <utility>
+
+namespace skein::api {
+
+namespace {
+
+constexpr std::int64_t jobs_per_search_step = 1000;
+
+std::optional<std::int64_t> parse_job_id(std::string_view digits)
+{
+    std::int64_t id = 0;
+    const char* const end = digits.data() + digits.size();
+    const std::from_chars_result parsed = std::from_chars(digits.data(), end, id);
+    return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(id) : std::nullopt;
+}
+
+bool has_part(std::string_view whole, std::string_view part)
+{
+    return whole.find(part) != std::string_view::npos;
+}
+
+/// Saves parsing most JSON: without an escape, its strings are stored as they are.
+bool json_may_have_part(const std::optional<std::string>& stored, std::string_view part)
+{
+    return stored && (has_part(*stored, part) || has_part(*stored, "\\"));
+}
+
+bool is_in_keys(const backend::job_texts& stored, std::string_view part)
+{
+    return (stored.unique_key && has_part(*stored.unique_key, part)) ||
+           (stored.concurrency_key && has_part(*stored.concurrency_key, part));
+}
+
+bool is_in_headers(const backend::job_texts& stored, std::string_view part)
+{
+    const std::string_view after_equals = part.substr(part.rfind('=') + 1); // all, if it has none
+    return json_may_have_part(stored.headers, after_equals) &&
+           std::ranges::any_of(backend::read_headers(*stored.headers), [part](const auto& header) {
+               return has_part(header.first + '=' + header.second, part);
+           });
+}
+
+bool is_in_errors(const backend::job_texts& stored, std::string_view part)
+{
+    if (stored.last_error && has_part(*stored.last_error, part)) {
+        return true;
+    }
+    if (!json_may_have_part(stored.errors, part)) {
+        return false;
+    }
+    // Another program may have stored anything.
+    const nlohmann::json entries = nlohmann::json::parse(*stored.errors, nullptr, false);
+    return std::any_of(entries.begin(), entries.end(), [part](const nlohmann::json& entry) {
+        return entry.contains("text") && entry.at("text").is_string() &&
+               has_part(entry.at("text").get_ref<const std::string&>(), part);
+    });
+}
+
+/// The checked form of `job_search`, which owns its strings.
+class search_conditions {
+public:
+    explicit search_conditions(const job_search& search)
+        : text_(owned("text", search.text)), kind_(owned("kind", search.kind)),
+          key_(owned("key_contains", search.key_contains)),
+          header_(owned("header_contains", search.header_contains)),
+          error_(owned("error_contains", search.error_contains)),
+          payload_(owned("payload_contains", search.payload_contains)), queue_(search.queue),
+          id_(parse_job_id(text_.value_or(""))), ignores_contents_(search.ignores_contents)
+    {
+        if (ignores_contents_ && (header_ || payload_)) {
+            throw error(
+                errc::invalid_argument,
+                "ignores_contents: accepted only without header_contains and payload_contains");
+        }
+    }
+
+    /// The id that `job_search::text` names, if it is a number.
+    [[nodiscard]] std::optional<std::int64_t> id() const noexcept { return id_; }
+
+    [[nodiscard]] bool accepts(const backend::job_texts& stored) const
+    {
+        return (!queue_ || stored.queue == *queue_) && (!key_ || is_in_keys(stored, *key_)) &&
+               (!payload_ || has_part(stored.payload, *payload_)) &&
+               (!header_ || is_in_headers(stored, *header_)) &&
+               (!error_ || is_in_errors(stored, *error_)) &&
+               (!kind_ || core::kind_of(stored.payload) == *kind_) &&
+               (!text_ || stored.id == id_ || is_anywhere(stored, *text_));
+    }
+
+private:
+    static std::optional<std::string> owned(const char* name, const std::optional<text_ref>& part)
+    {
+        if (part && part->empty()) {
+            throw error(errc::invalid_argument,
+                        std::string(name) + ": empty; at least one byte is accepted");
+        }
+        return std::optional<std::string>(part);
+    }
+
+    [[nodiscard]] bool is_anywhere(const backend::job_texts& stored, std::string_view part) const
+    {
+        if (is_in_keys(stored, part) || is_in_errors(stored, part)) {
+            return true;
+        }
+        if (ignores_contents_) {
+            return has_part(core::kind_of(stored.payload), part);
+        }
+        // The kind is a part of the payload, unless it is written with escapes.
+        return has_part(stored.payload, part) || is_in_headers(stored, part) ||
+               (has_part(stored.payload, "\\") && has_part(core::kind_of(stored.payload), part));
+    }
+
+    std::optional<std::string> text_;
+    std::optional<std::string> kind_;
+    std::optional<std::string> key_;
+    std::optional<std::string> header_;
+    std::optional<std::string> error_;
+    std::optional<std::string> payload_;
+    std::optional<std::string> queue_;
+    std::optional<std::int64_t> id_;
+    bool ignores_contents_;
+};
+
+/// A cursor is the highest id that is still to be checked.
+std::optional<std::int64_t> checked_search_start(const list_options& options)
+{
+    if (options.limit == 0) {
+        throw error(errc::invalid_argument, "limit: 0; at least 1 is accepted");
+    }
+    const std::optional<std::int64_t> start = parse_job_id(options.after.value_or(""));
+    if (options.after && !start) {
+        throw error(errc::invalid_argument,
+                    "after: not a cursor of a search; that of an earlier step is accepted");
+    }
+    return start;
+}
+
+asio::awaitable<search_page> run_search_step(std::shared_ptr<const backend::driver> source,
+                                             search_conditions wanted,
+                                             std::optional<std::int64_t> start, std::size_t limit)
+{
+    std::vector<std::int64_t> ids;
+    if (!start && wanted.id()) {
+        const auto lookup = source->read_job_texts(*wanted.id(), 1);
+        const auto named = co_await runtime::await_request(source->engine(), lookup);
+        if (!named.empty() && named.front().id == wanted.id() && wanted.accepts(named.front())) {
+            ids.push_back(named.front().id);
+        }
+    }
+    const auto reading = source->read_job_texts(
+        start.value_or(std::numeric_limits<std::int64_t>::max()), jobs_per_search_step);
+    const auto texts = co_await runtime::await_request(source->engine(), reading);
+    search_page page;
+    for (; page.searched < texts.size() && ids.size() < limit; ++page.searched) {
+        const backend::job_texts& stored = texts[page.searched];
+        if (stored.id != wanted.id() && wanted.accepts(stored)) {
+            ids.push_back(stored.id);
+        }
+    }
+    if (page.searched < texts.size()) {
+        page.next = std::to_string(texts[page.searched].id);
+    } else if (!texts.empty() && texts.back().id > 1) { // ids begin at 1
+        page.next = std::to_string(texts.back().id - 1);
+    }
+    // Another program may have requeued a job without removing its dead letter.
+    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    for (const std::int64_t id : ids) {
+        const auto lookup = source->find_job(id);
+        std::optional<job_info> found = co_await runtime::await_request(source->engine(), lookup);
+        if (found) { // it may have ended since
+            page.push_back(std::move(*found));
+        }
+    }
+    co_return page;
+}
+
+} // namespace
+
+} // namespace skein::api
+
+namespace skein::inline v0_3 {
+
+asio::awaitable<search_page> database::search_jobs(job_search search, list_options options) const
+{
+    return runtime::await_verb(owner_->driver()->engine(), [&] {
+        return api::run_search_step(owner_->driver(), api::search_conditions(search),
+                                    api::checked_search_start(options), options.limit);
+    });
+}
+
+} // namespace skein::inline v0_3

@@ -1,0 +1,68 @@
+#pragma once
+
+#include "core/true_time.hpp"
+#include "runtime/time.hpp"
+
+#include <algorithm>
+#include <cstdint>
+
+// The rules by which both engines fill `job_vitals` and `message_vitals`, which document them.
+
+namespace skein::backend {
+
+inline constexpr std::int64_t sampled_payloads = 16;
+inline constexpr std::int64_t sampled_leases = 1000;
+inline constexpr std::int64_t sampled_dead_letters = 16;
+inline constexpr std::int64_t sampled_publish_times = 100;
+inline constexpr std::int64_t crash_memory_seconds = 3600;
+
+/// The stored times, in epoch seconds, that say something about an age at `now`.
+struct credible_times {
+    explicit credible_times(clock::wall_time now)
+        : earliest(core::is_untrue_time(1, runtime::to_seconds(now)) ? core::earliest_true_time
+                                                                     : 1),
+          latest(runtime::to_seconds(now) + core::max_clock_skew)
+    {
+    }
+
+    std::int64_t earliest;
+    std::int64_t latest;
+};
+
+/// Estimates the size of many payloads from a sample of each state that they are stored in.
+class size_estimate {
+public:
+    /// `is_cut`: whether the state may have more rows than the sample.
+    void add_sample(std::int64_t rows, std::int64_t bytes, bool is_cut) noexcept
+    {
+        all_.add(rows, bytes);
+        if (is_cut) {
+            cut_.add(rows, bytes);
+        }
+    }
+
+    /// Returns the bytes of `count` rows. The unseen ones resemble the samples that were cut.
+    [[nodiscard]] std::uint64_t of(std::uint64_t count) const noexcept
+    {
+        const sum& model = cut_.rows != 0 ? cut_ : all_;
+        const std::uint64_t unseen = count - std::min(count, all_.rows);
+        return all_.bytes + (model.rows == 0 ? 0 : unseen * model.bytes / model.rows);
+    }
+
+private:
+    struct sum {
+        void add(std::int64_t more_rows, std::int64_t more_bytes) noexcept
+        {
+            rows += static_cast<std::uint64_t>(more_rows);
+            bytes += static_cast<std::uint64_t>(more_bytes);
+        }
+
+        std::uint64_t rows = 0;
+        std::uint64_t bytes = 0;
+    };
+
+    sum all_;
+    sum cut_;
+};
+
+} // namespace skein::backend

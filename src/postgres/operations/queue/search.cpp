@@ -1,0 +1,33 @@
+// The step of a search through all queues. It only reads.
+
+#include "postgres/sql/queue/search.hpp"
+#include "postgres/engine/query.hpp"
+#include "postgres/operations/queue/inspect.hpp"
+#include "postgres/operations/schema.hpp"
+#include "postgres/wire/escaped_text.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace skein::postgres {
+
+runtime::request<std::vector<backend::job_texts>> read_job_texts(std::int64_t highest_id,
+                                                                 std::int64_t limit)
+{
+    const auto to_texts = [](std::vector<sql::queue::search::read_texts_row> found) {
+        std::vector<backend::job_texts> jobs;
+        jobs.reserve(found.size());
+        for (auto& row : found) {
+            if (row.errors) {
+                row.errors = unescaped_json(*row.errors);
+            }
+            jobs.push_back(backend::job_texts::from(std::move(row)));
+        }
+        return jobs;
+    };
+    return make_read(queue_schema(),
+                     sql::queue::search::read_texts({.highest_id = highest_id, .limit = limit}),
+                     to_texts);
+}
+
+} // namespace skein::postgres

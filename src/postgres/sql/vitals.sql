@@ -1,0 +1,98 @@
+-- Bounded samples, for `job_vitals` and `message_vitals`. Times are epoch seconds.
+--
+-- These statements must also work on older schemas. Where a table lacks a column, its name refers to
+-- the outer relation `missing`.
+
+-- fragment: limit
+-- A limit that the planner cannot see makes it follow the index, even if it expects only a few rows.
+LIMIT (SELECT :limit::bigint)
+
+-- fragment: sizes
+SELECT octet_length(j.payload) AS size FROM skein_jobs j
+
+-- fragment: totals
+count(*), coalesce(sum(size), 0)
+
+-- name: job_sizes(queues: text[], have_held: bool[], limit: int)
+--     -> many (queue: text, stage: text, jobs: int, bytes: int)
+-- A row for each state that a queue has jobs in. The stage is 'live', 'finished' or 'dead'.
+SELECT q.name AS queue, sample.*
+FROM unnest(:queues::text[], :have_held::boolean[]) AS q (name, has_held) CROSS JOIN LATERAL (
+    SELECT 'live', {{totals}} FROM ({{sizes}}
+        WHERE j.queue = q.name AND j.state = skein_pending()
+        ORDER BY j.priority {{limit}}) AS s
+    UNION ALL
+    SELECT 'live', {{totals}} FROM ({{sizes}}
+        WHERE j.queue = q.name AND j.state = skein_scheduled()
+        ORDER BY j.run_at DESC {{limit}}) AS s
+    UNION ALL
+    SELECT 'live', {{totals}} FROM ({{sizes}}
+        WHERE j.queue = q.name AND j.state = skein_processing()
+        ORDER BY j.leased_until DESC {{limit}}) AS s
+    UNION ALL
+    SELECT 'finished', {{totals}} FROM ({{sizes}}
+        WHERE j.queue = q.name AND j.state = skein_finished()
+        ORDER BY j.ended_at DESC {{limit}}) AS s
+    UNION ALL
+    SELECT 'dead', {{totals}} FROM ({{sizes}}
+        WHERE j.queue = q.name AND j.state = skein_dead()
+        ORDER BY j.ended_at DESC {{limit}}) AS s
+    UNION ALL
+    SELECT 'live', {{totals}} FROM ({{sizes}}
+        WHERE q.has_held AND to_regclass('skein_jobs_held') IS NOT NULL AND j.queue = q.name
+            AND (j.state IN (skein_held(), skein_waiting())) IS TRUE
+        ORDER BY j.id + 0 DESC {{limit}}) AS s
+) AS sample (stage, jobs, bytes)
+WHERE sample.jobs > 0;
+
+-- fragment: leases
+SELECT j.id, j.claimed_at, j.leased_until, lapses FROM skein_jobs j
+WHERE j.queue = q.name AND j.state = skein_processing()
+
+-- name: job_incidents(queues: text[], now: int, earliest: int, limit: int, died_since: int,
+--     error: text, dead_limit: int)
+--     -> many (queue: text, running_since: int?, running_job: int?, most_lapses: int?,
+--     lapsing_job: int?, crashed_job: int?)
+-- A heartbeat leaves the job's row unchanged, so only the view knows whether a lease has lapsed. For the
+-- same reason, the jobs that have run longest are at the beginning of the index.
+SELECT q.name AS queue, l.running[1] AS running_since, l.running[2] AS running_job,
+    l.lapsing[1] AS most_lapses, -l.lapsing[2] AS lapsing_job,
+    (SELECT d.id FROM (
+        SELECT j.id, j.ended_at, j.last_error FROM skein_jobs j
+        WHERE j.queue = q.name AND j.state = skein_dead() AND j.ended_at >= :died_since::bigint
+        ORDER BY j.ended_at DESC, j.id DESC LIMIT (SELECT :dead_limit::bigint)) AS d
+    WHERE d.last_error = :error::text ORDER BY d.ended_at DESC, d.id DESC LIMIT 1) AS crashed_job
+FROM unnest(:queues::text[]) AS q (name), (SELECT 0::bigint AS lapses) AS missing, LATERAL (
+    SELECT min(ARRAY[c.claimed_at, c.id]) FILTER (
+            WHERE NOT c.has_lapsed AND c.claimed_at BETWEEN :earliest::bigint AND :now::bigint) AS running,
+        max(ARRAY[c.lapses + c.has_lapsed::int, -c.id]) AS lapsing
+    FROM (
+        SELECT j.*, j.leased_until < :now::bigint
+            AND (SELECT s.leased_until < :now::bigint FROM skein_shown_jobs s WHERE s.id = j.id) AS has_lapsed
+        FROM (({{leases}} ORDER BY j.leased_until DESC {{limit}})
+            UNION ({{leases}} ORDER BY j.leased_until LIMIT (SELECT :limit::bigint / 10))) AS j
+        OFFSET 0) AS c) AS l;
+
+-- name: messages(oldest_seq: int?, now: real, earliest: int, latest: int, limit: int,
+--     time_limit: int, lease_limit: int)
+--     -> one (messages: int, bytes: int, waiting_since: real?, running_since: real?,
+--     running_group: text?)
+-- Written for the default prefix. The message `:oldest_seq` is at least as old as any later one.
+SELECT sample.*,
+    (SELECT m.published_at FROM (
+        SELECT seq, published_at FROM harel_transport_messages WHERE seq >= :oldest_seq::bigint
+        ORDER BY seq LIMIT (SELECT :time_limit::bigint)) AS m
+    WHERE m.published_at BETWEEN :earliest::bigint AND :latest::bigint
+    ORDER BY m.seq LIMIT 1) AS waiting_since,
+    running.*
+FROM (SELECT NULL::float8 AS published_at, NULL::float8 AS claimed_at) AS missing
+CROSS JOIN (SELECT {{totals}} FROM (
+    SELECT octet_length(event) AS size FROM harel_transport_messages ORDER BY seq DESC {{limit}}) AS s
+) AS sample (messages, bytes)
+LEFT JOIN LATERAL (
+    SELECT g.claimed_at AS running_since, g.group_id AS running_group FROM (
+        SELECT group_id, locked_by, claimed_at FROM harel_transport_groups
+        WHERE locked_by IS NOT NULL AND lock_expiry >= :now::float8
+        ORDER BY lock_expiry LIMIT (SELECT :lease_limit::bigint)) AS g
+    WHERE g.locked_by <> '__parked__' AND g.claimed_at BETWEEN :earliest::bigint AND :now::float8
+    ORDER BY g.claimed_at LIMIT 1) AS running ON true;
