@@ -115,10 +115,13 @@ bool is_status_code(std::string_view before, std::string_view word, std::string_
     }
     // A failure of HTTP or SMTP: "503 Service Unavailable", "550 5.1.1", "the server returned 410".
     const bool has_phrase = rest.size() >= 2 && rest[0] == ' ' && rest[1] >= 'A' && rest[1] <= 'Z';
+    // "A batch with 412 rows" has a count.
+    const std::string_view next = rest.substr(0, rest.find_first_not_of(word_characters, 1));
+    const bool precedes_plural = next.starts_with(' ') && next.ends_with('s') && next != " status";
     const bool begins_message = before.empty() || before.ends_with(": ");
     return word.size() == 3 && (word[0] == '4' || word[0] == '5') &&
            (begins_message || (has_phrase && !label.empty()) ||
-            std::ranges::count(reply_labels, label) != 0);
+            (!precedes_plural && std::ranges::count(reply_labels, label) != 0));
 }
 
 /// Joins the parts of "1,024.5", "10.0.0.7:25" and "2026-12-24" into one mask.

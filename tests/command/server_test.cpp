@@ -44,6 +44,8 @@ skein ls | grep -c harel)sh"),
 
 TEST_F(CommandOnPostgres, UseTheSchemaThatAnOptionNames)
 {
+    EXPECT_EQ(output_of("skein --schema 'a\"b' schema | sed -n 1p"),
+              "SET search_path = \"a\"\"b\";\n");
     EXPECT_EQ(output_of(R"sh(
 skein --db "${SKEIN_DB% options=*}" --schema "${SKEIN_DB##*=}" enqueue q 7
 skein work q --until-empty -- cat)sh")

@@ -32,6 +32,7 @@ TEST(ErrorPattern, MasksNumbersThatOnlyResembleStatusCodes)
 {
     EXPECT_EQ(error_pattern("Error: 17 rows, zip code 10115"), "Error: # rows, zip code #");
     EXPECT_EQ(error_pattern("status 10.0.0.7:443 Refused"), "status # Refused");
+    EXPECT_EQ(error_pattern("batch with 412 rows failed"), "batch with # rows failed");
     EXPECT_EQ(error_pattern("404@example.org got 500ms"), "# got #ms");
 }
 

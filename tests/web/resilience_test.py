@@ -19,6 +19,7 @@ class Resilience(Dashboard):
 
     def test_a_restored_file_is_opened_again(self):
         self.enqueue("restored", "1")
+        question = self.post("queue?name=restored", {"do": "cancel", "which": "all"}).page.hidden
         self.skein("backup", self.database() + ".copy")
         for ending in "", "-wal", "-shm":
             Path(self.database() + ending).unlink(missing_ok=True)
@@ -26,6 +27,7 @@ class Resilience(Dashboard):
         os.rename(self.database() + ".copy", self.database())
         self.wait_for("", "restored")
         self.assertEqual(self.get("healthz").status, 200)
+        self.assertEqual(self.post("queue?name=restored", question | {"sure": 1}).status, 200, "it asks again")
 
     @unittest.skipUnless(os.getuid() == 0, "only root can start it as another user")
     def test_a_reader_without_write_access_follows_a_writer_that_appears(self):
@@ -55,8 +57,8 @@ class Resilience(Dashboard):
         fcntl.fcntl(self.server.stderr, fcntl.F_SETPIPE_SZ, 4096)
         self.enqueue("q", "1")
         for action in ["pause", "resume"] * 20:
-            self.assertEqual(self.post("queue?name=q", {"do": action}, **{"X-Forwarded-For": "x" * 3000}).status, 303)
-        os.read(self.server.stderr.fileno(), 1 << 20)
+            self.assertEqual(self.post("queue?name=q", {"do": action}, **{"X-Forwarded-For": "x" * 5000}).status, 303)
+        self.assertIn(b'127.0.0.1" action="pause"', os.read(self.server.stderr.fileno(), 1 << 20))
         self.post("queue?name=q", {"do": "pause"})
         self.assertIn("lines dropped: 39", self.stop()[0])
 

@@ -10,7 +10,9 @@
 
 #include <SQLiteCpp/Database.h>
 
+#include <iomanip>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,12 +68,22 @@ std::string postgres_script([[maybe_unused]] const std::vector<std::string>& tra
 #endif
 }
 
+std::string choice_of_schema(const std::string& name)
+{
+    std::ostringstream statement;
+    if (!name.empty()) {
+        statement << "SET search_path = " << std::quoted(name, '"', '"') << ";\n\n";
+    }
+    return statement.str();
+}
+
 asio::awaitable<exit_code> print_schema(session ctx, schema_arguments args)
 {
     const bool is_postgres =
         args.engine.empty() ? is_server(ctx.database()) : args.engine == "postgres";
-    print_script(ctx.out,
-                 is_postgres ? postgres_script(args.transports) : sqlite_script(args.transports));
+    print_script(ctx.out, is_postgres
+                              ? choice_of_schema(ctx.schema()) + postgres_script(args.transports)
+                              : sqlite_script(args.transports));
     co_return exit_code::done;
 }
 

@@ -135,7 +135,9 @@ asio::awaitable<void> wait_forever()
 skein::database open_again(const session& ctx, intent access)
 {
     try {
-        return ctx.open(access);
+        skein::database db = ctx.open(access);
+        log_without_blocking("skein: warning: the file has been opened again");
+        return db;
     } catch (const failure& missing) {
         throw error(errc::unavailable, missing.what());
     }

@@ -38,9 +38,9 @@ bool equals_in_constant_time(std::string_view a, std::string_view b) noexcept
     return difference == 0;
 }
 
-std::string folder_tickets::issue(std::string_view folder)
+std::string folder_tickets::issue(std::string_view folder, bool may_change)
 {
-    constexpr std::size_t max_tickets = 100;
+    constexpr std::ptrdiff_t max_tickets = 100;
     if (!looks_like_secret(folder)) {
         return {};
     }
@@ -49,10 +49,10 @@ std::string folder_tickets::issue(std::string_view folder)
             return known.ticket;
         }
     }
-    if (issued_.size() == max_tickets) {
-        issued_.erase(issued_.begin());
+    if (std::ranges::count(issued_, may_change, &issued_ticket::may_change) == max_tickets) {
+        return {};
     }
-    issued_.push_back({std::string(folder), make_secret()});
+    issued_.push_back({std::string(folder), make_secret(), may_change});
     return issued_.back().ticket;
 }
 

@@ -24,7 +24,8 @@ class folder_tickets {
 public:
     /// Returns the ticket for the folder of an authenticated request; empty unless the folder is a
     /// secret one. With fixed tokens, the folders of earlier runs are still in use.
-    [[nodiscard]] std::string issue(std::string_view folder);
+    /// Readers and editors each have a limited number of tickets, after which the result is empty.
+    [[nodiscard]] std::string issue(std::string_view folder, bool may_change);
 
     /// Returns the folder of a ticket; empty if the ticket is unknown.
     [[nodiscard]] std::string folder_of(std::string_view ticket) const;
@@ -33,8 +34,9 @@ private:
     struct issued_ticket {
         std::string folder;
         std::string ticket;
+        bool may_change;
     };
-    std::vector<issued_ticket> issued_; ///< the oldest first
+    std::vector<issued_ticket> issued_;
 };
 
 } // namespace skein::web

@@ -11,10 +11,19 @@ namespace skein::web {
 
 namespace {
 
-/// Quotes a value, so that no name can forge a field or a line.
-std::string audit_value(std::string_view value)
+/// Quotes a value, so that no name can forge a field or a line. A long value loses its middle, so
+/// that it cannot push later fields beyond the length at which a log cuts its lines.
+std::string audit_value(std::string_view value, std::size_t max_bytes = 400)
 {
-    return nlohmann::json(value).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
+    std::string kept(value);
+    for (std::size_t half = value.size() / 4;; half /= 2) {
+        std::string quoted =
+            nlohmann::json(kept).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
+        if (quoted.size() <= max_bytes) {
+            return quoted;
+        }
+        kept.assign(value.substr(0, half)).append("...").append(value.substr(value.size() - half));
+    }
 }
 
 } // namespace
@@ -22,7 +31,7 @@ std::string audit_value(std::string_view value)
 void audit_entry::write(const log_function& log, std::size_t count, std::string_view status) const
 {
     std::string line = "user=" + audit_value(user) + " from=" + audit_value(sender) +
-                       " action=" + audit_value(action) + " target=" + audit_value(target) +
+                       " action=" + audit_value(action) + " target=" + audit_value(target, 2400) +
                        " count=" + std::to_string(count);
     if (!status.empty()) {
         line += " status=" + audit_value(status);

@@ -163,6 +163,7 @@ asio::awaitable<void> monitor::refresh()
         if (must_reopen_) {
             co_await db.close(); // closing it later could release the new connection's file locks
             db = guard.options().reopen();
+            questions_.clear(); // their ids may now be those of other jobs
         }
         co_await db.ping(); // an inventory would wait much longer for a server that is down
         inventory snapshot = co_await db.inspect();

@@ -47,7 +47,9 @@ markup search_box()
 markup ticket_element(const page_context& ctx)
 {
     const std::string ticket =
-        ctx.rights == access::none ? "" : ctx.monitor->tickets.issue(ctx.request.folder);
+        ctx.rights == access::none
+            ? ""
+            : ctx.monitor->tickets.issue(ctx.request.folder, ctx.may_change());
     return ticket.empty() ? markup() : html(R"(<meta name="ticket" content="{}">)", ticket);
 }
 
