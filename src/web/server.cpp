@@ -89,7 +89,13 @@ public:
     {
         idle_->add(*this, shutdown_receive); // a request that has arrived is still answered
         idle_->clients.add(*this);
-        basic_stream_socket::async_read_some(buffers, std::forward<Handler>(handler));
+        is_reading_ = true;
+        auto on_read = [this, handler = std::forward<Handler>(handler)](
+                           const asio::error_code& failure, std::size_t size) mutable {
+            is_reading_ = false;
+            handler(failure, size);
+        };
+        basic_stream_socket::async_read_some(buffers, std::move(on_read));
     }
 
     template <class Buffers, class Handler>
@@ -100,6 +106,10 @@ public:
         auto on_written = [this, handler = std::forward<Handler>(handler)](
                               const asio::error_code& failure, std::size_t size) mutable {
             idle_->remove(*this);
+            // After an immediate answer, RESTinio starts its next read before the write ends.
+            if (is_reading_) {
+                idle_->add(*this, shutdown_receive);
+            }
             handler(failure, size);
         };
         basic_stream_socket::async_write_some(buffers, std::move(on_written));
@@ -107,6 +117,7 @@ public:
 
 private:
     idle_sockets* idle_;
+    bool is_reading_ = false;
 };
 
 /// Limits the connections. Idle ones give way, or anybody could lock everybody out.
