@@ -22,7 +22,8 @@ TEST_F(CommandInspection, ListsWhatIsThere)
     const std::string listing = output_of("skein ls");
     EXPECT_THAT(listing, HasSubstr("queue      mail        2  2 pending, the first due"));
     EXPECT_THAT(listing, HasSubstr("queue      rest        0  paused\n"));
-    EXPECT_THAT(listing, HasSubstr("transport  harel       1  1 group, 1 waiting\n"));
+    EXPECT_THAT(listing,
+                HasSubstr("transport  harel       1  1 group, 1 waiting, the first published "));
     EXPECT_THAT(listing, HasSubstr("stream     orders         offsets 1 to 1\n"));
     EXPECT_THAT(listing, HasSubstr("channel    news        1  \n"));
     EXPECT_THAT(listing, HasSubstr("schedules              1  the next in"));

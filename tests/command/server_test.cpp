@@ -48,9 +48,8 @@ TEST_F(CommandOnPostgres, UseTheSchemaThatAnOptionNames)
               "SET search_path = \"a\"\"b\";\n");
     EXPECT_EQ(output_of(R"sh(
 skein --db "${SKEIN_DB% options=*}" --schema "${SKEIN_DB##*=}" enqueue q 7
-skein work q --until-empty -- cat)sh")
-                  .substr(0, 3),
-              "1\n7");
+skein work q --until-empty -- cat; echo)sh"),
+              "1\n7\n");
 }
 
 TEST_F(CommandOnPostgres, PrintASchemaThatPsqlCanRunTwiceAndThatIsComplete)
@@ -179,11 +178,12 @@ TEST_F(CommandOnPostgres, InspectTheSame)
     output_of(
         "skein enqueue mail 1; skein publish ann 2; skein stream publish orders 3; skein notify "
         "news 4");
-    EXPECT_THAT(output_of("skein ls"),
-                AllOf(HasSubstr("queue      mail        1  1 pending"),
-                      HasSubstr("transport  harel       1  1 group, 1 waiting\n"),
-                      HasSubstr("stream     orders         offsets 1 to 1\n"),
-                      HasSubstr("channel    news        1  \n")));
+    EXPECT_THAT(
+        output_of("skein ls"),
+        AllOf(HasSubstr("queue      mail        1  1 pending"),
+              HasSubstr("transport  harel       1  1 group, 1 waiting, the first published "),
+              HasSubstr("stream     orders         offsets 1 to 1\n"),
+              HasSubstr("channel    news        1  \n")));
     EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein lock ls"),
                 HasSubstr("held by me#"));
     EXPECT_EQ(output_of("skein check"), "all is well\n");

@@ -162,16 +162,6 @@ TEST_F(Differences, OnlyAFileLetsAJobDieWhoseDependencyIsRedrivenBeforeTheNextCl
     EXPECT_EQ(db_.run(queue_.counts()).dead, is_file_ ? 1U : 0U);
 }
 
-TEST_F(Differences, OnlyAFileEndsAPageOfJobsThatLeavesOutMany)
-{
-    std::vector<new_job> jobs(1500, {"1"});
-    jobs.back() = new_job("2");
-    db_.run(queue_.enqueue_many(jobs));
-    const list_page<job_info> first = db_.run(queue_.list({.payload_contains = "2"}));
-    EXPECT_EQ(first.size(), is_file_ ? 0U : 1U);
-    EXPECT_EQ(first.next.has_value(), is_file_);
-}
-
 TEST_F(Differences, OnlyAFileLetsItsContextRunOutOfWorkWhileItIsOpen)
 {
     EXPECT_FALSE(db_.run(queue_.try_claim()));

@@ -88,7 +88,9 @@ void server_engine::make_room_soon()
 
 bool server_engine::is_idle() const noexcept
 {
-    return running_.empty() && commands_.is_empty() && lease_commands_.is_empty() &&
+    const bool owes_poll =
+        !is_closing_ && listener_ && listener_->is_starting() && waits_.has_waiters();
+    return !owes_poll && running_.empty() && commands_.is_empty() && lease_commands_.is_empty() &&
            retries_.is_empty() && notifier_.next_due() == real_time::max() &&
            transactions_.is_idle();
 }

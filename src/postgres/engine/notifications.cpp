@@ -114,6 +114,7 @@ asio::awaitable<void> commit_listener::listen_until_lost()
         report_once(failure.what());
     }
     link_->close();
+    is_starting_ = false;
     pause_for(retry_pause(++failures_));
 }
 
@@ -145,6 +146,7 @@ asio::awaitable<void> commit_listener::listen()
         } else {
             target_.on_any_change();
         }
+        is_starting_ = false;
         failures_ = 0;
         has_reported_ = false;
         co_await pass_on_notices(schema, next_read);

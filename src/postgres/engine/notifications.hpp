@@ -63,6 +63,9 @@ public:
     [[nodiscard]] static asio::awaitable<void> run(std::shared_ptr<commit_listener> self);
     void stop() noexcept;
 
+    /// Whether its first attempt to listen is under way, after which all waiters look again.
+    [[nodiscard]] bool is_starting() const noexcept { return is_starting_; }
+
     /// Leaves its server, which may no longer be the primary.
     void reconnect() noexcept { link_->close(); }
 
@@ -85,6 +88,7 @@ private:
     asio::steady_timer timer_;
     real_time next_attempt_;
     int failures_ = 0;
+    bool is_starting_ = true;
     bool has_reported_ = false;
     bool is_stopped_ = false;
 };

@@ -285,6 +285,12 @@ void wait_list::notify_all_waiters()
     }
 }
 
+bool wait_list::has_waiters() const noexcept
+{
+    return std::ranges::any_of(queues_,
+                               [](const auto& entry) { return !entry.second.waiting.empty(); });
+}
+
 void wait_list::announce(const op& committed)
 {
     try {

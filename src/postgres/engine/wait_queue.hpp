@@ -77,6 +77,8 @@ public:
     /// Reports a committed operation to the observer.
     void announce(const op& committed);
 
+    [[nodiscard]] bool has_waiters() const noexcept;
+
     /// When `on_alarm` must be called, at the latest.
     [[nodiscard]] time_point next_alarm() const;
 

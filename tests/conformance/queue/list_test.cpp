@@ -204,6 +204,17 @@ TEST_F(QueueList, ListsJobsInTheirOrder)
                 ElementsAre(high, low));
 }
 
+TEST_F(QueueList, EndsAPageWhoseFilterLeavesOutManyJobs)
+{
+    std::vector<new_job> jobs(1500, {"1"});
+    jobs.back() = new_job("2");
+    db_.run(queue_.enqueue_many(jobs));
+    const list_page<job_info> first = db_.run(queue_.list({.payload_contains = "2"}));
+    EXPECT_EQ(first.size(), 0U);
+    ASSERT_TRUE(first.next);
+    EXPECT_EQ(db_.run(queue_.list({.payload_contains = "2"}, {.after = first.next})).size(), 1U);
+}
+
 TEST_F(QueueList, EndsAPageOfLargeJobsEarly)
 {
     const std::string large = '"' + std::string(600'000, 'x') + '"';

@@ -106,8 +106,12 @@ TEST_F(Inventory, CostsLittleMoreWithEachJobAndNothingWithEachEvent)
     add("INSERT INTO _honker_stream (topic, payload) SELECT 's', '1'");
     const long with_events = steps();
     EXPECT_LE(with_events, few + 50);
-    add("INSERT INTO _honker_live (queue, payload, run_at) SELECT 'mails', '1', 1");
-    EXPECT_LE(steps(), with_events + 5000 * 15);
+    const std::string jobs =
+        "INSERT INTO _honker_live (queue, payload, run_at) SELECT 'mails', '1', 1";
+    add(jobs);
+    const long with_full_sample = steps(); // the first jobs are also read for their size
+    add(jobs);
+    EXPECT_LE(steps(), with_full_sample + 5000 * 15);
 }
 
 class Check : public conformance::check_fixture {};
