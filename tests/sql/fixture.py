@@ -37,6 +37,13 @@ def server_uri(**more):
     return f"postgresql:///{database}?" + urllib.parse.urlencode(words | more, quote_via=urllib.parse.quote)
 
 
+def drop_schema(owner):
+    """The session of a killed process may still be running its last statement, which could deadlock with the drop."""
+    end_sessions = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = %s"
+    wait_until(lambda: not owner.execute(end_sessions, [SCHEMA]).fetchall())
+    owner.execute(f"DROP SCHEMA {SCHEMA} CASCADE")
+
+
 class Fixture(unittest.TestCase):
     """A new database. `address` has the arguments with which the examples connect to it."""
 
@@ -48,7 +55,7 @@ class Fixture(unittest.TestCase):
             import psycopg
             owner = self.enterContext(psycopg.connect(server_uri(), autocommit=True))
             owner.execute(f"CREATE SCHEMA {SCHEMA}")
-            self.addCleanup(owner.execute, f"DROP SCHEMA {SCHEMA} CASCADE")
+            self.addCleanup(drop_schema, owner)
             self.address = [server_uri(options=f"-c search_path={SCHEMA}", application_name=SCHEMA)]
         self.skein("init")
         self.database = worker.connect(*self.address)
