@@ -38,7 +38,6 @@ endfunction()
 
 skein_client(smallest_program skein::skein)
 skein_client(soak_service skein::skein)
-skein_client(peers/peer_client skein::skein)
 skein_benchmark(throughput throughput.cpp support/plain_loop.cpp)
 skein_benchmark(
     queue_flatness queue_flatness.cpp support/crowded_queue.cpp support/fill_file.cpp
@@ -65,11 +64,13 @@ if(TARGET skein::postgres)
     skein_benchmark(postgres postgres.cpp support/child.cpp support/plain_loop.cpp support/raw_server.cpp)
     skein_benchmark(slow_commits)
     skein_benchmark(single_enqueue)
+    skein_benchmark(backlog)
     skein_benchmark(features)
+    skein_benchmark(service)
     skein_benchmark(workflows)
     add_dependencies(features skein_extension)
     target_compile_definitions(features PRIVATE SKEIN_EXTENSION="$<TARGET_FILE:skein_extension>")
-    foreach(name features postgres single_enqueue slow_commits workflows)
+    foreach(name backlog features postgres service single_enqueue slow_commits workflows)
         target_link_libraries(${name} PRIVATE skein::postgres PostgreSQL::PostgreSQL)
         target_compile_definitions(
             ${name} PRIVATE SKEIN_POSTGRES_SERVER="${PROJECT_SOURCE_DIR}/tests/postgres_server"

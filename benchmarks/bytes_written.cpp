@@ -144,6 +144,40 @@ void one_job(benchmark::State& state, std::size_t backlog, std::size_t together)
     file.report(job_count);
 }
 
+asio::awaitable<void> enqueue_jobs(skein::queue jobs, std::string payload, std::size_t count)
+{
+    for (; count != 0; --count) {
+        co_await jobs.enqueue(payload);
+    }
+}
+
+asio::awaitable<void> work_jobs(skein::queue jobs, std::size_t count)
+{
+    for (; count != 0; --count) {
+        skein::job claimed = co_await jobs.claim();
+        co_await claimed.ack();
+    }
+}
+
+/// The bytes for each byte of a payload of 100 kB: to enqueue a backlog, and to work it off.
+void large_job(benchmark::State& state)
+{
+    const std::string payload = '"' + std::string(99'998, 'x') + '"';
+    const auto total_size = static_cast<double>(job_count * payload.size());
+    metered_file file(state);
+    const auto measure = [&](asio::awaitable<void> work) {
+        const double before = io_counter("wchar:");
+        file.start(std::move(work));
+        return (io_counter("wchar:") - before) / total_size;
+    };
+    for (auto _ : state) {
+        const skein::queue jobs = file.database().queue("q");
+        state.counters["enqueue"] = measure(enqueue_jobs(jobs, payload, job_count));
+        state.counters["work"] = measure(work_jobs(jobs, job_count));
+    }
+    file.report(total_size);
+}
+
 asio::awaitable<void> run_worker(const skein::database& db)
 {
     return skein::run(db.queue("q"), ignore_job);
@@ -174,6 +208,7 @@ void with_each_setting(benchmark::internal::Benchmark* cases)
 BENCHMARK_CAPTURE(one_job, alone, 1, 1)->Apply(with_each_setting);
 BENCHMARK_CAPTURE(one_job, in_backlog, job_count, 1)->Apply(with_each_setting);
 BENCHMARK_CAPTURE(one_job, in_backlog_by_100, job_count, 100)->Apply(with_each_setting);
+BENCHMARK(large_job)->Apply(with_each_setting);
 BENCHMARK_CAPTURE(idle_day, worker, run_worker)->Apply(with_each_setting);
 BENCHMARK_CAPTURE(idle_day, maintenance, run_maintenance)->Apply(with_each_setting);
 

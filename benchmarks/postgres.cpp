@@ -57,7 +57,12 @@ const std::string& server()
     return connection;
 }
 
-constexpr std::size_t rounds = 8;
+/// A single caller needs many rounds, or the first call of each connection, which makes its plans,
+/// would count for more than all others.
+constexpr std::size_t rounds_for(std::size_t callers)
+{
+    return callers == 1 ? 64 : 8;
+}
 
 /// The same work by skein and by a loop.
 struct task {
@@ -66,7 +71,7 @@ struct task {
 
     void run_on(raw_server& loop, std::size_t count) const
     {
-        for (std::size_t round = 0; plain != nullptr && round != rounds; ++round) {
+        for (std::size_t round = 0; plain != nullptr && round != rounds_for(count); ++round) {
             (loop.*plain)(count);
         }
     }
@@ -75,6 +80,7 @@ struct task {
 void beside_loops(benchmark::State& state, task measured, task supply)
 {
     const auto count = static_cast<std::size_t>(state.range(0));
+    const std::size_t rounds = rounds_for(count);
     raw_server(server(), "skein_benchmark").create("");
     raw_server sets(server(), "skein_benchmark_sets");
     sets.create(skein::postgres::schema_text());

@@ -1,5 +1,5 @@
-// service_client <prefetch> <file or server> <at once> <enqueues> <backlog>: skein's part of
-// `compare_services`. Prints the jobs enqueued per second, and those worked off per second.
+// service_client <full|normal> <prefetch> <file or server> <at once> <enqueues> <backlog>: skein's
+// part of `compare`. Prints the jobs enqueued per second, and those worked off per second.
 
 #include "../support/rethrow.hpp"
 
@@ -37,10 +37,12 @@ double rate_since(std::chrono::steady_clock::time_point start, std::size_t count
 int main(int count, char** argv)
 {
     const std::vector<std::string> arguments(argv, argv + count);
-    const std::size_t at_once = std::stoul(arguments.at(3));
-    const std::size_t enqueues = std::stoul(arguments.at(4));
-    const std::size_t backlog = std::stoul(arguments.at(5));
-    const skein::database db = skein::open(arguments.at(2));
+    const std::size_t at_once = std::stoul(arguments.at(4));
+    const std::size_t enqueues = std::stoul(arguments.at(5));
+    const std::size_t backlog = std::stoul(arguments.at(6));
+    const auto level =
+        arguments.at(1) == "full" ? skein::durability::full : skein::durability::normal;
+    const skein::database db = skein::open(arguments.at(3), {.durability = level});
     const skein::queue jobs = db.queue("q");
     skein::sync_wait(jobs.sweep_expired()); // makes the tables
 
@@ -68,7 +70,7 @@ int main(int count, char** argv)
         co_return;
     };
     const skein::worker_options options{.concurrency = at_once,
-                                        .prefetch = std::stoul(arguments.at(1))};
+                                        .prefetch = std::stoul(arguments.at(2))};
     skein::sync_wait(skein::run(jobs, handle, options, stopper.get_token()));
     std::cout << rate_since(start, backlog) << '\n';
 }

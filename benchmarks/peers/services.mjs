@@ -1,12 +1,32 @@
 // node services.mjs <peer> <server> <at once> <enqueues> <backlog>: the peers' part of
-// `compare_services`. Prints the jobs enqueued per second, and those worked off per second.
+// `compare`. Prints the jobs enqueued per second, and those worked off per second.
 import { setTimeout as sleep } from "node:timers/promises";
 
 const [peer, server, atOnce, enqueues, backlog] = process.argv.slice(2).map((text) => Number(text) || text);
 const payload = { text: "x".repeat(89) };
 const batchOf = (job) => Array.from({ length: 128 }, () => ({ ...job }));
 
+// Its calls block, so its callers and workers take turns, however many there are.
+async function plainjob(synchronous) {
+  const { default: Database } = await import("better-sqlite3");
+  const { JobStatus, better, defineQueue, defineWorker } = await import("plainjob");
+  const quiet = () => {};
+  const logger = { error: console.error, warn: quiet, info: quiet, debug: quiet };
+  const database = new Database(server);
+  const queue = defineQueue({ connection: better(database), logger });
+  database.pragma(`synchronous = ${synchronous}`);
+  return {
+    enqueue: () => queue.add("q", payload),
+    enqueueBatch: () => queue.addMany("q", batchOf(payload)),
+    work: (handle) => Array.from({ length: atOnce }, () => defineWorker("q", handle, { queue, logger }).start()),
+    hasJobs: () => queue.countJobs({ status: JobStatus.Processing }),
+  };
+}
+
 const peers = {
+  plainjob: () => plainjob("FULL"),
+  "plainjob-normal": () => plainjob("NORMAL"),
+
   // The batching options are those of its page on performance.
   async "graphile-worker"() {
     const { Logger, makeWorkerUtils, run } = await import("graphile-worker");

@@ -10,10 +10,16 @@
 
 namespace benchmarks {
 
-/// A PostgreSQL server for this run, which does not wait for the disk.
+/// A PostgreSQL server for this run.
 class own_server {
 public:
-    own_server() { control("start"); }
+    /// Whether its commits wait for the disk.
+    enum class syncs { off, on };
+
+    explicit own_server(syncs mode = syncs::off)
+    {
+        control(mode == syncs::on ? "synced" : "start");
+    }
     own_server(const own_server&) = delete;
     own_server& operator=(const own_server&) = delete;
     ~own_server() { control("stop"); }

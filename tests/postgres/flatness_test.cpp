@@ -25,7 +25,7 @@ constexpr clock::wall_time start_time{100'000'000min};
 
 std::string job_claim(const std::string& time)
 {
-    return "skein_claim_jobs(" + time + ", '{q}', '{300}', '{w}', '{NULL}')";
+    return "skein_claim_from_each(" + time + ", '{q}', '{1}', '{}', 'w', 300, false)";
 }
 
 std::string message_claim(const std::string& time)
@@ -220,6 +220,19 @@ TEST_F(PostgresFlatness, OfAHotConcurrencyKeyHoldsBesideAnOldSnapshot)
     EXPECT_LT(pages_.of(enqueue_one()), pages + 20) << "with a backlog";
     pass(jobs_, 3'000);
     EXPECT_LT(pages_.of(enqueue_one()), pages + slack) << "after jobs have run";
+}
+
+TEST_F(PostgresFlatness, AnEnqueueDoesNotReadTheJobsOfAKeyWithAHighLimit)
+{
+    const enqueue_options keyed{.concurrency = {.key = "k", .limit = 100'000}};
+    const std::string enqueue_one = "skein_enqueue_batch(" + now() +
+                                    ", '{q}', '{1}', '{0}', '{}', '{}', '{3}',"
+                                    " '{}', '{}', '{}', '{}', '{}', '{}', '{k}', '{100000}')";
+    enqueue(few, keyed);
+    const int pages = pages_.of(enqueue_one);
+    enqueue(5 * few, keyed);
+    other_.sql("VACUUM"); // each of those jobs was held for a moment, and has left an index entry
+    EXPECT_LT(pages_.of(enqueue_one), pages + 20);
 }
 
 TEST_F(PostgresFlatness, OfABulkEnqueueIsLinearInTheJobsOfOneKey)

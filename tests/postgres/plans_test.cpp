@@ -37,6 +37,9 @@ INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, attempts, m
 SELECT n + 10, 'f', state, '1', 0, CASE state WHEN 1 THEN 5000 ELSE 900 END, 1, 3, 900,
     CASE state WHEN 2 THEN 'w' END, 2000, CASE state WHEN -1 THEN 'other_jobs' END, true
 FROM unnest('{-1,2,2,1,5}'::int[]) WITH ORDINALITY AS s (state, n);
+INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, max_attempts, created_at)
+VALUES (19, 'swept', 0, '1', 0, 900, 3, 900);
+INSERT INTO skein_sweeps VALUES ('swept', 1000), ('empty', 1000);
 SELECT setval('skein_jobs_id_seq', 20);
 INSERT INTO skein_steps VALUES (11, 1, 'jobs', 'j', 0, NULL, NULL, NULL, 1),
     (14, 1, 'signal', 'go', 0, NULL, NULL, NULL, 1);
@@ -69,6 +72,8 @@ SELECT -(n * 6 + state) - 1000000, 's', state, '1', -1, 900, 3, 900, name
 FROM crowd, unnest('{0,3}'::int[]) AS state;
 INSERT INTO skein_job_limits (queue, key, most, look_at, wakes_at)
 SELECT 's', name, 1, 5000, 5000000000 FROM crowd;
+INSERT INTO skein_sweeps SELECT name, 1000 FROM crowd;
+INSERT INTO skein_paused_queues SELECT name FROM crowd;
 INSERT INTO skein_queue_settings SELECT name, 1 FROM crowd;
 INSERT INTO skein_key_settings SELECT 's', name, 1, 1, 1000000, 1, 1000000000 FROM crowd;
 INSERT INTO skein_job_keys SELECT 'q', name, 0, NULL, 5000 FROM crowd;
@@ -121,6 +126,11 @@ constexpr std::array calls_in_transactions{
     "skein_harel_publish('{g}', '{1}', '{0}', '{}', '{true}', '{}')",
     "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{ack,release}', '{}', '{false,true}',"
     " '{}', '{}', '{}', '{}', '{}', '{}', '{}')",
+    "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{bury,shelve}', '{}', '{}', '{}', '{}',"
+    " '{1,1}', '{}', '{q,q}', '{why,why}')",
+    "skein_harel_finish(1000, '{1}', '{g}', '{w}', '{extend}', '{0}', '{true}', '{}', '{}', '{}',"
+    " '{}', '{}', '{}')",
+    "skein_ack_message('harel/1/w')",
     "skein_renew_locks(1000, '{l}', '{w}', '{60}')",
     "skein_take_in_window(1000, 'r', 5, 10, 1)",
     "skein_take_paced(1000, 'r', 5, 10, 1)",
@@ -130,6 +140,8 @@ constexpr std::array other_calls{
     "skein_claim_jobs(1000, '{q}', '{300}', '{w}', '{}')",
     "skein_claim_jobs(1000, '{s}', '{300}', '{w,w}', '{}')",
     "skein_claim_jobs(1000, '{f}', '{300}', '{w}', '{}')",
+    "skein_claim_from_each(1000, '{q,s,f}', '{1,1,1}', '{}', 'w', 300, false)",
+    "skein_claim_from_each(1000, '{swept,empty}', '{1,1}', '{0,0}', 'w', 300, false)",
     "skein_poll_wait(1000, 12, 'w', 1, 1, 'signal', 'go', NULL)",
     "skein_await_jobs(1000, 12, 'w', 1, 1, 'j', '{15,16}')",
     "skein_suspend(1000, 11, 1, 1)",

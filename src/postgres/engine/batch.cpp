@@ -73,7 +73,7 @@ void append_singly(batch& groups, const call_group& group)
         groups.push_back({{member}, {}});
     }
     for (const std::shared_ptr<waiter>& member : group.waiters) {
-        groups.push_back({{}, {member}});
+        groups.push_back({.commands = {}, .waiters = {member}, .needs_own_call = true});
     }
 }
 

@@ -16,6 +16,7 @@ namespace skein::postgres {
 struct call_group {
     std::vector<std::shared_ptr<command>> commands;
     std::vector<std::shared_ptr<waiter>> waiters;
+    bool needs_own_call = false; ///< see `call_plan`
 
     [[nodiscard]] std::size_t size() const noexcept { return commands.size() + waiters.size(); }
 
@@ -84,6 +85,7 @@ public:
 
     /// Commands that wait behind the running batch of their lane do not count.
     [[nodiscard]] bool is_empty() const noexcept { return ready_.empty(); }
+    [[nodiscard]] std::size_t size() const noexcept { return ready_.size(); }
 
 private:
     using command_list = std::deque<std::shared_ptr<command>>;

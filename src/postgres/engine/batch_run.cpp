@@ -183,29 +183,34 @@ asio::awaitable<void> server_engine::send_until_settled(shared_batch current)
                 member->polled_at = sent_at;
             }
         }
-        std::vector<call> calls = encode(*current);
+        const call_plan plan(groups);
+        std::vector<call> calls = encode(*current, plan);
         const runtime::steady_time started_at = sent_at.steady;
         const real_time really_started_at = std::chrono::steady_clock::now();
         set_sent(groups, true);
         const std::vector<outcome> outcomes = co_await current->link->run(std::move(calls));
         set_sent(groups, false);
-        note_answers(groups, outcomes, started_at, really_started_at);
-        attempt = settle_or_repeat(*current, outcomes, attempt, started_at) ? 1 : attempt + 1;
+        note_answers(groups, plan, outcomes, started_at, really_started_at);
+        attempt = settle_or_repeat(*current, plan, outcomes, attempt, started_at) ? 1 : attempt + 1;
         drop_cancelled(groups);
         // It is sent before any caller goes on, and perhaps ends the process.
-        if (groups.empty() && !std::exchange(has_notified, true)) {
+        if ((groups.empty() || groups.front().needs_own_call) &&
+            !std::exchange(has_notified, true)) {
+            const std::ptrdiff_t repeated = std::ssize(groups);
             add_notification(groups);
+            std::ranges::rotate(groups, groups.begin() + repeated);
         }
     }
 }
 
 /// While some operations are blocked, new ones probably want the same rows. They then wait only
 /// briefly, so that blocked operations keep no more than one connection busy.
-std::vector<call> server_engine::encode(const running_batch& current) const
+std::vector<call> server_engine::encode(const running_batch& current, const call_plan& plan) const
 {
+    std::vector<call> calls = plan.encode(current.groups);
     const bool is_retry = current.role == batch_role::blocked;
     const std::size_t blocked_batches = retries_.count_blocked();
-    const std::size_t waits = current.groups.size() + (is_retry ? blocked_batches : 0);
+    const std::size_t waits = calls.size() + (is_retry ? blocked_batches : 0);
     std::chrono::milliseconds lock_timeout = std::max(
         lock_budget / static_cast<int>(std::max<std::size_t>(waits, 1)), probing_lock_timeout);
     if (current.is_probing) {
@@ -213,11 +218,9 @@ std::vector<call> server_engine::encode(const running_batch& current) const
     } else if (!is_retry && (blocked_batches != 0 || pool_.is_running(batch_role::blocked))) {
         lock_timeout = std::min(lock_timeout, wary_lock_timeout);
     }
-    std::vector<call> calls;
-    for (const call_group& group : current.groups) {
-        calls.push_back(group.encode());
-        if (lock_timeout < usual_lock_timeout) {
-            calls.back().lock_timeout = lock_timeout;
+    if (lock_timeout < usual_lock_timeout) {
+        for (call& next : calls) {
+            next.lock_timeout = lock_timeout;
         }
     }
     return calls;
@@ -302,13 +305,14 @@ void server_engine::put_renewals_first(batch& groups)
 
 /// Tells `grace` whether heartbeats could have got through. Polls skip locked rows, as heartbeats
 /// do, so a blocked poll shows that a whole table is locked.
-void server_engine::note_answers(const batch& groups, const std::vector<outcome>& outcomes,
+void server_engine::note_answers(const batch& groups, const call_plan& plan,
+                                 const std::vector<outcome>& outcomes,
                                  runtime::steady_time started_at,
                                  real_time really_started_at) noexcept
 {
     bool has_polled = false;
     for (std::size_t index = 0; index != groups.size(); ++index) {
-        const std::exception_ptr& failure = outcomes[index].failure;
+        const std::exception_ptr& failure = plan.outcome_of(index, outcomes).failure;
         const bool is_poll = !groups[index].waiters.empty();
         if (failure && is_poll && is_lock_timeout(failure)) {
             grace().note_obstacle(started_at);
@@ -349,8 +353,9 @@ void server_engine::end_batch(const shared_batch& current)
 /// Settles the groups that are done, and leaves in `current` what is to be sent next: the
 /// operations of failed groups one by one, or the next poll of a busy wait queue. Returns true for
 /// the latter.
-bool server_engine::settle_or_repeat(running_batch& current, const std::vector<outcome>& outcomes,
-                                     int attempt, runtime::steady_time started_at) noexcept
+bool server_engine::settle_or_repeat(running_batch& current, const call_plan& plan,
+                                     const std::vector<outcome>& outcomes, int attempt,
+                                     runtime::steady_time started_at) noexcept
 {
     storage_event::batch_finished event;
     event.duration = steady_now() - started_at;
@@ -359,32 +364,49 @@ bool server_engine::settle_or_repeat(running_batch& current, const std::vector<o
     bool is_pipelined = false;
     for (std::size_t index = 0; index != sent.size(); ++index) {
         const call_group& group = sent[index];
-        const auto& [result, failure, log_line, sources, warnings] = outcomes[index];
-        log_throttled(log_line);
-        if (!failure && sent.size() == 1 && pipeline_next_poll(group, result, current.groups)) {
+        const outcome& answer = plan.outcome_of(index, outcomes);
+        const std::exception_ptr& failure = answer.failure;
+        const result_splitter own_rows = plan.rows_of(index, answer.result);
+        if (plan.is_shared(index) &&
+            (failure ? !holds<unconfirmed_commit>(failure) : own_rows.is_empty())) {
+            append_singly(current.groups, group);
+            continue;
+        }
+        if (!failure && sent.size() == 1 &&
+            pipeline_next_poll(group, answer.result, current.groups)) {
             is_pipelined = true;
         } else if (!failure) {
-            settle(group, result);
+            settle(group, own_rows);
         } else if (plan_repetition(current, group, failure, attempt)) {
             continue;
         } else {
             fail(group, failure, holds<unconfirmed_commit>(failure));
             event.failed += count_reported(group);
         }
-        if (!failure || !holds<server_error>(failure)) {
-            for (const std::string& source : sources) {
-                wake(source);
-            }
-            for (const std::string& warning : warnings) {
-                warn_occasionally(warning);
-            }
-        }
         event.operations += count_reported(group);
+    }
+    for (const outcome& answer : outcomes) {
+        pass_on_notices(answer);
     }
     if (event.operations != 0) {
         events().emit_storage(event);
     }
     return is_pipelined;
+}
+
+/// Wakes and logs what the functions of a call have raised.
+void server_engine::pass_on_notices(const outcome& answer)
+{
+    log_throttled(answer.log_line);
+    if (answer.failure && holds<server_error>(answer.failure)) {
+        return; // it was rolled back
+    }
+    for (const std::string& source : answer.sources) {
+        wake(source);
+    }
+    for (const std::string& warning : answer.warnings) {
+        warn_occasionally(warning);
+    }
 }
 
 /// Returns false if a group that has failed must not be repeated, or would fail again.
@@ -437,19 +459,18 @@ bool server_engine::pipeline_next_poll(const call_group& group, const shared_res
     next.back().for_each(
         [deadline = connector_.new_deadline()](op& member) { member.gives_up_at = deadline; });
     asio::post(strand(), [this, self = shared_from_this(), served = group.waiters, result] {
-        waits_.distribute(served, result, steady_now());
+        waits_.distribute(served, result_splitter(result), steady_now());
         schedule_work();
     });
     return true;
 }
 
-void server_engine::settle(const call_group& group, const shared_result& result)
+void server_engine::settle(const call_group& group, result_splitter splitter)
 {
     if (group.commands.empty()) {
-        waits_.settle(group.waiters, result, steady_now());
+        waits_.settle(group.waiters, std::move(splitter), steady_now());
         return;
     }
-    result_splitter splitter(result);
     runtime::caller_group callers;
     for (const std::shared_ptr<command>& member : group.commands) {
         std::exception_ptr failure;

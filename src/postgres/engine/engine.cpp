@@ -17,14 +17,15 @@ namespace skein::postgres {
 namespace {
 
 // This many commands take the server about as long as a call of their own.
-constexpr std::size_t max_commands_before_polls = 32;
+constexpr std::size_t commands_worth_a_call = 32;
 
 // How long a cancelled operation still waits for its answer, which decides what has become of it.
 constexpr std::chrono::seconds grace_period{2};
 
-// These two save work at the cost of a short delay. A test with a clock of its own gets none.
+// These three save work at the cost of a short delay. A test with a clock of its own gets none.
 constexpr std::chrono::milliseconds notification_interval{5};
 constexpr std::chrono::milliseconds max_notice_backoff{100};
+constexpr std::chrono::milliseconds max_gathering_time{2};
 
 /// Whether its answer decides nothing, so that a cancellation need not wait for it.
 bool is_plain_read(const op& operation) noexcept
@@ -280,8 +281,9 @@ void server_engine::set_alarms()
     // What is due but has no connection starts when a batch ends.
     const real_time now = std::chrono::steady_clock::now();
     real_time next = retries_.next_due(looked_at_);
-    if (notifier_.next_due() > looked_at_) {
-        next = std::min(next, notifier_.next_due());
+    for (const real_time due : {notifier_.next_due(), gathers_until(commands_, batch_role::general),
+                                gathers_until(lease_commands_, batch_role::leases)}) {
+        next = due > looked_at_ ? std::min(next, due) : next;
     }
     if (!hurried_.empty()) {
         next = std::min(next, hurried_.front().ends_at);
@@ -291,11 +293,37 @@ void server_engine::set_alarms()
 
 // Starting batches
 
+/// Until when a few commands wait for more, although a connection is free.
+///
+/// A call costs the server as much as dozens of the commands in it. At a steady rate, each
+/// connection would take the one or two commands that have just arrived, and those calls would keep
+/// the server and all connections busy. So while a call of several commands is under way, the next
+/// ones wait for its end, but only briefly. A command that meets no such call is sent at once.
+real_time server_engine::gathers_until(const command_queue& waiting, batch_role role) const noexcept
+{
+    real_time until = real_time::min();
+    if (waiting.is_empty() || waiting.size() >= commands_worth_a_call || !has_system_clock()) {
+        return until;
+    }
+    const auto is_shared = [](const call_group& group) { return group.commands.size() > 1; };
+    for (const shared_batch& current : running_) {
+        if (current->role == role && std::ranges::any_of(current->groups, is_shared)) {
+            until = std::max(until, current->started_at + max_gathering_time);
+        }
+    }
+    return until;
+}
+
+bool server_engine::is_due(const command_queue& waiting, batch_role role) const noexcept
+{
+    return !waiting.is_empty() && gathers_until(waiting, role) <= looked_at_;
+}
+
 void server_engine::start_batches()
 {
     looked_at_ = std::chrono::steady_clock::now();
     const auto has_room = [this](batch_role role) { return pool_.room_for(role) != 0; };
-    while (has_room(batch_role::leases) && !lease_commands_.is_empty()) {
+    while (has_room(batch_role::leases) && is_due(lease_commands_, batch_role::leases)) {
         start_batch(
             {lease_commands_.take_batch(options_.postgres.connections), batch_role::leases});
     }
@@ -308,7 +336,7 @@ void server_engine::start_batches()
     }
     while (has_room(batch_role::general)) {
         batch groups = next_batch();
-        if (groups.empty() && commands_.is_empty()) {
+        if (groups.empty() && !is_due(commands_, batch_role::general)) {
             break;
         }
         const std::shared_ptr<const command> leader = lane_leader(groups);
@@ -321,14 +349,16 @@ void server_engine::start_batches()
 
 batch server_engine::next_batch()
 {
-    batch groups = commands_.take_batch(options_.postgres.connections);
+    batch groups = is_due(commands_, batch_role::general)
+                       ? commands_.take_batch(options_.postgres.connections)
+                       : batch();
     if (lane_leader(groups) != nullptr) {
         return groups;
     }
     // A wait queue has one poll under way at a time, so a delay slows all its waiters. Polls
     // therefore go behind many commands only if no other connection is left.
     if (pool_.room_for(batch_role::general) == 1 ||
-        count_operations(groups) <= max_commands_before_polls) {
+        count_operations(groups) <= commands_worth_a_call) {
         for (wait_list::waiters& due : waits_.take_due(steady_now())) {
             groups.push_back({{}, std::move(due)});
             groups.back().for_each([deadline = connector_.new_deadline()](op& member) {
@@ -352,8 +382,8 @@ void server_engine::start_batch(pending_batch pending)
         was_last_blocked_ = pending.role == batch_role::blocked;
     }
     shared_connection link = pool_.take(pending.role, connector_, strand());
-    running_.push_back(
-        std::make_shared<running_batch>(running_batch{std::move(pending), std::move(link)}));
+    running_.push_back(std::make_shared<running_batch>(
+        running_batch{std::move(pending), std::move(link), looked_at_}));
     spawn(run_batch(running_.back()));
 }
 

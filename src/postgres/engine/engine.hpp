@@ -1,6 +1,7 @@
 #pragma once
 
 #include "postgres/engine/batch.hpp"
+#include "postgres/engine/call_plan.hpp"
 #include "postgres/engine/connection_pool.hpp"
 #include "postgres/engine/migrator.hpp"
 #include "postgres/engine/notifications.hpp"
@@ -77,6 +78,7 @@ private:
     /// A batch that has a connection.
     struct running_batch : pending_batch {
         shared_connection link;
+        real_time started_at;
         bool has_new_connection = false;
         bool is_probing = false; ///< its next calls only find out which of them are blocked
         batch blocked = {};      ///< the groups that have waited for a lock in vain
@@ -101,6 +103,9 @@ private:
     void end_abandoned_batches();
 
     // Starting batches.
+    [[nodiscard]] real_time gathers_until(const command_queue& waiting,
+                                          batch_role role) const noexcept;
+    [[nodiscard]] bool is_due(const command_queue& waiting, batch_role role) const noexcept;
     void start_batches();
     [[nodiscard]] batch next_batch();
     void start_batch(pending_batch pending);
@@ -110,25 +115,29 @@ private:
     [[nodiscard]] asio::awaitable<void> prepare(shared_batch current);
     [[nodiscard]] asio::awaitable<void> complete_reads_without_tables(shared_batch current);
     [[nodiscard]] asio::awaitable<void> send_until_settled(shared_batch current);
-    [[nodiscard]] std::vector<call> encode(const running_batch& current) const;
+    [[nodiscard]] std::vector<call> encode(const running_batch& current,
+                                           const call_plan& plan) const;
     void drop_cancelled(batch& groups);
     void put_heartbeats_first(batch& groups);
     [[nodiscard]] std::vector<std::shared_ptr<renewal_command>> due_renewals();
     void put_renewals_first(batch& groups);
-    void note_answers(const batch& groups, const std::vector<outcome>& outcomes,
-                      runtime::steady_time started_at, real_time really_started_at) noexcept;
+    void note_answers(const batch& groups, const call_plan& plan,
+                      const std::vector<outcome>& outcomes, runtime::steady_time started_at,
+                      real_time really_started_at) noexcept;
     void add_notification(batch& groups) noexcept;
     void on_connection_failure(const std::exception_ptr& failure);
     void end_batch(const shared_batch& current);
 
     // Their outcomes, in batch_run.cpp.
-    bool settle_or_repeat(running_batch& current, const std::vector<outcome>& outcomes, int attempt,
+    bool settle_or_repeat(running_batch& current, const call_plan& plan,
+                          const std::vector<outcome>& outcomes, int attempt,
                           runtime::steady_time started_at) noexcept;
+    void pass_on_notices(const outcome& answer);
     [[nodiscard]] bool plan_repetition(running_batch& current, const call_group& group,
                                        const std::exception_ptr& failure, int attempt) const;
     [[nodiscard]] bool pipeline_next_poll(const call_group& group, const shared_result& result,
                                           batch& next);
-    void settle(const call_group& group, const shared_result& result);
+    void settle(const call_group& group, result_splitter splitter);
     void fail(const call_group& group, const std::exception_ptr& failure, bool was_sent);
     void fail(const batch& groups, const std::exception_ptr& failure, bool was_sent);
     void retry_later(running_batch& current, batch groups, batch_role role,

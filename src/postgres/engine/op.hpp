@@ -158,6 +158,22 @@ public:
     /// The call for all `waiters`, of which this is the first.
     [[nodiscard]] virtual call encode(std::span<const std::shared_ptr<waiter>> waiters) const = 0;
 
+    /// Whether it may poll in one call with the waiters of other wait queues; see `call_plan`.
+    [[nodiscard]] virtual bool can_share_call() const noexcept { return false; }
+
+    /// Whether it fits into the call of `others`, which is not empty.
+    [[nodiscard]] virtual bool
+    can_join(std::span<const std::shared_ptr<waiter>> /*others*/) const noexcept
+    {
+        return false;
+    }
+
+    /// That call for all `waiters`, of which this is the first. The third column of its result says
+    /// whose each row is, counted from 1, and the rows of one waiter follow each other. A waiter
+    /// without any row needs a call of its own.
+    [[nodiscard]] virtual call
+    encode_shared(std::span<const std::shared_ptr<waiter>> waiters) const;
+
     /// Reads this waiter's rows of the result. Returns false if it keeps waiting.
     [[nodiscard]] virtual bool decode(rows row) = 0;
 

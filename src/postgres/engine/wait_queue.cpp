@@ -132,10 +132,10 @@ void wait_list::put_back(wait_queue& queue, const waiters& unserved)
     queue.waiting.insert(queue.waiting.begin(), unserved.begin(), unserved.end());
 }
 
-void wait_list::settle(const waiters& polled, const shared_result& result, time_point now)
+void wait_list::settle(const waiters& polled, result_splitter splitter, time_point now)
 {
     queue_of(polled).is_polling = false;
-    distribute(polled, result, now);
+    distribute(polled, std::move(splitter), now);
 }
 
 wait_list::waiters wait_list::take_next(const waiters& polled, const shared_result& result)
@@ -151,10 +151,9 @@ wait_list::waiters wait_list::take_next(const waiters& polled, const shared_resu
     return queue.waiting.empty() ? waiters() : take_first(queue);
 }
 
-void wait_list::distribute(const waiters& polled, const shared_result& result, time_point now)
+void wait_list::distribute(const waiters& polled, result_splitter splitter, time_point now)
 {
     wait_queue& queue = queue_of(polled);
-    result_splitter splitter(result);
     const std::optional<double> pause = splitter.take_pause();
     waiters unserved;
     runtime::caller_group callers;

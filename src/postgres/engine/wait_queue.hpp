@@ -50,12 +50,12 @@ public:
 
     /// Ends a poll, and distributes its result. Waiters that got nothing return to the front of
     /// their queue, unless their deadline has passed.
-    void settle(const waiters& polled, const shared_result& result, time_point now);
+    void settle(const waiters& polled, result_splitter splitter, time_point now);
 
     /// If `polled` are many and the result serves all of them, takes the next waiters of their
     /// queue. The server can then work on those while `distribute` takes the place of `settle`.
     [[nodiscard]] waiters take_next(const waiters& polled, const shared_result& result);
-    void distribute(const waiters& polled, const shared_result& result, time_point now);
+    void distribute(const waiters& polled, result_splitter splitter, time_point now);
 
     /// Ends a poll that has no result. If the server may have received it (`was_sent`), the waiters
     /// keep waiting; what it has claimed for them returns when its lease lapses. After a silence of

@@ -32,6 +32,7 @@
 #include "postgres/sql/functions/queues/results.hpp"
 #include "postgres/sql/functions/queues/reviews.hpp"
 #include "postgres/sql/functions/queues/settings.hpp"
+#include "postgres/sql/functions/queues/shared_claims.hpp"
 #include "postgres/sql/functions/queues/signals.hpp"
 #include "postgres/sql/functions/queues/slots.hpp"
 #include "postgres/sql/functions/queues/steps.hpp"
@@ -130,6 +131,7 @@ const shared_module& queue_schema()
                                    functions::results::statements,
                                    functions::reviews::statements,
                                    functions::settings::statements,
+                                   functions::shared_claims::statements,
                                    functions::signals::statements,
                                    functions::slots::statements,
                                    functions::steps::statements,

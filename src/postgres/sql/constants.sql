@@ -93,6 +93,9 @@ CREATE OR REPLACE FUNCTION skein_sweep_size() RETURNS INTEGER LANGUAGE sql IMMUT
 -- The seconds for which the row of a unique key or a concurrency key is kept without a check.
 CREATE OR REPLACE FUNCTION skein_key_lifetime() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 60';
 
+-- A concurrency key reserves slots once this many are occupied, if as many are still free.
+CREATE OR REPLACE FUNCTION skein_min_reservation() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 200';
+
 -- The seconds after which a waiting claim asks again, even if nothing has woken it.
 CREATE OR REPLACE FUNCTION skein_poll_interval() RETURNS INTEGER LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 5';
 

@@ -115,6 +115,14 @@ public:
     {
     }
 
+    /// Divides only the rows from `first` up to, but not including, `end`.
+    result_splitter(shared_result result, int first, int end) noexcept
+        : result_(std::move(result)), next_(first), end_(end)
+    {
+    }
+
+    [[nodiscard]] bool is_empty() const noexcept { return next_ == end_; }
+
     /// The seconds after which polling again may help. The result for waiters may end with a row
     /// that has the number 0, and these seconds in its second column.
     [[nodiscard]] std::optional<double> take_pause() noexcept

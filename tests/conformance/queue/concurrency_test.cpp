@@ -236,4 +236,44 @@ TEST_F(Concurrency, AnUrgentJobPassesOneWhoseLeaseHasLapsed)
     EXPECT_THAT(serve(), ElementsAre(R"("urgent")", R"("usual")", R"("lapsed")"));
 }
 
+/// A server does not count the jobs of such a key for each enqueue.
+class HighConcurrencyLimit : public Concurrency {
+protected:
+    void add_in_tens(int count, enqueue_options options = {})
+    {
+        options.concurrency = {.key = "k", .limit = 505};
+        for (; count != 0; count -= 10) {
+            db_.run(queue_.enqueue_many(std::vector<new_job>(10, {"1", options})));
+        }
+    }
+};
+
+TEST_F(HighConcurrencyLimit, IsReachedExactly)
+{
+    add_in_tens(600);
+    const std::vector<job> first = claim_all();
+    EXPECT_EQ(first.size(), 505U);
+    db_.run(queue_.ack_many(first));
+    EXPECT_EQ(claim_all().size(), 95U);
+}
+
+TEST_F(HighConcurrencyLimit, CountsOlderJobsThatFallDue)
+{
+    add_in_tens(200, {.due = 1s});
+    add_in_tens(250);
+    db_.advance(1s);
+    const std::vector<job> first = claim_all();
+    EXPECT_EQ(first.size(), 450U);
+    add_in_tens(250);
+    EXPECT_EQ(claim_all().size(), 55U);
+}
+
+TEST_F(HighConcurrencyLimit, YieldsToALowerStoredLimit)
+{
+    add_in_tens(250);
+    db_.run(queue_.configure("k", {.concurrency = 300}));
+    add_in_tens(200);
+    EXPECT_EQ(claim_all().size(), 300U);
+}
+
 } // namespace

@@ -9,6 +9,8 @@
 #include <gtest/gtest.h>
 #include <sqlite3.h>
 
+#include <fstream>
+#include <sstream>
 #include <string>
 #include <utility>
 
@@ -56,6 +58,35 @@ TEST_F(WrittenPages, AreOnlyThoseOfTheSharedFormatForAJob)
     EXPECT_EQ(take_count(), 3) << "the row, and the indexes of ready and of claimed jobs";
     EXPECT_TRUE(db_.run(claimed.ack()));
     EXPECT_EQ(take_count(), 2) << "the row, and the index of claimed jobs";
+}
+
+TEST_F(WrittenPages, HoldALargePayloadOnceForAClaimAndNotForAnAck)
+{
+    constexpr int payload_pages = 100;
+    db_.run(queue_.enqueue('"' + std::string(payload_pages * 4'096, 'x') + '"'));
+    take_count();
+    skein::job claimed = db_.run(queue_.claim());
+    EXPECT_LT(take_count(), payload_pages + 10);
+    EXPECT_TRUE(db_.run(claimed.ack()));
+    EXPECT_LT(take_count(), 10);
+}
+
+TEST_F(WrittenPages, OverwriteALargePayloadIfOnOpenAsksForThat)
+{
+    skein::database_options options = skein::support::manual_database::quick();
+    options.sqlite.on_open = [](SQLite::Database& connection, skein::connection_role /*role*/) {
+        connection.exec("PRAGMA secure_delete = ON");
+    };
+    skein::support::manual_database careful(options);
+    const skein::queue secrets = careful.database().queue("q");
+    careful.run(secrets.enqueue('"' + std::string(100'000, 'x') + '"'));
+    skein::job claimed = careful.run(secrets.claim());
+    EXPECT_TRUE(careful.run(claimed.ack()));
+    careful.run(careful.database().close());
+    std::ostringstream content;
+    content << std::ifstream(careful.path(), std::ios::binary).rdbuf();
+    EXPECT_GT(content.str().size(), 100'000U);
+    EXPECT_EQ(content.str().find("xxxxxxxx"), std::string::npos);
 }
 
 TEST_F(WrittenPages, AreOneAMinuteForAnIdleWorker)

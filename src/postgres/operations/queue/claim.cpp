@@ -62,13 +62,43 @@ public:
             arguments_for<sql::queue::claim::claim_parameters>(waiters));
     }
 
+    bool can_share_call() const noexcept override { return targets_.queues.size() == 1; }
+
+    bool can_join(std::span<const std::shared_ptr<waiter>> others) const noexcept override
+    {
+        const auto* const first = dynamic_cast<const job_claim*>(others.front().get());
+        // A transaction does not skip its own locks, so two claims of a queue would get the same
+        // jobs.
+        const auto has_this_queue = [this](const std::shared_ptr<waiter>& other) {
+            return static_cast<const job_claim&>(*other).first_queue().name() ==
+                   first_queue().name();
+        };
+        return first != nullptr && first->request_.worker == request_.worker &&
+               first->request_.is_prefetch == request_.is_prefetch &&
+               first->lease_length_in(first->first_queue()) == lease_length_in(first_queue()) &&
+               std::ranges::none_of(others, has_this_queue);
+    }
+
+    call encode_shared(std::span<const std::shared_ptr<waiter>> waiters) const override
+    {
+        if (owner_->engine()->has_observer()) {
+            return sql::queue::claim::claim_from_each_observed(
+                shared_arguments_for<sql::queue::claim::claim_from_each_observed_parameters>(
+                    waiters));
+        }
+        return sql::queue::claim::claim_from_each(
+            shared_arguments_for<sql::queue::claim::claim_from_each_parameters>(waiters));
+    }
+
     bool decode(rows answer) override
     {
         const runtime::suspect_gate::pass pass = take_pass();
         swept_.clear();
         for (auto& row : sql::queue::claim::claim.read(std::move(answer))) {
+            // In a shared call, the index is that of the claim.
             const server_queue& queue =
-                *targets_.queues[static_cast<std::size_t>(row.queue_index) - 1];
+                can_share_call() ? first_queue()
+                                 : *targets_.queues[static_cast<std::size_t>(row.queue_index) - 1];
             if (row.number != 0) {
                 add_job(queue, std::move(row), pass);
             } else { // a new dead letter, with its error in place of the payload
@@ -102,7 +132,7 @@ private:
     Parameters arguments_for(std::span<const std::shared_ptr<waiter>> waiters) const
     {
         Parameters arguments{};
-        arguments.clock = targets_.queues.front()->clock_argument();
+        arguments.clock = first_queue().clock_argument();
         for (const server_queue* const queue : targets_.queues) {
             arguments.queues.add(queue->name());
             arguments.visibilities.add(queue->settings().lease_length(request_.has_heartbeats));
@@ -115,14 +145,46 @@ private:
             }
         }
         arguments.is_prefetch = request_.is_prefetch;
-        if (request_.has_heartbeats) {
-            // A prefetch stops before a suspect, and so needs no pass.
-            runtime::engine& database = *owner_->engine();
-            const bool is_open = request_.is_prefetch ? database.suspects().is_open()
-                                                      : reserve_pass(database, waiters);
-            arguments.max_suspects = is_open ? 1 : 0;
-        }
+        arguments.max_suspects = reserve_suspects(waiters);
         return arguments;
+    }
+
+    template <class Parameters>
+    Parameters shared_arguments_for(std::span<const std::shared_ptr<waiter>> waiters) const
+    {
+        Parameters arguments{};
+        arguments.clock = first_queue().clock_argument();
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            const auto& claim = static_cast<const job_claim&>(*member);
+            arguments.queues.add(claim.first_queue().name());
+            arguments.counts.add(static_cast<std::int64_t>(claim.request_.max_count));
+            arguments.max_suspects.add_optional(claim.reserve_suspects({&member, 1}));
+        }
+        arguments.worker = request_.worker;
+        arguments.lease_length = lease_length_in(first_queue());
+        arguments.is_prefetch = request_.is_prefetch;
+        return arguments;
+    }
+
+    /// How many crash suspects the waiters of one wait queue may take; `nullopt` for any number.
+    std::optional<std::int64_t>
+    reserve_suspects(std::span<const std::shared_ptr<waiter>> waiters) const
+    {
+        if (!request_.has_heartbeats) {
+            return std::nullopt;
+        }
+        // A prefetch stops before a suspect, and so needs no pass.
+        runtime::engine& database = *owner_->engine();
+        const bool is_open =
+            request_.is_prefetch ? database.suspects().is_open() : reserve_pass(database, waiters);
+        return is_open ? 1 : 0;
+    }
+
+    const server_queue& first_queue() const noexcept { return *targets_.queues.front(); }
+
+    std::int64_t lease_length_in(const server_queue& queue) const noexcept
+    {
+        return request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
     }
 
     void add_job(const server_queue& queue, sql::queue::claim::claim_row&& row,
@@ -137,8 +199,7 @@ private:
                                   .had_lapsed = row.had_lapsed,
                                   .metadata = {std::move(row.headers), std::move(row.checkpoint)},
                                   .history = {row.uncounted, row.lapses}};
-        const std::int64_t length =
-            request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
+        const std::int64_t length = lease_length_in(queue);
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
         lease->note_grant(polled_at, duration(length));
         lease->held_since = queue.engine()->observed_now();

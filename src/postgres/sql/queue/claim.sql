@@ -7,6 +7,9 @@
 --     dead_payload: text?)
 -- `functions/queues/claim.sql` describes the rows.
 
+-- fragment: dead_payload
+CASE WHEN c.number = 0 THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = c.id) END AS dead_payload
+
 -- name: claim(clock: real?, queues: text[], visibilities: int[], workers: text[],
 --     lease_lengths: int[], is_prefetch: bool, max_suspects: int?) -> many claim_row
 SELECT c.*, NULL::text AS dead_payload
@@ -16,10 +19,21 @@ FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, 
 -- name: claim_observed(clock: real?, queues: text[], visibilities: int[], workers: text[],
 --     lease_lengths: int[], is_prefetch: bool, max_suspects: int?) -> many claim_row
 -- The same with the payload of a new dead letter, whose kind an observer gets.
-SELECT c.*, CASE WHEN c.number = 0 THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = c.id) END
-    AS dead_payload
+SELECT c.*, {{dead_payload}}
 FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch,
     :max_suspects) AS c;
+
+-- name: claim_from_each(clock: real?, queues: text[], counts: int[], max_suspects: int[],
+--     worker: text, lease_length: int, is_prefetch: bool) -> many claim_row
+SELECT c.*, NULL::text AS dead_payload
+FROM skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :lease_length,
+    :is_prefetch) AS c;
+
+-- name: claim_from_each_observed(clock: real?, queues: text[], counts: int[], max_suspects: int[],
+--     worker: text, lease_length: int, is_prefetch: bool) -> many claim_row
+SELECT c.*, {{dead_payload}}
+FROM skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :lease_length,
+    :is_prefetch) AS c;
 
 -- name: attach(queue: text, id: int, worker: text, attempt: int?)
 --     -> one (payload: text, max_attempts: int, leased_until: int, run_at: int, claimed_at: int,

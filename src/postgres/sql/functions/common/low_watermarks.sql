@@ -49,15 +49,21 @@ RETURNS TABLE (ranges skein_ranges, count BIGINT) LANGUAGE sql STABLE AS $$
 $$;
 
 -- The ranges that a claim must scan, and whether it should merge the requests.
+CREATE OR REPLACE FUNCTION skein_ranges_to_scan(its_list TEXT)
+RETURNS TABLE (ranges skein_ranges, needs_merge BOOLEAN) LANGUAGE sql STABLE AS $$
+    SELECT coalesce(CASE WHEN r.count < skein_max_ranges() THEN m.ranges + r.ranges END, '{(,)}'),
+        r.count >= skein_max_ranges() / 4
+    FROM (SELECT) AS one_row LEFT JOIN skein_find_watermark(its_list) AS m ON true,
+        skein_requested_ranges(its_list, m.generation) AS r
+    OFFSET 0
+$$;
+
+-- The same as a value.
 CREATE OR REPLACE FUNCTION skein_read_watermark(its_list TEXT, OUT ranges skein_ranges,
     OUT needs_merge BOOLEAN)
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
-    SELECT CASE WHEN r.count < skein_max_ranges() THEN m.ranges + r.ranges END,
-        r.count >= skein_max_ranges() / 4
-    INTO ranges, needs_merge
-    FROM skein_find_watermark(its_list) AS m, skein_requested_ranges(its_list, m.generation) AS r;
-    ranges := coalesce(ranges, '{(,)}');
+    SELECT * INTO ranges, needs_merge FROM skein_ranges_to_scan(its_list);
 END $$;
 
 -- Makes sure that claims scan a range in which this transaction has put a row.

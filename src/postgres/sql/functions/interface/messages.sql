@@ -82,7 +82,8 @@ BEGIN
     EXECUTE format($query$
         SELECT count(*) > 0 FROM %1$s_transport_messages m, skein_%1$s_finish(NULL, ARRAY[$1],
             ARRAY[m.group_id], ARRAY[$2], ARRAY[$3], ARRAY[$4], '{}', '{}', '{}', '{}', '{}', '{}', '{}')
-        WHERE m.seq = $1$query$, skein_checked_prefix(parts[1]))
+        WHERE m.ctid = (SELECT place FROM unnest(skein_%1$s_places(ARRAY[$1])) AS place)
+            AND (m.seq = $1) IS TRUE$query$, skein_checked_prefix(parts[1]))
     INTO has_acted USING parts[2]::bigint, parts[3], verb, seconds;
     RETURN has_acted;
 END $$;

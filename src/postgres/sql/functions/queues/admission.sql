@@ -12,9 +12,9 @@ CREATE OR REPLACE FUNCTION skein_locked_pause() RETURNS BIGINT LANGUAGE sql IMMU
 CREATE OR REPLACE FUNCTION skein_needs_admission(queue_name TEXT) RETURNS SETOF BOOLEAN
 LANGUAGE sql STABLE AS $$
     SELECT EXISTS (SELECT FROM skein_queue_settings s
-            WHERE s.queue = queue_name AND num_nonnulls(s.concurrency, s.permits, s.next_key) > 0)
+            WHERE s.queue = queue_name AND num_nonnulls(s.concurrency, s.permits, s.next_key) > 0 OFFSET 0)
         OR EXISTS (SELECT FROM skein_key_settings s
-            WHERE s.queue COLLATE "POSIX" = queue_name AND s.permits IS NOT NULL)
+            WHERE s.queue COLLATE "POSIX" = queue_name AND s.permits IS NOT NULL OFFSET 0)
 $$;
 
 -- Does what the settings leave to claims. `checks_keys` says that a key may have more pending jobs than

@@ -13,7 +13,7 @@ $$;
 CREATE OR REPLACE FUNCTION skein_retry_for_suspects(queue_name TEXT, now BIGINT) RETURNS BIGINT
 LANGUAGE plpgsql AS $$
 BEGIN
-    RETURN (SELECT now + 1000000 FROM skein_read_watermark('queue ' || queue_name) AS watermark,
+    RETURN (SELECT now + 1000000 FROM skein_ranges_to_scan('queue ' || queue_name) AS watermark,
         skein_first_jobs(queue_name, watermark.ranges, 1) LIMIT 1);
 END $$;
 
@@ -156,7 +156,8 @@ BEGIN
         EXIT WHEN number = max_jobs;
         queue_index := queue_index + 1;
 
-        -- Apply what time has changed, such as lapsed leases.
+        -- Apply what time has changed, such as lapsed leases. `skein_is_ready_for_claims` must know of
+        -- everything that precedes the search.
         needs_sweep :=
             NOT EXISTS (SELECT FROM skein_sweeps s WHERE s.queue = queue_name AND s.swept_at = now);
         has_more_dead := false;

@@ -124,6 +124,11 @@ DECLARE
     recheck_interval CONSTANT BIGINT := 3600; -- for keys that are still in use
     removed_count BIGINT;
 BEGIN
+    IF NOT EXISTS (SELECT FROM skein_job_keys k WHERE k.queue COLLATE "C" = queue_name AND k.look_at <= now)
+        AND NOT EXISTS (SELECT FROM skein_job_limits l WHERE l.queue COLLATE "C" = queue_name AND l.look_at <= now)
+    THEN
+        RETURN 0; -- as in most sweeps
+    END IF;
     WITH due AS (
         SELECT k.ctid AS tid, EXISTS (SELECT FROM skein_jobs j
             WHERE j.queue = queue_name AND j.unique_key = k.key AND j.state < skein_finished()

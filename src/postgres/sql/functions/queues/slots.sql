@@ -93,6 +93,55 @@ BEGIN
     RETURN held_count;
 END $$;
 
+CREATE OR REPLACE FUNCTION skein_end_reservation(queue_name TEXT, key_name TEXT) RETURNS VOID
+LANGUAGE plpgsql AS $$
+BEGIN
+    UPDATE skein_job_limits l SET reserved_ids = NULL, max_holders = NULL
+    WHERE l.queue = queue_name AND l.key = key_name AND l.reserved_ids IS NOT NULL;
+END $$;
+
+-- Whether a locked key has slots for all of `held_ids`. If those are empty or it has not, the caller
+-- must count the jobs that have slots.
+--
+-- With a high limit, that count would make each enqueue as slow as the backlog is long. So a count that
+-- finds many free slots reserves half of them for the next ids. No two jobs share an id, so however many
+-- jobs of `reserved_ids` get slots, no more than `max_holders` jobs have one. Every grant to another job
+-- checks that this is still true, or else renews or ends the reservation.
+CREATE OR REPLACE FUNCTION skein_reserve_slots(stored skein_job_limits, held_ids BIGINT[])
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    reserved CONSTANT INT8RANGE := CASE WHEN stored.max_holders <= stored.most THEN stored.reserved_ids END;
+    holders BIGINT;
+    unreserved_holders BIGINT;
+    last_id BIGINT;
+    id_spacing BIGINT;
+BEGIN
+    IF held_ids <> '{}' THEN
+        IF reserved @> ALL (held_ids) THEN
+            RETURN true;
+        END IF;
+        SELECT count(*), count(*) FILTER (WHERE NOT reserved @> id), max(id), (max(id) - min(id)) / count(*)
+        INTO holders, unreserved_holders, last_id, id_spacing
+        FROM (SELECT job.id FROM (VALUES (skein_pending()), (skein_processing())) AS s (state),
+                skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, NULL) AS job
+            UNION ALL SELECT unnest(held_ids)) AS jobs;
+        IF last_id < upper(reserved)
+            AND upper(reserved) - lower(reserved) <= stored.max_holders - unreserved_holders
+        THEN
+            RETURN true;
+        END IF;
+    END IF;
+    -- Other keys draw from the same ids. If they would use up the range, it is not worth a write.
+    IF least(holders, (stored.most - holders) / greatest(id_spacing, 1)) >= skein_min_reservation() THEN
+        UPDATE skein_job_limits l SET max_holders = stored.most,
+            reserved_ids = int8range(last_id + 1, skein_add(last_id + 1, (stored.most - holders) / 2))
+        WHERE l.queue = stored.queue AND l.key = stored.key;
+    ELSIF stored.reserved_ids IS NOT NULL THEN
+        PERFORM skein_end_reservation(stored.queue, stored.key);
+    END IF;
+    RETURN (holders <= stored.most) IS TRUE;
+END $$;
+
 -- Gives the slot of a held job that another transaction has locked to a later job of its key. If
 -- there is none, the next claim tries again, since that transaction may roll back.
 CREATE OR REPLACE FUNCTION skein_grant_stand_in(queue_name TEXT, key_name TEXT, arrivals BIGINT[],
@@ -108,7 +157,7 @@ DECLARE
 BEGIN
     IF stand_in IS NOT NULL THEN
         PERFORM skein_release_jobs(ARRAY[stand_in], CASE WHEN stand_in <> ALL (arrivals) THEN now END),
-            skein_wake('queue ' || queue_name);
+            skein_end_reservation(queue_name, key_name), skein_wake('queue ' || queue_name);
     ELSE
         INSERT INTO skein_slot_requests (queue, key, is_for_claims) VALUES (queue_name, key_name, true);
     END IF;
@@ -129,11 +178,18 @@ BEGIN
     SELECT array_agg(id) AS ids, array_agg(queue) AS queues, array_agg(key) AS keys INTO next FROM (
         SELECT job.id, l.queue, l.key FROM unnest(limits) AS l,
             skein_jobs_of_key(l.queue, l.key, l.first, skein_held(), 1) AS first_held,
-            LATERAL (SELECT l.most - count(*) + CASE WHEN count(*) > l.most OR EXISTS (SELECT
-                        FROM skein_jobs_of_key(l.queue, l.key, first_held.job_position, skein_pending(), 1))
-                    THEN skein_hold_displaced(l) ELSE 0 END AS free
-                FROM (VALUES (skein_pending()), (skein_processing())) AS s (state),
-                    skein_jobs_of_key(l.queue, l.key, l.first, s.state, NULL) AS holder) AS slots,
+            LATERAL (SELECT CASE
+                WHEN (l.most > 2 * skein_min_reservation() OR l.reserved_ids IS NOT NULL)
+                    AND skein_reserve_slots(l, ARRAY(SELECT held.id FROM skein_jobs_of_key(l.queue, l.key,
+                            first_held.job_position, skein_held(), max_jobs) AS held
+                        WHERE first_held.id = ANY (arrivals))) -- otherwise the key is probably full
+                THEN max_jobs
+                ELSE (SELECT l.most - count(*) + CASE WHEN count(*) > l.most OR EXISTS (SELECT
+                            FROM skein_jobs_of_key(l.queue, l.key, first_held.job_position, skein_pending(), 1))
+                        THEN skein_hold_displaced(l) ELSE 0 END
+                    FROM (VALUES (skein_pending()), (skein_processing())) AS s (state),
+                        skein_jobs_of_key(l.queue, l.key, l.first, s.state, NULL) AS holder)
+                END AS free OFFSET 0) AS slots,
             skein_jobs_of_key(l.queue, l.key, first_held.job_position, skein_held(),
                 greatest(slots.free, 0)) AS job
         LIMIT max_jobs) AS with_slots;

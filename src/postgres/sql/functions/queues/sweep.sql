@@ -135,6 +135,20 @@ BEGIN
     RETURN promoted_count;
 END $$;
 
+-- Whether a job has fallen due or expired after `since`, or its lease has ended. Most sweeps find
+-- nothing, and this costs a fraction of their statements.
+CREATE OR REPLACE FUNCTION skein_has_timed_jobs(queue_name TEXT, since BIGINT, now BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN coalesce(
+        (SELECT j.run_at FROM skein_jobs j WHERE j.queue = queue_name AND j.state = skein_scheduled()
+            AND j.run_at > since AND j.run_at <= now ORDER BY 1 LIMIT 1),
+        (SELECT j.expires_at FROM skein_jobs j WHERE j.queue = queue_name AND j.state < skein_finished()
+            AND j.expires_at > since AND j.expires_at <= now ORDER BY 1 LIMIT 1),
+        (SELECT j.leased_until FROM skein_jobs j WHERE j.queue = queue_name AND j.state = skein_processing()
+            AND j.leased_until > since AND j.leased_until < now ORDER BY 1 LIMIT 1)) IS NOT NULL;
+END $$;
+
 -- Sweeps a queue, and returns the ids of the new dead letters. Only the claim that locks the queue's
 -- record writes it and cleans up. Others still sweep, since that one may be part of a long transaction.
 --
@@ -153,7 +167,7 @@ DECLARE
     has_record BOOLEAN;
     old_heartbeats TID[];
     has_more_heartbeats BOOLEAN;
-    promoted_count BIGINT;
+    promoted_count BIGINT := 0;
 BEGIN
     IF last_sweep / skein_full_sweep_interval() = now / skein_full_sweep_interval() THEN
         since := least(last_sweep, now) - 1;
@@ -167,8 +181,11 @@ BEGIN
         WHERE h.queue = queue_name AND h.leased_until > since AND h.leased_until < now
         ORDER BY h.leased_until LIMIT skein_slice_size() + 1);
     has_more_heartbeats := cardinality(old_heartbeats) > skein_slice_size();
-    dead_ids := skein_dead_letter_expired(queue_name, since, now, skein_slice_size());
-    promoted_count := skein_promote_due(queue_name, since, now);
+    dead_ids := '{}';
+    IF old_heartbeats <> '{}' OR skein_has_timed_jobs(queue_name, since, now) THEN
+        dead_ids := skein_dead_letter_expired(queue_name, since, now, skein_slice_size());
+        promoted_count := skein_promote_due(queue_name, since, now);
+    END IF;
     is_unfinished := cardinality(dead_ids) >= skein_slice_size() OR promoted_count >= skein_sweep_size();
     IF has_more_heartbeats AND NOT is_unfinished THEN
         is_unfinished := cardinality(old_heartbeats)

@@ -1,9 +1,13 @@
 -- Ending or extending the leases of claimed messages.
 
--- The tuple ids of messages, which are stable while their groups are locked. Without ORDER BY, a
--- plan could read the whole index by group. Callers also compare `seq`, because the partitions of a
--- table repeat tuple ids.
-CREATE OR REPLACE FUNCTION skein_harel_places(seqs BIGINT[]) RETURNS TID[] LANGUAGE plpgsql AS $$
+-- The tuple ids of messages, which are stable while their groups are locked. Callers also compare `seq`,
+-- because the partitions of a table repeat tuple ids.
+--
+-- `seq` is also the second column of the index by group, and a plan for an empty table may read all of
+-- that index. ORDER BY rules that out only if sorting is off: PostgreSQL 18 takes the sort of one row for
+-- negligible. Other statements find a message by both columns, for which either index is good.
+CREATE OR REPLACE FUNCTION skein_harel_places(seqs BIGINT[]) RETURNS TID[]
+LANGUAGE plpgsql SET enable_sort = off AS $$
 BEGIN
     RETURN ARRAY(SELECT m.ctid FROM harel_transport_messages m WHERE m.seq = ANY (seqs)
         ORDER BY m.seq);
@@ -34,7 +38,7 @@ BEGIN
     PERFORM skein_forget_extensions(token);
     IF untried_seq IS NOT NULL THEN
         UPDATE harel_transport_messages m SET attempts = m.attempts - 1
-        WHERE m.seq = untried_seq AND m.attempts > 0;
+        WHERE m.group_id = name AND m.seq = untried_seq AND m.attempts > 0;
     END IF;
     IF lease_end <= moment THEN
         PERFORM skein_wake('transport harel_');
@@ -117,7 +121,7 @@ BEGIN
         PERFORM skein_dead_letter_message(floor(moment)::bigint, letters_of[n], new_events[n],
             new_headers[n], m.attempts, all_errors[n])
         FROM unnest(removed) AS n CROSS JOIN LATERAL (SELECT m.attempts
-            FROM harel_transport_messages m WHERE m.seq = seqs[n] OFFSET 0) AS m
+            FROM harel_transport_messages m WHERE m.group_id = group_ids[n] AND m.seq = seqs[n] OFFSET 0) AS m
         WHERE verbs[n] = 'bury';
     END IF;
     IF 'shelve' = ANY (verbs) THEN
@@ -125,7 +129,8 @@ BEGIN
             new_headers[n], m.attempts, all_errors[n], left('harel_', -1), m.group_id, g.priority,
             g.routing_key, m.event, m.headers)
         FROM unnest(removed) AS n
-        CROSS JOIN LATERAL (SELECT * FROM harel_transport_messages m WHERE m.seq = seqs[n] OFFSET 0) AS m
+        CROSS JOIN LATERAL (SELECT *
+            FROM harel_transport_messages m WHERE m.group_id = group_ids[n] AND m.seq = seqs[n] OFFSET 0) AS m
         CROSS JOIN LATERAL (SELECT * FROM harel_transport_groups g WHERE g.group_id = m.group_id OFFSET 0) AS g
         WHERE verbs[n] = 'shelve';
     END IF;

@@ -1,0 +1,1 @@
+-- compatible: it adds a constant, and changes only the statements inside functions.
