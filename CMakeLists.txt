@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 
 project(
     skein
-    VERSION 0.3.0
+    VERSION 0.4.0
     DESCRIPTION "Durable queues in a SQLite file, awaited by coroutines"
     LANGUAGES CXX
 )

@@ -187,7 +187,7 @@ asio::awaitable<void> publish(skein::transport transport, std::size_t count)
         groups.push_back("group-" + std::to_string(i));
     }
     for (std::size_t first = 0; first < count; first += published_together) {
-        std::vector<skein::publication> together;
+        std::vector<skein::new_message> together;
         for (std::size_t i = first; i < std::min(count, first + published_together); ++i) {
             together.emplace_back(groups[i], "m");
         }

@@ -139,6 +139,7 @@ install(
 )
 install(
     FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
+        ${PROJECT_SOURCE_DIR}/COMPATIBILITY.md
     DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/skein-doc
     COMPONENT skein_documentation
 )

@@ -25,9 +25,9 @@ asio::awaitable<void> enqueue(skein::queue emails)
     co_await emails.enqueue(later, {.due = 1s, .priority = 5});
 }
 
-asio::awaitable<void> deliver(email mail) // once it returns, the job is done
+asio::awaitable<void> deliver(email outgoing) // once it returns, the job is done
 {
-    std::cout << "to " << mail.to << ": " << mail.subject << std::endl;
+    std::cout << "to " << outgoing.to << ": " << outgoing.subject << std::endl;
     co_return;
 }
 

@@ -1,4 +1,4 @@
-// Jobs: retries, dead letters for what fails too often, and a result that the caller waits for.
+// Jobs: retries, dead letters for jobs that keep failing, and a result that the caller waits for.
 
 #include "rethrow.hpp"
 #include "temporary_directory.hpp"
@@ -24,15 +24,15 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(email, to, subject)
 
 bool is_server_down = true;
 
-std::string send(const email& mail)
+std::string send(const email& outgoing)
 {
     if (is_server_down) {
-        throw std::runtime_error("the mail server does not answer");
+        throw std::runtime_error("the email server does not answer");
     }
-    return "sent to " + mail.to;
+    return "sent to " + outgoing.to;
 }
 
-/// The result and the end of the job are one commit: neither exists without the other.
+/// Saves the result and acknowledges the job in one commit.
 asio::awaitable<void> finish(skein::database db, skein::job job, std::string receipt)
 {
     const auto both = [&](skein::transaction& tx) {

@@ -34,16 +34,16 @@ struct receipt {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(receipt, text)
 
 // The return value is the job's result, stored in the commit that removes the job.
-asio::awaitable<receipt> deliver(skein::job& job, email mail)
+asio::awaitable<receipt> deliver(skein::job& job, email outgoing)
 {
-    co_await asio::this_coro::executor; // a real one would talk to a server here
-    if (mail.to.empty()) {
+    co_await asio::this_coro::executor; // a real handler would call a server here
+    if (outgoing.to.empty()) {
         throw skein::permanent_failure("nobody to send it to"); // a dead letter at once
     }
-    if (job.attempt() == 1 && mail.to == "ben@example.org") {
-        throw std::runtime_error("the mail server does not answer"); // retried later
+    if (job.attempt() == 1 && outgoing.to == "ben@example.org") {
+        throw std::runtime_error("the email server does not answer"); // retried later
     }
-    co_return receipt{"attempt " + std::to_string(job.attempt()) + ": sent to " + mail.to};
+    co_return receipt{"attempt " + std::to_string(job.attempt()) + ": sent to " + outgoing.to};
 }
 
 asio::awaitable<void> use(skein::database db)
@@ -67,7 +67,8 @@ int main(int argc, char* argv[])
     asio::io_context io;
     const skein::database db(directory.path() / "app.db");
 
-    // The first signal requests a stop, from any thread; `run` returns once its handlers have.
+    // The first signal requests a stop, from any thread; `run` returns once its handlers have
+    // ended.
     std::stop_source stopper;
     asio::signal_set signals(io, SIGINT, SIGTERM);
     signals.async_wait([&](asio::error_code, int) { stopper.request_stop(); });

@@ -14,7 +14,9 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <functional>
 #include <iostream>
+#include <memory>
 #include <stop_token>
 #include <string>
 #include <utility>
@@ -41,15 +43,21 @@ struct receipt {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(receipt, text)
 
-asio::awaitable<receipt> deliver(email mail)
+asio::awaitable<receipt> deliver(email outgoing)
 {
-    co_return receipt{"sent to " + mail.to};
+    co_return receipt{"sent to " + outgoing.to};
 }
 
-asio::awaitable<receipt> bill(invoice unpaid)
-{
-    co_return receipt{"billed number " + std::to_string(unpaid.number)};
-}
+class accountant {
+public:
+    asio::awaitable<receipt> bill(invoice unpaid) const
+    {
+        co_return receipt{heading_ + std::to_string(unpaid.number)};
+    }
+
+private:
+    std::string heading_ = "billed number ";
+};
 
 /// Logs on destruction how long a job took.
 class stopwatch {
@@ -77,9 +85,9 @@ const auto timed = [](skein::job& job, const auto& next) -> asio::awaitable<void
 asio::awaitable<void> use(skein::database db)
 {
     const skein::queue work = db.queue("work");
-    const email mail{"ann@example.org"};
+    const email outgoing{"ann@example.org"};
     const invoice unpaid{7};
-    const auto first = co_await work.enqueue(mail);
+    const auto first = co_await work.enqueue(outgoing);
     const auto second = co_await work.enqueue(unpaid);
     for (const skein::enqueued_job& job : {first, second}) {
         const skein::job_end end = co_await db.results().wait(job.id);
@@ -94,6 +102,7 @@ int main(int argc, char* argv[])
     asio::io_context io;
     const skein::database db(directory.path() / "app.db");
 
+    const auto bill = std::bind_front(&accountant::bill, std::make_shared<accountant>());
     const auto by_kind = skein::handlers(deliver, bill);
     skein::task_group tasks;
     tasks.start([&](std::stop_token stop) {

@@ -38,7 +38,7 @@ asio::awaitable<void> import(skein::job& job)
     }
 }
 
-// In any process that uses the file.
+// Any process that uses the database can do this.
 asio::awaitable<void> follow(skein::results results, std::int64_t id)
 {
     std::optional<skein::job_progress> progress;

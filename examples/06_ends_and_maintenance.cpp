@@ -54,7 +54,7 @@ asio::awaitable<void> show_ends(skein::database db)
     const skein::results results = db.results();
     for (const std::int64_t id : {first.id, second.id, third.id}) {
         const skein::job_end end = co_await results.wait(id);
-        std::cout << "job " << id << " is " << text_of(end.state) << '\n';
+        std::cout << "job " << id << " is " << text_of(end.outcome) << '\n';
     }
     const auto finished = co_await exports.list_finished();
     for (const skein::job_info& entry : finished) {

@@ -19,7 +19,7 @@ asio::awaitable<void> place_order(skein::database db, skein::transport shipments
         tx.execute("INSERT INTO orders (goods) VALUES ($1)", goods);
         shipments.publish(tx, "customer-3", std::to_string(goods));
         if (goods > 100) {
-            throw std::invalid_argument("more than there is"); // neither the row nor the message
+            throw std::invalid_argument("not enough in stock"); // neither the row nor the message
         }
     };
     try {

@@ -25,7 +25,7 @@ asio::awaitable<void> pause(std::chrono::microseconds length)
     co_await timer.async_wait(asio::use_awaitable);
 }
 
-// A limit needs no timer.
+// A timeout needs no timer of your own.
 asio::awaitable<void> wait_within_a_limit(skein::transport jobs)
 {
     const auto job = co_await jobs.claim_within(20ms);

@@ -48,18 +48,18 @@ asio::awaitable<void> throttle(skein::queue reminders)
     }
 }
 
-asio::awaitable<void> control(skein::queue mails)
+asio::awaitable<void> control(skein::queue emails)
 {
-    const auto mail = co_await mails.enqueue(R"("hello")");
-    co_await mails.pause(); // for all processes, until `resume`
-    const auto nothing = co_await mails.try_claim();
+    const auto email = co_await emails.enqueue(R"("hello")");
+    co_await emails.pause(); // for all processes, until `resume`
+    const auto nothing = co_await emails.try_claim();
     std::cout << "claimed while paused: " << (nothing ? "a job" : "nothing") << '\n';
-    co_await mails.change(mail.id, {.payload = R"("hello again")", .priority = 5});
-    co_await mails.resume();
+    co_await emails.change(email.id, {.payload = R"("hello again")", .priority = 5});
+    co_await emails.resume();
 
-    skein::job running = co_await mails.claim();
-    co_await mails.request_stop(running.id()); // from any process
-    co_await running.extend(60s);              // the heartbeat of its worker
+    skein::job running = co_await emails.claim();
+    co_await emails.request_stop(running.id()); // from any process
+    co_await running.extend(60s);               // the heartbeat of its worker
     std::cout << running.payload() << (running.stop_requested() ? " was asked to stop\n" : "\n");
     co_await running.ack();
 }
@@ -68,7 +68,7 @@ asio::awaitable<void> show(skein::database db)
 {
     co_await debounce(db.queue("indexing"));
     co_await throttle(db.queue("reminders"));
-    co_await control(db.queue("mails"));
+    co_await control(db.queue("emails"));
 }
 
 int main(int argc, char* argv[])

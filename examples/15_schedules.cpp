@@ -1,5 +1,5 @@
-// Jobs at set times. Every process of a service may run the scheduler: each moment gets its job
-// once.
+// Jobs at set times. Every process of a service may run the scheduler: each occurrence gets one
+// job.
 
 #include "rethrow.hpp"
 #include "temporary_directory.hpp"
@@ -22,7 +22,7 @@ asio::awaitable<void> plan(skein::scheduler scheduler)
                            {.expires_in = std::chrono::seconds{10}});
     co_await scheduler.add(
         "report", "reports", "CRON_TZ=Europe/Berlin 0 3 * * MON-FRI", R"({"type":"daily"})",
-        {.missed = skein::missed_moments::once, .overlap = skein::overlap_policy::skip});
+        {.missed = skein::missed_occurrences::once, .overlap = skein::overlap_policy::skip});
 
     // An extra run, by hand.
     const auto report = co_await scheduler.run_now("report");
@@ -38,14 +38,14 @@ asio::awaitable<void> work(skein::queue reports)
     }
 }
 
-/// Returns how many schedules' last jobs are done.
+/// Counts the schedules whose latest job has finished.
 asio::awaitable<int> look(skein::scheduler scheduler)
 {
     int done = 0;
     const std::vector<skein::schedule> all = co_await scheduler.list();
     for (const skein::schedule& schedule : all) {
         const std::optional<skein::job_end>& end = schedule.last_job_end;
-        const bool is_done = end && end->state == skein::job_outcome::finished;
+        const bool is_done = end && end->outcome == skein::job_outcome::finished;
         std::cout << schedule.name << " (" << schedule.expression << "): its last job is "
                   << (is_done ? "done" : "not done") << '\n';
         done += is_done ? 1 : 0;

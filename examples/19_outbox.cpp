@@ -38,7 +38,7 @@ public:
         outbox_.enqueue("shipments", std::to_string(goods));
         outbox_.publish_event("orders", std::to_string(goods));
         if (goods > 100) {
-            throw std::invalid_argument("more than there is"); // nothing is written
+            throw std::invalid_argument("not enough in stock"); // nothing is written
         }
         both.commit();
     }
@@ -64,7 +64,7 @@ asio::awaitable<void> inform(skein::stream orders, std::vector<std::string>& bro
 {
     std::stop_source stopper;
     const auto send = [&](auto id, const skein::stream_event& event) -> asio::awaitable<void> {
-        broker.push_back(std::string(id) + ": " + event.payload); // a real broker is awaited
+        broker.push_back(std::string(id) + ": " + event.payload); // real code awaits here
         stopper.request_stop(); // the relay returns once this event's offset is saved
         co_return;
     };

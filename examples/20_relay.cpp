@@ -1,5 +1,5 @@
 // A relay: events written in one transaction with your own rows reach a broker after the commit, in
-// order and at least once. Headers carry what the payload need not know.
+// order and at least once. Headers carry metadata along with the payload.
 
 #include "rethrow.hpp"
 #include "temporary_directory.hpp"

@@ -14,20 +14,20 @@
 #include <iostream>
 #include <memory>
 
-/// Every third mail has no address.
+/// Every third email has no address.
 asio::awaitable<void> enqueue(skein::queue emails)
 {
     for (int number = 1; number <= 6; ++number) {
-        const nlohmann::json mail{{"number", number}, {"has_address", number % 3 != 0}};
-        co_await emails.enqueue(mail, {.max_attempts = 2});
+        const nlohmann::json email{{"number", number}, {"has_address", number % 3 != 0}};
+        co_await emails.enqueue(email, {.max_attempts = 2});
     }
 }
 
 asio::awaitable<void> work(skein::queue emails)
 {
     while (auto job = co_await emails.try_claim()) {
-        const auto mail = job->payload<nlohmann::json>();
-        if (mail.at("has_address")) {
+        const auto email = job->payload<nlohmann::json>();
+        if (email.at("has_address")) {
             co_await job->ack();
         } else {
             co_await job->retry({}, "no address");

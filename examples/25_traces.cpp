@@ -47,7 +47,7 @@ using namespace std::chrono_literals;
 namespace otel = opentelemetry;
 namespace trace = opentelemetry::trace;
 
-/// A span ends with its last pointer.
+/// A span ends when the last pointer to it is destroyed.
 using span_ptr = otel::nostd::shared_ptr<trace::Span>;
 
 otel::nostd::shared_ptr<trace::Tracer> tracer()
@@ -79,7 +79,7 @@ skein::headers headers_for(const span_ptr& span)
     return carrier.headers;
 }
 
-/// The result is invalid for a job without a trace. As a parent, it then begins a new one.
+/// The result is invalid for a job without a trace. A span with that parent begins a new trace.
 trace::SpanContext sender_of(const skein::job& job)
 {
     header_carrier carrier;

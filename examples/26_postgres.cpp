@@ -1,5 +1,5 @@
-// A worker on PostgreSQL, for services that have outgrown one host. Only the line that opens the
-// database is another one, and the statements for tables of your own.
+// A worker on PostgreSQL, for services that have outgrown one host. Only two things differ from
+// SQLite: the line that opens the database, and the definitions of your own tables.
 //
 //     SKEIN_SERVER="host=db.internal dbname=app" 26_postgres
 
@@ -30,10 +30,10 @@ struct delivery {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(delivery, text)
 
-asio::awaitable<delivery> deliver(email mail)
+asio::awaitable<delivery> deliver(email outgoing)
 {
-    co_await asio::this_coro::executor; // a real one would talk to a mail server here
-    co_return delivery{"sent to " + mail.to};
+    co_await asio::this_coro::executor; // a real handler would call an email server here
+    co_return delivery{"sent to " + outgoing.to};
 }
 
 /// Writes an order and the job for its receipt, both or neither. Returns the job.

@@ -17,8 +17,8 @@
 #include <string_view>
 #include <vector>
 
-/// Which database has the queues of a customer. All programs must agree on it, in all versions,
-/// which std::hash does not promise. This is FNV-1a.
+/// Returns the index of the database that has a customer's queues. All programs must agree on it,
+/// in all versions, which std::hash does not promise. This is FNV-1a.
 std::size_t place_of(std::string_view customer, std::size_t databases)
 {
     std::uint64_t hash = 0xcbf29ce484222325;

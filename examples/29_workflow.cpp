@@ -23,7 +23,7 @@ asio::awaitable<int> count_shipped(skein::job& job, job_ids orders)
     int shipped = 0;
     const std::vector<skein::job_end> ends = co_await job.wait_all(orders); // ends at once
     for (const skein::job_end& end : ends) {
-        shipped += end.state == skein::job_outcome::finished && end.value<bool>() ? 1 : 0;
+        shipped += end.outcome == skein::job_outcome::finished && end.value<bool>() ? 1 : 0;
     }
     co_return shipped;
 }

@@ -34,7 +34,9 @@ if(SKEIN_USE_BOOST_ASIO)
     skein_example(boost_asio boost_asio/main.cpp)
     skein_test(
         example.boost_asio BUILDS boost_asio COMMAND boost_asio
-        PROPERTIES PASS_REGULAR_EXPRESSION "^received {\"order\":17}\njob 1 is done\n$"
+        PROPERTIES
+            PASS_REGULAR_EXPRESSION
+            "^received {\"order\":17}\njob 1 is done\njob 2 waits for the next start\n$"
     )
     return() # the others include standalone Asio
 endif()

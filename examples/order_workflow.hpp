@@ -38,7 +38,7 @@ struct decision {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(decision, is_approved)
 
-/// Stand for a payment service, which does nothing twice for one idempotency key.
+/// These stand in for a payment service, which ignores a repeated idempotency key.
 inline asio::awaitable<std::string> charge(std::string idempotency_key)
 {
     co_return "payment for " + idempotency_key;
@@ -72,7 +72,7 @@ inline asio::awaitable<parcel> pack(item wanted)
 
 inline bool has_finished(const skein::job_end& end)
 {
-    return end.state == skein::job_outcome::finished;
+    return end.outcome == skein::job_outcome::finished;
 }
 
 /// Returns whether the order was shipped.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs a program until it has printed so many lines, then stops it as Ctrl-C does.
+"""Runs a program until it has printed the given number of lines, then stops it as Ctrl-C does.
 
     stop_after_output.py <lines> <program>
 

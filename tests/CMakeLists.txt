@@ -309,7 +309,7 @@ if(TARGET skein::postgres)
     skein_register(model NEEDS postgres ONLY *ByAServer)
     skein_register( # each of their attempts creates a schema
         memory NIGHTLY NEEDS postgres
-        ONLY *FirstUse*/Server *Lock/Server *.OfWho*/Server *Listener/Server *Tables/Server
+        ONLY *FirstUse*/Server *Lock/Server *WaitingClaim/Server *Listener/Server *Tables/Server
             *Worker/Server *Relay/Server *Scheduler/Server
     )
 endif()

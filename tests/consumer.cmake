@@ -51,7 +51,7 @@ endif()
 # These only configure.
 foreach(
     case installed_first parents_first parents_sqlite parents_static_sqlite each_alone
-    nothing_installed fetching_off
+    nothing_installed fetching_off skein_from_archive
 )
     skein_test(
         consumer.dependencies.${case} EXTENDED

@@ -102,7 +102,7 @@ class Dev(unittest.TestCase):
 
     def test_builds_only_the_suite_that_is_named_or_has_the_test(self):
         for selection, target in (("sqlite_store", "sqlite_store_tests"), ("web.http", "web_tests"),
-                                  ("JobClaim.TellsWhatTheJobIs", "conformance_tests"),
+                                  ("JobClaim.ReturnsTheFieldsOfTheJob", "conformance_tests"),
                                   ("FaultyNetwork.StopsNoWorker/Repeat", "faults_tests")):
             (self.root / "calls").write_text("")
             self.dev("test", selection)

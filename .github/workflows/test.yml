@@ -51,7 +51,12 @@ jobs:
       matrix:
         command: ${{ fromJSON(needs.list-prerelease.outputs.commands) }}
     steps:
+      - if: matrix.command == 'rollback' # it builds an earlier commit
+        run: |
+          apt-get update && apt-get install -y git ca-certificates
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
+        with: { fetch-depth: 0 }
       - run: ./cmake/dev ${{ matrix.command }}
 
   # Each of these has only its compiler and CMake, and fetches the libraries.

@@ -7,15 +7,20 @@
 #include <skein/skein.hpp>
 
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/redirect_error.hpp>
+#include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
 
 #include <chrono>
+#include <csignal>
+#include <exception>
 #include <iostream>
 #include <stdexcept>
 #include <stop_token>
@@ -32,15 +37,19 @@ using response = http::response<http::string_body>;
 
 constexpr unsigned http_1_1 = 11;
 
-/// Sends a request. A time limit or a stop of the worker cancels whichever step is under way.
-asio::awaitable<response> post(tcp::endpoint server, std::string target, std::string body)
+asio::awaitable<tcp::socket> connect_to(tcp::endpoint server)
 {
     const auto executor = co_await asio::this_coro::executor;
     tcp::socket socket(executor);
     co_await socket.async_connect(server, asio::use_awaitable);
+    co_return socket;
+}
 
+/// Sends a request. In a handler, the worker's time limit or its shutdown cancels the call.
+asio::awaitable<response> http_post(tcp::socket socket, std::string target, std::string body)
+{
     request call(http::verb::post, target, http_1_1, std::move(body));
-    call.set(http::field::host, server.address().to_string());
+    call.set(http::field::host, socket.remote_endpoint().address().to_string());
     call.prepare_payload();
     co_await http::async_write(socket, call, asio::use_awaitable);
 
@@ -54,9 +63,12 @@ asio::awaitable<response> post(tcp::endpoint server, std::string target, std::st
 /// server.
 asio::awaitable<void> answer(tcp::socket socket, skein::queue webhooks)
 {
+    boost::beast::tcp_stream stream(std::move(socket));
+    stream.expires_after(20s); // otherwise a silent client would delay the shutdown forever
+
     boost::beast::flat_buffer buffer;
     request call;
-    co_await http::async_read(socket, buffer, call, asio::use_awaitable);
+    co_await http::async_read(stream, buffer, call, asio::use_awaitable);
 
     response reply(http::status::not_found, call.version());
     if (call.method() == http::verb::post && call.target() == "/webhooks") {
@@ -76,20 +88,37 @@ asio::awaitable<void> answer(tcp::socket socket, skein::queue webhooks)
     }
     reply.keep_alive(false);
     reply.prepare_payload();
-    co_await http::async_write(socket, reply, asio::use_awaitable);
+    co_await http::async_write(stream, reply, asio::use_awaitable);
 }
 
-/// Accepts connections until the acceptor is closed.
-asio::awaitable<void> serve(tcp::acceptor& acceptor, skein::queue webhooks)
+/// A task that throws stops its whole group, so a connection catches its own errors.
+asio::awaitable<void> serve(tcp::socket socket, skein::queue webhooks)
 {
-    while (acceptor.is_open()) {
+    try {
+        co_await answer(std::move(socket), webhooks);
+    } catch (const boost::system::system_error& failure) {
+        std::clog << "A connection has failed: " << failure.what() << '\n';
+    }
+}
+
+asio::awaitable<void> accept_connections(tcp::acceptor& acceptor, skein::task_group& tasks,
+                                         skein::queue webhooks, std::stop_token stop)
+{
+    // Any thread may request the stop, but only the acceptor's executor may close the acceptor.
+    const std::stop_callback on_stop(stop, [&acceptor] {
+        asio::post(acceptor.get_executor(), [&acceptor] { acceptor.close(); });
+    });
+    while (!stop.stop_requested()) {
         tcp::socket socket(acceptor.get_executor());
         boost::system::error_code failure;
         co_await acceptor.async_accept(socket, asio::redirect_error(asio::use_awaitable, failure));
         if (!failure) {
-            // A client that hangs up ends only its own connection.
-            asio::co_spawn(acceptor.get_executor(), answer(std::move(socket), webhooks),
-                           asio::detached);
+            tasks.start([client = std::move(socket), webhooks](const std::stop_token&) mutable {
+                return serve(std::move(client), webhooks);
+            });
+        } else if (!stop.stop_requested()) { // for example, there are too many open files
+            asio::steady_timer pause(acceptor.get_executor(), 100ms);
+            co_await pause.async_wait(asio::use_awaitable);
         }
     }
 }
@@ -97,18 +126,28 @@ asio::awaitable<void> serve(tcp::acceptor& acceptor, skein::queue webhooks)
 /// The job handler. If it throws, the job is retried.
 asio::awaitable<void> deliver(tcp::endpoint receiver, std::string body)
 {
-    const response reply = co_await post(receiver, "/receiver", std::move(body));
+    tcp::socket socket = co_await connect_to(receiver);
+    const response reply = co_await http_post(std::move(socket), "/receiver", std::move(body));
     if (reply.result() != http::status::ok) {
         throw std::runtime_error("the receiver answered " + std::to_string(reply.result_int()));
     }
 }
 
-/// Acts as a client: submits a webhook, and waits until it has been delivered.
-asio::awaitable<void> submit(tcp::endpoint server, skein::database db)
+/// Acts as two clients. One waits until its webhook has been delivered. The other one is still
+/// connected when the shutdown begins, and gets its answer all the same.
+asio::awaitable<void> act_as_clients(tcp::endpoint server, skein::database db,
+                                     skein::task_group& tasks)
 {
-    const response reply = co_await post(server, "/webhooks", R"({"order":17})");
-    const skein::job_end end = co_await db.results().wait(std::stoll(reply.body()));
-    std::cout << "job " << reply.body() << (end.died_at ? " has died\n" : " is done\n");
+    tcp::socket slow = co_await connect_to(server);
+    tcp::socket quick = co_await connect_to(server);
+
+    const response first = co_await http_post(std::move(quick), "/webhooks", R"({"order":17})");
+    const skein::job_end end = co_await db.results().wait(std::stoll(first.body()));
+    std::cout << "job " << first.body() << (end.died_at ? " has died\n" : " is done\n");
+
+    tasks.request_stop();
+    const response last = co_await http_post(std::move(slow), "/webhooks", R"({"order":18})");
+    std::cout << "job " << last.body() << " waits for the next start\n";
 }
 
 int main(int argc, char* argv[])
@@ -121,17 +160,22 @@ int main(int argc, char* argv[])
 
     tcp::acceptor acceptor(io, tcp::endpoint(asio::ip::address_v4::loopback(), 0));
     const tcp::endpoint address = acceptor.local_endpoint();
-    asio::co_spawn(io, serve(acceptor, webhooks), rethrow);
-
-    std::stop_source stopper;
     const auto handler = [address](std::string body) { return deliver(address, std::move(body)); };
     const skein::worker_options options{.concurrency = 8, .time_limit = 10s};
-    asio::co_spawn(io, skein::run(webhooks, handler, options, stopper.get_token()), rethrow);
 
-    asio::co_spawn(io, submit(address, db), [&](std::exception_ptr failure) {
-        stopper.request_stop();
-        acceptor.close();
+    skein::task_group tasks;
+    tasks.start([&](auto stop) { return accept_connections(acceptor, tasks, webhooks, stop); });
+    tasks.start([&](auto stop) { return skein::run(webhooks, handler, options, stop); });
+    tasks.start([&](auto stop) { return db.maintain({}, stop); });
+
+    asio::signal_set signals(io, SIGINT, SIGTERM);
+    signals.async_wait([&](boost::system::error_code, int) { tasks.request_stop(); });
+
+    asio::co_spawn(io, tasks.join(), [&](std::exception_ptr failure) {
+        signals.cancel(); // lets io.run() return after a stop that no signal has caused
         rethrow(failure);
     });
+
+    asio::co_spawn(io, act_as_clients(address, db, tasks), rethrow);
     io.run();
 }

@@ -112,7 +112,7 @@ asio::awaitable<void> demo::start_workers()
     }
 }
 
-/// Kills the worker that has the most in hand; picks again if it has just finished all of it.
+/// Kills the worker that holds the most events. Picks again if it has just finished them all.
 asio::awaitable<void> demo::kill_a_worker()
 {
     while (outcome_.in_hand == 0 && !is_over()) {

@@ -2,7 +2,6 @@
 
 #include "log_file.hpp"
 
-#include <skein/read_transaction.hpp>
 #include <skein/transaction.hpp>
 
 #include <array>
@@ -12,7 +11,7 @@
 #include <string>
 
 /// The program's own tables, in the same database as the messages. Reports are counted from them,
-/// not from what the processes believe.
+/// not from counters in the processes.
 namespace package_log::ledger {
 
 /// The two processes that share the work, by array index.

@@ -11,7 +11,8 @@ namespace package_log {
 /// On a server, the program keeps everything in a schema of its own.
 inline const skein::database_options database_options{.postgres = {.schema = "package_log"}};
 
-/// On a server, the schema `package_log`: new, and removed in the end. A file needs none.
+/// On a server, the schema `package_log`: created here, and dropped at the end. SQLite needs no
+/// schema.
 class scratch_schema {
 public:
     explicit scratch_schema(skein::database db) : db_(std::move(db))

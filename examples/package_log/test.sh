@@ -1,5 +1,5 @@
 #!/bin/sh
-# What package_log makes of its input and how it ends.
+# Tests how package_log handles its input, and how it exits.
 # Usage: test.sh PROGRAM SAMPLE
 set -u
 
@@ -35,7 +35,7 @@ expect() {
     [ -z "$(ls -A "$TMPDIR")" ] || fail "$*: something was left in $TMPDIR"
 }
 
-# A dpkg-query that tells what its standard input says, and ends with a status.
+# Installs a fake dpkg-query that prints this function's input, and exits with the given status.
 pretend_dpkg_query() {
     cat >"$directory/answer"
     printf '#!/bin/sh\ncat "%s"\nexit %s\n' "$directory/answer" "$1" >"$directory/bin/dpkg-query"
@@ -100,7 +100,7 @@ also 'spindle:amd64 is "config-files 0.9-1" here and "not-installed <none>"'
 pretend_dpkg_query 2 </dev/null
 expect 1 "dpkg-query failed with status 2" --compare "$sample"
 
-# Interruption, once the work has begun, and with enough of it that it cannot be over by then
+# Interruption after the work has begun. The log is long enough that work is still left.
 i=0
 while [ "$i" -lt 1000 ]; do
     cat "$sample"

@@ -25,7 +25,7 @@ using namespace std::chrono_literals;
 
 constexpr int coroutines = 64;
 
-/// Stands for work outside the database: a request, a mail.
+/// Stands for work outside the database: a request, an email.
 constexpr auto other_work = 2ms;
 
 asio::awaitable<void> do_other_work()

@@ -28,7 +28,7 @@ def transaction(connection):
     """Commits at its end, or rolls back when something is raised.
 
     `with connection:` alone is not enough. The driver sends BEGIN only before an INSERT, UPDATE or
-    DELETE, so a function of skein in an earlier SELECT would be committed at once, by itself.
+    DELETE, so a call of skein in an earlier SELECT would be committed at once, by itself.
     """
     connection.execute("BEGIN IMMEDIATE")
     with connection:
@@ -36,7 +36,7 @@ def transaction(connection):
 
 
 def enqueue(connection, queue, value):
-    """In the transaction that is under way. Returns the job's number."""
+    """Enqueues in the open transaction, and returns the job's id."""
     row = connection.execute(
         "SELECT honker_enqueue(?, ?, NULL, NULL, 0, 3, NULL)", (queue, json.dumps(value)))
     return row.fetchone()[0]
@@ -59,7 +59,7 @@ def claim(connection):
 
 
 def send_receipt(connection, job, receipt):
-    """The end of the job and its effect are one, too."""
+    """Commits the job's effect together with its acknowledgement."""
     order = json.loads(job["payload"])["order"]
     with transaction(connection):
         row = connection.execute(

@@ -77,7 +77,7 @@ bool write_events(event_response& response, const std::vector<skein::stream_even
         response.append_chunk("id: " + std::to_string(event.offset) + "\ndata: " + event.payload +
                               "\n\n");
         last = event.offset;
-        is_over = event.payload.find("mailed") != std::string::npos;
+        is_over = event.payload.find("emailed") != std::string::npos;
     }
     response.flush();
     return is_over;

@@ -15,19 +15,19 @@ mailer::mailer(skein::database db, order_book& orders, const std::filesystem::pa
     }
 }
 
-asio::awaitable<void> mailer::send(skein::job& job, order_mail mail)
+asio::awaitable<void> mailer::send(skein::job& job, order_email email)
 {
-    if (mail.to.find('@') == std::string::npos) {
-        throw skein::permanent_failure("no mail address: " + mail.to);
+    if (email.to.find('@') == std::string::npos) {
+        throw skein::permanent_failure("not an email address: " + email.to);
     }
     asio::steady_timer server(co_await asio::this_coro::executor, std::chrono::milliseconds{20});
     co_await server.async_wait(asio::use_awaitable);
-    sent_ << mail.order_id << ' ' << mail.to << ' ' << mail.text << std::endl;
+    sent_ << email.order_id << ' ' << email.to << ' ' << email.text << std::endl;
 
     const auto finish = [&](skein::transaction& tx) {
         const bool is_ours = job.ack(tx);
         if (is_ours) {
-            orders_.note_mailed(tx, mail.order_id);
+            orders_.note_emailed(tx, email.order_id);
         }
         return is_ours;
     };

@@ -1,7 +1,7 @@
-// A web shop in one process: an HTTP server, its orders, and the workers that mail the customers.
-// Kill it at any moment and start it again: every order is mailed.
+// A web shop in one process: an HTTP server, its orders, and the workers that email the customers.
+// Kill it at any moment and start it again: every order is emailed.
 //
-//     server <database> <file for the mails> [port]
+//     server <database> <file for the emails> [port]
 
 #include "http_front.hpp"
 #include "mailer.hpp"
@@ -32,12 +32,12 @@ void warn(skein::log_level level, std::string_view text)
 }
 
 /// Works until it is stopped, then lets running handlers finish.
-asio::awaitable<void> mail_customers(const order_book& orders, mailer& out, std::stop_token stop)
+asio::awaitable<void> email_customers(const order_book& orders, mailer& out, std::stop_token stop)
 {
-    const auto send = [&out](skein::job& job, order_mail mail) {
-        return out.send(job, std::move(mail));
+    const auto send = [&out](skein::job& job, order_email email) {
+        return out.send(job, std::move(email));
     };
-    co_await skein::run(orders.mails(), send,
+    co_await skein::run(orders.emails(), send,
                         {.concurrency = 8, .visibility = std::chrono::seconds{10}},
                         std::move(stop));
 }
@@ -49,13 +49,13 @@ asio::awaitable<void> close(skein::database db, asio::io_context& io)
 }
 
 /// Everything runs on one io_context and one thread; the database has its own thread.
-void serve(const std::string& file, const std::string& mails, std::uint16_t port)
+void serve(const std::string& file, const std::string& emails, std::uint16_t port)
 {
     asio::io_context io;
     const auto metrics = std::make_shared<prometheus_observer>();
     const skein::database db(file, {.log = warn, .observer = metrics});
     order_book orders(db);
-    mailer out(db, orders, mails);
+    mailer out(db, orders, emails);
     asio::co_spawn(io, orders.open(), rethrow);
     io.run();
     io.restart();
@@ -65,7 +65,7 @@ void serve(const std::string& file, const std::string& mails, std::uint16_t port
         rethrow(failure);
         asio::co_spawn(io, close(db, io), rethrow);
     };
-    asio::co_spawn(io, mail_customers(orders, out, stopper.get_token()), when_stopped);
+    asio::co_spawn(io, email_customers(orders, out, stopper.get_token()), when_stopped);
 
     http_front front(io, port, orders, *metrics);
     std::cout << "listening on http://127.0.0.1:" << front.port() << std::endl;
@@ -85,7 +85,7 @@ void serve(const std::string& file, const std::string& mails, std::uint16_t port
 int main(int argc, char* argv[])
 {
     if (argc < 3 || argc > 4) {
-        std::cerr << "usage: server <database> <file for the mails> [port]\n";
+        std::cerr << "usage: server <database> <file for the emails> [port]\n";
         return EXIT_FAILURE;
     }
     try {

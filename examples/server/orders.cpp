@@ -11,7 +11,7 @@ std::string topic_of(std::int64_t id)
 
 } // namespace
 
-order_book::order_book(skein::database db) : db_(std::move(db)), mails_(db_.queue("mails")) {}
+order_book::order_book(skein::database db) : db_(std::move(db)), emails_(db_.queue("emails")) {}
 
 asio::awaitable<void> order_book::open()
 {
@@ -31,8 +31,8 @@ asio::awaitable<std::int64_t> order_book::place(order new_order)
         insert.bind(2, new_order.email);
         insert.exec();
         const std::int64_t id = tx.sqlite().getLastInsertRowid();
-        const order_mail mail{id, new_order.email, "Thank you for your order: " + new_order.item};
-        mails_.enqueue(tx, mail);
+        const order_email email{id, new_order.email, "Thank you for your order: " + new_order.item};
+        emails_.enqueue(tx, email);
         note(tx, id, "placed");
         return id;
     };
@@ -58,12 +58,12 @@ asio::awaitable<std::optional<std::string>> order_book::find(std::int64_t id)
     co_return found;
 }
 
-void order_book::note_mailed(skein::transaction& tx, std::int64_t id)
+void order_book::note_emailed(skein::transaction& tx, std::int64_t id)
 {
-    SQLite::Statement update(tx.sqlite(), "UPDATE orders SET state = 'mailed' WHERE id = ?");
+    SQLite::Statement update(tx.sqlite(), "UPDATE orders SET state = 'emailed' WHERE id = ?");
     update.bind(1, id);
     update.exec();
-    note(tx, id, "mailed");
+    note(tx, id, "emailed");
 }
 
 /// The stream keeps the event for later readers; the notification wakes those waiting now.

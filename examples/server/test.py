@@ -3,7 +3,7 @@
 
     test.py <server>
 
-Fails unless every order that was confirmed is mailed in the end, and what stops by itself stops well.
+Fails unless every order that was confirmed is emailed in the end, and a graceful shutdown succeeds.
 """
 
 import http.client
@@ -20,7 +20,7 @@ import time
 class Server:
     def __init__(self, program, directory):
         self.process = subprocess.Popen(
-            [program, os.path.join(directory, "shop.db"), os.path.join(directory, "mails"), "0"],
+            [program, os.path.join(directory, "shop.db"), os.path.join(directory, "emails"), "0"],
             stdout=subprocess.PIPE, text=True)
         line = self.process.stdout.readline()
         if not line.startswith("listening on http://127.0.0.1:"):
@@ -61,8 +61,8 @@ def place(server, count, confirmed):
         confirmed.append(json.loads(text)["id"])
 
 
-def mails(directory):
-    with open(os.path.join(directory, "mails"), encoding="utf-8") as file:
+def emails(directory):
+    with open(os.path.join(directory, "emails"), encoding="utf-8") as file:
         return [int(line.split()[0]) for line in file]
 
 
@@ -81,21 +81,21 @@ def check_events(server):
     expect("events", status, 200)
     states = [json.loads(line[6:])["state"] for line in text.splitlines()
               if line.startswith("data: ")]
-    expect("the events of an order", states, ["placed", "mailed"])
+    expect("the events of an order", states, ["placed", "emailed"])
     found = json.loads(server.call("GET", f"/orders/{order}")[1])
-    expect("an order that was mailed", found["state"], "mailed")
+    expect("an order that was emailed", found["state"], "emailed")
     metrics = server.call("GET", "/metrics")[1]
-    if 'messaging_destination_name="mails"' not in metrics:
+    if 'messaging_destination_name="emails"' not in metrics:
         sys.exit(f"metrics without the queue:\n{metrics}")
     return order
 
 
-def wait_until_mailed(server, orders):
-    """As a customer would: by the events, which end with the mail."""
+def wait_until_emailed(server, orders):
+    """Follows the events of each order, as a customer would, until its email is sent."""
     for order in orders:
         server.call("GET", f"/orders/{order}/events")
         found = json.loads(server.call("GET", f"/orders/{order}")[1])
-        expect(f"order {order}", found["state"], "mailed")
+        expect(f"order {order}", found["state"], "emailed")
 
 
 def main(program):
@@ -115,20 +115,20 @@ def main(program):
             customer.join()
 
         server = Server(program, directory)
-        wait_until_mailed(server, confirmed)
-        missing = set(confirmed) - set(mails(directory))
-        expect("orders without a mail", missing, set())
+        wait_until_emailed(server, confirmed)
+        missing = set(confirmed) - set(emails(directory))
+        expect("orders without an email", missing, set())
 
-        # A stop lets what runs come to its end: nothing is mailed twice by the one who comes next.
+        # A shutdown lets running handlers finish, so the next process sends no email twice.
         place(server, 30, confirmed)
         expect("the exit code after SIGTERM", server.stop(), 0)
-        before = mails(directory)
+        before = emails(directory)
         server = Server(program, directory)
-        wait_until_mailed(server, confirmed)
+        wait_until_emailed(server, confirmed)
         expect("the exit code after SIGTERM", server.stop(), 0)
-        again = set(before) & set(mails(directory)[len(before):])
-        expect("orders that were mailed again after a stop", again, set())
-        print(f"{len(confirmed)} orders, {len(mails(directory))} mails")
+        again = set(before) & set(emails(directory)[len(before):])
+        expect("orders that were emailed again after a stop", again, set())
+        print(f"{len(confirmed)} orders, {len(emails(directory))} emails")
 
 
 if __name__ == "__main__":

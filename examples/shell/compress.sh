@@ -7,7 +7,7 @@
 # none is forgotten. Run it in two terminals, and they share the work.
 set -eu
 
-# A file that waits already is not added again.
+# A file that is already queued is not added again.
 find "$1" -type f ! -name '*.gz' | skein enqueue compress --text --unique-payload --while-processing
 
 # gzip removes the file once its compressed copy is complete.

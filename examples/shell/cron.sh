@@ -1,11 +1,11 @@
 #!/bin/sh
-# A cron that remembers: runs the commands of a crontab, also on several hosts or in several
+# A durable cron: runs the commands of a crontab, also on several hosts or in several
 # processes at once.
 #
 #     SKEIN_DB=cron.db examples/shell/cron.sh crontab
 #
-# Each moment runs its command once, however many of these run. Moments that were missed while none
-# ran are made up for by one run. A command that fails is tried again twice, and is then found with
+# Each occurrence runs its command once, however many copies of this script run. One run makes up
+# for all missed occurrences. A command that fails is retried twice, and is then listed by
 # `skein dead ls cron`.
 set -eu
 
@@ -23,4 +23,4 @@ skein work cron --text --concurrency 10 -- sh &
 worker=$!
 
 trap 'kill "$scheduler" "$worker"' INT TERM
-wait || wait # a signal ends the first one; then commands that run may finish
+wait || wait # a signal interrupts the first wait; the second lets running commands finish

@@ -15,4 +15,4 @@ skein stream tail log --consumer shipper -- "$@" &
 shipper=$!
 
 trap 'kill "$reader" "$shipper"' INT TERM
-wait || wait # a signal ends the first one
+wait || wait # a signal interrupts the first wait

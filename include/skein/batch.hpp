@@ -1,10 +1,10 @@
 #pragma once
 
-#include <skein/batch_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/detail/batch.hpp>
 #include <skein/detail/handler.hpp>
 #include <skein/job.hpp>
+#include <skein/worker_options.hpp>
 
 #include <cstddef>
 #include <exception>
@@ -14,19 +14,19 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// One job of a `batch`, with its decoded payload.
 ///
-/// A *mark* gives this job an outcome of its own, whether the handler then returns or throws. Marks
-/// are only remembered, and the last one counts. They are written when the handler has ended,
-/// together with the outcomes of the other jobs.
+/// A *mark* gives this job an outcome of its own, whether the handler then returns or throws.
+/// Marking writes nothing yet, and the last mark wins. Marks are written when the handler has
+/// ended, together with the outcomes of the other jobs.
 ///
 /// Threads: use one item from one thread at a time; different items are independent.
 template <class Payload = std::string_view>
 class batch_item {
 public:
-    /// Return the payload, which the handler may move away.
+    /// Returns the payload, which the handler may move away.
     [[nodiscard]] Payload& payload() noexcept { return payload_; }
     [[nodiscard]] const Payload& payload() const noexcept { return payload_; }
 
@@ -54,7 +54,7 @@ public:
     void mark_snoozed(duration delay) { mark(way::snoozed).delay = delay; }
 
     /// Marks the job to be given back in its old place, without counting the attempt; like
-    /// `job::release`. It is due at once, so wait or stop the worker if the cause lasts.
+    /// `job::release`. It is due at once, so wait or stop the worker if the problem persists.
     void mark_released() { mark(way::released); }
 
 private:
@@ -95,14 +95,14 @@ public:
     /// Returns the number of jobs.
     [[nodiscard]] std::size_t size() const noexcept { return items_.size(); }
 
-    /// Return the item at `index`, which must be less than `size()`.
+    /// Returns the item at `index`, which must be less than `size()`.
     [[nodiscard]] batch_item<Payload>& operator[](std::size_t index) { return items_[index]; }
     [[nodiscard]] const batch_item<Payload>& operator[](std::size_t index) const
     {
         return items_[index];
     }
 
-    /// Return random-access iterators over the items.
+    /// Returns random-access iterators over the items.
     [[nodiscard]] auto begin() noexcept { return items_.begin(); }
     [[nodiscard]] auto end() noexcept { return items_.end(); }
     [[nodiscard]] auto begin() const noexcept { return items_.begin(); }
@@ -143,56 +143,58 @@ private:
 ///
 /// `handler`: a coroutine that takes `batch<T>&`, may take a `std::stop_token` after it, and
 /// returns nothing. It may be wrapped in `blocking`, `throttled`, `around` and `moved`; `batched`
-/// goes outermost. For a relay, it is a sink; see `stream::relay`.
-/// Returns: a handler for `run` or `testing::drain` on queues. Those throw `errc::invalid_argument`
-/// for invalid `options`, and for a `worker_options::prefetch` other than 0.
+/// goes outermost. With a relay, pass the sink instead; see `stream::relay`.
+/// Returns: a handler for `run` or `testing::drain` on queues. Those functions throw
+/// `errc::invalid_argument` for invalid `options`, and for a `worker_options::prefetch` other
+/// than 0.
 ///
 /// **Filling.** `concurrency` counts batches. While a slot is free, the worker fills one batch, and
-/// calls the handler when that is full or `max_wait` has passed. A drain never waits. The jobs are
-/// leased and have heartbeats meanwhile, so they count as running, and start even if they expire or
-/// their queue is paused. A stop gives them back without counting the attempt. If a concurrency
-/// limit or the queue's capacity allows fewer jobs than `max_size`, each batch waits for all of
-/// `max_wait`.
+/// calls the handler when the batch is full or `max_wait` has passed. A drain never waits. The jobs
+/// are leased and have heartbeats meanwhile, so they count as running, and start even if they
+/// expire or their queue is paused. A stop gives them back without counting the attempt. If a
+/// concurrency limit or the queue's capacity allows fewer jobs than `max_size`, each batch waits
+/// for all of `max_wait`.
 ///
 /// **Outcomes.** The way in which the handler ends applies to each job without a mark (see
 /// `batch_item`), as described at `run`. A job whose payload cannot be decoded, or is of another
 /// kind, has its usual outcome, and the handler does not see it.
 ///
-/// **One bad job** makes no other job a dead letter. If the handler throws, exceeds its time limit
-/// or crashes, all of its jobs have used an attempt. But a job in its last attempt always gets a
-/// batch of its own, and is not kept leased while it waits for one. A job whose lease has just
-/// lapsed usually runs alone, too. `permanent_failure` does not say which job is to blame, so it is
-/// an ordinary failure unless the job is alone. That has two limits:
+/// **One bad job** does not turn the other jobs into dead letters. If the handler throws, exceeds
+/// its time limit or crashes, all of its jobs have used an attempt. But a job in its last attempt
+/// always gets a batch of its own, and is not kept leased while it waits for one. A job whose lease
+/// has just lapsed usually runs alone, too. `permanent_failure` does not say which job is to blame,
+/// so it is an ordinary failure unless the job is alone. That has two limits:
 ///
 /// - Jobs with `max_attempts = 1` are never batched. The worker logs a warning about the first.
 /// - A crash also hits the other handlers of the process; see `run`.
 ///
 /// **Cancellation.** The time limit is for one call, and begins after the filling. If one job is
 /// cancelled, is asked to stop or loses its lease, the handler is cancelled. If it then throws, the
-/// other jobs are given back without counting the attempt. While a batch fills, such a job only
-/// leaves it. The worker notices either within a second.
+/// other jobs are given back without counting the attempt. While a batch fills, such a job is
+/// simply removed from the batch. The worker notices these events within a second.
 ///
 /// **Order.** A batch keeps its slot until its outcomes are written. So a single worker with
 /// `concurrency = 1` handles jobs strictly in claim order, also if they are released or the worker
 /// is stopped. Later jobs overtake those that fail or are snoozed. After a crash, they also
 /// overtake the interrupted batch until its leases have lapsed; to prevent that, start the next
-/// worker only then.
+/// worker after those leases have lapsed.
 ///
 /// **Rates.** The rates of `queue::configure` count jobs. `throttled` takes one permit for each
-/// call, and cannot have a key. The batch waits for the permit in its slot, which does not count
-/// toward the time limit, and a stop gives it back at once. Around `blocking`, it waits on its
-/// thread, and is snoozed for zero time after 10 s.
+/// call, and cannot have a key. The batch waits for the permit in its slot. That wait does not
+/// count toward the time limit, and a stop gives the batch back at once. If `throttled` wraps
+/// `blocking`, the batch waits on its thread, and is snoozed without a delay after 10 s.
 ///
-/// **Middleware** takes the batch in place of the job, and runs once for each batch. Marks stay if
-/// it calls the handler again. Payloads are decoded before it, on the executor of `run`, also for
-/// `blocking`.
+/// **Middleware** takes the batch in place of the job, and runs once for each batch. Marks are kept
+/// if the middleware calls the handler again. Payloads are decoded before the middleware runs, on
+/// the executor of `run`, also for `blocking`.
 ///
-/// **Steps and waits** work for each job. Catch the `suspension` of a wait to go on with the other
-/// jobs. If it leaves the handler, those are given back without counting the attempt.
+/// **Steps and waits** work for each job. Catch the `suspension` of a wait to continue with the
+/// other jobs. If the `suspension` escapes from the handler, the other jobs are given back without
+/// counting the attempt.
 ///
-/// **Observers and reports** count jobs, and each job has the running time of its batch. The slots
-/// of `worker_info` are batches, and one that is still filling is not busy. A hung handler is
-/// named after its first job.
+/// **Observers and reports** count jobs, and each job has the running time of its batch. In
+/// `worker_info`, each slot stands for a batch, and a slot whose batch is still filling does not
+/// count as busy. A hung handler is named after its first job.
 template <class Handler>
 [[nodiscard]] detail::batched_handler<std::decay_t<Handler>> batched(Handler&& handler,
                                                                      batch_options options = {})
@@ -201,4 +203,4 @@ template <class Handler>
     return {std::forward<Handler>(handler), options};
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -160,10 +160,10 @@ raw_handler<Held> make_gated(Handler handler, std::vector<start_gate<Held>> gate
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// Makes a handler of a plain function that blocks or computes for long. The function runs on
-/// `executor`, while the worker goes on extending leases and watching time limits:
+/// Turns a plain function that blocks or computes for a long time into a handler. The function runs
+/// on `executor`, while the worker continues extending leases and watching time limits:
 ///
 ///     asio::thread_pool pool(4);
 ///     const auto render = [](scene input, std::stop_token stop) {
@@ -178,7 +178,8 @@ namespace skein::inline v0_3 {
 ///                         {.concurrency = 4, .time_limit = 10min});
 ///
 /// `executor`: where the function runs, usually that of a thread pool, or the pool itself. It must
-/// outlive the run. Calls run in parallel if it allows that, so what they share needs a lock.
+/// outlive the run. Calls run in parallel if the executor allows that, so data that they share
+/// needs a lock.
 /// `function`: takes what a handler of `run` takes, and returns its result directly; it returns
 /// nothing for a message. What it returns or throws has the same meaning as for a coroutine. It is
 /// copied; pass one that cannot be copied with `moved`. The payload is decoded, and the result
@@ -191,11 +192,11 @@ namespace skein::inline v0_3 {
 /// ended. Time spent waiting for a thread of `executor` does not count toward the time limit. But
 /// no other worker can take the job meanwhile, so choose a concurrency near the number of threads.
 /// A job that has waited for as long as one lease, for example because functions hang, is snoozed
-/// for zero time with a warning. At a stop of the run, waiting jobs are given back at once.
+/// without a delay with a warning. When the worker is stopped, waiting jobs are given back at once.
 ///
 /// **Cancellation** cannot interrupt a function. It fires the `std::stop_token` that the function
-/// may take as its last parameter; see `run` for the occasions. To give up, throw anything: a
-/// function that returns has done its job. One that has not begun yet is not called.
+/// may take as its last parameter; see `run` for when that happens. To give up, throw anything: a
+/// function that returns has done its job. A function that has not begun yet is not called.
 ///
 /// A function that ignores its token keeps its slot and its lease, like any handler. Its job, its
 /// payload and its captures stay valid until it ends, and the worker's `io_context` does not run
@@ -214,11 +215,12 @@ template <class Function>
     return {std::move(executor), std::move(function).release()};
 }
 
-/// Does the same on the executor of a context, such as an `asio::thread_pool`.
+/// Turns a plain function into a handler that runs on a context, such as an `asio::thread_pool`.
+/// See the overload that takes an executor for the details.
 template <std::derived_from<asio::execution_context> Context, class Function>
 [[nodiscard]] auto blocking(Context& context, Function&& function)
 {
     return skein::blocking(context.get_executor(), std::forward<Function>(function));
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

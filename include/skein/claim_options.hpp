@@ -1,17 +1,17 @@
 #pragma once
 
 #include <skein/clock.hpp>
-#include <skein/required.hpp>
-#include <skein/text_ref.hpp>
+#include <skein/parameters.hpp>
 
 #include <optional>
+#include <string_view>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Who claims a job, and for how long.
 struct claim_options {
-    /// The worker's name, stored with the lease for inspection, and part of the fence. It does not
-    /// protect the lease, so workers may share one. Empty: "host:pid".
+    /// The worker's name, stored with the lease for inspection, and part of the fence. Leases are
+    /// safe even if several workers share a name. Empty: "host:pid".
     text_ref worker = {};
 
     /// How long the job is leased. Zero or more. Absent: `queue_options::visibility`.
@@ -22,19 +22,19 @@ struct claim_options {
 struct routing_options {
     /// Accepts only groups with one of these keys; an empty list matches nothing. Absent:
     /// groups with any key, or none.
-    required<std::optional<text_list_ref>> keys;
+    required<std::optional<list_ref<std::string_view>>> keys;
 
     /// Also accepts groups without a key.
     bool or_without_key = false;
 };
 
-/// Who claims a message, which groups the claim accepts, and for how long it leases.
+/// Who claims a message, which groups the claim accepts, and for how long it leases the message.
 struct message_claim_options {
     /// The worker's name, as in `claim_options`.
     text_ref worker = {};
 
-    /// The lowest accepted priority, 0 to 4. It is a floor, not an order: among accepted groups,
-    /// the least recently claimed goes first.
+    /// The lowest accepted priority, 0 to 4. The priority only filters groups, and does not order
+    /// them: among accepted groups, the least recently claimed goes first.
     int min_priority = 0;
 
     /// The accepted routing keys: `{.keys = keys}`. By default groups with any key, or none.
@@ -43,9 +43,9 @@ struct message_claim_options {
     /// How long the message is leased. Zero or more. Absent: `transport_options::visibility`.
     std::optional<duration> visibility = {};
 
-    /// Whether the database counts this claim as an attempt, see `message::attempt`. Costs one more
+    /// Whether the database counts this claim as an attempt; see `message::attempt`. Costs one more
     /// write.
     bool counts_attempt = false;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

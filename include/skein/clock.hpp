@@ -6,13 +6,14 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// The type of all durations in this library. Every `std::chrono` duration converts to it (`500ms`,
-/// `5min`), and even the longest does not overflow. Where the file stores whole seconds (the leases
-/// and expiry of jobs, locks, results, schedules, removal by age), values are rounded up; delays
-/// and transports keep fractions. NaN is refused with `errc::invalid_argument`.
+/// `5min`), and even the longest does not overflow. Where the database stores whole seconds (the
+/// leases and expiry of jobs, locks, results, schedules, removal by age), values are rounded up;
+/// delays and transports keep fractions. NaN is refused with `errc::invalid_argument`.
 using duration = std::chrono::duration<double>;
 
 /// A timer that fires once. All calls are made on the executor that the alarm was made for.
@@ -23,7 +24,7 @@ public:
     virtual ~alarm() = default;
 
     /// Calls `ring` on the executor after `delay`, unless the alarm is set again, cleared or
-    /// destroyed before. Replaces an earlier setting.
+    /// destroyed first. Replaces an earlier setting.
     virtual void set(std::chrono::nanoseconds delay, std::function<void()> ring) = 0;
 
     /// Cancels the setting: `ring` is no longer called.
@@ -33,7 +34,7 @@ protected:
     alarm() = default;
 };
 
-/// The source of all times that a database uses. Replace it in tests, see
+/// The source of all times that a database uses. Replace it in tests; see
 /// `skein::testing::manual_clock`.
 ///
 /// Threads: every function may be called from any thread.
@@ -46,7 +47,8 @@ public:
     clock& operator=(const clock&) = delete;
     virtual ~clock() = default;
 
-    /// Returns the time that is written to the file, where other processes read it. It may jump.
+    /// Returns the time that is written to the database, where other processes read it. It may
+    /// jump.
     [[nodiscard]] virtual wall_time wall_now() const noexcept = 0;
 
     /// Returns the time that measures waits inside the process. It never goes back.
@@ -62,4 +64,33 @@ protected:
 /// Returns the machine's clocks, which a database uses by default.
 [[nodiscard]] SKEIN_EXPORT std::shared_ptr<clock> system_clock();
 
-} // namespace skein::inline v0_3
+/// The longest duration. As a time limit or a `time_to_live`, it means no limit.
+inline constexpr duration forever = duration::max();
+
+/// How long something is kept: a duration such as `1h`, or `skein::forever`. `{}` means the default
+/// of the parameter or option, exactly as if it were left out.
+class time_to_live {
+public:
+    constexpr time_to_live() noexcept = default;
+
+    /// Takes the lifetime, in any unit.
+    template <class Rep, class Period>
+    // NOLINTNEXTLINE(google-explicit-constructor)
+    constexpr time_to_live(std::chrono::duration<Rep, Period> length) noexcept : length_(length)
+    {
+    }
+
+    /// `std::nullopt` is ambiguous here. Write `{}` for the default, or `skein::forever`.
+    time_to_live(std::nullopt_t) = delete;
+
+    /// Returns the duration, or `default_length` if none was given.
+    [[nodiscard]] constexpr duration value_or(duration default_length) const noexcept
+    {
+        return length_.value_or(default_length);
+    }
+
+private:
+    std::optional<duration> length_;
+};
+
+} // namespace skein::inline v0_4

@@ -6,6 +6,7 @@
 #include <skein/stream_event.hpp>
 #include <skein/transaction.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -18,19 +19,32 @@ namespace skein::api {
 class consumer_state;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
+
+/// How far a consumer or a relay is behind its topic, by its saved offset.
+struct stream_backlog {
+    /// The number of events after that offset. Counting stops at 100,000, to limit the cost of a
+    /// long backlog.
+    std::size_t events = 0;
+
+    /// How long ago the oldest event of the backlog was published, in whole seconds; zero when
+    /// there is no backlog.
+    std::chrono::seconds age{0};
+
+    friend bool operator==(const stream_backlog&, const stream_backlog&) = default;
+};
 
 /// Where a consumer starts.
 enum class consumer_start {
-    saved_or_first, ///< after its saved offset; without one, at the first event that is there
-    saved_or_end,   ///< after its saved offset; without one, after all events that are there
-    first,          ///< at the first event that is there, even if an offset is saved
-    end,            ///< after all events that are there, even if an offset is saved
+    saved_or_first, ///< after its saved offset; without one, at the oldest stored event
+    saved_or_end,   ///< after its saved offset; without one, after the newest event
+    first,          ///< at the oldest stored event, even if an offset is saved
+    end,            ///< after the newest event, even if an offset is saved
 };
 
 /// Starts a consumer after an offset, even if another one is saved.
 struct after_offset {
-    std::int64_t offset = 0; ///< any number, even without such an event
+    std::int64_t offset = 0; ///< any number, even if no event has that offset
 };
 
 /// How a consumer reads.
@@ -40,15 +54,15 @@ struct consumer_options {
     std::variant<consumer_start, after_offset> start = consumer_start::saved_or_first;
 
     /// Automatic saving: the consumer saves its offset in its own commit, each time before it reads
-    /// more events from the file. All events that it has returned then count as processed.
+    /// more events from the database. All events that it has returned then count as processed.
     ///
     /// Otherwise the caller saves, with `save`. If it saves in the transaction that also writes the
-    /// event's effect to the same file, each event takes effect exactly once.
+    /// event's effect to the same database, each event takes effect exactly once.
     bool saves_itself = false;
 };
 
 /// A named reader of a topic. It returns events one by one in commit order, and its progress
-/// outlives the program: the file stores its offset under the name and the topic.
+/// outlives the program: the database stores its offset under the name and the topic.
 ///
 ///     skein::consumer billing = co_await orders.consumer("billing");
 ///     while (true) {
@@ -66,9 +80,9 @@ struct consumer_options {
 /// saved offset are returned again. The saved offset never goes down; `stream::forget_consumer`
 /// removes it.
 ///
-/// Use a name for one consumer at a time. If several share one, in whatever processes, each gets
-/// every event, and the highest offset that any of them saves counts for the name. Events that a
-/// slower one had not finished are then not repeated after its end.
+/// Use a name for one consumer at a time. If several consumers share a name, in any processes, each
+/// gets every event, and the highest offset that any of them saves counts for the name. Events that
+/// a slower consumer has not finished are then not delivered again after it ends.
 ///
 /// Nothing removes events automatically. If `stream::prune`, or another program, removed events
 /// that the consumer would have read, its next call throws `lagged` once, and the call after that
@@ -79,9 +93,9 @@ struct consumer_options {
 /// Waiting costs no query. When events arrive, consumers that wait at the same position of a topic
 /// share one query.
 ///
-/// Move-only; a moved-from one may only be assigned to or destroyed. Thread-safe, but only one call
-/// of the `next` family may run at a time: a second one throws `errc::invalid_argument` when
-/// awaited. A running call goes on if the consumer is dropped.
+/// This class is move-only, and a moved-from object may only be assigned to or destroyed. It is
+/// thread-safe, but only one call of the `next` family may run at a time: a second one throws
+/// `errc::invalid_argument` when awaited. A running call continues if the consumer is dropped.
 class SKEIN_EXPORT consumer {
 public:
     /// Makes an empty consumer, which may only be assigned to or destroyed. `asio::co_spawn` passes
@@ -93,26 +107,27 @@ public:
     consumer& operator=(consumer&& other) noexcept;
     ~consumer();
 
-    /// Return the topic, and the consumer's name; valid as long as the consumer.
+    /// Returns the topic, and the consumer's name; valid as long as the consumer.
     [[nodiscard]] std::string_view topic() const noexcept;
     [[nodiscard]] std::string_view name() const noexcept;
 
-    /// Returns the offset of the last event that it has returned; before the first one, the offset
-    /// that it started after.
+    /// Returns the offset of the last event that this consumer has returned. Before the first
+    /// event, it returns the offset after which the consumer started.
     [[nodiscard]] std::int64_t offset() const noexcept;
 
-    /// Returns the next event, and waits for it without limit.
+    /// Returns the next event, and waits for it indefinitely.
     ///
-    /// It reads up to 100 events at once and returns the rest from memory. While it is behind, its
-    /// reads grow to about 2,000. With automatic saving they do not, and it commits the offset of
-    /// the last returned event each time before it reads: a crash repeats those returned since.
+    /// The consumer reads up to 100 events at once, and returns them from memory. While it is
+    /// behind, its reads grow to about 2,000 events. With automatic saving, the reads do not grow,
+    /// and the consumer commits the offset of the last returned event before each read. After a
+    /// crash, the events that were returned since that commit are delivered again.
     /// Throws: `lagged` when events were removed before they were read. With automatic saving also
     /// the error that prevents the save, such as `errc::busy`; the next call tries again.
-    /// Cancellation: at any time, with `asio::error::operation_aborted`. Nothing is lost: an event
-    /// that was not returned comes next, and is not saved.
+    /// Cancellation: possible at any time, with `asio::error::operation_aborted`. Nothing is lost:
+    /// an event that was not returned comes next, and is not saved.
     [[nodiscard]] asio::awaitable<stream_event> next();
 
-    /// Returns the next event if it is there now.
+    /// Returns the next event if one is available, without waiting.
     ///
     /// Returns: nothing when there is none. Automatic saving then also saves the events returned
     /// before.
@@ -120,18 +135,21 @@ public:
 
     /// Returns the next event; waits for at most `limit`.
     ///
-    /// `limit`: zero or negative does not wait; the longest duration waits without limit. With
-    /// automatic saving, it starts once the events returned before are saved.
+    /// `limit`: zero or negative does not wait; `skein::forever` waits indefinitely. With automatic
+    /// saving, the time starts once the offset of the previously returned events is saved.
     /// Returns: nothing when the limit passes.
     [[nodiscard]] asio::awaitable<std::optional<stream_event>> next_within(duration limit);
 
-    /// Return the next events as soon as there is one: without limit, or within `limit`.
+    /// Returns the next events as soon as at least one is available. `next_many` waits
+    /// indefinitely, and `next_many_within` waits for at most `limit`.
     ///
-    /// `limit`: as for `next_within`; zero returns only events that are there now.
-    /// `max_count`: 1 to 1000. Fewer may come even if more are there: events left from an earlier
-    /// read come alone, and a read ends with the event that brings its payloads to a mebibyte.
-    /// Returns: the events in order: at least one, or none when none is there or the limit passes.
-    /// Throws: `errc::invalid_argument` for another `max_count`.
+    /// `limit`: as for `next_within`; zero returns only events that are available now.
+    /// `max_count`: 1 to 1000. The call may return fewer events than are available. Events that are
+    /// left over from an earlier read are returned by themselves, and a read ends once its payloads
+    /// reach 1 MiB.
+    /// Returns: the events in order. The vector is empty only if no event has arrived within the
+    /// limit.
+    /// Throws: `errc::invalid_argument` if `max_count` is out of range.
     [[nodiscard]] asio::awaitable<std::vector<stream_event>> next_many(std::size_t max_count);
     [[nodiscard]] asio::awaitable<std::vector<stream_event>>
     next_many_within(duration limit, std::size_t max_count);
@@ -142,15 +160,16 @@ public:
     ///
     /// `offset`: any number, usually that of an event whose effect is committed. If it is higher
     /// than the last returned event, a consumer that resumes skips the events in between, while
-    /// this one goes on where it is. Absent: the last event returned before this call.
-    /// Returns: whether the saved offset has moved. False when it was as high already, saved by any
-    /// process, and when no offset is given and no event was returned.
+    /// this consumer keeps its position. Absent: the last event returned before this call.
+    /// Returns: whether the saved offset has moved. It is false if any process has already saved
+    /// this offset or a higher one. It is also false if no offset is given and no event has been
+    /// returned.
     [[nodiscard]] asio::awaitable<bool> save(std::optional<std::int64_t> offset = {});
 
     /// Saves the offset if and when the transaction commits: together with the effect of the
     /// events, or not at all.
     ///
-    /// Returns: as above.
+    /// Returns: whether the saved offset has moved.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     bool save(transaction& tx, std::optional<std::int64_t> offset = {});
 
@@ -162,4 +181,4 @@ private:
     std::shared_ptr<api::consumer_state> state_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

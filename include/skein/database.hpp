@@ -11,22 +11,17 @@
 #include <skein/export.hpp>
 #include <skein/finding.hpp>
 #include <skein/inventory.hpp>
-#include <skein/job_explanation.hpp>
+#include <skein/job_filter.hpp>
 #include <skein/job_info.hpp>
-#include <skein/job_search.hpp>
 #include <skein/maintenance.hpp>
 #include <skein/named_lock.hpp>
-#include <skein/notification.hpp>
 #include <skein/queue.hpp>
 #include <skein/rate_limit.hpp>
-#include <skein/read_transaction.hpp>
 #include <skein/results.hpp>
-#include <skein/retention.hpp>
 #include <skein/scheduler.hpp>
 #include <skein/stream.hpp>
 #include <skein/transaction.hpp>
 #include <skein/transport.hpp>
-#include <skein/work_history.hpp>
 #include <skein/worker_info.hpp>
 #include <skein/workflow_info.hpp>
 
@@ -45,11 +40,11 @@
 #include <vector>
 
 namespace skein::backend {
-class driver;
 class database_owner;
+class driver;
 } // namespace skein::backend
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// The engine that keeps the data of a `database`.
 enum class engine_kind {
@@ -57,41 +52,50 @@ enum class engine_kind {
     postgres, ///< a PostgreSQL server
 };
 
+/// The findings of a check, with the inventory that they were drawn from.
+struct examination {
+    std::vector<finding> findings;     ///< the most severe first; empty if all is well
+    std::optional<inventory> contents; ///< absent if it cannot be read; a finding says why
+};
+
 /// A SQLite file or a PostgreSQL database with queues in it, and the strand that serves them.
 ///
-/// The constructors open a file. `skein::open` opens whatever a configuration names, and
-/// `skein::postgres::open` opens a server. All functions work on both engines, except `backup`.
-/// Operations that wait together are committed together. Other processes, and other programs that
-/// know the tables, may use the database at the same time. To order two operations, await the first
-/// one.
+/// The constructors open a file. `skein::open` opens either engine, depending on the name that it
+/// gets, and `skein::postgres::open` opens a server. All functions work on both engines, except
+/// `backup`. Operations that wait at the same time are committed together, as one *batch*. Other
+/// processes, and other programs that know the tables, may use the database at the same time. To
+/// order two operations, await the first one.
 ///
-/// **A file** has one strand, which writes on one connection in the order of arrival. Calls that
-/// count or list (`queue::counts`, `transport::groups`, …) can take long in a large file, so they
-/// run beside the strand and delay nothing else. They see every commit that was awaited before.
-/// They use one thread with a read-only connection; callbacks of `read_long` use another. Both are
-/// created on first use and released after half a minute without use. `connection_role` lists all
-/// connections.
+/// **On SQLite,** a database has one strand, which writes on one connection in the order of
+/// arrival. Calls that count or list (`queue::counts`, `transport::groups`, …) can take long in a
+/// large file, so they run beside the strand and delay nothing else. They see every commit that was
+/// awaited before. They use one thread with a read-only connection; callbacks of `read_long` use
+/// another. Both are created on first use and released after half a minute without use.
+/// `connection_role` lists all connections.
 ///
-/// **A server** has several connections, which work side by side, as do the claims of any number of
-/// hosts. A waiting claim is woken by the commit that it waits for, wherever that is made; without
-/// commits, a waiting service asks the server once in 5 seconds, and for messages four times a
-/// second. In skein's source, src/postgres/README.md lists what behaves differently there.
+/// **On PostgreSQL,** a database has several connections, which work in parallel, as do the claims
+/// of any number of hosts. A waiting claim is woken by the commit that it waits for, wherever that
+/// commit is made. Without commits, a waiting service polls the server every 5 seconds, and for
+/// messages four times a second. In skein's source, src/postgres/README.md lists what behaves
+/// differently there.
 ///
-/// A handle: cheap to copy, safe from any thread and executor. `close()`, or the end of the last
-/// copy, closes the database and drains and joins its own thread, if it has one. Transports and
-/// messages made from it do not keep it open; after that, their operations end with `errc::closed`.
+/// This class is a handle, which is cheap to copy and safe to use from any thread and executor.
+/// `close()`, or the destruction of the last copy, closes the database. If the database has its own
+/// thread, that thread finishes its work and is joined. Queues, jobs and other handles made from it
+/// do not keep it open; once it is closed, their operations end with `errc::closed`.
 ///
 /// A database belongs to the process that opened it. After a fork, the child gets `errc::forked`
 /// from everything, including making a transport and closing. Dropping handles there does nothing:
 /// what they hold stays leased, open and running for the parent. Before it calls exec, a child may
 /// open other databases only if no other thread was inside SQLite at the fork, since SQLite's
-/// mutexes do not survive one. It must never open the file that its parent had open: it inherits
-/// SQLite's record of the locks, but not the locks. Do not fork inside a callback.
+/// mutexes do not survive a fork. The child must never open the file that its parent had open: it
+/// inherits SQLite's record of the locks, but not the locks. Do not fork inside a callback.
 ///
 /// **Every failure of an operation comes out of its `co_await`**, so the callback or future of
 /// `asio::co_spawn` receives it, too. That includes an invalid argument and the exception of a
 /// codec, although arguments are checked and copied during the call. The call itself throws only
-/// inside a callback of this database (see `transaction`), or without the memory to report more.
+/// inside a callback of this database (see `transaction`), or if there is not enough memory to
+/// defer the error.
 ///
 /// All operations of all handles may throw `skein::error` with these codes:
 /// - `errc::closed`: the database was closed, or its executor is gone;
@@ -102,21 +106,21 @@ enum class engine_kind {
 ///   <skein/outbox.hpp> or <skein/postgres/outbox.hpp>;
 /// - `errc::disk_full`, `errc::storage_failure`: SQLite or the server refused; nothing was done. A
 ///   failed commit fails every operation of its batch. If a file could not be synced, a crash
-///   before the next commit may bring all of them back: retrying at once is safe, but after a crash
-///   check first whether they are there. Each `run`, `relay` and `maintain` tries again after a
-///   pause, unless the file is corrupt: then it ends with that error. On a nearly full disk, a file
-///   refuses new jobs, messages and events early, so that the others can still be finished or
-///   removed; see `sqlite_options::log_size`;
+///   before the next commit may make those operations take effect after all. Retrying at once is
+///   safe, but after a crash, first check whether they have taken effect. Each `run`, `relay` and
+///   `maintain` tries again after a pause, unless the file is corrupt: then it ends with that
+///   error. On a nearly full disk, a file refuses new jobs, messages and events early, so that the
+///   existing ones can still be finished or removed; see `sqlite_options::log_size`;
 /// - `errc::unavailable`: the server could not be reached; nothing was done;
 /// - `errc::outcome_unknown`: the connection was lost before the server answered, or there was no
-///   memory for the answer, so that the operation may have happened or not;
-/// - `errc::schema_too_new`: a newer skein has extended the tables;
+///   memory for the answer, so that the operation may or may not have taken effect;
+/// - `errc::schema_too_new`: a newer skein has made the tables incompatible with this version;
 /// - `errc::file_replaced`: something other than SQLite moved, replaced or deleted the file, its
 ///   `-wal` or its `-shm`. This is final, and waiting operations end with it within a second.
 ///   Earlier commits are in the old file. Close the database, and open the file that is there now;
 /// - `errc::forked`: the database was opened before a fork, and this is the child.
 ///
-/// `asio::error::operation_aborted` only ever answers the caller's own cancellation.
+/// `asio::error::operation_aborted` is thrown only if the caller has cancelled the operation.
 ///
 /// An operation that runs out of memory before its commit fails with `std::bad_alloc`, and nothing
 /// was done. Elsewhere, as in any Asio program, that exception leaves `io_context::run`, or ends
@@ -130,16 +134,17 @@ public:
     /// private database that ends with this object; for tests see also
     /// <skein/testing/memory_database.hpp>. A name that looks like a URL, a connection string or a
     /// URI of SQLite is refused, unless it begins with "./" or "/".
-    /// Throws: `skein::error` as above, and `errc::storage_failure` when the file cannot be opened.
+    /// Throws: the errors that `database` lists, and `errc::storage_failure` when the file cannot
+    /// be opened.
     /// Cost: blocks for up to `busy_timeout` while another process creates, recovers or locks the
     /// file.
     explicit database(const std::filesystem::path& path, database_options options = {});
 
-    /// Like the above, but on a strand over the caller's executor. Only calls that count or list,
-    /// `read_long`, `check` and `backup` use threads of their own. SQLite's reads and writes block
-    /// the executor's thread; waiting for a lock does not.
+    /// Opens or creates the file, and serves it on a strand over the caller's executor. Only calls
+    /// that count or list, `read_long`, `check` and `backup` use threads of their own. SQLite's
+    /// reads and writes block the executor's thread; waiting for a lock does not.
     ///
-    /// The executor's context may end before or after the database.
+    /// The executor's context may be destroyed before or after the database.
     database(asio::any_io_executor executor, const std::filesystem::path& path,
              database_options options = {});
 
@@ -154,8 +159,8 @@ public:
 
     /// Returns a queue of jobs.
     ///
-    /// `name`: up to 1,000 bytes. In all names and keys, NUL and bytes that are not UTF-8 count
-    /// four times. Queues need not be created: each job carries the name.
+    /// `name`: up to 1,000 bytes. In all names and keys, NUL and bytes that are not UTF-8 count as
+    /// four bytes each. Queues need not be created: each job carries the name.
     /// Throws: `errc::invalid_argument` for invalid options.
     /// Cost: none; the first operation that writes creates the tables.
     [[nodiscard]] skein::queue queue(std::string_view name,
@@ -181,9 +186,9 @@ public:
     /// Returns a topic of durable events.
     ///
     /// `topic`: up to 1,000 bytes. Topics need not be created: each event carries the name.
-    /// Cost: none; the first operation that writes creates the tables. On a server, publishes to
-    /// one topic wait for each other, so those that come together share a commit. Other topics go
-    /// on.
+    /// Cost: none; the first operation that writes creates the tables. On PostgreSQL, publishes to
+    /// one topic wait for each other, so concurrent publishes share a commit. Other topics are not
+    /// delayed.
     [[nodiscard]] skein::stream stream(std::string_view topic) const;
 
     /// Returns a channel of notifications.
@@ -195,8 +200,7 @@ public:
     /// Returns a rate limit.
     ///
     /// `name`: up to 1,000 bytes. Limits need not be created. Give the same options everywhere:
-    /// paced limits
-    /// with different options count separately, see `rate_limit`.
+    /// paced limits with different options count separately; see `rate_limit`.
     /// Throws: `errc::invalid_argument` for invalid options.
     /// Cost: none; the first operation creates the tables.
     [[nodiscard]] skein::rate_limit rate_limit(std::string_view name,
@@ -214,41 +218,42 @@ public:
     /// that long ago is removed, too, and its permits can be taken again.
     /// Returns: how many were removed.
     /// Throws: `errc::invalid_argument` for a negative age.
-    /// Cancellation, errors: also between two slices. Earlier slices stay removed; their number is
-    /// lost.
-    /// Cost: works in slices of at most 500 rows, each its own commit, so that others do not wait
-    /// long.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed, but their count is not returned.
+    /// Cost: works in slices of at most 500 rows. Each slice is committed separately, so other
+    /// operations do not wait long.
     [[nodiscard]] asio::awaitable<std::size_t> prune_rate_limits(duration older_than) const;
 
     /// Finds a job in any queue, whether live, finished or dead.
     ///
-    /// Returns: nothing when there is no such job, or no longer.
+    /// Returns: nothing when there is no such job.
     [[nodiscard]] asio::awaitable<std::optional<job_info>> find_job(std::int64_t id) const;
 
-    /// Runs one step of a search through the jobs of all queues and states. Only reads.
+    /// Returns one page of a search through the jobs of all queues and states. It only reads.
     ///
     /// The search goes from the highest id to the lowest, except that the job whose id is
     /// `job_search::text` comes first. So it finds a job once, even if its state changes between
-    /// two steps. It misses jobs that are added after its first step.
+    /// two pages. It misses jobs that are added after its first page.
     ///
-    /// `options`: `after` takes only the `next` of an earlier step, and no `job_info::cursor`.
-    /// Returns: the matches of this step. There may be none although later steps have some.
+    /// `options`: `after` takes only the `next` of an earlier page, and no `job_info::cursor`.
+    /// Returns: the matches of this page. There may be none although later pages have some.
     /// Throws: `errc::invalid_argument` for an empty condition, a limit of 0, or a wrong cursor.
     /// Cost: reads at most 1,000 jobs, fewer if they exceed 1 MB, and then each match. No index
     /// helps, so a complete search reads every payload, on PostgreSQL over the network.
     [[nodiscard]] asio::awaitable<search_page> search_jobs(job_search search,
                                                            list_options options = {}) const;
 
-    /// Reads the steps of a job in any queue, what it waits for, and its parent and children. Only
-    /// reads.
+    /// Reads the steps of a job in any queue, what it waits for, and its parent and children. It
+    /// only reads.
     ///
     /// Returns: empty lists for a job without any of these, and for one that does not exist.
     /// Cost: reads all of its steps with their values, and counts its dependencies.
     [[nodiscard]] asio::awaitable<workflow_info> find_workflow(std::int64_t id) const;
 
     /// Sends a signal, which ends the wait of every job in `job::wait_for` with this name, in any
-    /// queue. The signal is kept, so it also ends waits that begin later. The first value counts:
-    /// to send several, give each its own name. A job that has got the signal keeps its value.
+    /// queue. The signal is kept, so it also ends waits that begin later. Only the first value that
+    /// is sent under a name is kept. To send several values, give each its own name. A job that has
+    /// received the signal keeps its value.
     ///
     /// `name`: 1 to 1,000 bytes, such as "approval-17".
     /// `value`: a value or JSON text, as for `queue::enqueue`; by default `null`.
@@ -256,59 +261,60 @@ public:
     /// Each new signal removes up to two expired ones, and `maintain` removes the others.
     /// Returns: false if a signal of this name is still kept; nothing has changed then.
     /// Throws: `errc::invalid_argument`, `errc::invalid_payload` and `errc::payload_too_large`.
-    /// Cancellation: until its batch begins.
-    /// Cost: on a file, it wakes all waiting jobs in its commit. On a server, claims do that.
+    /// Cancellation: possible until its batch begins.
+    /// Cost: on SQLite, it wakes all waiting jobs in its commit. On PostgreSQL, later claims wake
+    /// them.
     [[nodiscard]] asio::awaitable<bool> signal(std::string_view name,
                                                const awaited_payload& value = "null",
                                                time_to_live ttl = {}) const;
     /// Sends a signal if and when the transaction commits.
     ///
-    /// Returns: as above.
+    /// Returns: false if a signal of this name is still kept; nothing has changed then.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     bool signal(skein::transaction& tx, std::string_view name, const new_payload& value = "null",
                 time_to_live ttl = {}) const;
 
-    /// Says in words why a job of any queue is not running, and what would change that. Only reads.
+    /// Explains why a job of any queue is not running, and what would change that. It only reads.
     ///
     /// Returns: at least one reason, also for an id that no job has had.
     /// Cost: grows with the processing jobs of its queue and with its dependencies. It stops
     /// counting the jobs ahead of it at 10,000.
     [[nodiscard]] asio::awaitable<job_explanation> explain_job(std::int64_t id) const;
 
-    /// Lists the workers of all processes, including idle ones, with the jobs that they hold. Only
-    /// reads. A program that claims without `run` is not listed.
+    /// Lists the workers of all processes, including idle ones, with the jobs that they hold. It
+    /// only reads. A program that claims without `run` is not listed.
     ///
-    /// Returns: the live ones first, then by name; none if no worker is registered.
-    /// Cost: that of listing the processing jobs of their queues.
+    /// Returns: the live workers first, then ordered by name; empty if no worker is registered.
+    /// Cost: the same as listing the processing jobs of their queues.
     [[nodiscard]] asio::awaitable<std::vector<worker_info>> workers() const;
 
     /// Returns throughput, failures, backlog and durations over the last hour, day or month, as
-    /// workers have reported them. Only reads.
+    /// workers have reported them. It only reads.
     ///
     /// Returns: empty series if nothing was reported, or if the schema has not been upgraded.
-    /// Throws: `errc::invalid_argument` for a span that is none of `history_span`.
+    /// Throws: `errc::invalid_argument` for a span that is not a value of `history_span`.
     /// Cost: up to about 300 rows for each series, however many jobs and other queues there are.
     [[nodiscard]] asio::awaitable<work_history> history(history_options options = {}) const;
 
     /// Cancels a job in any queue; see `queue::cancel`.
     ///
-    /// Returns: false when there is no such live job, or no longer. Nothing has changed then.
+    /// Returns: false when there is no such live job. Nothing has changed then.
     [[nodiscard]] asio::awaitable<bool> cancel_job(std::int64_t id) const;
     /// Cancels a job if and when the transaction commits.
     ///
-    /// Returns: as above.
+    /// Returns: false if the job does not exist, or is no longer live.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool cancel_job(skein::transaction& tx, std::int64_t id) const;
 
     /// Counts the contents of every queue that has jobs, finished jobs or dead letters.
     ///
     /// Returns: the queues by name, ordered by the bytes of the names.
-    /// Cost: that of `queue::counts` for each queue. In a file, finding the queues costs the same
-    /// however many jobs they have.
+    /// Cost: the same as `queue::counts` for each queue. On SQLite, finding the queues costs the
+    /// same however many jobs they have.
     [[nodiscard]] asio::awaitable<std::map<std::string, queue_counts>> queues() const;
 
-    /// Returns everything that is in the database. In a file, all jobs and messages are counted in
-    /// one state. Creates no tables.
+    /// Returns an inventory of everything in the database. On SQLite, all jobs and messages are
+    /// counted in one snapshot. Creates no tables.
     ///
     /// Large counts are estimated from a sample, and marked: see `queue_counts::estimated`. A count
     /// of up to 100 is always exact. The larger ones share a budget: if there are n of them, those
@@ -316,7 +322,8 @@ public:
     ///
     /// Cost: grows with the number of queues, channels, consumers and held locks, but not with the
     /// jobs, messages and notifications that wait. Tables that have not been upgraded may be
-    /// counted in full. It lists the schedules if one is overdue. Other operations go on meanwhile.
+    /// counted in full. It lists the schedules if one is overdue. Other operations continue
+    /// meanwhile.
     [[nodiscard]] asio::awaitable<inventory> inspect() const;
 
     /// Checks that the database answers, for health checks: reads the file's header, or makes one
@@ -329,33 +336,40 @@ public:
     /// Throws: `errc::unavailable` when the limit passes, with the cause if connecting to the
     /// server has failed; the errors of any operation, such as `errc::closed` and
     /// `errc::file_replaced`.
-    /// Cancellation: at any time.
+    /// Cancellation: possible at any time.
     [[nodiscard]] asio::awaitable<void> ping(duration limit = std::chrono::seconds{5}) const;
 
-    /// Looks for what is wrong or soon may be: damage in the file, backlogs, queues that nobody
-    /// works on, dead letters, lagging consumers, overdue schedules, a disk that is nearly full, a
-    /// transaction on the server that has been open for hours, and so on.
+    /// Looks for current and upcoming problems: damage in a SQLite file, backlogs, queues that
+    /// nobody works on, dead letters, lagging consumers, overdue schedules, a disk that is nearly
+    /// full, a transaction on the server that has been open for hours, and so on.
     ///
     /// `options`: the thresholds.
-    /// Returns: the worst first; none when all is well.
+    /// Returns: the findings, the most severe first; empty when all is well.
     /// Throws: `errc::invalid_argument` for a negative threshold.
-    /// Cancellation: at any time.
-    /// Cost: that of `inspect`. A file of up to 32 MB is also searched for damage, on a thread of
-    /// its own as `read_long` describes. For a larger file, a note says how to do that.
+    /// Cancellation: possible at any time.
+    /// Cost: the same as `inspect`. A file of up to 32 MB is also searched for damage, on a thread
+    /// of its own as `read_long` describes. For a larger file, a note says how to do that.
     [[nodiscard]] asio::awaitable<std::vector<finding>> check(check_options options = {}) const;
 
-    /// Copies the file while work goes on. The copy is one state of it, which includes every commit
-    /// that was awaited before.
+    /// Does what `check` does, and also returns the inventory, so that an exporter of metrics does
+    /// not have to call `inspect` as well.
     ///
-    /// `to`: a path. What is there is replaced once the copy is complete; until then, the copy's
-    /// name ends with ".part-" and six characters, so backups may overlap. The next backup removes
-    /// such a file of one that was killed. The copy gets the permissions of the file, but on
-    /// Windows those of its folder.
-    /// Throws: `errc::invalid_argument` on PostgreSQL, for the path of the file, and for the
-    /// `-wal`, `-shm` or `-journal` of any database;
-    /// `errc::storage_failure` when `to` is a database with a log beside it (`-wal` or `-journal`):
-    /// it may be in use, and SQLite would take that log for the copy's.
-    /// Cancellation: at any time; no copy is left then.
+    /// Throws: the same errors as `check`.
+    /// Cancellation: possible at any time.
+    [[nodiscard]] asio::awaitable<examination> examine(check_options options = {}) const;
+
+    /// Backs up a SQLite file while work continues. The copy is a consistent snapshot, which
+    /// includes every commit that was awaited before.
+    ///
+    /// `to`: the path of the copy. An existing file is replaced once the copy is complete; until
+    /// then, the copy's name ends with ".part-" and six characters, so backups may overlap. The
+    /// next backup removes the partial file of a backup that was killed. The copy gets the
+    /// permissions of the original, but on Windows those of its folder.
+    /// Throws: `errc::invalid_argument` on PostgreSQL, for the path of the database itself, and for
+    /// the `-wal`, `-shm` or `-journal` of any database; `errc::storage_failure` when `to` is a
+    /// database with a log beside it (`-wal` or `-journal`): that database may be in use, and
+    /// SQLite would apply its log to the copy.
+    /// Cancellation: possible at any time; no copy is left then.
     /// Cost: reads the whole file, on a thread of its own as `read_long` describes.
     [[nodiscard]] asio::awaitable<void> backup(const std::filesystem::path& to) const;
 
@@ -373,27 +387,29 @@ public:
     ///
     /// `seen`: what the last call on this database object, or a copy, has returned. Zero: returns
     /// at once.
-    /// Returns: a number for the present state of the database, never zero. Rarely also when
-    /// nothing was committed; on a server, also after commits in its other databases.
-    /// Cancellation: at any time.
-    /// Cost: a server is asked four times a second meanwhile.
+    /// Returns: a number for the present state of the database, never zero. Rarely, the call
+    /// returns although nothing was committed. On PostgreSQL, commits in the server's other
+    /// databases also end the wait.
+    /// Cancellation: possible at any time.
+    /// Cost: PostgreSQL is polled four times a second during the wait.
     [[nodiscard]] asio::awaitable<std::int64_t> changed(std::int64_t seen) const;
 
-    /// Removes notifications of all channels that are too old or too many. Listeners that have not
-    /// read them yet get `lagged`.
+    /// Removes notifications of all channels that exceed a limit on their age or number. Listeners
+    /// that have not read them yet get `lagged`.
     ///
-    /// `limits`: `keep` counts those of all channels together.
+    /// `limits`: `keep` counts the notifications of all channels together.
     /// Returns: how many were removed.
     /// Throws: `errc::invalid_argument` for a negative age, and when neither
     /// limit is given.
-    /// Cancellation, errors: also between two slices. Earlier slices stay removed; their number is
-    /// lost.
-    /// Cost: works in slices of at most 500 notifications, each its own commit, so that others do
-    /// not wait long.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed, but their count is not returned.
+    /// Cost: works in slices of at most 500 notifications. Each slice is committed separately, so
+    /// other operations do not wait long.
     [[nodiscard]] asio::awaitable<std::size_t> prune_notifications(retention limits) const;
 
     /// Keeps the database from growing: removes what is no longer needed, pass after pass, until
-    /// stopped. `maintenance_options` selects what; by default no dead letters and no events.
+    /// stopped. `maintenance_options` selects what is removed. By default, all dead letters and
+    /// events are kept.
     ///
     ///     co_await db.maintain({.dead_letters = {.older_than = 24h * 30}}, stopper.get_token());
     ///
@@ -404,9 +420,9 @@ public:
     /// `database_options::create_schema` is false. On PostgreSQL, it does not create the tables of
     /// features that nobody has used yet.
     ///
-    /// A database failure (locked for too long, disk full, no server) does not end it: the failure
-    /// is logged as a warning (see `database_options::log`) and retried after 1 s, then 2 s, up to
-    /// 60 s. A failure for one kind of rows does not stop the removal of others.
+    /// A database failure (locked for too long, disk full, no server) does not end the maintenance:
+    /// the failure is logged as a warning (see `database_options::log`) and retried after 1 s, then
+    /// 2 s, up to 60 s. A failure for one kind of rows does not stop the removal of others.
     ///
     /// `stop`: requests a stop, from any thread. Cancelling `maintain` does the same; both work as
     /// for `skein::run`.
@@ -414,25 +430,27 @@ public:
     /// Throws: `errc::invalid_argument` for invalid options; `errc::closed`, `errc::file_replaced`,
     /// `errc::forked`, `errc::schema_too_new` and `errc::storage_failure` for a corrupt file, which
     /// are final.
-    /// Cost: works in slices of at most 500 rows or pages, or 2,000 keys on a server, each its own
-    /// commit, so that others do not wait long.
+    /// Cost: works in slices of at most 500 rows or pages, or 2,000 keys on PostgreSQL. Each slice
+    /// is committed separately, so other operations do not wait long.
     [[nodiscard]] asio::awaitable<void> maintain(maintenance_options options = {},
                                                  std::stop_token stop = {}) const;
 
-    /// Does the same with another pause between two passes; `maintain` pauses for 5 minutes.
+    /// Runs maintenance like `maintain`, with a pause of your choice between two passes. `maintain`
+    /// pauses for 5 minutes.
     ///
-    /// `interval`: more than zero. It is also how long others wait if this process dies, but that
-    /// is at least 30 s and at most 5 minutes.
+    /// `interval`: more than zero. It is also how long other processes wait before they take over
+    /// if this process dies, but that wait is at least 30 s and at most 5 minutes.
     [[nodiscard]] asio::awaitable<void> maintain_every(duration interval,
                                                        maintenance_options options = {},
                                                        std::stop_token stop = {}) const;
 
-    /// Makes a single maintenance pass at once, even if another process runs `maintain`. For
+    /// Makes a single maintenance pass at once, even if another process runs `maintain`. Use it in
     /// programs that run now and then.
     /// Returns: how much was removed.
-    /// Throws: as `maintain`, and the first database failure, once everything else has been tried.
-    /// Cancellation, errors: also between two slices. Earlier slices stay removed; their number is
-    /// lost.
+    /// Throws: the same errors as `maintain`, and the first database failure, once everything else
+    /// has been tried.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed, but their count is not returned.
     [[nodiscard]] asio::awaitable<maintenance_report>
     maintain_once(maintenance_options options = {}) const;
 
@@ -445,70 +463,73 @@ public:
     ///     };
     ///     co_await db.transaction(place);
     ///
-    /// `function`: copied. For a file it runs on the database's strand, so it must not block. For a
-    /// server it runs on a thread and a connection of its own, and up to
-    /// `postgres_options::connections` run at the same time, so they must not share data without a
-    /// lock. It must not end the transaction. It may refer to what the awaiting coroutine owns: a
-    /// context that ends meanwhile waits for `function` before it destroys the coroutine.
+    /// `function`: is copied. On SQLite it runs on the database's strand, so it must not block. On
+    /// PostgreSQL it runs on a thread and a connection of its own, and up to
+    /// `postgres_options::connections` callbacks run at the same time, so they must not share data
+    /// without a lock. It must not end the transaction. It may refer to what the awaiting coroutine
+    /// owns: an execution context that is destroyed meanwhile waits for `function` before it
+    /// destroys the coroutine.
     ///
     /// Do not await operations of this database inside `function`: they would wait for its end.
     /// Such a call throws `errc::invalid_argument` at once on that thread. Use the overload that
     /// takes the transaction instead, or await the operation after `function` has returned. Only
     /// `close` may be started there, but not waited for.
     /// Returns: what `function` returns.
-    /// Throws: on a server, `errc::outcome_unknown` if the connection is lost in the commit, and
+    /// Throws: on PostgreSQL, `errc::outcome_unknown` if the connection is lost in the commit, and
     /// `errc::unavailable` if it is lost before; `errc::busy` after a deadlock, or a conflict in
-    /// the isolation level of your choice. `function` is never called twice: await it again.
-    /// Cancellation: until it begins; `function` has not been called then.
-    /// Cost: on a server, two round trips, and one for each statement and verb.
+    /// the isolation level of your choice. `function` is never called twice. To retry, call
+    /// `transaction` again.
+    /// Cancellation: possible until the transaction begins; `function` has not been called then.
+    /// Cost: on PostgreSQL, two round trips, and one for each statement and each call of a skein
+    /// function.
     template <class Function>
     [[nodiscard]] auto transaction(Function&& function) const
     {
-        static_assert(is_safe_await_argument<Function>,
-                      "this temporary is always refused, because inside co_await g++ 12 would "
-                      "destroy it twice. Name the callback "
-                      "first: auto work = [...](auto& tx) {...}; co_await db.transaction(work);");
-        require_plain_callback<std::decay_t<Function>, skein::transaction&>();
+        static_assert(
+            detail::is_safe_await_argument<Function>,
+            SKEIN_DETAIL_REFUSED_TEMPORARY("Name the callback first, and pass that variable: auto "
+                                           "work = [...](auto& tx) {...};"));
+        detail::require_plain_callback<std::decay_t<Function>, skein::transaction&>();
         return detail::defer_errors([&] {
             return run<skein::transaction&>(&database::run_transaction,
                                             std::forward<Function>(function));
         });
     }
 
-    /// Runs `function(tx)` on one consistent state of the database. It cannot write, and does not
-    /// take the write lock.
+    /// Runs `function(tx)` on one consistent snapshot of the database. It cannot write, and does
+    /// not take the write lock.
     ///
     ///     auto count = [](skein::read_transaction& tx) {
     ///         return tx.execute("SELECT count(*) FROM orders").one().get<int>(0);
     ///     };
     ///     const int orders = co_await db.read(count);
     ///
-    /// For a file it runs on the database's strand, between two batches. All other operations wait
-    /// meanwhile: keep it short, or use `read_long`. For a server it runs on one of the threads and
-    /// connections of `transaction`.
+    /// On SQLite it runs on the database's strand, between two batches. All other operations wait
+    /// meanwhile: keep it short, or use `read_long`. On PostgreSQL it runs on one of the threads
+    /// and connections of `transaction`.
     /// `function`: as for `transaction`, but it cannot call anything of this database.
     /// Returns: what `function` returns.
     /// Throws: what `function` throws; `errc::unavailable` if the connection to a server is lost.
-    /// Cancellation: until it begins.
-    /// Cost: on a server, three round trips, and one for each statement.
+    /// Cancellation: possible until the transaction begins.
+    /// Cost: on PostgreSQL, three round trips, and one for each statement.
     template <class Function>
     [[nodiscard]] auto read(Function&& function) const
     {
         return read_with(&database::run_read, std::forward<Function>(function));
     }
 
-    /// Does the same on a thread of its own, for long reads of a file. On a server it is the same
-    /// as `read`, and the rest of this description does not apply.
+    /// Runs `function(tx)` like `read`, but on a separate thread, for long reads of a SQLite file.
+    /// On PostgreSQL it is the same as `read`, and the rest of this description does not apply.
     ///
     ///     const auto report = co_await db.read_long(make_report);
     ///
-    /// Other operations go on, including those that count or list. Such reads run one at a time. If
-    /// the file has no write-ahead log (`:memory:`, or another `journal_mode`), in SQLite's
+    /// Other operations continue, including those that count or list. Long reads run one at a time.
+    /// If the file has no write-ahead log (`:memory:`, or another `journal_mode`), in SQLite's
     /// exclusive locking mode, or with a clock other than the machine's, they run on the strand.
-    /// Throws: also what keeps their connection from opening, such as a failure of
-    /// `sqlite_options::on_open`.
-    /// Cancellation: on its own thread at any time: the running statement is interrupted, as it is
-    /// when the database is closed (`errc::closed`).
+    /// Throws: the same errors as `read`, and any error that keeps the read-only connection from
+    /// opening, such as a failure of `sqlite_options::on_open`.
+    /// Cancellation: possible at any time if the read runs on the separate thread. The running
+    /// statement is interrupted, as it is when the database is closed (`errc::closed`).
     /// Cost: the write-ahead log cannot restart until `function` ends, and grows with each write
     /// meanwhile.
     template <class Function>
@@ -521,7 +542,7 @@ public:
     /// own, end with `errc::closed`; a batch that has begun is finished. Idempotent.
     ///
     /// Returns: nothing, once the file or all connections are closed.
-    /// Cancellation: none.
+    /// Cancellation: not possible.
     [[nodiscard]] asio::awaitable<void> close() const;
 
     /// Returns the file's absolute path, without symbolic links. It is empty on PostgreSQL.
@@ -541,11 +562,11 @@ private:
     template <class Runner, class Function>
     auto read_with(Runner runner, Function&& function) const
     {
-        static_assert(is_safe_await_argument<Function>,
-                      "this temporary is always refused, because inside co_await g++ 12 would "
-                      "destroy it twice. Name the callback "
-                      "first: auto look = [...](auto& tx) {...}; co_await db.read(look);");
-        require_plain_callback<std::decay_t<Function>, read_transaction&>();
+        static_assert(
+            detail::is_safe_await_argument<Function>,
+            SKEIN_DETAIL_REFUSED_TEMPORARY("Name the callback first, and pass that variable: auto "
+                                           "look = [...](auto& tx) {...};"));
+        detail::require_plain_callback<std::decay_t<Function>, read_transaction&>();
         return detail::defer_errors(
             [&] { return run<read_transaction&>(runner, std::forward<Function>(function)); });
     }
@@ -568,4 +589,4 @@ private:
     std::shared_ptr<backend::database_owner> owner_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

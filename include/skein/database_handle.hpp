@@ -7,7 +7,7 @@ namespace skein::runtime {
 class engine;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// What a database shares with its queues, transports, streams and other handles.
 class SKEIN_EXPORT database_handle {
@@ -16,10 +16,11 @@ public:
     ///
     ///     asio::co_spawn(emails.get_executor(), emails.claim(), asio::use_future);
     ///
-    /// Returns: the executor that the database was opened with. It is `asio::system_executor`,
-    /// which runs on several threads, if the database has a thread of its own: nothing else may run
-    /// there. So it is once the executor's context has ended. Let coroutines on the system executor
-    /// end before `main` returns, and do not use it after a fork: its threads are gone then.
+    /// Returns: the executor that the database was opened with. If the database has its own thread,
+    /// nothing else may run on that thread, so the function returns `asio::system_executor`, which
+    /// runs on several threads. It also returns the system executor after your context has been
+    /// destroyed. Let coroutines on the system executor end before `main` returns, and do not use
+    /// it after a fork: its threads are gone then.
     /// Throws: `errc::forked` in a child process.
     /// Threads: safe from any thread.
     [[nodiscard]] asio::any_io_executor get_executor() const;
@@ -35,4 +36,4 @@ private:
     const runtime::engine* engine_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -5,9 +5,8 @@
 #include <skein/export.hpp>
 #include <skein/job_info.hpp>
 #include <skein/list_page.hpp>
-#include <skein/progress_callback.hpp>
-#include <skein/retention.hpp>
-#include <skein/text_ref.hpp>
+#include <skein/maintenance.hpp>
+#include <skein/parameters.hpp>
 #include <skein/transaction.hpp>
 
 #include <cstddef>
@@ -21,57 +20,58 @@ namespace skein::backend {
 class queue;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Selects the dead letters of a queue that meet every given condition.
 struct dead_letter_filter {
-    /// Selects all letters; refused together with a condition. `redrive_many` and `purge_many`
-    /// need either this or a condition, so that a forgotten filter does no harm.
+    /// Selects all dead letters. It cannot be combined with a condition. `redrive_many` and
+    /// `purge_many` need either this or a condition, so that a forgotten filter does no harm.
     bool all = false;
 
-    /// Died before this moment.
+    /// Matches jobs that died before this time.
     std::optional<clock::wall_time> died_before = {};
 
-    /// Died at this moment or later.
+    /// Matches jobs that died at this time or later.
     std::optional<clock::wall_time> died_since = {};
 
-    /// Exactly this error, as stored (see `job::retry`).
+    /// Matches exactly this error, as stored (see `job::retry`).
     std::optional<text_ref> last_error = {};
 
-    /// A part of the error. Not empty.
+    /// Matches a substring of the error. It must not be empty.
     std::optional<text_ref> error_contains = {};
 
-    /// A part of the payload as stored, byte for byte. Not empty.
+    /// Matches a substring of the payload as stored, byte for byte. It must not be empty.
     std::optional<text_ref> payload_contains = {};
 
-    /// Exactly this kind, see `job_info::kind`. Not empty.
+    /// Matches exactly this kind; see `job_info::kind`. It must not be empty.
     std::optional<text_ref> kind = {};
 
-    /// The letters of one group, by its `error_group::id`. Not empty.
+    /// Matches the dead letters of one error group, by its `error_group::id`. It must not be empty.
     std::optional<text_ref> error_group = {};
 
-    /// Among these ids; an empty list selects no letter. With the ids of an earlier
-    /// `dead_letters::list`, an operation leaves alone the letters that have died since.
+    /// Matches only these ids; an empty list selects no dead letter. Pass the ids from an earlier
+    /// `dead_letters::list` to keep an operation from affecting jobs that have died since.
     std::optional<list_ref<std::int64_t>> ids = {};
 };
 
-/// Dead letters whose errors differ only in numbers, ids and mail addresses. Status codes, as in
-/// "HTTP 503", "404 Not Found" and "exit code 2", do tell groups apart.
+/// Dead letters whose errors differ only in numbers, ids and email addresses. Status codes, as in
+/// "HTTP 503", "404 Not Found" and "exit code 2", are an exception: different codes make different
+/// groups.
 struct error_group {
     /// Twelve hexadecimal digits that depend only on the pattern.
     std::string id;
-    /// The error with `#` for what differs: "order # timed out after #ms". Empty for letters
-    /// without an error.
+    /// The error with `#` in place of the parts that differ: "order # timed out after #ms". Empty
+    /// for dead letters without an error.
     std::string pattern;
 
     std::size_t count = 0;
     clock::wall_time first_died_at;
     clock::wall_time last_died_at;
-    std::int64_t sample_id = 0; ///< the newest letter of the group
-    std::string sample_error;   ///< the error of that letter
+    std::int64_t sample_id = 0; ///< the newest dead letter of the group
+    std::string sample_error;   ///< the error of the newest dead letter
 
-    /// Whether older letters were left unread. `count` is then a lower bound, and the group may
-    /// have begun before `first_died_at`.
+    /// Whether older dead letters were left unread. `count` is then a lower bound, and the group
+    /// may have begun before `first_died_at`.
     bool is_partial = false;
 };
 
@@ -82,104 +82,110 @@ enum class dead_letter_order { oldest_first, newest_first };
 /// failed, or expired. They are kept in the order in which they died. Nothing is deleted
 /// automatically, unless the queue has `queue_settings::max_dead_letters`.
 ///
-/// Operations on many letters work from the oldest on, in slices that check at most 500, each its
-/// own commit: other operations and processes get in between. They end at the letter that was the
-/// newest when they began; of later letters, only those of that same second may be included.
+/// Operations on many dead letters start with the oldest, and work in slices that check at
+/// most 500. Each slice is committed separately, so other operations and processes can run in
+/// between. An operation ends at the dead letter that was the newest when it began. It may also
+/// include later dead letters from that same second.
 ///
 /// Cancelling, closing the database, or an error may end such an operation between two slices: it
-/// throws `asio::error::operation_aborted`, `errc::closed` or the error. Earlier slices stay done,
-/// and only `on_progress` has reported them; repeating the operation does the rest.
+/// throws `asio::error::operation_aborted`, `errc::closed` or the error. Finished slices stay
+/// committed, and only `on_progress` has reported them; repeating the operation does the rest.
 ///
-/// A letter has the id of its job, and a redrive keeps that id.
+/// A dead letter has the id of its job, and a redrive keeps that id.
 ///
-/// A handle like `queue`, made by `queue::dead_letters`. What `queue` says of all operations also
-/// applies here.
+/// This class is a handle like `queue`, made by `queue::dead_letters`. What `queue` says of all
+/// operations also applies here.
 class SKEIN_EXPORT dead_letters : public database_handle {
 public:
-    /// Finds a dead letter. Unlike `queue::find`, it also finds one whose id a live job has again.
+    /// Finds a dead letter. Unlike `queue::find`, it also finds a dead letter whose id also belongs
+    /// to a live job.
     ///
-    /// Returns: nothing when the queue has no such letter, even if there is such a job.
+    /// Returns: nothing when the queue has no such dead letter, even if there is such a job.
     [[nodiscard]] asio::awaitable<std::optional<job_info>> find(std::int64_t id) const;
 
-    /// Lists a page of the letters that match a filter; by default all, the oldest first.
+    /// Lists a page of the dead letters that match a filter; by default all, the oldest first.
     ///
-    /// Returns: a page; see `list_page` for reading all of them. Each letter that stays comes once.
-    /// Throws: `errc::invalid_argument` for a limit of zero, for an empty text that a letter should
-    /// contain, and for `all` together with a condition.
+    /// Returns: a page; see `list_page` for reading all of them. A dead letter that exists
+    /// throughout the listing appears exactly once.
+    /// Throws: `errc::invalid_argument` for a limit of zero, for an empty search string, and for
+    /// `all` together with a condition.
     [[nodiscard]] asio::awaitable<list_page<job_info>>
     list(dead_letter_filter filter = {}, list_options options = {},
          dead_letter_order order = dead_letter_order::oldest_first) const;
 
-    /// Counts the letters that match a filter, such as those that `purge_many` would remove.
+    /// Counts the dead letters that match a filter, such as those that `purge_many` would remove.
     ///
-    /// Throws: as `list`.
-    /// Cost: that of `queue::counts` without a condition; otherwise that of listing them.
+    /// Throws: the same errors as `list`.
+    /// Cost: the same as `queue::counts` without a condition; otherwise the same as listing them.
     [[nodiscard]] asio::awaitable<std::size_t> count(dead_letter_filter filter) const;
 
-    /// Groups the letters that match a filter by their errors. To list, redrive or remove a group,
-    /// pass its id as `dead_letter_filter::error_group`.
+    /// Groups the dead letters that match a filter by their errors. To list, redrive or remove a
+    /// group, pass its id as `dead_letter_filter::error_group`.
     ///
-    /// Returns: the largest group first; none if there are no such letters.
-    /// Throws: as `list`.
-    /// Cost: that of listing the newest 5,000 of them. It reads no more; see
+    /// Returns: the largest group first; none if there are no such dead letters.
+    /// Throws: the same errors as `list`.
+    /// Cost: the same as listing the newest 5,000 of them. It reads no more; see
     /// `error_group::is_partial`. `dead_letter_filter::died_before` reaches the older ones.
     [[nodiscard]] asio::awaitable<std::vector<error_group>>
     errors(dead_letter_filter filter = {}) const;
 
-    /// Makes a letter a live job again, under the same id: `results` and `database::explain_job`
-    /// follow it. The job is due at once and never expires. It has as many attempts as it was
-    /// enqueued with, and keeps its payload, priority, headers, checkpoint, steps, errors and
-    /// concurrency key. It also gets its unique key back, unless another job holds that by now. No
-    /// earlier claim can finish it, because no `job_fence` repeats. If it was waiting for other
-    /// jobs, it does so again.
+    /// Makes a dead letter a live job again, under the same id: `results` and
+    /// `database::explain_job` follow it. The job is due at once and never expires. It has as many
+    /// attempts as it was enqueued with, and keeps its payload, priority, headers, checkpoint,
+    /// steps, errors and concurrency key. It also gets its unique key back, unless another job
+    /// holds that key by now. No earlier claim can finish it, because no `job_fence` repeats. If it
+    /// was waiting for other jobs, it does so again.
     ///
-    /// A letter with a `job_info::origin` becomes a message again instead: it is appended to its
-    /// group, with its payload and headers as they were, a new number and no attempts. If the
-    /// group has drained meanwhile, it gets the priority and the routing key that it had.
+    /// A dead letter with a `job_info::origin` becomes a message again instead: it is appended to
+    /// its group, with its payload and headers as they were, a new sequence number and no attempts.
+    /// If the group has become empty meanwhile, it gets the priority and the routing key that it
+    /// had.
     ///
-    /// Other programs may requeue a dead job without removing its letter. If a live job has the
-    /// letter's id for that reason, it keeps the id, and the redriven job gets a new one.
+    /// Other programs may requeue a dead job without removing its dead letter. If a live job has
+    /// the dead letter's id for that reason, the live job keeps the id, and the redriven job gets a
+    /// new one.
     ///
-    /// Returns: false when the queue has no such letter, or no longer.
-    /// Throws: `errc::queue_full` if the queue's capacity has no room for the job. The letter
+    /// Returns: false when the queue has no such dead letter.
+    /// Throws: `errc::queue_full` if the queue's capacity has no room for the job. The dead letter
     /// stays.
     [[nodiscard]] asio::awaitable<bool> redrive(std::int64_t id) const;
-    /// Does the same if and when the transaction commits.
+    /// Redrives a dead letter if and when the transaction commits.
     ///
-    /// Returns: as above.
+    /// Returns: false if the queue has no such dead letter.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool redrive(transaction& tx, std::int64_t id) const;
 
-    /// Redrives the letters that match a filter, in slices. Messages return to their groups in the
-    /// order of their deaths. Letters that die meanwhile are left alone.
+    /// Redrives the dead letters that match a filter, in slices. Messages return to their groups in
+    /// the order of their deaths. Jobs that die meanwhile are left alone.
     ///
     /// Returns: how many were redriven.
-    /// Throws: `errc::invalid_argument` as `list`, and for a filter without any condition: write
-    /// `{.all = true}`.
-    /// `errc::queue_full` once it has redriven as many as the queue's capacity has room for.
+    /// Throws: `errc::invalid_argument` in the same cases as `list`, and for a filter without any
+    /// condition. To select everything, write `{.all = true}`. It throws `errc::queue_full` once
+    /// the redriven jobs have filled the queue.
     [[nodiscard]] asio::awaitable<std::size_t>
     redrive_many(dead_letter_filter filter, const progress_callback& on_progress = {}) const;
 
-    /// Removes a letter for good.
+    /// Removes a dead letter permanently.
     ///
-    /// Returns: false when the queue has no such letter, or no longer.
+    /// Returns: false when the queue has no such dead letter.
     [[nodiscard]] asio::awaitable<bool> purge(std::int64_t id) const;
 
-    /// Removes the letters that match a filter, for good, in slices.
+    /// Permanently removes the dead letters that match a filter, in slices.
     ///
     /// Returns: how many were removed.
-    /// Throws: `errc::invalid_argument` as `list`, and for a filter without any condition: write
-    /// `{.all = true}`.
+    /// Throws: `errc::invalid_argument` in the same cases as `list`, and for a filter without any
+    /// condition. To select everything, write `{.all = true}`.
     [[nodiscard]] asio::awaitable<std::size_t>
     purge_many(dead_letter_filter filter, const progress_callback& on_progress = {}) const;
 
-    /// Removes letters that are too old or too many, in slices. Call it now and then, or use
-    /// `database::maintain`.
+    /// Removes dead letters that exceed a limit on their age or number, in slices. Call it now and
+    /// then, or use `database::maintain`.
     ///
     /// `limits`: age counts from the time of death.
     /// Returns: how many were removed.
     /// Throws: `errc::invalid_argument` when neither limit is given, and for a negative time.
-    /// Cost: that of the removed letters, plus once a short step for each letter of `keep`.
+    /// Cost: grows with the number of removed dead letters. With `keep`, the call also scans once
+    /// past those that are kept.
     [[nodiscard]] asio::awaitable<std::size_t> prune(retention limits) const;
 
     /// Handles are equal when they refer to the same queue of the same database object.
@@ -193,4 +199,4 @@ private:
     std::shared_ptr<const backend::queue> state_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

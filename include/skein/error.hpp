@@ -10,35 +10,36 @@
 #include <string_view>
 #include <system_error>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// The codes of skein's errors. The values are stable: they are never renumbered.
 enum class errc {
     closed = 1,        ///< the database was closed, or its executor is gone; every caller must stop
-    invalid_argument,  ///< misuse; the text names the argument and what is accepted
-    payload_too_large, ///< longer than SQLite takes; nothing was written
+    invalid_argument,  ///< misuse; the message names the argument and what is accepted
+    payload_too_large, ///< larger than the database accepts; nothing was written
     invalid_payload,   ///< a payload that cannot be encoded, or decoded as the requested type
     busy,              ///< another connection held a lock for too long; nothing was done
-    disk_full,         ///< the disk, or a limit on the file's size, is full
+    disk_full,         ///< the disk is full, or the file has reached a limit on its size
     storage_failure,   ///< refused for another reason, see `error::sqlite_code` and `sqlstate`
-    schema_too_new,    ///< a newer skein has extended this file in a way that this one cannot read
+    schema_too_new,    ///< a newer skein has made the tables incompatible with this version
     file_replaced,     ///< the file, its `-wal` or `-shm` was replaced or deleted while open; final
     forked,            ///< the database was opened in the process that this one was forked from
     lagged,            ///< entries of a log were removed before they were read, see `lagged`
     lock_lost,         ///< a named lock was lost before the work under it ended
     unavailable,       ///< the server cannot be reached, or a `ping` is late; nothing was done
     outcome_unknown,   ///< the server was lost, or fell silent, before it confirmed the commit
-    lease_lost,        ///< a step or a wait was not stored, because the job is no longer ours
+    lease_lost,        ///< a step or a wait was not stored, because the claim has lost its job
     queue_full,        ///< the capacity of a queue has no room for the jobs; nothing was written
 };
 
-/// Return the category of `errc`, whose name is "skein", and the code as a `std::error_code`.
+/// Returns the category of `errc`, whose name is "skein", and the code as a `std::error_code`.
 [[nodiscard]] SKEIN_EXPORT const std::error_category& error_category() noexcept;
 [[nodiscard]] SKEIN_EXPORT std::error_code make_error_code(errc code) noexcept;
 
 /// Every failure that skein reports, except cancellation, which is an `asio_system_error`.
 ///
-/// Something missing, stale or empty is not a failure: it is returned as a value.
+/// A missing job, a stale claim or an empty queue is not a failure. Functions report those through
+/// their return values.
 class SKEIN_EXPORT error : public std::system_error {
 public:
     /// Makes an error.
@@ -51,8 +52,8 @@ public:
     /// `sqlstate`: five characters, or none.
     error(errc code, const std::string& message, std::string_view sqlstate);
 
-    /// Returns the message alone, which names the file or the argument concerned. For the general
-    /// description of the code, use `code().message()`.
+    /// Returns the message alone, which names the database or the argument concerned. For the
+    /// general description of the code, use `code().message()`.
     [[nodiscard]] const char* what() const noexcept override
     {
         return message_ ? message_->c_str() : "";
@@ -64,7 +65,7 @@ public:
 
     /// Returns PostgreSQL's SQLSTATE, such as "23505" for a duplicate key or "28P01" for a wrong
     /// password; valid as long as this object. It is empty unless the server has reported the
-    /// error, so also when the server cannot be reached.
+    /// error. In particular, it is empty when the server cannot be reached.
     [[nodiscard]] std::string_view sqlstate() const noexcept { return sqlstate_.data(); }
 
     /// Returns whether retrying later can succeed without intervention. It is true for every
@@ -93,16 +94,17 @@ private:
 };
 
 /// Thrown by readers of a log (`listener`, `consumer`) when entries were removed before they were
-/// read. The reader can go on: its next call returns the entries that remain.
+/// read. The reader can continue: its next call returns the entries that remain.
 class SKEIN_EXPORT lagged : public error {
 public:
     /// Makes the error.
     ///
-    /// `name`: of the channel or topic.
+    /// `name`: the name of the channel or topic.
     lagged(const std::string& name, std::int64_t first, std::int64_t last);
 
-    /// Return the first and last id or offset of the range in which entries may be missing. Not
-    /// every number in it need belong to this log; entries that remain come next.
+    /// Returns the first and last id or offset of the range in which entries may be missing. Some
+    /// numbers in that range may belong to other channels or topics. The reader continues with the
+    /// entries that remain.
     [[nodiscard]] std::int64_t first() const noexcept { return first_; }
     [[nodiscard]] std::int64_t last() const noexcept { return last_; }
 
@@ -111,7 +113,7 @@ private:
     std::int64_t last_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4
 
 template <>
 struct std::is_error_code_enum<skein::errc> : std::true_type {};

@@ -8,33 +8,33 @@
 #include <string_view>
 #include <utility>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Identifies one claim of one job. `job::detach` returns it, and `queue::attach` takes it back.
 /// The claims of a job are numbered from 1 for its whole life, so fences of earlier claims are
 /// stale. That number is not `job::attempt`: it also counts the claims that were given back, and
 /// those before a redrive.
 ///
-/// Its text can be stored or sent: `<id>:<claim number>:<worker>`, such as `17:1:mailer`. The
-/// numbers are decimal; the worker's name is the rest, whatever its bytes are.
+/// Its string form can be stored or sent: `<id>:<claim number>:<worker>`, such as `17:1:mailer`.
+/// The numbers are decimal; the worker's name is the rest, whatever its bytes are.
 class SKEIN_EXPORT job_fence {
 public:
     /// Makes a fence that matches no claim.
     job_fence() = default;
 
     /// Makes the fence of a claim that was made in SQL, from the three parts that the SQL functions
-    /// take and return. They call the claim number `attempt` or `attempts`.
+    /// take and return. Those functions call the claim number `attempt` or `attempts`.
     job_fence(std::int64_t id, std::string worker, std::int64_t claim_number) noexcept
         : id_(id), worker_(std::move(worker)), claim_number_(claim_number)
     {
     }
 
-    /// Reads a text that `to_string` has written.
+    /// Parses a string that `to_string` has written.
     ///
-    /// Throws: `errc::invalid_argument` for a text of another format.
+    /// Throws: `errc::invalid_argument` for a string in any other format.
     [[nodiscard]] static job_fence parse(std::string_view text);
 
-    /// Return the parts: `job::id`, the name of the worker that claimed, and the claim's number.
+    /// Returns the parts: `job::id`, the name of the worker that claimed, and the claim's number.
     [[nodiscard]] std::int64_t id() const noexcept { return id_; }
     [[nodiscard]] const std::string& worker() const noexcept { return worker_; }
     [[nodiscard]] std::int64_t claim_number() const noexcept { return claim_number_; }
@@ -51,7 +51,7 @@ private:
 /// Identifies one claim of one message. `message::detach` returns it, and `transport::attach` takes
 /// it back. Each claim makes a new token, so fences of earlier claims are stale.
 ///
-/// Its text can be stored or sent: `<seq>:<token>:<group>`. The number is decimal. The token
+/// Its string form can be stored or sent: `<seq>:<token>:<group>`. The number is decimal. The token
 /// contains the worker's name, so each `%` in it is written as `%25`, and each `:` as `%3A`. The
 /// group is the rest, whatever its bytes are.
 class SKEIN_EXPORT message_fence {
@@ -66,12 +66,12 @@ public:
     {
     }
 
-    /// Reads a text that `to_string` has written.
+    /// Parses a string that `to_string` has written.
     ///
-    /// Throws: `errc::invalid_argument` for a text of another format.
+    /// Throws: `errc::invalid_argument` for a string in any other format.
     [[nodiscard]] static message_fence parse(std::string_view text);
 
-    /// Return the parts: `message::seq`, `message::group`, and the token of the claim.
+    /// Returns the parts: `message::seq`, `message::group`, and the token of the claim.
     [[nodiscard]] std::int64_t seq() const noexcept { return seq_; }
     [[nodiscard]] const std::string& group() const noexcept { return group_; }
     [[nodiscard]] const std::string& token() const noexcept { return token_; }
@@ -85,19 +85,20 @@ private:
     std::string token_;
 };
 
-/// Identifies one holder of a lock, see `lock_guard::fence`. A later holder of the same lock has a
-/// greater fence. Its text is its number in decimal.
+/// Identifies one holder of a lock; see `lock_guard::fence`. A later holder of the same lock has a
+/// greater fence. Its string form is its number in decimal.
 class SKEIN_EXPORT lock_fence {
 public:
     /// Makes a fence that is less than that of every holder.
     lock_fence() = default;
 
-    /// Makes a fence from its number, as a resource or the SQL functions have it.
+    /// Makes a fence from its number, as an external resource stores it or the SQL functions return
+    /// it.
     explicit lock_fence(std::int64_t number) noexcept : number_(number) {}
 
-    /// Reads a text that `to_string` has written.
+    /// Parses a string that `to_string` has written.
     ///
-    /// Throws: `errc::invalid_argument` for a text of another format.
+    /// Throws: `errc::invalid_argument` for a string in any other format.
     [[nodiscard]] static lock_fence parse(std::string_view text);
 
     /// Returns the number, for a resource that stores and compares it.
@@ -110,9 +111,9 @@ private:
     std::int64_t number_ = 0;
 };
 
-/// Return the text of a fence, which the `parse` function of its class reads.
+/// Returns the string form of a fence, which the `parse` function of its class reads.
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const job_fence& fence);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const message_fence& fence);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(lock_fence fence);
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

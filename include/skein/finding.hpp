@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 struct inventory;
 
@@ -17,7 +17,7 @@ struct inventory;
 enum class finding_subject {
     database, ///< the file or the server as a whole
     queue,
-    dead_letters, ///< those of one queue
+    dead_letters, ///< the dead letters of one queue
     transport,
     stream,
     schedule,
@@ -66,28 +66,29 @@ enum class finding_kind {
 /// Returns the name of the enumerator, such as "no_worker".
 [[nodiscard]] SKEIN_EXPORT std::string to_string(finding_kind kind);
 
-/// Something that `database::check` has found. The wording of its texts may change.
+/// A problem that `database::check` has found. The wording of `what` and `advice` may change.
 struct finding {
     finding_kind kind = finding_kind::no_worker;
-    log_level level = log_level::info; ///< how bad it is
-    std::string what;                  ///< a sentence without its full stop
-    std::string advice;                ///< what to do about it, likewise
+    log_level level = log_level::info; ///< the severity
+    std::string what;                  ///< the description, without a full stop
+    std::string advice;                ///< what to do about it, without a full stop
     finding_subject subject = finding_subject::database;
-    std::string name = {}; ///< of the subject, or of the queue of dead letters
+    std::string name = {}; ///< the subject's name; for dead letters, the name of their queue
 };
 
 /// The thresholds of `database::check`. A value above its threshold is a warning, and one above ten
-/// times the threshold is an error. Durations are zero or more; the longest switches a check off.
+/// times the threshold is an error. Durations are zero or more; `skein::forever` switches a check
+/// off.
 struct check_options {
     /// How long a job may wait once it is due, and a message once it is published. If nobody works
     /// on its queue or transport, a tenth of this is already a warning. If the queue's own limit or
     /// rate keeps the job waiting, the finding is one level lower.
     ///
-    /// A handler gets a warning once it has run for longer than this, than 15 minutes, and than ten
-    /// times the average of its queue or transport.
+    /// A handler gets a warning once it has run for longer than all of these: this threshold, 15
+    /// minutes, and ten times the average running time of its queue or transport.
     duration max_job_age = std::chrono::minutes{10};
 
-    /// How old the first event may be that a consumer has not read.
+    /// The maximum age of the oldest event that a consumer has not read.
     duration max_consumer_lag = std::chrono::minutes{10};
 
     /// How long a schedule may be overdue.
@@ -100,9 +101,9 @@ struct check_options {
 /// Returns the findings of `database::check` that follow from an inventory: all but those about
 /// `finding_subject::database`. It reads nothing, so a monitor can call it for every inventory.
 ///
-/// Returns: the worst first; none when all is well.
+/// Returns: the findings, the most severe first; empty when all is well.
 /// Throws: `errc::invalid_argument` for a negative threshold.
 [[nodiscard]] SKEIN_EXPORT std::vector<finding> diagnose(const inventory& contents,
                                                          const check_options& options = {});
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

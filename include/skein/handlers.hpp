@@ -171,12 +171,12 @@ struct deduced_payload {};
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Makes the handler for a kind that no type declares, for `handlers`.
 ///
 /// `Payload`: optional; if given, the handler must take its payload as this type.
-/// `kind`: the one given to `of_kind`.
+/// `kind`: the name that was given to `of_kind`.
 /// `handler`: as for `run`. It gets the payload from inside the envelope; `job.payload()` is the
 /// whole envelope.
 /// Throws: `errc::invalid_argument` for a kind that `of_kind` refuses.
@@ -199,7 +199,7 @@ template <class Payload = detail::deduced_payload, class Handler>
 /// a kind.
 ///
 /// `handler`: as for `run`. It gets the whole payload, with its envelope. To accept every kind, it
-/// takes `job&`, a text or `nlohmann::json`; see `decode_payload` for other types.
+/// takes `job&`, a string or `nlohmann::json`; see `decode_payload` for other types.
 template <class Handler>
 [[nodiscard]] detail::handler_of_kind<std::decay_t<Handler>> otherwise(Handler&& handler)
 {
@@ -215,20 +215,21 @@ template <class Handler>
 ///     co_await skein::run(work, skein::handlers(send_email, bill_invoice, skein::on("sms",
 ///     text)));
 ///
-/// `entries`: handlers as for `run` whose payload declares a `job_kind`, also inside `around`; and
-/// what `on` and `otherwise` make.
+/// `entries`: handlers whose payload type declares a `job_kind`, which may be wrapped in `around`,
+/// and the results of `on` and `otherwise`.
 ///
 /// A job of an unknown kind is given back without using an attempt, so that a newer worker can get
-/// it. It is due again after up to 50 ms for each claim that it has had, and at most 30 s; only a
-/// drain that meets nothing else for longer postpones it by that time, so that it ends. The job
-/// waits like that until it expires or is cancelled; `database::check` reports a kind that no live
-/// worker knows. A message is given back likewise, and its group waits with it.
+/// it. The delay before it is due again grows by up to 50 ms with each claim, to at most 30 s. A
+/// drain that has met only unknown kinds for longer than that delay uses the elapsed time instead,
+/// so that the drain can end. The job keeps waiting until such a worker claims it, or until it
+/// expires or is cancelled; `database::check` reports a kind that no live worker knows. A message
+/// is given back likewise, and its group waits with it.
 ///
 /// A job without a kind becomes a dead letter at once. Add a handler made by `otherwise` to handle
-/// both yourself. `of_kind` describes how other programs write a kind.
+/// unknown and missing kinds yourself. `of_kind` describes how other programs write a kind.
 ///
-/// Throws: `errc::invalid_argument` when two are for the same kind, or two are fallbacks. If types
-/// declare both of these kinds, it does not compile.
+/// Throws: `errc::invalid_argument` when two handlers are for the same kind, or two are fallbacks.
+/// If two payload types declare the same kind, the call does not compile.
 template <class... Entries>
 [[nodiscard]] auto handlers(Entries&&... entries)
 {
@@ -236,4 +237,4 @@ template <class... Entries>
     return detail::handlers_by_kind(detail::to_handler_of_kind(std::forward<Entries>(entries))...);
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

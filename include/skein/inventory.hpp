@@ -1,13 +1,12 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/consumer.hpp>
 #include <skein/job_info.hpp>
 #include <skein/named_lock.hpp>
 #include <skein/queue_settings.hpp>
 #include <skein/rate_limit.hpp>
-#include <skein/stream_backlog.hpp>
-#include <skein/transport_inspection.hpp>
-#include <skein/vitals.hpp>
+#include <skein/transport.hpp>
 #include <skein/worker_info.hpp>
 #include <skein/workflow_info.hpp>
 
@@ -19,22 +18,61 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
+
+/// What an `inventory` knows about a queue beyond its counts. Each member comes from a bounded
+/// number of rows. The members about running jobs consider the 1,000 leases that end last.
+struct job_vitals {
+    /// The size of the payloads of its live, finished and dead jobs. It is an estimate from at most
+    /// 16 jobs in each state, so it can miss a few large jobs among many small ones.
+    std::uint64_t payload_bytes = 0;
+
+    /// When the job that has been running longest was claimed. Absent if no lease is active.
+    std::optional<clock::wall_time> running_since;
+    std::int64_t running_job = 0; ///< the id of the job that has been running longest
+
+    /// The highest number of leases that any claimed job has lost, including a lease that has just
+    /// lapsed.
+    std::int64_t most_lapses = 0;
+    std::int64_t lapsing_job = 0; ///< the job with the most lapses, unless `most_lapses` is zero
+
+    /// The id of the last dead letter whose last attempt ended with a lost lease. Only the newest
+    /// 16 dead letters of the last hour are considered.
+    std::optional<std::int64_t> crashed_job;
+};
+
+/// What an `inventory` knows about a transport beyond its counts. Each member comes from a bounded
+/// number of rows.
+struct message_vitals {
+    /// The size of its payloads, estimated from at most 16 messages.
+    std::uint64_t payload_bytes = 0;
+
+    /// When the oldest waiting message was published. If that message has no timestamp, or one from
+    /// a wrong clock, this is the first usable time among the next 100 messages. Absent if there is
+    /// none.
+    std::optional<clock::wall_time> waiting_since;
+
+    /// When the message that has been in flight longest was claimed, among the 1,000 leases and
+    /// delays that end next. Absent if no lease is active.
+    std::optional<clock::wall_time> running_since;
+    std::string running_group; ///< the group that has been in flight longest
+};
 
 /// The events of one topic, and who reads them.
 struct stream_inventory {
-    std::int64_t first_offset = 0; ///< of the first event that is still there
+    std::int64_t first_offset = 0; ///< the offset of the oldest stored event
     std::int64_t last_offset = 0;
     std::size_t consumers = 0;
     std::map<std::string, stream_backlog> backlogs = {}; ///< by consumer
 };
 
-/// One rate limit, and what was taken of it.
+/// One rate limit, and how many of its permits are in use.
 struct rate_limit_inventory {
     std::string name;
-    /// What it allows. Absent for fixed windows, whose options are not stored.
+    /// The rate that the limit allows. Absent for fixed windows, whose options are not stored.
     std::optional<paced> pace;
-    /// How many permits were taken in the last window, or have not come back yet if it is paced.
+    /// How many permits were taken in the last window. For a paced limit, how many have not been
+    /// refilled yet.
     std::int64_t taken = 0;
     std::optional<clock::wall_time> window; ///< when the last window began; absent if paced
 };
@@ -44,17 +82,18 @@ struct inventory {
     clock::wall_time at; ///< when it was taken, by the database's clock
 
     std::string engine;  ///< "SQLite" or "PostgreSQL"
-    std::string version; ///< of the engine that is loaded or that answers, such as "3.40.1"
+    std::string version; ///< the version of the SQLite library or the server, such as "3.40.1"
     std::string place;   ///< the path of the file, or the name of the database on its server
 
     std::uint64_t size = 0; ///< in bytes; on PostgreSQL, of everything in the database
-    /// Of the write-ahead log (`-wal`), in bytes, which comes on top. Zero on PostgreSQL.
+    /// The size of the write-ahead log (`-wal`) in bytes, which `size` does not include. Zero on
+    /// PostgreSQL.
     std::uint64_t log_size = 0;
     std::uint64_t page_size = 0; ///< in bytes
-    /// Pages of a file that are free. They are used before the file grows; `maintenance_options`
-    /// says when they go back to the disk. Zero on PostgreSQL.
+    /// The number of free pages in a SQLite file. They are used before the file grows;
+    /// `maintenance_options` says when they go back to the disk. Zero on PostgreSQL.
     std::uint64_t free_pages = 0;
-    /// The versions that skein has recorded, by name: of each schema, and of optional triggers.
+    /// The version that skein has recorded for each schema and for optional triggers, by name.
     std::map<std::string, std::int64_t> additions;
 
     std::map<std::string, transport_counts> transports; ///< by prefix
@@ -62,21 +101,23 @@ struct inventory {
     /// messages. The difference between two inventories is how many were published in between.
     std::map<std::string, std::int64_t> last_seqs;
 
-    /// By name: those that have jobs, finished jobs or dead letters, paused and configured ones,
-    /// and those of `workers` and `queue_totals`.
+    /// The counts of each queue, by name. A queue is included if it has live jobs, finished jobs or
+    /// dead letters, is paused or configured, or appears in `workers` or `queue_totals`.
     std::map<std::string, queue_counts> queues;
-    std::set<std::string> paused_queues; ///< the names of those that are paused
-    /// By name: the settings of the queues that have any. Those of keys are not included.
+    std::set<std::string> paused_queues; ///< the names of the paused queues
+    /// The stored settings of the queues that have any, by name. The settings of keys are not
+    /// included.
     std::map<std::string, queue_settings> configured_queues;
-    /// By name: the usage of those of the `configured_queues` that have a capacity.
+    /// The usage of each queue that has a capacity, by name.
     std::map<std::string, queue_usage> bounded_queues;
-    /// The id of the newest job. The difference between two inventories is how many were enqueued
-    /// in between, in all queues; a few less where ids are left out.
+    /// The id of the newest job. The difference between two inventories is how many jobs were
+    /// enqueued in between, in all queues. It is slightly too high if ids were skipped.
     std::int64_t last_job = 0;
     /// The jobs that wait for signals or for other jobs, ordered by queue and kind.
     std::vector<queue_waits> waits;
 
-    /// By name and by prefix. A queue without jobs and a transport without messages may be missing.
+    /// The vitals of each queue by its name, and of each transport by its prefix. A queue without
+    /// jobs and a transport without messages may be missing.
     std::map<std::string, job_vitals> queue_vitals;
     std::map<std::string, message_vitals> transport_vitals;
 
@@ -84,23 +125,23 @@ struct inventory {
     std::map<std::string, work_totals> queue_totals;     ///< by name
     std::map<std::string, work_totals> transport_totals; ///< by prefix
 
-    std::map<std::string, stream_inventory> streams; ///< by topic: those that have events
-    std::map<std::string, std::size_t> channels;     ///< how many notifications each one has
-    std::set<std::string> estimated_channels;        ///< those whose count is an estimate
+    std::map<std::string, stream_inventory> streams; ///< the topics that have events
+    std::map<std::string, std::size_t> channels;     ///< the notifications per channel
+    std::set<std::string> estimated_channels;        ///< channels with an estimated count
 
-    std::size_t active_schedules = 0; ///< those that fire again: neither paused nor ended
-    std::optional<clock::wall_time> next_schedule_at; ///< when the first of them is due
+    std::size_t active_schedules = 0; ///< the schedules that are neither paused nor ended
+    std::optional<clock::wall_time> next_schedule_at; ///< when the next schedule is due
     /// The active schedules that were due before `at`, by name, with their due times.
     std::map<std::string, clock::wall_time> overdue_schedules;
 
-    std::map<std::string, lock_holder> locks; ///< those that are held
-    /// By name, at most 1000 of each algorithm, until they are removed: see
-    /// `database::prune_rate_limits`.
+    std::map<std::string, lock_holder> locks; ///< the locks that are held, by name
+    /// The rate limits, ordered by name: at most 1000 for each algorithm. A limit is listed until
+    /// it is pruned; see `database::prune_rate_limits`.
     std::vector<rate_limit_inventory> rate_limits;
 
-    /// The time of the newest job, event or notification. After `at`: a clock is wrong. Absent on
-    /// PostgreSQL, where one clock counts.
+    /// The time of the newest job, event or notification. If it is later than `at`, a clock is
+    /// wrong. Absent on PostgreSQL, where all clients use the server's clock.
     std::optional<clock::wall_time> newest;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

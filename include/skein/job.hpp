@@ -6,12 +6,11 @@
 #include <skein/detail/step.hpp>
 #include <skein/export.hpp>
 #include <skein/fence.hpp>
-#include <skein/handler_outcome.hpp>
-#include <skein/headers.hpp>
 #include <skein/job_state.hpp>
 #include <skein/payload.hpp>
 #include <skein/range_of.hpp>
 #include <skein/results.hpp>
+#include <skein/retry.hpp>
 #include <skein/transaction.hpp>
 
 #include <concepts>
@@ -29,7 +28,7 @@ namespace skein::backend {
 struct job_lease;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 class new_job;
 class queue;
@@ -37,34 +36,37 @@ class queue;
 /// A claimed job and its lease. Move-only.
 ///
 /// Dropping an unsettled job gives it back at once: after a throw, when `claim() || timer` loses
-/// its race, when a suspended coroutine is destroyed. The attempt counts only if the payload or the
-/// checkpoint was read, so a handler that always throws ends in the dead letters. Once `ack()` has
-/// been tried, the work counts as done: if `ack()` fails with an error, dropping the handle keeps
-/// the lease, which then runs out.
+/// its race, or when a suspended coroutine is destroyed. The attempt counts only if the payload or
+/// the checkpoint was read, so a handler that always throws ends in the dead letters. Once `ack()`
+/// has been tried, the work counts as done: if `ack()` fails with an error, dropping the handle
+/// keeps the lease, which then runs out.
 ///
-/// Functions that finish the job act only while it is still ours, and return whether they did.
-/// After its lease has lapsed, a job is still ours until another worker claims it.
+/// Functions that settle the job act only while it still belongs to this claim, and return whether
+/// they did. Even after its lease has lapsed, a job belongs to this claim until another worker
+/// claims it.
 ///
-/// **Steps and waits** let a handler go on for longer than its process lives. `step` and
-/// `enqueue_children` store what they have done. `sleep`, `wait_for` and `wait_all` *suspend* the
-/// job if they cannot end at once: they throw `suspension`, the handler unwinds, and the job gives
-/// up its slot, its lease and its place in its concurrency key. That uses no attempt. When the wait
-/// is over, any worker calls the handler again from its first line, and the stored steps and waits
-/// return at once. So whatever has an effect, or may come out differently, belongs in a step.
-/// Without `run`, dropping the handle suspends the job; so do `retry`, `fail`, `release` and
-/// `snooze`, in place of their usual effect. All five functions:
-/// - are identified by their kind and their name, not by their order. A name may repeat, as in a
-///   loop: the second call is the second step of that name. But after a call has thrown, another
-///   one of its name throws `errc::invalid_argument`, and fails the attempt even if that is caught;
-/// - stay stored through retries and with a dead letter, so a redrive goes on where the job has
+/// **Steps and waits** let a handler outlive its process. `step` and `enqueue_children` store what
+/// they have done. `sleep`, `wait_for` and `wait_all` *suspend* the job if they cannot end at once:
+/// they throw `suspension`, the handler unwinds, and the job gives up its slot, its lease and its
+/// place in its concurrency key. That uses no attempt. When the wait is over, any worker calls the
+/// handler again from its first line, and the stored steps and waits return at once. So any code
+/// that has a side effect, or whose result may vary, belongs in a step. If you have claimed the job
+/// without `run` and a wait has thrown `suspension`, dropping the handle suspends the job. So do
+/// `retry`, `fail`, `release` and `snooze`, in place of their usual effect. All steps and waits:
+/// - are identified by their `step_kind` and their name, not by their order. A name may repeat, as
+///   in a loop: the second call is the second step of that name. But after a call has thrown,
+///   another call with the same name throws `errc::invalid_argument`, and fails the attempt even if
+///   the handler catches that error;
+/// - stay stored through retries and with a dead letter, so a redrive continues where the job has
 ///   failed. They are removed when the job ends otherwise, or gets another payload;
-/// - make the attempt count, as `payload` does;
-/// - throw `errc::lease_lost` if they find that the job is no longer ours, which every write does;
-///   `errc::invalid_argument` for a name that is empty or longer than 1,000 bytes; and the errors
-///   of `database`. After `errc::outcome_unknown`, all further ones of this claim throw it again;
-/// - throw `permanent_failure` if one is awaited beside another, or inside a step's function. The
-///   job then becomes a dead letter, even if the handler catches that;
-/// - cost two reads in each claim, one of them of all stored steps, and one commit for each new
+/// - make the attempt count, as `payload` does, unless the job is then suspended;
+/// - throw `errc::lease_lost` if they find that the job no longer belongs to this claim, which
+///   every write checks; `errc::invalid_argument` for a name that is empty or longer than 1,000
+///   bytes; and the errors of `database`. After `errc::outcome_unknown`, all further steps and
+///   waits of this claim throw it again;
+/// - throw `permanent_failure` if two are awaited concurrently, or one is awaited inside a step's
+///   function. The job then becomes a dead letter, even if the handler catches that;
+/// - cost two reads in each claim, one of which loads all stored steps, and one commit for each new
 ///   step. A wait that suspends the job takes about three commits, and nothing while it lasts.
 ///
 /// Threads: use one handle from one thread at a time; different handles are independent.
@@ -76,23 +78,23 @@ public:
     job& operator=(job&& other) noexcept;
     ~job();
 
-    /// Returns whether the handle holds a job: false if default constructed or moved from.
-    /// Everything below except assignment requires one.
+    /// Returns whether the handle holds a job: false if default constructed or moved from. All
+    /// other functions except assignment require a handle that holds a job.
     [[nodiscard]] explicit operator bool() const noexcept { return lease_ != nullptr; }
 
-    /// Returns the job's id, which no other job of the file has or ever had.
+    /// Returns the job's id, which no other job of the database has or ever had.
     [[nodiscard]] std::int64_t id() const noexcept;
 
     /// Returns the name of its queue; valid as long as this handle.
     [[nodiscard]] std::string_view queue() const noexcept;
 
     /// Returns the payload as it was enqueued, byte for byte; valid as long as this handle. After
-    /// this call the attempt counts, see above.
+    /// this call the attempt counts, even if the handle is dropped.
     ///
     /// `Value`: by default `std::string_view`, the text as it is; `std::string` is a copy of it.
-    /// Any other type is decoded, see `decode_payload` and <skein/json.hpp>.
-    /// Throws: what the codec throws, or `errc::invalid_payload`, as skein's does. The lease is
-    /// unaffected: the job can still be finished, see `fail`.
+    /// Any other type is decoded; see `decode_payload` and <skein/json.hpp>.
+    /// Throws: what the codec throws; skein's JSON codec throws `errc::invalid_payload`. The lease
+    /// is unaffected: the job can still be settled; see `fail`.
     template <class Value = std::string_view>
     [[nodiscard]] Value payload() const noexcept(std::same_as<Value, std::string_view>)
     {
@@ -100,7 +102,7 @@ public:
     }
 
     /// Returns the kind that the payload names, see `job_kind` and `of_kind`; empty if none. It
-    /// reads the payload anew at each call, but does not make the attempt count.
+    /// reads the payload again on each call, but does not make the attempt count.
     [[nodiscard]] std::string kind() const;
 
     /// Returns the job's headers, see `enqueue_options::headers`; valid as long as this handle.
@@ -108,12 +110,12 @@ public:
     [[nodiscard]] const skein::headers& headers() const noexcept;
 
     /// Returns what an earlier attempt saved with `save_checkpoint`, byte for byte; valid as long
-    /// as this handle. After this call the attempt counts, see above.
+    /// as this handle. After this call the attempt counts, even if the handle is dropped.
     ///
     /// `Value`: as for `payload`.
     /// Returns: nothing when no attempt has saved anything. What this attempt saves is for the next
     /// one.
-    /// Throws: what the codec throws, see `payload`.
+    /// Throws: what the codec throws; see `payload`.
     template <class Value = std::string_view>
     [[nodiscard]] std::optional<Value> checkpoint() const
         noexcept(std::same_as<Value, std::string_view>)
@@ -129,70 +131,76 @@ public:
     /// Returns how many attempts are allowed.
     [[nodiscard]] std::int64_t max_attempts() const noexcept;
 
-    /// Returns the second of the claim, by the machine's wall clock.
+    /// Returns the time of the claim in whole seconds, by `database_options::clock`.
     [[nodiscard]] clock::wall_time claimed_at() const noexcept;
-    /// Returns the last second in which the lease holds, by the machine's wall clock.
+    /// Returns the last second in which the lease holds, by `database_options::clock`.
     [[nodiscard]] clock::wall_time leased_until() const noexcept;
 
-    /// Removes the job for good: its work is done.
+    /// Acknowledges the job: its work is done, so it is removed from the queue.
     ///
-    /// Returns: true when this call removed it. False when it is no longer ours: another worker
-    /// claimed it, it was cancelled, or it was finished before. Nothing has changed then.
+    /// Returns: true when this call removed the job. False when the job no longer belongs to this
+    /// claim: another worker claimed it, it was cancelled, or it was finished before. Nothing has
+    /// changed then.
     /// Throws: `skein::error` (see `database`). The lease is kept. Unless the code is `errc::busy`,
-    /// the job may or may not be gone. `errc::invalid_argument` after a wait has suspended the job.
-    /// Cancellation: all types, until its batch begins; nothing has been done then, and the lease
-    /// is kept.
+    /// the job may or may not be gone. It throws `errc::invalid_argument` after a wait has
+    /// suspended the job.
+    /// Cancellation: possible, with any type of cancellation, until its batch begins. A cancelled
+    /// call has done nothing, and the lease is kept.
     /// Threads: resumes on the caller's executor.
     [[nodiscard]] asio::awaitable<bool> ack();
 
     /// Gives the job back for another attempt or, if this was the last, makes it a dead letter.
     ///
-    /// `delay`: until it is due again. Zero or negative: at once.
+    /// `delay`: the time until the job is due again. Zero or negative: at once.
     /// `error`: the reason, made valid UTF-8. A dead letter keeps the first 4096 bytes; a job that
-    /// waits for another attempt keeps the first 1024, see `job_info::errors`. If empty, a dead
+    /// waits for another attempt keeps the first 1024; see `job_info::errors`. If empty, a dead
     /// letter says "max attempts exceeded".
     /// Returns: the outcome; the lease is over either way.
-    /// Throws, cancellation: as `ack`; dropping the handle then gives the job back.
+    /// Throws, cancellation: the same as for `ack`; dropping the handle then gives the job back.
     [[nodiscard]] asio::awaitable<retry_outcome> retry(duration delay = {},
                                                        std::string_view error = {});
 
     /// Makes the job a dead letter, even if attempts are left.
     ///
     /// `error`: the reason, kept as by `retry`.
-    /// Returns: whether the job was ours, see `ack`; the lease is over either way.
-    /// Throws, cancellation: as `retry`.
+    /// Returns: whether the job still belonged to this claim (see `ack`). The lease is over either
+    /// way.
+    /// Throws, cancellation: the same as for `retry`.
     [[nodiscard]] asio::awaitable<bool> fail(std::string_view error);
 
     /// Sets the lease to end `visibility` from now, rounded up to whole seconds: a heartbeat. The
-    /// new end may be earlier than before. Under `run`, a length below the worker's counts as that.
+    /// new end may be earlier than before. Under `run`, a length that is shorter than the worker's
+    /// own lease is raised to that lease.
     ///
-    /// Returns: true, and `leased_until` returns the new end; false when the job is no longer ours.
-    /// Throws, cancellation: as `ack`, and `errc::invalid_argument` for a negative length. The
-    /// lease is unchanged then.
+    /// Returns: true if the lease was changed; `leased_until` then returns the new end. False when
+    /// the job no longer belongs to this claim.
+    /// Throws, cancellation: the same as for `ack`, and `errc::invalid_argument` for a negative
+    /// length. The lease is unchanged then.
     [[nodiscard]] asio::awaitable<bool> extend(duration visibility);
 
     /// Reports how far the work has come, to those who inspect the job (`job_info::progress`) or
     /// wait for its progress (`results::next_progress`).
     ///
-    /// Only remembers the progress. Under `run`, it is written within about a second. It is also
-    /// written by `extend` and `save_checkpoint`, and with the outcome of the attempt. Only the
-    /// latest value is written.
+    /// This call only stores the progress in memory. Under `run`, the progress is written within
+    /// about a second. It is also written by `extend` and `save_checkpoint`, and with the outcome
+    /// of the attempt. Only the latest value is written.
     /// `fraction`: from 0 to 1.
-    /// `text`: the current step; the first 1024 bytes are kept, made valid UTF-8.
-    /// Throws: `errc::invalid_argument` for another fraction.
+    /// `text`: what the handler is doing; the first 1024 bytes are kept, made valid UTF-8.
+    /// Throws: `errc::invalid_argument` if `fraction` is out of range.
     void set_progress(double fraction, std::string_view text = {});
 
     /// Saves a checkpoint, replacing the previous one, so that the next attempt can continue from
     /// there: see `checkpoint`. It survives retries, releases and lapsed leases, and stays with a
     /// dead letter; it is removed when the job is done, or gets another payload. A checkpoint suits
-    /// a position in a long loop, since it takes no more room each time, as a `step` would.
+    /// a position in a long loop, since it overwrites the previous one, while each `step` takes
+    /// additional space.
     ///
     /// `state`: a value or JSON text, as for `queue::enqueue`.
-    /// Returns: true when it is saved; false when the job is no longer ours, see `ack`. Nothing has
-    /// changed then.
+    /// Returns: true when it is saved; false when the job no longer belongs to this claim; see
+    /// `ack`. Nothing has changed then.
     /// Throws: `errc::invalid_payload` and `errc::payload_too_large`; otherwise as `retry`. The
     /// lease is unchanged.
-    /// Cancellation: as `ack`.
+    /// Cancellation: the same as for `ack`.
     [[nodiscard]] asio::awaitable<bool> save_checkpoint(const awaited_payload& state);
 
     /// Runs `function` and stores its value, unless an earlier claim has done so:
@@ -200,17 +208,18 @@ public:
     ///     const receipt paid = co_await job.step("charge", [&] { return charge(order); });
     ///     co_await job.step("book", [&](skein::transaction& tx) { book(tx, paid); });
     ///
-    /// `function`: copied; it may capture the handler's variables by reference. One without a
-    /// parameter is a plain function or a coroutine. It runs on the caller's executor, **at least
-    /// once**: again if the job is interrupted before the value is stored. One that takes a
-    /// transaction runs as in `database::transaction`, and its writes are committed together with
-    /// its value, so they happen **exactly once**. It must not settle the job.
+    /// `function`: is copied; it may capture the handler's variables by reference. A function
+    /// without a parameter is a plain function or a coroutine. It runs on the caller's executor,
+    /// **at least once**: again if the job is interrupted before the value is stored. A function
+    /// that takes a transaction runs as in `database::transaction`, and its writes are committed
+    /// together with its value, so they happen **exactly once**. It must not settle the job.
     /// Returns: the stored value: nothing, a `std::string` of any bytes (in a file whose encoding
     /// is UTF-16, of valid UTF-8), or a type with a `payload_codec`.
     /// Throws: what `function` throws, and nothing is stored then; `errc::invalid_payload` if the
     /// stored value cannot be decoded, for example because its type has changed;
     /// `errc::payload_too_large`.
-    /// Cancellation: as `function`. A value that it has returned is still sent to the database.
+    /// Cancellation: is passed on to `function`. A value that `function` has returned is still sent
+    /// to the database.
     template <class Function>
     [[nodiscard]] auto step(std::string_view name, Function&& function)
     {
@@ -225,21 +234,22 @@ public:
     /// Suspends the job until `length` has passed since the first call with this name.
     ///
     /// `length`: zero or negative does not wait. Later claims use the length of the first call, and
-    /// a job that an operator makes due meanwhile sleeps on. If the clock is set back to before the
-    /// start of the sleep, the sleep begins again.
-    /// Cancellation: as `ack`.
+    /// a job that an operator makes due meanwhile keeps sleeping. If the clock is set back to
+    /// before the start of the sleep, the sleep begins again.
+    /// Cancellation: the same as for `ack`.
     [[nodiscard]] asio::awaitable<void> sleep(std::string_view name, duration length);
 
-    /// Suspends the job until a signal has been sent, see `database::signal`. It ends at once if
+    /// Suspends the job until a signal has been sent; see `database::signal`. It ends at once if
     /// the signal was sent before and is still kept. Waiting does not use up the signal.
     ///
     /// `Value`: a type with a `payload_codec`, or `std::string` for the JSON text itself.
     /// `signal`: the name of the signal, which is also that of the wait.
-    /// `limit`: the longest wait, as the length of `sleep`; `skein::forever` for none.
+    /// `limit`: the longest wait, which is measured like the `length` of `sleep`; `skein::forever`
+    /// for no limit.
     /// Returns: the value of the signal; nothing if the limit has passed first. Later claims return
     /// the same.
     /// Throws: `errc::invalid_payload` if the value cannot be decoded.
-    /// Cancellation: as `ack`.
+    /// Cancellation: the same as for `ack`.
     template <class Value = std::string>
     [[nodiscard]] asio::awaitable<std::optional<Value>> wait_for(std::string_view signal,
                                                                  duration limit)
@@ -253,53 +263,57 @@ public:
     }
 
     /// Enqueues jobs exactly once, as a step in a transaction, and records them as children of this
-    /// job. Children are ordinary jobs: they go on if their parent ends or is cancelled.
+    /// job. Use it with `wait_all` for fan-out and fan-in. Children are ordinary jobs: they
+    /// continue if their parent ends or is cancelled.
     ///
     /// `target`: any queue of the same database, including that of this job.
     /// `children`: as for `queue::enqueue_many`.
     /// Returns: their ids, in order; for a unique child that is not created, the id of the job that
     /// holds the key.
-    /// Throws: as `queue::enqueue_many`; `permanent_failure` if this job holds the unique key of a
-    /// child.
-    /// Cancellation: as `database::transaction`.
+    /// Throws: the same errors as `queue::enqueue_many`; `permanent_failure` if this job holds the
+    /// unique key of a child.
+    /// Cancellation: the same as for `database::transaction`.
     [[nodiscard]] asio::awaitable<std::vector<std::int64_t>>
     enqueue_children(std::string_view name, const skein::queue& target, range_of<new_job> children);
 
     /// Suspends the job until all of these jobs have ended. A job that dies, expires or is
-    /// cancelled has ended, too. One that is redriven before the wait is over is awaited again. An
-    /// expiry takes effect with the next claim of that job's queue, or with `database::maintain`.
+    /// cancelled has ended, too. A job that is redriven before the wait is over is awaited again.
+    /// An expiry takes effect with the next claim of that job's queue, or with
+    /// `database::maintain`.
     ///
     /// `job_ids`: children, or any other jobs of the database; copied. An id may repeat.
     /// Returns: how each job has ended, in the order of the ids; empty for no ids. Results are read
     /// when the wait ends, so their `ttl` must last until then. Later claims return the same, with
-    /// one exception: if a job has not finished and no later step is stored, they look again. So
-    /// you can redrive a child and then its parent.
-    /// Throws: `permanent_failure` for this job's own id, and for one that no job has had.
-    /// Cancellation: as `ack`.
-    /// Cost: linear in the number of jobs. The handler is called again only after the last one.
+    /// one exception: if one of the jobs did not finish successfully and no later step is stored,
+    /// they check the jobs again. So you can redrive a child and then its parent.
+    /// Throws: `permanent_failure` for this job's own id, and for an id that no job has had.
+    /// Cancellation: the same as for `ack`.
+    /// Cost: linear in the number of jobs. The handler is called again only after the last job has
+    /// ended.
     [[nodiscard]] asio::awaitable<std::vector<job_end>>
     wait_all(std::span<const std::int64_t> job_ids);
 
     /// Returns whether a stop of this claim was requested (see `queue::request_stop`), as of the
-    /// last `extend`. The holder decides what to do; the lease goes on.
+    /// last `extend`. The holder decides what to do; the lease stays valid.
     [[nodiscard]] bool stop_requested() const noexcept;
 
     /// Gives the job back at once, in its old place, without counting the attempt.
     ///
-    /// Returns: whether the job was ours, see `ack`; the lease is over either way.
-    /// Throws, cancellation: as `retry`.
+    /// Returns: whether the job still belonged to this claim (see `ack`). The lease is over either
+    /// way.
+    /// Throws, cancellation: the same as for `retry`.
     [[nodiscard]] asio::awaitable<bool> release();
 
     /// Postpones the job without counting the attempt: like `release`, but due after `delay`.
     ///
     /// `delay`: as for `retry`.
-    /// Returns: as `release`.
+    /// Returns: the same as for `release`.
     [[nodiscard]] asio::awaitable<bool> snooze(duration delay);
 
     /// Like the overload without `tx`, but takes effect if and when the transaction commits. Call
     /// it only from the transaction's callback.
     ///
-    /// Returns: as above.
+    /// Returns: what the overload without `tx` returns.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool ack(transaction& tx);
     [[nodiscard]] retry_outcome retry(transaction& tx, duration delay = {},
@@ -310,7 +324,7 @@ public:
     [[nodiscard]] bool snooze(transaction& tx, duration delay);
     [[nodiscard]] bool save_checkpoint(transaction& tx, const new_payload& state);
 
-    /// Returns the fence, which identifies this claim. Its text can be stored or sent.
+    /// Returns the fence, which identifies this claim. Its string form can be stored or sent.
     [[nodiscard]] job_fence fence() const;
 
     /// Gives up the handle but keeps the lease. `queue::attach` resumes the claim, here or in
@@ -334,4 +348,4 @@ private:
     std::shared_ptr<backend::job_lease> lease_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -3,51 +3,95 @@
 #include <skein/clock.hpp>
 #include <skein/job_info.hpp>
 #include <skein/job_state.hpp>
-#include <skein/text_ref.hpp>
+#include <skein/list_page.hpp>
+#include <skein/parameters.hpp>
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Selects the live jobs of a queue that meet every given condition.
 ///
 ///     co_await queue.cancel_many({.concurrency_key = "customer 7", .created_before = yesterday});
 struct job_filter {
-    /// Selects all live jobs; refused together with a condition. `cancel_many` and `change_many`
-    /// need either this or a condition, so that a forgotten filter does no harm.
+    /// Selects all live jobs. It cannot be combined with a condition. `cancel_many` and
+    /// `change_many` need either this or a condition, so that a forgotten filter does no harm.
     bool all = false;
 
-    /// Absent: all three states.
+    /// Matches jobs in this state. Absent: all three live states.
     std::optional<live_state> state = {};
 
-    /// The key that a job was enqueued with, see `enqueue_options::unique` and `concurrency`.
+    /// Matches the key that a job was enqueued with; see `enqueue_options::unique` and
+    /// `concurrency`.
     std::optional<text_ref> unique_key = {};
     std::optional<text_ref> concurrency_key = {};
 
-    /// This priority and higher ones.
+    /// Matches this priority and higher ones.
     std::optional<std::int64_t> min_priority = {};
 
-    /// Enqueued before this moment.
+    /// Matches jobs that were enqueued before this time.
     std::optional<clock::wall_time> created_before = {};
 
-    /// Due before this moment. A held job counts by when it would be due if nothing held it.
-    /// The due time of a scheduled job is rounded up to a whole second for this comparison.
+    /// Matches jobs that are due before this time. For a held job, the time at which it would
+    /// otherwise be due is used. The due time of a scheduled job is rounded up to a whole second
+    /// for this comparison.
     std::optional<clock::wall_time> due_before = {};
 
-    /// A part of the payload as stored, byte for byte. Not empty.
+    /// Matches a substring of the payload as stored, byte for byte. It must not be empty.
     std::optional<text_ref> payload_contains = {};
 
-    /// Exactly this kind, see `job_info::kind`. Not empty.
+    /// Matches exactly this kind; see `job_info::kind`. It must not be empty.
     std::optional<text_ref> kind = {};
 
     /// Selects the jobs that are being retried: an earlier attempt has failed or lost its lease.
     /// Snoozes and releases do not count. False: no condition.
     bool is_retrying = false;
 
-    /// Among these ids; an empty list selects no job. With the ids of an earlier `queue::list`, an
-    /// operation leaves alone the jobs that have come to match since.
+    /// Matches only these ids; an empty list selects no job. Pass the ids from an earlier
+    /// `queue::list` to keep an operation from affecting jobs that have started to match since.
     std::optional<list_ref<std::int64_t>> ids = {};
 };
 
-} // namespace skein::inline v0_3
+/// Selects the live, finished and dead jobs that meet every given condition; see
+/// `database::search_jobs`. Strings are compared byte for byte, so case matters. Only `queue` may
+/// be an empty string.
+///
+///     const auto page = co_await db.search_jobs({.text = "ann@example.org"});
+struct job_search {
+    /// Matches the id of the job, or a substring of its kind, a key, a header, an error or its
+    /// payload.
+    std::optional<text_ref> text = {};
+
+    /// Keeps `text` from matching payloads and headers, for a viewer who may not see those. It
+    /// cannot be combined with `header_contains` or `payload_contains`. The jobs that are found
+    /// still have their payloads and headers.
+    bool ignores_contents = false;
+
+    /// Matches exactly this queue. The search still reads the jobs of the other queues.
+    std::optional<text_ref> queue = {};
+
+    /// Matches exactly this kind; see `job_info::kind`.
+    std::optional<text_ref> kind = {};
+
+    /// Matches a substring of the unique key or the concurrency key. A finished job has no keys.
+    std::optional<text_ref> key_contains = {};
+
+    /// Matches a substring of a header, which is written as `name=value`.
+    std::optional<text_ref> header_contains = {};
+
+    /// Matches a substring of `job_info::last_error`, or of one of `job_info::errors`.
+    std::optional<text_ref> error_contains = {};
+
+    /// Matches a substring of the payload as stored.
+    std::optional<text_ref> payload_contains = {};
+};
+
+/// The jobs that one step of a search has found. The search is complete only when `next` is absent.
+struct search_page : list_page<job_info> {
+    /// How many jobs this step has checked.
+    std::size_t searched = 0;
+};
+
+} // namespace skein::inline v0_4

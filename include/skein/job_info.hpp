@@ -2,28 +2,45 @@
 
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
-#include <skein/headers.hpp>
-#include <skein/job_progress.hpp>
 #include <skein/job_state.hpp>
+#include <skein/payload.hpp>
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// Return the name of the enumerator, such as "pending" or "cancelled".
+/// How far the work on a job has come, as set by its worker with `job::set_progress`.
+///
+/// It has a constructor so that a temporary is safe in a `co_await` with g++ 12.
+class job_progress {
+public:
+    /// Makes a progress report with this `fraction` and `text`.
+    explicit job_progress(double done, std::string what = {})
+        : fraction(done), text(std::move(what))
+    {
+    }
+
+    double fraction = 0; ///< from 0 to 1
+    std::string text;    ///< the current step; may be empty
+
+    friend bool operator==(const job_progress&, const job_progress&) = default;
+};
+
+/// Returns the name of the enumerator, such as "pending" or "cancelled".
 [[nodiscard]] SKEIN_EXPORT std::string to_string(job_state state);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(job_outcome outcome);
 
 /// What can keep a job from being claimed, apart from its due time.
 enum class hold_reason {
     pause,           ///< its queue is paused
-    concurrency_key, ///< its key has no slot or no permit; see `enqueue_options::concurrency`
+    concurrency_key, ///< its key is full or has no permit; see `enqueue_options::concurrency`
     rate_limit,      ///< it waits for a permit; see `throttled`
-    other_jobs,      ///< it waits for their ends; see `enqueue_options::after` and `job::wait_all`
+    other_jobs,      ///< it waits for other jobs; see `enqueue_options::after` and `job::wait_all`
 };
 
 /// Returns the name of the enumerator, such as "concurrency_key".
@@ -53,61 +70,64 @@ struct message_origin {
     friend bool operator==(const message_origin&, const message_origin&) = default;
 };
 
-/// A job as stored in the file: live, finished or dead. Times are whole seconds, unless noted.
+/// A job as stored in the database: live, finished or dead. Times are whole seconds, unless noted.
 struct job_info {
     std::int64_t id = 0;
     std::string queue;
     std::string payload; ///< byte for byte, whichever program wrote it
-    /// The kind in its payload's envelope, see `of_kind`. Empty if the payload is not an envelope.
+    /// The kind in its payload's envelope; see `of_kind`. Empty if the payload is not an envelope.
     std::string kind;
 
     job_state state = job_state::other;
     std::int64_t priority = 0;
-    /// When it is or was due. The time is exact until the job is due, and rounded down afterwards.
+    /// When the job is or was due. The time is exact until the job is due, and rounded down
+    /// afterwards.
     clock::wall_time run_at;
-    /// Whether something other than its due time prevents its claim.
+    /// Whether something other than its due time keeps the job from being claimed.
     bool is_held = false;
-    /// Why it is held, in the order of `hold_reason`. A job of a paused queue may have two reasons.
+    /// Why the job is held, in the order of `hold_reason`. A job of a paused queue may have two
+    /// reasons.
     std::vector<job_hold> holds;
 
     /// The current or lapsed claim: the worker, and the last second in which the lease holds.
     std::optional<std::string> worker;
     std::optional<clock::wall_time> leased_until;
-    /// When the worker claimed it; only while the lease holds. Absent also if the program that
-    /// claimed it does not record this.
+    /// When the worker claimed the job. It is absent once the lease has lapsed, and if the program
+    /// that claimed it does not record this.
     std::optional<clock::wall_time> claimed_at;
 
-    /// The attempts that it has used, including one that is running; see `job::attempt`.
+    /// The attempts that the job has used, including one that is running; see `job::attempt`.
     std::int64_t attempts = 0;
     std::int64_t max_attempts = 0;
-    /// How many of those attempts have ended because their worker died or lost its lease. A lapsed
-    /// lease counts once it is taken from its worker, for example by the next claim.
+    /// How many of the job's attempts have ended because their worker died or lost its lease. A
+    /// lapsed lease counts once it is taken from its worker, for example by the next claim.
     std::int64_t lapses = 0;
     clock::wall_time created_at;
     std::optional<clock::wall_time>
         expires_at; ///< when it expires; not kept for finished and dead jobs
 
-    std::optional<clock::wall_time> finished_at; ///< finished jobs only
+    std::optional<clock::wall_time> finished_at; ///< set only for finished jobs
 
-    /// Its headers, see `enqueue_options::headers`.
+    /// Its headers; see `enqueue_options::headers`.
     skein::headers headers;
 
-    /// Why its last attempts failed: at most 10, the latest last. Attempts that ended without a
-    /// text (a lapsed lease, a `retry` without an error) are left out. A redriven job keeps the
-    /// errors of its dead letter, though its attempts count from 1 again.
+    /// Why the job's last attempts failed: at most 10 errors, the oldest first. Attempts that ended
+    /// without an error message (a lapsed lease, a `retry` without an error) are left out. A
+    /// redriven job keeps the errors of its dead letter, though its attempts count from 1 again.
     std::vector<attempt_error> errors;
 
     /// The progress that was written last; possibly that of an earlier attempt.
     std::optional<job_progress> progress;
 
     // Dead jobs only.
-    std::optional<std::string> last_error; ///< absent: none was given
+    std::optional<std::string> last_error; ///< why a dead job died, if a reason was given
     std::optional<clock::wall_time> died_at;
-    /// Present if a redrive makes it a message again; see `to_dead_letters`.
+    /// Present if a redrive turns this dead letter back into a message; see `to_dead_letters`.
     std::optional<message_origin> origin;
 
-    /// Its position in the list that it is from: a page that is read after it begins with
-    /// the next job, whatever has happened to this one since. See `list_options::after`.
+    /// The job's position in the list that returned it. A page that is read after this cursor
+    /// begins with the next job, even if this job has changed or was removed since. See
+    /// `list_options::after`.
     std::string cursor;
 };
 
@@ -139,12 +159,54 @@ struct queue_counts {
 
     /// When the pending job that has waited longest fell due.
     std::optional<clock::wall_time> oldest_ready;
-    /// When the first scheduled job that is not held is due, exactly.
+    /// The exact due time of the first scheduled job that is not held.
     std::optional<clock::wall_time> next_due;
 
-    /// Only an `inventory` has estimates. If `pending` is one, `oldest_ready` considers only the
-    /// front of the queue and the first job of each of its 20 lowest priorities.
+    /// Which counts are estimates; only an `inventory` has any. If `pending` is an estimate,
+    /// `oldest_ready` considers only the front of the queue and the first job of each of its 20
+    /// lowest priorities.
     estimated_counts estimated = {};
 };
 
-} // namespace skein::inline v0_3
+/// Why a job runs, or does not.
+enum class reason_kind {
+    running,        ///< a worker holds it
+    not_due,        ///< it was delayed, or waits for its next attempt
+    sleeping,       ///< it is suspended in `job::sleep`
+    awaits_signal,  ///< it is suspended in `job::wait_for`
+    awaits_jobs,    ///< it waits for other jobs, in `job::wait_all` or by `enqueue_options::after`
+    rate_limited,   ///< it needs a permit: of its queue's or its key's rate, or under `throttled`
+    paused,         ///< its queue is paused
+    key_full,       ///< other jobs occupy all places of its concurrency key
+    queue_at_limit, ///< its queue runs as many jobs as `queue_settings::concurrency` allows
+    no_worker,      ///< no live worker is registered for its queue
+    unknown_kind,   ///< its queue has live workers, but none of them knows its kind
+    queued,         ///< it can be claimed, after the jobs ahead of it
+    lease_lapsed,   ///< its worker no longer extends its lease
+    crash_suspect,  ///< it has lost a lease, and has one attempt left; see `run`
+    expired,        ///< it is about to become a dead letter
+    dead,           ///< it is a dead letter
+    ended,          ///< it has finished, was cancelled, or is no longer stored
+    unknown,        ///< no job has had this id, or its state is `job_state::other`
+};
+
+/// Returns the name of the enumerator, such as "not_due".
+[[nodiscard]] SKEIN_EXPORT std::string to_string(reason_kind kind);
+
+/// One part of a `job_explanation`. The strings are meant for people, and their wording may change.
+struct job_reason {
+    reason_kind kind = reason_kind::unknown;
+    std::string what;        ///< the description, without a full stop
+    std::string advice = {}; ///< what would change it; empty if there is nothing to do
+    /// For `reason_kind::key_full`: the first ten jobs that hold the key. For
+    /// `reason_kind::awaits_jobs`: the first ten jobs that have not ended.
+    std::vector<std::int64_t> blocking_jobs = {};
+};
+
+/// The result of `database::explain_job`.
+struct job_explanation {
+    std::optional<job_info> job;     ///< absent if it is not stored
+    std::vector<job_reason> reasons; ///< all that apply; never empty
+};
+
+} // namespace skein::inline v0_4

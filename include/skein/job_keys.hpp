@@ -3,59 +3,58 @@
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
 #include <skein/job_state.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
-#include <skein/payload_ref.hpp>
-#include <skein/required.hpp>
-#include <skein/text_ref.hpp>
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <variant>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// When a job is due: after a delay (`5min`), or at a moment of the wall clock.
+/// When a job is due: after a delay (`5min`), or at a wall-clock time.
 ///
-/// A delay counts from the commit; zero or negative means at once. A past moment means at once, and
-/// ahead of jobs that fell due later. A job never comes early, and a waiting claim gets it within a
-/// few milliseconds. Jobs of one priority that have fallen due in the same second are claimed in
-/// the order of their ids.
+/// A delay counts from the commit; zero or negative means at once. A time in the past means at
+/// once, and ahead of jobs that fell due later. A job is never claimed early, and a waiting claim
+/// gets it within a few milliseconds. Jobs of one priority that have fallen due in the same second
+/// are claimed in the order of their ids.
 ///
 /// A job without a delay is due whatever the clock says. A delay begins again when a claim finds
-/// that the clock was set back to before its start, or that it began on a clock that was not set.
-/// Any other step forward counts as time that has passed.
+/// that the clock was set back to before its start, or that the delay began on a clock that was not
+/// set. Any other forward jump of the clock counts as time that has passed.
 using due_time = std::variant<duration, clock::wall_time>;
 
-/// Allows at most one job of a queue per key.
+/// Allows at most one job per key in a queue, to deduplicate or debounce jobs.
 ///
-/// This is decided when the job is committed, across all processes that use the database. A job
-/// that waits for another attempt, is suspended, or is redriven from a dead letter, holds its key
-/// again unless another job has taken it. A job that has expired, or whose last lease has lapsed,
-/// holds no key, whether or not its dead letter has been written.
+/// Uniqueness is checked when the job is committed, across all processes that use the database. A
+/// job that waits for another attempt, is suspended, or is redriven from a dead letter, holds its
+/// key again unless another job has taken it. A job that has expired, or whose last lease has
+/// lapsed, holds no key, whether or not its dead letter has been written.
 ///
 /// When another job holds the key, `enqueue` does nothing, unless `replaces_payload` or
 /// `moves_due_time` is set. A job that runs or has ended is never changed. A changed job expires
 /// when the new one would have. A waiting job that holds the key does not begin before the
-/// enqueuing transaction has committed, so it sees what that has written. On a server, a job that
-/// a claim has just had to pass over for this reason counts as running.
+/// enqueuing transaction has committed, so it sees what that transaction has written. On
+/// PostgreSQL, if a claim has just skipped a job for this reason, the job counts as running.
 struct unique_options {
-    /// Up to 1,000 bytes. Absent: the job is not unique.
+    /// The unique key, of up to 1,000 bytes. Absent: the job is not unique.
     required<std::optional<text_ref>> key;
 
     /// Whether the job holds its key until it has ended. Otherwise it holds the key until it is
     /// claimed, and again while it waits for another attempt.
     bool holds_while_running = false;
 
-    /// Holds the key for at least this long after `enqueue`, even if the job ends before; more than
-    /// zero. Absent: a job that has ended holds no key.
+    /// Holds the key for at least this long after `enqueue`, even if the job ends earlier; more
+    /// than zero. Absent: a job that has ended holds no key.
     std::optional<duration> period = {};
 
     /// Whether a waiting job that holds the key gets the new payload and the new job's attempts.
-    /// See `queue::change` for its checkpoint and its steps.
+    /// See `queue::change` for what happens to its checkpoint and its steps.
     bool replaces_payload = false;
 
-    /// Whether a waiting job that holds the key becomes due when the new one would have been.
+    /// Whether a waiting job that holds the key becomes due when the new one would have been due.
+    /// Together with a delay, this debounces the job.
     bool moves_due_time = false;
 
     /// With `moves_due_time`, the longest wait of a debounce: the job is due no later than this
@@ -75,29 +74,29 @@ struct unique_options {
 /// job of another key waits only for jobs that are ready or running, however long the backlogs
 /// are. A program that claims with a statement of its own obeys the limits, but not the turns.
 struct concurrency_options {
-    /// Up to 1,000 bytes. Absent: the job is not limited.
+    /// The concurrency key, of up to 1,000 bytes. Absent: the job is not limited.
     required<std::optional<text_ref>> key;
 
     /// How many jobs with the key run at once, unless `queue::configure` has stored a limit for the
     /// key or for the queue's keys; at least 1. The latest value given for a key applies to all its
-    /// jobs. Some calls count the jobs that have a slot, so a limit of many thousands costs more
-    /// once they are in use.
+    /// jobs. Some calls count the jobs that have a place in the key, so they get slower once many
+    /// thousands of places are in use.
     std::int64_t limit = 1;
 };
 
 /// Returns the name of the enumerator, such as "created".
 [[nodiscard]] SKEIN_EXPORT std::string to_string(enqueue_outcome outcome);
 
-/// Changes to a waiting job; what is absent stays as it is.
+/// Changes to a waiting job. An absent member leaves that property unchanged.
 struct job_change {
-    /// Text or a value, as for `enqueue`. The change only refers to it, so it must live until the
-    /// function that takes the change returns. A temporary does not compile.
+    /// The new payload: JSON text or a value, as for `enqueue`. The change only refers to it, so it
+    /// must live until the function that takes the change returns. A temporary does not compile.
     std::optional<payload_ref> payload = {};
 
     std::optional<std::int64_t> priority = {};
 
-    /// When it is due: a delay or a moment.
+    /// The new due time: a delay or a wall-clock time.
     std::optional<due_time> due = {};
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -1,8 +1,8 @@
 #pragma once
 
-#include <skein/backoff.hpp>
 #include <skein/clock.hpp>
-#include <skein/text_ref.hpp>
+#include <skein/parameters.hpp>
+#include <skein/retry.hpp>
 
 #include <concepts>
 #include <cstdint>
@@ -18,16 +18,17 @@ concept pause_lambda =
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// The pauses between the attempts of one kind of job: exponential, or as a function computes them.
+/// The pauses between the attempts of one kind of job: exponential backoff with jitter, or computed
+/// by your function.
 ///
 ///     .backoff = skein::backoff{.initial = 1s, .max = 1min}
 ///     .backoff = [](std::int64_t failures) { return failures * 10s; }
 ///
-/// The function gets how often the job has failed, counted from 1 across all processes; snoozes,
-/// releases and stops do not count. It returns the pause, to which no jitter is added; zero or
-/// negative means at once. The worker calls it on its own executor. If it throws,
+/// The function receives the number of times that the job has failed, counted from 1 across all
+/// processes; snoozes, releases and stops do not count. It returns the pause, to which no jitter is
+/// added; zero or negative means at once. The worker calls it on its own executor. If it throws,
 /// `worker_options::backoff` applies.
 ///
 /// Braces alone do not compile: write `skein::backoff` before them.
@@ -67,7 +68,8 @@ public:
     }
     // NOLINTEND(google-explicit-constructor)
 
-    /// Return what was given; at most one of them is set.
+    /// Returns the exponential backoff, or the function, that was given. At most one of the two is
+    /// set.
     [[nodiscard]] constexpr std::optional<backoff> exponential() const noexcept
     {
         return exponential_;
@@ -91,30 +93,32 @@ private:
 ///     co_await skein::run(work, skein::handlers(send_email, bill_invoice));
 ///
 /// Wherever a value of such a type is stored, it is in an envelope with that name (see `of_kind`),
-/// and whatever decodes the type takes it out again. A payload of another kind is refused. One
-/// without an envelope is decoded as it is, except by `handlers`, which needs the name. A type
-/// that declares no kind refuses an envelope, see `decode_payload`; a worker then retries the job.
+/// and whatever decodes the type takes it out again. A payload of another kind is refused. A
+/// payload without an envelope is decoded as it is, except by `handlers`, which needs the name. A
+/// type that declares no kind refuses an envelope, see `decode_payload`; a worker then gives the
+/// job back without using an attempt.
 ///
-/// The options of a call win over these defaults, and these over the options of the queue and of
-/// the worker. A default that is out of range does not compile.
+/// The options of a call override these defaults, which in turn override the options of the queue
+/// and of the worker. A default that is out of range does not compile.
 struct job_kind {
-    /// What `job::kind`, filters, the observer and other programs know it by: UTF-8, not empty.
+    /// The name of the kind, as `job::kind`, filters, the observer and other programs see it. It
+    /// must be UTF-8, and not empty.
     text_ref name = {};
 
-    /// Defaults for the members of these names in `enqueue_options` and `schedule_options`. They
-    /// are stored with a new job or schedule; a later change of its payload keeps them. Messages
-    /// have those of their transport and worker.
+    /// Defaults for the members with the same names in `enqueue_options` and `schedule_options`.
+    /// They are stored with a new job or schedule; a later change of its payload keeps them.
+    /// Messages ignore them, and use the options of their transport and worker.
     std::optional<std::int64_t> priority = {};
     std::optional<std::int64_t> max_attempts = {};
 
-    /// Replace the members of these names in `worker_options`, for the jobs and messages that go to
-    /// a handler which takes this type. They are not stored, so they also apply to what other
-    /// programs enqueue.
+    /// Overrides for the members with the same names in `worker_options`, for the jobs and messages
+    /// that go to a handler which takes this type. They are not stored, so they also apply to what
+    /// other programs enqueue.
     kind_backoff backoff = {};
     std::optional<duration> time_limit = {};
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4
 
 namespace skein::detail {
 
@@ -149,21 +153,21 @@ consteval job_kind member_kind()
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// The kind that a type declares: by default its member `kind`, or none. For a type that you cannot
-/// change, such as a generated one, specialise this beside its `payload_codec`:
+/// change, such as a generated one, specialise `job_kind_of` beside its `payload_codec`:
 ///
 ///     template <> inline constexpr skein::job_kind skein::job_kind_of<Resize>{.name = "resize"};
 ///
-/// A static member `kind` that is only a text does not compile. If it has another purpose,
-/// specialise this as a `std::nullopt_t`.
+/// A static member `kind` that is only a string does not compile. If that member has another
+/// purpose, specialise `job_kind_of` as a `std::nullopt_t`.
 template <class Value>
 inline constexpr std::nullopt_t job_kind_of = std::nullopt;
 template <detail::means_kind Value>
 inline constexpr job_kind job_kind_of<Value> = detail::member_kind<Value>();
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4
 
 namespace skein::detail {
 

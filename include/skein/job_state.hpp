@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// The state of a job that the database holds.
 enum class job_state {
@@ -25,7 +25,7 @@ enum class enqueue_outcome {
     skipped, ///< another job holds the key, and nothing has changed
 };
 
-/// A job that was enqueued, or the one that holds its key.
+/// A job that was enqueued, or the existing job that holds its unique key.
 struct enqueued_job {
     /// The job's id. If the job holds its key for a `period`, it may already be gone.
     std::int64_t id = 0;
@@ -56,30 +56,31 @@ enum class overflow_policy {
 
 /// The outcome of a retry.
 enum class retry_outcome {
-    stale,   ///< nothing was done: the job is no longer ours
+    stale,   ///< nothing was done: the job no longer belongs to this claim
     waiting, ///< it will be claimed again
     dead,    ///< that was its last attempt: it is now a dead letter
 };
 
-/// How a job has ended, see `job_end`.
+/// How a job has ended; see `job_end`.
 enum class job_outcome {
-    /// It was acknowledged, or its handler has returned.
+    /// The job was acknowledged, or its handler has returned.
     finished,
 
-    /// It became a dead letter, which may have been removed since.
+    /// The job became a dead letter, which may have been removed since.
     dead,
 
     /// Cancelled with `queue::cancel`, `cancel_many` or `database::cancel_job`.
     cancelled,
 
-    /// It has ended, and the file no longer knows how. Applies to jobs without a result or a dead
-    /// letter that were enqueued before skein 0.2 first wrote to the file, or before the last
-    /// 10,000 jobs that were cancelled or whose dead letters were removed, or more than a million
-    /// jobs before the last one that was dropped. In a file that only honker has written, it
-    /// applies to all jobs without a result or a dead letter.
+    /// The job has ended, and the database no longer knows how. This can only apply to a job that
+    /// has neither a result nor a dead letter, and that is old in one of three ways. It was
+    /// enqueued before skein 0.2 first wrote to the database. Or it precedes the last 10,000 jobs
+    /// that were cancelled or whose dead letters were removed. Or it is more than a million jobs
+    /// older than the last dropped job. In a file that only honker has written, it applies to all
+    /// jobs without a result or a dead letter.
     gone,
 
-    /// No job has had this id yet. On a server also: row-level security may be hiding the job.
+    /// No job has had this id yet. On PostgreSQL, row-level security may also be hiding the job.
     unknown,
 
     /// Removed from a full queue while it was waiting; see `overflow_policy::drop_oldest`.
@@ -95,4 +96,4 @@ enum class step_kind {
     jobs,     ///< `job::wait_all`
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

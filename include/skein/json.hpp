@@ -57,17 +57,17 @@ void require_finite(const nlohmann::json& document, std::string_view text)
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Encodes payloads as JSON: `nlohmann::json` itself, and every type with `to_json` and `from_json`
 /// (see NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE). The text is compact. `std::string` is not among them:
-/// it is the stored text itself, see `payload_codec`.
+/// it is the stored text itself; see `payload_codec`.
 ///
 /// `payload<T>()` throws `errc::invalid_payload` for text that does not parse, or does not fit the
-/// type; the message is unaffected and can still be acknowledged. Publishing throws it for a value
-/// without JSON text, such as a string that is not UTF-8; nothing is published then. JSON has no
-/// NaN and no infinity, so these are refused too, unless the type's `from_json` reads `null` as
-/// such a number.
+/// type; the message is unaffected and can still be acknowledged. Publishing throws that error for
+/// a value that cannot be written as JSON, such as a string that is not UTF-8; nothing is published
+/// then. JSON has no NaN and no infinity, so these are refused too, unless the type's `from_json`
+/// reads `null` as such a number.
 template <class Value>
     requires(!detail::raw_text<Value>) && requires(const Value& value, const nlohmann::json& json) {
         nlohmann::json(value);
@@ -100,4 +100,4 @@ struct payload_codec<Value> {
     }
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -10,13 +10,13 @@
 #include <type_traits>
 #include <utility>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// How bad a log message or a `finding` is.
+/// The severity of a log message or a `finding`.
 enum class log_level {
     /// Worth knowing: a database was opened or closed, or a check has found a paused queue.
     info,
-    /// Something does not go on, or may go wrong later. Check it; skein goes on.
+    /// Something is stuck, or may go wrong later. skein keeps running, but you should look into it.
     warning,
     /// Data is damaged, or work is far behind. Only findings have this level.
     error,
@@ -25,8 +25,8 @@ enum class log_level {
 /// Returns the name of the enumerator, such as "warning".
 [[nodiscard]] SKEIN_EXPORT std::string to_string(log_level level);
 
-/// Receives log messages: whole sentences without a newline. skein puts no payload and no
-/// header into them. They contain the names of queues, topics and schedules, and the texts of the
+/// Receives log messages: whole sentences without a newline. skein puts no payload and no header
+/// into them. They contain the names of queues, topics and schedules, and the messages of the
 /// exceptions that your handlers and sinks throw.
 ///
 /// Called on the thread that opens the database, and then on its strand until it is closed, one
@@ -41,8 +41,8 @@ public:
     log_function(Function&& callback) // NOLINT(google-explicit-constructor)
         : function(std::forward<Function>(callback))
     {
-        require_plain_callback<std::decay_t<Function>, log_level, std::string_view>();
+        detail::require_plain_callback<std::decay_t<Function>, log_level, std::string_view>();
     }
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

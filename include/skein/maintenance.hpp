@@ -1,13 +1,39 @@
 #pragma once
 
 #include <skein/clock.hpp>
-#include <skein/retention.hpp>
-#include <skein/time_to_live.hpp>
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
+
+/// What is kept when old rows are removed. A limit that is absent removes nothing.
+struct retention {
+    /// Removes what is older than this: zero or more, rounded up to whole seconds.
+    std::optional<duration> older_than = {};
+
+    /// Keeps this many of the newest rows, and removes the rest. Zero: keeps none.
+    std::optional<std::size_t> keep = {};
+};
+
+/// What is kept when old events are removed from a topic. An event is removed if it meets any of
+/// the conditions.
+struct event_retention {
+    /// Limits on the age and the number of events, as in `retention`.
+    std::optional<duration> older_than = {};
+    std::optional<std::size_t> keep = {};
+
+    /// Removes the events that every consumer of the topic has passed, by the saved offsets.
+    /// Removes none while there is no consumer, since one may still come.
+    bool passed_by_all = false;
+
+    /// Removes at most this many events of a topic, the oldest first. This is a cap, and not a
+    /// condition. Pass the result of `stream::count_prunable` to keep the events that have started
+    /// to meet a condition since that call. With a cap, the events are read first, which costs as
+    /// much as counting them.
+    std::optional<std::size_t> at_most = {};
+};
 
 /// What `database::maintain` removes.
 ///
@@ -21,7 +47,7 @@ namespace skein::inline v0_3 {
 /// Each pass ends by giving the free pages of a SQLite file back to the file system, once they
 /// amount to 256 KiB and a tenth of the file. It also empties a write-ahead log of 256 KiB or more.
 /// Both need `PRAGMA auto_vacuum = INCREMENTAL`, which skein sets only for the files that it
-/// creates. If another connection is using the log, the room comes back with a later pass.
+/// creates. If another connection is using the log, a later pass reclaims the space.
 struct maintenance_options {
     /// The dead letters of each queue. By default all are kept.
     retention dead_letters = {};
@@ -29,8 +55,8 @@ struct maintenance_options {
     /// Results that have not expired. By default all are kept.
     retention results = {};
 
-    /// The notifications of all channels together. Without any limit, they are kept for 7 days;
-    /// `{.older_than = skein::forever}` keeps all.
+    /// The notifications of all channels together. Without any limit, notifications are kept for 7
+    /// days; `{.older_than = skein::forever}` keeps all.
     retention notifications = {};
 
     /// Which events are removed from each topic, for example those that all its consumers have
@@ -60,4 +86,4 @@ struct maintenance_report {
     friend bool operator==(const maintenance_report&, const maintenance_report&) = default;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

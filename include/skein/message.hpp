@@ -4,8 +4,7 @@
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
 #include <skein/fence.hpp>
-#include <skein/headers.hpp>
-#include <skein/message_destination.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/transaction.hpp>
 
@@ -15,23 +14,58 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 
 namespace skein::backend {
 struct message_lease;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
+
+/// Makes a failed message a dead letter of a queue. The error becomes the dead letter's
+/// `last_error`. `dead_letters::redrive` returns the message to its group.
+///
+/// The payloads of dead letters are JSON, like those of jobs. A payload that is JSON
+/// stays as it is, byte for byte. Any other text becomes a JSON string, with the header
+/// `skein-encoding: text`. Bytes that are not UTF-8 become a JSON string of their base64, with
+/// `skein-encoding: base64`.
+struct to_dead_letters {
+    /// The name of a queue in the same database.
+    required<text_ref> queue;
+
+    /// Whether a redrive makes the dead letter a job of that queue instead, for the queue's own
+    /// workers.
+    bool redrives_as_job = false;
+};
+
+/// Moves a failed message to another group of the same transport. It becomes the last message
+/// there, with a new sequence number; the header `skein-error` holds the error.
+struct to_group {
+    required<text_ref> group;
+
+    /// The routing key of the group if this message creates it, so that workers can select or avoid
+    /// that group. The group's priority is then 0.
+    std::optional<text_ref> routing_key = {};
+};
+
+/// The destination of a message that has failed permanently.
+///
+///     co_await message.fail("no such address", skein::to_dead_letters{"mail"});
+///
+/// The message keeps its headers and gets two more that say where it comes from: `skein-group` and
+/// `skein-seq`, the first group that it was in and its sequence number there.
+using message_destination = std::variant<to_dead_letters, to_group>;
 
 /// A claimed message and its lease. Move-only.
 ///
 /// Dropping an unsettled message gives it back at once: after a throw, when `claim() || timer`
-/// loses its race, when a suspended coroutine is destroyed. Once `ack()` has been tried, the work
-/// counts as done: if `ack()` fails with an error, dropping the handle keeps the lease, which then
-/// runs out.
+/// loses its race, or when a suspended coroutine is destroyed. Once `ack()` has been tried, the
+/// work counts as done: if `ack()` fails with an error, dropping the handle keeps the lease, which
+/// then runs out.
 ///
 /// Attempts are counted only by claims that ask for it (see
 /// `message_claim_options::counts_attempt`). Dropping a message whose payload was never read does
-/// not count.
+/// not use an attempt.
 ///
 /// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT message {
@@ -42,16 +76,16 @@ public:
     message& operator=(message&& other) noexcept;
     ~message();
 
-    /// Returns whether the handle holds a message: false if default constructed or moved from.
-    /// Everything below except assignment requires one.
+    /// Returns whether the handle holds a message: false if default constructed or moved from. All
+    /// other functions except assignment require a handle that holds a message.
     [[nodiscard]] explicit operator bool() const noexcept { return lease_ != nullptr; }
 
     /// Returns the payload as it was published, byte for byte; valid as long as this handle.
     ///
     /// `Value`: by default `std::string_view`, the text as it is; `std::string` is a copy of it.
-    /// Any other type is decoded, see `decode_payload` and <skein/json.hpp>.
-    /// Throws: what the codec throws, or `errc::invalid_payload`, as skein's does. The lease is
-    /// unaffected: the message can still be acknowledged or given back.
+    /// Any other type is decoded; see `decode_payload` and <skein/json.hpp>.
+    /// Throws: what the codec throws; skein's JSON codec throws `errc::invalid_payload`. The lease
+    /// is unaffected: the message can still be acknowledged or given back.
     template <class Value = std::string_view>
     [[nodiscard]] Value payload() const noexcept(std::same_as<Value, std::string_view>)
     {
@@ -59,7 +93,7 @@ public:
     }
 
     /// Returns the kind that the payload names, see `job_kind` and `of_kind`; empty if none. It
-    /// reads the payload anew at each call.
+    /// reads the payload again on each call.
     [[nodiscard]] std::string kind() const;
 
     /// Returns the headers that were published with the payload, empty if none; valid as long as
@@ -75,64 +109,69 @@ public:
     /// Returns the group it was published to; valid as long as this handle.
     [[nodiscard]] std::string_view group() const noexcept;
 
-    /// Returns its position in the order of all messages; within a group, the order of delivery.
+    /// Returns the sequence number: the message's position in the order of all messages; within a
+    /// group, the order of delivery.
     [[nodiscard]] std::int64_t seq() const noexcept;
 
-    /// Returns the end of the lease, by the machine's wall clock.
+    /// Returns the end of the lease, according to `database_options::clock`.
     [[nodiscard]] clock::wall_time leased_until() const noexcept;
 
-    /// Removes the message for good: its work is done.
+    /// Acknowledges the message: its work is done, so it is removed permanently.
     ///
-    /// Returns: true when this call removed it. False when the lease is no longer ours: it lapsed
-    /// and another worker claimed the message, or the message was settled before. Nothing has
-    /// changed then. A lapsed lease is still ours until another worker claims the message.
+    /// Returns: true when this call removed it. False when the lease no longer belongs to this
+    /// claim: it lapsed and another worker claimed the message, or the message was settled before.
+    /// Nothing has changed then. A lapsed lease still belongs to this claim until another worker
+    /// claims the message.
     /// Throws: `skein::error` (see `database`). The lease is kept. Unless the code is `errc::busy`,
     /// the message may or may not be gone.
-    /// Cancellation: all types, until its batch begins; nothing has been done then, and the lease
-    /// is kept.
+    /// Cancellation: possible, with any type of cancellation, until its batch begins. A cancelled
+    /// call has done nothing, and the lease is kept.
     /// Threads: resumes on the caller's executor.
     [[nodiscard]] asio::awaitable<bool> ack();
 
-    /// Gives the message back: claimable at once or, with a delay, parked until the delay is over.
-    /// A parked message blocks its whole group, to keep the group's order. The group goes behind
-    /// those that were not claimed since.
+    /// Gives the message back (a negative acknowledgement). It can be claimed again at once or,
+    /// with a delay, is parked until the delay is over. A parked message blocks its whole group, to
+    /// keep the group's order. The group goes behind the groups that have not been claimed since
+    /// this claim.
     ///
     /// `delay`: zero or negative means at once.
-    /// Returns: true when this call gave it back; false when the lease is no longer ours (see
-    /// `ack`). The lease is over either way.
-    /// Throws, cancellation: as `ack`; dropping the handle then tries again to give it back.
+    /// Returns: true when this call gave it back; false when the lease no longer belongs to this
+    /// claim (see `ack`). The lease is over either way.
+    /// Throws, cancellation: the same as for `ack`; dropping the handle then tries again to give it
+    /// back.
     [[nodiscard]] asio::awaitable<bool> nack(duration delay = duration::zero());
 
     /// Gives the message back like `nack`, but without counting the attempt.
     [[nodiscard]] asio::awaitable<bool> snooze(duration delay = duration::zero());
 
-    /// Moves a failed message out of its group to `destination`, in one commit. The group goes on
+    /// Moves a failed message out of its group to `destination`, in one commit. The group continues
     /// with its next message.
     ///
     /// `error`: the reason; the first 4096 bytes are kept, made valid UTF-8.
-    /// Returns: true when this call moved it; false when the lease is no longer ours (see `ack`).
-    /// The lease is over either way.
-    /// Throws, cancellation: as `nack`, and `errc::invalid_argument` for a destination that is the
-    /// message's own group.
+    /// Returns: true when this call moved it; false when the lease no longer belongs to this claim
+    /// (see `ack`). The lease is over either way.
+    /// Throws, cancellation: the same as for `nack`, and `errc::invalid_argument` for a destination
+    /// that is the message's own group.
     [[nodiscard]] asio::awaitable<bool> fail(std::string_view error,
                                              message_destination destination);
 
     /// Sets the lease to end `visibility` from now, which may be earlier than before. Under `run`,
-    /// a length below the worker's counts as that.
+    /// a length that is shorter than the worker's own lease is raised to that lease.
     ///
-    /// Returns: true, and `leased_until` returns the new end; false when the lease is no longer
-    /// ours (see `ack`).
-    /// Throws, cancellation: as `ack`, and `errc::invalid_argument` for a negative length. The
-    /// lease is unchanged then.
+    /// Returns: true if the lease was changed; `leased_until` then returns the new end. False when
+    /// the lease no longer belongs to this claim (see `ack`).
+    /// Throws, cancellation: the same as for `ack`, and `errc::invalid_argument` for a negative
+    /// length. The lease is unchanged then.
     [[nodiscard]] asio::awaitable<bool> extend(duration visibility);
 
     /// Like the overload without `tx`, but takes effect if and when the transaction commits. Call
     /// it only from the transaction's callback.
     ///
-    /// On a server, under REPEATABLE READ or SERIALIZABLE, begin the transaction with one of these
-    /// calls, such as `extend`. A heartbeat that comes before the first of them makes it fail.
+    /// On PostgreSQL, under REPEATABLE READ or SERIALIZABLE, begin the transaction with one of
+    /// these calls, such as `extend`. Otherwise, a heartbeat that arrives before the first such
+    /// call makes the transaction fail.
     ///
-    /// Returns: as above.
+    /// Returns: what the overload without `tx` returns.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool ack(transaction& tx);
     [[nodiscard]] bool nack(transaction& tx, duration delay = duration::zero());
@@ -144,7 +183,7 @@ public:
     /// Gives up the handle but keeps the lease. `transport::attach` resumes the claim, here or in
     /// another process; otherwise the message comes back when the lease ends.
     ///
-    /// Returns: the fence, which identifies this claim. Its text can be stored or sent.
+    /// Returns: the fence, which identifies this claim. Its string form can be stored or sent.
     [[nodiscard]] message_fence detach();
 
 private:
@@ -157,4 +196,4 @@ private:
     std::shared_ptr<backend::message_lease> lease_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -85,7 +85,7 @@ private:
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Wraps a handler in middleware: code that runs for every job, whatever its handler does.
 ///
@@ -102,14 +102,14 @@ namespace skein::inline v0_3 {
 /// `std::function<asio::awaitable<void>()>`: a lambda takes it as `const auto&`; a plain function
 /// names that type.
 /// `handler`: whatever `run` takes: a handler, `handlers`, or another `around`. The outermost
-/// middleware begins first and ends last. Around `handlers`, it can ask `job.kind()`.
+/// middleware begins first and ends last. Middleware around `handlers` can call `job.kind()`.
 ///
 /// **Results**: the handler's return value is kept as the job's result, as without middleware.
 ///
 /// **Failures**: `next()` throws what the handler throws, and `permanent_failure` when the payload
-/// cannot be decoded. What leaves the middleware decides the job's outcome. If it catches a failure
-/// and returns, the job is done, without a result. A `suspension` also passes through it, and
-/// suspends the job even if it is caught.
+/// cannot be decoded. The way in which the middleware ends decides the job's outcome. If it catches
+/// a failure and returns, the job is done, without a result. A `suspension` also passes through it,
+/// and suspends the job even if it is caught.
 ///
 /// **Without `next()`** the handler is not called, and the job is done when the middleware returns.
 /// To postpone or refuse the job, throw `snooze` or `permanent_failure`. Calling `next()` again
@@ -126,4 +126,4 @@ around(Middleware&& middleware, Handler&& handler)
     return {std::forward<Middleware>(middleware), std::forward<Handler>(handler)};
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

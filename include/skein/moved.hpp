@@ -43,7 +43,7 @@ private:
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Passes a handler or middleware that cannot be copied, for example because it owns a connection:
 ///
@@ -51,7 +51,8 @@ namespace skein::inline v0_3 {
 ///     co_await skein::run(emails, skein::moved(send));
 ///
 /// `handler`: moved from. With newer compilers, `std::move(send)` does the same; g++ 12 destroys
-/// temporaries twice inside `co_await`, and skein cannot distinguish a moved object from one.
+/// temporaries twice inside `co_await`, and skein cannot distinguish a moved object from a
+/// temporary.
 template <class Handler>
     requires(!std::is_const_v<Handler>)
 [[nodiscard]] detail::moved_handler<Handler> moved(Handler& handler)
@@ -59,4 +60,4 @@ template <class Handler>
     return detail::moved_handler<Handler>(std::move(handler));
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

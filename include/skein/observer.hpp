@@ -3,7 +3,7 @@
 #include <skein/export.hpp>
 #include <skein/observer_events.hpp>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Receives events of one database object, for metrics and tracing; set it in
 /// `database_options::observer`. Each function does nothing unless overridden. Later versions may
@@ -21,29 +21,30 @@ namespace skein::inline v0_3 {
 ///
 /// **Not reported**: the work of other processes and of other database objects in this process, and
 /// direct SQL, including skein's SQL functions, also inside `database::transaction`. An observer
-/// counts one object's share; `queue::counts` counts the file. Also left out are jobs that die in
-/// an upgrade or because a schedule's stored payload is not JSON, and the removal of dead letters.
+/// counts one object's share; `queue::counts` counts the whole database. Also left out are jobs
+/// that die in an upgrade or because a schedule's stored payload is not JSON, and the removal of
+/// dead letters.
 ///
 /// A lapsed lease is reported when the job or message is claimed again, or the job dies.
 ///
 /// **When**: after the commit, and before the operation returns: once `co_await job.ack()` has
 /// returned, `on_job` has been called. The events of a batch come in the order in which they
-/// happened, then `batch_finished`. For one job: enqueued, claimed, then its end. On PostgreSQL,
-/// a claim may use another connection than the enqueue or the release before it, and `claimed` can
+/// happened, then `batch_finished`. For one job: enqueued, claimed, then its end. On PostgreSQL, a
+/// claim may use a different connection from the preceding enqueue or release, and `claimed` can
 /// then come first.
 ///
 /// **Threads**: functions are called on the database's strand, one at a time; with `database(path)`
 /// that is its own thread. An observer shared by two databases may be called by both at once. The
-/// database waits during each call: count or hand over, and return; never wait for one of its
-/// operations. The database keeps the observer until it is closed and its last handle is gone, so
-/// the observer must not keep the database.
+/// database waits during each call: count the event or pass it on, and return. Never wait for an
+/// operation of the database. The database keeps the observer until it is closed and its last
+/// handle is gone, so the observer must not keep the database.
 ///
 /// **Exceptions** from a function are caught, and do not affect the batch or other events. The
 /// first one is logged.
 ///
 /// **Cost**: without an observer, one branch; with one, some allocations per operation, and a look
 /// at each job's payload for its kind. Inside `database::transaction`, each event writes a row to a
-/// temporary table of the connection, which makes it follow savepoints.
+/// temporary table of the connection, so that rolling back to a savepoint also discards the event.
 class SKEIN_EXPORT observer {
 public:
     observer(const observer&) = delete;
@@ -62,7 +63,7 @@ public:
     /// Called when a notification was added to a channel.
     virtual void on_notification(const channel_event& /*event*/) {}
 
-    /// Called after each commit, also a failed one, and after each wait for a lock, read,
+    /// Called after each commit, including a failed one, and after each wait for a lock, read,
     /// checkpoint and upgrade.
     virtual void on_storage(const storage_event& /*event*/) {}
 
@@ -70,4 +71,4 @@ protected:
     observer() = default;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

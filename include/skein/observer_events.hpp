@@ -3,7 +3,7 @@
 #include <skein/clock.hpp>
 #include <skein/error.hpp>
 #include <skein/export.hpp>
-#include <skein/headers.hpp>
+#include <skein/payload.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -16,9 +16,9 @@
 // What an `observer` receives. Texts, headers and errors are valid only during the call. Later
 // versions may add alternatives to each `what`.
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// The time since a claim, by the steady clock. Absent for an attached claim, see `queue::attach`
+/// The time since a claim, by the steady clock. Absent for an attached claim; see `queue::attach`
 /// and `transport::attach`.
 using held_time = std::optional<std::chrono::nanoseconds>;
 
@@ -30,34 +30,35 @@ using held_time = std::optional<std::chrono::nanoseconds>;
 ///
 /// Attempts are counted from 1. `headers` is null for a job that has none.
 struct job_event {
-    /// It was added by `queue::enqueue`, alone or with others.
+    /// The job was added by `queue::enqueue`, alone or with others.
     struct enqueued {
         const skein::headers* headers;
     };
 
-    /// It was added by a schedule, for a moment that this database object served or by `run_now`.
+    /// The job was added by a schedule, for an occurrence that this database object served or by
+    /// `run_now`.
     struct scheduled {
         const skein::headers* headers;
     };
 
-    /// It was a dead letter, and is live again.
+    /// The job was a dead letter, and is live again.
     struct redriven {
         const skein::headers* headers;
     };
 
-    /// A worker has got a lease on it.
+    /// A worker has claimed the job.
     struct claimed {
         std::int64_t attempt = 0;
         std::int64_t max_attempts = 0;
         std::string_view worker;
-        /// How long it was due. After a lapsed lease this includes the lost attempt; after a retry
-        /// it starts at the end of the delay.
+        /// How long the job had been due when it was claimed. After a lapsed lease this includes
+        /// the lost attempt; after a retry it starts at the end of the delay.
         std::chrono::seconds waited{};
 
         const skein::headers* headers = nullptr;
     };
 
-    /// It is done.
+    /// The job is done.
     struct acked {
         std::int64_t attempt = 0;
         held_time held;
@@ -67,52 +68,54 @@ struct job_event {
     struct retried {
         std::int64_t attempt = 0;
         held_time held;
-        duration delay{};       ///< until it can be claimed again
-        std::string_view error; ///< as it was given
+        duration delay{};       ///< the time until it can be claimed again
+        std::string_view error; ///< the error that the worker gave
     };
 
-    /// It was given back without counting the attempt, as by `job::release`, `job::snooze` and a
-    /// wait that suspends it. The delay of a wait is the time until its limit, or zero for jobs.
+    /// The job was given back without counting the attempt, as by `job::release`, `job::snooze` and
+    /// a wait that suspends it. The delay of a wait is the time until its limit, or zero if it
+    /// waits for other jobs.
     struct released {
         std::int64_t attempt = 0;
         held_time held;
-        duration delay{}; ///< until it can be claimed again
+        duration delay{}; ///< the time until it can be claimed again
         /// If `throttled` holds the job, the name of the limit with its key; the delay is then
         /// unknown, and zero. Otherwise empty.
         std::string_view rate_limit = {};
     };
 
-    /// It became a dead letter because its worker said so.
+    /// The job became a dead letter because its worker reported a permanent failure.
     struct failed {
         std::int64_t attempt = 0;
         held_time held;
-        std::string_view error; ///< as it was given
+        std::string_view error; ///< the error that the worker gave
     };
 
-    /// It became a dead letter because its last attempt failed.
+    /// The job became a dead letter because its last attempt failed.
     struct exhausted {
         std::int64_t attempt = 0;
         held_time held;
-        std::string_view error; ///< as it was given, or else "max attempts exceeded"
+        std::string_view error; ///< the worker's error, or else "max attempts exceeded"
     };
 
-    /// It became a dead letter because the lease of its last attempt lapsed.
+    /// The job became a dead letter because the lease of its last attempt lapsed.
     struct abandoned {};
 
-    /// It became a dead letter because nobody claimed it in time.
+    /// The job became a dead letter because nobody claimed it in time.
     struct expired {};
 
-    /// It became a dead letter because a job of its `enqueue_options::after` has not finished.
+    /// The job became a dead letter because one of the jobs in its `enqueue_options::after` ended
+    /// without success.
     struct dependency_failed {
         std::string_view error; ///< names that job, and how it has ended
     };
 
-    /// Its worker was killed, hangs, or takes longer than its lease.
+    /// The lease has lapsed: the worker was killed, hangs, or takes longer than its lease.
     struct lease_lapsed {
         std::int64_t attempt = 0;
     };
 
-    /// Its worker was too late.
+    /// A worker tried to change the job after it had lost its lease.
     struct lease_lost {
         std::int64_t attempt = 0;
         held_time held;
@@ -121,10 +124,10 @@ struct job_event {
         std::string_view verb;
     };
 
-    /// It was removed by `queue::cancel`, `cancel_many` or `database::cancel_job`.
+    /// The job was removed by `queue::cancel`, `cancel_many` or `database::cancel_job`.
     struct cancelled {};
 
-    /// One of the structs above.
+    /// The alternatives of `what`: one struct for each thing that can happen to a job.
     using details = std::variant<enqueued, scheduled, redriven, claimed, acked, retried, released,
                                  failed, exhausted, abandoned, expired, lease_lapsed, lease_lost,
                                  cancelled, dependency_failed>;
@@ -138,45 +141,45 @@ struct job_event {
 /// Something happened to a message of a transport. `what` says what it was, and holds the details,
 /// as in a `job_event`. `headers` is null for a message that has none.
 struct message_event {
-    /// It was added. Its `seq` is known only from its claim on.
+    /// The message was added. Its `seq` is known only once it is claimed.
     struct published {
         const skein::headers* headers;
     };
 
-    /// A worker has got a lease on it.
+    /// A worker has claimed the message.
     struct claimed {
         std::int64_t seq = 0;
         std::string_view worker;
         const skein::headers* headers = nullptr;
     };
 
-    /// It is done, and was removed.
+    /// The message is done, and was removed.
     struct acked {
         std::int64_t seq = 0;
         held_time held;
     };
 
-    /// It was given back: by a nack, by a snooze, or because its handle was dropped.
+    /// The message was given back: by a nack, by a snooze, or because its handle was dropped.
     struct nacked {
         std::int64_t seq = 0;
         held_time held;
-        duration delay{}; ///< until it can be claimed again
+        duration delay{}; ///< the time until it can be claimed again
     };
 
-    /// It failed for good, and was moved to the dead letters of a queue, or to another group, where
-    /// it is also `published`.
+    /// The message failed permanently, and was moved to the dead letters of a queue, or to another
+    /// group, where it is also `published`.
     struct failed {
         std::int64_t seq = 0;
         held_time held;
-        std::string_view error; ///< as it was given
+        std::string_view error; ///< the error that the worker gave
     };
 
-    /// Its worker was killed, hangs, or takes longer than its lease.
+    /// The lease has lapsed: the worker was killed, hangs, or takes longer than its lease.
     struct lease_lapsed {
         std::int64_t seq = 0;
     };
 
-    /// Its worker was too late.
+    /// A worker tried to change the message after it had lost its lease.
     struct lease_lost {
         std::int64_t seq = 0;
         held_time held;
@@ -184,7 +187,7 @@ struct message_event {
         std::string_view verb;
     };
 
-    /// One of the structs above.
+    /// The alternatives of `what`: one struct for each thing that can happen to a message.
     using details =
         std::variant<published, claimed, acked, nacked, failed, lease_lapsed, lease_lost>;
 
@@ -207,8 +210,9 @@ struct channel_event {
     const skein::headers* headers = nullptr; ///< null if it has none
 };
 
-/// The database has ended a piece of its own work. `what` says which, and holds the details, as in
-/// a `job_event`. PostgreSQL reports only batches, which there include the reads.
+/// The database has completed some internal work, such as a commit. `what` says which, and holds
+/// the details, as in a `job_event`. PostgreSQL reports only batches, and its batches include
+/// reads.
 struct storage_event {
     /// A group commit has failed as a whole, and its operations with it.
     struct batch_failed {
@@ -218,17 +222,19 @@ struct storage_event {
 
     /// A group commit has succeeded: the events reported since the previous one are stored.
     struct batch_finished {
-        /// From BEGIN, once the lock was held, to after COMMIT. On PostgreSQL, the round trip.
+        /// The time from BEGIN, once the lock was held, to after COMMIT. On PostgreSQL, the round
+        /// trip.
         std::chrono::nanoseconds duration{};
-        std::size_t operations = 0; ///< the user's calls in it, including failed ones
-        std::size_t failed = 0;     ///< those of them that were rolled back alone
-        /// The part of `duration` that COMMIT took: the time of the disk. Absent on PostgreSQL.
+        std::size_t operations = 0; ///< your calls in the batch, including failed ones
+        std::size_t failed = 0;     ///< the calls that were rolled back individually
+        /// The part of `duration` that COMMIT took, which is the time spent waiting for the disk.
+        /// Absent on PostgreSQL.
         std::optional<std::chrono::nanoseconds> commit;
     };
 
     /// A wait for a lock that another process held is over.
     struct lock_awaited {
-        /// From the first refusal to the successful attempt.
+        /// The time from the first failed attempt to take the lock until the successful one.
         std::chrono::nanoseconds duration{};
         std::size_t timed_out = 0; ///< the operations that gave up with `errc::busy`
     };
@@ -255,7 +261,7 @@ struct storage_event {
         std::string_view tables;             ///< "main", "transport harel" or "workers"
     };
 
-    /// One of the structs above.
+    /// The alternatives of `what`: one struct for each kind of work that the database reports.
     using details = std::variant<batch_failed, batch_finished, lock_awaited, read_finished,
                                  checkpoint_finished, schema_upgraded>;
 
@@ -278,4 +284,4 @@ struct storage_event {
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const channel_event& event);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const storage_event& event);
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

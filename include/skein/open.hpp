@@ -21,7 +21,7 @@
 #define SKEIN_OPEN_NAMESPACE without_postgres
 #endif
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Returns the engine that `skein::open` uses for a name.
 ///
@@ -30,7 +30,7 @@ namespace skein::inline v0_3 {
 /// path; so is whatever begins with "./" or "/".
 [[nodiscard]] SKEIN_EXPORT engine_kind engine_of(std::string_view name);
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4
 
 namespace skein::detail {
 
@@ -57,28 +57,31 @@ database open(std::string_view name, database_options options, const Executor&..
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3::inline SKEIN_OPEN_NAMESPACE {
+namespace skein::inline v0_4::inline SKEIN_OPEN_NAMESPACE {
 
-/// Opens whatever a configuration names, and serves it on a thread of its own.
+/// Opens a SQLite file or a PostgreSQL database, depending on `name`, and serves it on a thread of
+/// its own.
 ///
 ///     const skein::database db = skein::open(config.database);
 ///
-/// `name`: the path of a SQLite file in UTF-8, as for `database`, or a connection to a PostgreSQL
-/// server, as for `postgres::open`; see `engine_of`.
-/// Throws: what those throw, and `errc::invalid_argument` for a connection if the calling code is
-/// not linked with `skein::postgres`.
+/// `name`: the path of a SQLite file in UTF-8, as for `database`, or a PostgreSQL connection
+/// string, as for `postgres::open`; see `engine_of`.
+/// Throws: what the constructor of `database` or `postgres::open` throws, and
+/// `errc::invalid_argument` for a connection string if the calling code is not linked with
+/// `skein::postgres`.
 [[nodiscard]] inline database open(std::string_view name, database_options options = {})
 {
     return detail::SKEIN_OPEN_NAMESPACE::open(name, std::move(options));
 }
 
-/// Like the above, but on a strand over the caller's executor.
+/// Opens a SQLite file or a PostgreSQL database, depending on `name`, and serves it on a strand
+/// over the caller's executor.
 [[nodiscard]] inline database open(const asio::any_io_executor& executor, std::string_view name,
                                    database_options options = {})
 {
     return detail::SKEIN_OPEN_NAMESPACE::open(name, std::move(options), executor);
 }
 
-} // namespace skein::inline v0_3::inline SKEIN_OPEN_NAMESPACE
+} // namespace skein::inline v0_4::inline SKEIN_OPEN_NAMESPACE
 
 #undef SKEIN_OPEN_NAMESPACE

@@ -1,14 +1,13 @@
 #pragma once
 
+#include <skein/channel.hpp>
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
-#include <skein/notification.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/queue.hpp>
 #include <skein/range_of.hpp>
 #include <skein/stream_event.hpp>
-#include <skein/text_ref.hpp>
-#include <skein/time_to_live.hpp>
 #include <skein/transport.hpp>
 
 #include <cstddef>
@@ -28,7 +27,7 @@ namespace skein::sqlite::operations {
 class outbox_state;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// How an outbox writes.
 struct outbox_options {
@@ -37,11 +36,11 @@ struct outbox_options {
     text_ref prefix = "harel";
     bool fair_turns = false;
 
-    /// Whether to create or upgrade the tables on first use. False if you run your own migrations
-    /// (see <skein/schema.hpp>): the first use then fails unless the tables are current.
+    /// Whether to create or upgrade the tables on first use. Set it to false if you run your own
+    /// migrations (see <skein/schema.hpp>): the first use then fails unless the tables are current.
     bool create_schema = true;
 
-    /// The source of written times; the machine's clock by default.
+    /// The clock for the timestamps that the outbox writes; the machine's clock by default.
     std::shared_ptr<skein::clock> clock = {};
 };
 
@@ -60,14 +59,14 @@ struct outbox_options {
 /// keep is faster: it checks the tables and prepares its statements once.
 ///
 /// The commit wakes waiting readers and workers, in this process and others. Without an open
-/// transaction, each call is its own. Within one, a failed call is rolled back alone, with a
-/// savepoint, and the transaction goes on.
+/// transaction, each call is a transaction by itself. Within a transaction, a failed call is rolled
+/// back alone, with a savepoint, and the transaction continues.
 ///
-/// It needs no `skein::database`. Its functions do synchronously what those of the same names do in
-/// `queue`, `transport`, `channel` and `stream`, with the same checks.
+/// An outbox needs no `skein::database`. Its functions are synchronous versions of the functions
+/// with the same names in `queue`, `transport`, `channel` and `stream`, with the same checks.
 ///
-/// - The first use creates missing tables, and upgrades older ones, inside your transaction. If
-///   that is rolled back, the next use does it again.
+/// - The first use creates missing tables, and upgrades older ones, inside your transaction. If the
+///   transaction is rolled back, the next use does it again.
 /// - Begin transactions with `BEGIN IMMEDIATE`. Otherwise the first write takes the write lock, and
 ///   SQLite refuses it at once if another connection has committed since your first read.
 /// - The connection's busy timeout says how long a call blocks while it waits for the lock.
@@ -75,17 +74,16 @@ struct outbox_options {
 /// - The connection runs its own checkpoints, which can lose commits on SQLite before 3.51.3.
 ///   `PRAGMA wal_autocheckpoint = 0` leaves them to a `database`, whose checkpoints are safe.
 ///
-/// It keeps prepared statements: declare it after its connection, and destroy it before that is
-/// closed. Use it from one thread at a time, like the connection. Move-only; a moved-from one may
-/// only be assigned to or destroyed.
+/// An outbox keeps prepared statements, so declare it after its connection, and destroy it before
+/// the connection is closed. Use it from one thread at a time, like the connection. This class is
+/// move-only, and a moved-from object may only be assigned to or destroyed.
 ///
 /// All functions throw `skein::error`, naming the file; nothing was written then:
 /// - `errc::invalid_argument`, `errc::invalid_payload`, `errc::payload_too_large`: see each
 ///   function;
 /// - `errc::busy`: another connection held the lock for longer than the busy timeout;
 /// - `errc::disk_full`, `errc::storage_failure`: the disk is nearly full, or SQLite refused. As
-/// with
-///   any statement, SQLite may have ended your transaction: a disk without any room does that;
+///   with any statement, SQLite may have ended your transaction: a completely full disk does that;
 /// - `errc::schema_too_new`: a newer skein has extended the file.
 class SKEIN_EXPORT outbox {
 public:
@@ -100,36 +98,36 @@ public:
     outbox& operator=(const outbox&) = delete;
     ~outbox();
 
-    /// Adds a job, see `queue::enqueue`. Without `enqueue_options::max_attempts`, the job gets the
+    /// Adds a job; see `queue::enqueue`. Without `enqueue_options::max_attempts`, the job gets the
     /// default number of attempts of `queue_options`.
     enqueued_job enqueue(std::string_view queue, const new_payload& payload,
                          enqueue_options options = {});
 
-    /// Adds jobs, see `queue::enqueue_many`.
+    /// Adds jobs; see `queue::enqueue_many`.
     std::vector<enqueued_job> enqueue_many(std::string_view queue, range_of<new_job> jobs);
 
-    /// Sends a signal, see `database::signal`.
+    /// Sends a signal; see `database::signal`.
     bool signal(std::string_view name, const new_payload& value = "null", time_to_live ttl = {});
 
-    /// Appends a message to a group, see `transport::publish`.
+    /// Appends a message to a group; see `transport::publish`.
     void publish(std::string_view group, const new_payload& payload, publish_options options = {});
 
-    /// Appends messages, see `transport::publish_many`.
-    void publish_many(range_of<publication> publications);
+    /// Appends messages; see `transport::publish_many`.
+    void publish_many(range_of<new_message> messages);
 
-    /// Notifies the listeners of a channel, see `channel::notify`.
+    /// Notifies the listeners of a channel; see `channel::notify`.
     std::int64_t notify(std::string_view channel, const new_payload& payload,
                         notification_options options = {});
 
-    /// Appends an event to a topic, see `stream::publish`.
+    /// Appends an event to a topic; see `stream::publish`.
     std::int64_t publish_event(std::string_view topic, const new_payload& payload,
                                event_options options = {});
 
-    /// Appends events to a topic, see `stream::publish_many`.
+    /// Appends events to a topic; see `stream::publish_many`.
     std::vector<std::int64_t> publish_events(std::string_view topic, range_of<new_event> events);
 
 private:
     std::unique_ptr<sqlite::operations::outbox_state> state_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

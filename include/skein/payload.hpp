@@ -2,15 +2,33 @@
 
 #include <skein/detail/await_argument.hpp>
 #include <skein/job_kind.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload_codec.hpp>
 
 #include <concepts>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
+
+namespace skein::inline v0_4 {
+
+/// Short named strings that travel with a payload, such as a trace context, a tenant or an origin.
+/// The publisher gives them in its options:
+///
+///     const skein::headers about{{"traceparent", trace}, {"tenant", "7"}};
+///     co_await emails.enqueue(mail, {.headers = &about});
+///
+/// They are stored apart from the payload, as a JSON object.
+///
+/// Names are not empty; names and values are UTF-8. Their JSON is at most 8 KiB long.
+using headers = std::map<std::string, std::string, std::less<>>;
+
+} // namespace skein::inline v0_4
 
 namespace skein::detail {
 
@@ -26,11 +44,11 @@ concept lacks_codec = !std::derived_from<Type, Payload> &&
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// The payload of a new job, message or event: text as it is, or a value, which its `payload_codec`
-/// encodes. Functions that take one accept either: `jobs.enqueue(tx, "[7]")`,
-/// `jobs.enqueue(tx, order)`.
+/// The payload of a new job, message or event: a string, which is stored unchanged, or a value,
+/// which its `payload_codec` encodes. Functions that take a payload accept either:
+/// `jobs.enqueue(tx, "[7]")`, `jobs.enqueue(tx, order)`.
 ///
 /// It only refers to the text or the value, which must live until the function that takes the
 /// payload returns. That call encodes a value, once. If the codec throws, the call rethrows, and
@@ -53,7 +71,7 @@ public:
         }
     }
 
-    /// Refuses a type without a codec. The compiler quotes the line below with its comment; a
+    /// Refuses a type without a codec. The compiler quotes this declaration with its comment; a
     /// `static_assert` would make concepts accept such a type.
     template <detail::lacks_codec<new_payload> Source>
     new_payload(const Source&) = delete; // needs <skein/json.hpp> and to_json, or a payload_codec
@@ -94,10 +112,10 @@ public:
     awaited_payload(Source&& source) // NOLINT(google-explicit-constructor)
         : new_payload(source)
     {
-        static_assert(is_safe_await_argument<Source> || !encodable<std::remove_cvref_t<Source>>,
-                      "this temporary is always refused, because inside co_await g++ 12 would "
-                      "destroy it twice. Name the value first: "
-                      "const T value{...}; co_await queue.enqueue(value);");
+        static_assert(detail::is_safe_await_argument<Source> ||
+                          !encodable<std::remove_cvref_t<Source>>,
+                      SKEIN_DETAIL_REFUSED_TEMPORARY(
+                          "Name the value first, and pass that variable: const T value{...};"));
     }
 
     /// Refuses a type without a codec, as `new_payload` does.
@@ -106,7 +124,7 @@ public:
 };
 
 /// Makes a payload that names the job's kind, for a kind that is known only at run time; otherwise
-/// let the type declare it, see `job_kind`. A queue can hold jobs of several kinds, and its workers
+/// let the type declare it; see `job_kind`. A queue can hold jobs of several kinds, and its workers
 /// have a handler for each, see `handlers`:
 ///
 ///     co_await work.enqueue(skein::of_kind("email", mail));
@@ -117,9 +135,9 @@ public:
 ///     {"kind":"email","payload":{"to":"ann@example.org"}}
 ///
 /// In SQL it is `json_object('kind', 'email', 'payload', json('{"to":"ann@example.org"}'))`. Both
-/// members are required, in any order; handlers ignore others.
+/// members are required, in any order; handlers ignore any other members.
 ///
-/// `kind`: any UTF-8 text that is not empty.
+/// `kind`: any UTF-8 string that is not empty.
 /// `payload`: a value (see `new_payload`), or JSON text as for `queue::enqueue`, nested at most 127
 /// deep because the envelope adds a level. The text is kept byte for byte.
 /// Returns: the envelope.
@@ -135,4 +153,23 @@ template <class Source>
     return detail::in_envelope(kind, awaited_payload(std::forward<Source>(payload)).text(encoded));
 }
 
-} // namespace skein::inline v0_3
+/// The payload in a `job_change` or a `schedule_change`: a `new_payload` that cannot be made from a
+/// temporary, so that a change which you keep in a variable does not dangle. See `text_ref`.
+class payload_ref : public new_payload {
+public:
+    /// Refers to a literal, the text of a view, or a named string or value. A `std::optional` is
+    /// not a value here, even if it has a codec, because an empty one must mean no change.
+    template <class Source>
+        requires(!std::derived_from<std::remove_cvref_t<Source>, new_payload> &&
+                 !detail::is_optional<std::remove_cvref_t<Source>> &&
+                 std::constructible_from<new_payload, const std::remove_cvref_t<Source>&>)
+    payload_ref(Source&& source) // NOLINT(google-explicit-constructor)
+        : new_payload(source)
+    {
+        static_assert(detail::outlives_statement<Source>,
+                      "a change only refers to its payload, and this one is a temporary. Name the "
+                      "value first: const T value{...}; and then {.payload = value}");
+    }
+};
+
+} // namespace skein::inline v0_4

@@ -8,16 +8,16 @@
 #include <string>
 #include <string_view>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// What a `payload_codec` makes of a value.
+/// The format in which a `payload_codec` encodes a value.
 enum class payload_format {
     /// JSON text, which is stored as it is.
     json,
 
     /// Any bytes. They are stored as a JSON string in base64 (RFC 4648, with padding), so that the
-    /// row is JSON like every other, and a third longer. Other programs read them with
-    /// `base64.b64decode(json.loads(payload))` in Python, or
+    /// row is JSON like every other row. That makes the payload a third longer. Other programs read
+    /// them with `base64.b64decode(json.loads(payload))` in Python, or
     /// `decode(payload::json #>> '{}', 'base64')` in PostgreSQL. What they write may contain line
     /// breaks and JSON escapes.
     bytes,
@@ -37,20 +37,20 @@ enum class payload_format {
 /// during the call. Both functions may throw; skein's own codec throws `skein::error` with
 /// `errc::invalid_payload`.
 ///
-/// **Text has no codec.** Wherever skein takes or returns a payload or a result, `std::string` and
-/// `std::string_view` are the stored text itself, with the quotes of a JSON string. To store a text
-/// as a JSON string, use `nlohmann::json(text)`.
+/// **Strings have no codec.** Wherever skein takes or returns a payload or a result, `std::string`
+/// and `std::string_view` are the stored text itself, with the quotes of a JSON string. To store a
+/// string as a JSON string, use `nlohmann::json(text)`.
 template <class Value>
 struct payload_codec;
 
-/// Types that have a codec and can be published directly. Text needs no codec.
+/// Types that have a codec and can be published directly. Strings need no codec.
 template <class Value>
 concept encodable =
     !std::convertible_to<const Value&, std::string_view> && requires(const Value& value) {
         { payload_codec<Value>::encode(value) } -> std::convertible_to<std::string>;
     };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4
 
 namespace skein::detail {
 
@@ -76,7 +76,7 @@ concept decodable = raw_text<Type> || requires(std::string_view payload) {
 [[nodiscard]] SKEIN_EXPORT std::string_view without_envelope(std::string_view kind,
                                                              std::string_view text);
 
-/// Whether the text is an envelope. A text that does not mention a kind is only searched.
+/// Whether the text is an envelope. A string that does not mention a kind is only searched.
 [[nodiscard]] SKEIN_EXPORT bool is_envelope(std::string_view text);
 
 /// Throws `errc::invalid_payload` for an envelope that a type without a kind has met. `failure` is
@@ -112,7 +112,7 @@ template <encodable Value>
     return text;
 }
 
-/// Decodes a text whose envelope, if any, has been removed.
+/// Decodes a string whose envelope, if any, has been removed.
 template <class Value>
 [[nodiscard]] Value decode_bare(std::string_view text)
 {
@@ -127,8 +127,8 @@ template <class Value>
     }
 }
 
-/// Decodes a text as a type that declares no kind. A lenient codec would ignore both members of an
-/// envelope and return an empty value, so an envelope is refused unless the value still contains
+/// Decodes a string as a type that declares no kind. A lenient codec would ignore both members of
+/// an envelope and return an empty value, so an envelope is refused unless the value still contains
 /// it. Opening the envelope would be no safer, since it may hold a value of any other type.
 template <class Value>
 [[nodiscard]] Value decode_without_kind(std::string_view text)
@@ -151,9 +151,9 @@ template <class Value>
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// Decodes a stored text, such as `job_info::payload`, as `job::payload` does: it opens the
+/// Decodes a stored payload, such as `job_info::payload`, as `job::payload` does: it opens the
 /// envelope of a type that has a `job_kind`, undoes base64, and calls the codec.
 ///
 /// A type without a `job_kind` refuses an envelope, unless it reads and writes the envelope's
@@ -176,4 +176,4 @@ template <class Value>
     }
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

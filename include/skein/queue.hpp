@@ -6,18 +6,16 @@
 #include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/fence.hpp>
-#include <skein/headers.hpp>
 #include <skein/job.hpp>
 #include <skein/job_filter.hpp>
 #include <skein/job_info.hpp>
 #include <skein/job_keys.hpp>
 #include <skein/list_page.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
-#include <skein/progress_callback.hpp>
 #include <skein/queue_choice.hpp>
 #include <skein/queue_settings.hpp>
 #include <skein/range_of.hpp>
-#include <skein/text_ref.hpp>
 #include <skein/transaction.hpp>
 
 #include <chrono>
@@ -34,16 +32,16 @@ namespace skein::backend {
 class queue;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 class dead_letters;
 
 /// How a queue treats its jobs. These options belong to the handle; for those that the database
 /// stores, see `queue::configure`.
 struct queue_options {
-    /// How long a claimed job is leased unless the claim says otherwise. Zero or more; choose it
-    /// longer than the work takes. Absent: 5 minutes, but less under `run`, which has heartbeats;
-    /// see `worker_options::visibility`.
+    /// The visibility timeout: how long a claimed job is leased unless the claim says otherwise.
+    /// Zero or more; choose it longer than the work takes. Absent: 5 minutes, but less under `run`,
+    /// which has heartbeats; see `worker_options::visibility`.
     std::optional<duration> visibility = {};
 
     /// How many attempts a job gets unless `enqueue` or its `job_kind` says otherwise; at least 1.
@@ -51,56 +49,58 @@ struct queue_options {
 
     /// How long an acknowledged job is kept for `find`, `list_finished` and `counts`; more than
     /// zero, rounded up to whole seconds. Applies to jobs acknowledged through a handle with this
-    /// option, or by a worker on it. Later acknowledgements, and `database::maintain`, remove
-    /// expired ones.
-    /// Absent: an acknowledged job is removed at once.
+    /// option, or by a worker that runs on such a handle. Later acknowledgements, and
+    /// `database::maintain`, remove the finished jobs whose time is up. Absent: an acknowledged job
+    /// is removed at once.
     std::optional<duration> keep_finished = {};
 };
 
 /// Options of a new job.
 struct enqueue_options {
-    /// When the job is due: after a delay (`5min`) or at a moment, see `due_time`. Absent: at once.
+    /// When the job is due: after a delay (`5min`) or at a wall-clock time; see `due_time`. Absent:
+    /// at once.
     std::optional<due_time> due = {};
 
     /// The highest priority is claimed first; among equals, the job that was due first, then the
-    /// one that was enqueued first. (Each claim readies at most the first 1,000 delayed jobs that
-    /// have fallen due.) Absent: that of the payload's `job_kind`, or else 0.
+    /// one that was enqueued first. If many delayed jobs fall due together, each claim makes only
+    /// the first 1,000 of them pending. Absent: the priority of the payload's `job_kind`, or else
+    /// 0.
     std::optional<std::int64_t> priority = {};
 
     /// How long after the commit the job expires, rounded up to a second. An expired job becomes a
-    /// dead letter unless a worker holds it at that moment. Absent: never. Zero or negative: it is
-    /// dead at once.
+    /// dead letter unless a worker holds it at that moment. Absent: never. Zero or negative: it
+    /// expires at once.
     std::optional<duration> expires_in = {};
 
-    /// How many attempts it gets before it becomes a dead letter; at least 1. Absent: those of the
-    /// payload's `job_kind`, or else `queue_options::max_attempts`.
+    /// How many attempts the job gets before it becomes a dead letter; at least 1. Absent: the
+    /// `max_attempts` of the payload's `job_kind`, or else `queue_options::max_attempts`.
     std::optional<std::int64_t> max_attempts = {};
 
-    /// Allows one job per key. See <skein/job_keys.hpp>.
+    /// Allows one job per key, to deduplicate or debounce jobs. See <skein/job_keys.hpp>.
     unique_options unique = {.key = detail::left_out};
 
     /// Limits how many jobs with a key run at once: `{.key = "tenant-7", .limit = 2}`.
     concurrency_options concurrency = {.key = detail::left_out};
 
-    /// Texts that travel with the payload, see <skein/headers.hpp>. Workers read them in
-    /// `job::headers`, others in `job_info::headers`. They stay with a dead letter, and through
-    /// its redrive. If another job holds the unique key and gets this payload, it gets
-    /// these headers, too.
+    /// Named strings that travel with the payload, see <skein/payload.hpp>. Workers read them in
+    /// `job::headers`, others in `job_info::headers`. They stay with a dead letter, and through its
+    /// redrive. If another job holds the unique key and gets this payload, it gets these headers,
+    /// too.
     const skein::headers* headers = nullptr;
 
-    /// Holds the job until these jobs, of any queues, have finished. If one of them dies, expires,
-    /// or is cancelled or dropped, the job becomes a dead letter that names the cause: at the
-    /// latest with the next claim or sweep of its queue. Redrive the cause first, and then this
-    /// job. An id whose outcome is `job_outcome::gone` counts as failed, and one that no committed
-    /// job has had is refused with `errc::invalid_argument`.
+    /// Holds the job until the jobs with these ids have finished. They may be in any queues. If one
+    /// of them dies, expires, or is cancelled or dropped, the job becomes a dead letter that names
+    /// the cause: at the latest with the next claim or `sweep_expired` of its queue. Redrive the
+    /// cause first, and then this job. An id whose outcome is `job_outcome::gone` counts as failed,
+    /// and an id that no committed job has had is refused with `errc::invalid_argument`.
     ///
     /// `due` and `expires_in` still count from the commit, and changing the job does not end the
-    /// wait. If another job holds the unique key, that job does not get these ids. On a server, the
-    /// rows of those jobs are locked until the commit.
+    /// wait. If another job holds the unique key, that job does not get these ids. On PostgreSQL,
+    /// the rows of those jobs are locked until the commit.
     list_ref<std::int64_t> after = {};
 
     /// Runs the job once all jobs of `after` have ended, however they ended. `job::wait_all` of the
-    /// same ids then tells its handler how. Use it for compensation.
+    /// same ids then tells its handler how they ended. Use it for compensation.
     bool even_if_failed = false;
 };
 
@@ -110,8 +110,8 @@ struct enqueue_options {
 ///     jobs.push_back({mail, {.priority = 1}});
 class SKEIN_EXPORT new_job {
 public:
-    /// Encodes a value or copies JSON text, and copies all that the options refer to. They are
-    /// checked when the job is enqueued.
+    /// Encodes a value or copies JSON text, and copies all that the options refer to. The payload
+    /// and the options are checked when the job is enqueued.
     ///
     /// Throws: what the codec throws.
     // NOLINTNEXTLINE(google-explicit-constructor)
@@ -133,21 +133,23 @@ private:
     std::vector<std::int64_t> after_;
 };
 
-/// A queue of jobs. One worker at a time claims a job. It is retried until it is acknowledged, or
-/// becomes a dead letter after too many attempts. Delivery is at least once, and not in order
+/// A queue of jobs. One worker at a time claims a job. The job is retried until it is acknowledged,
+/// or becomes a dead letter after too many attempts. Delivery is at least once, and not in order
 /// across workers. If messages of one subject must stay in order, use a `transport`.
 ///
 /// A claim leases a job; `ack` removes it, or keeps it for a while if
 /// `queue_options::keep_finished` says so. Attempts are counted at the claim, so a job that kills
 /// its worker each time becomes a dead letter, too. Jobs whose lease has lapsed are claimed again.
 ///
-/// To claim from several queues at once, see `queue_choice`.
+/// To claim from several queues at once, see `queue_choice`. Terms such as lease and batch are
+/// defined in examples/reference/glossary.md.
 ///
 /// Delays and due times count in milliseconds. Leases and all other durations are stored in whole
 /// seconds of the wall clock, and are rounded up: `500ms` to one second.
 ///
-/// A handle: cheap to copy, reference-counted, safe from any thread and executor. Made by
-/// `database::queue`; a moved-from one may only be assigned to or destroyed.
+/// This class is a reference-counted handle, which is cheap to copy and safe to use from any thread
+/// and executor. Get one from `database::queue`. A moved-from handle may only be assigned to or
+/// destroyed.
 ///
 /// All operations
 /// - copy their arguments during the call, so nothing passed needs to live longer;
@@ -167,7 +169,7 @@ public:
     /// If the queue is full and its `queue_settings::when_full` is `wait`, the call suspends until
     /// there is room, and can be cancelled meanwhile. The waiting calls of one database object are
     /// served in the order in which they began to wait. Transactions and other processes may take
-    /// the room first, and if they leave only a part, a smaller call may get that.
+    /// the room first, and if they leave only part of it, a call that needs less room may go first.
     ///
     /// A handler's own job takes room, too, so a handler should enqueue into its own queue in the
     /// transaction that acknowledges its job. If no job leaves a full queue for 10 s while calls
@@ -179,15 +181,17 @@ public:
     /// binary data, pass a value whose `payload_codec` has `payload_format::bytes`.
     /// Returns: the job's id, once committed (see `database_options::durability`). For a unique job
     /// also whether it is new; if not, the id is that of the job that holds the key.
-    /// Throws: as above, and `errc::queue_full` if the queue's capacity refuses the job. After
-    /// `errc::storage_failure` you can enqueue it again at once; but if the program or the machine
-    /// dies before that, the job may exist all the same (see `database`).
+    /// Throws: `errc::invalid_argument` for invalid options, `errc::invalid_payload`,
+    /// `errc::payload_too_large`, the errors of `database`, and `errc::queue_full` if the queue's
+    /// capacity refuses the job. After `errc::storage_failure` you can enqueue it again at once;
+    /// but if the program or the machine dies before that, the job may exist anyway (see
+    /// `database`).
     [[nodiscard]] asio::awaitable<enqueued_job> enqueue(const awaited_payload& payload,
                                                         enqueue_options options = {}) const;
 
     /// Adds a job if and when the transaction commits.
     ///
-    /// Returns: as above.
+    /// Returns: the job's id, and whether the job is new.
     /// Throws: `errc::invalid_argument` for a transaction of another database;
     /// `errc::queue_full` where the awaited form would wait or refuse.
     enqueued_job enqueue(transaction& tx, const new_payload& payload,
@@ -195,26 +199,26 @@ public:
 
     /// Adds jobs, in this order and in one commit: all of them or none.
     ///
-    /// `jobs`: a range of values or JSON texts, or of `new_job` if they need options.
+    /// `jobs`: a range of values or strings of JSON, or of `new_job` if they need options.
     /// Returns: for each job, in the same order, what `enqueue` returns.
     /// Throws: `errc::queue_full` instead of waiting if the jobs exceed the whole capacity of the
     /// queue. Under `overflow_policy::drop_oldest`, the later jobs push out the earlier ones.
-    /// Cost: other operations, and other processes that want to write, wait until the whole batch
-    /// is written.
+    /// Cost: other operations, and other processes that want to write, wait until all of the jobs
+    /// are written.
     [[nodiscard]] asio::awaitable<std::vector<enqueued_job>>
     enqueue_many(range_of<new_job> jobs) const;
     std::vector<enqueued_job> enqueue_many(transaction& tx, range_of<new_job> jobs) const;
 
-    /// Leases the first job that is due, and waits for one without limit. To stop waiting, cancel
-    /// it, close the database, or use `claim_within`.
+    /// Leases the first job that is due, and waits for one indefinitely. To stop waiting, cancel
+    /// the call, close the database, or use `claim_within`.
     ///
     /// While thousands of expired jobs are being removed, the jobs behind them do not wait, and may
-    /// overtake a job that lies among them.
+    /// overtake an unexpired job that is queued between the expired ones.
     ///
     /// Returns: a job, leased to the caller from the second in which the write lock was held.
     /// Throws: `errc::closed` when the database is closed before there is a job; `errc::disk_full`
     /// and similar when it cannot write. That can happen even without a job: a claim creates the
-    /// tables, and makes dead letters of expired jobs.
+    /// tables, and turns expired jobs into dead letters.
     /// Cost: waiting costs no query. Waiters of one queue are served in order of arrival.
     [[nodiscard]] asio::awaitable<job> claim(claim_options options = {}) const;
     /// Short for `claim({.worker = worker})`.
@@ -222,21 +226,21 @@ public:
 
     /// Leases a job if one is due now.
     ///
-    /// Returns: nothing when none is.
+    /// Returns: nothing if no job is due.
     [[nodiscard]] asio::awaitable<std::optional<job>> try_claim(claim_options options = {}) const;
 
     /// Leases a job; waits for at most `limit`.
     ///
-    /// `limit`: zero or negative does not wait; the longest duration waits without limit.
+    /// `limit`: zero or negative does not wait; `skein::forever` waits indefinitely.
     /// Returns: nothing when the limit passes.
     [[nodiscard]] asio::awaitable<std::optional<job>>
     claim_within(duration limit, claim_options options = {}) const;
 
-    /// Leases up to `max_count` jobs in one commit. Waits until there is one, but not for more.
-    /// Otherwise like the `claim` functions above.
+    /// Leases up to `max_count` jobs in one commit. Waits until there is one, but not for more. In
+    /// all other respects, it works like `claim` and `claim_within`.
     ///
-    /// `limit`: as for `claim_within`. With `duration::zero()` it takes what there is now, exactly
-    /// as `try_claim` does.
+    /// `limit`: as for `claim_within`. With `duration::zero()` it takes what is available now,
+    /// exactly as `try_claim` does.
     /// `max_count`: 1 to 1000. Claims that wait together share the available jobs.
     /// Returns: the jobs in the order of their claim: at least one from `claim_many`; none from
     /// `claim_many_within` when the limit passes.
@@ -249,8 +253,9 @@ public:
     /// The jobs may be from any queues of this database.
     ///
     /// `jobs`: the handles may be dropped once the operation is awaited. After an error, remaining
-    /// handles are unchanged, except that a tried `ack_many` counts as a tried `ack`.
-    /// Returns: for each job what its own function would have returned.
+    /// handles are unchanged, except that dropping them after a failed `ack_many` keeps their
+    /// leases, as after a failed `job::ack`.
+    /// Returns: for each job what the matching function of `job` would have returned.
     /// Throws: `errc::invalid_argument` for an empty handle, or one of another database.
     [[nodiscard]] asio::awaitable<std::vector<bool>> ack_many(std::span<const job> jobs) const;
     [[nodiscard]] asio::awaitable<std::vector<retry_outcome>>
@@ -263,10 +268,10 @@ public:
     [[nodiscard]] asio::awaitable<std::vector<bool>> snooze_many(std::span<const job> jobs,
                                                                  duration delay) const;
 
-    /// Does the same if and when the transaction commits. A call that throws has changed none of
-    /// the jobs.
+    /// Settles or extends several jobs if and when the transaction commits. A call that throws has
+    /// changed none of the jobs.
     ///
-    /// Returns: as above.
+    /// Returns: for each job, what the matching function of `job` would have returned.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] std::vector<bool> ack_many(transaction& tx, std::span<const job> jobs) const;
     [[nodiscard]] std::vector<retry_outcome> retry_many(transaction& tx, std::span<const job> jobs,
@@ -280,34 +285,36 @@ public:
     [[nodiscard]] std::vector<bool> snooze_many(transaction& tx, std::span<const job> jobs,
                                                 duration delay) const;
 
-    /// Resumes a claim that was detached, here or in another process (see `job::detach`). Only
+    /// Resumes a claim that was detached, here or in another process (see `job::detach`). It only
     /// reads: the lease is not extended.
     ///
     /// Dropping the handle gives the job back, as after a claim; the attempt then counts even if
     /// the payload is not read again.
     /// `fence`: from `job::detach`, from `job_fence::parse`, or of a claim that was made in SQL.
-    /// Returns: the job as it was claimed, with the latest checkpoint. Nothing when the job is of
-    /// another queue, or the claim is over: the job was claimed by another worker, finished or
+    /// Returns: the job as it was claimed, with the latest checkpoint. Nothing when the job belongs
+    /// to another queue, or the claim is over: the job was claimed by another worker, finished or
     /// cancelled. A lapsed lease can still be attached until another worker claims the job.
-    /// Cancellation, errors: nothing has changed then; the claim can still be attached.
+    /// Cancellation, errors: after either, nothing has changed, and the claim can still be
+    /// attached.
     [[nodiscard]] asio::awaitable<std::optional<job>> attach(const job_fence& fence) const;
 
     /// Finds a job, whether live, finished or dead. Finished jobs are found as long as they are
-    /// kept, see `queue_options::keep_finished`.
+    /// kept; see `queue_options::keep_finished`.
     ///
-    /// Returns: nothing when the queue has no such job, or no longer.
+    /// Returns: nothing when the queue has no such job.
     [[nodiscard]] asio::awaitable<std::optional<job_info>> find(std::int64_t id) const;
 
     /// Lists a page of the live jobs that match a filter; by default all. Scheduled jobs come
-    /// first, in the order they fall due, with those that have become pending since the last claim;
-    /// then the other pending jobs, in the order of their claim; then processing jobs, in the order
-    /// their leases end. The order of held jobs depends on the engine.
+    /// first, in the order they fall due, together with those that have become due since the last
+    /// claim. The other pending jobs follow, in claim order. Processing jobs come last, in the
+    /// order in which their leases end. The order of held jobs depends on the engine.
     ///
-    /// Returns: a page; see `list_page` for reading all of them. A job that keeps its state comes
-    /// once; one that changes state meanwhile may come again.
-    /// Throws: `errc::invalid_argument` for a limit of zero, for an empty text that a payload
-    /// should contain, and for `all` together with a condition.
-    /// Cost: that of the page, however many jobs there are. A server sorts the processing jobs.
+    /// Returns: a page; see `list_page` for reading all of them. A job that keeps its state appears
+    /// once; a job that changes state meanwhile may appear again.
+    /// Throws: `errc::invalid_argument` for a limit of zero, for an empty search string, and for
+    /// `all` together with a condition.
+    /// Cost: depends on the size of the page, however many jobs there are. PostgreSQL also sorts
+    /// the processing jobs.
     [[nodiscard]] asio::awaitable<list_page<job_info>> list(job_filter filter = {},
                                                             list_options options = {}) const;
 
@@ -316,39 +323,39 @@ public:
     ///
     /// Returns: a page; see `list_page` for reading all of them.
     /// Throws: `errc::invalid_argument` for a limit of zero.
-    /// Cost: that of the page, however many jobs there are.
+    /// Cost: depends on the size of the page, however many jobs there are.
     [[nodiscard]] asio::awaitable<list_page<job_info>>
     list_finished(list_options options = {}) const;
 
     /// Counts the queue's jobs by state.
     ///
     /// Cost: reads an index entry of each job, including finished jobs and dead letters. Other
-    /// operations go on meanwhile, see `database`.
+    /// operations continue meanwhile; see `database`.
     [[nodiscard]] asio::awaitable<queue_counts> counts() const;
 
     /// Counts the live jobs that match a filter, such as those that `cancel_many` would cancel.
     ///
-    /// Throws: as `list`.
-    /// Cost: that of `counts` if only the state is given; otherwise that of listing them.
+    /// Throws: the same errors as `list`.
+    /// Cost: the same as `counts` if only the state is given; otherwise the same as listing them.
     [[nodiscard]] asio::awaitable<std::size_t> count(job_filter filter) const;
 
     /// Predicts when a claim will find a job if nothing else happens: the current second if one is
-    /// due now, otherwise the end of a delay or of a lease. Never too late; too early if dozens of
-    /// jobs that have expired, or have no attempts left, come first.
+    /// due now, otherwise the end of a delay or of a lease. The prediction is never too late. It
+    /// can be too early if dozens of jobs that have expired, or have no attempts left, come first.
     ///
     /// Returns: nothing when there is nothing to wait for.
     [[nodiscard]] asio::awaitable<std::optional<clock::wall_time>> next_due() const;
 
     /// Cancels a live job in any state; no dead letter is left. `run` cancels its handler within
-    /// about a second, in any process. Another holder learns of it when it finishes: its `ack`
-    /// returns false. The job's place under a concurrency key is free at once; to keep it until
-    /// the handler has ended, use `request_stop`.
+    /// about a second, in any process. If you have claimed the job without `run`, you find out when
+    /// you finish it: `ack` returns false. The job's place under a concurrency key is free at once;
+    /// to keep it until the handler has ended, use `request_stop`.
     ///
-    /// Returns: false when the queue has no such live job, or no longer. Nothing has changed then.
+    /// Returns: false when the queue has no such live job. Nothing has changed then.
     [[nodiscard]] asio::awaitable<bool> cancel(std::int64_t id) const;
     /// Cancels a job if and when the transaction commits.
     ///
-    /// Returns: as above.
+    /// Returns: false if the queue has no such live job.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool cancel(transaction& tx, std::int64_t id) const;
 
@@ -356,27 +363,28 @@ public:
     /// are left alone.
     ///
     /// Returns: how many were cancelled.
-    /// Throws: `errc::invalid_argument` as `list`, and for a filter without any condition: write
-    /// `{.all = true}`.
-    /// Cancellation, errors: also between two slices. Earlier slices stay cancelled, and
-    /// `on_progress` has got their number.
-    /// Cost: checks each live job of the file, in slices of at most 500, each its own commit: other
-    /// operations and processes get in between.
+    /// Throws: `errc::invalid_argument` in the same cases as `list`, and for a filter without any
+    /// condition. To select everything, write `{.all = true}`.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed, and `on_progress` has received their count.
+    /// Cost: checks each live job of the database, in slices of at most 500. Each slice is
+    /// committed separately, so other operations and processes can run in between.
     [[nodiscard]] asio::awaitable<std::size_t>
     cancel_many(job_filter filter, const progress_callback& on_progress = {}) const;
 
     /// Changes a job that waits to be claimed, whether due or not, held or not. A job whose lease
     /// has lapsed counts as waiting: its late worker can then no longer finish it.
     ///
-    /// Another payload is other work: the checkpoint, the steps and the progress are removed, and
-    /// earlier attempts no longer count. A suspended job then starts anew. Any other change leaves
-    /// it in its wait: if it becomes due early, its handler suspends it again.
+    /// Changing the payload restarts the job: the checkpoint, the steps and the progress are
+    /// removed, and earlier attempts no longer count. A suspended job then starts from the
+    /// beginning. Any other change leaves it in its wait: if it becomes due early, its handler
+    /// suspends it again.
     ///
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
     /// Nothing has changed then.
     /// Throws: `errc::invalid_payload` and `errc::payload_too_large`. A larger payload needs room
-    /// under `queue_settings::max_bytes`: it drops jobs or throws `errc::queue_full`, and never
-    /// waits.
+    /// under `queue_settings::max_bytes`: without that room, the call drops jobs or throws
+    /// `errc::queue_full`, and never waits.
     [[nodiscard]] asio::awaitable<bool> change(std::int64_t id, job_change changes) const;
     [[nodiscard]] bool change(transaction& tx, std::int64_t id, job_change changes) const;
 
@@ -384,41 +392,45 @@ public:
     /// commit of each slice.
     ///
     /// Returns: how many were changed.
-    /// Throws: as `cancel_many` and `change`, and `errc::invalid_argument` for an empty change.
-    /// Cancellation, errors, cost: as `cancel_many`.
+    /// Throws: the same errors as `cancel_many` and `change`, and `errc::invalid_argument` for an
+    /// empty change.
+    /// Cancellation, errors, cost: the same as for `cancel_many`.
     [[nodiscard]] asio::awaitable<std::size_t>
     change_many(job_filter filter, job_change changes,
                 const progress_callback& on_progress = {}) const;
 
     /// Asks the worker that holds a job to stop. `run` cancels the handler within about a second,
-    /// in any process; another holder learns of it at its next `extend` (see
-    /// `job::stop_requested`). The worker may still finish the job as it likes. The request applies
-    /// to this claim only, not to later ones.
+    /// in any process. If you have claimed the job without `run`, you find out at your next
+    /// `extend` (see `job::stop_requested`). The worker may still finish the job as it likes. The
+    /// request applies to this claim only, not to later ones. Under `run`, a handler that then
+    /// throws makes the job a dead letter.
     ///
     /// Returns: false when no worker holds the job, because it waits, its lease has lapsed, or it
     /// is gone; see `cancel`.
     [[nodiscard]] asio::awaitable<bool> request_stop(std::int64_t id) const;
     [[nodiscard]] bool request_stop(transaction& tx, std::int64_t id) const;
 
-    /// Pauses the queue for all processes and programs: after the commit no job of it is claimed,
-    /// not even after a lapsed lease. Claimed jobs go on. Jobs can still be enqueued, changed and
-    /// cancelled, and they expire.
+    /// Pauses the queue for all processes and programs: after the commit none of its jobs is
+    /// claimed, not even after a lapsed lease. Claimed jobs continue. Jobs can still be enqueued,
+    /// changed and cancelled, and they expire.
     ///
-    /// A paused queue's jobs are held: stored as `scheduled` for a far future. `job_info` reports
-    /// when they are really due.
-    /// Returns: false when it is paused already; jobs that are not held yet are then held.
-    /// Cancellation, errors: also between two slices. The queue is paused then, and claims hold the
-    /// remaining jobs as they find them.
-    /// Cost: works in slices of at most 500 jobs, each its own commit, so that others do not wait
-    /// long.
+    /// A paused queue's jobs are held: stored as `scheduled` for a time in the far future.
+    /// `job_info` reports when they are really due.
+    /// Returns: false if the queue was already paused. The call still holds any jobs that are not
+    /// held yet.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. The queue is paused
+    /// then, and claims hold the remaining jobs as they find them.
+    /// Cost: works in slices of at most 500 jobs. Each slice is committed separately, so other
+    /// operations do not wait long.
     [[nodiscard]] asio::awaitable<bool> pause() const;
 
-    /// Resumes a paused queue. Held jobs return in slices, those that are due first first; until
-    /// all are back, jobs of a higher priority may come late.
+    /// Resumes a paused queue. Its held jobs are released in slices, in the order of their due
+    /// times. Until all are released, a job with a higher priority may be claimed late.
     ///
-    /// Returns: false when it is not paused; remaining held jobs are then returned.
-    /// Cancellation, errors: also between two slices. The queue is not paused then, and each claim,
-    /// and each end of a job, returns some more of them.
+    /// Returns: false if the queue was not paused. The call still releases any jobs that an earlier
+    /// pause has left held.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. The queue is not
+    /// paused then, and each claim, and each end of a job, releases some more of the held jobs.
     [[nodiscard]] asio::awaitable<bool> resume() const;
 
     /// Returns whether the queue is paused.
@@ -426,11 +438,12 @@ public:
 
     /// Replaces the queue's stored settings. They apply to the next claim of every process, and
     /// claims that wait are woken. An absent member lifts its limit, so `configure({})` lifts all.
-    /// Jobs that are running go on, even if they are now too many. A rate that differs from the
-    /// stored one starts with a full burst.
+    /// Jobs that are running continue, even if they exceed the new limit. A rate that differs from
+    /// the stored one starts with a full burst.
     ///
     /// A lower capacity removes nothing by itself. Under `overflow_policy::drop_oldest`, each later
-    /// enqueue drops up to about 500 of the excess jobs; dead letters go likewise.
+    /// enqueue drops up to about 500 of the excess jobs; excess dead letters are removed in the
+    /// same gradual way.
     ///
     /// Returns: false when the queue had these settings already.
     /// Throws: `errc::invalid_argument` for a limit or a rate that is not positive, and for a
@@ -439,16 +452,16 @@ public:
     /// database in slices, to count those of the queue. If that is interrupted, the settings stay,
     /// but the remaining jobs do not count until you call `configure` again.
     /// Cost: a new `key_concurrency` is applied to 500 keys at once, and claims apply it to the
-    /// others. Meanwhile no claim of skein exceeds it, but a key may stay below it.
+    /// others. Meanwhile no claim of skein exceeds the new limit, but a key may stay below it.
     [[nodiscard]] asio::awaitable<bool> configure(queue_settings settings) const;
 
-    /// Replaces the stored settings of one concurrency key in the same way, whether or not the key
-    /// has jobs. They take precedence over `queue_settings::key_concurrency`, and over the limit
-    /// that producers give.
+    /// Replaces the stored settings of one concurrency key, whether or not the key has jobs. They
+    /// apply to the next claim of every process. They take precedence over
+    /// `queue_settings::key_concurrency`, and over `concurrency_options::limit`.
     ///
     /// `key`: up to 1,000 bytes.
     /// Cost: a higher limit releases up to 500 jobs at once, and claims release the others. A lower
-    /// one holds the key's ready jobs in one commit.
+    /// limit holds the key's ready jobs in one commit.
     [[nodiscard]] asio::awaitable<bool> configure(std::string_view key,
                                                   key_settings settings) const;
 
@@ -457,7 +470,7 @@ public:
 
     /// Returns how much of its capacity the queue uses, and how many jobs it has dropped.
     ///
-    /// Returns: zeros for a queue without a capacity, which is not counted; see `counts`.
+    /// Returns: zeros for a queue without a capacity, whose usage is not tracked; see `counts`.
     /// Cost: one lookup, however many jobs there are.
     [[nodiscard]] asio::awaitable<queue_usage> usage() const;
 
@@ -470,17 +483,19 @@ public:
     [[nodiscard]] asio::awaitable<list_page<configured_key>>
     configured_keys(list_options options = {}) const;
 
-    /// Makes dead letters of all jobs that have expired or whose last lease has lapsed, and of
-    /// those whose `enqueue_options::after` has failed. Jobs that a worker still holds are left
+    /// Turns jobs into dead letters if they have expired, if their last lease has lapsed, or if a
+    /// job in their `enqueue_options::after` has failed. Jobs that a worker still holds are left
     /// alone. Claims do this too, even while they wait, so you need it only for queues that nobody
     /// claims from.
     ///
-    /// Returns: how many.
-    /// Cancellation, errors: also between two slices. Earlier slices stay done.
-    /// Cost: works in slices of at most 500 jobs, each its own commit, so that others do not wait
-    /// long.
+    /// Returns: how many jobs became dead letters.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed.
+    /// Cost: works in slices of at most 500 jobs. Each slice is committed separately, so other
+    /// operations do not wait long.
     [[nodiscard]] asio::awaitable<std::size_t> sweep_expired() const;
-    /// Does the same for all of them at once, if and when the transaction commits.
+    /// Sweeps the queue like the overload without `tx`, but without slices. It takes effect if and
+    /// when the transaction commits.
     [[nodiscard]] std::size_t sweep_expired(transaction& tx) const;
 
     /// Returns the queue's dead letters: jobs that will not run again. See
@@ -499,4 +514,4 @@ private:
     std::shared_ptr<const backend::queue> state_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -18,7 +18,7 @@ namespace skein::backend {
 class claim_source;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 class queue;
 
@@ -33,21 +33,21 @@ class queue;
 ///
 /// A job is leased for the `visibility` of its queue's handle unless the claim says otherwise.
 ///
-/// A handle like `queue`. What that class says of all operations holds for these, too.
+/// This class is a handle like `queue`. What that class says of all operations also applies here.
 class SKEIN_EXPORT queue_choice {
 public:
     /// Combines queues, the preferred one first.
     ///
-    /// Throws: `errc::invalid_argument` for no queue, more than 100, duplicates, and queues of
-    /// different databases.
+    /// Throws: `errc::invalid_argument` for an empty list, more than 100 queues, duplicates, and
+    /// queues of different databases.
     explicit queue_choice(std::span<const queue> queues);
     queue_choice(std::initializer_list<queue> queues);
 
     /// Makes a choice of one queue, so that a function that takes a choice also takes a queue.
     queue_choice(const queue& only) noexcept; // NOLINT(google-explicit-constructor)
 
-    /// Leases the first job that is due, of the first queue that has one. Otherwise like the
-    /// functions of `queue` with these names.
+    /// Leases the first job that is due, of the first queue that has one. In all other respects, it
+    /// works like the function of `queue` with the same name.
     [[nodiscard]] asio::awaitable<job> claim(claim_options options = {}) const;
     [[nodiscard]] asio::awaitable<job> claim(std::string_view worker) const;
     [[nodiscard]] asio::awaitable<std::optional<job>> try_claim(claim_options options = {}) const;
@@ -67,4 +67,4 @@ private:
     std::shared_ptr<const backend::claim_source> claims_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -8,23 +8,23 @@
 #include <optional>
 #include <string>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// The settings of a queue that the database stores; see `queue::configure`. What is absent is not
-/// limited.
+/// The settings of a queue that the database stores; see `queue::configure`. An absent member sets
+/// no limit.
 ///
 /// The limits and the rate apply to every claim of skein in any process: in C++, in the command,
 /// and through the SQL functions. A program that claims with a statement of its own, or with
 /// honker's own code, obeys only the limits of keys. Its jobs count towards `concurrency`, but it
 /// takes no permits.
 ///
-/// The last four members are the queue's *capacity*. On a file it is exact, and binds every program
-/// that writes. On a server, writers do not wait for each other, so a queue can exceed its capacity
-/// by what the transactions add that are open at the same time.
+/// `max_jobs`, `max_bytes`, `when_full` and `max_dead_letters` are the queue's *capacity*. On
+/// SQLite it is exact, and binds every program that writes. On PostgreSQL, writers do not wait for
+/// each other, so a queue can exceed its capacity by the jobs that concurrent transactions add.
 struct queue_settings {
     /// How many jobs of the queue run at once, across all workers; at least 1. A job whose lease
     /// has lapsed keeps its place until a claim needs it. Each claim counts the jobs that run, and
-    /// on a server the claims of the queue wait for each other.
+    /// on PostgreSQL the claims of the queue wait for each other.
     std::optional<std::int64_t> concurrency = {};
 
     /// How many jobs with the same concurrency key run at once, unless the key has a limit of its
@@ -32,8 +32,9 @@ struct queue_settings {
     std::optional<std::int64_t> key_concurrency = {};
 
     /// How many jobs of the queue are claimed in a period, across all workers. Each claim of a job
-    /// takes a permit, even if the job is then given back. A permit that is taken late is not made
-    /// up for, so give a burst to a rate of more than about ten a second: `paced(100, 1s, 10)`.
+    /// takes a permit, even if the job is then given back. Time that is lost by taking a permit
+    /// late is not made up, so allow a burst if the rate is above about ten a second:
+    /// `paced(100, 1s, 10)`.
     std::optional<paced> rate = {};
 
     /// How many live jobs the queue holds; at least 1. Pending, delayed, held, suspended and
@@ -41,12 +42,13 @@ struct queue_settings {
     /// sweep makes it a dead letter. Dead letters and finished jobs do not count.
     std::optional<std::int64_t> max_jobs = {};
 
-    /// How many bytes the stored payloads of those jobs have in total; at least 1. Headers, steps
-    /// and indexes take room on the disk, too, but do not count.
+    /// The maximum total size of the live jobs' stored payloads, in bytes; at least 1. Headers,
+    /// steps and indexes also take disk space, but do not count.
     std::optional<std::int64_t> max_bytes = {};
 
     /// What happens to a job that would exceed `max_jobs` or `max_bytes`. Any policy but the
-    /// default needs one of the two. Under every policy, a redrive that does not fit is refused.
+    /// default needs one of those two limits. Under every policy, a redrive that does not fit is
+    /// refused.
     overflow_policy when_full = overflow_policy::wait;
 
     /// How many dead letters the queue keeps; at least 1. A new one removes the oldest.
@@ -93,4 +95,4 @@ struct configured_key {
     friend bool operator==(const configured_key&, const configured_key&) = default;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -14,8 +14,8 @@
 
 namespace skein::detail {
 
-/// A range whose elements each make an `Item`. A text is one payload, not a range of characters. A
-/// `new_payload` owns nothing, so a container of them would dangle.
+/// A range whose elements each make an `Item`. A string is one payload, not a range of characters.
+/// A `new_payload` owns nothing, so a container of them would dangle.
 template <class Range, class Item>
 concept range_of_items =
     std::ranges::input_range<Range> && !std::convertible_to<Range, std::string_view> &&
@@ -24,10 +24,10 @@ concept range_of_items =
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// The parameter of `enqueue_many` and `publish_many`: any range of `Item`s, such as a vector of
-/// `new_job`. For jobs and events, a range of values or of JSON texts works, too:
+/// `new_job`. For jobs and events, a range of values or of strings of JSON works, too:
 ///
 ///     const std::vector<mail> mails = unsent_mails();
 ///     co_await emails.enqueue_many(mails);
@@ -45,11 +45,11 @@ public:
     template <detail::range_of_items<Item> Range>
     range_of(Range&& range) // NOLINT(google-explicit-constructor,bugprone-forwarding-reference-*)
     {
-        static_assert(is_safe_await_argument<Range> ||
-                          !std::is_aggregate_v<std::remove_cvref_t<Range>>,
-                      "this temporary is always refused, because inside co_await g++ 12 would "
-                      "destroy it twice. Name the array first: "
-                      "const std::array jobs{...}; co_await queue.enqueue_many(jobs);");
+        static_assert(
+            detail::is_safe_await_argument<Range> ||
+                !std::is_aggregate_v<std::remove_cvref_t<Range>>,
+            SKEIN_DETAIL_REFUSED_TEMPORARY(
+                "Name the array first, and pass that variable: const std::array jobs{...};"));
         if constexpr (std::convertible_to<Range&, std::span<const Item>>) {
             items_ = range;
         } else {
@@ -90,4 +90,4 @@ private:
     void (*collect_)(const void*, std::vector<Item>&) = nullptr;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

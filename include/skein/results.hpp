@@ -5,10 +5,8 @@
 #include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/job_info.hpp>
-#include <skein/job_progress.hpp>
+#include <skein/maintenance.hpp>
 #include <skein/payload.hpp>
-#include <skein/retention.hpp>
-#include <skein/time_to_live.hpp>
 #include <skein/transaction.hpp>
 
 #include <cstddef>
@@ -24,29 +22,30 @@ namespace skein::backend {
 class results;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// The end of a job, with its result or its last error.
 struct SKEIN_EXPORT job_end {
     /// How the job has ended. A finished job may have a result, unless that was removed or has
     /// expired.
-    job_outcome state = job_outcome::unknown;
+    job_outcome outcome = job_outcome::unknown;
 
     /// The result as it was saved, byte for byte. A job that has a result counts as finished,
     /// without a check for a dead letter.
     std::optional<std::string> result;
 
-    /// Why a dead job died: the text given to `job::fail` or `job::retry`, "expired", or "max
-    /// attempts exceeded". Absent if there is none, or the dead letter was removed.
+    /// Why a dead job died: the message of its handler's exception, the text given to `job::fail`
+    /// or `job::retry`, or a reason of skein's own, such as "expired" or "max attempts exceeded".
+    /// Absent if there is none, or the dead letter was removed.
     std::optional<std::string> last_error;
 
-    /// When it died. Present if the state is `dead`.
+    /// When the job died. Present if the outcome is `dead`.
     std::optional<clock::wall_time> died_at;
 
-    /// Decodes the result, see `decode_payload`. `std::string` is the stored text itself.
+    /// Decodes the result; see `decode_payload`. `std::string` is the stored text itself.
     ///
-    /// Throws: what the codec throws; `errc::invalid_payload` when there is no result. Its text
-    /// gives the state, with the last error of a dead job.
+    /// Throws: what the codec throws; `errc::invalid_payload` when there is no result. The error's
+    /// message gives the outcome, with the last error of a dead job.
     template <class Value>
     [[nodiscard]] Value value() const
     {
@@ -57,8 +56,8 @@ private:
     [[nodiscard]] const std::string& required_result() const;
 };
 
-/// Results of jobs, stored in the file by job id. A worker saves the result; the program that
-/// enqueued the job reads it or waits for it. One object serves all queues of a file.
+/// Results of jobs, stored in the database by job id. A worker saves the result; the program that
+/// enqueued the job reads it or waits for it. One object serves all queues of a database.
 ///
 ///     auto finish = [&](skein::transaction& tx) {
 ///         const bool is_ours = job.ack(tx);
@@ -70,19 +69,22 @@ private:
 ///     const bool is_ours = co_await db.transaction(finish);
 ///
 /// Times are whole seconds of the wall clock. A result is kept for 7 days unless the `ttl` of
-/// `save` says otherwise. Each save also removes up to two expired results, so the file does not
-/// grow forever; `prune` and `database::maintain` remove more at once.
+/// `save` says otherwise. Each save also removes up to two expired results, so the database does
+/// not grow forever; `prune` and `database::maintain` remove more at once.
 ///
-/// A handle: cheap to copy, reference-counted, safe from any thread and executor. Made by
-/// `database::results`; a moved-from one may only be assigned to or destroyed.
+/// This class is a reference-counted handle, which is cheap to copy and safe to use from any thread
+/// and executor. Get one from `database::results`. A moved-from handle may only be assigned to or
+/// destroyed.
 ///
-/// All operations own their arguments, throw, resume and can be cancelled like those of `queue`.
+/// All operations copy their arguments. For errors, executors and cancellation, they follow the
+/// same rules as the operations of `queue`.
 class SKEIN_EXPORT results : public database_handle {
 public:
     /// Saves a job's result, replacing an earlier one. Callers that wait for the job get it.
     ///
     /// `job_id`: any number, even without such a job. Nothing checks who holds the job: a worker
-    /// that may have overrun its lease should save as shown above.
+    /// that may have overrun its lease should save the result in the transaction that acknowledges
+    /// the job, as in the example of `results`.
     /// `text`: a value, or JSON text of any kind, as for `queue::enqueue`.
     /// `ttl`: how long the result is kept, counted from the second of the commit and rounded up to
     /// whole seconds; more than zero. By default 7 days; `skein::forever`: until it is removed.
@@ -97,60 +99,62 @@ public:
     void save(transaction& tx, std::int64_t job_id, const new_payload& text,
               time_to_live ttl = {}) const;
 
-    /// Reads the current result of a job. Only reads; creates no tables. Does not check whether the
-    /// job still runs, see `wait`.
+    /// Reads the current result of a job. It only reads, and creates no tables. Does not check
+    /// whether the job still runs; see `wait`.
     ///
-    /// Returns: the text as it was saved; nothing when there is none, or no longer.
+    /// Returns: the text as it was saved; nothing when there is none, or it has expired.
     [[nodiscard]] asio::awaitable<std::optional<std::string>> get(std::int64_t job_id) const;
 
-    /// Does the same inside a transaction.
+    /// Reads the current result of a job inside a transaction.
     ///
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] std::optional<std::string> get(transaction& tx, std::int64_t job_id) const;
 
-    /// Waits without limit until the job has ended, in any process: until its result is saved, or
-    /// it is no longer live. While the job is live and has no result, this waits through all its
+    /// Waits indefinitely until the job has ended, in any process: until its result is saved, or it
+    /// is no longer live. While the job is live and has no result, this waits through all its
     /// attempts.
     ///
     /// A job that expires, or whose last lease lapses, ends at that moment, even if nobody claims
     /// from its queue: if necessary, the wait itself makes the dead letter.
     /// Returns: how the job ended. For an id that no job has had yet, `unknown` at once: wait only
     /// for jobs whose `enqueue` has returned.
-    /// Throws: `errc::closed` when the database is closed before.
-    /// Cost: waiting costs no query. An end that this database commits wakes only those who wait
-    /// for that job. After a commit of another process, or a transaction of your own, each awaited
-    /// job is looked up: for many, use `wait_all`. Only making a dead letter takes the write lock.
+    /// Throws: `errc::closed` when the database is closed during the wait.
+    /// Cost: waiting costs no query. When this database object ends a job, it wakes only the
+    /// callers that wait for that job. After a commit of another process, or a transaction of your
+    /// own, each awaited job is looked up: to wait for many jobs, use `wait_all`. Only making a
+    /// dead letter takes the write lock.
     [[nodiscard]] asio::awaitable<job_end> wait(std::int64_t job_id) const;
 
     /// Waits for the end of a job for at most `limit`.
     ///
-    /// `limit`: zero or negative does not wait; the longest duration waits without limit.
+    /// `limit`: zero or negative does not wait; `skein::forever` waits indefinitely.
     /// Returns: nothing when the limit passes and the job is still live.
     [[nodiscard]] asio::awaitable<std::optional<job_end>> wait_within(duration limit,
                                                                       std::int64_t job_id) const;
 
-    /// Waits without limit until all of these jobs have ended, each as defined by `wait`. A job
-    /// that dies, expires or is cancelled has ended, too.
+    /// Waits indefinitely until all of these jobs have ended, each as defined by `wait`. A job that
+    /// dies, expires or is cancelled has ended, too.
     ///
     /// This is for callers that are not jobs, such as the handler of a request. A job would hold a
-    /// slot of its worker meanwhile, which the other jobs may need; it uses `job::wait_all`.
+    /// slot of its worker meanwhile, which the other jobs may need, so a job should use
+    /// `job::wait_all` instead.
     ///
     /// `job_ids`: any number of ids, of any queues; copied. An id may occur more than once.
     /// Returns: how each job ended, in the order of the ids; empty for no ids. A job's result may
     /// be read only once the jobs before it have ended, so its `ttl` must outlast the whole wait.
     /// A plain ack leaves no trace. So once 10,000 later jobs of any queues have been cancelled or
-    /// purged, a job that has succeeded is reported as `gone`. To rule that out, save a result or
-    /// set `queue_options::keep_finished`.
-    /// Throws: as `wait`.
-    /// Cancellation: at any time.
+    /// had their dead letters removed, a job that has succeeded is reported as `gone`. To rule that
+    /// out, save a result or set `queue_options::keep_finished`.
+    /// Throws: the same errors as `wait`.
+    /// Cancellation: possible at any time.
     /// Cost: a few lookups for each job. Only one job is watched at a time, so a commit meanwhile
     /// costs what it costs a single `wait`, however many jobs there are.
     [[nodiscard]] asio::awaitable<std::vector<job_end>>
     wait_all(std::span<const std::int64_t> job_ids) const;
 
-    /// Waits for the ends of all these jobs for at most `limit`.
+    /// Waits until all of these jobs have ended, but for at most `limit`.
     ///
-    /// `limit`: zero or negative does not wait; the longest duration waits without limit.
+    /// `limit`: zero or negative does not wait; `skein::forever` waits indefinitely.
     /// Returns: one element for each id, which is empty if the job is still live when the limit
     /// passes.
     [[nodiscard]] asio::awaitable<std::vector<std::optional<job_end>>>
@@ -165,9 +169,9 @@ public:
     ///     }
     ///
     /// `last`: the progress that the caller knows. Absent: returns any progress.
-    /// Returns: the current progress, skipping those in between; nothing once the job has ended, as
-    /// defined by `wait`, or when no job has had this id.
-    /// Throws, cost: as `wait`.
+    /// Returns: the current progress, skipping intermediate values; nothing once the job has ended,
+    /// as defined by `wait`, or when no job has had this id.
+    /// Throws, cost: the same as for `wait`.
     [[nodiscard]] asio::awaitable<std::optional<job_progress>>
     next_progress(std::int64_t job_id, const std::optional<job_progress>& last = {}) const;
 
@@ -176,10 +180,11 @@ public:
     /// `limits`: age and order count from the first save, even if a later one replaced the text.
     /// Returns: how many were removed.
     /// Throws: `errc::invalid_argument` for a negative age.
-    /// Cancellation, errors: also between two slices. Earlier slices stay removed; their number is
-    /// lost.
-    /// Cost: works in slices of at most 500 results, each its own commit, so that others do not
-    /// wait long. With `keep`, each slice first scans past the results that are kept.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed, but their count is not returned.
+    /// Cost: works in slices of at most 500 results. Each slice is committed separately, so other
+    /// operations do not wait long. With `keep`, each slice first scans past the results that are
+    /// kept.
     [[nodiscard]] asio::awaitable<std::size_t> prune(retention limits = {}) const;
 
     /// Handles are equal when they belong to the same database object.
@@ -193,4 +198,4 @@ private:
     std::shared_ptr<const backend::results> state_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

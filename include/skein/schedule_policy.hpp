@@ -1,20 +1,21 @@
 #pragma once
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// How a schedule treats moments that it missed, because no scheduler ran or it was paused.
-enum class missed_moments {
-    /// Each gets its job, but at most the first 64 in a row; the rest is left out.
+/// How a schedule treats occurrences that it missed, because no scheduler ran or the schedule was
+/// paused.
+enum class missed_occurrences {
+    /// Each missed occurrence gets its job, up to the first 64 in a row. The others are skipped.
     all,
-    once, ///< together they get one job
-    skip, ///< those more than 60 s ago get none; for another time, see `skip_after`
+    once, ///< all missed occurrences together get one job
+    skip, ///< occurrences more than 60 s ago get no job; to change that time, see `skip_after`
 };
 
-/// What a schedule does at a moment when its last job still waits or runs. A dead letter does
-/// neither.
+/// What a schedule does if its previous job is still waiting or running at the next occurrence. A
+/// dead letter counts as neither.
 enum class overlap_policy {
-    allow, ///< the moment gets its job all the same
+    allow, ///< the occurrence gets its job anyway
     skip,  ///< short for `unique_options` with a key of its own, and `holds_while_running`
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -22,11 +22,11 @@ namespace skein::backend {
 class scheduler;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// Enqueues jobs at set times. The file stores the schedules, and all processes that call `run`
-/// serve them together. Each moment of a schedule gets its job exactly once, since one commit
-/// writes the job and the schedule's next moment.
+/// Enqueues jobs at set times. The database stores the schedules, and all processes that call `run`
+/// serve them together. Each occurrence of a schedule gets its job exactly once, since one commit
+/// writes the job and the schedule's next occurrence.
 ///
 ///     const skein::scheduler scheduler = db.scheduler();
 ///     co_await scheduler.add("report", "reports", "CRON_TZ=Europe/Berlin 0 3 * * MON-FRI",
@@ -42,14 +42,14 @@ namespace skein::inline v0_3 {
 ///
 /// Each field is a comma-separated list of `*`, numbers, and ranges `first-last`; `*` and ranges
 /// may have a step, such as `/2`. Months and days of the week may be three-letter names in any
-/// case; Sunday is 0 and 7. "@every" counts from the previous moment, at first from now, and has no
-/// zone. The error for an invalid expression gives the reason and the position in the text. An
-/// expression without any moment in the next 100 years is invalid, too.
+/// case; Sunday is 0 and 7. "@every" counts from the previous occurrence, or from now for the first
+/// one, and has no zone. The error for an invalid expression gives the reason and the position in
+/// the text. An expression without any occurrence in the next 100 years is invalid, too.
 ///
 /// **Zones.** The prefix `CRON_TZ=<zone> `, as in `CRON_TZ=Europe/Berlin 0 3 * * *`, names a zone
 /// of the system's time zone database. Without it, the zone is that of the process that serves the
 /// schedule (TZ, or else the system's): set the same one everywhere, or name the zone. When clocks
-/// go forward, a skipped local time fires once, at the first moment after the gap. When they go
+/// go forward, a skipped local time fires once, at the first instant after the gap. When clocks go
 /// back, a repeated local time fires only the first time. But an expression whose hours begin with
 /// `*` is an interval: it follows real time, and fires both times. A process uses a new version of
 /// the time zone database only after a restart.
@@ -59,8 +59,9 @@ namespace skein::inline v0_3 {
 /// nothing. Without a zone both must match. Since that is rarely intended,
 /// `schedule_options::match_both_days` must confirm it.
 ///
-/// A handle: cheap to copy, safe from any thread and executor, reference-counted. Made by
-/// `database::scheduler`; a moved-from one may only be assigned to or destroyed.
+/// This class is a reference-counted handle, which is cheap to copy and safe to use from any thread
+/// and executor. Get one from `database::scheduler`. A moved-from handle may only be assigned to or
+/// destroyed.
 ///
 /// All operations but `run`
 /// - copy their arguments during the call;
@@ -69,44 +70,47 @@ namespace skein::inline v0_3 {
 /// - resume and can be cancelled like those of `queue`.
 class SKEIN_EXPORT scheduler : public database_handle {
 public:
-    /// Adds a schedule, or changes the one of this name, so a program can add its schedules at each
-    /// start. Its jobs get `payload` and go to `queue`.
+    /// Adds a schedule, or changes the existing one with this name, so a program can add its
+    /// schedules at each start. Its jobs get `payload` and go to `queue`.
     ///
-    /// If the expression is unchanged, the next moment and the count of runs stay: missed moments
-    /// are made up for, `runs = 1` means one job, and only `update` raises `runs`. A new expression
-    /// starts afresh from now. A paused schedule stays paused. One that has ended continues only
-    /// with a different end or without a limit.
+    /// If the expression is unchanged, the next occurrence and the number of runs left stay. So
+    /// missed occurrences are caught up, and `runs = 1` means one job however often you add the
+    /// schedule. `add` can lower the number of runs left, but only `change` can raise it. A new
+    /// expression starts afresh from now. A paused schedule stays paused. A schedule that has ended
+    /// continues only with a different end or without a limit.
     ///
     /// Throws: `errc::invalid_argument` also for a zone that the system does not have, and for a
-    /// schedule that ends before its next moment.
+    /// schedule that ends before its next occurrence.
     [[nodiscard]] asio::awaitable<void> add(std::string_view name, std::string_view queue,
                                             std::string_view expression,
                                             const awaited_payload& payload,
                                             schedule_options options = {}) const;
 
-    /// Adds or changes it if and when the transaction commits.
+    /// Adds or changes a schedule if and when the transaction commits.
     ///
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     void add(transaction& tx, std::string_view name, std::string_view queue,
              std::string_view expression, const new_payload& payload,
              schedule_options options = {}) const;
 
-    /// Changes the given properties of a schedule. One that has ended, and gets a later end or more
-    /// runs, continues with the first moment after now.
+    /// Changes the given properties of a schedule. A schedule that has ended, and gets a later end
+    /// or more runs, continues with the first occurrence after now.
     ///
     /// Returns: false when there is no such schedule, or nothing to change.
-    /// Throws: as `add`, and `errc::invalid_argument` for an end before its next moment. Nothing
-    /// has changed then.
-    [[nodiscard]] asio::awaitable<bool> update(std::string_view name, schedule_change change) const;
-    bool update(transaction& tx, std::string_view name, schedule_change change) const;
+    /// Throws: the same errors as `add`, and `errc::invalid_argument` for an end before its next
+    /// occurrence. Nothing has changed then.
+    [[nodiscard]] asio::awaitable<bool> change(std::string_view name,
+                                               schedule_change changes) const;
+    bool change(transaction& tx, std::string_view name, schedule_change changes) const;
 
     /// Removes a schedule. Its jobs stay.
     ///
-    /// Returns: false when there is none of this name.
+    /// Returns: false when no schedule has this name.
     [[nodiscard]] asio::awaitable<bool> remove(std::string_view name) const;
     bool remove(transaction& tx, std::string_view name) const;
 
-    /// Pause and resume a schedule. Moments during the pause count as missed, see `missed_moments`.
+    /// Pauses or resumes a schedule. Occurrences during the pause count as missed; see
+    /// `missed_occurrences`.
     ///
     /// Returns: whether this changed the schedule.
     [[nodiscard]] asio::awaitable<bool> pause(std::string_view name) const;
@@ -115,7 +119,7 @@ public:
     bool resume(transaction& tx, std::string_view name) const;
 
     /// Enqueues a schedule's job at once, even if the schedule is paused or has ended. Its next
-    /// moment and its count of runs stay as they are.
+    /// occurrence and its count of runs stay as they are.
     ///
     /// Returns: what `queue::enqueue` returns; nothing when there is no such schedule. With
     /// `overlap_policy::skip`, if the last job still waits or runs, no job is created or changed,
@@ -123,68 +127,69 @@ public:
     /// Throws: `errc::invalid_payload` and `errc::invalid_argument` when another program has stored
     /// a payload that is not JSON, or less than one attempt.
     [[nodiscard]] asio::awaitable<std::optional<enqueued_job>> run_now(std::string_view name) const;
-    /// Does the same if and when the transaction commits.
+    /// Enqueues a schedule's job at once, if and when the transaction commits.
     ///
-    /// Returns: as above.
+    /// Returns: what `queue::enqueue` returns; nothing when there is no such schedule.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     std::optional<enqueued_job> run_now(transaction& tx, std::string_view name) const;
 
     /// Lists all schedules, ordered by the bytes of their names, including those that other
-    /// programs added and those that have ended. Only reads; creates no tables.
+    /// programs added and those that have ended. It only reads, and creates no tables.
     [[nodiscard]] asio::awaitable<std::vector<schedule>> list() const;
 
-    /// Lists a page of the schedules that match a filter, in the same order; `{}` matches all.
+    /// Lists a page of the schedules that match a filter, ordered by name; `{}` matches all.
     ///
-    /// Returns: a page; see `list_page` for reading all of them. Each schedule that stays comes
-    /// once, even if it changes meanwhile.
-    /// Throws: `errc::invalid_argument` for a limit of zero, and for an empty text that a name
-    /// should contain.
-    /// Cost: that of the page, however many schedules there are.
+    /// Returns: a page; see `list_page` for reading all of them. A schedule that exists throughout
+    /// the listing appears exactly once, even if it changes meanwhile.
+    /// Throws: `errc::invalid_argument` for a limit of zero, and for an empty search string.
+    /// Cost: depends on the size of the page, however many schedules there are.
     [[nodiscard]] asio::awaitable<list_page<schedule>> list(schedule_filter filter,
                                                             list_options options = {}) const;
 
-    /// Finds a schedule by name. Only reads; creates no tables.
+    /// Finds a schedule by name. It only reads, and creates no tables.
     ///
     /// Returns: nothing when there is no such schedule.
     [[nodiscard]] asio::awaitable<std::optional<schedule>> find(std::string_view name) const;
 
-    /// Returns when the next job is to be enqueued. Only reads; creates no tables.
+    /// Returns when the next job is to be enqueued. It only reads, and creates no tables.
     ///
     /// Returns: nothing when all schedules have ended or are paused.
     [[nodiscard]] asio::awaitable<std::optional<clock::wall_time>> next_due() const;
 
-    /// Returns the first moments of an expression after `after`. Needs no database.
+    /// Returns the first occurrences of an expression after `after`. Needs no database.
     ///
-    ///     for (const auto moment : skein::scheduler::moments("0 3 * * MON-FRI", 5)) { … }
+    ///     for (const auto time : skein::scheduler::occurrences("0 3 * * MON-FRI", 5)) { … }
     ///
-    /// Returns: up to `count` moments, in order; fewer if the expression has no further one within
-    /// 100 years.
+    /// Returns: up to `count` occurrences, in order; fewer if the expression has no further one
+    /// within 100 years.
     /// Throws: `errc::invalid_argument` for an invalid expression, or an unknown zone.
     [[nodiscard]] static std::vector<clock::wall_time>
-    moments(std::string_view expression, std::size_t count,
-            clock::wall_time after = std::chrono::system_clock::now());
+    occurrences(std::string_view expression, std::size_t count,
+                clock::wall_time after = std::chrono::system_clock::now());
 
     /// Enqueues the jobs of all schedules as they come due, until it is stopped. Run it in as many
-    /// processes as you like, so that others go on when one dies. There is no leader: the first to
-    /// serve a moment enqueues its job.
+    /// processes as you like, so that others continue when one dies. There is no leader: the first
+    /// process to serve an occurrence enqueues its job.
     ///
-    /// It sleeps until the next moment, or until any process changes the schedules. Moments missed
-    /// while nothing ran come first, see `missed_moments`. A moment fires as soon as the wall clock
-    /// reaches it, or within a minute if the clock is set forward. It fires once, even if the clock
-    /// is set back behind it, unless the clock goes back by more than five minutes and behind the
-    /// previous moment, too. Then the schedule begins again from the new time. It also does when a
-    /// clock that showed a time before 2026 is set, and no moment counts as missed.
+    /// It sleeps until the next occurrence, or until any process changes the schedules. Occurrences
+    /// missed while nothing ran come first; see `missed_occurrences`. An occurrence fires as soon
+    /// as the wall clock reaches it, or within a minute if the clock is set forward. It does not
+    /// fire again if the clock is set back, with one exception. If the clock goes back by more than
+    /// five minutes, and to before the last two occurrences, the schedule starts again from the new
+    /// time. The schedule also starts again when a clock that showed a time before 2026 is
+    /// corrected; no occurrence then counts as missed.
     ///
     /// A database failure (locked for too long, disk full, I/O errors, missing tables) does not end
-    /// it: the failure is logged as a warning (see `database_options::log`) and retried after 1 s,
-    /// then 2 s, up to 60 s. The same applies to a schedule that cannot be served, because another
-    /// program stored an invalid expression or its zone is unknown here; other schedules go on.
-    /// Jobs whose stored payload is not JSON become dead letters of their queue.
+    /// the scheduler: the failure is logged as a warning (see `database_options::log`) and retried
+    /// after 1 s, then 2 s, up to 60 s. The same applies to a schedule that cannot be served,
+    /// because another program stored an invalid expression or its zone is unknown here; other
+    /// schedules continue. Jobs whose stored payload is not JSON become dead letters of their
+    /// queue.
     ///
     /// `stop`: requests a stop, from any thread. Cancelling `run` does the same; both work as for
     /// `skein::run`.
-    /// Returns: nothing, at once after a stop; a job is then either enqueued or its moment still to
-    /// come.
+    /// Returns: nothing, at once after a stop; each occurrence then either has its job, or is left
+    /// for the next scheduler.
     /// Throws: `errc::closed`, `errc::file_replaced`, `errc::forked`, `errc::schema_too_new` and
     /// `errc::storage_failure` for a corrupt file, which are final.
     [[nodiscard]] asio::awaitable<void> run(std::stop_token stop = {}) const;
@@ -200,4 +205,4 @@ private:
     std::shared_ptr<const backend::scheduler> state_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -26,7 +26,7 @@ enum class tables {
 
 /// Returns the statements that create a schema in a file that has none of its tables.
 ///
-/// `prefix`: that of a transport, as in `transport_options`; ignored for the main schema.
+/// `prefix`: the prefix of a transport, as in `transport_options`; ignored for the main schema.
 /// Throws: `skein::error` with `errc::invalid_argument` for an invalid prefix, and for an invalid
 /// value of `tables`.
 [[nodiscard]] SKEIN_EXPORT std::vector<std::string> create(tables what,
@@ -41,8 +41,8 @@ enum class tables {
 /// file, stop its programs first: jobs that are due in the future, by SQLite's clock, become
 /// scheduled, and pending jobs without attempts left become dead letters.
 ///
-/// Throws: as `create`, also for a null connection; `errc::schema_too_new` if a newer skein has
-/// upgraded the file; and the errors of reading it.
+/// Throws: the same errors as `create`, also for a null connection; `errc::schema_too_new` if a
+/// newer skein has upgraded the file; and the errors of reading it.
 /// Threads: no other thread may use the connection meanwhile.
 [[nodiscard]] SKEIN_EXPORT std::vector<std::string> upgrade(sqlite3* connection, tables what,
                                                             std::string_view prefix = "harel");

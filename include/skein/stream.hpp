@@ -1,7 +1,6 @@
 #pragma once
 
 #include <skein/asio.hpp>
-#include <skein/batch_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/consumer.hpp>
 #include <skein/database_handle.hpp>
@@ -9,15 +8,15 @@
 #include <skein/detail/defer_errors.hpp>
 #include <skein/export.hpp>
 #include <skein/list_page.hpp>
+#include <skein/maintenance.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/range_of.hpp>
-#include <skein/relay.hpp>
-#include <skein/retention.hpp>
-#include <skein/stream_backlog.hpp>
 #include <skein/stream_event.hpp>
-#include <skein/text_ref.hpp>
 #include <skein/transaction.hpp>
+#include <skein/worker_options.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -36,28 +35,94 @@ namespace skein::backend {
 class topic;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
+
+/// One of the events that a relay hands to a sink for batches; see `stream::relay`.
+struct relayed_event {
+    std::string id;     ///< `<topic>:<offset>`, the same in each delivery
+    stream_event event; ///< as it was published
+};
+
+/// How a relay works; `stream::relay` runs one.
+///
+/// A relay delivers the events of a topic to a sink outside the database, in order: one at a time,
+/// or in batches. This is the transactional outbox pattern: what you write in one transaction with
+/// your own rows reaches a broker or another service once it is committed, and only then.
+///
+///     auto send = [&](std::string_view id,
+///                     const skein::stream_event& event) -> asio::awaitable<void> {
+///         co_await broker.send(id, event.payload);
+///     };
+///     co_await db.stream("outbox").relay("broker", send);
+///
+/// Delivery is at least once. The relay saves its offset like a `consumer` with the same name. It
+/// saves after each page of up to 100 events, and after any event that completes a second or more
+/// after the last save. If its process dies, or the database is closed before the relay is stopped,
+/// the events since the last save are delivered again, at most 100, with the same ids. A stop, or a
+/// pause after a failure, repeats nothing: the relay saves first.
+///
+/// Of all relays with the same name and topic, in any process, one works and the others wait for
+/// its end. The working relay holds a named lock. If its process is suspended or loses the database
+/// for longer than `lock_ttl`, another relay replaces it. The old relay cancels its sink within
+/// half a second after the lock has run out, and that event may be delivered twice.
+///
+/// An event that the sink keeps refusing holds up all later ones. There are two ways to skip it.
+/// The sink throws `permanent_failure`: the relay logs the offset, and continues. Or an operator
+/// saves the event's offset with `consumer::save` under the relay's name: the relay reads the saved
+/// offset again after each failure. The event stays in the stream.
+///
+/// A relay with a new name begins with the oldest stored event. Nothing removes events
+/// automatically: `stream::prune` with `passed_by_all` removes what has been delivered.
+///
+/// `stream::backlog` with the relay's name counts the events that are not delivered yet, or
+/// delivered but not saved, whichever process runs the relay.
+struct relay_options {
+    /// The pause after a first failure; it doubles with each further failure in a row. More than
+    /// zero.
+    duration initial_pause = std::chrono::milliseconds{100};
+
+    /// The longest pause; not less than `initial_pause`.
+    duration max_pause = std::chrono::seconds{30};
+
+    /// How long other relays of the same name wait when the process of the working relay dies. More
+    /// than zero.
+    duration lock_ttl = std::chrono::seconds{30};
+
+    /// How long one call of the sink may take before it is cancelled and counts as failed; more
+    /// than zero. Absent: no limit. If the sink ignores its cancellation, the relay logs a warning,
+    /// and keeps its lock and waits until the call has ended.
+    std::optional<duration> time_limit = {};
+
+    /// The deadlines of a graceful stop, counted from the stop request, as in `worker_options`. The
+    /// sink is cancelled at `soft_deadline`, and the relay returns without it at `hard_deadline`. A
+    /// sink that is left behind keeps the relay's lock until it ends. Its event is then delivered
+    /// again by the next relay.
+    duration soft_deadline = std::chrono::seconds{20};
+    duration hard_deadline = std::chrono::seconds{25};
+};
 
 /// Selects the events of a topic that meet every given condition.
 struct event_filter {
-    /// Exactly this key, see `event_options`.
+    /// Matches exactly this key; see `event_options`.
     std::optional<text_ref> key = {};
 
-    /// Published at this moment or later.
+    /// Matches events that were published at this time or later.
     std::optional<clock::wall_time> created_since = {};
 };
 
-/// A topic of durable events. Reading does not consume them: each event stays in the file, for
-/// current and later readers, until it is pruned.
+/// A topic of durable events, for fan-out to any number of readers. Reading does not consume them:
+/// each event stays in the database, for current and later readers, until it is pruned.
 ///
 /// All topics share one sequence of offsets. In a topic, a later commit has a higher offset,
-/// whichever process makes it, so reading forward from an offset misses nothing. Offsets are never
-/// reused, even when the events are gone.
+/// whichever process makes it, so reading forward from an offset misses nothing. Committed offsets
+/// are never reused, even when the events are gone.
 ///
-/// A handle: cheap to copy, reference-counted, safe from any thread and executor. Made by
-/// `database::stream`; a moved-from one may only be assigned to or destroyed.
+/// This class is a reference-counted handle, which is cheap to copy and safe to use from any thread
+/// and executor. Get one from `database::stream`. A moved-from handle may only be assigned to or
+/// destroyed.
 ///
-/// All operations own their arguments, throw, resume and can be cancelled like those of `queue`.
+/// All operations copy their arguments. For errors, executors and cancellation, they follow the
+/// same rules as the operations of `queue`.
 class SKEIN_EXPORT stream : public database_handle {
 public:
     /// Returns the topic's name; valid as long as the handle.
@@ -76,23 +141,25 @@ public:
 
     /// Appends an event if and when the transaction commits.
     ///
-    /// Returns: its offset. If the transaction is rolled back, another event gets that offset.
+    /// Returns: its offset. If the transaction is rolled back, the next event gets that offset on
+    /// SQLite, and no event gets it on PostgreSQL.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     std::int64_t publish(transaction& tx, const new_payload& payload,
                          event_options options = {}) const;
 
     /// Appends events, in this order and in one commit: all of them or none.
     ///
-    /// `events`: a range of values or JSON texts, or of `new_event` if they need options.
+    /// `events`: a range of values or strings of JSON, or of `new_event` if they need options.
     /// Returns: their offsets, in the same order.
-    /// Cost: other operations, and other processes that want to write, wait until the whole batch
-    /// is written.
+    /// Cost: other operations, and other processes that want to write, wait until all of the events
+    /// are written.
     [[nodiscard]] asio::awaitable<std::vector<std::int64_t>>
     publish_many(range_of<new_event> events) const;
     std::vector<std::int64_t> publish_many(transaction& tx, range_of<new_event> events) const;
 
-    /// Reads the first events after an offset, in order. Only reads; creates no tables. To keep
-    /// reading, use `consumer`. A filter selects some of them, such as the events of one customer:
+    /// Reads the first events after an offset, in order. It only reads, and creates no tables. To
+    /// keep reading, use `consumer`. A filter selects some of them, such as the events of one
+    /// customer:
     ///
     ///     std::optional<std::int64_t> next = 0;
     ///     while (next) {
@@ -102,18 +169,18 @@ public:
     ///     }
     ///
     /// `offset`: any number; zero reads from the first event on.
-    /// `max_count`: 1 to 1000. A page of large payloads has fewer events, see `list_page`.
+    /// `max_count`: 1 to 1000. A page of large payloads has fewer events; see `list_page`.
     /// Returns: the events, none if there are none yet. `next` is the offset to continue after; it
     /// is absent if the topic ended before the page did.
-    /// Throws: `errc::invalid_argument` for another `max_count`.
+    /// Throws: `errc::invalid_argument` if `max_count` is out of range.
     /// Cost: keys have no index. With a filter, it checks every event of the topic after the offset
-    /// until the page is full or 1,000 events were left out: see `list_page`. Other operations go
-    /// on meanwhile, see `database`.
+    /// until the page is full or 1,000 events were left out: see `list_page`. Other operations
+    /// continue meanwhile; see `database`.
     [[nodiscard]] asio::awaitable<list_page<stream_event, std::int64_t>>
     read_since(std::int64_t offset, std::size_t max_count = 100, event_filter filter = {}) const;
 
-    /// Does the same inside a transaction, and includes the events that it has published. Other
-    /// operations wait meanwhile.
+    /// Reads the first events after an offset inside a transaction, including the events that the
+    /// transaction has published. On SQLite, other operations wait meanwhile.
     ///
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] list_page<stream_event, std::int64_t> read_since(transaction& tx,
@@ -121,20 +188,22 @@ public:
                                                                    std::size_t max_count = 100,
                                                                    event_filter filter = {}) const;
 
-    /// Returns the offset of the first event that is still there. Only reads; creates no tables.
+    /// Returns the offset of the oldest event that has not been pruned. It only reads, and creates
+    /// no tables.
     ///
     /// Returns: zero when there is none.
     [[nodiscard]] asio::awaitable<std::int64_t> first_offset() const;
 
-    /// Returns the offset of the last event, even if that was removed: `read_since` with it reads
-    /// what is published later. Only reads; creates no tables.
+    /// Returns the offset of the last event, even if that event was removed. Pass it to
+    /// `read_since` to read what is published later. It only reads, and creates no tables.
     ///
     /// Returns: zero when there never was an event. In a file that only other programs have
-    /// written, the last event that is still there.
+    /// written, it is the offset of the last event that is still stored.
     [[nodiscard]] asio::awaitable<std::int64_t> last_offset() const;
 
     /// Makes a consumer. If it has no saved offset for this topic, the offset that it starts after
-    /// is saved: from then on, pruning with `passed_by_all` waits for it.
+    /// is saved: from then on, pruning with `passed_by_all` keeps the events that this consumer has
+    /// not passed.
     ///
     /// `name`: up to 1,000 bytes.
     /// Returns: the consumer. If it has a saved offset, this only reads, unless the tables must
@@ -142,38 +211,37 @@ public:
     [[nodiscard]] asio::awaitable<skein::consumer> consumer(std::string_view name,
                                                             consumer_options options = {}) const;
 
-    /// Runs a relay, which hands the events to a sink outside the file: see `relay_options`. It
+    /// Runs a relay, which hands the events to a sink outside the database: see `relay_options`. It
     /// waits for events, awaits `sink(id, event)` for each, and saves the offset, until it is
     /// stopped.
     ///
     /// If the sink throws, the error is logged, and the same event is delivered again after a
-    /// pause, before any other. Failures to read or write the file, such as `errc::busy`, are
-    /// retried the same way, but events that the sink has taken are not delivered again.
+    /// pause, before any other. Failures to read or write the database, such as `errc::busy`, are
+    /// retried the same way, but events that the sink has accepted are not delivered again.
     ///
     /// `name`: about 1,000 bytes at most, together with the topic; the name of the consumer whose
     /// offset it saves.
     /// `sink`: a coroutine that delivers one event. It is copied, and called on a strand over the
     /// caller's executor. It takes `std::string_view id` and `const stream_event& event`; both are
-    /// valid until it ends. The id is `<topic>:<offset>`: unique in the file, and the same each
-    /// time that any process delivers the event. The receiver can use it to detect repetitions.
+    /// valid until it ends. The id is `<topic>:<offset>`: unique in the database, and the same each
+    /// time that any process delivers the event. The receiver can use it to detect duplicates.
     /// `stop`: requests a stop, from any thread. Cancelling the relay does the same; both work as
     /// for `skein::run`. See the deadlines in `relay_options`.
     /// Returns: nothing, after a stop, once the sink has ended or was left behind, and the offset
     /// is saved.
     /// Throws: `errc::invalid_argument` for invalid options; the final errors of `database`, such
     /// as `errc::closed`; `lagged` when events were removed before they were delivered. To continue
-    /// after them, acknowledge the loss with `consumer::save` under its name or with
+    /// after them, acknowledge the loss with `consumer::save` under the relay's name or with
     /// `forget_consumer`.
     template <class Sink>
     [[nodiscard]] asio::awaitable<void> relay(std::string_view name, Sink&& sink,
                                               relay_options options = {},
                                               std::stop_token stop = {}) const
     {
-        static_assert(is_safe_await_argument<Sink>,
-                      "this temporary is always refused, because inside co_await g++ 12 would "
-                      "destroy it twice. Name the sink first: "
-                      "auto send = [...](auto id, const auto& event) {...}; "
-                      "co_await stream.relay(name, send);");
+        static_assert(
+            detail::is_safe_await_argument<Sink>,
+            SKEIN_DETAIL_REFUSED_TEMPORARY("Name the sink first, and pass that variable: auto send "
+                                           "= [...](auto id, const auto& event) {...};"));
         static_assert(
             std::is_invocable_r_v<asio::awaitable<void>, std::decay_t<Sink>&,
                                   const std::string_view&, const stream_event&>,
@@ -183,14 +251,14 @@ public:
             [&] { return relay_into(name, std::forward<Sink>(sink), options, std::move(stop)); });
     }
 
-    /// Does the same with a sink that takes many events at once; see <skein/batch.hpp>:
+    /// Runs a relay whose sink takes many events at once; see <skein/batch.hpp>:
     ///
     ///     co_await outbox.relay("broker", skein::batched(send, {.max_size = 50, .max_wait = 1s}));
     ///
-    /// The offset is saved after each batch, so a crash repeats at most one. A stop does not
+    /// The offset is saved after each batch, so a crash repeats at most one batch. A stop does not
     /// deliver a batch that is still filling. If the sink throws, the next batch begins with the
-    /// same event, and fills anew. If it throws `permanent_failure` for several events, each of
-    /// them is delivered again alone, so that only the bad ones are skipped.
+    /// same event, and is filled again. If it throws `permanent_failure` for several events, each
+    /// of them is delivered again alone, so that only the bad ones are skipped.
     ///
     /// `sink`: made by `batched` from a coroutine that takes `std::span<const relayed_event>`. The
     /// span is in order, never empty, and valid until the coroutine ends.
@@ -211,40 +279,41 @@ public:
         });
     }
 
-    /// Returns all consumers of this topic in the file, whichever process made them. Only reads;
-    /// creates no tables.
+    /// Returns all consumers of this topic in the database, whichever process made them. It only
+    /// reads, and creates no tables.
     ///
     /// Returns: their saved offsets by name. The event at that offset and all before it are done.
     [[nodiscard]] asio::awaitable<std::map<std::string, std::int64_t>> consumers() const;
 
-    /// Counts the events after a consumer's saved offset. For a name without one, counts all events
-    /// that are there. Only reads; creates no tables.
+    /// Counts the events after a consumer's saved offset. For a name without a saved offset, it
+    /// counts all stored events. It only reads, and creates no tables.
     [[nodiscard]] asio::awaitable<stream_backlog> backlog(std::string_view consumer) const;
 
-    /// Removes a consumer's saved offset: pruning no longer waits for it, and it starts as new when
-    /// it returns. If it is still reading, its next save enters it again.
+    /// Removes a consumer's saved offset: pruning no longer waits for the consumer, and it starts
+    /// as new when it returns. If it is still reading, its next save registers it again.
     ///
-    /// Returns: whether there was one of this name.
+    /// Returns: whether an offset was saved under this name.
     [[nodiscard]] asio::awaitable<bool> forget_consumer(std::string_view name) const;
 
     /// Removes events from the front of the topic. Consumers that have not read them yet get
     /// `lagged`.
     ///
     /// `limits`: an event is removed if it meets any of these conditions; give at least one. Age
-    /// counts from when it was published, and removes only from the front: the first younger event
-    /// keeps all behind it, whatever their age. An event that a wrong clock has dated before 2026
-    /// or in the future is removed with a later one. `keep` counts the events of this topic.
+    /// counts from when an event was published. Removal by age stops at the first event that is too
+    /// young, even if older events follow it. An event that a wrong clock has dated before 2026 or
+    /// in the future is removed together with a later event. `keep` counts the events of this
+    /// topic.
     /// Returns: how many were removed.
     /// Throws: `errc::invalid_argument` for a negative age, and when no condition is given.
-    /// Cancellation, errors: also between two slices. Earlier slices stay removed; their number is
-    /// lost.
-    /// Cost: works in slices of at most 500 events, each its own commit, so that others do not wait
-    /// long.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed, but their count is not returned.
+    /// Cost: works in slices of at most 500 events. Each slice is committed separately, so other
+    /// operations do not wait long.
     [[nodiscard]] asio::awaitable<std::size_t> prune(event_retention limits) const;
 
-    /// Counts the events that `prune` would remove now. Only reads.
+    /// Counts the events that `prune` would remove now. It only reads.
     ///
-    /// Throws: as `prune`.
+    /// Throws: the same errors as `prune`.
     /// Cost: reads those events or, with `event_retention::keep`, all events of the topic.
     [[nodiscard]] asio::awaitable<std::size_t> count_prunable(event_retention limits) const;
 
@@ -270,4 +339,4 @@ private:
     std::shared_ptr<const backend::topic> state_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -2,20 +2,19 @@
 
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
-#include <skein/headers.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
-#include <skein/text_ref.hpp>
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// An event read from a stream.
 struct stream_event {
-    /// Its offset: higher than that of every event of the topic that was committed before; in a
-    /// file, of every event of any topic. The offsets of one topic have gaps.
+    /// The offset, which is higher than that of every earlier event of the topic. On SQLite,
+    /// offsets also rise across topics. The offsets of one topic have gaps.
     std::int64_t offset = 0;
 
     /// What the event is about, if the publisher gave a key. skein does not otherwise use it.
@@ -24,13 +23,13 @@ struct stream_event {
     /// The payload as it was published, byte for byte.
     std::string payload;
 
-    /// When it was published, by the wall clock, in whole seconds.
+    /// When the event was published, by the wall clock, in whole seconds.
     clock::wall_time created_at;
 
     /// The headers it was published with; empty if none.
     skein::headers headers = {};
 
-    /// Decodes the payload, see `decode_payload`. `std::string` is the stored text itself.
+    /// Decodes the payload; see `decode_payload`. `std::string` is the stored text itself.
     ///
     /// Throws: what the codec throws.
     template <class Value>
@@ -42,19 +41,19 @@ struct stream_event {
 
 /// Options of a new event.
 struct event_options {
-    /// Short texts that travel with the payload, see `headers`; null: none. The call copies them.
+    /// Short strings that travel with the payload, see `headers`; null: none. The call copies them.
     const skein::headers* headers = nullptr;
 
-    /// Any text that says what the event is about; absent: no key. Readers get it and can select by
-    /// it; skein does not otherwise use it.
+    /// Any string that says what the event is about; absent: no key. Readers get it and can select
+    /// by it; skein does not otherwise use it.
     std::optional<text_ref> key = {};
 };
 
 /// One of the events of `stream::publish_many`. It owns its payload, key and headers.
 class SKEIN_EXPORT new_event {
 public:
-    /// Encodes a value or copies JSON text, and copies all that the options refer to. They are
-    /// checked when the event is published.
+    /// Encodes a value or copies JSON text, and copies all that the options refer to. The payload
+    /// and the options are checked when the event is published.
     ///
     /// Throws: what the codec throws.
     // NOLINTNEXTLINE(google-explicit-constructor)
@@ -74,4 +73,4 @@ private:
     headers headers_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

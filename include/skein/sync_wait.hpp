@@ -16,9 +16,10 @@ SKEIN_EXPORT void run_to_end(asio::awaitable<void> work);
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// Runs `work` to its end on the calling thread, for programs without an `io_context`:
+/// Runs `work` to its end on the calling thread, for synchronous code or programs without an
+/// `io_context`:
 ///
 ///     const skein::database db("app.db");
 ///     skein::sync_wait(db.queue("emails").enqueue("{}"));
@@ -44,4 +45,4 @@ Result sync_wait(asio::awaitable<Result> work)
     }
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -16,7 +16,7 @@ using task_function = std::function<asio::awaitable<void>(std::stop_token)>;
 
 } // namespace skein::worker
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Runs several tasks together until they are stopped: workers, schedulers, relays, and any other
 /// coroutine that takes a `std::stop_token`.
@@ -27,7 +27,7 @@ namespace skein::inline v0_3 {
 ///     co_await tasks.join(); // until request_stop(), or until one of them fails
 ///
 /// When a task throws, the others are asked to stop, and `join` rethrows that first failure once
-/// all have ended. When a task returns, the others go on.
+/// all have ended. When a task returns, the others continue.
 ///
 /// All functions are safe from any thread.
 class SKEIN_EXPORT task_group {
@@ -50,9 +50,10 @@ public:
     /// Adds a task.
     ///
     /// `task`: called with a stop token, returns `asio::awaitable<void>`. It may itself be a
-    /// coroutine, and is kept until that has ended. If it throws, the task has failed, and `join`
-    /// rethrows the failure. Tasks run in parallel if the executor has several threads. A task that
-    /// is added after a stop is still called, with a token that already requests the stop.
+    /// coroutine, and is kept until the coroutine has ended. If it throws, the task has failed, and
+    /// `join` rethrows the failure. Tasks run in parallel if the executor has several threads. A
+    /// task that is added after a stop is still called, with a token that already requests the
+    /// stop.
     template <class Task>
     void start(Task&& task)
     {
@@ -81,4 +82,4 @@ private:
     std::shared_ptr<worker::running_tasks> tasks_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -167,10 +167,10 @@ inline constexpr bool takes_gates<throttled_handler<Key, Handler>> = takes_gates
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// Makes a handler that is called only with a permit of a rate limit. At most one request every two
-/// seconds for each host, across all processes:
+/// Makes a handler that is called only with a permit of a rate limit. This example sends at most
+/// one request every two seconds for each host, across all processes:
 ///
 ///     const skein::rate_limit hosts = db.rate_limit("hosts", skein::paced(1, 2s));
 ///     co_await skein::run(requests, skein::throttled(hosts, &request::host, send));
@@ -178,22 +178,22 @@ namespace skein::inline v0_3 {
 /// `limit`: what is allowed for each key. The key "a.org" of the limit "hosts" uses the permits of
 /// the limit "hosts/a.org" with the same options.
 /// `key`: a data member or member function of the handler's payload, or a plain function that takes
-/// the job, that payload, or both. It yields a text. It is copied, and may be called several times
-/// for one job, from several threads. What it throws fails the job.
+/// the job, that payload, or both. It yields a string. It is copied, and may be called several
+/// times for one job, from several threads. If it throws, the job fails.
 /// `handler`: whatever `run` takes. Each attempt needs a permit.
 /// Returns: a handler for `run`, `testing::drain`, `handlers` or `around`.
 ///
 /// For a rate that operators can change while workers run, see `queue::configure`.
 ///
 /// **Waiting.** A job without a permit is held in its queue, in the *waiting list* of its limit and
-/// key; see `job_info::holds`. So it has no lease and no slot, not even one of its concurrency key.
-/// It uses no attempt and no time limit, and delays no other key. The claims of workers release the
-/// jobs of a list as fast as the limit allows. Cancelled jobs leave no gaps.
+/// key; see `job_info::holds`. So it has no lease, no slot in a worker, and no place in its
+/// concurrency key. It uses no attempt and no time limit, and delays no other key. The claims of
+/// workers release the jobs of a list as fast as the limit allows. Cancelled jobs leave no gaps.
 ///
 /// **The limit always holds**, because a job that is released still has to take its permit. It
 /// waits in its slot for up to 50 ms, and otherwise returns to its place in the list. While workers
 /// keep up, a job is claimed twice, however long the backlog. Without a burst, each delay in taking
-/// a permit is lost, which lowers the rate. So give a burst to a limit of more than about ten a
+/// a permit is lost, which lowers the rate. So allow a burst if the limit is above about ten a
 /// second: `paced(100, 1s, 10)`.
 ///
 /// **The order** of a list is that of the claims: a new job goes behind those that wait, whatever
@@ -205,15 +205,17 @@ namespace skein::inline v0_3 {
 /// slow a list down for up to 30 seconds at a time.
 ///
 /// **A message** without a permit is parked with its group, and uses no attempt either. Groups that
-/// share a key take turns within each run, but a new message may overtake them. None is parked for
-/// more than a minute, so a group that waits longer is claimed once or twice a minute.
+/// share a key take turns within each run, but a new message may overtake them. No group is parked
+/// for more than a minute, so a group that waits longer is claimed once or twice a minute.
 ///
-/// **A plain function** takes its permit once it has a thread, so that a busy pool cannot bunch the
-/// calls. For that, `throttled` goes directly around `blocking`, whose executor should run no
-/// database. If it runs that of the jobs, the permit is taken before the wait for a thread.
+/// **A plain function** takes its permit once it has a thread, so that a busy pool cannot make the
+/// calls start in bursts. For that, `throttled` goes directly around `blocking`, and no database
+/// should run on the executor that you pass to `blocking`. If the database of the jobs does run on
+/// that executor, each job takes its permit first, and then waits for one of the executor's
+/// threads.
 ///
-/// **Middleware** outside `throttled` sees each wait as a `snooze`, whose delay is only an
-/// estimate of the time until the next permit; rethrow it with `throw;`. Inside, middleware runs
+/// **Middleware** outside `throttled` sees each wait as a `snooze`, whose delay is only an estimate
+/// of the time until the next permit; rethrow it with `throw;`. Middleware inside `throttled` runs
 /// only with the permit. If one `throttled` is inside another, a job that waits for the inner
 /// permit wastes the outer one, so put the stricter limit outside.
 ///
@@ -228,7 +230,8 @@ throttled(rate_limit limit, Key&& key, Handler&& handler)
     return {std::move(limit), std::forward<Key>(key), std::forward<Handler>(handler)};
 }
 
-/// The same without a key: all jobs use the permits of `limit` itself.
+/// Makes a handler that is called only with a permit of `limit`, which all jobs share. See the
+/// overload that takes a key for the details.
 template <class Handler>
 [[nodiscard]] detail::throttled_handler<detail::no_limit_key, std::decay_t<Handler>>
 throttled(rate_limit limit, Handler&& handler)
@@ -237,4 +240,4 @@ throttled(rate_limit limit, Handler&& handler)
     return {std::move(limit), detail::no_limit_key(), std::forward<Handler>(handler)};
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -1,8 +1,7 @@
 #pragma once
 
 #include <skein/export.hpp>
-#include <skein/sql_result.hpp>
-#include <skein/sql_value.hpp>
+#include <skein/sql.hpp>
 
 #include <concepts>
 #include <string_view>
@@ -13,32 +12,34 @@ class Database;
 }
 
 namespace skein::runtime {
+class open_read;
 class open_transaction;
-}
+} // namespace skein::runtime
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// The write transaction in which the callback of `database::transaction` runs.
 ///
 /// Valid only in that callback, while it runs. The callback's own SQL statements and the functions
-/// that take a transaction are one commit. All of them work on both engines, except `sqlite()`.
+/// that take a transaction are committed together. All of them work on both engines, except
+/// `sqlite()`.
 ///
-/// A function that throws has done nothing, so the callback may catch the error and go on, with two
-/// exceptions. On SQLite, the whole transaction fails if a statement with RETURNING is unfinished
-/// at that moment. On PostgreSQL, it fails if the server has reported the error (see
+/// A function that throws has done nothing, so the callback may catch the error and continue, with
+/// two exceptions. On SQLite, the whole transaction fails if a statement with RETURNING is
+/// unfinished at that moment. On PostgreSQL, it fails if the server has reported the error (see
 /// `error::sqlstate`): every later call and the commit then throw that error again.
 ///
 /// On PostgreSQL, other transactions run at the same time, and see nothing of this one before its
 /// commit. Each row that it has changed, each unique key that it has used, and each topic and
-/// channel that it has published to stays locked until it ends. Only those who need the same one
-/// wait for it, for at most `postgres_options::timeout`. If two transactions wait for each other,
-/// the server ends one of them with `errc::busy`.
+/// channel that it has published to stays locked until it ends. Only transactions that need the
+/// same lock wait, for at most `postgres_options::timeout`. If two transactions wait for each
+/// other, the server ends one of them with `errc::busy`.
 class SKEIN_EXPORT transaction {
 public:
     transaction(const transaction&) = delete;
     transaction& operator=(const transaction&) = delete;
 
-    /// Run one statement of your own, on either engine.
+    /// Runs one statement of your own, on either engine.
     ///
     ///     tx.execute("INSERT INTO orders (id, customer) VALUES ($1, $2)", 7, "ann");
     ///     for (const skein::sql_row& row : tx.execute("SELECT id FROM orders")) {
@@ -46,7 +47,7 @@ public:
     ///     }
     ///
     /// `sql`: reaches the database unchanged; no dialect is translated. PostgreSQL searches tables
-    /// in `postgres_options::schema`, and then where the role finds them anyway.
+    /// in `postgres_options::schema`, and then in the role's search path.
     /// `values`: for `$1`, `$2` and so on, which may appear in any order and more than once. See
     /// `sql_value` for the types, and pass a vector if their number varies. PostgreSQL infers the
     /// type of a placeholder from the statement; where nothing implies one, as in `SELECT $1`,
@@ -60,7 +61,7 @@ public:
     /// then only roll back, so use `ON CONFLICT` for failures that you expect. A statement that
     /// exceeds `postgres_options::timeout` ends the transaction with `errc::unavailable`. After
     /// `std::bad_alloc`, the statement may have run, so let that exception leave the callback.
-    /// Cost: each call prepares its statement. On a server, it takes one round trip.
+    /// Cost: each call prepares its statement. On PostgreSQL, it takes one round trip.
     template <std::convertible_to<sql_value>... Values>
     sql_result execute(std::string_view sql, const Values&... values) const
     {
@@ -99,4 +100,41 @@ private:
     runtime::open_transaction& open_;
 };
 
-} // namespace skein::inline v0_3
+/// The transaction in which a callback of `database::read` or `database::read_long` runs. All its
+/// statements see the same state of the database. It is valid only while that callback runs.
+class SKEIN_EXPORT read_transaction {
+public:
+    read_transaction(const read_transaction&) = delete;
+    read_transaction& operator=(const read_transaction&) = delete;
+
+    /// Runs one statement of your own, on either engine, as `transaction::execute` describes.
+    ///
+    /// Throws: the same errors as `transaction::execute`, and `errc::invalid_argument` for a
+    /// statement that writes. On PostgreSQL, the whole read then fails, as it does after any error
+    /// that the server reports.
+    template <std::convertible_to<sql_value>... Values>
+    sql_result execute(std::string_view sql, const Values&... values) const
+    {
+        return execute(sql, std::vector<sql_value>{sql_value(values)...});
+    }
+    sql_result execute(std::string_view sql, const std::vector<sql_value>& values) const;
+
+    /// Returns the connection to the file, for SQLiteCpp. Because of the conversion, a callback may
+    /// also declare its parameter as `const SQLite::Database&`.
+    ///
+    /// Throws: `errc::invalid_argument` on PostgreSQL.
+    [[nodiscard]] const SQLite::Database& sqlite() const;
+    operator const SQLite::Database&() const // NOLINT(google-explicit-constructor)
+    {
+        return sqlite();
+    }
+
+private:
+    friend class runtime::open_read;
+
+    explicit read_transaction(runtime::open_read& open) noexcept : open_(open) {}
+
+    runtime::open_read& open_;
+};
+
+} // namespace skein::inline v0_4

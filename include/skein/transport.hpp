@@ -6,17 +6,15 @@
 #include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/fence.hpp>
-#include <skein/headers.hpp>
 #include <skein/list_page.hpp>
 #include <skein/message.hpp>
-#include <skein/message_destination.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/range_of.hpp>
-#include <skein/text_ref.hpp>
 #include <skein/transaction.hpp>
-#include <skein/transport_inspection.hpp>
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -28,46 +26,132 @@ namespace skein::backend {
 class transport;
 }
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
-/// Selects a transport of the file, and how it treats its messages.
+/// How many messages and groups a transport has. `messages` is the sum of `waiting`, `in_flight`
+/// and `parked`.
+struct transport_counts {
+    std::size_t messages = 0; ///< in any state
+    std::size_t groups = 0;   ///< groups that have messages
+
+    /// Messages that are neither in flight nor parked: those that can be claimed now, and those
+    /// behind another message of their group. Includes messages whose lease or delay has ended.
+    std::size_t waiting = 0;
+    std::size_t in_flight = 0; ///< messages with an active lease
+    std::size_t parked = 0;    ///< messages given back with a delay that is not over
+
+    /// The sequence number of the oldest waiting message. Absent if no message is waiting.
+    /// `message_vitals` has its age.
+    std::optional<std::int64_t> oldest_waiting_seq;
+    std::string oldest_waiting_group; ///< the oldest waiting message's group, or empty
+
+    /// Groups that claims cannot find, because their row is missing. Another program that publishes
+    /// in two commits may be between those commits right now. An orphan that remains was left by a
+    /// program that died between them; see `transport::repair`.
+    std::size_t orphans = 0;
+    /// Rows of groups without messages, left by a program that died between two commits. Claims
+    /// remove those they find.
+    std::size_t ghosts = 0;
+
+    /// Whether the counts are estimates, as in the `inventory` of a transport with more than 20,000
+    /// messages or groups. Orphans, ghosts and the oldest waiting message are then searched for
+    /// only among the first 5,000 messages and groups.
+    bool is_estimated = false;
+};
+
+/// The state of a group's oldest message; the others wait behind it.
+enum class group_state {
+    free,      ///< it can be claimed; also when there is no message
+    in_flight, ///< it is leased
+    parked,    ///< it was given back with a delay
+};
+
+/// A group, as returned by `transport::groups`.
+struct transport_group {
+    std::string name;
+    std::size_t messages = 0; ///< zero: a ghost, see `transport_counts`
+    int priority = 0;         ///< 0 to 4
+    std::optional<std::string> routing_key;
+    std::optional<clock::wall_time> last_claimed_at; ///< absent if not claimed since it was created
+    group_state state = group_state::free;
+    /// The end of the lease or the delay; absent when the group is free.
+    std::optional<clock::wall_time> until;
+    /// The worker named in the claim; empty unless the group is in flight.
+    std::string worker;
+    /// Whether the group has more messages than `messages` says. Counting stops at 100,000 divided
+    /// by the limit of the page, but not before 100.
+    bool has_more_messages = false;
+};
+
+/// The first message of a group, as returned by `transport::peek`.
+struct message_info {
+    std::int64_t seq = 0; ///< its position in the order of all messages
+    std::string payload;
+    skein::headers headers;
+    /// The first 1024 bytes of the error of its last failed attempt. A worker reports it within
+    /// about 2 s; see `message_worker_options::registers`. It is kept for an hour beyond the
+    /// longest pause after that attempt.
+    std::optional<std::string> last_error;
+    /// When the message was published, redriven or moved to this group. Older programs do not
+    /// record that.
+    std::optional<clock::wall_time> published_at = {};
+};
+
+/// Selects the groups that meet every given condition.
+struct group_filter {
+    /// Matches groups whose names begin with this prefix.
+    text_ref name_prefix = {};
+
+    std::optional<group_state> state = {};
+
+    /// Matches this priority and higher ones.
+    std::optional<int> min_priority = {};
+
+    /// Matches exactly this routing key.
+    std::optional<text_ref> routing_key = {};
+};
+
+/// Selects a transport of the database, and how it treats its messages.
 struct transport_options {
-    /// Prefix of the tables `<prefix>_transport_messages` and `<prefix>_transport_groups`; a file
-    /// can hold any number of transports. A letter or underscore, then up to 29 letters, digits and
-    /// underscores; not `sqlite_…`, which SQLite reserves. Case is ignored.
+    /// Prefix of the tables `<prefix>_transport_messages` and `<prefix>_transport_groups`; a
+    /// database can hold any number of transports. A letter or underscore, then up to 29 letters,
+    /// digits and underscores; not `sqlite_…`, which SQLite reserves. Case is ignored.
     text_ref prefix = "harel";
 
-    /// How long a claimed message is leased unless the claim says otherwise. Zero or more; choose
-    /// it longer than the work takes.
+    /// The visibility timeout: how long a claimed message is leased unless the claim says
+    /// otherwise. Zero or more; choose it longer than the work takes.
     duration visibility = std::chrono::seconds{30};
 
-    /// Whether a newly created group waits behind the existing ones. Otherwise it comes first, also
-    /// each time it has drained and fills again: a group that answers every message with the next
-    /// one then keeps the others waiting. The publisher's option counts.
+    /// Whether a newly created group waits behind the existing ones. Otherwise a new group goes
+    /// first, and so does a group that has become empty and gets another message. A group whose
+    /// handler always publishes a follow-up message can then starve the others. Set this option on
+    /// the handle that publishes.
     bool fair_turns = false;
 };
 
 /// Options of a new message.
 struct publish_options {
-    /// Priority of the group, 0 to 4. Takes effect only when this publish creates the group, and
-    /// stays until the group drains.
+    /// Priority of the group, 0 to 4. Claims can filter by it (`min_priority`), but it does not
+    /// order the groups. It takes effect only when this publish creates the group, and stays until
+    /// the group becomes empty.
     int priority = 0;
 
-    /// Which kind of worker the group is for. Takes effect like the priority; absent: no key.
+    /// Which kind of worker the group is for. Like the priority, it takes effect only when this
+    /// publish creates the group. Absent: no key.
     std::optional<text_ref> routing_key = {};
 
-    /// Short texts that travel with the payload, see `skein::headers`; null: none.
+    /// Short strings that travel with the payload, see `skein::headers`; null: none.
     const skein::headers* headers = nullptr;
 };
 
 /// One of the messages of `publish_many`. It owns its group, payload, routing key and headers.
-class SKEIN_EXPORT publication {
+class SKEIN_EXPORT new_message {
 public:
-    /// Encodes a value or copies a text, and copies the group and all that the options refer to.
-    /// They are checked when the message is published.
+    /// Encodes a value or copies a string, and copies the group and all that the options refer to.
+    /// The payload and the options are checked when the message is published.
     ///
     /// Throws: what the codec throws.
-    publication(std::string_view group, const new_payload& payload,
+    new_message(std::string_view group, const new_payload& payload,
                 const publish_options& options = {});
 
     /// Returns the name of the message's group.
@@ -92,10 +176,11 @@ private:
 /// were published. Groups take turns, the least recently claimed first.
 ///
 /// A claim leases a message; `ack` removes it. The message is delivered again when its worker gives
-/// it back, dies, or lets the lease run out: at least once.
+/// it back, dies, or lets the lease run out, so delivery is at least once.
 ///
-/// A handle: cheap to copy, reference-counted, safe from any thread and executor. Made by
-/// `database::transport`; a moved-from one may only be assigned to or destroyed.
+/// This class is a reference-counted handle, which is cheap to copy and safe to use from any thread
+/// and executor. Get one from `database::transport`. A moved-from handle may only be assigned to or
+/// destroyed.
 ///
 /// All operations
 /// - copy their arguments during the call, so nothing passed needs to live longer;
@@ -110,11 +195,11 @@ public:
     /// Appends a message to a group.
     ///
     /// `group`: up to 2,684 bytes.
-    /// `payload`: any text, delivered byte for byte, or a value (see `new_payload`).
+    /// `payload`: any string, delivered byte for byte, or a value (see `new_payload`).
     /// Returns: nothing, once the message is committed (see `database_options::durability`).
-    /// Throws: as above. After `errc::storage_failure` you can publish it again at once; but if the
-    /// program or the machine dies before that, the message may exist all the same (see
-    /// `database`).
+    /// Throws: `errc::invalid_argument`, `errc::payload_too_large` and the errors of `database`.
+    /// After `errc::storage_failure` you can publish it again at once; but if the program or the
+    /// machine dies before that, the message may exist anyway (see `database`).
     [[nodiscard]] asio::awaitable<void> publish(std::string_view group,
                                                 const awaited_payload& payload,
                                                 publish_options options = {}) const;
@@ -127,13 +212,13 @@ public:
 
     /// Appends messages, in this order and in one commit: all of them or none.
     ///
-    /// Cost: other operations, and other processes that want to write, wait until the whole batch
-    /// is written.
-    [[nodiscard]] asio::awaitable<void> publish_many(range_of<publication> publications) const;
-    void publish_many(transaction& tx, range_of<publication> publications) const;
+    /// Cost: other operations, and other processes that want to write, wait until all of the
+    /// messages are written.
+    [[nodiscard]] asio::awaitable<void> publish_many(range_of<new_message> messages) const;
+    void publish_many(transaction& tx, range_of<new_message> messages) const;
 
-    /// Leases the oldest message of the group whose turn it is, and waits for one without limit. To
-    /// stop waiting, cancel it, close the database, or use `claim_within`.
+    /// Leases the oldest message of the group whose turn it is, and waits for one indefinitely. To
+    /// stop waiting, cancel the call, close the database, or use `claim_within`.
     ///
     /// Returns: a message, leased to the caller from the moment the write lock was held.
     /// Throws: `errc::closed` when the database is closed before there is a message.
@@ -151,16 +236,17 @@ public:
 
     /// Leases a message; waits for at most `limit`.
     ///
-    /// `limit`: zero or negative does not wait; the longest duration waits without limit.
+    /// `limit`: zero or negative does not wait; `skein::forever` waits indefinitely.
     /// Returns: nothing when the limit passes.
     [[nodiscard]] asio::awaitable<std::optional<message>>
     claim_within(duration limit, message_claim_options options = {}) const;
 
     /// Leases up to `max_count` messages, each from a different group, in one commit. Waits until
-    /// there is one, but not for more. Otherwise like the `claim` functions above.
+    /// there is one, but not for more. In all other respects, it works like `claim` and
+    /// `claim_within`.
     ///
-    /// `limit`: as for `claim_within`. With `duration::zero()` it takes what there is now, exactly
-    /// as `try_claim` does.
+    /// `limit`: as for `claim_within`. With `duration::zero()` it takes what is available now,
+    /// exactly as `try_claim` does.
     /// `max_count`: 1 to 1000. Claims that wait together share the available messages.
     /// Returns: the messages in the order of their groups' turns: at least one from `claim_many`;
     /// none from `claim_many_within` when the limit passes.
@@ -174,7 +260,7 @@ public:
     /// name does.
     ///
     /// `messages`: the handles may be dropped once the operation is awaited.
-    /// Returns: for each message what its own function would have returned.
+    /// Returns: for each message what the matching function of `message` would have returned.
     /// Throws: `errc::invalid_argument` for an empty handle, or one of another database.
     [[nodiscard]] asio::awaitable<std::vector<bool>>
     ack_many(std::span<const message> messages) const;
@@ -189,8 +275,8 @@ public:
     [[nodiscard]] std::vector<bool> extend_many(transaction& tx, std::span<const message> messages,
                                                 duration visibility) const;
 
-    /// Resumes a claim that was detached, here or in another process (see `message::detach`). Only
-    /// reads: the lease is not extended.
+    /// Resumes a claim that was detached, here or in another process (see `message::detach`). It
+    /// only reads: the lease is not extended.
     ///
     /// Dropping the handle gives the message back, as after a claim; a counted attempt stays
     /// counted even if the payload is not read again. `message::attempt` has a value if any claim
@@ -201,7 +287,8 @@ public:
     /// Returns: the message as it was claimed. Nothing when the claim is over: another worker
     /// claimed the message, or it was finished. A lapsed lease can still be attached until another
     /// worker claims the message.
-    /// Cancellation, errors: nothing has changed then; the claim can still be attached.
+    /// Cancellation, errors: after either, nothing has changed, and the claim can still be
+    /// attached.
     [[nodiscard]] asio::awaitable<std::optional<message>> attach(const message_fence& fence) const;
 
     /// Frees a parked group at once: its oldest message, given back with a delay, can be claimed
@@ -217,7 +304,7 @@ public:
     [[nodiscard]] asio::awaitable<std::optional<message_info>> peek(std::string_view group) const;
 
     /// Moves the first message of a parked group out of the way, as `message::fail` does, so that
-    /// the group goes on. Its error is `message_info::last_error`, or else "skipped".
+    /// the group continues. Its error is `message_info::last_error`, or else "skipped".
     ///
     /// `seq`: from `peek`, so that no other message is skipped by mistake.
     /// Returns: false when that message is not parked, or has been claimed since. Nothing has
@@ -226,25 +313,26 @@ public:
     [[nodiscard]] asio::awaitable<bool> skip(std::string_view group, std::int64_t seq,
                                              const message_destination& destination) const;
 
-    /// Counts messages and groups on one consistent state of the file, without the write lock.
+    /// Counts messages and groups on one consistent snapshot of the database, without the write
+    /// lock.
     ///
     /// Returns: zeros when there are no tables yet. It neither creates nor upgrades tables.
     /// Throws: `errc::storage_failure` on PostgreSQL, when there are no tables and
     /// `database_options::create_schema` is false.
     /// Cost: reads the oldest message of every group, about a quarter of a second for 100,000
-    /// groups, and scans one index of the messages. Other operations go on meanwhile, see
+    /// groups, and scans one index of the messages. Other operations continue meanwhile; see
     /// `database`.
     [[nodiscard]] asio::awaitable<transport_counts> counts() const;
 
     /// Lists a page of the groups, ordered by the bytes of their names. Orphans, which have no row,
-    /// are left out (see `transport_counts`). Each page reads one consistent state of the file,
-    /// without the write lock.
+    /// are left out (see `transport_counts`). Each page reads one consistent snapshot of the
+    /// database, without the write lock.
     ///
     /// Returns: a page, empty when there are no more groups, or no tables yet; see `list_page` for
     /// reading all of them.
-    /// Throws: `errc::invalid_argument` for a limit of 0; as `counts`.
-    /// Cost: that of the page, however many groups there are: one lookup per listed group, and a
-    /// count of its messages, which `transport_group::has_more_messages` limits.
+    /// Throws: `errc::invalid_argument` for a limit of 0, and the same errors as `counts`.
+    /// Cost: depends on the size of the page, however many groups there are: one lookup per listed
+    /// group, and a count of its messages, which `transport_group::has_more_messages` limits.
     [[nodiscard]] asio::awaitable<list_page<transport_group>>
     groups(group_filter filter = {}, list_options options = {}) const;
 
@@ -253,34 +341,35 @@ public:
     /// first messages. Ghosts are removed. See `transport_counts`.
     ///
     /// This never happens automatically: a program may be between its two commits, and its group
-    /// would then have the wrong priority and key until it drains.
+    /// would then have the wrong priority and key until it becomes empty.
     ///
     /// Returns: how many groups were repaired, orphans and ghosts together. `counts` tells them
     /// apart beforehand.
-    /// Cancellation, errors: also between two slices. Earlier slices stay done.
-    /// Cost: checks each message and each group, in slices of at most 500, each its own commit, so
-    /// that others do not wait long.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed.
+    /// Cost: checks each message and each group, in slices of at most 500. Each slice is committed
+    /// separately, so other operations do not wait long.
     [[nodiscard]] asio::awaitable<std::size_t> repair() const;
 
     /// Takes over the tables `messages` and `groups`, or `messages` alone, of an older program that
     /// used no prefix: renames them to this transport's names and upgrades them. Messages keep
     /// their numbers, leases and delays.
     ///
-    /// First stop every program that uses the old names: it would fail, or create them anew and
-    /// miss what is published here. In a migration of your own, rename them with
-    /// `ALTER TABLE`, and then run the statements of `schema::upgrade`.
-    /// Returns: true when it was done. False when there is nothing to take over: there is no table
-    /// `messages`, or a table has other columns and so belongs to another program. Nothing has
-    /// changed then.
+    /// First stop every program that uses the old names: such a program would fail, or create the
+    /// old tables again and miss what is published here. In a migration of your own, rename them
+    /// with `ALTER TABLE`, and then run the statements of `schema::upgrade`.
+    /// Returns: true if the tables were taken over. False when there is nothing to take over: there
+    /// is no table `messages`, or a table has other columns and so belongs to another program.
+    /// Nothing has changed then.
     /// Throws: `errc::invalid_argument` when this transport already holds messages, or
     /// `database_options::create_schema` is false.
     /// Cost: scans all messages once, while the write lock is held.
     [[nodiscard]] asio::awaitable<bool> adopt_unprefixed_tables() const;
 
-    /// Unpark and repair inside a transaction, if and when it commits. A repair is then a single
-    /// commit.
+    /// Works like the overload without `tx`, but takes effect if and when the transaction commits.
+    /// `repair` then does all of its work in that one commit.
     ///
-    /// Returns: as above.
+    /// Returns: what the overload without `tx` returns.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool unpark(transaction& tx, std::string_view group) const;
     [[nodiscard]] std::size_t repair(transaction& tx) const;
@@ -298,4 +387,4 @@ private:
     std::shared_ptr<const backend::transport> state_;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -2,8 +2,10 @@
 
 #include <skein/clock.hpp>
 #include <skein/job_info.hpp>
+#include <skein/parameters.hpp>
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -12,7 +14,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// One call of `run`, as it has last reported itself; see `database::workers`.
 ///
@@ -22,23 +24,23 @@ struct worker_info {
     std::string name; ///< see `worker_options::worker`
     std::string host;
     std::int64_t pid = 0;
-    std::string version; ///< of skein, such as "0.3.0"
+    std::string version; ///< the version of skein, such as "0.4.0"
 
     std::vector<std::string> queues;      ///< empty if it works on a transport
     std::optional<std::string> transport; ///< the prefix, in lower case
 
-    /// The only kinds that its handler takes, see `handlers`. Empty if it may take any kind.
+    /// The only kinds that its handler takes; see `handlers`. Empty if it may take any kind.
     std::vector<std::string> kinds;
-    /// The kinds that it has given back in the last five minutes because it does not know them, by
-    /// queue or transport; at most 20 in all, each cut after 1,000 bytes.
+    /// The kinds that the worker has given back in the last five minutes because it does not know
+    /// them, by queue or transport; at most 20 in all, each cut after 1,000 bytes.
     std::map<std::string, std::set<std::string>> unknown_kinds;
 
     std::size_t slots = 0;      ///< see `worker_options::concurrency`
     std::size_t busy_slots = 0; ///< the number of running handlers
 
-    /// The work of the handlers that were cancelled and have not ended in time, such as
-    /// "job 3 of 'mail'" or "message 7"; at most ten. Each keeps its lease and its slot until it
-    /// ends. The texts are for people, and their wording may change.
+    /// The work of the handlers that were cancelled and have not ended in time, such as "job 3 of
+    /// 'mail'" or "message 7"; at most ten. Each keeps its lease and its slot until it ends. The
+    /// strings are meant for people, and their wording may change.
     std::vector<std::string> hung_handlers;
 
     clock::wall_time started_at;
@@ -55,7 +57,7 @@ struct worker_info {
     std::vector<job_info> jobs;
 };
 
-/// How often something has taken how long.
+/// A histogram of durations.
 struct duration_histogram {
     /// The upper bounds of the buckets, in seconds.
     static constexpr std::array<double, 11> bounds{0.005, 0.025, 0.1, 0.5, 1,   5,
@@ -88,9 +90,10 @@ struct work_totals {
     std::int64_t retried = 0;  ///< attempts that have failed, and are followed by another
     std::int64_t dead = 0;     ///< attempts that have failed for good
 
-    /// From the due time of a job to its claim, in whole seconds. Messages have no due time.
+    /// The time from the due time of a job to its claim, in whole seconds. Messages have no due
+    /// time.
     duration_histogram waiting;
-    /// From the start of a handler to its end.
+    /// The time from the start of a handler to its end.
     duration_histogram running;
 
     /// Adds other work to this.
@@ -105,4 +108,60 @@ struct work_totals {
     }
 };
 
-} // namespace skein::inline v0_3
+/// How far a history reaches back.
+enum class history_span {
+    hour,  ///< 60 intervals of a minute
+    day,   ///< 96 intervals of 15 minutes
+    month, ///< 120 intervals of 6 hours
+};
+
+/// What `database::history` reads besides the sum of all queues. The call copies the names.
+struct history_options {
+    /// How far the history reaches back.
+    history_span span = history_span::hour;
+
+    list_ref<std::string> queues = {};
+    list_ref<std::string> transports = {}; ///< their prefixes, in lower case
+    bool includes_kinds = false;           ///< whether to fill `source_history::kinds`
+};
+
+/// What workers have reported in one interval.
+struct history_point {
+    work_totals work; ///< the attempts that have ended
+
+    /// The highest number of pending jobs that were counted. A queue is counted once a minute, and
+    /// only while one of its workers is busy. Absent for kinds and transports.
+    std::optional<std::size_t> backlog;
+    /// Whether a count stopped at its limit, so that there may have been more jobs. The limit is
+    /// 10,000, and lower for a worker with more than ten queues.
+    bool is_backlog_capped = false;
+};
+
+/// Points by the number of their interval, where 0 is the oldest. An interval has no point if no
+/// worker has reported work in it, because all workers were idle, or none was running.
+using history_series = std::map<std::size_t, history_point>;
+
+/// The history of one queue or transport.
+struct source_history {
+    history_series total;
+    /// The part of `total` that each kind has. A stored interval has room for 50 kinds, with names
+    /// of up to 100 bytes. Work of further kinds, or without a kind, counts only in `total`.
+    std::map<std::string, history_series> kinds;
+};
+
+/// What workers have reported over time; see `database::history`. It leaves out the same work as
+/// `work_totals`.
+struct work_history {
+    clock::wall_time begin; ///< the start of interval 0
+    clock::wall_time end;   ///< the database's present time, which is in the last interval
+    std::chrono::seconds interval{0};
+    std::size_t interval_count = 0;
+
+    history_series all_queues; ///< includes the queues that were not asked for
+
+    /// The history of each queue or transport that was asked for.
+    std::map<std::string, source_history> queues;
+    std::map<std::string, source_history> transports;
+};
+
+} // namespace skein::inline v0_4

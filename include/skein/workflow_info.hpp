@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 /// Returns the name of the enumerator, such as "sleep".
 [[nodiscard]] SKEIN_EXPORT std::string to_string(step_kind kind);
@@ -43,7 +43,8 @@ struct step_info {
 struct job_dependency {
     std::int64_t id = 0;
     bool is_child = false;
-    /// Whether it is live, and is among the jobs that the other one has last asked to wait for.
+    /// Whether this job is live, and is among the jobs that the dependent job last asked to wait
+    /// for.
     bool is_awaited = false;
     std::optional<job_outcome> outcome; ///< absent while it is live
 };
@@ -51,18 +52,19 @@ struct job_dependency {
 /// The steps of a live job or a dead letter, and how it is related to other jobs; see
 /// `database::find_workflow`.
 struct workflow_info {
-    /// The limit of `dependencies` and of `dependents`.
+    /// The maximum length of `dependencies` and of `dependents`.
     static constexpr std::size_t max_listed_jobs = 100;
 
     std::vector<step_info> steps; ///< ordered by their numbers
 
-    /// The awaited jobs first, then the others, each by id.
+    /// The jobs that this job depends on. The awaited jobs come first, and both parts are ordered
+    /// by id.
     std::vector<job_dependency> dependencies;
     std::size_t dependency_count = 0; ///< including those that are not listed
-    std::size_t awaited_count = 0;    ///< likewise, for those with `job_dependency::is_awaited`
+    std::size_t awaited_count = 0;    ///< all dependencies with `job_dependency::is_awaited`
 
     /// The job that has enqueued this one as a child, while that job is live or a dead letter. If
-    /// several share a child through its unique key, the one with the lowest id.
+    /// several jobs share a child through its unique key, the parent is the one with the lowest id.
     std::optional<std::int64_t> parent;
     /// The other live jobs and dead letters that have this job as a dependency, by id.
     std::vector<std::int64_t> dependents;
@@ -74,15 +76,15 @@ struct queue_waits {
     step_kind kind = step_kind::jobs; ///< `signal` or `jobs`, which includes `after`
     std::size_t count = 0;            ///< at least 1
 
-    std::int64_t oldest_job = 0;  ///< the one that has waited longest
+    std::int64_t oldest_job = 0;  ///< the job that has waited longest
     clock::wall_time since;       ///< when its wait began
     std::string signal;           ///< the signal that it waits for; otherwise empty
     std::int64_t awaited_job = 0; ///< the first job that it waits for; otherwise 0
 
     /// Whether there were too many waits to read them all. `count` is then a lower bound, and the
-    /// other members describe the oldest wait that was read. Of more than 5,000 waits for signals,
-    /// those of some queues may not be read at all.
+    /// other members describe the oldest wait that was read. If more than 5,000 jobs wait for
+    /// signals, the waits of some queues may not be read at all.
     bool is_partial = false;
 };
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -4,7 +4,7 @@
 #include "runtime/engine.hpp"
 
 #include <skein/asio.hpp>
-#include <skein/progress_callback.hpp>
+#include <skein/parameters.hpp>
 
 #include <cstddef>
 #include <memory>

@@ -6,7 +6,6 @@
 #include "runtime/operation.hpp"
 
 #include <skein/channel.hpp>
-#include <skein/listener.hpp>
 
 #include <memory>
 #include <optional>
@@ -70,7 +69,7 @@ asio::awaitable<listener> listener_state::listen(std::shared_ptr<const backend::
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -162,4 +161,4 @@ bool channel::operator==(const channel& other) const noexcept
     return state_->engine() == other.state_->engine() && state_->name() == other.state_->name();
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

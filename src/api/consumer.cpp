@@ -67,7 +67,7 @@ consumer_state::next(std::shared_ptr<consumer_state> self, std::size_t max_count
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -159,4 +159,4 @@ bool consumer::save(transaction& tx, std::optional<std::int64_t> offset)
     return runtime::run_in(tx.open_, *state_->topic().engine(), state_->save(offset));
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

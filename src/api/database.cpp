@@ -28,7 +28,7 @@
 // constructors that open a file, and the functions that only SQLite offers, are in
 // sqlite/operations.
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 using backend::driver;
 
@@ -262,18 +262,17 @@ SQLite::Database& transaction::sqlite() const
     return open_.database();
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4
 
 namespace skein::detail {
 
 void refuse_unlinked_postgres(std::string_view name)
 {
     if (engine_of(name) == engine_kind::postgres) {
-        throw error(
-            errc::invalid_argument,
-            "name: a connection to a PostgreSQL server, but this program was built without "
-            "PostgreSQL; the path of a file is accepted. For a server, link skein::postgres "
-            "to the code that calls skein::open");
+        throw error(errc::invalid_argument,
+                    "name: this is a PostgreSQL connection string, but this program was built "
+                    "without PostgreSQL. Pass a file path, or link skein::postgres to the code "
+                    "that calls skein::open");
     }
 }
 

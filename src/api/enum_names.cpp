@@ -3,7 +3,6 @@
 #include "text/format.hpp"
 
 #include <skein/finding.hpp>
-#include <skein/job_explanation.hpp>
 #include <skein/job_info.hpp>
 #include <skein/job_keys.hpp>
 #include <skein/log.hpp>
@@ -15,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 std::string to_string(job_state state)
 {
@@ -82,4 +81,4 @@ std::string to_string(log_level level)
     return std::string(level == log_level::info ? "info" : text::name_of(level));
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

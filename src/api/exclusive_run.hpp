@@ -6,7 +6,7 @@
 #include "runtime/engine.hpp"
 
 #include <skein/clock.hpp>
-#include <skein/lock_guard.hpp>
+#include <skein/named_lock.hpp>
 
 #include <exception>
 #include <memory>

@@ -9,7 +9,7 @@
 #include <system_error>
 #include <utility>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -68,8 +68,8 @@ private:
 
     [[noreturn]] void refuse_text() const
     {
-        throw error(errc::invalid_argument, "fence: malformed; " + std::string(format_) +
-                                                " is accepted, as to_string writes it");
+        throw error(errc::invalid_argument, "fence: malformed; expected " + std::string(format_) +
+                                                ", as written by to_string");
     }
 
     std::string_view rest_;
@@ -123,4 +123,4 @@ std::string to_string(lock_fence fence)
     return std::to_string(fence.number());
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

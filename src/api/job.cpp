@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -150,7 +150,7 @@ void job::set_progress(double fraction, std::string_view text)
 {
     if (std::isnan(fraction) || fraction < 0 || fraction > 1) {
         throw error(errc::invalid_argument,
-                    "fraction: " + std::to_string(fraction) + "; 0 to 1 is accepted");
+                    "fraction: " + std::to_string(fraction) + " is not accepted; expected 0 to 1");
     }
     lease_->progress.set(
         job_progress(fraction, core::storable_error_text(text, core::max_attempt_error_bytes)));
@@ -252,4 +252,4 @@ job_fence job::detach()
     return detached;
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -9,7 +9,6 @@
 
 #include <skein/clock.hpp>
 #include <skein/error.hpp>
-#include <skein/lock_guard.hpp>
 #include <skein/named_lock.hpp>
 
 #include <exception>
@@ -23,9 +22,10 @@ namespace {
 
 std::exception_ptr lost_failure(const backend::held_lock& held)
 {
-    return std::make_exception_ptr(error(
-        errc::lock_lost, held.engine()->name() + ": lock '" + held.name() +
-                             "': it was lost, or released, before the work under it had ended"));
+    return std::make_exception_ptr(
+        error(errc::lock_lost,
+              held.engine()->name() + ": lock '" + held.name() +
+                  "': the lock was lost or released before the work under it had ended"));
 }
 
 /// Implements `lock_guard::run`. It runs two coroutines: the work, and a wait for the loss of the
@@ -173,7 +173,7 @@ asio::awaitable<void> run_guarded(std::shared_ptr<backend::held_lock> held,
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 lock_guard::lock_guard() noexcept = default;
 
@@ -309,4 +309,4 @@ bool named_lock::operator==(const named_lock& other) const noexcept
     return state_->engine() == other.state_->engine() && name() == other.name();
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -34,9 +34,10 @@ public:
         explicit call_guard(log_follower& follower) : follower_(follower)
         {
             if (follower_.is_busy_.exchange(true)) {
-                throw error(errc::invalid_argument, "'" + follower_.log_->name() +
-                                                        "': another call waits for the next entry; "
-                                                        "one at a time is accepted");
+                throw error(errc::invalid_argument,
+                            "'" + follower_.log_->name() +
+                                "': another call is already waiting for the next entry; only one "
+                                "call may wait at a time");
             }
         }
         call_guard(const call_guard&) = delete;

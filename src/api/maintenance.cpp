@@ -322,7 +322,7 @@ asio::awaitable<void> run_passes(driver_handle driver, maintenance_options optio
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 asio::awaitable<void> database::maintain(maintenance_options options, std::stop_token stop) const
 {
@@ -352,4 +352,4 @@ asio::awaitable<maintenance_report> database::maintain_once(maintenance_options 
     });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -181,4 +181,4 @@ message_fence message::detach()
     return fence;
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

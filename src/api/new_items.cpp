@@ -1,11 +1,10 @@
-// `new_job`, `publication` and `new_event`. Each keeps its options without the members that refer
+// `new_job`, `new_message` and `new_event`. Each keeps its options without the members that refer
 // to something, and fills those in on request, so that a copy or a move has nothing to repair.
 
-#include <skein/headers.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/queue.hpp>
 #include <skein/stream_event.hpp>
-#include <skein/text_ref.hpp>
 #include <skein/transport.hpp>
 
 #include <optional>
@@ -13,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -65,14 +64,14 @@ enqueue_options new_job::options() const& noexcept
     return options;
 }
 
-publication::publication(std::string_view group, const new_payload& payload,
+new_message::new_message(std::string_view group, const new_payload& payload,
                          const publish_options& options)
     : group_(group), payload_(owned_payload(payload)), options_(options),
       routing_key_(detach_copy(options_.routing_key)), headers_(detach_copy(options_.headers))
 {
 }
 
-publish_options publication::options() const& noexcept
+publish_options new_message::options() const& noexcept
 {
     publish_options options = options_;
     options.routing_key = routing_key_;
@@ -94,4 +93,4 @@ event_options new_event::options() const& noexcept
     return options;
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -10,7 +10,7 @@
 #include <locale>
 #include <sstream>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -200,4 +200,4 @@ std::string to_string(const storage_event& event)
     return finish_line(line, event.what);
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

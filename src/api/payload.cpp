@@ -29,8 +29,8 @@ std::string from_base64_string(std::string_view text)
     if (value.is_string() && absl::Base64Unescape(value.get_ref<const std::string&>(), &bytes)) {
         return bytes;
     }
-    throw error(errc::invalid_payload, "payload: its codec reads bytes, but it is not a JSON "
-                                       "string in base64; only that is accepted");
+    throw error(errc::invalid_payload,
+                "payload: must be a JSON string in base64, because its codec reads bytes");
 }
 
 std::string in_envelope(std::string_view kind, std::string_view text)
@@ -43,8 +43,8 @@ std::string_view without_envelope(std::string_view kind, std::string_view text)
     const std::optional<core::envelope> envelope = core::read_envelope(text);
     if (envelope && envelope->kind != kind) {
         throw error(errc::invalid_payload, "payload: it is of the kind " +
-                                               nlohmann::json(envelope->kind).dump() + "; \"" +
-                                               std::string(kind) + "\" is accepted");
+                                               nlohmann::json(envelope->kind).dump() +
+                                               "; expected \"" + std::string(kind) + "\"");
     }
     return envelope ? envelope->payload : text;
 }
@@ -58,8 +58,8 @@ void refuse_envelope(std::string_view text, std::string_view failure)
 {
     throw error(errc::invalid_payload,
                 "payload: it is of the kind " + nlohmann::json(core::kind_of(text)).dump() +
-                    ", but the type that reads it declares no job_kind; a payload without a kind "
-                    "is accepted" +
+                    ", but the type that reads it declares no job_kind, so it can read only "
+                    "payloads without a kind" +
                     (failure.empty() ? "" : ". The codec says: ") + std::string(failure));
 }
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -44,8 +44,8 @@ runtime::request<outcomes> finish_request(const backend::queue& queue, std::span
         if (lease == nullptr || lease->queue->engine() != queue.engine()) {
             throw error(errc::invalid_argument,
                         "jobs: element " + std::to_string(updates.size()) +
-                            (lease == nullptr ? " is empty" : " is of another database") +
-                            "; jobs of this database are accepted");
+                            (lease == nullptr ? " is empty" : " belongs to another database") +
+                            "; pass only jobs that were claimed from this database");
         }
         updates.push_back({lease, lease->allowed_action(backend::job_action(action))});
     }
@@ -91,7 +91,7 @@ core::job_change checked_change_of_many(const backend::queue& queue, const job_c
 {
     if (!changes.payload && !changes.priority && !changes.due) {
         throw error(errc::invalid_argument,
-                    "change: changes nothing; payload, priority and due are accepted");
+                    "change: changes nothing; set at least one of payload, priority and due");
     }
     return arguments::checked_change(queue, changes);
 }
@@ -401,4 +401,4 @@ bool queue::operator==(const queue& other) const noexcept
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

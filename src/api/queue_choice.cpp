@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -33,20 +33,20 @@ void require_choice(const queue_handles& queues)
 {
     if (queues.empty() || queues.size() > max_queues) {
         throw error(errc::invalid_argument, "queues: " + std::to_string(queues.size()) +
-                                                " of them; 1 to " + std::to_string(max_queues) +
+                                                " given; 1 to " + std::to_string(max_queues) +
                                                 " are accepted");
     }
     for (auto queue = queues.begin(); queue != queues.end(); ++queue) {
         const auto is_same = [&](const auto& other) { return other->is_same_as(**queue); };
         if (std::any_of(queues.begin(), queue, is_same)) {
             throw error(errc::invalid_argument,
-                        "queues: '" + (*queue)->name() + "' is there twice; once is accepted");
+                        "queues: '" + (*queue)->name() + "' is listed twice; list each queue once");
         }
         if ((*queue)->engine() != queues.front()->engine()) {
-            throw error(errc::invalid_argument,
-                        "queues: '" + queues.front()->name() + "' and '" + (*queue)->name() +
-                            "' belong to different database objects; queues of one are accepted. "
-                            "Use one run, or one claim, for each database");
+            throw error(errc::invalid_argument, "queues: '" + queues.front()->name() + "' and '" +
+                                                    (*queue)->name() +
+                                                    "' belong to different database objects. Use "
+                                                    "one run, or one claim, for each database");
         }
     }
 }
@@ -155,4 +155,4 @@ asio::awaitable<std::vector<job>> queue::claim_many_within(duration limit, std::
     });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -10,7 +10,7 @@
 #include <chrono>
 #include <utility>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -99,4 +99,4 @@ bool rate_limit::operator==(const rate_limit& other) const noexcept
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

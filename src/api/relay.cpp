@@ -15,9 +15,8 @@
 #include <skein/clock.hpp>
 #include <skein/consumer.hpp>
 #include <skein/error.hpp>
-#include <skein/handler_outcome.hpp>
-#include <skein/lock_guard.hpp>
-#include <skein/relay.hpp>
+#include <skein/named_lock.hpp>
+#include <skein/retry.hpp>
 #include <skein/stream.hpp>
 #include <skein/stream_event.hpp>
 
@@ -351,7 +350,7 @@ private:
             self->throw_if_stopping();
             if (failure) {
                 const std::string reason =
-                    part.name() + " was not taken: " + runtime::one_line_of(failure);
+                    part.name() + " was not delivered: " + runtime::one_line_of(failure);
                 co_await back_off(self, reason);
                 co_return false;
             }
@@ -439,7 +438,7 @@ asio::awaitable<void> run_relay(std::shared_ptr<const relay_state> state, relay_
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -456,8 +455,8 @@ runtime::steady_time::duration checked_pause(duration pause, duration shortest,
     if (!(pause > duration::zero() && pause >= shortest)) {
         throw error(errc::invalid_argument,
                     std::string(argument) + ": " + std::to_string(pause.count()) +
-                        " s is not accepted; more than zero is, and a max_pause that is not "
-                        "less than initial_pause");
+                        " s is not accepted; both pauses must be more than zero, and max_pause "
+                        "must be at least initial_pause");
     }
     // Half of the representable range, since the pauses are doubled.
     constexpr runtime::steady_time::duration longest{
@@ -497,4 +496,4 @@ asio::awaitable<void> stream::relay_into(std::string_view name, batch_sink sink,
     });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

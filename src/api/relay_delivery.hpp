@@ -1,6 +1,6 @@
 #pragma once
 
-#include <skein/relay.hpp>
+#include <skein/stream.hpp>
 
 #include <cstddef>
 #include <cstdint>

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -31,10 +31,10 @@ runtime::request<void> save_request(const backend::results& store, std::int64_t 
 
 std::string describe_end(const job_end& end)
 {
-    switch (end.state) {
+    switch (end.outcome) {
     case job_outcome::finished:
-        return "is done without one. A std::string that a handler returns is kept only if it is "
-               "JSON text, and a result expires after its ttl";
+        return "finished without a result. A std::string that a handler returns is kept only if it "
+               "is JSON text, and a result expires after its ttl";
     case job_outcome::dead:
         return "has died: " + end.last_error.value_or("");
     case job_outcome::cancelled:
@@ -44,7 +44,7 @@ std::string describe_end(const job_end& end)
     case job_outcome::gone:
         return "is gone";
     default:
-        return "has never been there";
+        return "never existed";
     }
 }
 
@@ -213,4 +213,4 @@ bool results::operator==(const results& other) const noexcept
     return state_->engine() == other.state_->engine();
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

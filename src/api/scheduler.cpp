@@ -97,7 +97,7 @@ asio::awaitable<void> run_scheduler(std::shared_ptr<const backend::scheduler> st
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -151,15 +151,15 @@ void scheduler::add(transaction& tx, std::string_view name, std::string_view que
                                                    payload.text(encoded), options)));
 }
 
-asio::awaitable<bool> scheduler::update(std::string_view name, schedule_change change) const
+asio::awaitable<bool> scheduler::change(std::string_view name, schedule_change changes) const
 {
     return runtime::await_verb(state_->engine(),
-                               [&] { return update_request(*state_, name, change); });
+                               [&] { return update_request(*state_, name, changes); });
 }
 
-bool scheduler::update(transaction& tx, std::string_view name, schedule_change change) const
+bool scheduler::change(transaction& tx, std::string_view name, schedule_change changes) const
 {
-    return run_in(tx.open_, *state_, update_request(*state_, name, change));
+    return run_in(tx.open_, *state_, update_request(*state_, name, changes));
 }
 
 asio::awaitable<bool> scheduler::remove(std::string_view name) const
@@ -248,8 +248,8 @@ bool scheduler::operator==(const scheduler& other) const noexcept
     return state_->engine() == other.state_->engine();
 }
 
-std::vector<clock::wall_time> scheduler::moments(std::string_view expression, std::size_t count,
-                                                 clock::wall_time after)
+std::vector<clock::wall_time> scheduler::occurrences(std::string_view expression, std::size_t count,
+                                                     clock::wall_time after)
 {
     return arguments::checked([&] {
         const core::cron_expression cron =
@@ -265,4 +265,4 @@ std::vector<clock::wall_time> scheduler::moments(std::string_view expression, st
     });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

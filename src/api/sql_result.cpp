@@ -1,8 +1,7 @@
 #include "runtime/user_sql.hpp"
 
 #include <skein/error.hpp>
-#include <skein/sql_result.hpp>
-#include <skein/sql_value.hpp>
+#include <skein/sql.hpp>
 
 #include <absl/strings/match.h>
 #include <absl/strings/str_join.h>
@@ -13,7 +12,7 @@
 #include <utility>
 #include <variant>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -46,8 +45,8 @@ result_cell cell_at(const runtime::statement_result& result, std::size_t row, st
     const std::size_t width = result.columns.size();
     if (column >= width) {
         throw error(errc::invalid_argument, "column: " + std::to_string(column) +
-                                                "; a number below " + std::to_string(width) +
-                                                " is accepted");
+                                                " is out of range; expected an index below " +
+                                                std::to_string(width));
     }
     return {result.columns[column], result.values[(row * width) + column].content()};
 }
@@ -63,8 +62,8 @@ bool is_exact_integer(double number)
 std::int64_t sql_value::to_signed(std::uint64_t number)
 {
     if (!std::in_range<std::int64_t>(number)) {
-        throw error(errc::invalid_argument,
-                    "values: " + std::to_string(number) + "; an integer below 2^63 is accepted");
+        throw error(errc::invalid_argument, "values: " + std::to_string(number) +
+                                                " is too large; expected an integer below 2^63");
     }
     return static_cast<std::int64_t>(number);
 }
@@ -82,10 +81,9 @@ std::size_t sql_row::find(std::string_view name) const
         return absl::EqualsIgnoreCase(column, {name.data(), name.size()});
     };
     if (std::ranges::count_if(columns, has_name) != 1) {
-        throw error(errc::invalid_argument,
-                    "name: '" + std::string(name) +
-                        "'; the name of exactly one of these columns is accepted: " +
-                        absl::StrJoin(columns, ", "));
+        throw error(errc::invalid_argument, "name: '" + std::string(name) +
+                                                "' must match exactly one of these columns: " +
+                                                absl::StrJoin(columns, ", "));
     }
     return static_cast<std::size_t>(std::ranges::find_if(columns, has_name) - columns.begin());
 }
@@ -142,9 +140,9 @@ sql_row sql_result::one() const
     if (size() != 1) {
         throw error(errc::invalid_argument, "one(): the statement has returned " +
                                                 std::to_string(size()) +
-                                                " rows; exactly one is accepted");
+                                                " rows; expected exactly one");
     }
     return rows_.front();
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -47,9 +47,9 @@ backend::step_log& log_of(backend::job_lease& lease)
 
 [[noreturn]] void throw_lease_lost(const backend::job_lease& lease, const core::step_key& key)
 {
-    throw error(errc::lease_lost, "the step '" + key.name + "' of job " +
-                                      std::to_string(lease.fence.id) +
-                                      " was not stored, because the job is no longer ours");
+    throw error(errc::lease_lost,
+                "the step '" + key.name + "' of job " + std::to_string(lease.fence.id) +
+                    " was not stored, because this worker no longer holds the job");
 }
 
 /// A job's steps go when it ends or gets another payload. A holder that has lost the job must not
@@ -60,8 +60,9 @@ asio::awaitable<void> require_still_ours(leased_job lease)
     const std::vector<backend::lease_status> statuses =
         co_await runtime::await_request(lease->queue->engine(), check);
     if (statuses.front() == backend::lease_status::lost) {
-        throw error(errc::lease_lost, "the steps of job " + std::to_string(lease->fence.id) +
-                                          " cannot go on, because the job is no longer ours");
+        throw error(errc::lease_lost,
+                    "the steps of job " + std::to_string(lease->fence.id) +
+                        " cannot go on, because this worker no longer holds the job");
     }
 }
 
@@ -262,8 +263,8 @@ std::string encode_ends(const std::vector<job_end>& ends)
     nlohmann::json list = nlohmann::json::array();
     for (const job_end& end : ends) {
         nlohmann::json& entry = list.emplace_back(nlohmann::json::object());
-        if (end.state != job_outcome::finished) {
-            entry["outcome"] = static_cast<int>(end.state);
+        if (end.outcome != job_outcome::finished) {
+            entry["outcome"] = static_cast<int>(end.outcome);
         }
         if (end.result) {
             entry["result"] = *end.result;
@@ -283,7 +284,7 @@ std::vector<job_end> decode_ends(const std::string& text)
     std::vector<job_end> ends;
     for (const nlohmann::json& entry : nlohmann::json::parse(text)) {
         job_end& end = ends.emplace_back();
-        end.state = entry.value("outcome", job_outcome::finished);
+        end.outcome = entry.value("outcome", job_outcome::finished);
         if (entry.contains("result")) {
             end.result = entry["result"].get<std::string>();
         }
@@ -300,7 +301,9 @@ std::vector<job_end> decode_ends(const std::string& text)
 /// Whether the stored ends still apply. A failure does so only once a later step has built on it.
 bool is_final(const step_call& call)
 {
-    const auto has_finished = [](const job_end& end) { return end.state == job_outcome::finished; };
+    const auto has_finished = [](const job_end& end) {
+        return end.outcome == job_outcome::finished;
+    };
     return call.stored() != nullptr && call.stored()->has_ended &&
            (!call.is_latest() ||
             std::ranges::all_of(decode_ends(call.stored()->value.value_or("[]")), has_finished));
@@ -319,7 +322,7 @@ asio::awaitable<void> store_ends(leased_job lease, step_call* call, job_id_list 
     if (jobs->unknown_id) {
         throw permanent_failure("job_ids: there has never been a job " +
                                 std::to_string(*jobs->unknown_id) +
-                                "; ids of committed jobs are accepted");
+                                "; pass the ids of committed jobs");
     }
     call->note_stored({step.key.number});
     if (!jobs->ends) {
@@ -341,7 +344,7 @@ asio::awaitable<std::vector<job_end>> wait_for_jobs(leased_job lease, job_id_lis
     step_call call(log_of(*lease), step_kind::jobs, name_of_wait(ids));
     if (std::ranges::binary_search(ids, lease->fence.id)) {
         throw permanent_failure("job_ids: " + std::to_string(lease->fence.id) +
-                                " is the waiting job itself; ids of other jobs are accepted");
+                                " is the waiting job itself; a job can wait only for other jobs");
     }
     co_await load_steps(lease);
     if (!is_final(call)) {
@@ -383,7 +386,7 @@ void rewind_steps(const job& held, std::optional<std::size_t>& position)
 
 } // namespace skein::detail
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 asio::awaitable<std::string> job::run_step(std::string_view name, detail::step_function function)
 {
@@ -440,4 +443,4 @@ asio::awaitable<std::vector<job_end>> job::wait_all(std::span<const std::int64_t
     });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -38,9 +38,9 @@ runtime::request<void> publish_request(const backend::transport& transport, std:
 }
 
 runtime::request<void> publish_request(const backend::transport& transport,
-                                       range_of<publication> publications)
+                                       range_of<new_message> messages)
 {
-    return transport.publish(arguments::checked_messages(publications, transport.has_fair_turns(),
+    return transport.publish(arguments::checked_messages(messages, transport.has_fair_turns(),
                                                          transport.engine()->length_limit()));
 }
 
@@ -56,8 +56,8 @@ runtime::request<std::vector<bool>> finish_request(const backend::transport& tra
         if (lease == nullptr || lease->transport->engine() != transport.engine()) {
             throw error(errc::invalid_argument,
                         "messages: element " + std::to_string(updates.size()) +
-                            (lease == nullptr ? " is empty" : " is of another database") +
-                            "; messages of this database are accepted");
+                            (lease == nullptr ? " is empty" : " belongs to another database") +
+                            "; pass only messages that were claimed from this database");
         }
         updates.push_back({lease, action});
     }
@@ -134,7 +134,7 @@ backend::group_query checked_groups(const runtime::engine& database, const group
         {{"after", options.after.value_or("")}, {"routing_key", filter.routing_key.value_or("")}});
     if (filter.state &&
         (*filter.state < group_state::free || *filter.state > group_state::parked)) {
-        throw error(errc::invalid_argument, "state: free, in_flight and parked are accepted");
+        throw error(errc::invalid_argument, "state: must be free, in_flight or parked");
     }
     return {.limit = arguments::checked_limit(options.limit),
             .after = std::optional<std::string>(options.after),
@@ -164,15 +164,15 @@ void transport::publish(transaction& tx, std::string_view group, const new_paylo
     runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, group, payload, options));
 }
 
-asio::awaitable<void> transport::publish_many(range_of<publication> publications) const
+asio::awaitable<void> transport::publish_many(range_of<new_message> messages) const
 {
     return runtime::await_verb(state_->engine(),
-                               [&] { return publish_request(*state_, publications); });
+                               [&] { return publish_request(*state_, messages); });
 }
 
-void transport::publish_many(transaction& tx, range_of<publication> publications) const
+void transport::publish_many(transaction& tx, range_of<new_message> messages) const
 {
-    runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, publications));
+    runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, messages));
 }
 
 asio::awaitable<message> transport::claim(message_claim_options options) const
@@ -327,4 +327,4 @@ bool transport::operator==(const transport& other) const noexcept
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

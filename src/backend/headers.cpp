@@ -17,8 +17,8 @@ std::string encoded(const headers& values)
     try {
         return json(values).dump();
     } catch (const json::exception&) {
-        throw error(errc::invalid_argument, "headers: a name or a value is not UTF-8; texts are "
-                                            "accepted, and bytes as base64, say");
+        throw error(errc::invalid_argument, "headers: a name or a value is not UTF-8; encode "
+                                            "binary data first, for example as base64");
     }
 }
 
@@ -30,7 +30,8 @@ std::optional<std::string> header_text(const headers* values)
         return std::nullopt;
     }
     if (values->contains("")) {
-        throw error(errc::invalid_argument, "headers: one has no name; any other text is accepted");
+        throw error(errc::invalid_argument,
+                    "headers: a header has no name; names must not be empty");
     }
     std::string text = encoded(*values);
     if (text.size() > core::max_headers_bytes) {

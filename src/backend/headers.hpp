@@ -1,6 +1,6 @@
 #pragma once
 
-#include <skein/headers.hpp>
+#include <skein/payload.hpp>
 
 #include <optional>
 #include <string>

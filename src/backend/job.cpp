@@ -41,7 +41,7 @@ std::optional<job_cursor> job_cursor::from(const std::optional<std::string_view>
     const json parts = json::parse(*after, nullptr, false);
     if (!is_cursor(parts)) {
         throw error(errc::invalid_argument,
-                    "after: only the cursor of a page, or of one of its jobs, is accepted");
+                    "after: must be the cursor of a page, or of one of its jobs");
     }
     return job_cursor{.priority = parts[0],
                       .time = parts[1],

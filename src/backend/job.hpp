@@ -7,8 +7,8 @@
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
-#include <skein/backoff.hpp>
 #include <skein/job_info.hpp>
+#include <skein/retry.hpp>
 
 #include <cstddef>
 #include <cstdint>

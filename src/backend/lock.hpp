@@ -5,7 +5,6 @@
 #include "runtime/time.hpp"
 
 #include <skein/clock.hpp>
-#include <skein/lock_guard.hpp>
 #include <skein/named_lock.hpp>
 
 #include <atomic>

@@ -12,10 +12,9 @@
 
 #include <skein/clock.hpp>
 #include <skein/dead_letters.hpp>
-#include <skein/headers.hpp>
 #include <skein/job.hpp>
 #include <skein/job_info.hpp>
-#include <skein/job_progress.hpp>
+#include <skein/payload.hpp>
 #include <skein/queue.hpp>
 #include <skein/queue_choice.hpp>
 

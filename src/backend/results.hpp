@@ -5,7 +5,7 @@
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
-#include <skein/job_progress.hpp>
+#include <skein/job_info.hpp>
 #include <skein/results.hpp>
 
 #include <cstddef>

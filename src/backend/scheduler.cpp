@@ -73,7 +73,7 @@ schedule to_public_schedule(core::schedule stored)
     result.ends_at = to_public(stored.ends_at);
     result.runs_left = stored.runs_left;
     result.missed = stored.missed;
-    if (result.missed == missed_moments::skip) {
+    if (result.missed == missed_occurrences::skip) {
         result.grace = std::chrono::seconds(stored.grace);
     }
     result.skips_overlap = stored.overlap == overlap_policy::skip;

@@ -3,7 +3,7 @@
 #include "backend/queue.hpp"
 
 #include <skein/error.hpp>
-#include <skein/handler_outcome.hpp>
+#include <skein/retry.hpp>
 
 #include <algorithm>
 
@@ -83,7 +83,7 @@ step_log::call::call(step_log& log, step_kind kind, std::string name)
     if (series_.has_failed) {
         log_.refuse(job_action::kind::retry,
                     "the handler calls '" + name_ +
-                        "' again after that has failed; catch the failure inside the step, or "
+                        "' again after that step has failed; catch the failure inside the step, or "
                         "give each call its own name");
     }
     log_.running_ = this;

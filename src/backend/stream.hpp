@@ -8,10 +8,9 @@
 #include "runtime/time.hpp"
 
 #include <skein/asio.hpp>
+#include <skein/channel.hpp>
 #include <skein/consumer.hpp>
-#include <skein/notification.hpp>
 #include <skein/stream.hpp>
-#include <skein/stream_backlog.hpp>
 #include <skein/stream_event.hpp>
 
 #include <algorithm>

@@ -9,10 +9,9 @@
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
-#include <skein/headers.hpp>
 #include <skein/message.hpp>
+#include <skein/payload.hpp>
 #include <skein/transport.hpp>
-#include <skein/transport_inspection.hpp>
 
 #include <atomic>
 #include <chrono>

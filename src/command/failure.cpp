@@ -29,7 +29,7 @@ failure explained(const error& thrown)
     }
     if (thrown.code() == errc::busy) {
         return {exit_code::later, "the file is locked: another program has been writing to it for "
-                                  "long. Try again, or wait longer with --timeout"};
+                                  "a long time. Try again, or wait longer with --timeout"};
     }
     if (thrown.code() == errc::unavailable || thrown.code() == errc::outcome_unknown) {
         return {exit_code::later, text};
@@ -46,7 +46,7 @@ failure explained(const error& thrown)
                 text + ". Make room, then try again; `skein ls` shows the size of each queue"};
     }
     if (sqlite_code == not_a_database) {
-        return {exit_code::unusable, text + ". This is no SQLite file: check --db and SKEIN_DB"};
+        return {exit_code::unusable, text + ". This is not a SQLite file: check --db and SKEIN_DB"};
     }
     if (sqlite_code == damaged) {
         return {exit_code::unusable,

@@ -22,7 +22,7 @@ public:
 /// Returns the command's full name: "skein dead ls".
 [[nodiscard]] std::string path_of(const CLI::App& command);
 
-/// Returns what an option takes, after a space: " TIME"; nothing for a flag.
+/// Returns what an option takes, after a space: " DURATION"; nothing for a flag.
 [[nodiscard]] std::string value_of(const CLI::Option& option);
 
 } // namespace skein::command

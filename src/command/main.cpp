@@ -79,7 +79,7 @@ void add_common(CLI::App& app, common_options& options)
         ->type_name("NAME");
     add_duration(app, "--timeout", options.timeout,
                  "How long to wait for a locked file, or for a server (default: 5s)");
-    app.add_flag("--json", options.is_json, "Print JSON: one object a line");
+    app.add_flag("--json", options.is_json, "Print JSON, one object per line");
     app.set_version_flag("--version", SKEIN_VERSION_STRING);
     app.require_subcommand(1);
     app.fallthrough();
@@ -130,8 +130,8 @@ void add_commands(const command_group& program)
 
 /// The footer of --help and of the manual page.
 constexpr const char* notes =
-    R"text(Exit codes: 0 done; 1 nothing was there, such as a due job; 2 wrong use; 3 the
-database cannot be used; 75 locked or not reachable: try again later; 128 and the
+    R"text(Exit codes: 0 done; 1 nothing was found or changed; 2 invalid arguments; 3 the
+database cannot be used; 75 locked or not reachable: try again later; 128 plus the
 number of a signal that ended the command.
 
 Example: thumbnails of all pictures, two at a time, each tried again if it fails.

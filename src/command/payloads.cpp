@@ -123,11 +123,11 @@ asio::awaitable<void> send_input(session ctx, payload_format format, payload_sen
 void add_payloads(CLI::App& command, payload_options& options)
 {
     command.add_option("PAYLOAD", options.values,
-                       "What to send. Without any: each line of standard input");
+                       "The payloads to send (default: each line of standard input)");
     if (options.format == payload_format::json) {
         command.add_flag_callback(
             "-t,--text", [&options] { options.format = payload_format::text; },
-            "Take any text, and store it as a JSON string");
+            "Accept plain text, and store it as a JSON string");
     }
 }
 
@@ -137,14 +137,14 @@ void add_headers(CLI::App& command, skein::headers& headers)
         for (const std::string& text : texts) {
             const std::size_t end = text.find('=');
             if (end == std::string::npos || end == 0) {
-                throw CLI::ValidationError("'" + text + "' is no header; example: tenant=7");
+                throw CLI::ValidationError("'" + text + "' is not a header; example: tenant=7");
             }
             headers.insert_or_assign(text.substr(0, end), text.substr(end + 1));
         }
     };
     command
         .add_option_function<std::vector<std::string>>(
-            "--header", read, "A short text that travels along; can be repeated")
+            "--header", read, "A header to store with the payload; can be repeated")
         ->type_name("NAME=VALUE")
         ->expected(1)
         ->take_all();

@@ -2,7 +2,7 @@
 
 #include "command/subcommands.hpp"
 
-#include <skein/headers.hpp>
+#include <skein/payload.hpp>
 
 #include <functional>
 #include <string>

@@ -36,7 +36,7 @@ void require_usable_path(const std::string& name, intent access)
     std::error_code ignored;
     if (access != intent::add && !std::filesystem::exists(name, ignored)) {
         throw failure(exit_code::unusable,
-                      name + ": there is no such file. To make it: skein --db " + name + " init");
+                      name + ": there is no such file. To create it: skein --db " + name + " init");
     }
 }
 
@@ -71,9 +71,9 @@ bool is_server(std::string_view name)
 void require_file(const skein::database& db, std::string_view purpose)
 {
     if (db.engine() != engine_kind::sqlite) {
-        throw failure(exit_code::misuse, "on a PostgreSQL server there is no " +
-                                             std::string(purpose) +
-                                             " yet: give the path of a file with --db");
+        throw failure(exit_code::misuse,
+                      std::string(purpose) +
+                          " needs a SQLite file, but --db names a PostgreSQL server");
     }
 }
 

@@ -326,9 +326,9 @@ std::int64_t read_interval(std::string_view text, std::string_view expression)
 {
     const std::size_t end = std::min(text.find_first_not_of("0123456789"), text.size());
     if (end == 0 || end + 1 != text.size() || seconds_of(text[end]) == 0) {
-        throw cron_refusal{text.empty() ? expression : text,
-                           "after @every comes a number and one of s, m, h, d, as in \"@every "
-                           "30s\""};
+        throw cron_refusal{
+            text.empty() ? expression : text,
+            "@every must be followed by a number and one of s, m, h, d, as in \"@every 30s\""};
     }
     constexpr std::int64_t max_seconds = std::numeric_limits<std::int64_t>::max();
     std::int64_t count = 0;
@@ -407,7 +407,7 @@ cron_expression read_zoned(std::string_view text, cron_grammar grammar)
         throw cron_refusal{text.substr(0, end), "CRON_TZ= lacks the name of a zone"};
     }
     if (fields.starts_with(every_prefix)) {
-        throw cron_refusal{fields, "@every counts seconds, to which a zone means nothing"};
+        throw cron_refusal{fields, "@every is a fixed interval, so it cannot have a time zone"};
     }
     cron_expression expression = read_unzoned(fields, grammar);
     expression.zone = zone;
@@ -427,7 +427,7 @@ cron_expression parse_cron(std::string_view text, cron_grammar grammar)
 {
     if (grammar == cron_grammar::registered && text.size() > max_cron_bytes) {
         throw invalid_argument("schedule expression has " + std::to_string(text.size()) +
-                               " bytes; it may have " + std::to_string(max_cron_bytes));
+                               " bytes; the maximum is " + std::to_string(max_cron_bytes));
     }
     const std::string_view trimmed = trim(text);
     try {
@@ -448,16 +448,16 @@ void require_unambiguous_days(std::string_view text, bool match_both_days)
         return;
     }
     if (parsed.zone.empty() && !match_both_days) {
-        throw invalid_argument(
-            "expression: \"" + parsed.text +
-            "\" restricts the day of the month and the day of the week. If either is "
-            "enough, write \"CRON_TZ=<zone> " +
-            parsed.text + "\"; if both must fit, confirm it with match_both_days");
+        throw invalid_argument("expression: \"" + parsed.text +
+                               "\" restricts the day of the month and the day of the week. To fire "
+                               "when either matches, write \"CRON_TZ=<zone> " +
+                               parsed.text +
+                               "\"; to fire only when both match, set match_both_days");
     }
     if (!parsed.zone.empty() && match_both_days) {
         throw invalid_argument(
-            "match_both_days: given with the time zone \"" + parsed.zone +
-            "\"; with one, either day is enough. It is accepted without a time zone");
+            "match_both_days: cannot be combined with the time zone \"" + parsed.zone +
+            "\", because an expression with a time zone fires when either day field matches");
     }
 }
 

@@ -114,12 +114,12 @@ std::string kind_of(std::string_view payload)
 void require_kind(std::string_view kind)
 {
     if (kind.empty()) {
-        throw invalid_argument("kind: it is empty; any other text is accepted");
+        throw invalid_argument("kind: must not be empty");
     }
     try {
         static_cast<void>(nlohmann::json(kind).dump());
     } catch (const nlohmann::json::exception&) {
-        throw invalid_argument("kind: its bytes are not UTF-8; UTF-8 is accepted");
+        throw invalid_argument("kind: must be valid UTF-8");
     }
 }
 

@@ -83,8 +83,8 @@ void require_keys(const job_keys& keys)
     if (keys.unique) {
         require_unique_key(*keys.unique);
         if (keys.unique->max_wait && !moves_due_time(keys.on_conflict)) {
-            throw invalid_argument(
-                "the longest wait of a unique job needs requests that move its due time");
+            throw invalid_argument("the longest wait of a unique job can be set only if later "
+                                   "enqueues move its due time");
         }
     }
     if (keys.limit) {

@@ -69,7 +69,7 @@ void require_priority(std::string_view argument, std::int64_t priority)
 {
     if (priority < 0 || priority > 4) {
         throw invalid_argument(std::string(argument) + ": " + std::to_string(priority) +
-                               " is not accepted; 0 to 4 is");
+                               " is not accepted; expected 0 to 4");
     }
 }
 
@@ -80,8 +80,8 @@ std::string checked_prefix(std::string_view text)
     if (!is_identifier(text) || key.starts_with("sqlite_")) {
         throw invalid_argument(
             "prefix: \"" + std::string(text) +
-            "\" is not accepted; a letter or underscore and then up to 29 "
-            "letters, digits and underscores are, unless it starts with sqlite_");
+            "\" is not accepted; expected a letter or underscore, followed by up to 29 letters, "
+            "digits and underscores. It must not start with sqlite_");
     }
     return key;
 }

@@ -30,9 +30,8 @@ void require_grace(std::int64_t grace)
 void require_one_overlap_rule(overlap_policy overlap, const job_options& jobs)
 {
     if (overlap == overlap_policy::skip && jobs.unique) {
-        throw invalid_argument(
-            "overlap \"skip\" is short for a unique key of the schedule's own, and"
-            " is not accepted together with another one");
+        throw invalid_argument("overlap \"skip\" gives the schedule its own unique key, so it "
+                               "cannot be combined with another unique key");
     }
 }
 
@@ -40,7 +39,7 @@ void require_before_end(const schedule& changed, std::int64_t next)
 {
     if (changed.ends_at && next > *changed.ends_at) {
         throw invalid_argument("schedule expression \"" + changed.expression +
-                               "\" has no moment before the schedule ends");
+                               "\" has no occurrence before the schedule ends");
     }
 }
 
@@ -50,7 +49,7 @@ void start(schedule& changed, cron_expression expression, std::int64_t now)
     const auto next = next_occurrence(expression, find_time_zone(expression.zone), now);
     if (!next) {
         throw invalid_argument("schedule expression \"" + expression.text +
-                               "\" has no moment within 100 years");
+                               "\" has no occurrence within 100 years");
     }
     changed.expression = std::move(expression.text);
     require_before_end(changed, *next);
@@ -145,7 +144,7 @@ public:
     {
         const auto next = next_occurrence(expression_, zone_, occurrence);
         if (!next && is_shared_) {
-            throw invalid_argument("\"" + expression_.text + "\" has no further moment");
+            throw invalid_argument("\"" + expression_.text + "\" has no further occurrence");
         }
         return next ? unless_ended(*next) : std::nullopt;
     }
@@ -181,7 +180,7 @@ std::optional<std::int64_t> first_unskipped(const occurrence_sequence& sequence,
                                             const schedule& stored, std::int64_t due)
 {
     const std::int64_t since = saturating_subtract(due, stored.grace);
-    if (stored.missed == missed_moments::skip && *stored.next_fire_at < since) {
+    if (stored.missed == missed_occurrences::skip && *stored.next_fire_at < since) {
         return sequence.after(since - 1);
     }
     return sequence.first();
@@ -198,27 +197,27 @@ bool is_out_of_reach(std::int64_t stored, std::int64_t first, std::int64_t secon
 
 } // namespace
 
-std::string_view text_of(missed_moments missed) noexcept
+std::string_view text_of(missed_occurrences missed) noexcept
 {
     switch (missed) {
-    case missed_moments::skip:
+    case missed_occurrences::skip:
         return "skip";
-    case missed_moments::once:
+    case missed_occurrences::once:
         return "once";
-    case missed_moments::all:
+    case missed_occurrences::all:
         break;
     }
     return "all";
 }
 
-missed_moments missed_of(std::string_view name) noexcept
+missed_occurrences missed_of(std::string_view name) noexcept
 {
-    for (const auto policy : {missed_moments::skip, missed_moments::once}) {
+    for (const auto policy : {missed_occurrences::skip, missed_occurrences::once}) {
         if (name == text_of(policy)) {
             return policy;
         }
     }
-    return missed_moments::all;
+    return missed_occurrences::all;
 }
 
 std::string_view text_of(overlap_policy overlap) noexcept
@@ -361,7 +360,7 @@ due_occurrences find_due_occurrences(const schedule& stored, cron_grammar gramma
 {
     const occurrence_sequence sequence(stored, grammar);
     const std::size_t max_count =
-        stored.missed == missed_moments::once ? 1 : max_occurrences_per_tick;
+        stored.missed == missed_occurrences::once ? 1 : max_occurrences_per_tick;
     due_occurrences result;
     result.next = first_unskipped(sequence, stored, due);
     while (result.next && *result.next <= due && result.occurrences.size() < max_count) {

@@ -14,8 +14,8 @@
 namespace skein::core {
 
 /// Convert to and from the names that are stored. An unknown name means `all` or `allow`.
-[[nodiscard]] std::string_view text_of(missed_moments missed) noexcept;
-[[nodiscard]] missed_moments missed_of(std::string_view name) noexcept;
+[[nodiscard]] std::string_view text_of(missed_occurrences missed) noexcept;
+[[nodiscard]] missed_occurrences missed_of(std::string_view name) noexcept;
 [[nodiscard]] std::string_view text_of(overlap_policy overlap) noexcept;
 [[nodiscard]] overlap_policy overlap_of(std::string_view name) noexcept;
 
@@ -74,8 +74,8 @@ struct schedule {
     // The remaining members have no column in the table that is shared with other programs.
     std::optional<std::int64_t> ends_at = std::nullopt;   ///< the latest time at which it may fire
     std::optional<std::int64_t> runs_left = std::nullopt; ///< how many more times it fires
-    missed_moments missed = missed_moments::all;
-    std::int64_t grace = 60; ///< seconds, for `missed_moments::skip`
+    missed_occurrences missed = missed_occurrences::all;
+    std::int64_t grace = 60; ///< seconds, for `missed_occurrences::skip`
     overlap_policy overlap = overlap_policy::allow;
     job_options jobs = {};
     std::optional<std::int64_t> last_job = std::nullopt;    ///< the id of the last job enqueued
@@ -117,7 +117,7 @@ struct new_schedule {
     std::int64_t max_attempts = 3;
     std::optional<std::int64_t> ends_at = std::nullopt;
     std::optional<std::int64_t> runs = std::nullopt; ///< at least 1
-    missed_moments missed = missed_moments::all;
+    missed_occurrences missed = missed_occurrences::all;
     /// Seconds, not negative. Not stored in the shared table, whose schedules never need it.
     std::int64_t grace = 60;
     overlap_policy overlap = overlap_policy::allow;
@@ -136,7 +136,7 @@ struct schedule_change {
     std::optional<std::optional<std::int64_t>> ends_at = std::nullopt;
     /// Runs from now on, at least 1. Inner `nullopt`: no limit.
     std::optional<std::optional<std::int64_t>> runs = std::nullopt;
-    std::optional<missed_moments> missed = std::nullopt;
+    std::optional<missed_occurrences> missed = std::nullopt;
     std::optional<std::int64_t> grace = std::nullopt; ///< see `new_schedule::grace`
     std::optional<overlap_policy> overlap = std::nullopt;
     // Inner `nullopt`: its jobs no longer have one.

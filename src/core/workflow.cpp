@@ -50,7 +50,7 @@ std::string dependency_error(std::int64_t dependency_id, job_outcome outcome)
 std::string unknown_dependency_error(std::int64_t dependency_id)
 {
     return "after: there has never been a job " + std::to_string(dependency_id) +
-           "; ids of committed jobs, or of earlier jobs of this transaction, are accepted";
+           "; pass the ids of committed jobs, or of jobs enqueued earlier in this transaction";
 }
 
 } // namespace skein::core

@@ -154,9 +154,9 @@ retention retention_of(const function_call& call, std::size_t index)
                            ": older_than_s and keep must not be negative");
     }
     if (!limits.older_than && !limits.keep) {
-        throw bad_argument(std::string(call.function()) +
-                           ": older_than_s and keep are both NULL; one of them, or both, is"
-                           " accepted as a number");
+        throw bad_argument(
+            std::string(call.function()) +
+            ": older_than_s and keep are both NULL; pass a number for at least one of them");
     }
     return limits;
 }

@@ -26,7 +26,8 @@ void adopt(const sqlite3_api_routines& routines)
                                  routines.libversion());
     }
     if (!adopt_sqlite(&routines)) {
-        throw std::runtime_error("skein serves another SQLite of this process already");
+        throw std::runtime_error(
+            "skein is already loaded into another copy of SQLite in this process");
     }
 }
 

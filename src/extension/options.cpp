@@ -62,7 +62,7 @@ json_options::json_options(const function_call& call, std::size_t index,
     }
     for (const auto& member : values_.items()) {
         if (std::ranges::find(accepted_names, member.key()) == accepted_names.end()) {
-            refuse(member.key(), "is not known; " + listed(accepted_names) + " are");
+            refuse(member.key(), "is not known (the options are " + listed(accepted_names) + ")");
         }
     }
 }
@@ -179,7 +179,7 @@ void json_options::require_with(const char* needed, std::initializer_list<const 
 void json_options::refuse_together(const char* name, const char* other) const
 {
     if (has(name) && has(other)) {
-        refuse(name, std::string("does not go with \"") + other + "\"");
+        refuse(name, std::string("cannot be combined with \"") + other + "\"");
     }
 }
 

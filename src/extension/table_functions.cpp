@@ -21,6 +21,11 @@ struct table_definition {
 
 /// SQLite connects one when a statement first names the function.
 struct function_table : sqlite3_vtab {
+    function_table(table_definition target, std::string_view schema)
+        : sqlite3_vtab(), function(std::move(target)), is_temporary(schema == "temp")
+    {
+    }
+
     table_definition function;
     bool is_temporary;
 };
@@ -55,7 +60,7 @@ int connect_table(sqlite3* handle, void* data, int /*count*/, const char* const*
             code = sqlite3_vtab_config(handle, SQLITE_VTAB_DIRECTONLY);
         }
         if (code == SQLITE_OK) {
-            *result = new function_table{{}, target, std::string_view(names[1]) == "temp"};
+            *result = new function_table(target, names[1]);
         }
         return code;
     } catch (const std::bad_alloc&) {

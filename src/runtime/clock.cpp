@@ -11,7 +11,7 @@
 #include <mutex>
 #include <utility>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -90,7 +90,7 @@ std::shared_ptr<clock> system_clock()
     return instance;
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4
 
 namespace skein::testing {
 

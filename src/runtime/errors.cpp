@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -30,9 +30,9 @@ public:
         case errc::disk_full:
             return "the disk is full";
         case errc::storage_failure:
-            return "the database refused";
+            return "the database refused the operation";
         case errc::schema_too_new:
-            return "the file was extended by a newer skein";
+            return "the database was upgraded by a newer skein";
         case errc::file_replaced:
             return "the file was replaced or deleted";
         case errc::forked:
@@ -46,7 +46,7 @@ public:
         case errc::outcome_unknown:
             return "the connection was lost before the server answered";
         case errc::lease_lost:
-            return "the job is no longer ours";
+            return "the worker no longer holds the job";
         case errc::queue_full:
             return "the queue is full";
         }
@@ -97,7 +97,7 @@ bool error::is_retryable() const noexcept
            primary == busy || primary == interrupted;
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4
 
 namespace skein::runtime {
 
@@ -127,7 +127,8 @@ error closed_error(const std::string& database)
 
 error forked_error(const std::string& database)
 {
-    return {errc::forked, database + ": opened before the fork that made this process"};
+    return {errc::forked,
+            database + ": opened before a fork, so only the parent process can use it"};
 }
 
 std::exception_ptr cancelled_failure() noexcept
@@ -141,7 +142,7 @@ std::string text_of(const std::exception_ptr& failure)
         std::rethrow_exception(failure);
     } catch (const std::exception& thrown) {
         const char* const text = thrown.what(); // may be null for a user's type
-        return text != nullptr && *text != '\0' ? text : "an exception without a text";
+        return text != nullptr && *text != '\0' ? text : "an exception without a message";
     } catch (...) {
         return "unknown exception";
     }

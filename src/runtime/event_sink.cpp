@@ -10,7 +10,8 @@ void event_sink::warn_once(const std::exception_ptr& thrown) noexcept
         return;
     }
     try {
-        warn_("the observer has thrown, its later exceptions are not told: " + text_of(thrown));
+        warn_("the observer has thrown an exception (later ones are not logged): " +
+              text_of(thrown));
     } catch (...) { // NOLINT(bugprone-empty-catch): the warning is best effort
     }
 }

@@ -24,8 +24,9 @@ void operation::complete(std::exception_ptr failure, caller_group& group) noexce
 void require_own(const open_transaction& tx, const engine& database)
 {
     if (&tx.owner() != &database) {
-        throw error(errc::invalid_argument,
-                    "tx: a transaction of another database; one of this database is accepted");
+        throw error(
+            errc::invalid_argument,
+            "tx: the transaction belongs to another database; pass a transaction of this database");
     }
 }
 

@@ -82,10 +82,10 @@ bool has_several_statements(token_span tokens)
 void require_matching_placeholders(token_span tokens, std::size_t values)
 {
     const auto mismatch = [values](const char* finding, std::size_t number) {
-        return error(errc::invalid_argument,
-                     "values: " + std::to_string(values) + " given, but the statement " + finding +
-                         " $" + std::to_string(number) +
-                         "; one value for each of $1, $2 and so on is accepted");
+        return error(errc::invalid_argument, "values: " + std::to_string(values) +
+                                                 " given, but the statement " + finding + " $" +
+                                                 std::to_string(number) +
+                                                 "; pass one value for each of $1, $2 and so on");
     };
     std::vector<bool> is_used(values + 1);
     for (const std::string& token : tokens) {
@@ -129,16 +129,16 @@ std::string check_statement(std::string_view sql, const std::vector<sql_value>& 
     const std::vector<std::string> all_tokens = sql_tokens(sql, dialect);
     const token_span tokens = without_outer_semicolons(all_tokens);
     if (tokens.empty()) {
-        throw error(errc::invalid_argument, "sql: no statement; exactly one is accepted");
+        throw error(errc::invalid_argument, "sql: no statement; expected exactly one");
     }
     if (std::ranges::count(refused_words, std::string_view(tokens.front())) != 0) {
         throw error(errc::invalid_argument,
-                    "sql: it begins with '" + tokens.front() +
+                    "sql: the statement begins with '" + tokens.front() +
                         "'; any statement is accepted, except COPY, PREPARE and those that begin "
                         "or end a transaction or a savepoint");
     }
     if (has_several_statements(tokens)) {
-        throw error(errc::invalid_argument, "sql: several statements; exactly one is accepted");
+        throw error(errc::invalid_argument, "sql: several statements; expected exactly one");
     }
     require_matching_placeholders(creates_routine(tokens) ? token_span() : tokens, values.size());
     for (std::size_t index = 0; index != values.size(); ++index) {
@@ -160,7 +160,7 @@ std::size_t placeholder_number(std::string_view token) noexcept
 error write_in_read_error()
 {
     return {errc::invalid_argument,
-            "sql: it writes, but this is a read; use database::transaction to write"};
+            "sql: the statement writes, but this is a read; use database::transaction to write"};
 }
 
 } // namespace skein::runtime

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <skein/error.hpp>
-#include <skein/read_transaction.hpp>
-#include <skein/sql_value.hpp>
+#include <skein/sql.hpp>
+#include <skein/transaction.hpp>
 
 #include <cstddef>
 #include <string>

@@ -19,7 +19,7 @@ inline constexpr std::array overflow_policies{overflow_policy::wait, overflow_po
 /// Returns the name that operators read and type.
 [[nodiscard]] inline std::string_view name_of(overflow_policy policy)
 {
-    constexpr std::array<std::string_view, 3> names{"wait", "refuse", "drop-oldest"};
+    constexpr std::array<std::string_view, 3> names{"wait", "refuse", "drop_oldest"};
     return names.at(static_cast<std::size_t>(policy));
 }
 

@@ -177,7 +177,7 @@ inline std::string day_words(const std::string& day, const std::string& weekday,
     if (fields.at(3) != "*") {
         text += ", in " + listed(fields.at(3), months);
     }
-    return text + (zone.empty() ? "" : ", by the clocks of " + zone);
+    return text + (zone.empty() ? "" : ", in the time zone " + zone);
 }
 
 } // namespace skein::text

@@ -116,20 +116,20 @@ namespace skein::text {
 [[nodiscard]] inline std::string why_no_path(std::string_view name)
 {
     if (names_postgres(name)) {
-        return "it is a connection to a PostgreSQL server; the path of a file is accepted. For a "
-               "file of such a name, begin with ./";
+        return "this is a PostgreSQL connection string, not a file path. If it really names a "
+               "file, begin with ./";
     }
     if (const std::string_view scheme = scheme_of(name); !scheme.empty() && scheme != "file") {
         return "it looks like a URL with the scheme " + std::string(scheme) +
-               ". That of a PostgreSQL server begins exactly with postgresql://";
+               ". A PostgreSQL URL must begin with postgresql://";
     }
     if (!name.starts_with("file:") && contains_address(name)) {
-        return "it seems to contain a URL or a password. The URL of a PostgreSQL server begins "
-               "exactly with postgresql://. For a file of such a name, begin with ./";
+        return "it seems to contain a URL or a password. A PostgreSQL URL must begin with "
+               "postgresql://. If it really names a file, begin with ./";
     }
     if (is_sqlite_uri(name)) {
-        return "it looks like a URI of SQLite; the plain path of a file is accepted, without "
-               "parameters. For a file of such a name, begin with ./";
+        return "it looks like a SQLite URI; expected a plain file path without parameters. If it "
+               "really names a file, begin with ./";
     }
     return {};
 }

@@ -2,8 +2,8 @@
 
 #include "text/format.hpp"
 
+#include <skein/consumer.hpp>
 #include <skein/job_info.hpp>
-#include <skein/stream_backlog.hpp>
 
 #include <cstdint>
 #include <string>

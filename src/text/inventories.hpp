@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace skein::text {
@@ -96,6 +97,24 @@ template <class Predicate>
 {
     return capacity_where(workers,
                           [&](const worker_info& worker) { return worker.transport == prefix; });
+}
+
+/// The default of `transport_options::prefix`. The shared format of the tables fixes it.
+inline constexpr std::string_view default_transport = "harel";
+
+/// `skein init` creates the tables of the default transport, also for those who only have jobs.
+/// Overviews leave that transport out until it has had a message.
+[[nodiscard]] inline bool is_unused_default(const inventory& contents, const std::string& prefix)
+{
+    const transport_counts& counts = contents.transports.at(prefix);
+    return prefix == default_transport && counts.messages == 0 && counts.groups == 0 &&
+           find_named(contents.last_seqs, prefix).value_or(0) == 0;
+}
+
+/// The name of a transport in a table. It explains the one name that nobody has chosen.
+[[nodiscard]] inline std::string transport_label(const std::string& prefix)
+{
+    return prefix == default_transport ? prefix + " (default)" : prefix;
 }
 
 /// Orders the consumers of a stream by their offsets, then by their names.

@@ -136,7 +136,8 @@ private:
         }
         add({"oldest_due_job_age_seconds", "How long the oldest pending job has been due."}, queue,
             seconds_since(counts.oldest_ready));
-        add({"queue_stored_bytes", "The estimated size of all payloads, also of ended jobs."},
+        add({"queue_stored_bytes",
+             "The estimated size of all payloads, including those of ended jobs."},
             queue, queue_vitals(contents_, name).payload_bytes);
         add({"queue_paused", "1 if the queue is paused."}, queue,
             contents_.paused_queues.count(name));
@@ -149,8 +150,9 @@ private:
         const work_totals totals = find_named(contents_.queue_totals, name).value_or(work_totals());
         add({"job_attempts_total", "Attempts that workers have reported.", "counter"}, queue,
             totals);
-        add({"job_waiting_seconds", "From the due time to the claim.", "histogram"}, queue,
-            totals.waiting);
+        add({"job_waiting_seconds", "The time from when a job was due until its claim.",
+             "histogram"},
+            queue, totals.waiting);
         add({"job_running_seconds", "The time in the handler.", "histogram"}, queue,
             totals.running);
     }
@@ -167,7 +169,7 @@ private:
             add({"queue_max_bytes", "The capacity in bytes of payloads."}, queue,
                 *settings.max_bytes);
         }
-        add({"queue_payload_bytes", "The size of the live jobs of a bounded queue."}, queue,
+        add({"queue_used_bytes", "The bytes that count against skein_queue_max_bytes."}, queue,
             usage.bytes);
         add({"jobs_dropped_total", "Jobs that a full queue has dropped.", "counter"}, queue,
             usage.dropped_jobs);
@@ -221,8 +223,9 @@ private:
 
     void add_database()
     {
-        add({"jobs_enqueued_total", "Jobs added to any queue, by the newest id.", "counter"}, "",
-            contents_.last_job);
+        add({"jobs_enqueued_total", "Jobs added to all queues, taken from the highest job id.",
+             "counter"},
+            "", contents_.last_job);
         constexpr metric workers{"workers", "Registered workers. Dead ones count for an hour."};
         const auto alive = std::ranges::count(contents_.workers, true, &worker_info::is_alive);
         add(workers, R"(state="alive")", alive);

@@ -1,5 +1,7 @@
 #include "transfer/endpoint.hpp"
 
+#include <skein/error.hpp>
+
 #include <absl/strings/str_replace.h>
 
 namespace skein::transfer {
@@ -101,6 +103,13 @@ std::string fill(std::string_view text,
 std::string quote_literal(std::string_view text)
 {
     return '\'' + fill(text, {{"'", "''"}}) + '\'';
+}
+
+void endpoint::refuse_newer_schema() const
+{
+    throw error(errc::schema_too_new,
+                name() + ": a newer skein has upgraded this database, and this version could lose"
+                         " data in a move");
 }
 
 } // namespace skein::transfer

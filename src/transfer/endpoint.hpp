@@ -123,6 +123,10 @@ public:
     void record_transfer(const transfer_record& record);
     void forget_transfer() { execute(sql_.drop_record); }
 
+protected:
+    /// Throws `errc::schema_too_new`. A move copies only the columns that this version knows.
+    [[noreturn]] void refuse_newer_schema() const;
+
 private:
     [[nodiscard]] bool has_table(std::string_view table);
 

@@ -90,12 +90,11 @@ postgres::transfer_counts mover::run()
         resume(last->id);
     } else if (last && !last->is_over) {
         throw error(errc::invalid_argument,
-                    source_.name() +
-                        ": contains only a part, since a transfer to it has not ended");
+                    source_.name() + ": is incomplete, because a transfer to it has not ended");
     } else {
         start();
     }
-    if (!options_.is_trial && !progress_.is_over) {
+    if (!options_.dry_run && !progress_.is_over) {
         copy_all();
         finish();
     }
@@ -110,7 +109,7 @@ postgres::transfer_counts mover::run()
 
 void mover::start()
 {
-    const bool waits = options_.patience > duration::zero() && !options_.is_trial;
+    const bool waits = options_.patience > duration::zero() && !options_.dry_run;
     try {
         if (waits) {
             wait_for_workers();
@@ -156,7 +155,7 @@ void mover::close_endpoints()
     endpoint_transaction at_target(target_);
     target_.create_tables(prefixes);
     require_empty_target();
-    if (options_.is_trial) {
+    if (options_.dry_run) {
         return;
     }
     target_.close("a transfer from " + source_.name() + " has not ended");
@@ -183,7 +182,7 @@ void mover::require_empty_target()
         if (row_counts_[index] != 0 && !table.empty() && target_.has_rows(table)) {
             throw error(errc::invalid_argument,
                         target_.name() + ": there are rows in " + table +
-                            " already; choose an empty place, or remove what is there");
+                            " already; choose an empty destination, or remove those rows");
         }
     }
 }
@@ -194,7 +193,7 @@ void mover::resume(const std::string& id)
     if (!recorded || recorded->id != id) {
         throw error(errc::invalid_argument,
                     source_.name() + ": everything in it was moved elsewhere, or is being moved; "
-                                     "go on there, or reopen it");
+                                     "use the new database, or reopen this one");
     }
     progress_ = {.id = id, .moved = recorded->moved, .is_over = recorded->is_over};
     const std::vector<std::string> prefixes = source_.transport_prefixes();
@@ -202,7 +201,7 @@ void mover::resume(const std::string& id)
     endpoint_transaction at_target(target_);
     source_.upgrade_closed(prefixes);
     count_rows(prefixes);
-    if (!options_.is_trial && !progress_.is_over) {
+    if (!options_.dry_run && !progress_.is_over) {
         target_.upgrade_closed(prefixes);
         at_target.commit();
         at_source.commit();
@@ -292,8 +291,8 @@ void undo_transfer(endpoint& database)
     const std::optional<transfer_record> last = database.last_transfer();
     if (last && !last->is_source && !last->is_over && last->moved != 0) {
         throw error(errc::invalid_argument,
-                    database.name() + ": contains only a part, since a transfer to it has not "
-                                      "ended; end that, or remove what is there");
+                    database.name() + ": is incomplete, because a transfer to it has not ended; "
+                                      "finish that transfer, or remove the copied data");
     }
     endpoint_transaction undoing(database);
     database.reopen();

@@ -318,6 +318,9 @@ void postgres_endpoint::create_tables(const std::vector<std::string>& prefixes)
         run_query(server_.get(), postgres::sql::schema::versions.text));
     for (const auto& module : postgres::schema_modules(prefixes)) {
         const postgres::module_version recorded = versions[module->name];
+        if (recorded.version > module->latest_version()) {
+            refuse_newer_schema();
+        }
         if (!module->is_current(recorded, name())) {
             for (const std::string& text : module->upgrade_statements(recorded.version)) {
                 run_script(server_.get(), text);

@@ -23,6 +23,7 @@
 #include <SQLiteCpp/Exception.h>
 #include <absl/strings/str_split.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <chrono>
@@ -254,6 +255,7 @@ public:
     void write(const copy_step& step, row_reader& rows) override;
 
 private:
+    void require_known_schemas(const std::vector<std::string>& prefixes);
     void renumber_dead_letters(sqlite::session& db);
 
     const std::filesystem::path path_;
@@ -263,8 +265,20 @@ private:
     std::optional<sqlite::engine::checkpoint_guard> checkpoints_; ///< only with a write-ahead log
 };
 
+void sqlite_endpoint::require_known_schemas(const std::vector<std::string>& prefixes)
+{
+    store::file_tables tables(file_);
+    const auto is_newer_transport = [&](const std::string& prefix) {
+        return tables.plan(store::transport_schema(prefix)).has_newer_scripts;
+    };
+    if (tables.plan().has_newer_scripts || std::ranges::any_of(prefixes, is_newer_transport)) {
+        refuse_newer_schema();
+    }
+}
+
 void sqlite_endpoint::create_tables(const std::vector<std::string>& prefixes)
 {
+    require_known_schemas(prefixes);
     const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     store::file_tables tables(file_);
     const auto upgraded = [&](const store::schema& target) -> sqlite::session& {
@@ -286,6 +300,8 @@ void sqlite_endpoint::upgrade_closed(const std::vector<std::string>& prefixes)
 {
     if (is_new_) {
         create_tables(prefixes);
+    } else {
+        require_known_schemas(prefixes);
     }
 }
 

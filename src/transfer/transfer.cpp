@@ -118,8 +118,7 @@ transfer_counts fill_file(const transfer_run& run, const std::filesystem::path& 
 {
     const auto refuse_name = [&] {
         throw error(errc::invalid_argument,
-                    platform::to_utf8(file) +
-                        ": there is such a file already; choose another name");
+                    platform::to_utf8(file) + ": the file already exists; choose another name");
     };
     if (std::filesystem::exists(file)) {
         const std::unique_ptr<endpoint> existing = open_sqlite(file, options);
@@ -133,7 +132,7 @@ transfer_counts fill_file(const transfer_run& run, const std::filesystem::path& 
     partial += ".part";
     transfer_counts counts =
         run.move(server, *create_sqlite(partial, options), &plan_to_sqlite, options);
-    if (!options.is_trial) {
+    if (!options.dry_run) {
         if (std::filesystem::exists(file)) {
             refuse_name(); // another program has created it meanwhile
         }

@@ -9,7 +9,7 @@
 
 #include <skein/blocking.hpp>
 #include <skein/error.hpp>
-#include <skein/handler_outcome.hpp>
+#include <skein/retry.hpp>
 
 #include <algorithm>
 #include <atomic>
@@ -237,7 +237,7 @@ void require_executor(const asio::any_io_executor& executor)
 {
     if (!executor) {
         throw error(errc::invalid_argument,
-                    "executor: it is empty; one such as pool.get_executor() is accepted");
+                    "executor: must not be empty; pass an executor such as pool.get_executor()");
     }
 }
 

@@ -136,9 +136,9 @@ void finisher::on_write_failed(std::vector<ended_task> tasks, bool is_retry,
 /// Logs one line for all the tasks that were tried together.
 void finisher::log_failures()
 {
-    run_.warn("what has come of " + std::to_string(unlogged_.tasks) + ' ' +
-              run_.source->item_name() + " was not written down: " + unlogged_.reason + "; " +
-              std::to_string(unlogged_.given_up) + " of them are given up, the others tried again");
+    run_.warn("the outcome of " + std::to_string(unlogged_.tasks) + ' ' + run_.source->item_name() +
+              " was not recorded: " + unlogged_.reason + "; " + std::to_string(unlogged_.given_up) +
+              " of these writes are given up, and the others are retried");
     unlogged_ = {};
 }
 

@@ -47,9 +47,9 @@ void require_distinct_kinds(std::initializer_list<std::string_view> kinds)
     for (const std::string_view* kind = kinds.begin(); kind != kinds.end(); ++kind) {
         if (std::find(kinds.begin(), kind, *kind) != kind) {
             throw error(errc::invalid_argument,
-                        kind->empty() ? "handlers: there are two fallbacks; one is accepted"
+                        kind->empty() ? "handlers: there are two fallbacks; only one is allowed"
                                       : "handlers: the kind " + json_string(*kind) +
-                                            " has two; one for each kind is accepted");
+                                            " has two handlers; only one is allowed");
         }
     }
 }

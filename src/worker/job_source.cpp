@@ -183,8 +183,8 @@ void job_source::check_result(const std::string& result) const
         core::require_json(result);
     } catch (const core::invalid_payload& refusal) {
         throw error(errc::invalid_payload, std::string(refusal.what()) +
-                                               ". A returned std::string is JSON text; "
-                                               "return any other text as nlohmann::json");
+                                               ". A returned std::string must be JSON; "
+                                               "return any other string as nlohmann::json");
     }
 }
 

@@ -28,12 +28,12 @@ std::int64_t checked_max_attempts(const message_failure_options& options)
     if (*options.max_attempts < 1) {
         throw error(errc::invalid_argument,
                     "max_attempts: " + std::to_string(*options.max_attempts) +
-                        " is not accepted; 1 or more is");
+                        " is not accepted; expected 1 or more");
     }
     if (!options.destination) {
         throw error(errc::invalid_argument,
-                    "max_attempts: there is no destination for messages that were tried "
-                    "so often; to_dead_letters and to_group are accepted");
+                    "max_attempts: there is no destination for messages that run out of attempts; "
+                    "choose to_dead_letters or to_group");
     }
     return *options.max_attempts;
 }
@@ -194,10 +194,10 @@ void message_source::on_recorded(const task& ended, const verdict& decision, tas
         warn(held.name() + " has failed in attempt " + std::to_string(held.attempt()),
              decision.reason);
     } else if (end == task_end::dead && held.can_be_moved()) {
-        warn(held.name() + " has failed for good, and is moved to its destination",
+        warn(held.name() + " has failed permanently, and is moved to its destination",
              decision.reason);
     } else if (end == task_end::dead) {
-        warn(held.name() + " has failed for good; it and its group wait for " +
+        warn(held.name() + " has failed permanently; it and its group wait for " +
                  std::to_string(decision.delay.count()) + " s",
              decision.reason);
     }

@@ -287,8 +287,9 @@ void reporter::on_written(bool was_last, const std::exception_ptr& failure)
     }
     // Claims meet the other failures too, and log them.
     if (failure && has_code(failure, errc::storage_failure) && !std::exchange(has_warned_, true)) {
-        engine_->log(log_level::warning, "a worker cannot register itself, and goes on without: " +
-                                             runtime::one_line_of(failure));
+        engine_->log(log_level::warning,
+                     "a worker cannot register itself, and continues unregistered: " +
+                         runtime::one_line_of(failure));
     }
     if (was_last || (failure && runtime::is_final(failure))) {
         has_ended_ = true;

@@ -2,8 +2,8 @@
 
 #include "api/arguments/common.hpp"
 
-#include <skein/backoff.hpp>
 #include <skein/error.hpp>
+#include <skein/retry.hpp>
 
 #include <algorithm>
 #include <cmath>
@@ -22,8 +22,8 @@ constexpr duration max_delay = arguments::longest_run;
 [[noreturn]] void refuse(std::string_view option, const std::string& value,
                          std::string_view accepted)
 {
-    throw error(errc::invalid_argument, std::string(option) + ": " + value + " is not accepted; " +
-                                            std::string(accepted) + " is");
+    throw error(errc::invalid_argument, std::string(option) + ": " + value +
+                                            " is not accepted; expected " + std::string(accepted));
 }
 
 std::string in_seconds(duration length)
@@ -87,7 +87,7 @@ run_settings checked_settings(const message_worker_options& options, run_mode mo
 void add_batches(run_settings& settings, const batch_options& options)
 {
     if (settings.prefetch != 0) {
-        refuse("prefetch", std::to_string(settings.prefetch), "with a batch handler, only 0");
+        refuse("prefetch", std::to_string(settings.prefetch), "0 for a batch handler");
     }
     settings.batches = arguments::checked_batch_limits(options);
 }
@@ -106,7 +106,7 @@ duration capped_delay(duration delay) noexcept
 
 } // namespace skein::worker
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 duration backoff::delay(std::int64_t failures, double random) const noexcept
 {
@@ -117,4 +117,4 @@ duration backoff::delay(std::int64_t failures, double random) const noexcept
     return std::min(duration(grown), max) * std::clamp(random, 0.0, 1.0);
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

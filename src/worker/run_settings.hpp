@@ -3,8 +3,8 @@
 #include "api/arguments/batches.hpp"
 #include "api/arguments/deadlines.hpp"
 
-#include <skein/backoff.hpp>
 #include <skein/clock.hpp>
+#include <skein/retry.hpp>
 #include <skein/worker_options.hpp>
 
 #include <chrono>

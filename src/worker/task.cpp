@@ -23,7 +23,8 @@ handled handled_failure(const std::exception_ptr& failure)
         outcome.delay = request.delay();
     } catch (const suspension&) {
         outcome.how = handled::way::suspended;
-        outcome.reason = "the handler has thrown a skein::suspension that is not of its own job";
+        outcome.reason =
+            "the handler has thrown a skein::suspension that does not belong to its job";
     } catch (const worker::unknown_kind& refusal) {
         outcome.how = handled::way::kind_unknown;
         outcome.reason = refusal.what();

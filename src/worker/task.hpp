@@ -11,9 +11,9 @@
 #include "runtime/time.hpp"
 
 #include <skein/asio.hpp>
-#include <skein/backoff.hpp>
 #include <skein/clock.hpp>
 #include <skein/detail/handler.hpp>
+#include <skein/retry.hpp>
 #include <skein/testing/drain.hpp>
 
 #include <chrono>

@@ -159,8 +159,9 @@ void running_tasks::start(std::unique_ptr<runtime::caller> waiter)
     {
         const std::lock_guard lock(mutex_);
         if (joining_) {
-            failure = std::make_exception_ptr(error(
-                errc::invalid_argument, "join: another one waits for the group; one is accepted"));
+            failure = std::make_exception_ptr(error(errc::invalid_argument,
+                                                    "join: another join is already waiting for the "
+                                                    "group; only one may wait at a time"));
         } else if (running_ == 0) {
             failure = end_join();
         } else {
@@ -173,7 +174,7 @@ void running_tasks::start(std::unique_ptr<runtime::caller> waiter)
 
 } // namespace skein::worker
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -217,4 +218,4 @@ asio::awaitable<void> task_group::join()
     return detail::defer_errors([&] { return wait_for_all(tasks_); });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -2,8 +2,8 @@
 
 #include "core/waiting_list.hpp"
 
-#include <skein/handler_outcome.hpp>
 #include <skein/rate_limit.hpp>
+#include <skein/retry.hpp>
 
 #include <chrono>
 #include <memory>

@@ -1,4 +1,4 @@
-#include <skein/backoff.hpp>
+#include <skein/retry.hpp>
 
 #include <gtest/gtest.h>
 
@@ -14,7 +14,7 @@ using skein::duration;
 
 constexpr std::int64_t last_attempt = std::numeric_limits<std::int64_t>::max();
 
-TEST(Backoff, DoublesFromAttemptToAttemptUpToItsMost)
+TEST(Backoff, DoublesWithEachAttemptUpToItsMaximum)
 {
     constexpr backoff pauses{.initial = 2s, .max = 15s};
     EXPECT_EQ(pauses.delay(1, 1.0), 2s);
@@ -25,7 +25,7 @@ TEST(Backoff, DoublesFromAttemptToAttemptUpToItsMost)
     EXPECT_EQ(pauses.delay(last_attempt, 1.0), 15s);
 }
 
-TEST(Backoff, IsRightForNumbersThatNoAttemptHas)
+TEST(Backoff, UsesTheInitialDelayForAttemptsBelowOne)
 {
     constexpr backoff pauses{.initial = 2s, .max = 15s};
     EXPECT_EQ(pauses.delay(0, 1.0), 2s);
@@ -33,7 +33,7 @@ TEST(Backoff, IsRightForNumbersThatNoAttemptHas)
     EXPECT_EQ(pauses.delay(std::numeric_limits<std::int64_t>::min(), 1.0), 2s);
 }
 
-TEST(Backoff, IsAnythingUpToTheLongestPause)
+TEST(Backoff, JitterSpansZeroToTheFullDelay)
 {
     constexpr backoff pauses{.initial = 2s, .max = 15s};
     EXPECT_EQ(pauses.delay(3, 0), 0s);
@@ -60,7 +60,7 @@ TEST(Backoff, NeverShrinksNorOverflows)
     }
 }
 
-TEST(Backoff, OfZeroIsNoPauseAtAll)
+TEST(Backoff, ZeroMeansNoDelay)
 {
     constexpr backoff none{.initial = 0s, .max = 1h};
     EXPECT_EQ(none.delay(1, 1), 0s);

@@ -42,20 +42,20 @@ protected:
     const skein::queue jobs_ = db_.database().queue("q");
 };
 
-TEST_F(Crowd, OfQueuesSlowsNoJob)
+TEST_F(Crowd, ManyQueuesSlowNoJob)
 {
     expect_flat([&](const std::string& name) { return db_.database().queue(name).enqueue("1"); },
                 [&] { pass_job(); });
 }
 
-TEST_F(Crowd, OfKeysWithLimitsSlowsNoJob)
+TEST_F(Crowd, ManyKeysWithLimitsSlowNoJob)
 {
     expect_flat(
         [&](const std::string& key) { return jobs_.enqueue("1", {.concurrency = {.key = key}}); },
         [&] { pass_job({.priority = 1, .concurrency = {.key = "ours"}}); });
 }
 
-TEST_F(Crowd, OfExpiredResultsSlowsNoResult)
+TEST_F(Crowd, ManyExpiredResultsSlowNoResult)
 {
     const skein::results kept = db_.database().results();
     const auto add = [&](const std::string& id) { return kept.save(std::stoi(id), "1", 1s); };
@@ -65,7 +65,7 @@ TEST_F(Crowd, OfExpiredResultsSlowsNoResult)
     });
 }
 
-TEST_F(Crowd, OfConsumersAndEventsSlowsNoConsumer)
+TEST_F(Crowd, ManyConsumersAndEventsSlowNoConsumer)
 {
     const skein::stream events = db_.database().stream("t");
     const auto add = [&](std::string name) -> asio::awaitable<void> {

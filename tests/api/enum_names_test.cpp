@@ -6,7 +6,7 @@
 
 namespace {
 
-TEST(EnumNames, AreThoseOfTheEnumerators)
+TEST(EnumNames, MatchTheEnumerators)
 {
     EXPECT_EQ(to_string(skein::job_state::pending), "pending");
     EXPECT_EQ(to_string(skein::job_state::scheduled), "scheduled");

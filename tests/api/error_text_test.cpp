@@ -76,22 +76,22 @@ protected:
     support::plain_connection other_{db_.path()};
 };
 
-TEST_F(ErrorText, OfAClosedDatabase)
+TEST_F(ErrorText, NamesAClosedDatabase)
 {
     db_.run(db_.database().close());
     EXPECT_EQ(text_of(errc::closed, [&] { db_.run(queue_.enqueue("1")); }),
               db_.path().string() + ": the database is closed");
 }
 
-TEST_F(ErrorText, OfAnArgumentNamesIt)
+TEST_F(ErrorText, NamesAnInvalidArgument)
 {
     EXPECT_EQ(text_of(errc::invalid_argument, [&] { db_.run(queue_.claim({.visibility = -1s})); }),
-              "visibility: -1 s is not accepted; zero or more is");
+              "visibility: -1 s is not accepted; expected zero or more");
     EXPECT_THAT(text_of(errc::invalid_payload, [&] { db_.run(queue_.enqueue("{")); }),
                 HasSubstr("payload"));
 }
 
-TEST_F(ErrorText, OfALockThatAnotherHolds)
+TEST_F(ErrorText, DescribesALockHeldByAnotherConnection)
 {
     other_.sql("BEGIN IMMEDIATE");
     auto waiting = db_.start(queue_.enqueue("1"));
@@ -101,7 +101,7 @@ TEST_F(ErrorText, OfALockThatAnotherHolds)
     other_.sql("ROLLBACK");
 }
 
-TEST_F(ErrorText, OfWhatSqliteRefuses)
+TEST_F(ErrorText, DescribesAnErrorFromSqlite)
 {
     const std::string large = '"' + std::string(100'000, 'x') + '"';
     other_.sql("CREATE TRIGGER t BEFORE INSERT ON _honker_live WHEN new.payload = '1'"
@@ -114,7 +114,7 @@ TEST_F(ErrorText, OfWhatSqliteRefuses)
     expect_file(errc::disk_full, [&] { db_.run(queue_.enqueue(large)); });
 }
 
-TEST_F(ErrorText, OfTablesOfANewerSkein)
+TEST_F(ErrorText, DescribesTablesOfANewerSkein)
 {
     other_.sql("UPDATE _skein_meta SET version = 99 WHERE name = 'main'");
     db_.reopen();
@@ -124,13 +124,13 @@ TEST_F(ErrorText, OfTablesOfANewerSkein)
     expect_file(errc::schema_too_new, [&] { db_.run(queue_.claim()); });
 }
 
-TEST_F(ErrorText, OfAFileThatWasReplaced)
+TEST_F(ErrorText, NamesAReplacedFile)
 {
     std::filesystem::rename(db_.path(), db_.path().string() + ".old");
     expect_file(errc::file_replaced, [&] { db_.run(queue_.enqueue("1")); });
 }
 
-TEST_F(ErrorText, InAChildProcess)
+TEST_F(ErrorText, NamesTheFileAfterAFork)
 {
     EXPECT_EQ(support::in_child([&] {
                   expect_file(errc::forked, [&] { return db_.database().transport(); });
@@ -139,7 +139,7 @@ TEST_F(ErrorText, InAChildProcess)
               0);
 }
 
-TEST_F(ErrorText, OfEntriesThatWereRemoved)
+TEST_F(ErrorText, DescribesRemovedEntries)
 {
     listener inbox = db_.run(db_.database().channel("orders").listen());
     db_.run(db_.database().channel("orders").notify("1"));
@@ -148,7 +148,7 @@ TEST_F(ErrorText, OfEntriesThatWereRemoved)
               "'orders': entries were removed before they were read; 1 to 1 may be missing");
 }
 
-TEST_F(ErrorText, OfALockThatWasLost)
+TEST_F(ErrorText, DescribesALostLock)
 {
     lock_guard guard = db_.run(db_.database().lock("l").acquire());
     other_.sql("DELETE FROM _honker_locks");

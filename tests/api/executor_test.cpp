@@ -9,7 +9,7 @@
 
 namespace {
 
-TEST(GetExecutor, OfEveryHandleIsThatOfItsDatabase)
+TEST(GetExecutor, EveryHandleReturnsTheExecutorOfItsDatabase)
 {
     asio::io_context context;
     const asio::any_io_executor user_executor = asio::make_strand(context);

@@ -11,6 +11,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -26,15 +27,15 @@ struct email {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(email, to)
 
-/// Stands for a mail service, and returns its HTTP status.
-asio::awaitable<int> post_to_mail_service(email mail)
+/// Stands for an email service, and returns its HTTP status.
+asio::awaitable<int> post_to_email_service(email outgoing)
 {
-    co_return mail.to.ends_with("@example.org") ? 200 : std::stoi(mail.to);
+    co_return outgoing.to.ends_with("@example.org") ? 200 : std::stoi(outgoing.to);
 }
 
-asio::awaitable<void> deliver(email mail)
+asio::awaitable<void> deliver(email outgoing)
 {
-    const int status = co_await post_to_mail_service(mail);
+    const int status = co_await post_to_email_service(outgoing);
     if (status == 400) {
         throw skein::permanent_failure("invalid address"); // another attempt cannot help
     }
@@ -49,40 +50,40 @@ asio::awaitable<void> deliver(email mail)
 asio::awaitable<void> enqueue_emails(skein::database db)
 {
     const skein::queue emails = db.queue("emails");
-    const email mail{"ann@example.org"};
-    co_await emails.enqueue(mail);
-    co_await emails.enqueue(mail, {.due = 24h});
-    co_await emails.enqueue(mail, {.priority = 5, .expires_in = 10min});
+    const email outgoing{"ann@example.org"};
+    co_await emails.enqueue(outgoing);
+    co_await emails.enqueue(outgoing, {.due = 24h});
+    co_await emails.enqueue(outgoing, {.priority = 5, .expires_in = 10min});
 }
 
 asio::awaitable<void> deliver_one(skein::queue emails)
 {
     skein::job job = co_await emails.claim(); // waits until a job is due
-    const auto mail = job.payload<email>();
-    co_await deliver(mail);
+    const auto outgoing = job.payload<email>();
+    co_await deliver(outgoing);
     co_await job.ack();
 }
 
-asio::awaitable<std::vector<int>> post_all_to_mail_service(std::vector<email> mails)
+asio::awaitable<std::vector<int>> post_all_to_email_service(std::vector<email> emails)
 {
     std::vector<int> statuses;
-    for (const email& mail : mails) {
-        const int status = co_await post_to_mail_service(mail);
+    for (const email& outgoing : emails) {
+        const int status = co_await post_to_email_service(outgoing);
         statuses.push_back(status);
     }
     co_return statuses;
 }
 
-asio::awaitable<void> deliver_many(skein::batch<email>& mails)
+asio::awaitable<void> deliver_many(skein::batch<email>& emails)
 {
     std::vector<email> request;
-    for (const auto& item : mails) {
+    for (const auto& item : emails) {
         request.push_back(item.payload());
     }
-    const std::vector<int> statuses = co_await post_all_to_mail_service(request);
-    for (std::size_t index = 0; index != mails.size(); ++index) {
+    const std::vector<int> statuses = co_await post_all_to_email_service(request);
+    for (std::size_t index = 0; index != emails.size(); ++index) {
         if (statuses.at(index) != 200) {
-            mails[index].mark_failed("HTTP " + std::to_string(statuses[index]));
+            emails[index].mark_failed("HTTP " + std::to_string(statuses[index]));
         }
     }
 }
@@ -92,8 +93,8 @@ TEST(Guide, FailsOneJobOfABatch)
     const skein::database db{":memory:"};
     const skein::queue emails = db.queue("emails");
     for (const char* const address : {"ann@example.org", "500", "ben@example.org"}) {
-        const email mail{address};
-        skein::sync_wait(emails.enqueue(mail));
+        const email outgoing{address};
+        skein::sync_wait(emails.enqueue(outgoing));
     }
     const auto handler = skein::batched(deliver_many, {.max_size = 100, .max_wait = 1s});
     const auto report = skein::sync_wait(skein::testing::drain(emails, handler));
@@ -116,8 +117,8 @@ TEST(Guide, ChoosesTheOutcomeByWhatItThrows)
 {
     const skein::database db{":memory:",
                              {.clock = std::make_shared<skein::testing::manual_clock>()}};
-    const std::vector<email> mails{{"ann@example.org"}, {"400"}, {"429"}, {"503"}};
-    skein::sync_wait(db.queue("emails").enqueue_many(mails));
+    const std::vector<email> emails{{"ann@example.org"}, {"400"}, {"429"}, {"503"}};
+    skein::sync_wait(db.queue("emails").enqueue_many(emails));
 
     const skein::testing::drain_counts counts =
         skein::sync_wait(skein::testing::drain(db.queue("emails"), deliver));
@@ -216,6 +217,91 @@ TEST(Guide, MakesOneJobForEachKey)
         payloads.push_back(job.payload);
     }
     EXPECT_EQ(payloads, (std::vector<std::string>{"2", "1", "1"})); // the scheduled one first
+}
+
+struct webhook {
+    std::string url;
+    std::string body;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(webhook, url, body)
+
+/// Stands in for an HTTP client. The URL ends with the status that its server returns.
+asio::awaitable<int> post_webhook(webhook hook, std::int64_t /*delivery_id*/)
+{
+    co_return std::stoi(hook.url.substr(hook.url.rfind('/') + 1));
+}
+
+asio::awaitable<void> enqueue_webhook(skein::queue webhooks, webhook hook)
+{
+    co_await webhooks.enqueue(hook, {.max_attempts = 60, .concurrency = {.key = hook.url}});
+}
+
+asio::awaitable<void> send_webhook(skein::job& job, webhook hook)
+{
+    const int status = co_await post_webhook(hook, job.id());
+    if (status == 410) {
+        throw skein::permanent_failure("the endpoint is gone");
+    }
+    if (status < 200 || status > 299) {
+        throw std::runtime_error("HTTP " + std::to_string(status));
+    }
+}
+
+TEST(Guide, RetriesAWebhookUnlessItsEndpointIsGone)
+{
+    const skein::database db{":memory:",
+                             {.clock = std::make_shared<skein::testing::manual_clock>()}};
+    const skein::queue webhooks = db.queue("webhooks");
+    for (const char* const url : {"example.org/503", "example.org/410", "example.org/204"}) {
+        skein::sync_wait(enqueue_webhook(webhooks, {.url = url, .body = "{}"}));
+    }
+
+    const auto report = skein::sync_wait(skein::testing::drain(webhooks, send_webhook));
+    EXPECT_EQ(report.finished, 1U);
+    EXPECT_GE(report.retried, 1U); // the jitter may make a retry due at once
+    EXPECT_EQ(report.dead, 1U);
+}
+
+asio::awaitable<void> receive_webhook(skein::queue inbox, std::string event_id, std::string body)
+{
+    co_await inbox.enqueue(body, {.unique = {.key = event_id, .period = 72h}});
+}
+
+TEST(Guide, IgnoresARepeatedWebhookAfterItsJobHasFinished)
+{
+    const skein::database db{":memory:"};
+    const skein::queue inbox = db.queue("inbox");
+    skein::sync_wait(receive_webhook(inbox, "event-1", "{}"));
+    skein::job first = skein::sync_wait(inbox.claim());
+    EXPECT_TRUE(skein::sync_wait(first.ack()));
+
+    skein::sync_wait(receive_webhook(inbox, "event-1", "{}"));
+    EXPECT_FALSE(skein::sync_wait(inbox.try_claim()));
+}
+
+asio::awaitable<void> onboard(skein::job& job, email user)
+{
+    co_await job.step("welcome", [&] { return deliver(user); });
+
+    const auto confirmed = co_await job.wait_for<bool>("confirmed " + user.to, 72h);
+    if (!confirmed.has_value()) {
+        co_await job.step("remind", [&] { return deliver(user); });
+    }
+}
+
+TEST(Guide, OnboardingWaitsThreeDaysOnlyForAUserWhoDoesNotConfirm)
+{
+    const auto clock = std::make_shared<skein::testing::manual_clock>();
+    const skein::database db{":memory:", {.clock = clock}};
+    const skein::queue signups = db.queue("signups");
+    const std::vector<email> users{{"ann@example.org"}, {"ben@example.org"}};
+    skein::sync_wait(signups.enqueue_many(users));
+    EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 0U);
+
+    skein::sync_wait(db.signal("confirmed ann@example.org", "true"));
+    EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 1U);
+    clock->advance(72h);
+    EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 1U);
 }
 
 } // namespace

@@ -15,7 +15,7 @@ namespace {
 
 using namespace skein;
 
-TEST(InsideACallback, AnotherDatabaseIsNotConcerned)
+TEST(InsideACallback, AnotherDatabaseCanBeUsed)
 {
     support::manual_database db;
     support::manual_database other;

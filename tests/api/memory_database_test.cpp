@@ -44,7 +44,7 @@ TEST_F(MemoryDatabase, LeavesNoFile)
     }
 }
 
-TEST_F(MemoryDatabase, Queues)
+TEST_F(MemoryDatabase, SupportsQueues)
 {
     const skein::queue queue = db_.database().queue("q");
     auto waiting = db_.start(queue.claim());
@@ -62,7 +62,7 @@ TEST_F(MemoryDatabase, Queues)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "1");
 }
 
-TEST_F(MemoryDatabase, Transports)
+TEST_F(MemoryDatabase, SupportsTransports)
 {
     const skein::transport messages = db_.database().transport();
     db_.run(messages.publish("g", "first"));
@@ -75,7 +75,7 @@ TEST_F(MemoryDatabase, Transports)
     EXPECT_EQ(db_.run(messages.claim()).payload(), "second");
 }
 
-TEST_F(MemoryDatabase, StreamsAndNotifications)
+TEST_F(MemoryDatabase, SupportsStreamsAndNotifications)
 {
     const skein::stream topic = db_.database().stream("t");
     db_.run(topic.publish("1"));
@@ -87,7 +87,7 @@ TEST_F(MemoryDatabase, StreamsAndNotifications)
     EXPECT_EQ(db_.run(hearer.next()).payload, "2");
 }
 
-TEST_F(MemoryDatabase, SchedulesLocksAndLimits)
+TEST_F(MemoryDatabase, SupportsSchedulesLocksAndLimits)
 {
     const skein::scheduler schedules = db_.database().scheduler();
     db_.run(schedules.add("s", "q", "@every 10s", "1"));
@@ -103,7 +103,7 @@ TEST_F(MemoryDatabase, SchedulesLocksAndLimits)
     EXPECT_FALSE(db_.run(limit.try_take()));
 }
 
-TEST_F(MemoryDatabase, ARelayAndAnOutbox)
+TEST_F(MemoryDatabase, SupportsARelayAndAnOutbox)
 {
     std::vector<std::string> taken;
     const auto take = [&](std::string_view id,
@@ -152,7 +152,7 @@ TEST_F(MemoryDatabase, SurvivesARestart)
     EXPECT_EQ(db_.run(db_.database().queue("q").claim()).payload(), "1");
 }
 
-TEST(MemoryDatabases, AreEachForThemselves)
+TEST(MemoryDatabases, DatabasesAreIndependent)
 {
     const skein::testing::memory_database one;
     const skein::testing::memory_database two;
@@ -162,7 +162,7 @@ TEST(MemoryDatabases, AreEachForThemselves)
     EXPECT_FALSE(second.run(second.database().queue("q").try_claim()));
 }
 
-TEST(MemoryDatabases, AreGoneWithTheLastThatUsesThem)
+TEST(MemoryDatabases, AreDeletedWithTheirLastUser)
 {
     std::filesystem::path path;
     {

@@ -9,7 +9,7 @@ namespace {
 using namespace std::chrono_literals;
 using namespace skein;
 
-TEST(ObserverEvent, NamesWhatHappenedAsItsTypeDoes)
+TEST(ObserverEvent, IsNamedAfterItsType)
 {
     const auto job_name = [](const job_event::details& what) { return to_string(what) + ' '; };
     using job = job_event;
@@ -30,7 +30,7 @@ TEST(ObserverEvent, NamesWhatHappenedAsItsTypeDoes)
               "published claimed acked nacked failed lease_lapsed lease_lost ");
 }
 
-TEST(ObserverEvent, OfAJobIsOneLineWithoutHeadersAndAbsentMembers)
+TEST(ObserverEvent, JobEventIsOneLineWithoutHeadersAndAbsentMembers)
 {
     EXPECT_EQ(
         to_string(job_event{"mail", 3, "welcome", job_event::retried{1, 250ms, 2s, "no route"}}),
@@ -42,7 +42,7 @@ TEST(ObserverEvent, OfAJobIsOneLineWithoutHeadersAndAbsentMembers)
               R"(job claimed queue="q" id=3 attempt=1 max_attempts=3 worker="w" waited=5s)");
 }
 
-TEST(ObserverEvent, OfAMessageAnEventOrANotificationIsOneLine)
+TEST(ObserverEvent, MessageStreamAndChannelEventsAreOneLine)
 {
     EXPECT_EQ(to_string(message_event{"harel", "g", message_event::lease_lost{4, 1s, "ack"}}),
               R"(message lease_lost transport="harel" group="g" seq=4 held=1s verb="ack")");
@@ -51,7 +51,7 @@ TEST(ObserverEvent, OfAMessageAnEventOrANotificationIsOneLine)
               R"(notification published channel="cache" id=2)");
 }
 
-TEST(ObserverEvent, OfTheStorageIsOneLine)
+TEST(ObserverEvent, StorageEventIsOneLine)
 {
     using storage = storage_event;
     const error full(errc::busy, "locked");

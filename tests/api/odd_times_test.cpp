@@ -183,7 +183,7 @@ private:
 
 class OddTimes : public ::testing::TestWithParam<time_column> {};
 
-TEST_P(OddTimes, KeepNobodyBusyAndNoListFromItsEnd)
+TEST_P(OddTimes, CauseNoBusyLoopOrEndlessListing)
 {
     for (const std::string value : {"'soon'", "x'01'", "NULL", "9e999", "-9e999", "-5", "50.5"}) {
         SCOPED_TRACE(value);

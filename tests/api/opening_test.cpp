@@ -144,7 +144,7 @@ TEST_F(Opening, SetsTheJournalMode)
               "4");
 }
 
-TEST_F(Opening, RefusesOptionsThatAreNone)
+TEST_F(Opening, RefusesInvalidOptions)
 {
     const auto refused = [&](const skein::database_options& options, const char* argument) {
         const auto failure = open(path_, options);
@@ -160,7 +160,7 @@ TEST_F(Opening, RefusesOptionsThatAreNone)
     refused({.sqlite = {.journal = static_cast<skein::journal_mode>(7)}}, "journal");
 }
 
-TEST_F(Opening, TakesTheLongestTimes)
+TEST_F(Opening, AcceptsTheLongestDurations)
 {
     manual_database db(path_, {.sqlite = {.busy_timeout = std::chrono::milliseconds::max(),
                                           .watch_interval = std::chrono::microseconds::max()}});
@@ -176,7 +176,7 @@ TEST_F(Opening, TakesTheLongestTimes)
     EXPECT_TRUE(publish.is_done());
 }
 
-TEST_F(Opening, WithATimeoutOfNothingStillWorks)
+TEST_F(Opening, WorksWithAZeroTimeout)
 {
     manual_database db(path_, {.sqlite = {.busy_timeout = 0ms}});
     db.run(db.database().transport().publish("g", "m"));
@@ -206,7 +206,7 @@ TEST_F(Opening, RefusesAPathThroughADirectoryThatIsNotThere)
     expect_refused(directory_ / "missing" / "test.db", errc::storage_failure);
 }
 
-TEST_F(Opening, RefusesAFileThatIsNoDatabase)
+TEST_F(Opening, RefusesAFileThatIsNotADatabase)
 {
     std::ofstream(path_) << std::string(10'000, 'x');
     expect_refused(path_, errc::storage_failure);
@@ -286,7 +286,7 @@ TEST_F(Opening, WarnsOfAFileWithTwoNames)
     EXPECT_EQ(warnings(path_, "hard links", {}), 1);
 }
 
-TEST_F(Opening, TakesPathsThatSqliteWouldReadInAnotherWay)
+TEST_F(Opening, TakesPathsLiterallyThatAreSpecialToSqlite)
 {
     for (const char* name : {"file:test.db?mode=ro", "a b#c%20.db", "\xc3\xa4\xe2\x82\xac.db"}) {
         manual_database db(directory_ / name);
@@ -336,14 +336,14 @@ TEST_F(Opening, RecoversWhatAKilledProcessHasLeft)
     db.run(db.database().transport().publish("g", "m"));
 }
 
-TEST_F(Opening, OfADatabaseInMemoryIsPossible)
+TEST_F(Opening, SupportsAnInMemoryDatabase)
 {
     manual_database db(":memory:");
     db.run(db.database().transport().publish("g", "m"));
     EXPECT_EQ(db.run(db.database().transport().claim()).payload(), "m");
 }
 
-TEST_F(Opening, TellsTheLog)
+TEST_F(Opening, IsLogged)
 {
     std::vector<std::string> lines;
     const auto log = [&](skein::log_level, std::string_view text) { lines.emplace_back(text); };
@@ -359,7 +359,7 @@ TEST_F(Opening, OnAThreadOfItsOwnLogsThatTheThreadPolls)
     std::vector<std::string> lines;
     const auto log = [&](skein::log_level, std::string_view text) { lines.emplace_back(text); };
     static_cast<void>(skein::database(path_, {.log = log}));
-    EXPECT_THAT(lines, ::testing::Contains(HasSubstr("its thread polls for 0.1 ms")));
+    EXPECT_THAT(lines, ::testing::Contains(HasSubstr("the database's thread polls for 0.1 ms")));
 }
 
 TEST_F(Opening, LeavesTheNoteAboutTheWalResetBugToCheck)
@@ -411,7 +411,7 @@ TEST_F(InMemory, QueuesWork)
     EXPECT_EQ(late.error(), errc::closed);
 }
 
-TEST_F(InMemory, NobodyElseIsAskedFor)
+TEST_F(InMemory, DoesNotPollForOtherConnections)
 {
     sqlite3* const handle = db_.handle();
     auto waiting = db_.start(queue_.claim());
@@ -426,7 +426,7 @@ TEST_F(InMemory, NobodyElseIsAskedFor)
     EXPECT_EQ(waiting.result().payload(), "m");
 }
 
-TEST_F(InMemory, DatabasesAreEachForThemselves)
+TEST_F(InMemory, DatabasesAreIndependent)
 {
     manual_database other(":memory:");
     db_.run(queue_.publish("g", "m"));
@@ -454,7 +454,7 @@ TEST_F(PayloadLimit, IsCheckedBeforeAnythingIsCopied)
     }
 }
 
-TEST_F(PayloadLimit, OfTheConnectionIsKept)
+TEST_F(PayloadLimit, LengthLimitOfTheConnectionApplies)
 {
     db_.run(queue_.publish("g", "first"));
     sqlite3_limit(db_.handle(), SQLITE_LIMIT_LENGTH, 100'000);

@@ -213,7 +213,7 @@ TEST_F(Schema, RefusalNamesTableAndCommand)
     EXPECT_EQ(database.run(jobs.enqueue("1")).id, 1);
 }
 
-TEST_F(Schema, LooksAtEmptyFileCreateNothing)
+TEST_F(Schema, ReadsOfAnEmptyFileCreateNothing)
 {
     for (const auto& options : {manual_database::quick(), manual_database::leaving_schema()}) {
         manual_database database(by_owner_, options);
@@ -283,7 +283,7 @@ TEST_P(OlderTransportSchema, WorksWithoutCreateSchemaAfterStatements)
     EXPECT_EQ(definitions(owner_), before);
 }
 
-TEST_P(OlderTransportSchema, LooksChangeNothing)
+TEST_P(OlderTransportSchema, ReadsChangeNothing)
 {
     const auto before = definitions(skeins_);
     manual_database database(by_skein_);
@@ -397,7 +397,7 @@ TEST_P(HonkerSchema, IsUpgradedInsideUsersTransaction)
     EXPECT_EQ(skeins_.value("SELECT payload FROM _honker_live WHERE id = 10"), "0");
 }
 
-TEST_P(HonkerSchema, LooksChangeNothing)
+TEST_P(HonkerSchema, ReadsChangeNothing)
 {
     for (const auto& options : {manual_database::quick(), manual_database::leaving_schema()}) {
         manual_database database(by_skein_, options);

@@ -104,7 +104,7 @@ TEST_F(SharedFile, FailsALongReadWhoseConnectionCannotBeSetUp)
               errc::storage_failure);
 }
 
-TEST_F(SharedFile, TellsTheApplicationTheRoleOfEachConnection)
+TEST_F(SharedFile, PassesTheRoleOfEachConnectionToTheApplication)
 {
     using role = skein::connection_role;
     std::vector<role> roles; // each connection is opened while the test waits
@@ -152,7 +152,7 @@ TEST_F(SharedFile, IsCheckpointedAndReadInExclusiveLockingMode)
     EXPECT_GT(std::filesystem::file_size(path_), large.size());
 }
 
-TEST_F(SharedFile, IsNotChangedByALook)
+TEST_F(SharedFile, IsNotChangedByARead)
 {
     options_.read_only = true;
     for (const auto journal : {skein::journal_mode::remove, skein::journal_mode::wal}) {
@@ -171,7 +171,7 @@ TEST_F(SharedFile, IsNotChangedByALook)
     }
 }
 
-TEST_F(SharedFile, IsNotCreatedByALook)
+TEST_F(SharedFile, IsNotCreatedByARead)
 {
     options_.read_only = true;
     EXPECT_THROW(skein::database(path_, options_), skein::error);
@@ -202,7 +202,7 @@ TEST_F(SharedFile, CanBeReadAndCopiedByAUserWhoMayNotWriteIt)
     EXPECT_EQ(plain_connection(target / "copy.db").value("SELECT payload FROM _honker_live"), "1");
 }
 
-TEST_F(SharedFile, ThatIsMountedWithoutItsFolderIsWarnedOf)
+TEST_F(SharedFile, WarnsIfMountedWithoutItsFolder)
 {
     enqueue_one();
     const skein::support::temporary_directory container;
@@ -245,7 +245,7 @@ TEST_F(SharedFile, OpensOrIsRefusedUnderALayerWithoutSharedMemory)
     }
 }
 
-TEST_F(SharedFile, IsNeverMadeOfTheNameOfAServer)
+TEST_F(SharedFile, IsNeverCreatedFromAConnectionString)
 {
     for (const char* name :
          {"host=db password=s3cret", "sslmode=disable password=s3cret", " password = s3cret",

@@ -91,7 +91,7 @@ TEST_F(Transaction, AcknowledgesIfAndWhenItCommits)
     EXPECT_THAT(payloads(), IsEmpty());
 }
 
-TEST_F(Transaction, MayTakeBackTheTablesWithASavepoint)
+TEST_F(Transaction, SavepointCanRollBackNewTables)
 {
     const skein::queue jobs = db_.database().queue("jobs");
     const skein::transport fresh = db_.database().transport({.prefix = "fresh"});

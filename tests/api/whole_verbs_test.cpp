@@ -268,8 +268,8 @@ std::vector<verb> transport_verbs()
         plain("Publish", [](world& env, transaction& tx) { env.messages.publish(tx, "new", "2"); }),
         plain("PublishMany",
               [](world& env, transaction& tx) {
-                  const std::array<publication, 3> all{
-                      publication{"new", "2"}, publication{"new", "3"}, publication{"more", "4"}};
+                  const std::array<new_message, 3> all{
+                      new_message{"new", "2"}, new_message{"new", "3"}, new_message{"more", "4"}};
                   env.messages.publish_many(tx, all);
               }),
         of_message("AckMessage", [](message& held, transaction& tx) { EXPECT_TRUE(held.ack(tx)); }),
@@ -312,7 +312,7 @@ std::vector<verb> schedule_verbs()
               }),
         plain("UpdateSchedule",
               [](world& env, transaction& tx) {
-                  EXPECT_TRUE(env.plans.update(tx, "own",
+                  EXPECT_TRUE(env.plans.change(tx, "own",
                                                {.runs = std::numeric_limits<std::int64_t>::max()}));
               }),
         plain("RemoveSchedule",
@@ -456,7 +456,7 @@ TEST_F(WholeOutboxVerbs, LeaveNothingBehindWhicheverChangeIsRefused)
         out.enqueue_many("q", all);
     });
     expect_whole([](outbox& out) {
-        const std::array<publication, 2> all{publication{"a", "2"}, publication{"b", "3"}};
+        const std::array<new_message, 2> all{new_message{"a", "2"}, new_message{"b", "3"}};
         out.publish_many(all);
     });
     expect_whole([](outbox& out) { out.notify("channel", "2"); });
@@ -495,7 +495,7 @@ protected:
     world here_;
 };
 
-TEST_F(VerbsBesideAnUnfinishedStatement, AreDone)
+TEST_F(VerbsBesideAnUnfinishedStatement, Succeed)
 {
     here_.db.run(here_.db.database().transaction([&](transaction& tx) { publish_order(tx); }));
     EXPECT_EQ(here_.other.value("SELECT count(*) FROM orders"), "1");

@@ -35,7 +35,7 @@ skein dead ls q --newest -n 1 | grep -o never)"),
               "1\nthat was the last attempt: the job is a dead letter\n1\n2\nnever\n");
 }
 
-TEST_F(CommandClaims, ThatAreReleasedReturnToTheirOldPlace)
+TEST_F(CommandClaims, ReleasedJobsKeepTheirPosition)
 {
     EXPECT_EQ(output_of(R"(
 skein enqueue q 1 2 > /dev/null
@@ -45,16 +45,16 @@ skein claim q | tail -n 1)"),
               "1\n");
 }
 
-TEST_F(CommandClaims, ThatAreOverChangeNothing)
+TEST_F(CommandClaims, StaleClaimsChangeNothing)
 {
     EXPECT_EQ(run("skein enqueue q 1; skein release $(skein claim q | head -n 1); skein claim q; "
                   "skein ack q:1:1:shell"),
-              (script_end{1, "1\nq:1:2:shell\n1\nskein: the claim is over: the job is done, was "
-                             "cancelled, or another worker has it. Nothing was changed\n"}));
+              (script_end{1, "1\nq:1:2:shell\n1\nskein: the claim is no longer valid: the job has "
+                             "ended, or another worker has it. Nothing was changed\n"}));
     EXPECT_EQ(run("skein ack q:1").code, 2);
 }
 
-TEST_F(CommandClaims, OfNothingReturnOneAtOnceOrAfterTheWait)
+TEST_F(CommandClaims, EmptyQueueGivesExitCodeOneAtOnceOrAfterTheWait)
 {
     EXPECT_EQ(run("skein init; skein claim q"), (script_end{1, ""}));
     EXPECT_EQ(run("skein claim q --wait 10ms"), (script_end{1, ""}));
@@ -71,7 +71,7 @@ TEST_F(CommandClaims, WaitForAJobOfAnotherProcess)
     EXPECT_EQ(waiting.wait(), 0);
 }
 
-TEST_F(CommandClaims, ThatNobodyReadsAreGivenBack)
+TEST_F(CommandClaims, AreReleasedIfNobodyReadsTheOutput)
 {
     // The only reader has ended before the claim begins.
     EXPECT_EQ(output_of("skein enqueue q 1; mkfifo pipe; (exec 3<pipe) & exec 4>pipe; wait; "

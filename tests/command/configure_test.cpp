@@ -38,11 +38,11 @@ TEST_F(CommandConfigure, LimitsClaimsAndWhySaysSo)
 
 TEST_F(CommandConfigure, BoundsAQueueAndReportsItsDrops)
 {
-    output_of("skein init; skein configure q --max-jobs 2 --max-bytes 1KiB --when-full drop-oldest;"
+    output_of("skein init; skein configure q --max-jobs 2 --max-bytes 1KiB --when-full drop_oldest;"
               "skein configure q --max-dead-letters 9; skein enqueue q 1 2 3");
     EXPECT_EQ(
         output_of("skein configure q --json"),
-        R"({"queue":"q","max_jobs":2,"max_bytes":1024,"when_full":"drop-oldest","max_dead_letters":9,)"
+        R"({"queue":"q","max_jobs":2,"max_bytes":1024,"when_full":"drop_oldest","max_dead_letters":9,)"
         R"("jobs":2,"bytes":2,"dropped_jobs":1,"dropped_dead_letters":0})"
         "\n");
     EXPECT_THAT(output_of("skein metrics"), HasSubstr("skein_jobs_dropped_total{queue=\"q\"} 1\n"));
@@ -60,7 +60,7 @@ TEST_F(CommandConfigure, LetsAPipeOfAnyLengthWaitForASmallQueue)
     EXPECT_THAT(output_of("skein configure q"), HasSubstr("0 jobs and 0 bytes"));
 }
 
-TEST_F(CommandConfigure, RefusesWhatMakesNoSense)
+TEST_F(CommandConfigure, RefusesInvalidSettings)
 {
     output_of("skein init");
     for (const std::string options :

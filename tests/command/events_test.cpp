@@ -11,7 +11,7 @@ using ::testing::MatchesRegex;
 
 class CommandEvents : public skein::support::shell {};
 
-TEST_F(CommandEvents, AreReadAgainAndAgain)
+TEST_F(CommandEvents, CanBeReadRepeatedly)
 {
     EXPECT_EQ(output_of("skein stream publish t '{\"a\":1}' 2 --key k; skein stream publish t 3; "
                         "skein stream read t; skein stream read t --key k --after 1"),
@@ -38,7 +38,7 @@ TEST_F(CommandEvents, AreFollowedByAConsumerThatGoesOnWhereItStopped)
                 MatchesRegex("6\n|7\n"));
 }
 
-TEST_F(CommandEvents, AreFollowedFromNowOnWithoutATrace)
+TEST_F(CommandEvents, TailRegistersNoConsumer)
 {
     output_of("skein stream publish t 1");
     child_process reader("/bin/sh", arguments_for("exec skein stream tail t --after 1"));
@@ -54,7 +54,7 @@ TEST_F(CommandEvents, AreHandedToACommandUntilItSucceeds)
     EXPECT_EQ(output_of("seq 3 | skein stream publish t; skein stream tail t --consumer c -n 3 -- "
                         "sh -c 'cat >> seen; [ -e failed ] || { touch failed; exit 1; }' "
                         "2>/dev/null; cat seen; skein stream consumers t --json"),
-              "1\n2\n3\n1\n2\n3\n{\"consumer\":\"c\",\"offset\":3,\"behind\":0,\"age\":0}\n");
+              "1\n2\n3\n1\n2\n3\n{\"consumer\":\"c\",\"offset\":3,\"behind\":0,\"age_s\":0}\n");
     EXPECT_EQ(run("skein stream tail t -- cat").code, 2);
 }
 
@@ -65,7 +65,7 @@ TEST_F(CommandEvents, HaveTheirSlowestConsumerListedFirst)
     EXPECT_EQ(output_of("skein stream consumers t | cut -c 1"), "C\nb\nc\na\n");
 }
 
-TEST_F(CommandEvents, MayBeOlderThanNanosecondsCanSay)
+TEST_F(CommandEvents, MayBeOlderThanTheRangeOfNanoseconds)
 {
     output_of("seq 2 | skein stream publish t; skein stream tail t --consumer c -n 1;"
               R"(sqlite3 "$SKEIN_DB" 'UPDATE _honker_stream SET created_at = -10000000000')");
@@ -97,7 +97,7 @@ TEST_F(CommandEvents, ReachListenersInOtherProcesses)
     sender.kill();
 }
 
-TEST_F(CommandEvents, OfATransportAreTakenAsTheyAre)
+TEST_F(CommandEvents, PublishToATransportAcceptsAnyString)
 {
     EXPECT_EQ(output_of("skein publish group 'any text' '[1'; printf 'a\\n\\nb\\n' | skein publish "
                         "group --json | wc -l"),

@@ -13,20 +13,21 @@ using ::testing::StartsWith;
 
 class CommandInspection : public skein::support::shell {};
 
-TEST_F(CommandInspection, ListsWhatIsThere)
+TEST_F(CommandInspection, ListsTheContentsOfTheDatabase)
 {
-    EXPECT_EQ(run("skein init; skein ls"), (script_end{0, "KIND       NAME   COUNT  DETAIL\n"
-                                                          "transport  harel      0  \n"}));
+    EXPECT_EQ(run("skein init; skein ls"), (script_end{1, ""}));
+    EXPECT_THAT(output_of("skein stats"), ::testing::Not(HasSubstr("harel")));
     output_of("skein enqueue mail 1 2; skein pause rest; skein publish customer 3; skein stream "
               "publish orders 4; skein notify news 5; skein schedule add nightly mail '0 3 * * *'");
     const std::string listing = output_of("skein ls");
-    EXPECT_THAT(listing, HasSubstr("queue      mail        2  2 pending, the first due"));
-    EXPECT_THAT(listing, HasSubstr("queue      rest        0  paused\n"));
-    EXPECT_THAT(listing,
-                HasSubstr("transport  harel       1  1 group, 1 waiting, the first published "));
-    EXPECT_THAT(listing, HasSubstr("stream     orders         offsets 1 to 1\n"));
-    EXPECT_THAT(listing, HasSubstr("channel    news        1  \n"));
-    EXPECT_THAT(listing, HasSubstr("schedules              1  the next in"));
+    EXPECT_THAT(listing, HasSubstr("queue      mail                 2  2 pending, the first due"));
+    EXPECT_THAT(listing, HasSubstr("queue      rest                 0  paused\n"));
+    EXPECT_THAT(
+        listing,
+        HasSubstr("transport  harel (default)      1  1 group, 1 waiting, the first published "));
+    EXPECT_THAT(listing, HasSubstr("stream     orders                  offsets 1 to 1\n"));
+    EXPECT_THAT(listing, HasSubstr("channel    news                 1  \n"));
+    EXPECT_THAT(listing, HasSubstr("schedules                       1  the next in"));
 }
 
 TEST_F(CommandInspection, ListsObjectsOfOneShapeForScripts)
@@ -108,8 +109,11 @@ TEST_F(CommandInspection, ChecksAndRepairs)
     output_of("skein publish customer 1; sqlite3 app.db 'DELETE FROM harel_transport_groups'");
     const script_end found = run("skein check");
     EXPECT_EQ(found.code, 1);
-    EXPECT_THAT(found.text, HasSubstr("warning: claims cannot find 1 group of the transport "
-                                      "\"harel\", whose row is missing.\n    To do: repair"));
+    EXPECT_THAT(
+        found.text,
+        HasSubstr(
+            "warning: claims cannot find 1 group of the transport "
+            "\"harel\", because rows are missing from its table of groups.\n    To do: repair"));
     EXPECT_THAT(run("skein check --repair").text,
                 AllOf(HasSubstr("repaired 1 groups of the transport 'harel'"),
                       Not(HasSubstr("cannot find"))));
@@ -163,8 +167,8 @@ TEST_F(CommandInspection, BacksUpWhileWorkGoesOn)
 TEST_F(CommandInspection, ListsAndFreesGroups)
 {
     output_of("skein publish ann 1; skein publish ben 2; skein publish ben 3");
-    EXPECT_EQ(output_of("skein group ls --begins b"), "GROUP  MESSAGES  STATE  UNTIL  WORKER\n"
-                                                      "ben           2  free          \n");
+    EXPECT_EQ(output_of("skein group ls --name-prefix b"), "GROUP  MESSAGES  STATE  UNTIL  WORKER\n"
+                                                           "ben           2  free          \n");
     EXPECT_EQ(output_of("skein group ls --json -n 1"),
               "{\"name\":\"ann\",\"messages\":1,\"has_more_messages\":false,"
               "\"state\":\"free\",\"priority\":0}\n");

@@ -29,7 +29,7 @@ TEST_F(CommandJobs, AreEnqueuedFromLinesThousandsAtOnce)
               "5\n20005\n");
 }
 
-TEST_F(CommandJobs, BeforeABadLineAreEnqueuedAndNoneAfterIt)
+TEST_F(CommandJobs, EnqueueStopsAtTheFirstBadLine)
 {
     EXPECT_EQ(run("printf '1\\n2\\n\\nno\\n4\\n' | skein enqueue q"),
               (script_end{2, "skein: stopped after 3 lines\n"
@@ -38,7 +38,7 @@ TEST_F(CommandJobs, BeforeABadLineAreEnqueuedAndNoneAfterIt)
     EXPECT_EQ(output_of("skein find q --json | wc -l"), "2\n");
 }
 
-TEST_F(CommandJobs, ThatAreBinaryAreRefusedWithoutAdviceForProgrammers)
+TEST_F(CommandJobs, BinaryPayloadsAreRefusedWithoutAdviceForProgrammers)
 {
     EXPECT_EQ(output_of("printf '\\211PNG\\n' | skein enqueue q 2>&1 | tail -n 1"),
               "skein: payload must be valid JSON: syntax error at line 1 column 1. "
@@ -84,7 +84,7 @@ TEST_F(CommandJobs, AreFoundChangedAndCancelled)
 skein enqueue q '{"to":"ann"}' '{"to":"ben"}' '{"to":"cid"}' > /dev/null
 skein find q --payload ben --json | wc -l
 skein change q --payload ben --set-priority 9
-skein find q --priority 9 --json | grep -c ben
+skein find q --min-priority 9 --json | grep -c ben
 skein cancel q 1 --dry-run --json | wc -l
 skein cancel q 1
 skein cancel q --payload cid --dry-run --json | wc -l
@@ -109,7 +109,7 @@ TEST_F(CommandJobs, RefuseOptionsThatContradictEachOther)
     EXPECT_EQ(run("skein change q 1 --delay 1s --at 2100-01-01").code, 2);
     EXPECT_EQ(run("skein cancel q --state finished --yes").code, 2);
     EXPECT_EQ(run("skein cancel q --state finished --dry-run").code, 2);
-    EXPECT_EQ(run("skein find q --state finished --priority 0").code, 2);
+    EXPECT_EQ(run("skein find q --state finished --min-priority 0").code, 2);
     EXPECT_EQ(output_of("skein find q --state finished --json | wc -l"), "0\n");
     EXPECT_EQ(output_of("skein find q --state pending --json | wc -l"), "1\n");
 }
@@ -122,7 +122,7 @@ TEST_F(CommandJobs, AreNotCancelledWithoutAYes)
     EXPECT_EQ(output_of("skein find q --json | wc -l"), "1\n");
 }
 
-TEST_F(CommandJobs, OfAPausedQueueWait)
+TEST_F(CommandJobs, WaitWhileTheirQueueIsPaused)
 {
     EXPECT_EQ(run("skein enqueue q 1; skein pause q; skein pause q; echo $?; skein claim q"),
               (script_end{1, "1\n1\n"}));
@@ -141,7 +141,7 @@ TEST_F(CommandJobs, HaveResultsToWaitFor)
     EXPECT_EQ(run("skein enqueue q 1; skein result 2").code, 1);
 }
 
-TEST_F(CommandJobs, ThatAreDeadCanBeListedRedrivenAndRemoved)
+TEST_F(CommandJobs, DeadLettersCanBeListedRedrivenAndRemoved)
 {
     EXPECT_EQ(run("skein enqueue q 1 2 3 --attempts 1; skein work q --until-empty -- sh -c 'echo "
                   "broken >&2; exit 3' 2>/dev/null"),
@@ -160,7 +160,7 @@ TEST_F(CommandJobs, ThatAreDeadCanBeListedRedrivenAndRemoved)
     EXPECT_EQ(run("skein dead ls q"), (script_end{1, ""}));
 }
 
-TEST_F(CommandJobs, RefusesAMomentThatTheClockCannotHold)
+TEST_F(CommandJobs, TimeOutsideTheRangeOfTheClockIsRefused)
 {
     EXPECT_THAT(output_of("skein find q --due-before 9999-01-01 2>&1 || true"),
                 ::testing::HasSubstr("the years 1678 to 2261"));
@@ -185,20 +185,18 @@ TEST_F(CommandJobs, HaveTheStatesOfTheLibraryInEveryView)
               "{\"id\":2,\"outcome\":\"finished\"}\n");
 }
 
-TEST_F(CommandJobs, StayUniqueWhileProcessingUnderBothNamesOfThatOption)
+TEST_F(CommandJobs, UniqueKeyStaysTakenWhileProcessingOnlyOnRequest)
 {
     EXPECT_EQ(output_of(R"sh(
 skein enqueue q 1 --unique a --while-processing
-skein enqueue q 2 --unique b --while-running
+skein enqueue q 2 --unique b
 skein claim q > /dev/null && skein claim q > /dev/null
 skein enqueue q 3 --unique a
 skein enqueue q 4 --unique b)sh"),
-              "1\n2\n1\n2\n");
-    EXPECT_THAT(output_of("skein enqueue --help; skein man; skein complete -- enqueue --while"),
-                Not(HasSubstr("running")));
+              "1\n2\n1\n3\n");
 }
 
-TEST_F(CommandJobs, FromStandardInputHaveTheirIdsPrintedOnlyAsJson)
+TEST_F(CommandJobs, IdsOfJobsFromStandardInputArePrintedOnlyAsJson)
 {
     EXPECT_EQ(output_of("echo 7 | skein enqueue q"), "");
     EXPECT_EQ(output_of("echo 7 | skein enqueue q --json"), "{\"id\":2,\"outcome\":\"created\"}\n");

@@ -42,12 +42,12 @@ TEST_F(CommandLine, AcceptsQueuesThatAreCalledLikeCommands)
               "1\n1\ndead\n");
 }
 
-TEST_F(CommandLine, MakesNoFileToRead)
+TEST_F(CommandLine, ReadingCreatesNoFile)
 {
-    EXPECT_EQ(
-        run("skein find q; ls"),
-        (script_end{0, "skein: " + database_ + ": there is no such file. To make it: skein --db " +
-                           database_ + " init\n"}));
+    EXPECT_EQ(run("skein find q; ls"),
+              (script_end{0, "skein: " + database_ +
+                                 ": there is no such file. To create it: skein --db " + database_ +
+                                 " init\n"}));
     EXPECT_EQ(output_of("skein init; skein find q; ls"), "app.db\n");
 }
 
@@ -55,7 +55,7 @@ TEST_F(CommandLine, NamesWhatIsWrongWithAFile)
 {
     EXPECT_THAT(run("seq 1000 > app.db; skein find q"),
                 AllOf(::testing::Field(&script_end::code, 3),
-                      ::testing::Field(&script_end::text, HasSubstr("This is no SQLite file"))));
+                      ::testing::Field(&script_end::text, HasSubstr("This is not a SQLite file"))));
     EXPECT_THAT(run("rm app.db; seq 100000 | skein enqueue q; skein find q -n 1 > /dev/null; "
                     "dd if=/dev/zero of=app.db bs=4096 seek=3 count=200 conv=notrunc 2>/dev/null; "
                     "skein find q"),
@@ -63,7 +63,7 @@ TEST_F(CommandLine, NamesWhatIsWrongWithAFile)
                       ::testing::Field(&script_end::text, HasSubstr("The file is damaged"))));
 }
 
-TEST_F(CommandLine, ReportsALockedFileAsWorthAnotherTry)
+TEST_F(CommandLine, ReportsALockedFileAsRetryable)
 {
     output_of("skein init");
     child_process other("/bin/sh", arguments_for("sqlite3 app.db"));
@@ -71,10 +71,10 @@ TEST_F(CommandLine, ReportsALockedFileAsWorthAnotherTry)
     EXPECT_EQ(other.read_line(), "locked");
     EXPECT_EQ(run("skein enqueue q 1 --timeout 10ms"),
               (script_end{75, "skein: the file is locked: another program has been writing to it "
-                              "for long. Try again, or wait longer with --timeout\n"}));
+                              "for a long time. Try again, or wait longer with --timeout\n"}));
 }
 
-TEST_F(CommandLine, EndsQuietlyWhenNobodyReadsOn)
+TEST_F(CommandLine, EndsQuietlyWhenItsOutputIsClosed)
 {
     EXPECT_EQ(output_of("seq 100000 | skein stream publish t; skein stream read t | head -n 1; "
                         "skein find q --json | head -n 0"),

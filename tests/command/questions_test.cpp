@@ -48,7 +48,7 @@ TEST_F(CommandQuestion, LimitsAnActionToTheJobsThatItCountedAndThatStillMatch)
         answer_after("change q --all --set-priority 1", "Change 3 jobs", "skein enqueue q 4"),
         HasSubstr("3 changed"));
     EXPECT_THAT(
-        answer_after("cancel q --priority 1", "Cancel 3 jobs",
+        answer_after("cancel q --min-priority 1", "Cancel 3 jobs",
                      "skein change q 4 --set-priority 1; skein change q 1 --set-priority 0"),
         HasSubstr("2 cancelled"));
 }
@@ -60,7 +60,7 @@ TEST_F(CommandQuestion, LimitsAnActionToTheEventsThatItCounted)
         answer_after("stream trim t --keep 1", "Remove 2 events", "skein stream publish t 4 5"),
         HasSubstr("2 removed"));
     output_of("skein stream tail t --consumer c -n 1");
-    EXPECT_THAT(answer_after("prune --read-events", "and 1 event ",
+    EXPECT_THAT(answer_after("prune --passed-events", "and 1 event ",
                              "skein stream tail t --consumer c -n 2"),
                 ContainsRegex("events +1"));
 }

@@ -24,7 +24,7 @@ protected:
     }
 };
 
-TEST_F(CommandSafety, MakesNoFileOfTheNameOfAServerAndShowsNoPassword)
+TEST_F(CommandSafety, ConnectionStringCreatesNoFileAndShowsNoPassword)
 {
     for (const std::string name :
          {"sslmode=disable host=/nowhere password=s3cret", "password=s3cret host=/nowhere",

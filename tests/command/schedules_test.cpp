@@ -14,7 +14,7 @@ using ::testing::StartsWith;
 
 class CommandSchedules : public skein::support::shell {};
 
-TEST_F(CommandSchedules, AreExplained)
+TEST_F(CommandSchedules, CronDescribesExpressionsInWords)
 {
     const auto words_of = [&](const std::string& expression) {
         return output_of("skein cron '" + expression + "' | head -n 1");
@@ -26,7 +26,7 @@ TEST_F(CommandSchedules, AreExplained)
               "at 09:00 and 18:00, on day 1 and 15 of the month, in January\n");
     EXPECT_EQ(words_of("0 0 13 * 5"), "at 00:00, on day 13 of the month, if that is Friday\n");
     EXPECT_EQ(words_of("CRON_TZ=Europe/Berlin 0 0 13 * 5"),
-              "at 00:00, on day 13 of the month or on Friday, by the clocks of Europe/Berlin\n");
+              "at 00:00, on day 13 of the month or on Friday, in the time zone Europe/Berlin\n");
     EXPECT_EQ(words_of("@hourly"), "at minute 0 of every hour\n");
     EXPECT_EQ(words_of("@every 90s"), "every 90s\n");
     EXPECT_EQ(words_of("@every90s"), "every 90s\n");
@@ -34,17 +34,17 @@ TEST_F(CommandSchedules, AreExplained)
     EXPECT_EQ(words_of("0\t3\t*\t*\t*"), words_of("0 3 * * *"));
     EXPECT_EQ(words_of("0,30 * * * * *"), "every minute, at second 0 and 30\n");
     EXPECT_THAT(output_of("skein cron '0 3 * * *' --zone Asia/Tokyo -n 1"),
-                MatchesRegex("at 03:00, by the clocks of Asia/Tokyo\n.* 03:00:00 JST  in .*\n"));
+                MatchesRegex("at 03:00, in the time zone Asia/Tokyo\n.* 03:00:00 JST  in .*\n"));
     EXPECT_EQ(run("skein cron '61 * * * *'").code, 2);
 }
 
 TEST_F(CommandSchedules, AreAddedListedAndRemoved)
 {
     EXPECT_THAT(output_of("skein schedule add night reports '0 3 * * *' '{}' --zone Europe/Berlin"),
-                StartsWith("at 03:00, by the clocks of Europe/Berlin; next in "));
+                StartsWith("at 03:00, in the time zone Europe/Berlin; next in "));
     EXPECT_EQ(output_of("skein schedule pause night; skein schedule ls"),
               "NAME   QUEUE    NEXT    WHEN\n"
-              "night  reports  paused  at 03:00, by the clocks of Europe/Berlin\n");
+              "night  reports  paused  at 03:00, in the time zone Europe/Berlin\n");
     EXPECT_EQ(output_of("skein schedule resume night; skein schedule next -n 3 --json | grep -c "
                         "night; skein schedule fire night; skein schedule rm night"),
               "3\n1\n");
@@ -59,7 +59,7 @@ TEST_F(CommandSchedules, ListingShowsTheOptionsAsJson)
     EXPECT_THAT(output_of("skein schedule ls --json"),
                 ::testing::AllOf(HasSubstr(R"("is_paused":true)"),
                                  HasSubstr(R"("missed":"skip","skips_overlap":true)"),
-                                 HasSubstr(R"("expires_in_seconds":300)")));
+                                 HasSubstr(R"("expires_s":300)")));
 }
 
 TEST_F(CommandSchedules, AreServedUntilAStop)

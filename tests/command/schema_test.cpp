@@ -16,7 +16,7 @@ TEST_F(CommandSchema, MakesAFileToWhichNoFeatureAddsATable)
 (echo 'BEGIN;'; skein schema --transport a --transport b sqlite; echo 'COMMIT;') | sqlite3 -bail app.db
 objects() { sqlite3 app.db .schema 'PRAGMA schema_version' 'SELECT * FROM _skein_meta'; }
 objects > before
-skein enqueue q 1 --unique u --limit-key k --header a=b
+skein enqueue q 1 --unique u --concurrency-key k --header a=b
 skein claim q && skein stop q 1 && skein pause q
 skein publish g 1 --transport a --header a=b
 skein publish g 1 --transport b
@@ -27,7 +27,7 @@ skein lock run l -- true
 objects | diff before -)sh");
 }
 
-TEST_F(CommandSchema, IsThatOfTheNamedDatabaseWhichItDoesNotOpen)
+TEST_F(CommandSchema, MatchesTheNamedDatabaseWithoutOpeningIt)
 {
     EXPECT_EQ(output_of("skein schema"), output_of("skein schema sqlite"));
     EXPECT_THAT(output_of("skein schema"), HasSubstr("harel_transport_messages"));
@@ -107,7 +107,7 @@ TEST_F(CommandUpgrade, RefusesAMissingFileAnInvalidTransportAndAServer)
     EXPECT_EQ(run("skein upgrade --transport 'a b'").code, 2);
     const skein::support::script_end server = run("skein --db postgresql://nowhere/app upgrade");
     EXPECT_EQ(server.code, 2);
-    EXPECT_THAT(server.text, HasSubstr("skein schema postgres | psql"));
+    EXPECT_THAT(server.text, HasSubstr("For a PostgreSQL server, run `skein init`"));
 }
 
 } // namespace

@@ -24,7 +24,7 @@ protected:
     }
 };
 
-TEST_F(CommandOnPostgres, DoTheSame)
+TEST_F(CommandOnPostgres, JobAndMessageCommandsWork)
 {
     EXPECT_EQ(output_of(R"sh(
 seq 50 | skein enqueue numbers
@@ -134,14 +134,14 @@ skein enqueue q 3)sh"),
     EXPECT_EQ(run("skein move").code, 2);
 }
 
-TEST_F(CommandOnPostgres, ReportAServerThatCannotBeReachedAsWorthAnotherTry)
+TEST_F(CommandOnPostgres, ReportsAnUnreachableServerAsRetryable)
 {
     const script_end end = run("skein --db 'host=/nowhere dbname=app' --timeout 10ms enqueue q 1");
     EXPECT_EQ(end.code, 75);
     EXPECT_THAT(end.text, HasSubstr("/nowhere"));
 }
 
-TEST_F(CommandOnPostgres, ThatRunUntilTheyAreStoppedOutlastAnOutage)
+TEST_F(CommandOnPostgres, LongRunningCommandsSurviveAnOutage)
 {
     const skein::support::own_server server;
     database_ = server.connection();
@@ -173,21 +173,22 @@ while skein stream publish t '"back"' && skein notify news '"back"'; do sleep 0.
     sender.kill();
 }
 
-TEST_F(CommandOnPostgres, InspectTheSame)
+TEST_F(CommandOnPostgres, InspectionCommandsWork)
 {
     output_of(
         "skein enqueue mail 1; skein publish ann 2; skein stream publish orders 3; skein notify "
         "news 4");
     EXPECT_THAT(
         output_of("skein ls"),
-        AllOf(HasSubstr("queue      mail        1  1 pending"),
-              HasSubstr("transport  harel       1  1 group, 1 waiting, the first published "),
-              HasSubstr("stream     orders         offsets 1 to 1\n"),
-              HasSubstr("channel    news        1  \n")));
+        AllOf(HasSubstr("queue      mail                 1  1 pending"),
+              HasSubstr(
+                  "transport  harel (default)      1  1 group, 1 waiting, the first published "),
+              HasSubstr("stream     orders                  offsets 1 to 1\n"),
+              HasSubstr("channel    news                 1  \n")));
     EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein lock ls"),
                 HasSubstr("held by me#"));
     EXPECT_EQ(output_of("skein check"), "all is well\n");
-    EXPECT_EQ(output_of("skein prune --read-events --yes"), "nothing to remove\n");
+    EXPECT_EQ(output_of("skein prune --passed-events --yes"), "nothing to remove\n");
     EXPECT_EQ(run("skein backup copy.db").code, 2);
 }
 

@@ -147,7 +147,7 @@ class Units(unittest.TestCase):
     def test_the_dashboard_stops(self):
         service = self.start("skein-web.service", SKEIN_OPTIONS="--listen 127.0.0.1:0")
         self.assertIn("Open http", service.stdout.readline())
-        self.assertIn("may only read", service.stdout.readline())
+        self.assertIn("Read-only link", service.stdout.readline())
         service.terminate()
         self.assertEqual(service.wait(60), 0)
 

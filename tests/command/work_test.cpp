@@ -29,7 +29,7 @@ TEST_F(CommandWork, TriesAgainLaterAfterExitCode75AndDoesNotCountIt)
 
 TEST_F(CommandWork, TriesAFailedJobAgainUntilItsAttemptsAreUsedUp)
 {
-    EXPECT_EQ(output_of("skein enqueue q 1 --attempts 2; skein work q --until-empty --pause 0 -- "
+    EXPECT_EQ(output_of("skein enqueue q 1 --attempts 2; skein work q --until-empty --backoff 0 -- "
                         "sh -c 'echo at $SKEIN_ATTEMPT >&2; exit 1' 2>/dev/null; skein dead ls q "
                         "--json | grep -o '\"exit code 1: at .\"'"),
               "1\n\"exit code 1: at 2\"\n\"exit code 1: at 1\"\n\"exit code 1: at 2\"\n");
@@ -64,7 +64,7 @@ TEST_F(CommandWork, EndsWhenNobodyReadsWhatItsCommandsPrint)
               "none\n");
 }
 
-TEST_F(CommandWork, OnGroupsKeepsTheOrderOfEachGroup)
+TEST_F(CommandWork, KeepsTheOrderOfEachGroup)
 {
     EXPECT_EQ(output_of(R"sh(
 skein publish ann 'first text' second --header tenant=7
@@ -76,17 +76,17 @@ skein group work --until-empty --concurrency 4 -- \
               "cid\nann 7 first text\nann 7 second\nben  1\nben  2\nben  3\n");
 }
 
-TEST_F(CommandWork, OnGroupsMovesWhatFailsForGoodToAQueue)
+TEST_F(CommandWork, MovesPermanentlyFailedMessagesToAQueue)
 {
     EXPECT_EQ(output_of(R"sh(
 skein publish ann bad good
-skein group work --until-empty --pause 0 --dead lost --attempts 2 -- \
+skein group work --until-empty --backoff 0 --dead lost --attempts 2 -- \
     sh -c 'read -r text; echo "$text"; [ "$text" = good ]' 2> errors
 sed "s|$SKEIN_DB: ||" errors
 skein dead ls lost --json | grep -o '"last_error":"exit code 1"\|"payload":"bad"')sh"),
               "bad\nbad\ngood\n"
               "skein: warning: message 1 has failed in attempt 1: exit code 1\n"
-              "skein: warning: message 1 has failed for good, and is moved to its destination: "
+              "skein: warning: message 1 has failed permanently, and is moved to its destination: "
               "exit code 1\n"
               "\"last_error\":\"exit code 1\"\n\"payload\":\"bad\"\n");
 }
@@ -126,7 +126,7 @@ TEST_F(CommandWork, GivesBackWhatDoesNotEndInTime)
     EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
 }
 
-TEST_F(CommandWork, ThatIsKilledLosesNothingAndLeavesNoCommandBehind)
+TEST_F(CommandWork, KilledWorkerLosesNothingAndLeavesNoCommandBehind)
 {
     output_of("skein enqueue q 1 2 3");
     child_process killed("/bin/sh", arguments_for("exec skein work q --lease 1s -- sh -c 'echo $$; "
@@ -146,14 +146,14 @@ TEST_F(CommandWork, ThatIsKilledLosesNothingAndLeavesNoCommandBehind)
     EXPECT_EQ(run("skein find q").code, 1);
 }
 
-TEST_F(CommandWork, OfTwoProcessesSharesTheJobs)
+TEST_F(CommandWork, TwoProcessesShareTheJobs)
 {
     EXPECT_EQ(output_of("seq 200 | skein enqueue q; for i in 1 2; do skein work q --until-empty "
                         "--concurrency 4 -- cat >> done & done; wait; grep -o . done | wc -l"),
               "492\n");
 }
 
-TEST_F(CommandWork, NeverTakesACommandThatItHasInterruptedForDone)
+TEST_F(CommandWork, NeverCountsAnInterruptedCommandAsDone)
 {
     output_of(R"sh(skein enqueue q 1 --attempts 1
 echo 'trap "exit 0" TERM; echo begun; sleep 1000 & wait' > polite)sh");
@@ -203,7 +203,7 @@ kill -0 "$(cat stubborn)" 2> /dev/null || echo ended)sh"),
               "ended\n");
 }
 
-TEST_F(CommandWork, ThatIsKilledLeavesNoGrandchildBehind)
+TEST_F(CommandWork, KilledWorkerLeavesNoGrandchildBehind)
 {
     output_of("skein enqueue q 1; echo 'trap \"\" TERM; echo begun; sleep 1000' > long");
     for (const std::string_view command : {"work q", "lock run l --ttl 1h"}) {
@@ -215,7 +215,7 @@ TEST_F(CommandWork, ThatIsKilledLeavesNoGrandchildBehind)
     }
 }
 
-TEST_F(CommandWork, WhoseSupervisorIsKilledEndsTheGroupOfTheCommand)
+TEST_F(CommandWork, KillingTheSupervisorEndsTheProcessGroup)
 {
     // `cat` ends when nobody has the pipe any longer.
     EXPECT_THAT(output_of(R"sh(
@@ -224,7 +224,7 @@ skein work q --until-empty -- sh -c 'sleep 1000 & kill -KILL $PPID; wait' 2>&1 |
                 HasSubstr("killed by SIGKILL"));
 }
 
-TEST_F(CommandWork, ThatIsKilledWithItsSupervisorLeavesNoGroupBehind)
+TEST_F(CommandWork, KillingWorkerAndSupervisorLeavesNoProcessGroup)
 {
     child_process killed(
         "/bin/sh", arguments_for("exec skein lock run l -- sh -c 'sleep 1000 & echo $PPID; wait'"));
@@ -235,7 +235,7 @@ TEST_F(CommandWork, ThatIsKilledWithItsSupervisorLeavesNoGroupBehind)
     EXPECT_EQ(killed.read_line(), std::nullopt) << "all that could still write have ended";
 }
 
-TEST_F(CommandWork, TakesACommandForDoneThatHasEndedInTimeWhateverItLeavesBehind)
+TEST_F(CommandWork, CommandThatEndsInTimeIsDoneWhateverItLeavesBehind)
 {
     // What it leaves is killed after 3 s.
     EXPECT_EQ(output_of(R"sh(

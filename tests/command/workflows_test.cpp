@@ -126,7 +126,7 @@ TEST_F(CommandWorkflows, ShowPrintsTheStepsOfAJobAndWhatItWaitsFor)
     EXPECT_EQ(job["waits_for"], "sleep");
     ASSERT_EQ(job["steps"].size(), 5U);
     EXPECT_EQ(job["steps"][0]["value"]["receipt"], 7);
-    EXPECT_EQ(job["steps"][1]["seconds"], 86400);
+    EXPECT_EQ(job["steps"][1]["duration_s"], 86400);
     EXPECT_FALSE(job["steps"][2].contains("value"));
     EXPECT_EQ(job["steps"][3]["value"]["by"], "ann");
     EXPECT_EQ(job["steps"][4]["is_awaited"], true);

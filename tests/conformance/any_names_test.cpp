@@ -47,7 +47,7 @@ protected:
 INSTANTIATE_TEST_SUITE_P(, AnyName, ::testing::Range(std::size_t{0}, odd_stems.size()),
                          support::named({"long", "of_all_bytes", "private_use"}));
 
-TEST_P(AnyName, OfAQueueHasItsOwnJobs)
+TEST_P(AnyName, QueueHasItsOwnJobs)
 {
     const std::int64_t id = enqueue();
     EXPECT_FALSE(db_.run(db_.database().queue(twin_).try_claim()));
@@ -63,10 +63,10 @@ TEST_P(AnyName, OfAQueueHasItsOwnJobs)
     EXPECT_EQ(db_.run(queue_.find(id)).value().worker, name_);
     EXPECT_TRUE(db_.run(queue_.request_stop(id)));
     EXPECT_TRUE(db_.run(db_.run(queue_.attach(fence)).value().ack()));
-    EXPECT_EQ(ending.result().state, job_outcome::finished);
+    EXPECT_EQ(ending.result().outcome, job_outcome::finished);
 }
 
-TEST_P(AnyName, OfAQueueCanBeControlled)
+TEST_P(AnyName, QueueCanBeControlled)
 {
     const std::vector<std::int64_t> ids{enqueue(), enqueue(), enqueue()};
     enqueue({.expires_in = 1s});
@@ -84,7 +84,7 @@ TEST_P(AnyName, OfAQueueCanBeControlled)
     EXPECT_EQ(db_.run(queue_.cancel_many({.all = true})), 1U);
 }
 
-TEST_P(AnyName, OfAQueueHasItsOwnDeadLetters)
+TEST_P(AnyName, QueueHasItsOwnDeadLetters)
 {
     const dead_letters letters = queue_.dead_letters();
     const auto add_letter = [&] {
@@ -106,7 +106,7 @@ TEST_P(AnyName, OfAQueueHasItsOwnDeadLetters)
     EXPECT_EQ(db_.run(letters.purge_many({.all = true})), 1U);
 }
 
-TEST_P(AnyName, OfAQueueWakesTheWaitersOfOtherDatabases)
+TEST_P(AnyName, QueueWakesTheWaitersOfOtherDatabases)
 {
     auto waiting = db_.launch(queue_.claim());
     support::manual_database other = db_.beside();
@@ -115,7 +115,7 @@ TEST_P(AnyName, OfAQueueWakesTheWaitersOfOtherDatabases)
     EXPECT_EQ(waiting.result().queue(), name_);
 }
 
-TEST_P(AnyName, OfAUniqueKeyIsHeldByOneJob)
+TEST_P(AnyName, UniqueKeyIsHeldByOneJob)
 {
     const std::int64_t id = enqueue({.unique = {.key = name_, .period = 10s}});
     EXPECT_EQ(enqueue({.unique = {.key = name_}}), id);
@@ -126,7 +126,7 @@ TEST_P(AnyName, OfAUniqueKeyIsHeldByOneJob)
     EXPECT_GE(db_.run(db_.database().maintain_once()).unique_keys, 1U);
 }
 
-TEST_P(AnyName, OfAConcurrencyKeyLimitsItsJobs)
+TEST_P(AnyName, ConcurrencyKeyLimitsItsJobs)
 {
     const std::vector<new_job> jobs{{"1", {.concurrency = {.key = name_}}},
                                     {"2"},
@@ -140,7 +140,7 @@ TEST_P(AnyName, OfAConcurrencyKeyLimitsItsJobs)
     EXPECT_EQ(claim().payload(), "3");
 }
 
-TEST_P(AnyName, OfAGroupHasItsOwnOrder)
+TEST_P(AnyName, GroupHasItsOwnOrder)
 {
     db_.run(transport_.publish(name_, name_));
     db_.run(transport_.publish(name_, "second"));
@@ -157,7 +157,7 @@ TEST_P(AnyName, OfAGroupHasItsOwnOrder)
     EXPECT_EQ(db_.run(transport_.claim()).payload(), "second");
 }
 
-TEST_P(AnyName, OfAGroupIsListed)
+TEST_P(AnyName, GroupIsListed)
 {
     db_.run(transport_.publish(name_, "1"));
     db_.run(transport_.publish(twin_, "2"));
@@ -171,7 +171,7 @@ TEST_P(AnyName, OfAGroupIsListed)
     EXPECT_EQ(found[0].name, twin_);
 }
 
-TEST_P(AnyName, OfARoutingKeySelectsItsGroups)
+TEST_P(AnyName, RoutingKeySelectsItsGroups)
 {
     db_.run(transport_.publish("other", "1", {.routing_key = twin_}));
     db_.run(transport_.publish("g", "2", {.routing_key = name_}));
@@ -183,7 +183,7 @@ TEST_P(AnyName, OfARoutingKeySelectsItsGroups)
     EXPECT_EQ(claimed[0].group(), "g");
 }
 
-TEST_P(AnyName, OfADestinationGetsFailedMessages)
+TEST_P(AnyName, DestinationGetsFailedMessages)
 {
     db_.run(transport_.publish("g", "1"));
     EXPECT_TRUE(db_.run(
@@ -195,7 +195,7 @@ TEST_P(AnyName, OfADestinationGetsFailedMessages)
     EXPECT_EQ(db_.run(queue_.dead_letters().list()).at(0).queue, name_);
 }
 
-TEST_P(AnyName, OfATopicAndAConsumerKeepTheirPlace)
+TEST_P(AnyName, TopicAndConsumerKeepTheirOffset)
 {
     const stream events = db_.database().stream(name_);
     consumer reader = db_.run(events.consumer(name_));
@@ -217,7 +217,7 @@ TEST_P(AnyName, OfATopicAndAConsumerKeepTheirPlace)
     EXPECT_EQ(db_.run(db_.database().maintain_once({.events = {.keep = 0}})).events, 1U);
 }
 
-TEST_P(AnyName, OfAChannelReachesItsListeners)
+TEST_P(AnyName, ChannelReachesItsListeners)
 {
     const channel news = db_.database().channel(name_);
     db_.run(news.notify("0"));
@@ -228,7 +228,7 @@ TEST_P(AnyName, OfAChannelReachesItsListeners)
     EXPECT_EQ(db_.run(db_.database().inspect()).channels.at(name_), 2U);
 }
 
-TEST_P(AnyName, OfALockHasOneHolder)
+TEST_P(AnyName, LockHasOneHolder)
 {
     const named_lock lock = db_.database().lock(name_, 30s, twin_);
     lock_guard guard = db_.run(lock.acquire());
@@ -241,7 +241,7 @@ TEST_P(AnyName, OfALockHasOneHolder)
     EXPECT_TRUE(db_.run(lock.try_acquire()));
 }
 
-TEST_P(AnyName, OfARateLimitHasItsOwnPermits)
+TEST_P(AnyName, RateLimitHasItsOwnPermits)
 {
     for (const bool is_paced : {false, true}) {
         const rate_limit_options once = conformance::either_algorithm(is_paced, 1, 1h);
@@ -256,14 +256,14 @@ TEST_P(AnyName, OfARateLimitHasItsOwnPermits)
     EXPECT_THAT(names, UnorderedElementsAre(name_, name_, twin_, twin_));
 }
 
-TEST_P(AnyName, OfAScheduleAndItsKeysGetsItsJobs)
+TEST_P(AnyName, ScheduleWithKeysEnqueuesItsJobs)
 {
     const scheduler schedules = db_.database().scheduler();
     db_.run(
         schedules.add(name_, name_, "* * * * *", "1",
                       {.overlap = unique_options{.key = name_}, .concurrency = {.key = name_}}));
     db_.run(schedules.add(twin_, twin_, "0 0 1 1 *", "2"));
-    EXPECT_TRUE(db_.run(schedules.update(name_, {.priority = 3})));
+    EXPECT_TRUE(db_.run(schedules.change(name_, {.priority = 3})));
     EXPECT_TRUE(db_.run(schedules.pause(name_)));
     EXPECT_TRUE(db_.run(schedules.resume(name_)));
     const schedule found = db_.run(schedules.find(name_)).value();
@@ -309,7 +309,7 @@ protected:
     const transport transport_ = db_.database().transport();
 };
 
-TEST_F(AnyBytes, OfPayloadsStayAsTheyAre)
+TEST_F(AnyBytes, PayloadsAreUnchanged)
 {
     // U+10FEFF stands for the byte FF on PostgreSQL, and the next line for U+10FEFF.
     const std::vector<std::string> payloads{
@@ -334,7 +334,7 @@ TEST_F(AnyBytes, OfPayloadsStayAsTheyAre)
     }
 }
 
-TEST_F(AnyBytes, OfErrorsKeepTheirNul)
+TEST_F(AnyBytes, ErrorsKeepNulBytes)
 {
     job first = new_claim();
     EXPECT_EQ(db_.run(first.retry(0s, with_nul_ + '\xFF')), retry_outcome::waiting);
@@ -351,7 +351,7 @@ TEST_F(AnyBytes, OfErrorsKeepTheirNul)
     EXPECT_EQ(db_.run(db_.database().queue("m").dead_letters().list()).at(0).last_error, with_nul_);
 }
 
-TEST_F(AnyBytes, OfTheErrorOfAnAttemptAreCountedAsBytes)
+TEST_F(AnyBytes, LengthOfAnAttemptErrorCountsBytes)
 {
     std::string accents;
     while (accents.size() != 4000) {
@@ -362,7 +362,7 @@ TEST_F(AnyBytes, OfTheErrorOfAnAttemptAreCountedAsBytes)
     EXPECT_EQ(db_.run(queue_.find(held.id())).value().errors.at(0).text, accents.substr(0, 1024));
 }
 
-TEST_F(AnyBytes, OfProgressAndHeadersKeepTheirNul)
+TEST_F(AnyBytes, ProgressAndHeadersKeepNulBytes)
 {
     const headers about{{with_nul_, with_nul_}};
     job held = new_claim({.headers = &about});
@@ -375,7 +375,7 @@ TEST_F(AnyBytes, OfProgressAndHeadersKeepTheirNul)
     EXPECT_EQ(db_.run(transport_.claim()).headers(), about);
 }
 
-TEST_F(AnyBytes, OrNoneNameAGroupThatIsListed)
+TEST_F(AnyBytes, GroupWithAnEmptyNameIsListed)
 {
     db_.run(transport_.publish("", "1"));
     EXPECT_THAT(db_.run(transport_.groups()), SizeIs(1));
@@ -418,7 +418,7 @@ TEST_F(NameLength, LongerNamesAndKeysAreRefused)
     support::expect_refused("group: 2685 bytes; at most 2684", [&] {
         return handles.transport().publish(std::string(2685, 'g'), "1");
     });
-    support::expect_refused("count as 4", [&] { return handles.queue(std::string(251, '\xFF')); });
+    support::expect_refused("counts as 4", [&] { return handles.queue(std::string(251, '\xFF')); });
 }
 
 } // namespace

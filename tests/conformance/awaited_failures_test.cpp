@@ -114,7 +114,7 @@ protected:
     const skein::scheduler scheduler_ = database_.scheduler();
 };
 
-TEST_F(AwaitedFailure, OfAnArgumentOfAQueueReachesTheCallback)
+TEST_F(AwaitedFailure, InvalidQueueArgumentReachesTheCallback)
 {
     job held = claim_new_job();
     const std::vector<job> empty(1);
@@ -161,11 +161,11 @@ TEST_F(AwaitedFailure, OfAnArgumentOfAQueueReachesTheCallback)
     EXPECT_TRUE(db_.run(held.ack())) << "nothing has happened to it";
 }
 
-TEST_F(AwaitedFailure, OfAnArgumentOfATransportReachesTheCallback)
+TEST_F(AwaitedFailure, InvalidTransportArgumentReachesTheCallback)
 {
     message held = claim_new_message();
     const std::vector<message> empty(1);
-    const std::vector<publication> invalid{{"g", "1", {.headers = &nameless_}}};
+    const std::vector<new_message> invalid{{"g", "1", {.headers = &nameless_}}};
     expect_code(errc::invalid_argument,
                 {{"publish", transport_.publish("g", "1", {.headers = &nameless_})},
                  {"publish_many", transport_.publish_many(invalid)},
@@ -186,7 +186,7 @@ TEST_F(AwaitedFailure, OfAnArgumentOfATransportReachesTheCallback)
     EXPECT_TRUE(db_.run(held.ack())) << "nothing has happened to it";
 }
 
-TEST_F(AwaitedFailure, OfAnArgumentOfAnyOtherHandleReachesTheCallback)
+TEST_F(AwaitedFailure, InvalidArgumentOfOtherHandlesReachesTheCallback)
 {
     consumer reader = db_.run(topic_.consumer("c"));
     listener hearer = db_.run(channel_.listen());
@@ -204,7 +204,7 @@ TEST_F(AwaitedFailure, OfAnArgumentOfAnyOtherHandleReachesTheCallback)
                  {"acquire_within", database_.lock("l").acquire_within(not_a_number)},
                  {"take_within", limit.take_within(not_a_number)},
                  {"add", scheduler_.add("s", "q", "now and then", "1")},
-                 {"update", scheduler_.update("s", {.expression = "now and then"})},
+                 {"change", scheduler_.change("s", {.expression = "now and then"})},
                  {"schedules list", scheduler_.list({}, {.limit = 0})},
                  {"prune_rate_limits", database_.prune_rate_limits(-1s)},
                  {"prune_notifications", database_.prune_notifications({})},
@@ -214,7 +214,7 @@ TEST_F(AwaitedFailure, OfAnArgumentOfAnyOtherHandleReachesTheCallback)
                  {"ping", database_.ping(0s)}});
 }
 
-TEST_F(AwaitedFailure, OfAPayloadReachesTheCallback)
+TEST_F(AwaitedFailure, PayloadErrorReachesTheCallback)
 {
     job held = claim_new_job();
     const std::vector<new_job> jobs{{"{"}};
@@ -233,7 +233,7 @@ TEST_F(AwaitedFailure, OfAPayloadReachesTheCallback)
                  {"add", scheduler_.add("s", "q", "@every 5s", "{")}});
 }
 
-TEST_F(AwaitedFailure, OfACodecReachesTheCallback)
+TEST_F(AwaitedFailure, CodecErrorReachesTheCallback)
 {
     job held = claim_new_job();
     const unencodable_value value;
@@ -248,10 +248,10 @@ TEST_F(AwaitedFailure, OfACodecReachesTheCallback)
                          {"stream publish", topic_.publish(value)},
                          {"notify", channel_.notify(value)},
                          {"add", scheduler_.add("s", "q", "@every 5s", value)},
-                         {"update", scheduler_.update("s", {.payload = value})}});
+                         {"change", scheduler_.change("s", {.payload = value})}});
 }
 
-TEST_F(AwaitedFailure, OfCopyingAFunctionReachesTheCallback)
+TEST_F(AwaitedFailure, ErrorInCopyingAFunctionReachesTheCallback)
 {
     const auto write = [capture = uncopyable_capture()](transaction& /*tx*/) { return 1; };
     const auto look = [capture = uncopyable_capture()](read_transaction& /*tx*/) {};
@@ -273,7 +273,7 @@ TEST_F(AwaitedFailure, OfCopyingAFunctionReachesTheCallback)
                          {"relay", topic_.relay("r", sink)}});
 }
 
-TEST_F(AwaitedFailure, OfAClosedDatabaseReachesTheCallbackWhateverTheResultWouldBe)
+TEST_F(AwaitedFailure, ClosedDatabaseErrorReachesTheCallbackForAnyResultType)
 {
     const std::vector<std::int64_t> ids{1};
     db_.run(database_.close());

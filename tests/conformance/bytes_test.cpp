@@ -86,7 +86,7 @@ TEST_F(Bytes, AreReadHoweverAnotherProgramEscapesThem)
     }
 }
 
-TEST_F(Bytes, ThatAreNotBase64AreRefused)
+TEST_F(Bytes, InvalidBase64IsRefused)
 {
     for (const std::string_view text :
          {"", "\"", "7", "AAAA", R"("A")", R"("A*AA")", "[\"AAAA\"]"}) {

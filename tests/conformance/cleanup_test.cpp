@@ -38,7 +38,7 @@ protected:
     const transport messages_ = db_.database().transport();
 };
 
-TEST_F(Cleanup, OfExpiredJobsLetsFreshOnesGoOnInTheirOrder)
+TEST_F(Cleanup, ExpiredJobsDoNotBlockOrReorderFreshOnes)
 {
     enqueue_expiring();
     enqueue("2");
@@ -54,7 +54,7 @@ TEST_F(Cleanup, OfExpiredJobsLetsFreshOnesGoOnInTheirOrder)
     EXPECT_LE(counts().dead, 1000U);
 }
 
-TEST_F(Cleanup, OfExpiredJobsEndsBeforeAClaimFindsNothing)
+TEST_F(Cleanup, SweepsAllExpiredJobsBeforeAClaimFindsNothing)
 {
     enqueue_expiring();
     enqueue("1");
@@ -67,7 +67,7 @@ TEST_F(Cleanup, OfExpiredJobsEndsBeforeAClaimFindsNothing)
 }
 
 /// The clock stands still, so a claim that paused would never go on.
-TEST_F(Cleanup, OfExpiredJobsGoesOnWithoutAPauseWhileAClaimWaits)
+TEST_F(Cleanup, SweepsExpiredJobsWithoutAPauseWhileAClaimWaits)
 {
     enqueue_expiring();
     db_.advance(5s);
@@ -75,7 +75,7 @@ TEST_F(Cleanup, OfExpiredJobsGoesOnWithoutAPauseWhileAClaimWaits)
     EXPECT_EQ(counts().dead, backlog);
 }
 
-TEST_F(Cleanup, OfGhostsLetsMessagesGoOn)
+TEST_F(Cleanup, GhostGroupsDoNotBlockMessages)
 {
     add_ghosts();
     db_.run(messages_.publish("z", "first"));
@@ -88,14 +88,14 @@ TEST_F(Cleanup, OfGhostsLetsMessagesGoOn)
     EXPECT_GT(ghosts(), backlog / 2);
 }
 
-TEST_F(Cleanup, OfGhostsGoesOnWithoutAPauseWhileAClaimWaits)
+TEST_F(Cleanup, RemovesGhostGroupsWithoutAPauseWhileAClaimWaits)
 {
     add_ghosts();
     const auto waiting = db_.launch(messages_.claim());
     EXPECT_EQ(ghosts(), 0U);
 }
 
-TEST_F(Cleanup, ByARepairReachesEveryGhostAndOrphan)
+TEST_F(Cleanup, RepairReachesEveryGhostAndOrphan)
 {
     add_ghosts();
     insert("harel_transport_messages (group_id, event)", "'orphan ' || (i / 2), 'm'");

@@ -121,7 +121,7 @@ TEST_F(Differences, OnlyAFileUsesTheIdOfARolledBackJobAgain)
         throw std::runtime_error("rolled back");
     };
     EXPECT_THROW(db_.run(database_.transaction(write)), std::runtime_error);
-    EXPECT_EQ(db_.run(database_.results().wait(2)).state,
+    EXPECT_EQ(db_.run(database_.results().wait(2)).outcome,
               is_file_ ? job_outcome::unknown : job_outcome::finished);
     EXPECT_EQ(db_.run(queue_.enqueue("3")).id, is_file_ ? 2 : 3);
 }
@@ -138,7 +138,7 @@ TEST_F(Differences, OnlyAFileUsesTheOffsetOfARolledBackEventAgain)
     EXPECT_EQ(db_.run(orders.publish("3")), is_file_ ? 2 : 3);
 }
 
-TEST_F(Differences, OnlyAFileBuriesAJobThatIsEnqueuedExpiredInTheNextClaim)
+TEST_F(Differences, OnlyAFileDeadLettersAJobThatIsEnqueuedExpiredInTheNextClaim)
 {
     const queue swept = database_.queue("swept");
     EXPECT_FALSE(db_.run(swept.try_claim()));
@@ -207,7 +207,7 @@ TEST_F(Differences, OnlyAFileReportsADeathThatAWaitFinds)
     support::manual_database observed = db_.beside(options);
     db_.run(queue_.enqueue("1", {.expires_in = 10s}));
     db_.advance(11s);
-    EXPECT_EQ(observed.run(observed.database().results().wait(1)).state, job_outcome::dead);
+    EXPECT_EQ(observed.run(observed.database().results().wait(1)).outcome, job_outcome::dead);
     EXPECT_EQ(events->take_deeds().size(), is_file_ ? 1U : 0U);
 }
 

@@ -121,7 +121,7 @@ TEST_F(InsideACallback, TransportVerbsWithATransactionOverloadAreRefused)
     const skein::transport messages = database_.transport();
     db_.run(messages.publish("g", "1"));
     message claimed = db_.run(messages.claim());
-    const std::vector<publication> publications = {{"g", "1"}};
+    const std::vector<new_message> publications = {{"g", "1"}};
     expect_refused("publish", [&] { return messages.publish("g", "1"); });
     expect_refused("publish_many", [&] { return messages.publish_many(publications); });
     expect_refused("ack_many", [&] { return messages.ack_many({&claimed, 1}); });
@@ -159,7 +159,7 @@ TEST_F(InsideACallback, LockLimitAndScheduleVerbsWithATransactionOverloadAreRefu
     expect_refused("release", [&] { return guard.release(); });
     expect_refused("try_take", [&] { return limit.try_take(); });
     expect_refused("add", [&] { return schedules.add("s", "q", "@every 5s", "1"); });
-    expect_refused("update", [&] { return schedules.update("s", {}); });
+    expect_refused("change", [&] { return schedules.change("s", {}); });
     expect_refused("remove", [&] { return schedules.remove("s"); });
     expect_refused("pause", [&] { return schedules.pause("s"); });
     expect_refused("resume", [&] { return schedules.resume("s"); });
@@ -209,7 +209,7 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     expect_refused("errors", [&] { return queue.dead_letters().errors(); });
     expect_refused("inspect", [&] { return database_.inspect(); });
     expect_refused("check", [&] { return database_.check(); });
-    expect_refused("examine", [&] { return skein::examine(database_); });
+    expect_refused("examine", [&] { return database_.examine(); });
     if (is_on_sqlite_) {
         expect_refused("backup", [&] { return database_.backup("copy"); });
     }
@@ -286,7 +286,7 @@ TEST_F(InsideACallback, VerbWithAnInvalidArgumentIsRefusedAtTheCall)
     expect_refused("run", [&] { return skein::run(queue, handler, {.concurrency = 0}); });
 }
 
-TEST_F(InsideACallback, BlockingOnAFutureFailsAtOnceInsteadOfForEver)
+TEST_F(InsideACallback, BlockingOnAFutureFailsAtOnceInsteadOfForever)
 {
     const skein::database real = db_.storage().open(manual_database::quick());
     const skein::queue queue = real.queue("q");

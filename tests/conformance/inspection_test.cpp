@@ -44,7 +44,7 @@ auto found(log_level how_bad, const std::string& text)
                  Field(&skein::finding::what, HasSubstr(text)));
 }
 
-TEST_F(Inventory, OfANewDatabaseIsEmpty)
+TEST_F(Inventory, IsEmptyInANewDatabase)
 {
     const skein::inventory found = take();
     EXPECT_EQ(found.at, at(100));
@@ -153,7 +153,7 @@ TEST_F(Check, FindsAQueueThatNobodyWorksOn)
                 ElementsAre(found(log_level::info, "\"mails\" is paused, with 1 job in it")));
 }
 
-TEST_F(Check, FindsAJobThatHasWaitedLongerThanNanosecondsCanSay)
+TEST_F(Check, FindsAJobOlderThanTheRangeOfNanoseconds)
 {
     db_.run(mails_.enqueue("1", {.due = skein::clock::wall_time::min()}));
     // 106751 days, if the clock counts nanoseconds.
@@ -192,7 +192,7 @@ class Changes : public conformance::changes_fixture {};
 
 /// A server is asked four times a second. It may also report what other tests commit, so only a
 /// file can show that nothing ends a wait too early.
-TEST_F(Changes, OfAnotherDatabaseEndAWait)
+TEST_F(Changes, CommitOfAnotherDatabaseEndsAWait)
 {
     const std::int64_t seen = present();
     EXPECT_NE(seen, 0);

@@ -61,7 +61,7 @@ TEST_F(LateHolder, KeepsAJobInItsLastAttemptFromASweepInATransaction)
     EXPECT_EQ(db_.run(db_.database().transaction(sweep)), 0U);
 }
 
-TEST_F(LateHolder, GetsNoMomentIfItsLeaseHadLapsedBeforeTheStep)
+TEST_F(LateHolder, GetsNoGraceIfItsLeaseLapsedBeforeTheClockStep)
 {
     const std::int64_t id = enqueue();
     const job held = claim_in_other_process();
@@ -83,7 +83,7 @@ TEST_F(LateHolder, KeepsItsMessageInATransportThatTheTakerFirstUsesAfterTheStep)
     EXPECT_TRUE(db_.run(of_taker.try_claim()));
 }
 
-TEST_F(LateHolder, IsNotAssumedForAParkedMessage)
+TEST_F(LateHolder, ParkedMessageGetsNoGrace)
 {
     const transport orders = db_.database().transport();
     db_.run(orders.publish("g", "1"));
@@ -93,7 +93,7 @@ TEST_F(LateHolder, IsNotAssumedForAParkedMessage)
     EXPECT_TRUE(db_.run(orders.try_claim()));
 }
 
-TEST_F(LateHolder, GetsThreeMomentsOnlyFromLongTransactionsThatLockAFile)
+TEST_F(LateHolder, GetsAtMostThreeGracePeriodsFromLongTransactions)
 {
     const std::int64_t id = enqueue();
     const job held = claim_in_other_process();
@@ -105,7 +105,7 @@ TEST_F(LateHolder, GetsThreeMomentsOnlyFromLongTransactionsThatLockAFile)
     EXPECT_EQ(claim().id(), id);
 }
 
-TEST_F(LateHolder, OfANamedLockHasAMomentToNoticeAStepOfTheClock)
+TEST_F(LateHolder, LockHolderGetsTimeToNoticeAClockStep)
 {
     const lock_guard guard = other_.run(other_.database().lock("l").try_acquire()).value();
     step_clock();

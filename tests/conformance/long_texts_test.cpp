@@ -60,7 +60,7 @@ protected:
     database& database_ = db_.database();
 };
 
-TEST_F(LongTexts, AreNamedByWhatMakesHandles)
+TEST_F(LongTexts, AreRefusedByNameWhenHandlesAreCreated)
 {
     expect_refused("name", [&] { drop(database_.queue(long_)); });
     expect_refused("name", [&] { drop(database_.lock(long_)); });
@@ -77,7 +77,7 @@ TEST_F(LongTexts, AreNamedByWhatMakesHandles)
     expect_refused("name", [&] { drop(database_.channel(long_)); });
 }
 
-TEST_F(LongTexts, AreNamedByQueues)
+TEST_F(LongTexts, AreRefusedByNameInQueues)
 {
     const queue jobs = database_.queue("q");
     expect_refused("payload", [&] { drop(jobs.enqueue(long_)); });
@@ -94,7 +94,7 @@ TEST_F(LongTexts, AreNamedByQueues)
     expect_refused("payload", [&] { drop(database_.results().save(1, long_)); });
 }
 
-TEST_F(LongTexts, AreNamedByTransports)
+TEST_F(LongTexts, AreRefusedByNameInTransports)
 {
     const transport messages = database_.transport();
     expect_refused("payload", [&] { drop(messages.publish("g", long_)); });
@@ -110,7 +110,7 @@ TEST_F(LongTexts, AreNamedByTransports)
     expect_refused("routing_key", [&] { drop(messages.groups({.routing_key = long_})); });
 }
 
-TEST_F(LongTexts, AreNamedByLogs)
+TEST_F(LongTexts, AreRefusedByNameInStreamsAndChannels)
 {
     const stream events = database_.stream("t");
     expect_refused("payload", [&] { drop(events.publish(long_)); });
@@ -118,22 +118,22 @@ TEST_F(LongTexts, AreNamedByLogs)
     expect_refused("payload", [&] { drop(database_.channel("c").notify(long_)); });
 }
 
-TEST_F(LongTexts, AreNamedBySchedulers)
+TEST_F(LongTexts, AreRefusedByNameInSchedulers)
 {
     const scheduler schedules = database_.scheduler();
     expect_refused("name", [&] { drop(schedules.add(long_, "q", "@daily", "1")); });
     expect_refused("queue", [&] { drop(schedules.add("s", long_, "@daily", "1")); });
     expect_refused("expression", [&] { drop(schedules.add("s", "q", long_, "1")); });
     expect_refused("payload", [&] { drop(schedules.add("s", "q", "@daily", long_)); });
-    expect_refused("name", [&] { drop(schedules.update(long_, {.payload = "1"})); });
-    expect_refused("expression", [&] { drop(schedules.update("s", {.expression = long_})); });
+    expect_refused("name", [&] { drop(schedules.change(long_, {.payload = "1"})); });
+    expect_refused("expression", [&] { drop(schedules.change("s", {.expression = long_})); });
     expect_refused("name", [&] { drop(schedules.remove(long_)); });
     expect_refused("name", [&] { drop(schedules.pause(long_)); });
     expect_refused("name", [&] { drop(schedules.resume(long_)); });
     expect_refused("name", [&] { drop(schedules.find(long_)); });
 }
 
-TEST_F(LongTexts, AreNamedInTransactions)
+TEST_F(LongTexts, AreRefusedByNameInTransactions)
 {
     const auto write = [&](transaction& tx) {
         expect_refused("group", [&] { database_.transport().publish(tx, long_, "1"); });
@@ -143,7 +143,7 @@ TEST_F(LongTexts, AreNamedInTransactions)
     db_.run(database_.transaction(write));
 }
 
-TEST_F(LongTexts, AreNamedByOutboxes)
+TEST_F(LongTexts, AreRefusedByNameInOutboxes)
 {
     SQLite::Database own(":memory:", SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE);
     outbox box(own);

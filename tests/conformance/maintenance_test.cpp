@@ -57,7 +57,7 @@ protected:
     }
 };
 
-TEST_F(Maintenance, RemovesByDefaultWhatNobodyCanMiss)
+TEST_F(Maintenance, DefaultsRemoveExpiredRowsButNoDeadLettersOrEvents)
 {
     const results kept = db_.database().results();
     db_.run(kept.save(1000, "1", 10s));
@@ -89,7 +89,7 @@ TEST_F(Maintenance, RemovesByDefaultWhatNobodyCanMiss)
     EXPECT_FALSE(db_.run(limit.try_take())) << "the window of now is still counted";
 }
 
-TEST_F(Maintenance, RemovesDeadLettersOfEveryQueueAsFarAsItIsTold)
+TEST_F(Maintenance, AppliesRetentionToDeadLettersOfEveryQueue)
 {
     const queue other = db_.database().queue("other");
     for (const char* payload : {"1", "2", "3"}) {
@@ -104,7 +104,7 @@ TEST_F(Maintenance, RemovesDeadLettersOfEveryQueueAsFarAsItIsTold)
     EXPECT_THAT(letters(queue_), ElementsAre("3"));
 }
 
-TEST_F(Maintenance, RemovesEventsOfEveryTopicAsFarAsItIsTold)
+TEST_F(Maintenance, AppliesRetentionToEventsOfEveryTopic)
 {
     const stream first = db_.database().stream("a");
     const stream second = db_.database().stream("b");
@@ -125,7 +125,7 @@ TEST_F(Maintenance, RemovesEventsOfEveryTopicAsFarAsItIsTold)
     EXPECT_THAT(events(second), ElementsAre("3"));
 }
 
-TEST_F(Maintenance, RemovesNotificationsAndResultsAsFarAsItIsTold)
+TEST_F(Maintenance, AppliesRetentionToNotificationsAndResults)
 {
     for (int index = 0; index < 3; ++index) {
         db_.run(db_.database().channel("c").notify("1"));
@@ -137,7 +137,7 @@ TEST_F(Maintenance, RemovesNotificationsAndResultsAsFarAsItIsTold)
     EXPECT_EQ(report.notifications, 1U);
 }
 
-TEST_F(Maintenance, TakesEmptyBracesForTheDefaultAndKeepsForeverOnlyIfItIsTold)
+TEST_F(Maintenance, EmptyBracesMeanTheDefaultRetentionAndNotForever)
 {
     const rate_limit limit = db_.database().rate_limit("r", fixed_window(1, 60s));
     EXPECT_TRUE(db_.run(limit.try_take()));
@@ -188,7 +188,7 @@ TEST_F(Maintenance, DoesNotKeepTheDatabaseOpen)
     EXPECT_EQ(run.error(), make_error_code(errc::closed));
 }
 
-TEST_F(Maintenance, RefusesLengthsThatAreNone)
+TEST_F(Maintenance, RefusesInvalidDurations)
 {
     const auto refusal = [&](const maintenance_options& options) {
         try {

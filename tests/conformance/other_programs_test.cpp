@@ -78,7 +78,7 @@ TEST_F(ForeignTransport, IsChecked)
                 Contains(Field(&finding::what, HasSubstr("1 group of the transport \"bus\""))));
 }
 
-TEST_F(ForeignTransport, IsToldFromTablesThatOnlyHaveSuchNames)
+TEST_F(ForeignTransport, IsDistinguishedFromTablesWithSimilarNames)
 {
     execute("CREATE TABLE public_transport_messages (line TEXT)");
     execute("CREATE TABLE public_transport_groups (line TEXT)");

@@ -81,7 +81,7 @@ TEST_F(OwnSql, StoresAndReturnsValuesOfAllTypes)
     EXPECT_EQ(order.get<std::optional<double>>("price"), 2.5);
 }
 
-TEST_F(OwnSql, TellsNullFromEmptyValues)
+TEST_F(OwnSql, DistinguishesNullFromEmptyValues)
 {
     write("INSERT INTO orders VALUES (1, $1, $2, $3, $4, $5)",
           {"", std::nullopt, false, byte_vector(), std::optional<int>()});

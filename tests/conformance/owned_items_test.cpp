@@ -21,7 +21,7 @@ using namespace skein;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-/// `new_job`, `publication` and `new_event` own what they were given, and come in any range.
+/// `new_job`, `new_message` and `new_event` own what they were given, and come in any range.
 class OwnedItems : public ::testing::Test {
 protected:
     /// Makes three items from texts that are overwritten and freed afterwards, and returns copies
@@ -71,10 +71,10 @@ TEST_F(OwnedItems, JobsKeepTheirPayloadKeysAndHeaders)
 
 TEST_F(OwnedItems, MessagesKeepTheirGroupPayloadKeyAndHeaders)
 {
-    const auto make = [](int number, const std::string& key, const headers& about) -> publication {
+    const auto make = [](int number, const std::string& key, const headers& about) -> new_message {
         return {"of " + key, std::to_string(number), {.routing_key = key, .headers = &about}};
     };
-    db_.run(messages_.publish_many(three_items<publication>(make)));
+    db_.run(messages_.publish_many(three_items<new_message>(make)));
 
     const std::vector<std::string_view> keys{"key-1"};
     const message claimed = db_.run(messages_.try_claim({.routing = {.keys = keys}})).value();
@@ -96,7 +96,7 @@ TEST_F(OwnedItems, EventsKeepTheirPayloadKeyAndHeaders)
     EXPECT_EQ(event.headers, (headers{{"number", "1"}}));
 }
 
-TEST_F(OwnedItems, TellAnEmptyKeyFromNone)
+TEST_F(OwnedItems, DistinguishAnEmptyKeyFromNoKey)
 {
     const std::vector<new_event> events{{"1", {.key = ""}}, {"2"}};
     db_.run(events_.publish_many(events));
@@ -106,7 +106,7 @@ TEST_F(OwnedItems, TellAnEmptyKeyFromNone)
     EXPECT_FALSE(page.at(1).key);
 }
 
-TEST_F(OwnedItems, ComeAsValuesOrTextsInAnyRange)
+TEST_F(OwnedItems, ComeAsValuesOrStringsInAnyRange)
 {
     const std::vector<int> numbers{1, 2, 3};
     const std::list<std::string> texts{"[4]"};
@@ -121,14 +121,14 @@ TEST_F(OwnedItems, ComeAsValuesOrTextsInAnyRange)
     EXPECT_EQ(db_.run(events_.read_since(0)).at(2).payload, "3");
 }
 
-TEST_F(OwnedItems, OfARangeAreReadDuringTheCall)
+TEST_F(OwnedItems, RangeIsReadDuringTheCall)
 {
     auto enqueuing = jobs_.enqueue_many(std::vector<std::string>{"1", "2"});
     db_.run(std::move(enqueuing));
     EXPECT_THAT(job_payloads(), ElementsAre("1", "2"));
 }
 
-TEST_F(OwnedItems, OfARangeThatThrowsAreNotEnqueued)
+TEST_F(OwnedItems, RangeThatThrowsEnqueuesNothing)
 {
     const auto refuse_second = [](int number) {
         return number == 2 ? throw std::domain_error("the second") : number;

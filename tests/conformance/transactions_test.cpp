@@ -121,7 +121,7 @@ TEST_F(Transactions, AcknowledgeIfAndWhenTheyCommit)
     EXPECT_FALSE(db_.run(letter.ack()));
 }
 
-TEST_F(Transactions, ThatFailLeaveTheLeaseToTheHandle)
+TEST_F(Transactions, RollbackLeavesTheLeaseWithTheHandle)
 {
     std::optional<job> work_item = claim_job();
     std::optional<message> letter = claim_message();
@@ -225,7 +225,7 @@ TEST_F(Transactions, ChangeSchedules)
 {
     commit([&](transaction& tx) {
         scheduler_.add(tx, "s", "q", "@every 1h", "1");
-        EXPECT_TRUE(scheduler_.update(tx, "s", {.runs = 5}));
+        EXPECT_TRUE(scheduler_.change(tx, "s", {.runs = 5}));
         EXPECT_TRUE(scheduler_.pause(tx, "s"));
         EXPECT_TRUE(scheduler_.resume(tx, "s"));
         EXPECT_TRUE(scheduler_.run_now(tx, "s"));
@@ -332,7 +332,7 @@ TEST_F(Transactions, ReturnAndThrowWhatTheirCallbackDoes)
     }
 }
 
-TEST_F(Transactions, ThatAreNotAwaitedDoNothing)
+TEST_F(Transactions, DoNothingUnlessAwaited)
 {
     {
         const auto work = [](transaction&) { FAIL(); };
@@ -341,7 +341,7 @@ TEST_F(Transactions, ThatAreNotAwaitedDoNothing)
     db_.settle();
 }
 
-TEST_F(Transactions, OfAnotherDatabaseAreRefused)
+TEST_F(Transactions, TransactionOfAnotherDatabaseIsRefused)
 {
     support::manual_database other;
     job work_item = claim_job();
@@ -386,7 +386,7 @@ TEST_F(Transactions, SayThatALeaseIsLost)
     });
 }
 
-TEST_F(Transactions, OfAnotherDatabaseOnTheSameStorageAreRefused)
+TEST_F(Transactions, AreRefusedByAnotherDatabaseOnTheSameStorage)
 {
     message claimed = claim_message();
     support::manual_database second = db_.beside();
@@ -431,7 +431,7 @@ TEST_F(Transactions, OwnTheirCallback)
     EXPECT_EQ(db_.run(transport_.counts()).messages, 1U);
 }
 
-TEST_F(Transactions, TakeACallbackThatChangesItself)
+TEST_F(Transactions, AcceptAMutableCallback)
 {
     auto counting = [calls = 0](transaction&) mutable { return ++calls; };
     EXPECT_EQ(db_.run(db_.database().transaction(counting)), 1);

@@ -86,7 +86,7 @@ protected:
     const shop::order second_{2};
 };
 
-TEST_F(Values, AreTakenByWhatIsAwaited)
+TEST_F(Values, AreAcceptedByAwaitedVerbs)
 {
     const std::int64_t job = db_.run(jobs_.enqueue(first_, {.priority = 1})).id;
     db_.run(messages_.publish("g", first_, {.priority = 1}));
@@ -103,7 +103,7 @@ TEST_F(Values, AreTakenByWhatIsAwaited)
 
     db_.run(schedules_.add("s", "q", "@daily", first_));
     EXPECT_EQ(db_.run(schedules_.find("s")).value().payload, R"({"id":1})");
-    EXPECT_TRUE(db_.run(schedules_.update("s", {.payload = second_, .priority = 2})));
+    EXPECT_TRUE(db_.run(schedules_.change("s", {.payload = second_, .priority = 2})));
     EXPECT_EQ(db_.run(schedules_.find("s")).value().payload, R"({"id":2})");
 }
 
@@ -116,7 +116,7 @@ TEST_F(Values, AreEncodedOnceAndDuringTheCall)
     auto publish = events_.publish(value);
     value.text = "2";
     auto change = jobs_.change_many({.all = true}, {.payload = value});
-    auto update = schedules_.update("s", {.payload = value});
+    auto update = schedules_.change("s", {.payload = value});
     EXPECT_EQ(encodings, 4);
     value.text = "3";
 
@@ -130,17 +130,17 @@ TEST_F(Values, AreEncodedOnceAndDuringTheCall)
     EXPECT_EQ(encodings, 4);
 }
 
-TEST_F(Values, ThatCannotBeEncodedFailTheOperation)
+TEST_F(Values, EncodingErrorFailsTheOperation)
 {
     const shop::counted bad;
     EXPECT_THROW(support::throw_if_refused(jobs_.enqueue(bad)), std::domain_error);
     EXPECT_THROW(support::throw_if_refused(jobs_.change(1, {.payload = bad})), std::domain_error);
-    EXPECT_THROW(support::throw_if_refused(schedules_.update("s", {.payload = bad})),
+    EXPECT_THROW(support::throw_if_refused(schedules_.change("s", {.payload = bad})),
                  std::domain_error);
     EXPECT_EQ(db_.run(jobs_.counts()).pending, 0U);
 }
 
-TEST_F(Values, LeaveRoomForTextOfAnyKindInAChange)
+TEST_F(Values, ChangeAcceptsStringsValuesAndOptionals)
 {
     static_assert(std::is_trivially_destructible_v<job_change> &&
                   std::is_trivially_destructible_v<schedule_change>);
@@ -184,7 +184,7 @@ TEST_F(Values, AreTakenInATransaction)
 
     const auto change = [&](transaction& tx) {
         return jobs_.change(tx, job, {.payload = second_}) &&
-               schedules_.update(tx, "s", {.payload = second_});
+               schedules_.change(tx, "s", {.payload = second_});
     };
     EXPECT_TRUE(db_.run(db_.database().transaction(change)));
     EXPECT_EQ(count(2), "1 jobs, 0 messages, 0 events, 0 notifications");

@@ -139,7 +139,7 @@ TEST_P(UnsetClock, MakesNoScheduleCatchUp)
     EXPECT_EQ(jobs_scheduled_after_correction(), 2U);
 }
 
-TEST_P(UnsetClock, LosesNoDailyMomentThatTheDeviceHasMissed)
+TEST_P(UnsetClock, LosesNoDailyOccurrenceThatTheDeviceHasMissed)
 {
     db_.clock().set_wall(true_time_ - 25h);
     db_.run(db().scheduler().add("s", "q", "@every 24h", "null"));

@@ -45,7 +45,7 @@ void expect_moments(const nlohmann::json& value, const std::string& text, cron_g
     EXPECT_EQ(moments(stored, from, expected.size()), expected) << expression.text;
 }
 
-TEST(CronCases, OfPlainExpressionsHold)
+TEST(CronCases, PlainExpressionsGiveTheExpectedTimes)
 {
     const process_zone zone("UTC");
     const nlohmann::json cases = cases_of("plain.json");
@@ -55,7 +55,7 @@ TEST(CronCases, OfPlainExpressionsHold)
     }
 }
 
-TEST(CronCases, OfExpressionsWithAZoneHold)
+TEST(CronCases, ExpressionsWithAZoneGiveTheExpectedTimes)
 {
     const nlohmann::json cases = cases_of("zoned.json");
     EXPECT_EQ(cases.size(), 400U);
@@ -67,7 +67,7 @@ TEST(CronCases, OfExpressionsWithAZoneHold)
     }
 }
 
-TEST(CronCases, OfChangesOfClocksHoldWithAZone)
+TEST(CronCases, ClockChangesGiveTheExpectedTimesInANamedZone)
 {
     const nlohmann::json cases = cases_of("zoned-dst.json");
     EXPECT_EQ(cases.size(), 18U);
@@ -79,7 +79,7 @@ TEST(CronCases, OfChangesOfClocksHoldWithAZone)
     }
 }
 
-TEST(CronCases, OfChangesOfClocksHoldInTheZoneOfTheProcess)
+TEST(CronCases, ClockChangesGiveTheExpectedTimesInTheLocalZone)
 {
     for (const nlohmann::json& value : cases_of("zoned-dst.json")) {
         const process_zone zone(value.at("zone"));

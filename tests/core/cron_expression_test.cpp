@@ -76,7 +76,7 @@ TEST(CronExpression, HasListsRangesAndSteps)
     EXPECT_EQ(stars.text, "* */100 * *,3 */2");
 }
 
-TEST(CronExpression, TakesALoneNumberWithAStepFromAFileOnly)
+TEST(CronExpression, AcceptsANumberWithAStepOnlyInStoredExpressions)
 {
     const cron_expression read = parse_cron("5/15 * * * *", cron_grammar::shared);
     EXPECT_THAT(values(read.minute), ElementsAre(5));
@@ -87,7 +87,7 @@ TEST(CronExpression, TakesALoneNumberWithAStepFromAFileOnly)
     EXPECT_THAT(refusal("0 0 3,4/2 * *"), AllOf(HasSubstr("character 7"), HasSubstr("4-31/2")));
 }
 
-TEST(CronExpression, IsRegisteredInNumbersAlone)
+TEST(CronExpression, IsStoredWithNumbersInsteadOfNames)
 {
     const std::vector<std::pair<std::string, std::string>> texts = {
         {"0 0 * JAN-mar,Dec MON-FRI", "0 0 * 1-3,12 1-5"},
@@ -144,7 +144,7 @@ TEST(CronExpression, KeepsItsZone)
     EXPECT_FALSE(parse_cron("@every 5s", cron_grammar::shared).restricts_both_days());
 }
 
-TEST(CronExpression, WithAnotherNumberOfFieldsIsRefused)
+TEST(CronExpression, WrongNumberOfFieldsIsRefused)
 {
     const std::string phrase =
         "schedule expression requires 5 or 6 cron fields, or '@every <n><unit>'; got ";
@@ -164,7 +164,7 @@ TEST(CronExpression, WithAnotherNumberOfFieldsIsRefused)
     EXPECT_THAT(refusal("@hourly", cron_grammar::shared), HasSubstr(phrase + "1"));
 }
 
-TEST(CronExpression, ThatIsRefusedSaysWhereAndWhy)
+TEST(CronExpression, ErrorGivesPositionAndReason)
 {
     struct refused {
         std::string text;
@@ -203,20 +203,20 @@ TEST(CronExpression, ThatIsRefusedSaysWhereAndWhy)
         {"* * * JANUARY *", "character 7 (\"JANUARY\")", "nor a name from JAN to DEC"},
         {"* * * * 5#2", "character 9 (\"5#2\")", "nor a name from SUN to SAT"},
         {"* * * * ++1", "character 9 (\"++1\")", "not a number"},
-        {"@every", "character 1 (\"@every\")", "after @every comes a number"},
-        {"@every 5", "character 8 (\"5\")", "after @every comes a number"},
-        {"@every s", "character 8 (\"s\")", "after @every comes a number"},
-        {"@every 5 s", "character 8 (\"5 s\")", "after @every comes a number"},
-        {"@every 5w", "character 8 (\"5w\")", "after @every comes a number"},
-        {"@every 1h30m", "character 8 (\"1h30m\")", "after @every comes a number"},
-        {"@every -5s", "character 8 (\"-5s\")", "after @every comes a number"},
-        {"@every +5s", "character 8 (\"+5s\")", "after @every comes a number"},
+        {"@every", "character 1 (\"@every\")", "@every must be followed by a number"},
+        {"@every 5", "character 8 (\"5\")", "@every must be followed by a number"},
+        {"@every s", "character 8 (\"s\")", "@every must be followed by a number"},
+        {"@every 5 s", "character 8 (\"5 s\")", "@every must be followed by a number"},
+        {"@every 5w", "character 8 (\"5w\")", "@every must be followed by a number"},
+        {"@every 1h30m", "character 8 (\"1h30m\")", "@every must be followed by a number"},
+        {"@every -5s", "character 8 (\"-5s\")", "@every must be followed by a number"},
+        {"@every +5s", "character 8 (\"+5s\")", "@every must be followed by a number"},
         {"@every 0s", "character 8 (\"0s\")", "must not be 0"},
         {"@every 9223372036854775808s", "character 8", "too long"},
         {"@every 9223372036854775807m", "character 8", "too long"},
         {"@every 9999999999h", "character 8 (\"9999999999h\")", "longer than 100 years"},
         {"CRON_TZ= * * * * *", "character 1 (\"CRON_TZ=\")", "lacks the name of a zone"},
-        {"CRON_TZ=UTC @every 5s", "character 13 (\"@every 5s\")", "to which a zone means nothing"},
+        {"CRON_TZ=UTC @every 5s", "character 13 (\"@every 5s\")", "so it cannot have a time zone"},
         {"CRON_TZ=UTC 0 25 * * *", "character 15 (\"25\")", "hour: not within 0-23"},
     };
     for (const refused& text : texts) {
@@ -224,17 +224,17 @@ TEST(CronExpression, ThatIsRefusedSaysWhereAndWhy)
     }
 }
 
-TEST(CronExpression, OfTheSharedGrammarHasNumbersAlone)
+TEST(CronExpression, SharedGrammarAllowsOnlyNumbers)
 {
     EXPECT_THAT(refusal("0 0 * JAN *", cron_grammar::shared), HasSubstr("month: not a number"));
     EXPECT_THAT(refusal("0 0 * * 7", cron_grammar::shared), HasSubstr("not within 0-6"));
     EXPECT_THAT(refusal("CRON_TZ=UTC 0 0 * * 1", cron_grammar::shared), HasSubstr("second: not a"));
 }
 
-TEST(CronExpression, ThatIsVeryLongIsRefusedInShort)
+TEST(CronExpression, VeryLongExpressionGivesAShortError)
 {
     EXPECT_EQ(refusal(std::string(2000, '1')),
-              "schedule expression has 2000 bytes; it may have 1024");
+              "schedule expression has 2000 bytes; the maximum is 1024");
     EXPECT_LT(refusal(std::string(1'000'000, '1') + " * * * *", cron_grammar::shared).size(), 200U);
     EXPECT_LT(refusal(std::string(1'000'000, '\xff') + " * * * *", cron_grammar::shared).size(),
               300U);

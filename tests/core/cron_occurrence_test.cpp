@@ -43,7 +43,7 @@ TEST(CronOccurrence, IsStrictlyLater)
     EXPECT_EQ(next("* * * * *", 60), 120);
 }
 
-TEST(CronOccurrence, OfAnIntervalCountsFromTheMoment)
+TEST(CronOccurrence, IntervalCountsFromTheGivenTime)
 {
     EXPECT_EQ(next("@every 5s", 7), 12);
     EXPECT_EQ(next("@every 2d", -1), 2 * 86400 - 1);
@@ -53,7 +53,7 @@ TEST(CronOccurrence, OfAnIntervalCountsFromTheMoment)
     EXPECT_EQ(next("@every 1s", most_negative), most_negative + 1);
 }
 
-TEST(CronOccurrence, OfADateThatIsNeverIsNever)
+TEST(CronOccurrence, ImpossibleDateNeverOccurs)
 {
     const process_zone zone("UTC");
     for (const std::string text : {"0 0 30 2 *", "0 0 31 2,4,6,9,11 *", "0 0 31 4 1"}) {
@@ -63,7 +63,7 @@ TEST(CronOccurrence, OfADateThatIsNeverIsNever)
     }
 }
 
-TEST(CronOccurrence, OfARareDateIsFound)
+TEST(CronOccurrence, RareDateIsFound)
 {
     const process_zone zone("UTC");
     EXPECT_EQ(next("0 0 29 2 *", 3981398400), 4233686400) << "2100 is no leap year";
@@ -72,7 +72,7 @@ TEST(CronOccurrence, OfARareDateIsFound)
                 ElementsAre(2340316800, 3223929600, 4486147200));
 }
 
-TEST(CronOccurrence, HasEitherDayWithAZoneAndBothWithout)
+TEST(CronOccurrence, MatchesEitherDayFieldWithAZoneAndBothWithoutOne)
 {
     const process_zone zone("UTC");
     // 2026-01-01 is a Thursday; the 13th is a Tuesday; Friday the 13th comes in February.
@@ -85,7 +85,7 @@ TEST(CronOccurrence, HasEitherDayWithAZoneAndBothWithout)
     EXPECT_EQ(next("CRON_TZ=UTC 0 0 */13 * 5"), 1772150400) << "2026-02-27";
 }
 
-TEST(CronOccurrence, OfAMissingMidnightIsTheFirstMomentBehindIt)
+TEST(CronOccurrence, SkippedMidnightFiresRightAfterTheGap)
 {
     // America/Santiago, 2026-09-06: 00:00 is 01:00.
     constexpr std::int64_t change = 1788667200;
@@ -95,7 +95,7 @@ TEST(CronOccurrence, OfAMissingMidnightIsTheFirstMomentBehindIt)
     EXPECT_EQ(next("CRON_TZ=America/Santiago 30 * 6 * *", change - 3600), change + 1800);
 }
 
-TEST(CronOccurrence, OfADayThatWasSkippedIsTheFirstMomentBehindIt)
+TEST(CronOccurrence, SkippedDayFiresRightAfterTheGap)
 {
     // Samoa had no 2011-12-30.
     constexpr std::int64_t change = 1325239200;
@@ -112,7 +112,7 @@ TEST(CronOccurrence, GoesOnByTheRulesOfTodayInFarYears)
     EXPECT_EQ(next("CRON_TZ=Europe/Berlin 0 8 1 12 *", year_2060), 2869110000);
 }
 
-TEST(CronOccurrence, ToleratesEveryMoment)
+TEST(CronOccurrence, AcceptsAnyStartTime)
 {
     const process_zone zone("Europe/Berlin");
     for (const std::string prefix : {"", "CRON_TZ=Europe/Berlin "}) {

@@ -17,7 +17,7 @@ TEST(ErrorText, IsKeptAsItIsWhenItIsUtf8)
     }
 }
 
-TEST(ErrorText, HasBytesThatAreNoneReplaced)
+TEST(ErrorText, InvalidUtf8IsReplaced)
 {
     const std::string bad = "\xEF\xBF\xBD";
     EXPECT_EQ(storable_error_text("caf\xE9!"), "caf" + bad + "!");

@@ -107,18 +107,18 @@ TEST(JsonText, IsRefusedWhereNoStrictDecoderCouldReadIt)
     }
 }
 
-TEST(JsonText, IsNotMistakenForASurrogateWhenItOnlySpeaksOfOne)
+TEST(JsonText, WordSurrogateInInvalidJsonGivesTheOrdinaryError)
 {
     EXPECT_THAT(verdict("\"surrogate"), StartsWith("payload must be valid JSON: "));
 }
 
-TEST(JsonText, MayBeNestedAsDeepAsIsSaid)
+TEST(JsonText, MayBeNestedUpToTheDepthLimit)
 {
     EXPECT_EQ(verdict(nested(max_json_depth)), "accepted");
     EXPECT_THAT(verdict(nested(100'000)), HasSubstr("nesting deeper than 128"));
 }
 
-TEST(JsonText, TellsWhereItIsWrong)
+TEST(JsonText, ReportsWhereItIsWrong)
 {
     EXPECT_THAT(verdict("{\"a\": x}"), HasSubstr("at line 1 column 7"));
     EXPECT_THAT(verdict("{\n\"a\": x}"), HasSubstr("at line 2 column 6"));
@@ -126,7 +126,7 @@ TEST(JsonText, TellsWhereItIsWrong)
     EXPECT_THAT(verdict("[1"), HasSubstr("at line 1 column 3"));
 }
 
-TEST(JsonText, IsJudgedAsByTheParserWhenItIsPlain)
+TEST(JsonText, FastCheckAgreesWithTheParser)
 {
     std::minstd_rand random; // NOLINT(cert-msc51-cpp): the same texts each time
     int plain = 0;
@@ -151,7 +151,7 @@ TEST(JsonText, HasEachByteOfALongStringChecked)
     }
 }
 
-TEST(JsonText, IsPlainUnlessItIsRare)
+TEST(JsonText, FastCheckAcceptsCommonJson)
 {
     for (const char* const sample : {"{}", "[ ]", "0", "-12.5e+10", "\"\"", "\"\\\"\\u00E9\\n\"",
                                      "\"é€😀\"", " null ", "{\"a\" : [1, {\"b\":true}, false] }"}) {

@@ -143,7 +143,7 @@ TEST(TimeZone, HasSummerTimeInFarYears)
     }
 }
 
-TEST(TimeZone, ThatIsUnknownIsRefusedByName)
+TEST(TimeZone, UnknownZoneIsRefusedByName)
 {
     for (const std::string name :
          {"Europe/Nowhere", "Europe", "../zoneinfo/UTC", "/etc/localtime", "Europe/../UTC",

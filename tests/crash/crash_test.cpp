@@ -61,7 +61,7 @@ using places = ::testing::Types<file_place, server_place>;
 TYPED_TEST_SUITE(Crash, places, place_names);
 
 /// The first life also makes the tables.
-TYPED_TEST(Crash, AtAnySystemCallOfTheFirstUseBreaksNoPromise)
+TYPED_TEST(Crash, KillAtAnySystemCallOfTheFirstUseBreaksNoPromise)
 {
     const long calls = this->calls_in(1);
     for (long call = 0; call < calls && !this->HasFailure(); call += stride_for(calls, 6)) {
@@ -73,7 +73,7 @@ TYPED_TEST(Crash, AtAnySystemCallOfTheFirstUseBreaksNoPromise)
     EXPECT_GT(this->kills_, 0);
 }
 
-TYPED_TEST(Crash, OfTwoServicesAgainAndAgainBreaksNoPromise)
+TYPED_TEST(Crash, RepeatedKillsOfTwoServicesBreakNoPromise)
 {
     std::uniform_int_distribution<long> any_call(0, this->calls_in(2));
     for (unsigned seed = 0; seed != effort(1) && !this->HasFailure(); ++seed) {
@@ -91,7 +91,7 @@ TYPED_TEST(Crash, OfTwoServicesAgainAndAgainBreaksNoPromise)
     EXPECT_GT(this->kills_, 0);
 }
 
-TYPED_TEST(Crash, OfTheCommandAddsAllOfItsJobsOrNone)
+TYPED_TEST(Crash, KilledCommandAddsAllOfItsJobsOrNone)
 {
     scene<TypeParam> env;
     const std::vector<std::string> command{
@@ -111,7 +111,7 @@ TYPED_TEST(Crash, OfTheCommandAddsAllOfItsJobsOrNone)
 }
 
 /// Its result and its end are one commit.
-TYPED_TEST(Crash, OfTheCommandThatWorksLeavesAJobOrItsResult)
+TYPED_TEST(Crash, KilledCommandWorkerLeavesAJobOrItsResult)
 {
     scene<TypeParam> env;
     const std::vector<std::string> command{support::paths::command,
@@ -144,7 +144,7 @@ TYPED_TEST(Crash, OfTheCommandThatWorksLeavesAJobOrItsResult)
     env.place.close();
 }
 
-TEST(ServerCrash, UnderAServiceBreaksNoPromise)
+TEST(ServerCrash, BreaksNoPromiseOfARunningService)
 {
     const support::own_server server;
     for (unsigned seed = 0; seed != effort(1) && !HasFailure(); ++seed) {

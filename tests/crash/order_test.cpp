@@ -40,7 +40,7 @@ long expect_one_shipment_after_kill_at(long fatal_call)
     return end.calls;
 }
 
-TEST(CrashOfAWorkflow, AtAnySystemCallShipsTheOrderOnce)
+TEST(CrashOfAWorkflow, KillAtAnySystemCallShipsTheOrderOnce)
 {
     const long calls = expect_one_shipment_after_kill_at(-1);
     const long stride = std::max(1L, calls / support::effort(20));

@@ -3,6 +3,7 @@
 set(here ${CMAKE_CURRENT_LIST_DIR})
 set(examples ${PROJECT_SOURCE_DIR}/examples)
 
+skein_test(docs.defaults NEEDS python COMMAND ${here}/defaults_test.py)
 skein_test(docs.documents NEEDS python COMMAND ${here}/documents_test.py)
 skein_test(docs.plain_english NEEDS python COMMAND ${here}/plain_english.py ${PROJECT_SOURCE_DIR})
 
@@ -25,7 +26,9 @@ function(skein_test_as_installed name)
     )
 endfunction()
 
-skein_test_as_installed(docs.site NEEDS python doxygen doxygen_theme COMMAND ${here}/site_test.py)
+skein_test_as_installed(
+    docs.site NEEDS python chromium doxygen doxygen_theme lunr COMMAND ${here}/site_test.py
+)
 if(NOT TARGET skein_command)
     return()
 endif()

@@ -28,6 +28,13 @@ def anchors_of(document):
     return [re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles]
 
 
+def reference_comments():
+    """Yields the name of a public header and one of its comments, as a single line."""
+    for header in ROOT.glob("include/**/*.hpp"):
+        for comment in re.findall(r"///.*\n(?: *///.*\n)*", header.read_text("utf-8")):
+            yield header.name, " ".join(re.sub("///<?", "", comment).split())
+
+
 class Documents(unittest.TestCase):
     def test_code_is_cut_from_a_source(self):
         for document in documents():
@@ -51,6 +58,19 @@ class Documents(unittest.TestCase):
     def test_the_guide_lists_its_chapters_in_order(self):
         listed = re.findall(r"\]\((\d+_\w+\.md)\)", prose_of(GUIDE / "README.md"))
         self.assertEqual(listed, sorted(chapter.name for chapter in GUIDE.glob("[0-9]*.md")))
+
+    def test_no_comment_of_a_header_relies_on_its_position(self):
+        """The site, its search and an editor's tooltip all show a comment without its neighbours."""
+        pointer = re.compile(r"(?i)\b(as|see|the|shown|described|everything) (above|below)\b"
+                             r"|\b(above|below)[.,;:)]|^(does the same|the same|likewise)\b(?! as)")
+        self.assertEqual([f"{header}: {comment}" for header, comment in reference_comments()
+                          if pointer.search(comment)], [])
+
+    def test_the_glossary_defines_the_central_terms_in_alphabetical_order(self):
+        terms = anchors_of(ROOT / "examples/reference/glossary.md")[1:]
+        self.assertEqual(terms, sorted(terms))
+        central = {"ack", "attempt", "batch", "claim", "dead-letter", "fence", "lease", "slice", "slot"}
+        self.assertEqual(central - set(terms), set())
 
     def test_the_tests_of_the_promises_exist(self):
         sources = "\n".join(file.read_text("utf-8") for file in ROOT.glob("tests/**/*.cpp"))

@@ -69,7 +69,7 @@ class Guide(unittest.TestCase):
             for finished in GUIDE.glob("shop/*.*"):
                 self.assertEqual((shop / finished.name).read_text(), finished.read_text() + "\n")
 
-    def test_the_sessions_of_the_other_chapters(self):
+    def test_shell_sessions_of_the_other_chapters_give_their_output(self):
         for chapter in sorted(set(GUIDE.glob("*.md")) - {TUTORIAL}):
             with self.subTest(chapter.name), Shell() as shell:
                 for block in blocks_of(chapter):

@@ -2,15 +2,21 @@
 """Builds the site with `./cmake/dev docs`, and tests its HTML. It needs an installed skein."""
 
 import html
+import json
 import re
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 from documents import ROOT, blocks_of, documents, prose_of
 
+sys.path.append(str(ROOT / "tests/web"))
+from browser import Browser
+
 SITE = ROOT / "build/docs/html"
+SEARCH_BOX = "document.querySelector('#search-box input')"
 HEADERS = [path for path in ROOT.glob("include/**/*.hpp") if path.parent.name != "detail"]
 
 PUBLIC_NAMESPACE = re.compile(
@@ -42,6 +48,16 @@ def public_names():
             yield from (f"skein{namespace}::{''.join(names)}" for names in DECLARATION.findall(body))
 
 
+def shown_results(browser, tag):
+    return browser.run(f"[...document.querySelectorAll('#search-results {tag}')].map(each => each.textContent)")
+
+
+def search(browser, question, tag):
+    """Types a question on the page of results, and returns the text of their elements with a tag."""
+    browser.run(f"{SEARCH_BOX}.value = {json.dumps(question)}; {SEARCH_BOX}.dispatchEvent(new Event('input'))")
+    return shown_results(browser, tag)
+
+
 class Site(unittest.TestCase):
     maxDiff = None
 
@@ -49,21 +65,42 @@ class Site(unittest.TestCase):
     def setUpClass(cls):
         subprocess.run([ROOT / "cmake/dev", "docs"], check=True, stdin=subprocess.DEVNULL)
         cls.pages = {page.name: page.read_text("utf-8") for page in SITE.glob("*.html")}
-        cls.search = "".join(index.read_text("utf-8") for index in SITE.glob("search/all_*.js"))
+        script = (SITE / "search_sections.js").read_text("utf-8")
+        cls.sections = json.loads(script[script.index("[") : script.rindex(";")])
 
     def test_every_public_name_has_its_page_and_can_be_searched(self):
-        found = set()
-        for name, entries in re.findall(r"(?m)^  \['\w+',\['(\w+)',(.*)", self.search):
-            for scope in re.findall(r"\['\.\./[^']+',1,'([\w:]*)", entries):
-                found |= {scope, f"{scope}::{name}"}
+        found = {section["title"].partition("<")[0] for section in self.sections}
         names = set(public_names())
         self.assertLessEqual({"skein::run", "skein::errc", "skein::testing::drain"}, names)
         self.assertEqual(names - found, set())
 
+    def test_the_search_finds_words_and_names_without_a_server(self):
+        with Browser() as browser:
+            browser.open((SITE / "guide_jobs.html").as_uri())
+            browser.wait_for_text("Jobs", ".title")
+            browser.run(f"{SEARCH_BOX}.value = 'debounce'; {SEARCH_BOX}.form.submit()")
+            browser.wait_for_text("Results for “debounce”", "#search-status")
+            self.assertIn("skein::unique_options::max_wait", shown_results(browser, "a"))
+            self.assertIn("Keys, limits and locks", shown_results(browser, "small"))
+            self.assertIn("debounce", shown_results(browser, "mark"))
+
+            self.assertIn("Boost", search(browser, "boost", "mark"))
+            for variant in "debouncing", "debou":
+                self.assertIn("debounce", search(browser, variant, "mark"))
+            for name in "skein::run", "skein::queue::enqueue", "skein::backoff::initial", "Dead letter":
+                self.assertEqual(search(browser, name, "a")[0], name)
+            for nothing in "debounce xyzzy", "*:^", "":
+                self.assertEqual(search(browser, nothing, "a"), [])
+
+    def test_run_links_to_its_page_and_each_topic_to_the_glossary(self):
+        self.assertIn('href="reference_run.html"', self.pages["group__topic__workers.html"])
+        self.assertFalse([name for name, page in self.pages.items() if name.startswith("group__")
+                          and 'href="reference_glossary.html"' not in page])
+
     def test_no_link_is_dead(self):
         anchors = {name: set(re.findall(r'\b(?:id|name)="([^"]+)"', page))
                    for name, page in self.pages.items()}
-        links = {("search", link) for link in re.findall(r"'\.\./([^']+)'", self.search)}
+        links = {("search", section["link"]) for section in self.sections}
         for name, page in self.pages.items():
             links |= {(name, link) for link in re.findall(r'<\w[^>]* (?:href|src|data)="([^":]+)"', page)}
         for script in SITE.glob("*.js"):  # the sidebar

@@ -64,7 +64,7 @@ TEST_F(DeadLetterFunctions, RedriveAMessageIntoItsGroup)
     EXPECT_EQ(value("SELECT count(*) FROM _skein_message_letters"), "0");
 }
 
-TEST_F(DeadLetterFunctions, Prune)
+TEST_F(DeadLetterFunctions, PruneRemovesDeadLetters)
 {
     EXPECT_EQ(call("skein_dead_letter_prune('q', 3, NULL)"), "1");
     EXPECT_EQ(call("skein_dead_letter_prune('q', NULL, 2)"), "1");
@@ -147,7 +147,7 @@ TEST_F(AddedFunctions, RunSchedulesNow)
     EXPECT_EQ(call("skein_scheduler_run_now('s')"), "{\"id\":1,\"outcome\":\"skipped\"}");
 }
 
-TEST_F(AddedFunctions, TellHowTheLastJobsOfSchedulesAreDoing)
+TEST_F(AddedFunctions, ReportHowTheLastJobsOfSchedulesAreDoing)
 {
     EXPECT_EQ(call("skein_scheduler_list()"), "[]");
     call("honker_scheduler_register('s', 'q', '@every 10s', '{}', 0, NULL)");
@@ -206,7 +206,7 @@ TEST_F(AddedFunctions, EndSchedules)
     EXPECT_EQ(call("honker_scheduler_unregister('s')"), "1");
 }
 
-TEST_F(AddedFunctions, RefuseOptionsThatAreNone)
+TEST_F(AddedFunctions, RefuseInvalidOptions)
 {
     const auto refused = [&](const std::string& options) {
         return refusal_of("skein_scheduler_add('s', 'q', '@every 10s', '{}', '" + options + "')");

@@ -158,7 +158,7 @@ std::string call_with(const signature& called, std::size_t index, const std::str
     return text + ")";
 }
 
-TEST_F(Arguments, AreListedHereForEveryFunction)
+TEST_F(Arguments, TestTableCoversEveryFunction)
 {
     for (const std::string& expression :
          sql("SELECT name || ' ' || narg FROM pragma_function_list WHERE (name LIKE"
@@ -198,7 +198,7 @@ TEST_F(Arguments, AreNotConverted)
     }
 }
 
-TEST_F(Arguments, ThatAreRealMustBeWhole)
+TEST_F(Arguments, IntegerArgumentsRefuseFractions)
 {
     for (const signature& called : signatures()) {
         for (std::size_t index = 0; index < called.types.size(); ++index) {
@@ -223,7 +223,7 @@ TEST_F(Arguments, ThatAreRealMustBeWhole)
     }
 }
 
-TEST_F(Arguments, ThatAreAnyNumberMustBeFinite)
+TEST_F(Arguments, NumbersMustBeFinite)
 {
     for (const signature& called : signatures()) {
         const std::size_t index = called.types.find('n');
@@ -260,7 +260,7 @@ TEST_F(Arguments, WriteNothingWhenTheyAreRefused)
     EXPECT_EQ(sqlite3_total_changes(connection_.handle()), before);
 }
 
-TEST_F(Arguments, MayBeEmptyTexts)
+TEST_F(Arguments, MayBeEmptyStrings)
 {
     EXPECT_EQ(enqueue(""), "1");
     EXPECT_EQ(call("honker_claim_batch('', '', 1, 60) ->> '$[0].worker_id'"), "");
@@ -288,7 +288,7 @@ std::string with(std::string taker, const std::string& payload)
     return taker.replace(taker.find('?'), 1, payload);
 }
 
-TEST_F(Arguments, ThatArePayloadsAreJson)
+TEST_F(Arguments, PayloadsMustBeJson)
 {
     for (const char* const taker : payload_takers) {
         for (const char* const payload : {"''", "'not json'", "'{'", "'[1,]'", "'{}' || char(0)",
@@ -312,7 +312,7 @@ TEST_F(Arguments, ThatArePayloadsAreJson)
               "0");
 }
 
-TEST_F(Arguments, ThatArePayloadsMayBeAnyJsonAndStayAsTheyAre)
+TEST_F(Arguments, PayloadsMayBeAnyJsonAndAreStoredUnchanged)
 {
     for (const char* const taker : payload_takers) {
         for (const char* const payload :

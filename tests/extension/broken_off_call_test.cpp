@@ -156,31 +156,31 @@ void expect_whole_or_nothing(const failing_run& run,
     }
 }
 
-TEST(CallThatBreaksOff, ForWantOfMemoryLeavesNothingHalfDone)
+TEST(CallThatBreaksOff, FailedAllocationLeavesNothingHalfDone)
 {
     expect_whole_or_nothing(run_without_memory(1));
 }
 
-TEST(CallThatBreaksOff, ForALastingWantOfMemoryLeavesNothingHalfDone)
+TEST(CallThatBreaksOff, LastingMemoryShortageLeavesNothingHalfDone)
 {
     expect_whole_or_nothing(run_without_memory(40));
 }
 
-TEST(CallThatBreaksOff, WhileItMakesTheTablesLeavesNone)
+TEST(CallThatBreaksOff, FailureWhileCreatingTablesLeavesNone)
 {
     for (const failing_run& run : {run_without_memory(1), run_without_memory(40)}) {
         expect_whole_or_nothing("", "SELECT honker_bootstrap()", run);
     }
 }
 
-TEST(CallThatBreaksOff, AtAnInterruptLeavesNothingHalfDone)
+TEST(CallThatBreaksOff, InterruptLeavesNothingHalfDone)
 {
     expect_whole_or_nothing(run_interrupted, calls_without_triggers);
 }
 
 // If SQLite refuses to undo a part of the program's transaction, the extension ends the whole
 // transaction, as SQLite does when a statement runs out of memory.
-TEST(CallThatBreaksOff, InATransactionOfTheProgramsLeavesNothingHalfDone)
+TEST(CallThatBreaksOff, FailureInTheCallersTransactionLeavesNothingHalfDone)
 {
     const auto run = [](host_connection& host, const std::string& statement, int first) {
         host.sql("CREATE TABLE mine (v); BEGIN; INSERT INTO mine VALUES (1)");

@@ -48,7 +48,7 @@ constexpr std::array refused_there{
     refused{"honker_retry", "honker_retry(1, 'w', 0, 'no', 1)"},
 };
 
-TEST_F(CallContext, OfSomeMayNotBeAWriteStatement)
+TEST_F(CallContext, SomeFunctionsAreRefusedInAWriteStatement)
 {
     const auto before = all_rows();
     for (const refused& each : refused_there) {
@@ -67,7 +67,7 @@ TEST_F(CallContext, OfSomeMayNotBeAWriteStatement)
     EXPECT_EQ(value("SELECT count(*) FROM t"), "0");
 }
 
-TEST_F(CallContext, OfSomeMayNotBeBesideAnUnfinishedCursor)
+TEST_F(CallContext, SomeFunctionsAreRefusedBesideAnUnfinishedCursor)
 {
     const auto before = all_rows();
     for (const refused& refusal : refused_there) {
@@ -87,7 +87,7 @@ TEST_F(CallContext, OfSomeMayNotBeBesideAnUnfinishedCursor)
     }
 }
 
-TEST_F(CallContext, MayBeAnyForARetryThatGivesBackOrIsStale)
+TEST_F(CallContext, RequeuingOrStaleRetryWorksInAWriteStatement)
 {
     sql("INSERT INTO t SELECT honker_retry(2, 'w', 0, 'no')");
     sql("INSERT INTO t SELECT honker_retry(2, 'w', 0, 'no')");
@@ -97,7 +97,7 @@ TEST_F(CallContext, MayBeAnyForARetryThatGivesBackOrIsStale)
     EXPECT_EQ(value("SELECT state FROM _honker_live WHERE id = 2"), "pending");
 }
 
-TEST_F(CallContext, MayBeAnyForSingleStatements)
+TEST_F(CallContext, SingleStatementFunctionsWorkInAnyContext)
 {
     sql("INSERT INTO t SELECT honker_ack(2, 'w')");
     sql("INSERT INTO t SELECT honker_heartbeat(1, 'w', 99)");
@@ -132,7 +132,7 @@ TEST_F(CallContext, MayBeATransactionOfTheCallers)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "2");
 }
 
-TEST_F(CallContext, IsKeptWithTheCallersWorkWhenACallFails)
+TEST_F(CallContext, FailedCallKeepsTheCallersTransactionAndWrites)
 {
     sql("CREATE TRIGGER no AFTER INSERT ON _honker_dead BEGIN SELECT raise(ABORT, 'no dead'); END;"
         "CREATE TRIGGER nobody AFTER INSERT ON _honker_live BEGIN SELECT raise(ABORT, 'no job');"
@@ -208,7 +208,7 @@ TEST_F(CallContext, MayBeBesideAReaderWhenACallFails)
 }
 
 /// A schedule that moves between the tables is always in one of them.
-TEST_F(CallContext, OfSchedulesIsWholeOrNothing)
+TEST_F(CallContext, ScheduleFunctionsAreAtomic)
 {
     sql("CREATE TRIGGER no BEFORE DELETE ON _honker_scheduler_tasks BEGIN"
         " SELECT raise(ABORT, 'not this'); END");

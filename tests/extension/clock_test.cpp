@@ -15,7 +15,7 @@ using ::testing::IsSubsetOf;
 
 using Clock = contract_fixture;
 
-TEST_F(Clock, IsTheOneOfSql)
+TEST_F(Clock, UsesTheTimeOfSql)
 {
     now_ = 5000;
     enqueue("q", "0, 3, 10");
@@ -76,7 +76,7 @@ TEST_F(Clock, IsReadOnceForACall)
     }
 }
 
-TEST_F(Clock, IsNotReadByWhatNeedsNone)
+TEST_F(Clock, IsNotReadByFunctionsThatNeedNoTime)
 {
     enqueue("q");
     clock_reads_ = 0;
@@ -183,7 +183,7 @@ std::string signature_of(const std::string& expression)
     return expression.substr(0, opening) + " " + std::to_string(count);
 }
 
-TEST_F(ClockUnderALock, IsTriedWithEveryFunction)
+TEST_F(ClockUnderALock, TestTableCoversEveryFunction)
 {
     std::set<std::string> tried;
     std::ranges::transform(writing_calls, std::inserter(tried, tried.end()), signature_of);

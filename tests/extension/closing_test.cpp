@@ -125,7 +125,7 @@ TEST_F(Closing, LeavesAStatementThatStillCallsTheExtensionWithAnError)
     EXPECT_EQ(again.value("SELECT count(*) FROM _honker_notifications"), "2");
 }
 
-TEST_F(Closing, OfOneConnectionLeavesTheOthersAsTheyAre)
+TEST_F(Closing, DoesNotAffectOtherConnections)
 {
     host_connection other(directory_ / "app.db");
     EXPECT_EQ(other.load(), "");

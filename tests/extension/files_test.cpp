@@ -105,7 +105,7 @@ TEST_F(Files, MustHaveTheTables)
     expect_to_work(connection_);
 }
 
-TEST_F(Files, AreMadeOnce)
+TEST_F(Files, TablesAreCreatedOnce)
 {
     EXPECT_EQ(value("SELECT honker_bootstrap()"), "1");
     const auto definitions = sql("SELECT sql FROM sqlite_schema");
@@ -119,7 +119,7 @@ TEST_F(Files, AreMadeOnce)
                             "_honker_stream_consumers"));
 }
 
-TEST_F(Files, ThatAreCompleteNeedNoLock)
+TEST_F(Files, CompleteSchemaNeedsNoLock)
 {
     sql("PRAGMA journal_mode = wal; SELECT honker_bootstrap()");
     const plain_connection other(path_);
@@ -129,7 +129,7 @@ TEST_F(Files, ThatAreCompleteNeedNoLock)
     EXPECT_EQ(extension_connection(path_).value("SELECT honker_bootstrap()"), "1");
 }
 
-TEST_F(Files, ThatAreIncompleteAreToldLockedWhenTheyAre)
+TEST_F(Files, IncompleteSchemaReportsALockedFile)
 {
     sql("PRAGMA journal_mode = wal");
     const plain_connection other(path_);
@@ -142,7 +142,7 @@ TEST_F(Files, ThatAreIncompleteAreToldLockedWhenTheyAre)
     EXPECT_EQ(value("SELECT honker_bootstrap()"), "1");
 }
 
-TEST_F(Files, AreMadeInsideTheTransactionOfTheCaller)
+TEST_F(Files, TablesAreCreatedInTheCallersTransaction)
 {
     for (const char* const begin : {"BEGIN", "BEGIN IMMEDIATE", "SAVEPOINT mine"}) {
         sql(begin);
@@ -170,7 +170,7 @@ TEST_F(Files, MayLoseTheirTablesBetweenCalls)
     }
 }
 
-TEST_F(Files, MadeByAnotherProgramGetTheAdditionsAtTheFirstWrite)
+TEST_F(Files, TablesMadeByAnotherProgramGetTheAdditionsAtTheFirstWrite)
 {
     create_queue_format(connection_, queue_format::newest);
     sql(plain_tables);
@@ -186,7 +186,7 @@ TEST_F(Files, MadeByAnotherProgramGetTheAdditionsAtTheFirstWrite)
               "");
 }
 
-TEST_F(Files, WithoutTheScheduledStateRefuseWritesUntilTheBootstrap)
+TEST_F(Files, TablesWithoutTheScheduledStateRefuseWritesUntilTheBootstrap)
 {
     create_queue_format(connection_, queue_format::without_scheduled);
     sql(plain_tables);
@@ -204,7 +204,7 @@ TEST_F(Files, MayBeMadeByAnotherConnection)
     expect_to_work(connection_);
 }
 
-TEST_F(Files, OfOlderProgramsAreUpgraded)
+TEST_F(Files, TablesOfOlderProgramsAreUpgraded)
 {
     for (const queue_format format :
          {queue_format::without_claimed_at, queue_format::without_scheduled}) {

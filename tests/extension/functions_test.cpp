@@ -11,7 +11,7 @@ using ::testing::HasSubstr;
 
 using Functions = contract_fixture;
 
-TEST_F(Functions, AreThoseOfTheContractAndOurs)
+TEST_F(Functions, MatchTheSharedFormatPlusSkeinsAdditions)
 {
     EXPECT_THAT(
         sql("SELECT name || ' ' || group_concat(narg, ' ') FROM"
@@ -186,7 +186,7 @@ TEST_F(Functions, AreRefusedWhatTheirTriggersAreRefused)
     EXPECT_EQ(enqueue("q"), "1");
 }
 
-TEST_F(Functions, DoNotCallThemselvesForEver)
+TEST_F(Functions, DoNotCallThemselvesForever)
 {
     sql("CREATE TRIGGER t AFTER INSERT ON _honker_live BEGIN"
         " SELECT honker_enqueue('q', '{}', NULL, NULL, 0, 3, NULL); END");

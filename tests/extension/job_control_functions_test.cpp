@@ -20,9 +20,10 @@ TEST_F(JobControlFunctions, ChangeJobsThatWait)
     claim("q");
     EXPECT_EQ(call("skein_job_change('q', 1, '[3]', '{}')"), "0");
     EXPECT_THAT(refusal_of("skein_job_change('q', 1, NULL, '{\"run_at\":1,\"delay_s\":1}')"),
-                HasSubstr("option \"run_at\" does not go with \"delay_s\""));
-    EXPECT_THAT(refusal_of("skein_job_change('q', 1, NULL, '{\"state\":\"pending\"}')"),
-                HasSubstr("option \"state\" is not known; priority, run_at, delay_s are"));
+                HasSubstr("option \"run_at\" cannot be combined with \"delay_s\""));
+    EXPECT_THAT(
+        refusal_of("skein_job_change('q', 1, NULL, '{\"state\":\"pending\"}')"),
+        HasSubstr("option \"state\" is not known (the options are priority, run_at, delay_s)"));
 }
 
 TEST_F(JobControlFunctions, AskAJobThatRunsToStop)

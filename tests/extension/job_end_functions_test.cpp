@@ -77,7 +77,7 @@ TEST_F(JobEndFunctions, RedriveKeepsTheOnlyErrorInAFileWithoutHeaders)
               second + "|rejected");
 }
 
-TEST_F(JobEndFunctions, AckLists)
+TEST_F(JobEndFunctions, AckAListOfJobs)
 {
     struct example {
         const char* list;

@@ -86,7 +86,7 @@ TEST_F(JobFunctions, ClaimNoneOrAll)
     EXPECT_EQ(claim("none", -1), "[]");
 }
 
-TEST_F(JobFunctions, ClaimForNoTimeOrLess)
+TEST_F(JobFunctions, ClaimAcceptsAZeroOrNegativeVisibility)
 {
     enqueue("q");
     EXPECT_EQ(call("honker_claim_batch('q', 'w', 1, 0) ->> '$[0].claim_expires_at'"), "1000");
@@ -96,7 +96,7 @@ TEST_F(JobFunctions, ClaimForNoTimeOrLess)
     EXPECT_EQ(call("honker_claim_batch('q', 'w', 1, 60) ->> '$[0].attempts'"), "3");
 }
 
-TEST_F(JobFunctions, KeepHouseBeforeAClaim)
+TEST_F(JobFunctions, ClaimSweepsDueExpiredAndExhaustedJobsFirst)
 {
     call("honker_enqueue('q', '1', 1005, NULL, 0, 3, NULL)"); // becomes due
     enqueue("q", "0, 3, 3");                                  // expires
@@ -177,7 +177,7 @@ TEST_F(JobFunctions, WriteNoPageInAnIdleClaimOrTick)
     }
 }
 
-TEST_F(JobFunctions, TellOfBrokenTables)
+TEST_F(JobFunctions, ReportBrokenTables)
 {
     enqueue("q");
     claim("q");

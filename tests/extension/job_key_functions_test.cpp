@@ -76,7 +76,7 @@ TEST_F(JobKeyFunctions, ObeyStoredSettingsAndTakeTurns)
     EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("3"));
 }
 
-TEST_F(JobKeyFunctions, LimitThoseThatRun)
+TEST_F(JobKeyFunctions, LimitTheRunningJobsOfAKey)
 {
     for (int i = 0; i < 3; ++i) {
         add(R"({"concurrency_key":"c","concurrency_limit":2})");
@@ -106,7 +106,7 @@ TEST_F(JobKeyFunctions, TakeHeadersAndShowThemWhereThereAreSome)
     EXPECT_EQ(call("honker_get_job(1) ->> '$.headers.tenant'"), "7");
 }
 
-TEST_F(JobKeyFunctions, RefuseHeadersThatAreNoTexts)
+TEST_F(JobKeyFunctions, RefuseHeadersThatAreNotStrings)
 {
     for (const std::string wrong : {"7", R"({"a":1})", R"({"":"x"})", "[]"}) {
         EXPECT_THAT(refused("{\"headers\":" + wrong + "}"),
@@ -119,10 +119,11 @@ TEST_F(JobKeyFunctions, RefuseHeadersThatAreNoTexts)
 TEST_F(JobKeyFunctions, RefuseWhatTheyDoNotKnow)
 {
     EXPECT_THAT(refused("[]"), HasSubstr("skein_enqueue: options must be a JSON object"));
-    EXPECT_THAT(refused(R"({"uniq":"u"})"),
-                HasSubstr("option \"uniq\" is not known; run_at, delay_s, priority"));
+    EXPECT_THAT(
+        refused(R"({"uniq":"u"})"),
+        HasSubstr("option \"uniq\" is not known (the options are run_at, delay_s, priority"));
     EXPECT_THAT(refused(R"({"run_at":1,"delay_s":1})"),
-                HasSubstr("option \"run_at\" does not go with \"delay_s\""));
+                HasSubstr("option \"run_at\" cannot be combined with \"delay_s\""));
     EXPECT_THAT(refused(R"({"unique_key":7})"),
                 HasSubstr("option \"unique_key\" must be a string"));
     EXPECT_THAT(refused(R"({"unique_key":"u","unique_scope":"forever"})"),

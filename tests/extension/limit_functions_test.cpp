@@ -23,7 +23,7 @@ TEST_F(LockFunctions, GiveALockToOneOwner)
     EXPECT_EQ(call("honker_lock_release('l', 'b')"), "0");
 }
 
-TEST_F(LockFunctions, GiveLocksForNoTime)
+TEST_F(LockFunctions, AcceptAZeroOrNegativeTtl)
 {
     EXPECT_EQ(call("honker_lock_acquire('l', 'a', 0)"), "1");
     EXPECT_EQ(call("honker_lock_acquire('l', 'b', -9223372036854775808)"), "1");
@@ -46,7 +46,7 @@ TEST_F(LockFunctions, RenewWhatNobodyElseHas)
     }
 }
 
-TEST_F(LockFunctions, TellTheHolder)
+TEST_F(LockFunctions, ReportTheHolder)
 {
     EXPECT_EQ(call("skein_lock_holder('l')"), "NULL");
     call("honker_lock_acquire('l', 'a', 10)");

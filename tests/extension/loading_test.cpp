@@ -95,7 +95,7 @@ TEST(Loading, NeedsNoLockWhereTheTablesAre)
     EXPECT_EQ(sqlite3_get_autocommit(second.handle()), 1);
 }
 
-TEST(Bootstrapping, IsPartOfATransactionButOfNoWriteStatement)
+TEST(Bootstrapping, WorksInATransactionButNotInAWriteStatement)
 {
     const temporary_directory directory;
     host_connection host(directory / "app.db");

@@ -22,7 +22,7 @@ protected:
     plain_connection other_{path_};
 };
 
-TEST_F(LockConflicts, AreToldAsSuch)
+TEST_F(LockConflicts, AreReportedAsBusy)
 {
     other_.sql("BEGIN IMMEDIATE");
     for (const char* const writing_call : writing_calls) {
@@ -36,7 +36,7 @@ TEST_F(LockConflicts, AreToldAsSuch)
     }
 }
 
-TEST_F(LockConflicts, OfAStaleReaderKeepTheirExtendedCode)
+TEST_F(LockConflicts, StaleSnapshotKeepsItsExtendedCode)
 {
     sql("BEGIN; SELECT count(*) FROM t");
     other_.sql("INSERT INTO t VALUES (1)");
@@ -67,7 +67,7 @@ TEST_F(LockConflicts, AreWaitedForWhenTheCallIsTheFirstOfATransaction)
     }
 }
 
-TEST_F(LockConflicts, OfReadersThatKeepACommitBack)
+TEST_F(LockConflicts, CommitBlockedByAReaderIsBusyAndChangesNothing)
 {
     sql("PRAGMA journal_mode = delete");
     enqueue("q");
@@ -87,7 +87,7 @@ TEST_F(LockConflicts, OfReadersThatKeepACommitBack)
     EXPECT_THAT(claim("q"), HasSubstr("\"id\":1"));
 }
 
-TEST_F(LockConflicts, AreNotWhatOtherErrorsAreToldAs)
+TEST_F(LockConflicts, OtherErrorsAreNotReportedAsBusy)
 {
     sql("CREATE TRIGGER no BEFORE INSERT ON _honker_live BEGIN SELECT raise(ABORT, 'no'); END");
     EXPECT_EQ(code_of("SELECT honker_enqueue('q', '{}', NULL, NULL, 0, 3, NULL)"), SQLITE_ERROR);

@@ -68,7 +68,7 @@ TEST_F(StreamFunctions, SaveOffsetsThatOnlyGrow)
                 ElementsAre("c|t|5", "c|u|0"));
 }
 
-TEST_F(StreamFunctions, DoNotTakeWhatIsNoOffsetForTheBeginning)
+TEST_F(StreamFunctions, DoNotTreatAnInvalidOffsetAsTheBeginning)
 {
     sql("INSERT INTO _honker_stream_consumers VALUES ('c', 't', 'no offset'), ('d', 't', 1.5)");
     EXPECT_THAT(refusal_of("honker_stream_get_offset('c', 't')"),
@@ -99,7 +99,7 @@ TEST_F(StreamFunctions, ForgetConsumersAndTrim)
     EXPECT_EQ(call("skein_stream_consumers('none')"), "{}");
 }
 
-TEST_F(ResultFunctions, KeepOneForAJob)
+TEST_F(ResultFunctions, KeepOneResultForEachJob)
 {
     EXPECT_EQ(call("honker_result_get(7)"), "NULL");
     EXPECT_EQ(call("honker_result_save(7, '{\"ok\":true}', 10)"), "1");
@@ -116,7 +116,7 @@ TEST_F(ResultFunctions, KeepOneForAJob)
     EXPECT_EQ(call("honker_result_get(7) || honker_result_get(8)"), "23");
 }
 
-TEST_F(ResultFunctions, AreTextsOrNothing)
+TEST_F(ResultFunctions, ReturnStringsOrNullAndRefuseBlobs)
 {
     sql("INSERT INTO _honker_results (job_id, value) VALUES (1, x'00'), (2, NULL), (3, 7)");
     EXPECT_THAT(refusal_of("honker_result_get(1)"), HasSubstr("Invalid column type blob"));

@@ -44,7 +44,7 @@ TEST_F(ScheduleFunctions, RegisterAndReplace)
     EXPECT_EQ(row("*"), "s|q|@every 20s|{}|0|NULL|1025|0|7"); // it stays paused
 }
 
-TEST_F(ScheduleFunctions, KeepTheNextMomentOfWhatIsAddedAgain)
+TEST_F(ScheduleFunctions, KeepTheNextOccurrenceOfWhatIsAddedAgain)
 {
     const std::string again = "skein_scheduler_add('s', 'q', '@every 10s', '{}', '{}')";
     EXPECT_EQ(call(again), "1");
@@ -64,7 +64,7 @@ TEST_F(ScheduleFunctions, RegisterNothingThatIsWrong)
     EXPECT_THAT(refused("* * *", "0, NULL"), HasSubstr("got 3"));
     EXPECT_THAT(refused("@every 1s", "0, NULL, 0"), HasSubstr("max_attempts must be at least 1"));
     EXPECT_THAT(refused("5/15 * * * *", "0, NULL"), HasSubstr("5-59/15"));
-    EXPECT_THAT(refused("0 0 30 2 *", "0, NULL"), HasSubstr("no moment within 100 years"));
+    EXPECT_THAT(refused("0 0 30 2 *", "0, NULL"), HasSubstr("no occurrence within 100 years"));
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "0");
 }
 
@@ -172,7 +172,7 @@ TEST_F(ScheduleFunctions, TickByTheGivenTimeAndEnqueueByTheClock)
     EXPECT_EQ(tick(1010), "[]");
 }
 
-TEST_F(ScheduleFunctions, TickInTheOrderOfNamesAndMoments)
+TEST_F(ScheduleFunctions, TickInTheOrderOfNamesAndOccurrences)
 {
     add("b", "@every 10s");
     add("a", "@every 15s");
@@ -221,7 +221,7 @@ TEST_F(ScheduleFunctions, FailATickForARowThatIsWrong)
     }
 }
 
-TEST_F(ScheduleFunctions, BuryWhatHasAPayloadThatIsNoJson)
+TEST_F(ScheduleFunctions, InvalidPayloadBecomesADeadLetter)
 {
     add("legacy", "@every 10s", "4, 7, 2");
     sql("UPDATE _honker_scheduler_tasks SET payload = 'not json'");
@@ -239,7 +239,7 @@ TEST_F(ScheduleFunctions, BuryWhatHasAPayloadThatIsNoJson)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "1");
 }
 
-TEST_F(ScheduleFunctions, KnowTheNextMomentOfEveryExpression)
+TEST_F(ScheduleFunctions, KnowTheNextOccurrenceOfEveryExpression)
 {
     EXPECT_EQ(next("@every 5s", "7"), "12");
     EXPECT_EQ(next("@every1m", "7"), "67");
@@ -263,7 +263,7 @@ TEST_F(ScheduleFunctions, KnowTheNextMomentOfEveryExpression)
                           " got 2"));
 }
 
-TEST_F(ScheduleFunctions, TickEachMomentOnceWhereTwoTick)
+TEST_F(ScheduleFunctions, TickEachOccurrenceOnceWhereTwoTick)
 {
     sql("PRAGMA journal_mode = wal");
     add("s", "@every 10s");

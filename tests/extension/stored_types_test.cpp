@@ -40,7 +40,7 @@ protected:
     }
 };
 
-TEST_F(StoredTypes, OfNumbersAreRefusedWhenTheyAreOthers)
+TEST_F(StoredTypes, WrongTypeInANumericColumnIsRefused)
 {
     for (const std::string odd : {"'soon'", "x'31'", "1.5"}) {
         expect_refusals("honker_get_job(1)", "_honker_live",
@@ -66,7 +66,7 @@ TEST_F(StoredTypes, OfNumbersAreRefusedWhenTheyAreOthers)
     }
 }
 
-TEST_F(StoredTypes, OfTextsAreRefusedWhenTheyAreBlobs)
+TEST_F(StoredTypes, BlobInATextColumnIsRefused)
 {
     const std::string odd = "x'7b7d'";
     expect_refusals("honker_get_job(1)", "_honker_live", {"queue", "payload", "state", "worker_id"},
@@ -83,7 +83,7 @@ TEST_F(StoredTypes, OfTextsAreRefusedWhenTheyAreBlobs)
 }
 
 /// If the function returned that nothing is due, every worker would sleep.
-TEST_F(StoredTypes, OfTheOnlyTimeAreRefusedByWhatTellsTheNext)
+TEST_F(StoredTypes, ForecastFailsIfTheOnlyTimeIsNotANumber)
 {
     for (const std::string odd : {"'soon'", "x'31'"}) {
         for (const std::string state : {"pending", "scheduled", "processing"}) {
@@ -104,7 +104,7 @@ TEST_F(StoredTypes, OfTheOnlyTimeAreRefusedByWhatTellsTheNext)
     }
 }
 
-TEST_F(StoredTypes, DoNotHideWhatIsDue)
+TEST_F(StoredTypes, MalformedTimesDoNotHideDueWork)
 {
     enqueue("q");
     sql("UPDATE _honker_live SET run_at = 'soon' WHERE id = 1");

@@ -103,7 +103,7 @@ TEST_F(TransportFunctions, GiveGroupsFairTurns)
     EXPECT_THAT(claimed(9), ElementsAre("first|3", "old|2", "last|4"));
 }
 
-TEST_F(TransportFunctions, TellWhenToClaimNext)
+TEST_F(TransportFunctions, ReportWhenToClaimNext)
 {
     EXPECT_EQ(claim(), "NULL");
     EXPECT_EQ(call("skein_next_claim_in()"), "5.0");
@@ -115,7 +115,7 @@ TEST_F(TransportFunctions, TellWhenToClaimNext)
     EXPECT_EQ(call("round(skein_next_claim_in(), 3)"), "1.501");
 }
 
-TEST_F(TransportFunctions, TellWhatThereIs)
+TEST_F(TransportFunctions, ReportTheContentsOfATransport)
 {
     EXPECT_EQ(call("skein_transport_groups()"), "[]");
     publish("a", "1", R"({"priority":2,"routing_key":"k"})");
@@ -138,7 +138,7 @@ TEST_F(TransportFunctions, TellWhatThereIs)
                 HasSubstr("option \"limit\" must be at least 1"));
 }
 
-TEST_F(TransportFunctions, PutRightWhatAnotherProgramHasLeft)
+TEST_F(TransportFunctions, RepairWhatAnotherProgramHasLeft)
 {
     sql("INSERT INTO harel_transport_messages (group_id, event) VALUES ('orphan', 'm');"
         "INSERT INTO harel_transport_groups (group_id) VALUES ('ghost')");
@@ -147,7 +147,7 @@ TEST_F(TransportFunctions, PutRightWhatAnotherProgramHasLeft)
 }
 
 /// The store stops after some hundred groups, to let others write.
-TEST_F(TransportFunctions, ClaimBehindManyGroupsThatMustBePutRight)
+TEST_F(TransportFunctions, ClaimBehindManyGroupsThatNeedRepair)
 {
     sql("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1000)"
         " INSERT INTO harel_transport_groups (group_id) SELECT i FROM n");
@@ -165,7 +165,7 @@ TEST_F(TransportFunctions, KeepTransportsApart)
     EXPECT_THAT(refusal_of("skein_transport_counts('{\"prefix\":\"none\"}')"),
                 AllOf(HasSubstr("no tables of \"none\""), HasSubstr("skein_transport_bootstrap")));
     EXPECT_THAT(refusal_of("skein_transport_bootstrap('no prefix')"),
-                HasSubstr("\"no prefix\" is not accepted; a letter or underscore"));
+                HasSubstr("\"no prefix\" is not accepted; expected a letter or underscore"));
 }
 
 TEST_F(TransportFunctions, SayWhatTheyAccept)
@@ -174,11 +174,12 @@ TEST_F(TransportFunctions, SayWhatTheyAccept)
         EXPECT_THAT(refusal_of("skein_" + expression), HasSubstr(why)) << expression;
     };
     refused("publish_message('g', 'm', '{\"priority\":5}')",
-            "priority: 5 is not accepted; 0 to 4 is");
-    refused("publish_message('g', 'm', '{\"priority\":-4294967296}')", "0 to 4 is");
+            "priority: 5 is not accepted; expected 0 to 4");
+    refused("publish_message('g', 'm', '{\"priority\":-4294967296}')", "expected 0 to 4");
     refused("publish_message('g', 'm', '{\"fair_turns\":1}')", "must be true or false");
     refused("publish_message('g', 'm', '{\"key\":1}')",
-            "option \"key\" is not known; priority, routing_key, fair_turns, headers, prefix are");
+            "option \"key\" is not known (the options are priority, routing_key, fair_turns, "
+            "headers, prefix)");
     refused("extend_message('harel/1/t', '{\"visibility_s\":-1}')", "must be zero or more");
     EXPECT_EQ(value("SELECT count(*) FROM harel_transport_messages"), "0");
 }
@@ -202,7 +203,7 @@ TEST_F(TransportFunctions, PublishFromTriggers)
     EXPECT_THAT(claimed(9), ElementsAre("ann|1", "bob|2"));
 }
 
-TEST_F(TransportFunctions, AreWholeOrNothing)
+TEST_F(TransportFunctions, AreAtomic)
 {
     publish("g", "m");
     const std::string message = claim();
@@ -258,7 +259,7 @@ TEST_F(TransportFunctions, LeaveUpgradesThatDropAnIndexToTheBootstrap)
     EXPECT_EQ(later.value("SELECT skein_publish_message('g', 'n')"), "1");
 }
 
-TEST(TransportFunctionsClock, TellsFractionsOfASecond)
+TEST(TransportFunctionsClock, ReportsFractionsOfASecond)
 {
     const skein::support::temporary_directory directory;
     const extension_connection program(directory / "test.db");

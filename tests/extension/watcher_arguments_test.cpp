@@ -19,7 +19,7 @@ protected:
     }
 };
 
-TEST_F(WatcherArguments, NameTheWaysToWatch)
+TEST_F(WatcherArguments, AcceptTheKnownWatchMethods)
 {
     for (const char* const name :
          {"NULL", "''", "'polling'", "'poll'", "'kernel'", "'kernel-watcher'"}) {
@@ -34,7 +34,7 @@ TEST_F(WatcherArguments, NameTheWaysToWatch)
     }
 }
 
-TEST_F(WatcherArguments, MayNotNameOthers)
+TEST_F(WatcherArguments, RefuseUnknownWatchMethods)
 {
     // Tests of programs that use the extension are skipped when an error contains "requires the".
     EXPECT_THAT(refusal_of_more("'shm'"), HasSubstr("watcher backend 'shm' requires the "));
@@ -116,7 +116,7 @@ TEST_F(WatcherArguments, NumberWatchersForTheWholeProcess)
     EXPECT_EQ(std::stoi(open(path_)), std::stoi(watcher_id) + 1);
 }
 
-TEST_F(WatcherArguments, NeedNotNameAWatcher)
+TEST_F(WatcherArguments, UnknownWatcherIdIsHarmless)
 {
     EXPECT_EQ(look("0"), "-1");
     EXPECT_EQ(look("-1"), "-1");

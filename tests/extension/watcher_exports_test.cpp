@@ -96,7 +96,7 @@ TEST_F(WatcherExports, SayWhatTheyRefuse)
     EXPECT_STREQ(error_, "unable to open database file");
 }
 
-TEST_F(WatcherExports, CutWhatThereIsNoRoomFor)
+TEST_F(WatcherExports, TruncateErrorsToTheBuffer)
 {
     std::memset(error_, 'x', sizeof error_);
     EXPECT_EQ(open_(path_.c_str(), "nonsense", error_, 8), nullptr);
@@ -126,7 +126,7 @@ TEST_F(WatcherExports, NeedALoadedExtension)
     EXPECT_EQ(program.wait(), 0);
 }
 
-TEST_F(WatcherExports, AreOverInAChildProcess)
+TEST_F(WatcherExports, InheritedWatchersEndInAChildProcess)
 {
     void* const watcher = open();
     const std::string by_number = watcher_fixture::open(path_);
@@ -145,7 +145,7 @@ TEST_F(WatcherExports, AreOverInAChildProcess)
 }
 
 #ifndef __SANITIZE_THREAD__ // which allows no threads in such a child
-TEST_F(WatcherExports, AreThereForAChildProcessToo)
+TEST_F(WatcherExports, ChildProcessCanOpenItsOwnWatcher)
 {
     void* const watcher = open();
     for (int iteration = 0; iteration < 20; ++iteration) {

@@ -124,7 +124,7 @@ TEST_P(WatchedFile, EndsTheWatchersOfAFileThatCameLater)
     EXPECT_EQ(answer, "-1");
 }
 
-TEST_P(WatchedFile, IsToldOfToTheEnd)
+TEST_P(WatchedFile, PendingCommitIsReportedBeforeTheLossOfTheFile)
 {
     const std::string pending = open(path_);
     commit();
@@ -135,7 +135,7 @@ TEST_P(WatchedFile, IsToldOfToTheEnd)
     EXPECT_EQ(look(pending), "-1");
 }
 
-TEST_P(WatchedFile, IsMissedInOneLine)
+TEST_P(WatchedFile, LossIsLoggedOnce)
 {
     const std::string one = open(path_);
     const std::string two = open(path_);

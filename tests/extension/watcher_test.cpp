@@ -53,7 +53,7 @@ TEST_P(Watcher, IsWokenByACommitOfAnotherProcess)
     EXPECT_EQ(wait(id_), "1");
 }
 
-TEST_P(Watcher, IsToldOfABurstOnce)
+TEST_P(Watcher, ReportsABurstOnce)
 {
     for (int iteration = 0; iteration < 20; ++iteration) {
         commit();

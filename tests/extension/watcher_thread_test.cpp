@@ -49,7 +49,7 @@ TEST_F(WatcherThread, ServesAllWatchersOfAFileAndEndsWithTheLast)
     wait_for_the_last_to_go();
 }
 
-TEST_F(WatcherThread, IsAnotherForAnotherFile)
+TEST_F(WatcherThread, EachFileHasItsOwn)
 {
     const std::string one = open(path_);
     const std::string two = open(directory_ / "later.db");
@@ -62,7 +62,7 @@ TEST_F(WatcherThread, IsAnotherForAnotherFile)
     wait_for_the_last_to_go();
 }
 
-TEST_F(WatcherThread, IsNotThereForWhatIsRefused)
+TEST_F(WatcherThread, IsNotStartedForARefusedCall)
 {
     EXPECT_NE(
         refusal("SELECT honker_update_watcher_open('" + directory_.path().string() + "', NULL)"),
@@ -102,7 +102,7 @@ TEST_F(WatcherThread, MayBeOpenedAndClosedByManyAtOnce)
     wait_for_the_last_to_go();
 }
 
-TEST_F(WatcherThread, LetsAWaitGoThatIsClosed)
+TEST_F(WatcherThread, CloseEndsAWait)
 {
     const std::string id = open(path_);
     std::string answer;
@@ -139,7 +139,7 @@ struct interrupter {
     std::jthread thread;
 };
 
-TEST_F(WatcherThread, LetsAWaitGoThatIsInterrupted)
+TEST_F(WatcherThread, InterruptEndsAWait)
 {
     const std::string id = open(path_);
     {

@@ -153,7 +153,7 @@ private:
     int runs_ = 0;
 };
 
-TEST_P(AnyOrder, OfHandlersGetsAllWorkDone)
+TEST_P(AnyOrder, ShuffledHandlersGetAllWorkDone)
 {
     for (unsigned seed = 1; seed <= support::effort(10) && !HasFailure(); ++seed) {
         SCOPED_TRACE(seed);

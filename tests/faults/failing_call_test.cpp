@@ -131,7 +131,7 @@ protected:
 INSTANTIATE_TEST_SUITE_P(, FailingCall, ::testing::ValuesIn(calls),
                          [](const auto& test_info) { return std::string(test_info.param.name); });
 
-TEST_P(FailingCall, LosesNothingThatWasAcknowledgedWhicheverItIs)
+TEST_P(FailingCall, NoFailedDiskCallLosesAcknowledgedWork)
 {
     const failing_call& fault = GetParam();
     failing_disk disk;

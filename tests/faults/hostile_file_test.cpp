@@ -296,7 +296,7 @@ TEST_F(HostileFile, MayHaveOddValuesInEveryColumn)
     }
 }
 
-TEST_F(HostileFile, MayHaveACrowdInEveryTable)
+TEST_F(HostileFile, MayHaveManyRowsInEveryTable)
 {
     const std::string rows = std::to_string(skein::support::effort(10'000));
     const plain_connection file(path_);

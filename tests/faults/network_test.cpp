@@ -78,7 +78,8 @@ TEST_P(FaultyNetwork, StopsNoWorker)
         // The second job needs a second claim, whose answer can be repeated.
         for (const char* const payload : {"1", "2"}) {
             const auto added = sync_wait(db_.queue(name).enqueue(payload, {.max_attempts = 99}));
-            EXPECT_EQ(sync_wait(db_.results().wait(added.id)).state, skein::job_outcome::finished);
+            EXPECT_EQ(sync_wait(db_.results().wait(added.id)).outcome,
+                      skein::job_outcome::finished);
         }
         worker.request_stop();
         sync_wait(worker.join());
@@ -95,7 +96,7 @@ INSTANTIATE_TEST_SUITE_P(, FaultyNetwork,
 class IdleConnection : public skein::support::postgres_fixture {};
 
 /// As after a restart of the server, or its `idle_session_timeout`.
-TEST_F(IdleConnection, ThatTheServerHasEndedFailsNothing)
+TEST_F(IdleConnection, TerminationByTheServerFailsNoOperation)
 {
     const std::string name = "application_name='" + schema_ + '\'';
     const skein::database db = skein::postgres::open(

@@ -52,7 +52,7 @@ void expect_flat(Open open, unsigned starts)
     EXPECT_LE(mallinfo2().uordblks, bytes + 256 * 1024);
 }
 
-TEST(StartsAndStops, OnAFileLeakNoMemoryAndNoDescriptor)
+TEST(StartsAndStops, LeakNoMemoryOrDescriptorOnAFile)
 {
     const skein::support::temporary_directory directory;
     const skein::database_options quick{.durability = skein::durability::off};
@@ -60,7 +60,7 @@ TEST(StartsAndStops, OnAFileLeakNoMemoryAndNoDescriptor)
                 skein::support::effort(100));
 }
 
-TEST(StartsAndStops, OnAServerLeakNoMemoryAndNoDescriptor)
+TEST(StartsAndStops, LeakNoMemoryOrDescriptorOnAServer)
 {
     const skein::database_options own{.postgres = {.schema = skein::support::new_schema_name()}};
     expect_flat([&] { return skein::postgres::open(skein::support::postgres_connection(), own); },

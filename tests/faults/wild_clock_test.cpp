@@ -126,7 +126,7 @@ TEST_P(WildClock, LosesNothingOnAServer)
     });
 }
 
-TEST_P(WildClock, OfTheMachineLosesNothingInAFile)
+TEST_P(WildClock, SystemClockJumpsLoseNothingInAFile)
 {
     const skein::support::temporary_directory directory;
     const skein::support::machine_time wild([this] { return read(); });
@@ -136,7 +136,7 @@ TEST_P(WildClock, OfTheMachineLosesNothingInAFile)
 }
 
 /// The two machines never agree for long.
-TEST_P(WildClock, OfClientAndServerLosesNothing)
+TEST_P(WildClock, ClientAndServerClockJumpsLoseNothing)
 {
     using skein::support::own_server;
     const own_server server(own_server::with_settable_clock{});

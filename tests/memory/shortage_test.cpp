@@ -7,10 +7,9 @@
 #include "support/sqlite_shortage.hpp"
 #include "support/test_name.hpp"
 
+#include <skein/channel.hpp>
 #include <skein/error.hpp>
-#include <skein/listener.hpp>
 #include <skein/named_lock.hpp>
-#include <skein/relay.hpp>
 #include <skein/stream.hpp>
 #include <skein/transaction.hpp>
 #include <skein/worker.hpp>
@@ -189,12 +188,12 @@ std::size_t count_jobs(short_of_memory& program, const skein::queue& queue)
     return counts.pending + counts.scheduled + counts.processing;
 }
 
-TEST_P(MemoryShortage, WhileOpening)
+TEST_P(MemoryShortage, IsSafeWhileOpening)
 {
     run_short_of_memory(&short_of_memory::end, &short_of_memory::open);
 }
 
-TEST_P(MemoryShortage, InTheFirstUseAndWhileClosing)
+TEST_P(MemoryShortage, IsSafeInTheFirstUseAndWhileClosing)
 {
     run_short_of_memory([](short_of_memory& program) {
         program.run([&] { return program.db().transport({}).publish("g", "1"); });
@@ -204,7 +203,7 @@ TEST_P(MemoryShortage, InTheFirstUseAndWhileClosing)
 }
 
 /// The next operation comes on the connection that was to create the tables.
-TEST_P(MemoryShortage, UnderALock)
+TEST_P(MemoryShortage, IsSafeUnderALock)
 {
     run_short_of_memory([](short_of_memory& program) {
         const skein::named_lock lock = program.db().lock("l", lease());
@@ -216,7 +215,7 @@ TEST_P(MemoryShortage, UnderALock)
     });
 }
 
-TEST_P(MemoryShortage, InATransport)
+TEST_P(MemoryShortage, IsSafeInATransport)
 {
     const auto prepare = [](short_of_memory& program) {
         program.open();
@@ -234,7 +233,7 @@ TEST_P(MemoryShortage, InATransport)
     });
 }
 
-TEST_P(MemoryShortage, InAQueue)
+TEST_P(MemoryShortage, IsSafeInAQueue)
 {
     run_short_of_memory([](short_of_memory& program) {
         const skein::queue queue = program.db().queue("name");
@@ -255,7 +254,7 @@ TEST_P(MemoryShortage, InAQueue)
     });
 }
 
-TEST_P(MemoryShortage, OfWhoWaits)
+TEST_P(MemoryShortage, IsSafeInAWaitingClaim)
 {
     run_short_of_memory(open_with_queues, [](short_of_memory& program) {
         const skein::queue queue =
@@ -269,7 +268,7 @@ TEST_P(MemoryShortage, OfWhoWaits)
     });
 }
 
-TEST_P(MemoryShortage, OfAListener)
+TEST_P(MemoryShortage, IsSafeInAListener)
 {
     run_short_of_memory([](short_of_memory& program) {
         auto listener = program.run([&] { return program.db().channel("name").listen(); });
@@ -285,7 +284,7 @@ TEST_P(MemoryShortage, OfAListener)
 }
 
 /// The callback goes on after a failure, and keeps what it has done before.
-TEST_P(MemoryShortage, InATransaction)
+TEST_P(MemoryShortage, IsSafeInATransaction)
 {
     const auto prepare = [](short_of_memory& program) {
         open_with_queues(program);
@@ -312,7 +311,7 @@ TEST_P(MemoryShortage, InATransaction)
     });
 }
 
-TEST_P(MemoryShortage, InATransactionThatCreatesTables)
+TEST_P(MemoryShortage, IsSafeInATransactionThatCreatesTables)
 {
     const auto prepare = [](short_of_memory& program) {
         program.open();
@@ -333,7 +332,7 @@ TEST_P(MemoryShortage, InATransactionThatCreatesTables)
 }
 
 /// A failure of the handler is the test's doing; one of skein's own is no failure of a job.
-TEST_P(MemoryShortage, InAWorker)
+TEST_P(MemoryShortage, IsSafeInAWorker)
 {
     longest_of_sqlite_ = 1;
     const skein::queue_options patient{.visibility = lease(), .max_attempts = 1000};
@@ -365,7 +364,7 @@ TEST_P(MemoryShortage, InAWorker)
     });
 }
 
-TEST_P(MemoryShortage, InARelay)
+TEST_P(MemoryShortage, IsSafeInARelay)
 {
     longest_of_sqlite_ = 1;
     const auto prepare = [](short_of_memory& program) {
@@ -394,7 +393,7 @@ TEST_P(MemoryShortage, InARelay)
     });
 }
 
-TEST_P(MemoryShortage, OfWorkUnderALock)
+TEST_P(MemoryShortage, IsSafeInWorkUnderALock)
 {
     const auto prepare = [](short_of_memory& program) {
         open_with_channels(program);
@@ -415,7 +414,7 @@ TEST_P(MemoryShortage, OfWorkUnderALock)
     });
 }
 
-TEST_P(MemoryShortage, InAScheduler)
+TEST_P(MemoryShortage, IsSafeInAScheduler)
 {
     run_short_of_memory(open_with_channels, [](short_of_memory& program) {
         const skein::scheduler scheduler = program.db().scheduler();
@@ -432,7 +431,7 @@ TEST_P(MemoryShortage, InAScheduler)
 
 // Reaching a memory limit fails more than a few allocations: none succeeds until something is
 // freed.
-TEST(MemoryLimit, OfSQLiteLosesNothing)
+TEST(MemoryLimit, ReachingSqlitesLimitLosesNothing)
 {
     const std::string large(300'000, 'x');
     for (sqlite3_int64 left = 1000; left < 2'000'000; left += left / 8) {

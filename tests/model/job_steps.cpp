@@ -294,7 +294,7 @@ void player::schedule()
     }
     schedule_options options{.priority = pick("priority", -1, 1),
                              .max_attempts = pick("attempts", 1, 3),
-                             .missed = static_cast<missed_moments>(pick("missed", 0, 1))};
+                             .missed = static_cast<missed_occurrences>(pick("missed", 0, 1))};
     if (pick(3) == 0) {
         options.runs = pick("runs", 1, 4);
     }

@@ -56,7 +56,8 @@ public:
                                   .max_attempts = schedule_.max_attempts,
                                   .unique = unique != nullptr ? *unique : enqueue_options().unique,
                                   .concurrency = schedule_.concurrency};
-        int in_a_row = std::get<missed_moments>(schedule_.missed) == missed_moments::once ? 1 : 64;
+        int in_a_row =
+            std::get<missed_occurrences>(schedule_.missed) == missed_occurrences::once ? 1 : 64;
         for (; runs_left_ != 0 && in_a_row != 0 && next_ <= time->wall_now(); --in_a_row) {
             runs_left_ -= support::run_coroutine(context, jobs(queue_names[0]).enqueue("0", job))
                               .is_created();

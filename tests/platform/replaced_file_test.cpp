@@ -36,7 +36,7 @@ protected:
     queue queue_ = db_.database().queue("q");
 };
 
-TEST_F(OpenFile, ThatIsReplacedEndsWaitsAndRefusesWrites)
+TEST_F(OpenFile, ReplacingItEndsWaitsAndRefusesWrites)
 {
     const auto claim = db_.launch(queue_.claim());
     replace();
@@ -45,26 +45,26 @@ TEST_F(OpenFile, ThatIsReplacedEndsWaitsAndRefusesWrites)
     EXPECT_EQ(db_.launch(queue_.enqueue("2")).error(), errc::file_replaced);
 }
 
-TEST_F(OpenFile, ThatIsRemovedRefusesWrites)
+TEST_F(OpenFile, RefusesWritesAfterItIsRemoved)
 {
     support::movable_files::remove(path_);
     EXPECT_EQ(db_.launch(queue_.enqueue("2")).error(), errc::file_replaced);
 }
 
-TEST_F(OpenFile, WhoseLogIsRemovedRefusesWrites)
+TEST_F(OpenFile, RefusesWritesAfterItsLogIsRemoved)
 {
     support::movable_files::remove(std::filesystem::path(path_) += "-wal");
     EXPECT_EQ(db_.launch(queue_.enqueue("2")).error(), errc::file_replaced);
 }
 
-TEST_F(OpenFile, ThatGetsItsNameBackIsStillTheSame)
+TEST_F(OpenFile, StillWorksAfterItIsRenamedBack)
 {
     std::filesystem::rename(path_, directory_ / "away.db");
     std::filesystem::rename(directory_ / "away.db", path_);
     EXPECT_EQ(db_.run(queue_.enqueue("2")).id, 2);
 }
 
-TEST_F(OpenFile, ThatIsReplacedEndsTheWatchersOfTheExtension)
+TEST_F(OpenFile, ReplacingItEndsTheWatchersOfTheExtension)
 {
     support::host_connection host(":memory:");
     ASSERT_EQ(host.load(), "");

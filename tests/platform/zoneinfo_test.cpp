@@ -26,7 +26,7 @@ protected:
     static std::int64_t first_minute_of(const std::string& expression)
     {
         constexpr std::int64_t midnight = 999'993'600;
-        const auto moments = scheduler::moments(expression, 1, support::at(midnight));
+        const auto moments = scheduler::occurrences(expression, 1, support::at(midnight));
         return (support::second_of(moments.at(0)) - midnight) / 60;
     }
 
@@ -52,7 +52,7 @@ TEST_F(WithoutZoneinfo, UtcWorks)
 TEST_F(WithoutZoneinfo, TheZoneOfTheSystemWorks)
 {
     const support::scoped_variable no_zone("TZ", std::nullopt);
-    const auto moments = scheduler::moments("34 12 * * *", 1);
+    const auto moments = scheduler::occurrences("34 12 * * *", 1);
     const std::time_t second = support::second_of(moments.at(0));
     const std::tm local_time = *std::localtime(&second);
     EXPECT_EQ(local_time.tm_hour, 12);

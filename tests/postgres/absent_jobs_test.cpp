@@ -21,7 +21,7 @@ protected:
     [[nodiscard]] std::string outcome_of(std::int64_t id) const
     {
         const std::optional<job_end> end = sync_wait(db_.results().wait_within(0s, id));
-        return end ? to_string(end->state) : "live";
+        return end ? to_string(end->outcome) : "live";
     }
 
     [[nodiscard]] std::int64_t finish_job() const

@@ -119,7 +119,7 @@ TEST_F(PostgresSilence, LetsAClaimBeCancelledAndLosesNoJob)
     EXPECT_EQ(sync_wait(db_.queue("q").claim()).payload(), "0");
 }
 
-TEST_F(PostgresSilence, OfAServerThatIsDownDelaysNeitherAStopNorClosing)
+TEST_F(PostgresSilence, ServerThatIsDownDelaysNeitherAStopNorClosing)
 {
     const database db = open_with(1h);
     kill();

@@ -84,7 +84,7 @@ TEST_F(PostgresErrors, HaveNoSqlstateUnlessTheServerHasReportedThem)
     EXPECT_EQ(failure_of(db_.queue("q").enqueue("{")).sqlstate(), "");
 }
 
-TEST_F(PostgresErrors, OfALatePingSayWhyConnectingHasFailed)
+TEST_F(PostgresErrors, TimedOutPingSaysWhyConnectingFailed)
 {
     const database db =
         postgres::open(server_ + " dbname=no_such_database", {.postgres = {.timeout = 60s}});

@@ -34,7 +34,7 @@ error refusal_of(Call call)
     return error(errc::closed, "");
 }
 
-TEST(PostgresFaults, NameAServerThatCannotBeReachedAndKeepPasswordsToThemselves)
+TEST(PostgresFaults, NameAnUnreachableServerWithoutShowingThePassword)
 {
     const database db =
         postgres::open("host=/nowhere user=ann password=secret", {.postgres = {.timeout = 100ms}});
@@ -87,7 +87,7 @@ private:
     asio::ip::tcp::acceptor socket_{context_, {asio::ip::address_v4::loopback(), 0}};
 };
 
-TEST(PostgresFaults, TellOfAServerThatNeverAnswers)
+TEST(PostgresFaults, ReportAServerThatNeverAnswers)
 {
     const silent_host silent;
     const database db =
@@ -108,7 +108,7 @@ TEST(PostgresFaults, PassOverAHostThatNeverAnswers)
     EXPECT_TRUE(sync_wait(db.queue("q").enqueue("1")).is_created());
 }
 
-TEST(PostgresFaults, RefuseToUseNoConnection)
+TEST(PostgresFaults, ZeroConnectionsAreRefused)
 {
     EXPECT_EQ(
         refusal_of([] { return postgres::open("", {.postgres = {.connections = 0}}); }).code(),
@@ -156,7 +156,7 @@ TEST_F(PostgresSchema, CanBeCreatedByTheMigrationsOfTheUser)
     EXPECT_THROW(static_cast<void>(postgres::schema_text({"no prefix"})), error);
 }
 
-TEST_F(PostgresSchema, OfANewerSkeinIsRefused)
+TEST_F(PostgresSchema, SchemaOfANewerSkeinIsRefused)
 {
     sync_wait(db_.queue("q").enqueue("1"));
     other_.sql("UPDATE \"" + schema_ +
@@ -166,7 +166,7 @@ TEST_F(PostgresSchema, OfANewerSkeinIsRefused)
     EXPECT_EQ(refusal.code(), errc::schema_too_new);
 }
 
-TEST_F(PostgresSchema, ThatTheRoleMayNotUseSaysWhatToDo)
+TEST_F(PostgresSchema, MissingPrivilegeErrorSaysWhatToDo)
 {
     sync_wait(db_.queue("q").enqueue("1"));
     other_.sql("DROP ROLE IF EXISTS guest; CREATE ROLE guest LOGIN");
@@ -218,7 +218,7 @@ TEST_F(PostgresFailover, KeepsNoNewEventFromARunningReader)
     EXPECT_EQ(sync_wait(standby.stream("s").publish("2")), offset + 1) << "once is enough";
 }
 
-TEST_F(PostgresFailover, GivesNoNumberOfAJobOrOfALockAgain)
+TEST_F(PostgresFailover, ReusesNoJobIdOrLockFence)
 {
     const std::int64_t id = sync_wait(db_.queue("q").enqueue("1")).id;
     const std::optional<lock_fence> fence = sync_wait(db_.lock("l").try_acquire())->fence();

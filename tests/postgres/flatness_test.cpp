@@ -78,7 +78,7 @@ protected:
         for (int iteration = 0; iteration != count; ++iteration) {
             names.push_back("group " + std::to_string(++last_group_));
         }
-        std::vector<publication> all;
+        std::vector<new_message> all;
         for (const std::string& name : names) {
             all.push_back({name, "1", options});
         }
@@ -128,28 +128,28 @@ protected:
     int last_group_ = 100'000; ///< so that names, which order the table, sort as turns do
 };
 
-TEST_F(PostgresFlatness, OfJobsHoldsBesideAnOldSnapshot)
+TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideAnOldSnapshot)
 {
     enqueue(few + many + 100);
     hold_snapshot();
     EXPECT_LT(growth_in_use(jobs_, job_claim), slack);
 }
 
-TEST_F(PostgresFlatness, OfMessagesHoldsBesideAnOldSnapshot)
+TEST_F(PostgresFlatness, CostOfMessagesIsConstantBesideAnOldSnapshot)
 {
     publish(few + many + 100);
     hold_snapshot();
     EXPECT_LT(growth_in_use(orders_, message_claim), slack);
 }
 
-TEST_F(PostgresFlatness, OfJobsHoldsBesideALongWriterOfOtherTables)
+TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideALongWriterOfOtherTables)
 {
     enqueue(few + many + 100);
     hold_writing_transaction();
     EXPECT_LT(growth_in_use(jobs_, job_claim), slack);
 }
 
-TEST_F(PostgresFlatness, OfMessagesHoldsBesideALongWriterOfOtherTables)
+TEST_F(PostgresFlatness, CostOfMessagesIsConstantBesideALongWriterOfOtherTables)
 {
     publish(few + many + 100);
     hold_writing_transaction();
@@ -157,7 +157,7 @@ TEST_F(PostgresFlatness, OfMessagesHoldsBesideALongWriterOfOtherTables)
 }
 
 /// As with times for priorities: each is used once, and they rise or fall.
-TEST_F(PostgresFlatness, OfJobsHoldsWithManyPrioritiesBesideAnOldSnapshot)
+TEST_F(PostgresFlatness, CostOfJobsIsConstantWithManyPrioritiesBesideAnOldSnapshot)
 {
     sync_wait(jobs_.try_claim()); // makes the tables
     hold_snapshot();
@@ -183,7 +183,7 @@ TEST_F(PostgresFlatness, OfJobsHoldsWithManyPrioritiesBesideAnOldSnapshot)
               5);
 }
 
-TEST_F(PostgresFlatness, OfJobsHoldsWithAFewPrioritiesBesideAnOldSnapshot)
+TEST_F(PostgresFlatness, CostOfJobsIsConstantWithAFewPrioritiesBesideAnOldSnapshot)
 {
     sync_wait(jobs_.try_claim()); // makes the tables
     hold_snapshot();
@@ -201,7 +201,7 @@ TEST_F(PostgresFlatness, OfJobsHoldsWithAFewPrioritiesBesideAnOldSnapshot)
     EXPECT_LT(growth(before, cost_of(job_claim)), slack);
 }
 
-TEST_F(PostgresFlatness, OfAHotConcurrencyKeyHoldsBesideAnOldSnapshot)
+TEST_F(PostgresFlatness, CostOfAHotConcurrencyKeyIsConstantBesideAnOldSnapshot)
 {
     const enqueue_options keyed{.concurrency = {.key = "k", .limit = 2}};
     const auto enqueue_one = [&] {
@@ -235,7 +235,7 @@ TEST_F(PostgresFlatness, AnEnqueueDoesNotReadTheJobsOfAKeyWithAHighLimit)
     EXPECT_LT(pages_.of(enqueue_one), pages + 20);
 }
 
-TEST_F(PostgresFlatness, OfABulkEnqueueIsLinearInTheJobsOfOneKey)
+TEST_F(PostgresFlatness, CostOfABulkEnqueueIsLinearInTheJobsOfOneKey)
 {
     sync_wait(jobs_.try_claim()); // makes the tables
     const auto pages_for = [&](int count) {
@@ -251,7 +251,7 @@ TEST_F(PostgresFlatness, OfABulkEnqueueIsLinearInTheJobsOfOneKey)
     EXPECT_LT(pages_for(4 * few), 5 * pages);
 }
 
-TEST_F(PostgresFlatness, OfJobsHoldsAfterTransactionIdsHaveWrapped)
+TEST_F(PostgresFlatness, CostOfJobsIsConstantAfterTransactionIdsHaveWrapped)
 {
     enqueue(2 * few + many + 100);
     pass(jobs_, few);
@@ -262,7 +262,7 @@ TEST_F(PostgresFlatness, OfJobsHoldsAfterTransactionIdsHaveWrapped)
     EXPECT_LT(growth_in_use(jobs_, job_claim), slack);
 }
 
-TEST_F(PostgresFlatness, OfAClaimIsLinearInTheEmptyGroupsOfAnOpenPublisher)
+TEST_F(PostgresFlatness, CostOfAClaimIsLinearInTheEmptyGroupsOfAnOpenPublisher)
 {
     const auto pages_with = [&](int count) {
         publish(count);
@@ -277,7 +277,7 @@ TEST_F(PostgresFlatness, OfAClaimIsLinearInTheEmptyGroupsOfAnOpenPublisher)
     EXPECT_LT(pages_with(400), 8 * pages);
 }
 
-TEST_F(PostgresFlatness, OfEventsHoldsBesideAnOldSnapshot)
+TEST_F(PostgresFlatness, CostOfEventsIsConstantBesideAnOldSnapshot)
 {
     const stream events = timed_.stream("orders");
     const std::string publish_one =
@@ -292,7 +292,7 @@ TEST_F(PostgresFlatness, OfEventsHoldsBesideAnOldSnapshot)
     EXPECT_LT(pages_.of(publish_one), pages + 10);
 }
 
-TEST_F(PostgresFlatness, OfJobsHoldsBesideThoseThatCannotBeClaimed)
+TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideThoseThatCannotBeClaimed)
 {
     const auto add = [&](std::size_t count) {
         enqueue(count, {.due = 1h});
@@ -313,7 +313,7 @@ TEST_F(PostgresFlatness, OfJobsHoldsBesideThoseThatCannotBeClaimed)
     EXPECT_LT(growth(before, cost_of(job_claim)), slack);
 }
 
-TEST_F(PostgresFlatness, OfJobsHoldsBesideManyKeysWithHeldAndReleasedJobs)
+TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideManyKeysWithHeldAndReleasedJobs)
 {
     sync_wait(jobs_.configure(
         {.concurrency = 1'000, .key_concurrency = 1, .rate = paced(1'000'000, 1s, 1'000)}));
@@ -339,7 +339,7 @@ TEST_F(PostgresFlatness, OfJobsHoldsBesideManyKeysWithHeldAndReleasedJobs)
     EXPECT_LT(growth(before, cost_of(job_claim)), slack);
 }
 
-TEST_F(PostgresFlatness, OfHeartbeatsHoldsBesideFinishedJobsThatAreKept)
+TEST_F(PostgresFlatness, CostOfHeartbeatsIsConstantBesideFinishedJobsThatAreKept)
 {
     enqueue(1);
     const job held = sync_wait(jobs_.claim("w"));
@@ -352,7 +352,7 @@ TEST_F(PostgresFlatness, OfHeartbeatsHoldsBesideFinishedJobsThatAreKept)
     EXPECT_LT(pages_.of(extend), pages + slack);
 }
 
-TEST_F(PostgresFlatness, OfAcksHoldsBesideFinishedJobsThatThePlannerDoesNotKnow)
+TEST_F(PostgresFlatness, CostOfAcksIsConstantBesideFinishedJobsThatThePlannerDoesNotKnow)
 {
     enqueue(many + 1);
     other_.sql("ANALYZE");
@@ -363,7 +363,7 @@ TEST_F(PostgresFlatness, OfAcksHoldsBesideFinishedJobsThatThePlannerDoesNotKnow)
     EXPECT_LT(pages_.of(ack), pages + slack);
 }
 
-TEST_F(PostgresFlatness, OfMessagesHoldsBesideThoseThatCannotBeClaimed)
+TEST_F(PostgresFlatness, CostOfMessagesIsConstantBesideThoseThatCannotBeClaimed)
 {
     const auto add = [&](int count) {
         publish(2 * count);
@@ -384,7 +384,7 @@ TEST_F(PostgresFlatness, OfMessagesHoldsBesideThoseThatCannotBeClaimed)
     EXPECT_LT(growth(before, cost_of(message_claim)), slack);
 }
 
-TEST_F(PostgresFlatness, OfTheEndOfAChildAmongManyInAnyOrder)
+TEST_F(PostgresFlatness, CostOfEndingAChildDoesNotGrowWithItsSiblings)
 {
     // The first `count` children run. Those with the highest ids have ended already.
     const auto cost_among = [&](const std::string& name, std::size_t count) {

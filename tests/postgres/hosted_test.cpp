@@ -174,7 +174,7 @@ TEST_F(PostgresHosted, KnowsNothingOfAJobThatARestoreHasLost)
     const std::int64_t next = sync_wait(restored.queue("q").enqueue("3")).id;
     sync_wait(restored.queue("q").ack_many(sync_wait(restored.queue("q").claim_many(9))));
     const auto outcome_of = [&](std::int64_t id) {
-        return sync_wait(restored.results().wait(id)).state;
+        return sync_wait(restored.results().wait(id)).outcome;
     };
     EXPECT_EQ(outcome_of(kept), job_outcome::finished);
     EXPECT_EQ(outcome_of(lost), job_outcome::unknown);

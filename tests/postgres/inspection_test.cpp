@@ -55,7 +55,7 @@ TEST_F(PostgresInspection, HasQueuesAndTransports)
     EXPECT_EQ(found.last_seqs.at("harel"), 2);
 }
 
-TEST_F(PostgresInspection, HasEverythingElse)
+TEST_F(PostgresInspection, ListsObjectsOtherThanQueuesAndTransports)
 {
     const skein::stream events = db_.stream("orders");
     sync_wait(events.publish("1"));

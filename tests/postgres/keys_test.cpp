@@ -26,7 +26,7 @@ protected:
     const queue jobs_ = timed_.queue("orders");
 };
 
-TEST_F(PostgresKeys, GoWhenNoJobHasThemAnyMore)
+TEST_F(PostgresKeys, AreRemovedWithTheirLastJob)
 {
     for (int index = 0; index != 20; ++index) {
         enqueue("order " + std::to_string(index));
@@ -44,7 +44,7 @@ TEST_F(PostgresKeys, GoWhenNoJobHasThemAnyMore)
     sync_wait(last->ack());
 }
 
-TEST_F(PostgresKeys, OfADeadLetterStillLimitIt)
+TEST_F(PostgresKeys, RedrivenDeadLetterCanBeClaimedAfterItsKeyWasIdle)
 {
     enqueue("order");
     std::optional<job> claimed = sync_wait(jobs_.try_claim());

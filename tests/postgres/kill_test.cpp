@@ -57,7 +57,7 @@ TEST_F(PostgresUnderKills, EveryMessageIsDoneAndNoneAgainOnceItIsAcknowledged)
     for (int index = 0; index != 100; ++index) {
         groups.push_back("group " + std::to_string(index));
     }
-    std::vector<publication> all;
+    std::vector<new_message> all;
     for (std::size_t index = 0; index != 3'000; ++index) {
         all.push_back({groups[index % groups.size()], "1"});
     }

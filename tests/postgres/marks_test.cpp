@@ -185,7 +185,7 @@ TEST_F(PostgresMarks, KeepTheOrderOfRandomPriorities)
     }
 }
 
-TEST_F(PostgresMarks, GoWithTheirQueue)
+TEST_F(PostgresMarks, AreRemovedWithTheirQueue)
 {
     const auto time = std::make_shared<skein::testing::manual_clock>();
     const database db = open({.clock = time});
@@ -228,7 +228,7 @@ TEST_F(PostgresMarks, LogTheTransactionThatHoldsThemBackOnceAMinute)
     other_.sql("ROLLBACK");
 }
 
-TEST_F(PostgresMarks, HideAJobThatGotBeforeThemForAMinuteAtMost)
+TEST_F(PostgresMarks, HideAJobBelowThemForAtMostAMinute)
 {
     const auto time = std::make_shared<skein::testing::manual_clock>(clock::wall_time(1000s));
     const database db = open({.clock = time});

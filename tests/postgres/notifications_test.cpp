@@ -86,7 +86,7 @@ TEST_F(PostgresNotifications, AreSentAfterTheLastHandleIsDropped)
 }
 
 /// The clock stands still, so the waiter never polls.
-TEST_F(PostgresNotifications, OfAnEnqueueInSqlWakeAClaim)
+TEST_F(PostgresNotifications, EnqueueInSqlWakesAClaim)
 {
     support::manual_database waiting(storage_in("fresh")); // it listens before its schema exists
     const queue jobs = waiting.database().queue("q");

@@ -70,7 +70,7 @@ protected:
     }
 };
 
-TEST_F(PostgresObserver, IsToldOfJobsAsWithAFile)
+TEST_F(PostgresObserver, ReportsJobsAsWithAFile)
 {
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock&) {
@@ -91,7 +91,7 @@ TEST_F(PostgresObserver, IsToldOfJobsAsWithAFile)
     EXPECT_THAT(told, Contains(HasSubstr("tenant=7")));
 }
 
-TEST_F(PostgresObserver, IsToldOfLapsedLeasesAndTheirDeaths)
+TEST_F(PostgresObserver, ReportsLapsedLeasesAndTheirDeaths)
 {
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock& time) {
@@ -109,7 +109,7 @@ TEST_F(PostgresObserver, IsToldOfLapsedLeasesAndTheirDeaths)
     EXPECT_THAT(told, Contains(HasSubstr("abandoned")));
 }
 
-TEST_F(PostgresObserver, IsToldOfMessagesAsWithAFile)
+TEST_F(PostgresObserver, ReportsMessagesAsWithAFile)
 {
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock& time) {
@@ -128,7 +128,7 @@ TEST_F(PostgresObserver, IsToldOfMessagesAsWithAFile)
     EXPECT_THAT(told, Contains(HasSubstr("lapsed")));
 }
 
-TEST_F(PostgresObserver, IsToldOfEventsAndNotificationsAsWithAFile)
+TEST_F(PostgresObserver, ReportsEventsAndNotificationsAsWithAFile)
 {
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock&) {
@@ -141,7 +141,7 @@ TEST_F(PostgresObserver, IsToldOfEventsAndNotificationsAsWithAFile)
     EXPECT_EQ(told.size(), 4U);
 }
 
-TEST_F(PostgresObserver, IsToldOfScheduledJobsAsWithAFile)
+TEST_F(PostgresObserver, ReportsScheduledJobsAsWithAFile)
 {
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock& time) {
@@ -158,7 +158,7 @@ TEST_F(PostgresObserver, IsToldOfScheduledJobsAsWithAFile)
     EXPECT_THAT(told, Contains(AllOf(HasSubstr("schedule"), HasSubstr("tenant=7"))).Times(2));
 }
 
-TEST_F(PostgresObserver, IsToldOfTransactionsOnceTheyHaveCommitted)
+TEST_F(PostgresObserver, ReportsTransactionsOnceTheyHaveCommitted)
 {
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock&) {
@@ -178,7 +178,7 @@ TEST_F(PostgresObserver, IsToldOfTransactionsOnceTheyHaveCommitted)
     EXPECT_EQ(told.size(), 4U);
 }
 
-TEST_F(PostgresObserver, IsToldWhyABatchFailed)
+TEST_F(PostgresObserver, ReportsWhyABatchFailed)
 {
     const auto watching = std::make_shared<recording_observer>();
     const database db =

@@ -16,7 +16,7 @@ using namespace skein;
 
 using PostgresOpen = support::postgres_fixture;
 
-TEST_F(PostgresOpen, OpensWhateverANameSaysWithOneValueOfOptions)
+TEST_F(PostgresOpen, OpensAFileOrAServerWithTheSameOptions)
 {
     const database_options options{.postgres = {.schema = schema_}};
     for (const std::string& name : {server_, std::string(":memory:")}) {

@@ -209,7 +209,7 @@ std::vector<std::string> open_verb_names()
 INSTANTIATE_TEST_SUITE_P(Each, PostgresOpenVerb, ::testing::ValuesIn(open_verb_names()),
                          [](const auto& test_info) { return test_info.param; });
 
-TEST_F(PostgresOpenTransaction, OfAnotherProgramLetsNoLeaseOfAGroupLapse)
+TEST_F(PostgresOpenTransaction, TransactionOfAnotherProgramLetsNoLeaseOfAGroupLapse)
 {
     const auto time = std::make_shared<skein::testing::manual_clock>();
     const database db = open({.clock = time});
@@ -277,7 +277,7 @@ TEST_F(PostgresOpenTransaction, LeavesTheConnectionsToOthersHoweverManyWaitForIt
     }
 }
 
-TEST_F(PostgresOpenTransaction, MakesThoseFailInTimeWhoNeedItsRows)
+TEST_F(PostgresOpenTransaction, CallsThatNeedItsRowsTimeOut)
 {
     const database db = open({.postgres = {.timeout = 3s}});
     const queue jobs = db.queue("q");

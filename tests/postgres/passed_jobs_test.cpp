@@ -69,7 +69,7 @@ TEST_F(PostgresPassedJob, IsClaimedInABusyQueue)
     EXPECT_EQ(claim_beside_writer({.key = "k"}), "1");
 }
 
-TEST_F(PostgresPassedJob, OfAScheduleIsClaimedBesideTheNextWriter)
+TEST_F(PostgresPassedJob, JobOfAScheduleIsClaimedBesideTheNextWriter)
 {
     const scheduler schedules = timed_.scheduler();
     sync_wait(schedules.add("s", "q", "0 0 1 1 *", "1", {.overlap = overlap_policy::skip}));

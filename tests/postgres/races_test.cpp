@@ -37,7 +37,7 @@ protected:
 };
 
 /// It has read the clock, and its snapshot will not show how far the mark has come since.
-TEST_F(PostgresRace, OfAMarkAndAnEnqueueThatWaitsForAKeyHidesNoJob)
+TEST_F(PostgresRace, WatermarkHidesNoJobOfAnEnqueueThatWaitsForAKey)
 {
     sync_wait(jobs_.enqueue("1"));
     other_.sql("BEGIN; INSERT INTO skein_job_keys VALUES ('q', 'a', 0, NULL, 0)");
@@ -58,7 +58,7 @@ TEST_F(PostgresRace, OfAMarkAndAnEnqueueThatWaitsForAKeyHidesNoJob)
     EXPECT_EQ(sync_wait(jobs_.claim_many_within(0s, 100)).size(), 2U);
 }
 
-TEST_F(PostgresRace, OfAClaimAndAMoreUrgentJobKeepsTheLimit)
+TEST_F(PostgresRace, ClaimAndMoreUrgentJobKeepTheLimit)
 {
     const std::int64_t first = sync_wait(jobs_.enqueue("1", {.concurrency = {.key = "k"}})).id;
     other_.sql("BEGIN; SELECT * FROM skein_claim_jobs(NULL, '{q}', '{300}', '{w}', '{}')");
@@ -71,7 +71,7 @@ TEST_F(PostgresRace, OfAClaimAndAMoreUrgentJobKeepsTheLimit)
     EXPECT_TRUE(sync_wait(jobs_.try_claim()));
 }
 
-TEST_F(PostgresRace, OfAClaimAndAUniqueEnqueueLosesNoRequest)
+TEST_F(PostgresRace, ClaimAndUniqueEnqueueLoseNoRequest)
 {
     for (const bool replaces_payload : {false, true}) {
         const enqueue_options options{.unique = {.key = "k", .replaces_payload = replaces_payload}};
@@ -85,7 +85,7 @@ TEST_F(PostgresRace, OfAClaimAndAUniqueEnqueueLosesNoRequest)
     }
 }
 
-TEST_F(PostgresRace, OfASkippedEnqueueHoldsUpNeitherOtherJobsNorTheirAcks)
+TEST_F(PostgresRace, SkippedEnqueueHoldsUpNeitherOtherJobsNorTheirAcks)
 {
     const enqueue_options unique{.unique = {.key = "k"}, .concurrency = {.key = "c"}};
     sync_wait(jobs_.enqueue("1", {.concurrency = {.key = "c"}}));
@@ -103,7 +103,7 @@ TEST_F(PostgresRace, OfASkippedEnqueueHoldsUpNeitherOtherJobsNorTheirAcks)
 }
 
 /// The clock stands still, so the waiter does not ask again by itself.
-TEST_F(PostgresRace, OfAWaiterAndASkippedEnqueueEndsWithTheRollback)
+TEST_F(PostgresRace, WaiterGetsTheJobWhenASkippedEnqueueRollsBack)
 {
     const database db = open({.clock = std::make_shared<skein::testing::manual_clock>()});
     const queue jobs = db.queue("q");
@@ -131,7 +131,7 @@ TEST_F(PostgresRace, OfAWaiterAndASkippedEnqueueEndsWithTheRollback)
     EXPECT_EQ(second.result().payload(), "1");
 }
 
-TEST_F(PostgresRace, OfARepairAndAClaimLeavesHealthyGroupsFree)
+TEST_F(PostgresRace, RepairAndClaimLeaveHealthyGroupsFree)
 {
     const transport messages = db_.transport();
     sync_wait(messages.publish("a", "1"));
@@ -144,7 +144,7 @@ TEST_F(PostgresRace, OfARepairAndAClaimLeavesHealthyGroupsFree)
     sync_wait(db_.transaction(repair));
 }
 
-TEST_F(PostgresRace, OfAnAckAndAWaiterLosesNoResult)
+TEST_F(PostgresRace, AckAndWaiterLoseNoResult)
 {
     const database one = open({.postgres = {.connections = 1}});
     const std::int64_t id = sync_wait(jobs_.enqueue("1")).id;
@@ -156,7 +156,7 @@ TEST_F(PostgresRace, OfAnAckAndAWaiterLosesNoResult)
     EXPECT_EQ(end.get().result, "42");
 }
 
-TEST_F(PostgresRace, OfAnAckAndAnOlderSnapshotHoldsNoJobForever)
+TEST_F(PostgresRace, AckAndOlderSnapshotHoldNoJobForever)
 {
     sync_wait(jobs_.enqueue("1", {.concurrency = {.key = "k"}}));
     job running = sync_wait(jobs_.claim());
@@ -170,7 +170,7 @@ TEST_F(PostgresRace, OfAnAckAndAnOlderSnapshotHoldsNoJobForever)
     EXPECT_EQ(sync_wait(jobs_.claim_many_within(0s, 9)).size(), 2U);
 }
 
-TEST_F(PostgresRace, OfAnAckAndACancellationThatIsRolledBackHoldsNoJobForever)
+TEST_F(PostgresRace, AckAndRolledBackCancellationHoldNoJobForever)
 {
     sync_wait(jobs_.enqueue("1", {.concurrency = {.key = "k"}}));
     const std::int64_t held = sync_wait(jobs_.enqueue("2", {.concurrency = {.key = "k"}})).id;
@@ -185,7 +185,7 @@ TEST_F(PostgresRace, OfAnAckAndACancellationThatIsRolledBackHoldsNoJobForever)
     EXPECT_TRUE(sync_wait(jobs_.try_claim()));
 }
 
-TEST_F(PostgresRace, OfAnAckAndAnOpenPublisherLosesNoMessage)
+TEST_F(PostgresRace, AckAndOpenPublisherLoseNoMessage)
 {
     const transport messages = db_.transport();
     for (const std::string end : {"ROLLBACK", "COMMIT"}) {
@@ -200,7 +200,7 @@ TEST_F(PostgresRace, OfAnAckAndAnOpenPublisherLosesNoMessage)
     }
 }
 
-TEST_F(PostgresRace, OfAnAckWithAnOlderSnapshotAndAPublisherLosesNoMessage)
+TEST_F(PostgresRace, AckWithAnOlderSnapshotAndPublisherLoseNoMessage)
 {
     const transport messages = db_.transport();
     sync_wait(messages.publish("g", "1"));
@@ -227,7 +227,7 @@ TEST_F(PostgresRace, IsDecidedAlikeWhateverIsolationIsTheDefault)
     EXPECT_EQ(other_.sql("SELECT level FROM skein_jobs"), "read committed");
 }
 
-TEST_F(PostgresRace, OfEnqueuesLocksKeysInTheOrderOfTheirNames)
+TEST_F(PostgresRace, EnqueuesLockKeysInNameOrder)
 {
     const std::vector<new_job> limited{{"1", {.concurrency = {.key = "b"}}},
                                        {"2", {.concurrency = {.key = "a"}}}};

@@ -99,7 +99,7 @@ TEST_F(PostgresRoles, GetTheirGrantsFromTheSchemaTextButNotThoseThatWereRevoked)
               "f");
 }
 
-TEST_F(PostgresRoles, WithTheGrantsCannotRunCodeAsTheOwner)
+TEST_F(PostgresRoles, RolesWithTheGrantsCannotRunCodeAsTheOwner)
 {
     run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_));
     const support::plain_server_connection attacker(connection_of(role_));
@@ -115,7 +115,7 @@ TEST_F(PostgresRoles, WithTheGrantsCannotRunCodeAsTheOwner)
     }
 }
 
-TEST_F(PostgresRoles, ThatMayOnlyEnqueueCanPassAConcurrencyKey)
+TEST_F(PostgresRoles, RolesThatMayOnlyEnqueueCanPassAConcurrencyKey)
 {
     run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
     const support::plain_server_connection web(connection_of(role_));
@@ -135,7 +135,7 @@ TEST_F(PostgresRoles, ThatMayOnlyEnqueueCanPassAConcurrencyKey)
     }
 }
 
-TEST_F(PostgresRoles, ThatMayOnlyCallAWrapperCanClaimAndFinishJobsWithKeys)
+TEST_F(PostgresRoles, RolesThatMayOnlyCallAWrapperCanClaimAndFinishJobsWithKeys)
 {
     run_as_owner(
         postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
@@ -150,7 +150,7 @@ TEST_F(PostgresRoles, ThatMayOnlyCallAWrapperCanClaimAndFinishJobsWithKeys)
     EXPECT_EQ(other_.sql("SELECT string_agg(key, ' ') FROM skein_job_limits"), "ann");
 }
 
-TEST_F(PostgresRoles, ThatMayUseNoSequenceCanReleaseAHeldJob)
+TEST_F(PostgresRoles, RolesThatMayUseNoSequenceCanReleaseAHeldJob)
 {
     run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_) +
                  "REVOKE ALL ON SEQUENCE skein_jobs_id_seq FROM " + role_);
@@ -163,7 +163,7 @@ TEST_F(PostgresRoles, ThatMayUseNoSequenceCanReleaseAHeldJob)
 }
 
 /// The server warns of each literal whose meaning depends on the setting.
-TEST_F(PostgresRoles, WithoutStandardStringsGetTheSameFunctions)
+TEST_F(PostgresRoles, RolesWithoutStandardStringsGetTheSameFunctions)
 {
     other_.sql("ALTER ROLE " + owner_ + " SET standard_conforming_strings = off");
     const support::plain_server_connection owner(connection_of(owner_));
@@ -178,7 +178,7 @@ TEST_F(PostgresRoles, WithoutStandardStringsGetTheSameFunctions)
     use_every_feature(open_as(owner_));
 }
 
-TEST_F(PostgresRoles, WithoutStandardStringsMoveNamesUnchanged)
+TEST_F(PostgresRoles, RolesWithoutStandardStringsMoveNamesUnchanged)
 {
     other_.sql("ALTER ROLE " + owner_ + " SET standard_conforming_strings = off");
     const support::temporary_directory folder;

@@ -142,7 +142,7 @@ TEST_F(PostgresSafety, WaitsForTheDiskWhateverTheRoleInherits)
     EXPECT_EQ(commit_setting("remote_apply"), R"("remote_apply")");
 }
 
-TEST_F(PostgresSafety, CreatesNothingForALook)
+TEST_F(PostgresSafety, ReadingCreatesNothing)
 {
     EXPECT_EQ(look(db_), 0U);
     EXPECT_EQ(look(open({.read_only = true})), 0U);

@@ -81,7 +81,7 @@ TEST_F(PostgresScheduler, IsNotKeptBackByAScheduleThatItDoesNotUnderstand)
         ASSERT_TRUE(next);
         EXPECT_EQ(next->payload(), "1");
     }
-    EXPECT_TRUE(sync_wait(scheduler_.update("bad", {.expression = "@every 1s"})));
+    EXPECT_TRUE(sync_wait(scheduler_.change("bad", {.expression = "@every 1s"})));
     std::optional<job> next;
     do {
         next = sync_wait(db_.queue("q").claim_within(30s));
@@ -117,7 +117,7 @@ protected:
     std::array<child, schedulers> all_;
 };
 
-TEST_F(PostgresSchedulersUnderKills, GiveEachMomentItsJobExactlyOnce)
+TEST_F(PostgresSchedulersUnderKills, GiveEachOccurrenceItsJobExactlyOnce)
 {
     std::mt19937 chance(1); // NOLINT(cert-msc51-cpp): the same in each run
     for (int second = begin + 5; second != begin + 55; second += 5) {

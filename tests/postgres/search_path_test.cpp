@@ -76,7 +76,7 @@ protected:
     std::vector<std::string> warnings_;
 };
 
-TEST_F(PostgresSearchPath, WithoutAnInstallationGetsOneInItsFirstSchema)
+TEST_F(PostgresSearchPath, PathWithoutAnInstallationGetsOneInItsFirstSchema)
 {
     sync_wait(open_on_path().queue("new").enqueue("1"));
     EXPECT_EQ(jobs_in(first_), "1");
@@ -84,7 +84,7 @@ TEST_F(PostgresSearchPath, WithoutAnInstallationGetsOneInItsFirstSchema)
     EXPECT_THAT(warnings_, ::testing::IsEmpty());
 }
 
-TEST_F(PostgresSearchPath, ThatGainsAnEmptySchemaKeepsItsInstallationAndWarns)
+TEST_F(PostgresSearchPath, PathThatGainsAnEmptySchemaKeepsItsInstallationAndWarns)
 {
     restore_release_0_2(second_);
     const database db = open_on_path();
@@ -97,7 +97,7 @@ TEST_F(PostgresSearchPath, ThatGainsAnEmptySchemaKeepsItsInstallationAndWarns)
                 ::testing::Contains(::testing::Field(&finding::what, names_both)));
 }
 
-TEST_F(PostgresSearchPath, WithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
+TEST_F(PostgresSearchPath, PathWithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
 {
     restore_release_0_2(first_);
     restore_release_0_2(second_);
@@ -108,7 +108,7 @@ TEST_F(PostgresSearchPath, WithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
     EXPECT_THAT(warnings_, ::testing::ElementsAre(HasSubstr(second_)));
 }
 
-TEST_F(PostgresSearchPath, OfTheSchemaTextLeadsToOneSchemaAndIsRestored)
+TEST_F(PostgresSearchPath, SchemaScriptUsesOneSchemaAndRestoresThePath)
 {
     restore_release_0_2(second_);
     const std::string before = objects_in(second_);
@@ -122,7 +122,7 @@ TEST_F(PostgresSearchPath, OfTheSchemaTextLeadsToOneSchemaAndIsRestored)
     EXPECT_EQ(objects_in(second_), before);
 }
 
-TEST_F(PostgresSearchPath, IsReadOnlyOnceByADatabase)
+TEST_F(PostgresSearchPath, IsResolvedOncePerDatabaseObject)
 {
     install(second_);
     const database db = open_on_path();
@@ -135,7 +135,7 @@ TEST_F(PostgresSearchPath, IsReadOnlyOnceByADatabase)
     EXPECT_EQ(jobs_in(first_), "0");
 }
 
-TEST_F(PostgresSearchPath, OfATransactionAppliesOnlyToItsOwnStatements)
+TEST_F(PostgresSearchPath, PathOfATransactionAppliesOnlyToItsOwnStatements)
 {
     install(first_);
     install(second_);
@@ -170,7 +170,7 @@ TEST_F(PostgresSearchPath, LendsNoFeatureOfALaterInstallation)
     EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_events"), "0");
 }
 
-TEST_F(PostgresSearchPath, ThatBeginsBeforeItsInstallationIsRefusedByATransfer)
+TEST_F(PostgresSearchPath, PathThatBeginsBeforeItsInstallationIsRefusedByATransfer)
 {
     install(second_);
     const support::temporary_directory folder;

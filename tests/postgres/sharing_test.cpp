@@ -21,7 +21,7 @@ protected:
     const transport orders_ = db_.transport();
 };
 
-TEST_F(PostgresSharing, CreatesTheTablesOnceWhereverManyBegin)
+TEST_F(PostgresSharing, ConcurrentFirstUsesCreateTheTablesOnce)
 {
     std::vector<std::thread> beginners;
     std::atomic<int> count = 0;
@@ -67,7 +67,7 @@ TEST_F(PostgresSharing, GivesEachMessageToOneWorkerInOrder)
 {
     constexpr int groups = 20;
     constexpr int messages = 20;
-    std::vector<publication> all;
+    std::vector<new_message> all;
     std::vector<std::string> names;
     for (int index = 0; index != groups; ++index) {
         names.push_back("group " + std::to_string(index));

@@ -170,7 +170,7 @@ TEST_F(PostgresSnapshot, CanPublishToAGroupThatHasDrainedSince)
 
 using PostgresHeartbeat = PostgresSnapshot;
 
-TEST_F(PostgresHeartbeat, InATransactionKeepsItsJobFromAChangeThatWaitsForIt)
+TEST_F(PostgresHeartbeat, HeartbeatInATransactionKeepsItsJobFromAChangeThatWaitsForIt)
 {
     job held = claim();
     std::future<bool> is_changed;
@@ -192,7 +192,7 @@ TEST_F(PostgresHeartbeat, InATransactionKeepsItsJobFromAChangeThatWaitsForIt)
     EXPECT_TRUE(sync_wait(held.ack()));
 }
 
-TEST_F(PostgresHeartbeat, OfEndedJobsIsRemovedInSlices)
+TEST_F(PostgresHeartbeat, RowsOfEndedJobsAreRemovedInSlices)
 {
     sync_wait(claim().ack());
     const std::string heartbeats = '"' + schema_ + "\".skein_heartbeats";

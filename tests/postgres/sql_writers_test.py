@@ -144,13 +144,13 @@ class Writers(Fixture):
         self.assertEqual(worker.listen(), 0)
         worker.fall_asleep()
 
-    def test_that_are_committing_silently_keep_a_new_worker_awake(self):
+    def test_silent_commit_in_progress_keeps_a_new_worker_awake(self):
         worker = self.connect()
         with self.slow_commit():
             self.assertEqual([worker.listen() for _ in range(3)], [0, 0.01, 0.01])
         self.assertEqual([worker.listen() for _ in range(2)], [0, LONG_PAUSE])
 
-    def test_of_different_queues_stop_notifying_once_their_commits_overlap(self):
+    def test_stop_notifying_once_commits_to_different_queues_overlap(self):
         worker = self.connect().fall_asleep()
 
         def is_silent():

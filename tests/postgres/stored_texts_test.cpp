@@ -34,7 +34,7 @@ protected:
     const transport messages_ = db_.transport();
 };
 
-TEST_F(PostgresTexts, ThatAnIndexTakesAreStoredAsOtherProgramsStoreThem)
+TEST_F(PostgresTexts, IndexableStringsAreStoredAsOtherProgramsStoreThem)
 {
     const std::string group = incompressible_text(2684);
     const std::string payload = "\\x00 \xC3\xA9 \xF4\x8F\xBF\xBF";
@@ -43,7 +43,7 @@ TEST_F(PostgresTexts, ThatAnIndexTakesAreStoredAsOtherProgramsStoreThem)
     EXPECT_EQ(other_.sql("SELECT event FROM harel_transport_messages"), payload);
 }
 
-TEST_F(PostgresTexts, OfOtherProgramsNameTheirGroupsWhateverTheyContain)
+TEST_F(PostgresTexts, GroupNamesOfOtherProgramsMayContainAnything)
 {
     sync_wait(messages_.try_claim()); // makes the tables
     for (const std::string name :
@@ -67,7 +67,7 @@ TEST_F(PostgresTexts, OfOtherProgramsNameTheirGroupsWhateverTheyContain)
     }
 }
 
-TEST_F(PostgresTexts, OfAnOutboxAreThoseOfADatabase)
+TEST_F(PostgresTexts, OutboxStoresStringsLikeADatabase)
 {
     const std::string name = incompressible_text(340) + support::all_bytes();
     sync_wait(db_.queue("q").try_claim()); // these make the tables
@@ -102,7 +102,7 @@ TEST_F(PostgresTexts, AreEscapedAlikeBySqlAndByTheLibrary)
     constexpr std::array bytes{0x00U, 0x01U, 0x7FU, 0x80U, 0x8FU, 0x90U, 0x9FU, 0xA0U, 0xB8U, 0xBFU,
                                0xC1U, 0xC2U, 0xDFU, 0xE0U, 0xEDU, 0xEFU, 0xF0U, 0xF4U, 0xF5U};
     std::minstd_rand random;
-    std::vector<publication> batch;
+    std::vector<new_message> batch;
     std::vector<std::string> texts(3000);
     for (std::string& text : texts) {
         for (auto length = 1 + random() % 4; length != 0; --length) {

@@ -34,7 +34,7 @@ protected:
     const postgres::outbox outbox_{other_.handle(), {.schema = schema_}};
 };
 
-TEST_F(PostgresStreams, BringEachEventOnceAndInOrderWhereverItIsPublished)
+TEST_F(PostgresStreams, DeliverEachEventOnceAndInOrderWhereverItIsPublished)
 {
     constexpr int count = 700;
     constexpr int held = 50;
@@ -104,7 +104,7 @@ TEST_F(PostgresStreams, EndAPublishThatIsCancelledWhileItWaitsForAnother)
     EXPECT_EQ(found[1].offset, first.result());
 }
 
-TEST_F(PostgresStreams, KeepWhatAKilledPublisherWasTold)
+TEST_F(PostgresStreams, KeepEveryConfirmedEventOfAKilledPublisher)
 {
     std::mt19937 chance(1); // NOLINT(cert-msc51-cpp): the same in each run
     std::set<std::int64_t> told;
@@ -134,7 +134,7 @@ TEST_F(PostgresStreams, KeepWhatAKilledPublisherWasTold)
     EXPECT_EQ(numbers.size(), victims + 1U);
 }
 
-TEST_F(PostgresStreams, TellWhatOthersHaveRemoved)
+TEST_F(PostgresStreams, ReportWhatOthersHaveRemoved)
 {
     sync_wait(orders_.publish_many(std::vector<new_event>(5, new_event{"1"})));
     consumer reader = sync_wait(orders_.consumer("r"));

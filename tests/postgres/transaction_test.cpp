@@ -72,7 +72,7 @@ TEST_F(PostgresTransaction, TakesAndReturnsOtherTypesAsStrings)
     });
 }
 
-TEST_F(PostgresTransaction, ThatReadsSeesTheStateAtItsStart)
+TEST_F(PostgresTransaction, ReadSeesTheStateAtItsStart)
 {
     const auto look = [this](read_transaction& tx) {
         const auto add = [this] { run([](transaction& writer) { add_order(writer, 1); }); };

@@ -72,7 +72,7 @@ protected:
     const std::string name_ = '"' + schema_ + '"';
 };
 
-TEST_F(PostgresUpgrade, BesideADumpFreezesNoWorkerAndThePreviousReleaseRunsOn)
+TEST_F(PostgresUpgrade, FreezesNoWorkerDuringADumpAndThePreviousReleaseRunsOn)
 {
     const std::filesystem::path next_release =
         std::filesystem::path(support::paths::postgres_process)
@@ -98,7 +98,7 @@ TEST_F(PostgresUpgrade, BesideADumpFreezesNoWorkerAndThePreviousReleaseRunsOn)
     EXPECT_EQ(other_.sql("SELECT version FROM skein_parts WHERE name = 'queues'"), "1000");
 }
 
-TEST_F(PostgresUpgrade, ThatGetsNoLockFailsInTimeAndChangesNothing)
+TEST_F(PostgresUpgrade, TimesOutAndChangesNothingIfItGetsNoLock)
 {
     pass_job(db_);
     other_.sql("UPDATE skein_parts SET version = 9 WHERE name = 'queues'");
@@ -109,7 +109,7 @@ TEST_F(PostgresUpgrade, ThatGetsNoLockFailsInTimeAndChangesNothing)
     pass_job(db_);
 }
 
-TEST_F(PostgresUpgrade, ThatWaitsDelaysNoOtherFeature)
+TEST_F(PostgresUpgrade, DelaysNoOtherFeatureWhileItWaits)
 {
     create_foreign_transport();
     other_.sql("BEGIN; LOCK harel_transport_groups IN ACCESS SHARE MODE");
@@ -147,7 +147,7 @@ TEST_F(PostgresUpgrade, GivesNewTablesThePrivilegesOfTheOldOnes)
     EXPECT_TRUE(sync_wait(restricted.workers()).empty());
 }
 
-TEST_F(PostgresUpgrade, OfSharedTablesIsInvisibleToTheirOtherPrograms)
+TEST_F(PostgresUpgrade, IsInvisibleToOtherProgramsThatShareTheTables)
 {
     create_foreign_transport();
     std::atomic<bool> is_over = false;

@@ -49,6 +49,7 @@ refusal(coroutine_reading -DAWAITABLE_READING "${lost}")
 refusal(coroutine_log -DAWAITABLE_LOG "${lost}")
 refusal(plain_sink -DPLAIN_SINK "a sink is a coroutine")
 refusal(publish -DTEMPORARY_PAYLOAD "Name the value first")
+refusal(sync_wait -DTEMPORARY_IN_SYNC_WAIT "Name the value first.*also in sync_wait")
 refusal(enqueue -DTEMPORARY_JOB "Name the value first")
 refusal(change -DTEMPORARY_CHANGE "Name the value first")
 refusal(dangling_key -DDANGLING_KEY "Name the text first")
@@ -79,6 +80,11 @@ refusal(handler_of_unknown -DHANDLER_OF_UNKNOWN "a payload is taken as")
 refusal(handler_result -DHANDLER_RESULT "what a handler returns is kept as JSON")
 refusal(message_result -DMESSAGE_RESULT "a message has no result")
 refusal(handler_member -DMEMBER_HANDLER "a member function needs its object")
+refusal(
+    handler_binding -DMISBOUND_HANDLERS
+    "std::bind_front do not fit its function.*such as std::bind, in a lambda"
+)
+refusal(handler_of_other_asio -DHANDLER_OF_OTHER_ASIO "assertion failed: This skein was built for")
 refusal(handler_by_value -DHANDLER_BY_VALUE "a handler takes the job")
 refusal(handler_copy -DCOPIED_HANDLER "pass it as skein::moved")
 refusal(handler_of_kind -DTEMPORARY_HANDLER_OF_KIND "Name the handler first")
@@ -113,3 +119,15 @@ refusal(task -DTASK_WITHOUT_TOKEN "a task takes a std::stop_token")
 refusal(relay -DTEMPORARY_SINK "Name the sink first")
 # This text is the compiler's: the guide quotes it, so that a search finds it.
 refusal(braced_list -DBRACED_LIST "array used as initializer")
+
+# These depend on the order of the includes, so they do without the precompiled headers.
+set(preprocess ${compiler} -M ${CMAKE_CURRENT_SOURCE_DIR}/refusals/wrong_asio.cpp)
+skein_test(refusals.both_asios_are_accepted EXTENDED COMMAND ${preprocess} -DUSES_BOTH)
+skein_test(
+    refusals.boost_asio EXTENDED COMMAND ${preprocess}
+    PROPERTIES PASS_REGULAR_EXPRESSION "fatal error: This skein .*-DSKEIN_USE_BOOST_ASIO=ON"
+)
+skein_test(
+    refusals.standalone_asio EXTENDED COMMAND ${preprocess} -DSKEIN_USE_BOOST_ASIO
+    PROPERTIES PASS_REGULAR_EXPRESSION "fatal error: This skein .*-DSKEIN_USE_BOOST_ASIO=OFF"
+)

@@ -5,6 +5,7 @@
 #include <skein/handlers.hpp>
 #include <skein/middleware.hpp>
 #include <skein/postgres/open.hpp>
+#include <skein/sync_wait.hpp>
 #include <skein/task_group.hpp>
 #include <skein/throttled.hpp>
 #include <skein/worker.hpp>
@@ -12,6 +13,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -96,6 +98,8 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     co_await database.read([owned](const SQLite::Database&) {});
 #elif defined(TEMPORARY_PAYLOAD)
     co_await queue.publish("g", reading{owned});
+#elif defined(TEMPORARY_IN_SYNC_WAIT)
+    skein::sync_wait(queue.publish("g", reading{owned}));
 #elif defined(TEMPORARY_JOB)
     co_await database.queue("q").enqueue(reading{owned});
 #elif defined(TEMPORARY_CHANGE)
@@ -144,6 +148,17 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     co_await skein::run(queue, handler);
 #elif defined(MEMBER_HANDLER)
     co_await skein::run(database.queue("q"), &mailer::send);
+#elif defined(MISBOUND_HANDLERS)
+    mailer post;
+    co_await skein::run(database.queue("q"), std::bind_front(&mailer::send));
+    co_await skein::run(database.queue("q"),
+                        std::bind(&mailer::send, &post, std::placeholders::_1));
+#elif defined(HANDLER_OF_OTHER_ASIO)
+    struct other_awaitable {
+        using executor_type = void;
+        bool await_ready() const { return false; }
+    };
+    co_await skein::run(database.queue("q"), [](reading) { return other_awaitable(); });
 #elif defined(HANDLER_BY_VALUE)
     const auto handler = [](skein::job) -> asio::awaitable<void> { co_return; };
     co_await skein::run(database.queue("q"), handler);

@@ -77,7 +77,7 @@ TEST_F(AlertRun, AnswersEachCallAndSleepsAfterEachBurst)
     }
 }
 
-TEST_F(AlertRun, SeldomStaysAwakeWhereThatDoesNotPay)
+TEST_F(AlertRun, RarelyBusyPollsBetweenInfrequentCalls)
 {
     call();
     int tries = 0;

@@ -40,13 +40,13 @@ TEST_F(ManualClock, StandsStill)
     EXPECT_EQ(clock_.steady_now(), clock_.steady_now());
 }
 
-TEST_F(ManualClock, StartsWhenItIsTold)
+TEST_F(ManualClock, StartsAtTheGivenTime)
 {
     const skein::testing::manual_clock clock(skein::clock::wall_time(7s));
     EXPECT_EQ(clock.wall_now().time_since_epoch(), 7s);
 }
 
-TEST_F(ManualClock, MovesBothTimes)
+TEST_F(ManualClock, AdvancesWallAndSteadyTime)
 {
     const auto wall = clock_.wall_now();
     const auto steady = clock_.steady_now();
@@ -55,7 +55,7 @@ TEST_F(ManualClock, MovesBothTimes)
     EXPECT_EQ(clock_.steady_now() - steady, 5s);
 }
 
-TEST_F(ManualClock, StepsTheWallAlone)
+TEST_F(ManualClock, CanStepOnlyTheWallClock)
 {
     const auto steady = clock_.steady_now();
     const auto alarm = make();
@@ -154,7 +154,7 @@ TEST_F(ManualClock, DoesNotRingWhenItIsClearedOnItsWay)
     EXPECT_THAT(rung_, ElementsAre("new"));
 }
 
-TEST_F(ManualClock, RingsAtOnceForADelayOfNothing)
+TEST_F(ManualClock, RingsAtOnceForAZeroDelay)
 {
     const auto alarm = make();
     alarm->set(0s, note("zero"));

@@ -21,7 +21,7 @@ protected:
     }
 };
 
-TEST_F(SystemClock, TellsTheTime)
+TEST_F(SystemClock, ReportsTheTime)
 {
     const auto before = std::chrono::system_clock::now();
     const auto wall = clock_->wall_now();

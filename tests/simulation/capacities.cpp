@@ -234,8 +234,8 @@ asio::awaitable<void> capacities::check_drops(database db)
     const results ends = db.results();
     for (const std::int64_t id : enqueued_) {
         const job_end end = co_await ends.wait(id);
-        require(ended_.contains(id) != (end.state == job_outcome::dropped),
-                name_of_job(id) + " is reported as " + to_string(end.state));
+        require(ended_.contains(id) != (end.outcome == job_outcome::dropped),
+                name_of_job(id) + " is reported as " + to_string(end.outcome));
     }
 }
 

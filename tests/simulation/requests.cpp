@@ -56,8 +56,8 @@ asio::awaitable<void> produce(stage parts, database db)
     world& chance = parts.surroundings;
     const auto count = chance.one_of<std::size_t>({1, 1, 1, 3, 10});
     if (parts.plan.has_messages && chance.one_in(2)) {
-        const std::vector<publication> messages(
-            count, publication(chance.one_of({"group a", "group b", "group c"}), "{}"));
+        const std::vector<new_message> messages(
+            count, new_message(chance.one_of({"group a", "group b", "group c"}), "{}"));
         const transport groups = db.transport();
         co_await groups.publish_many(messages);
     } else if (parts.plan.has_relay && chance.one_in(3)) {
@@ -237,7 +237,7 @@ asio::awaitable<void> set_up(stage parts, database db)
     if (parts.plan.has_scheduler) {
         const std::string expression = "@every " + std::to_string(schedule_interval.count()) + 's';
         const scheduler schedules = db.scheduler();
-        const schedule_options options{.missed = missed_moments::once};
+        const schedule_options options{.missed = missed_occurrences::once};
         co_await schedules.add("tick", plain_queue, expression, payload, options);
     }
 }

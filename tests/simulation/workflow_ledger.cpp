@@ -124,7 +124,7 @@ void workflow_ledger::check_ends(const item_record& job, const wait_record& wait
 {
     expect(job, "is told of an end that has not happened", [wait, ends = std::move(ends)] {
         return std::ranges::equal(wait.jobs, ends, [&](const auto* other, const job_end& end) {
-            return has_outcome(*other, end.state, wait.since);
+            return has_outcome(*other, end.outcome, wait.since);
         });
     });
 }

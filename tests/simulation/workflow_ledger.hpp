@@ -3,7 +3,7 @@
 #include "simulation/records.hpp"
 #include "simulation/world.hpp"
 
-#include <skein/job_explanation.hpp>
+#include <skein/job_info.hpp>
 #include <skein/results.hpp>
 
 #include <cstddef>

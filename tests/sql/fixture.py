@@ -57,7 +57,7 @@ class Fixture(unittest.TestCase):
             owner.execute(f"CREATE SCHEMA {SCHEMA}")
             self.addCleanup(drop_schema, owner)
             self.address = [server_uri(options=f"-c search_path={SCHEMA}", application_name=SCHEMA)]
-        self.skein("init")
+        self.create_tables()
         self.database = worker.connect(*self.address)
         self.database.query("PRAGMA busy_timeout = 100000" if ENGINE == "sqlite" else "SELECT 1")
         self.db = self.database.db
@@ -65,13 +65,16 @@ class Fixture(unittest.TestCase):
         if ENGINE == "sqlite":
             self.addCleanup(self.value, "honker_update_watcher_close(?)", self.database.watcher)
 
+    def create_tables(self):
+        self.skein("init")
+
     def skein(self, *arguments):
         return subprocess.check_output([SKEIN, "--db", self.address[0], *map(str, arguments)], text=True)
 
     def records(self, *arguments):
         """The command's exit code is 1 if there are none."""
         done = subprocess.run([SKEIN, "--db", self.address[0], "--json", *map(str, arguments)], capture_output=True)
-        self.assertIn(done.returncode, (0, 1), done.stderr)
+        self.assertIn(done.returncode, (0, 1, 2) if arguments[0] == "check" else (0, 1), done.stderr)
         return [json.loads(line) for line in done.stdout.splitlines()]
 
     def start(self, *command, **options):

@@ -138,7 +138,7 @@ void add_producers(function_table& table, const skein::database& db)
     table["result"] = [&](json& call) {
         const auto end = sync_wait(db.results().wait_within(duration(0), call[0]));
         return json::array(
-            {end ? json{to_string(end->state), cell(end->result), cell(end->last_error)}
+            {end ? json{to_string(end->outcome), cell(end->result), cell(end->last_error)}
                  : json{nullptr, nullptr, nullptr}});
     };
 }

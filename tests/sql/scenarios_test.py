@@ -6,6 +6,7 @@ import unittest
 from pathlib import Path
 
 from fixture import LANGUAGE, LIBRARY_WAY, Fixture, wait_until
+from newer_release import imitate_newer_release, schema_of
 
 HERE = Path(__file__).parent
 RETURN_ROWS = {"claim", "claim_messages", "enqueue_many", "rate_limit_try", "read_events",
@@ -102,17 +103,23 @@ class Scenarios(Fixture):
                 for turn, step in enumerate(steps):
                     self.check(step, names, ways, turn)
 
-    def test_in_sql(self):
+    def test_pass_in_sql(self):
         self.play(self.in_sql)
 
-    def test_in_the_library(self):
+    def test_pass_in_the_library(self):
         self.play(self.in_library)
 
-    def test_in_turn_beginning_with_sql(self):
+    def test_pass_in_turn_beginning_with_sql(self):
         self.play(self.in_sql, self.in_library)
 
-    def test_in_turn_beginning_with_the_library(self):
+    def test_pass_in_turn_beginning_with_the_library(self):
         self.play(self.in_library, self.in_sql)
+
+    def test_on_a_database_that_a_newer_release_has_upgraded(self):
+        imitate_newer_release(self.db)
+        upgraded = schema_of(self.db)
+        self.play(self.in_library, self.in_sql)
+        self.assertEqual(upgraded - schema_of(self.db), set())
 
 
 unittest.main()

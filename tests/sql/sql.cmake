@@ -43,6 +43,8 @@ endfunction()
 
 foreach(engine sqlite postgres)
     skein_sql_test(page ${engine} python)
+    skein_sql_test(released ${engine} python)
+    skein_sql_test(rollback ${engine} python)
     foreach(language python node)
         skein_sql_test(scenarios ${engine} ${language})
         skein_sql_test(workers ${engine} ${language})

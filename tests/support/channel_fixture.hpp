@@ -4,7 +4,7 @@
 
 #include <skein/channel.hpp>
 #include <skein/error.hpp>
-#include <skein/retention.hpp>
+#include <skein/maintenance.hpp>
 
 #include <cstdint>
 #include <optional>

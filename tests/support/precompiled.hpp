@@ -7,7 +7,7 @@
 #include <skein/error.hpp>
 #include <skein/observer.hpp>
 #include <skein/outbox.hpp>
-#include <skein/relay.hpp>
+#include <skein/stream.hpp>
 #include <skein/sync_wait.hpp>
 #include <skein/task_group.hpp>
 #include <skein/worker.hpp>

@@ -4,7 +4,7 @@
 #include "support/operation.hpp"
 #include "support/topic_fixture.hpp"
 
-#include <skein/relay.hpp>
+#include <skein/stream.hpp>
 
 #include <chrono>
 #include <stdexcept>

@@ -62,7 +62,7 @@ TEST(RunCoroutine, MovesTheClockWhenNothingElseCanHappen)
     EXPECT_GE(database.clock().wall_now(), clock::wall_time(110s));
 }
 
-TEST(Operation, TellsHowItEnded)
+TEST(Operation, ReportsHowItEnded)
 {
     asio::io_context context;
     operation<std::unique_ptr<int>> returns(context, seven());
@@ -137,7 +137,7 @@ protected:
     plain_connection file_{directory_ / "test.db"};
 };
 
-TEST_F(StatementCounter, TellsStatementsWithoutWhatTriggersDo)
+TEST_F(StatementCounter, ReportsStatementsWithoutWhatTriggersDo)
 {
     statement_counter counter(file_.handle());
     file_.sql("INSERT INTO t VALUES (1)");
@@ -166,7 +166,7 @@ TEST_F(StatementCounter, RunsAHookWhenAStatementHasFinished)
     EXPECT_EQ(seen, "1;") << "the counter has ended";
 }
 
-TEST(OtherProcess, RunsSqlOverThere)
+TEST(OtherProcess, RunsSqlInTheOtherProcess)
 {
     const temporary_directory directory;
     other_process other(directory / "test.db");
@@ -176,7 +176,7 @@ TEST(OtherProcess, RunsSqlOverThere)
     EXPECT_EQ(plain_connection(directory / "test.db").value("SELECT count(*) FROM t"), "2");
 }
 
-TEST(OtherProcess, TellsWhatSqliteRefused)
+TEST(OtherProcess, ReportsWhatSqliteRefused)
 {
     const temporary_directory directory;
     other_process other(directory / "test.db");
@@ -188,7 +188,7 @@ TEST(OtherProcess, TellsWhatSqliteRefused)
     }
 }
 
-TEST(OtherProcess, HoldsTheWriteLockUntilItIsToldOrKilled)
+TEST(OtherProcess, HoldsTheWriteLockUntilItIsUnlockedOrKilled)
 {
     const temporary_directory directory;
     const plain_connection file(directory / "test.db");

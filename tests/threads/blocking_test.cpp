@@ -190,7 +190,7 @@ TEST_F(BlockingHandler, UsesNoTimeLimitWhileItWaitsForAThread)
     stop(run);
 }
 
-TEST_F(BlockingHandler, ThatReturnsAfterItsCancellationHasDoneItsJob)
+TEST_F(BlockingHandler, FinishesItsJobIfItReturnsAfterACancellation)
 {
     const std::int64_t id = enqueue("1");
     const auto function = [this](int number) {
@@ -204,7 +204,7 @@ TEST_F(BlockingHandler, ThatReturnsAfterItsCancellationHasDoneItsJob)
     stop(run);
 }
 
-TEST_F(BlockingHandler, ThatHasNotBegunIsGivenBackAtAStopAndNeverCalled)
+TEST_F(BlockingHandler, StopReleasesAJobWhoseHandlerHasNotBegun)
 {
     const std::int64_t id = enqueue("1", {.max_attempts = 1});
     auto run = start(on_pool([this](job&) { ++calls_; }));
@@ -247,7 +247,7 @@ TEST_F(BlockingHandler, IsGivenBackWithAWarningAfterWaitingForAThreadForOneLease
     stop(run);
 }
 
-TEST_F(BlockingHandler, ThatIsLeftBehindKeepsItsJobItsArgumentsAndItsCaptures)
+TEST_F(BlockingHandler, AbandonedHandlerKeepsItsJobArgumentsAndCaptures)
 {
     const std::string text = '"' + std::string(100, 'x') + '"';
     const std::int64_t id = enqueue(text);
@@ -283,8 +283,9 @@ TEST_F(BlockingHandler, FailsIfItsExecutorEndsBeforeItBegins)
 
 TEST_F(BlockingHandler, RefusesAnEmptyExecutor)
 {
-    EXPECT_THAT([] { static_cast<void>(blocking(asio::any_io_executor(), doubled)); },
-                ::testing::ThrowsMessage<error>(::testing::HasSubstr("executor: it is empty")));
+    EXPECT_THAT(
+        [] { static_cast<void>(blocking(asio::any_io_executor(), doubled)); },
+        ::testing::ThrowsMessage<error>(::testing::HasSubstr("executor: must not be empty")));
 }
 
 /// The same with real threads.

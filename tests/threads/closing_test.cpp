@@ -41,7 +41,7 @@ TEST_F(Closing, FinishesWhatCameBeforeAndEndsWhatWaits)
     EXPECT_EQ(serve(), std::vector<std::string>{"before"});
 }
 
-TEST_F(Closing, LeasesNothingToAClaimThatCouldNotAcknowledgeItAnyMore)
+TEST_F(Closing, LeasesNothingThatCouldNoLongerBeAcknowledged)
 {
     auto waiting = db_.launch(transport_.claim());
     auto published = db_.start(transport_.publish("g", "m"));

@@ -58,7 +58,7 @@ std::error_code error_of(std::future<Result>& future)
     return {};
 }
 
-TEST_F(Lifetime, OfTheContextMayEndFirst)
+TEST_F(Lifetime, ContextMayEndFirst)
 {
     std::optional<skein::database> database;
     std::optional<skein::transport> queue;
@@ -80,7 +80,7 @@ TEST_F(Lifetime, OfTheContextMayEndFirst)
     database.reset();
 }
 
-TEST_F(Lifetime, OfTheDatabaseMayEndFirst)
+TEST_F(Lifetime, DatabaseMayEndFirst)
 {
     asio::io_context context;
     std::optional<skein::database> database = storage_.open(context.get_executor(), options_);
@@ -94,7 +94,7 @@ TEST_F(Lifetime, OfTheDatabaseMayEndFirst)
     EXPECT_EQ(skein::support::code_of(outcome), errc::closed);
 }
 
-TEST_F(Lifetime, OfAContextThatNeverRanMayEndFirst)
+TEST_F(Lifetime, ContextThatNeverRanMayEndFirst)
 {
     std::optional<skein::database> database;
     {
@@ -111,7 +111,7 @@ TEST_F(Lifetime, OfAContextThatNeverRanMayEndFirst)
     }
 }
 
-TEST_F(Lifetime, OfOneOfTwoContextsEndsTheCoroutinesOnIt)
+TEST_F(Lifetime, DestroyingOneOfTwoContextsEndsItsCoroutines)
 {
     const skein::database database = storage_.open(options_);
     const skein::transport queue = database.transport();
@@ -131,7 +131,7 @@ TEST_F(Lifetime, OfOneOfTwoContextsEndsTheCoroutinesOnIt)
     published.get();
 }
 
-TEST_F(Lifetime, OfAnOwnThreadMayEndInACoroutineOfTheCallers)
+TEST_F(Lifetime, OwnThreadMayEndInACallersCoroutine)
 {
     asio::io_context context;
     {
@@ -160,7 +160,7 @@ struct told_at_end : asio::execution_context::service {
     std::once_flag once_;
 };
 
-TEST_F(Lifetime, OfAContextLastsUntilACallbackOfItsCoroutineHasEnded)
+TEST_F(Lifetime, ContextLastsUntilACallbackOfItsCoroutineHasEnded)
 {
     const skein::database database = storage_.open(options_);
     auto context = std::make_unique<asio::io_context>();
@@ -197,7 +197,7 @@ asio::awaitable<void> publish_for_ever(skein::transport queue)
     }
 }
 
-TEST_F(Lifetime, OfAThreadPoolMayEndFirst)
+TEST_F(Lifetime, ThreadPoolMayEndFirst)
 {
     std::optional<skein::database> database;
     {
@@ -217,7 +217,7 @@ TEST_F(Lifetime, OfAThreadPoolMayEndFirst)
     database.reset();
 }
 
-TEST_F(Lifetime, OfAThreadPoolEndsByItselfOnceTheDatabaseIsClosed)
+TEST_F(Lifetime, ThreadPoolEndsByItselfOnceTheDatabaseIsClosed)
 {
     asio::thread_pool pool(2);
     {
@@ -230,7 +230,7 @@ TEST_F(Lifetime, OfAThreadPoolEndsByItselfOnceTheDatabaseIsClosed)
     pool.join();
 }
 
-TEST_F(Lifetime, OfADatabaseEndsOnceWhenManyThreadsCloseIt)
+TEST_F(Lifetime, DatabaseEndsOnceWhenManyThreadsCloseIt)
 {
     const skein::database database = storage_.open(options_);
     asio::thread_pool pool(4);
@@ -250,7 +250,7 @@ TEST_F(Lifetime, OfADatabaseEndsOnceWhenManyThreadsCloseIt)
     EXPECT_EQ(refused, 16);
 }
 
-TEST_F(Lifetime, OfMessagesAndTransportsMayGoOnAfterBothDatabaseAndContext)
+TEST_F(Lifetime, MessagesAndTransportsMayGoOnAfterBothDatabaseAndContext)
 {
     message held;
     std::optional<skein::transport> queue;
@@ -268,7 +268,7 @@ TEST_F(Lifetime, OfMessagesAndTransportsMayGoOnAfterBothDatabaseAndContext)
     EXPECT_EQ(error_of(ack), errc::closed);
 }
 
-TEST_F(Lifetime, OfTwoDatabasesOnOneContextAreIndependent)
+TEST_F(Lifetime, TwoDatabasesOnOneContextAreIndependent)
 {
     asio::io_context context;
     skein::database first = storage_.open(context.get_executor(), options_);

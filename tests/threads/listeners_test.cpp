@@ -39,7 +39,7 @@ asio::awaitable<void> notify_all(database db)
 
 // All listeners of a channel share what one check has read, while the first of them already runs on
 // another thread.
-TEST(ListenersOfOneChannel, EachHearAllOfIt)
+TEST(ListenersOfOneChannel, EachReceivesEveryNotification)
 {
     const support::test_storage storage;
     asio::io_context context;

@@ -49,7 +49,7 @@ protected:
 constexpr int rounds = 40;
 constexpr int coroutines = 8;
 
-TEST_F(Shutdown, OfADatabaseUnderLoadEndsEveryCoroutine)
+TEST_F(Shutdown, ClosingADatabaseUnderLoadEndsEveryCoroutine)
 {
     for (int round = 0; round < rounds; ++round) {
         asio::thread_pool pool(2);
@@ -70,7 +70,7 @@ TEST_F(Shutdown, OfADatabaseUnderLoadEndsEveryCoroutine)
     EXPECT_EQ(ended_, rounds * coroutines);
 }
 
-TEST_F(Shutdown, OfADatabaseOnThePoolUnderLoadEndsEveryCoroutine)
+TEST_F(Shutdown, ClosingADatabaseOnAPoolUnderLoadEndsEveryCoroutine)
 {
     for (int round = 0; round < rounds; ++round) {
         asio::thread_pool pool(2);
@@ -92,7 +92,7 @@ TEST_F(Shutdown, OfADatabaseOnThePoolUnderLoadEndsEveryCoroutine)
     EXPECT_EQ(ended_, rounds * coroutines);
 }
 
-TEST_F(Shutdown, OfAContextUnderLoadLeavesTheDatabaseToTheOthers)
+TEST_F(Shutdown, EndingOneContextUnderLoadLeavesTheDatabaseUsable)
 {
     const skein::database database = storage_.open(skein::threads::quick());
     for (int round = 0; round < rounds; ++round) {
@@ -120,7 +120,7 @@ asio::awaitable<void> claim_one(skein::transport queue)
     const message held = co_await queue.claim();
 }
 
-TEST_F(Shutdown, RacesWithCancellation)
+TEST_F(Shutdown, MayRaceWithCancellation)
 {
     for (int round = 0; round < rounds; ++round) {
         asio::io_context context;

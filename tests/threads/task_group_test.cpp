@@ -124,7 +124,7 @@ TEST_F(TaskGroup, StopsTheOthersAfterAFailureAndThrowsTheFirst)
     EXPECT_EQ(failure_of(joining), "the first");
 }
 
-TEST_F(TaskGroup, TakesWhatThrowsBeforeItBeginsForAFailure)
+TEST_F(TaskGroup, ExceptionBeforeATaskBeginsIsAFailure)
 {
     task_group tasks;
     start_worker(tasks);
@@ -156,7 +156,7 @@ TEST_F(TaskGroup, IsStoppedByACancellationAndStillWaitsForAll)
     }
 }
 
-TEST_F(TaskGroup, TakesAnInterruptionAfterAStopForNoFailure)
+TEST_F(TaskGroup, InterruptionAfterAStopIsNotAFailure)
 {
     const auto wait = [this](std::stop_token stop) -> asio::awaitable<void> {
         asio::steady_timer never(db_.context(), asio::steady_timer::time_point::max());
@@ -203,7 +203,7 @@ TEST_F(TaskGroup, TakesMoreTasksWhileItIsJoined)
     EXPECT_TRUE(again.is_done()) << "once stopped, it stays so";
 }
 
-TEST_F(TaskGroup, WithoutTasksIsJoinedAtOnce)
+TEST_F(TaskGroup, EmptyGroupIsJoinedAtOnce)
 {
     task_group tasks;
     EXPECT_TRUE(join(tasks).is_done());

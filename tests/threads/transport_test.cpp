@@ -115,7 +115,7 @@ protected:
     database_options options_{.durability = durability::off};
 };
 
-TEST_F(TransportAcrossThreads, ExclusivityUnderThreadsWithADatabaseEach)
+TEST_F(TransportAcrossThreads, GroupsAreExclusiveWithADatabasePerThread)
 {
     constexpr int messages = 20;
     asio::io_context context;
@@ -130,7 +130,7 @@ TEST_F(TransportAcrossThreads, ExclusivityUnderThreadsWithADatabaseEach)
     expect_each_group_in_order(plan);
 }
 
-TEST_F(TransportAcrossThreads, ExclusivityUnderThreadsWithOneDatabase)
+TEST_F(TransportAcrossThreads, GroupsAreExclusiveWithOneSharedDatabase)
 {
     constexpr int messages = 20;
     asio::io_context context;
@@ -151,7 +151,7 @@ asio::awaitable<std::string> claim_group(transport from)
     co_return fence.group();
 }
 
-TEST_F(TransportAcrossThreads, DistinctGroupsConcurrent)
+TEST_F(TransportAcrossThreads, ConcurrentClaimsGetDistinctGroups)
 {
     constexpr int count = 20;
     const database shared = storage_.open(options_);

@@ -10,6 +10,8 @@
 #include <skein/postgres/transfer.hpp>
 #include <skein/testing/manual_clock.hpp>
 
+#include <sqlite3.h>
+
 #include <chrono>
 #include <exception>
 #include <filesystem>
@@ -168,8 +170,8 @@ TEST_F(PostgresTransfer, KeepsHowJobsHaveEnded)
         EXPECT_EQ(sync_wait(db.results().get(1)), "[1]");
         EXPECT_EQ(sync_wait(work.find(1))->state, job_state::finished);
         EXPECT_EQ(sync_wait(db.results().wait(2)).last_error, "broken");
-        EXPECT_EQ(sync_wait(db.results().wait(3)).state, job_outcome::cancelled);
-        EXPECT_EQ(sync_wait(db.results().wait(4)).state, job_outcome::unknown);
+        EXPECT_EQ(sync_wait(db.results().wait(3)).outcome, job_outcome::cancelled);
+        EXPECT_EQ(sync_wait(db.results().wait(4)).outcome, job_outcome::unknown);
         EXPECT_TRUE(sync_wait(work.dead_letters().redrive(2)));
         job again = sync_wait(work.claim());
         EXPECT_EQ(again.payload(), "2");
@@ -247,7 +249,7 @@ TEST_F(PostgresTransfer, KeepsACapacityWithItsUsageAndItsDrops)
         const queue jobs = db.queue("q");
         EXPECT_EQ(sync_wait(jobs.settings()), stored);
         EXPECT_EQ(sync_wait(jobs.usage()), (queue_usage{2, 4, 1, 1}));
-        EXPECT_EQ(sync_wait(db.results().wait(1)).state, job_outcome::dropped);
+        EXPECT_EQ(sync_wait(db.results().wait(1)).outcome, job_outcome::dropped);
         sync_wait(jobs.enqueue("333"));
         sync_wait(jobs.fail_many(sync_wait(jobs.claim_many(1)), "broken"));
         EXPECT_EQ(sync_wait(jobs.usage()), (queue_usage{1, 3, 2, 2}));
@@ -450,7 +452,7 @@ TEST_F(PostgresTransfer, DoesNotWaitForTheTransferOfAnotherSchema)
     EXPECT_EQ(moved_meanwhile.at("jobs"), 1U);
 }
 
-TEST_F(PostgresTransfer, ClosesTheOldPlaceUntilItIsReopened)
+TEST_F(PostgresTransfer, ClosesTheSourceUntilItIsReopened)
 {
     const database db(folder_ / "app.db");
     sync_wait(db.queue("q").enqueue("1"));
@@ -467,16 +469,16 @@ TEST_F(PostgresTransfer, ClosesTheOldPlaceUntilItIsReopened)
     EXPECT_EQ(sync_wait(db_.queue("q").enqueue("2")).id, 2);
 }
 
-TEST_F(PostgresTransfer, IsRefusedWhereThereIsSomethingElse)
+TEST_F(PostgresTransfer, IsRefusedIfTheTargetHasOtherData)
 {
     const database db(folder_ / "app.db");
     sync_wait(db.queue("q").enqueue("1"));
     sync_wait(db_.queue("q").enqueue("1"));
     expect_refusal(with("app.db").to_server(), errc::invalid_argument, "rows in skein_jobs");
-    expect_refusal(with("app.db").to_file(), errc::invalid_argument, "such a file already");
+    expect_refusal(with("app.db").to_file(), errc::invalid_argument, "the file already exists");
     EXPECT_EQ(sync_wait(db.queue("q").enqueue("2")).id, 2) << "the file was not closed";
     sync_wait(db_.queue("q").cancel_many({.all = true}));
-    EXPECT_EQ(sync_wait(with("app.db", {.is_trial = true}).to_server()).at("jobs"), 2U);
+    EXPECT_EQ(sync_wait(with("app.db", {.dry_run = true}).to_server()).at("jobs"), 2U);
     EXPECT_EQ(sync_wait(db_.queue("q").counts()).pending, 0U) << "it was only tried";
     sync_wait(with("app.db").to_server());
     transfer_options elsewhere{.schema = schema_ + " b"};
@@ -506,7 +508,7 @@ TEST_F(PostgresTransfer, HarmsNoFileOfAnotherDatabase)
     overtaken.on_open = [&](SQLite::Database&, skein::connection_role) {
         std::ofstream(folder_ / "new.db") << "jobs";
     };
-    expect_refusal(with("new.db", overtaken).to_file(), errc::invalid_argument, "such a file");
+    expect_refusal(with("new.db", overtaken).to_file(), errc::invalid_argument, "already exists");
     EXPECT_EQ(std::filesystem::file_size(folder_ / "new.db"), 4U);
 }
 
@@ -566,7 +568,7 @@ TEST_F(PostgresTransfer, RefusesLongNamesInUseBeforeAnythingIsClosed)
     sync_wait(db.queue("q").enqueue("1", {.unique = {.key = "k"}}));
     const support::plain_connection other(folder_ / "app.db");
     const auto expect_refused = [&](const std::string& advice) {
-        expect_refusal(with("app.db", {.is_trial = true}).to_server(), errc::invalid_argument,
+        expect_refusal(with("app.db", {.dry_run = true}).to_server(), errc::invalid_argument,
                        advice);
         expect_refusal(with("app.db").to_server(), errc::invalid_argument, advice);
         EXPECT_TRUE(sync_wait(db.queue("q").enqueue("2")).is_created());
@@ -678,6 +680,14 @@ TEST_F(PostgresTransfer, CanBeCancelledBetweenSlicesAndRepeated)
     context.run();
     ASSERT_TRUE(end);
     EXPECT_THROW(std::rethrow_exception(end), skein::asio_system_error);
+
+    const support::plain_connection newer_release(folder_ / "app.db");
+    // The closed file refuses every change.
+    sqlite3_db_config(newer_release.handle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
+    newer_release.sql("INSERT INTO _skein_meta VALUES ('revision of steps', 1000)");
+    expect_refusal(with("app.db").to_server(), errc::schema_too_new, "a newer skein");
+    newer_release.sql("DELETE FROM _skein_meta WHERE name = 'revision of steps'");
+
     sync_wait(with("app.db").to_server());
     EXPECT_EQ(sync_wait(db_.queue("q").counts()).pending, 12'000U);
 }

@@ -165,9 +165,9 @@ TEST_P(TransferOfWorkflows, LetsAParentWaitForItsLastChild)
     sync_wait(db.queue("children").cancel(4));
     drain_all(db, parent_in(db, ends));
     ASSERT_EQ(ends.size(), 3U);
-    EXPECT_EQ(ends[0].state, job_outcome::finished);
+    EXPECT_EQ(ends[0].outcome, job_outcome::finished);
     EXPECT_EQ(ends[1].last_error, "broken");
-    EXPECT_EQ(ends[2].state, job_outcome::cancelled);
+    EXPECT_EQ(ends[2].outcome, job_outcome::cancelled);
     EXPECT_FALSE(sync_wait(db.queue("children").try_claim())) << "no child is enqueued again";
 }
 

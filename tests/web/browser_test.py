@@ -113,7 +113,7 @@ class OnEveryScreen(InABrowser):
              "workers": "workers", "group": "group?name=customer-7", "streams": "streams",
              "workflow": "job?id=95"}
 
-    def test_pages_are_no_wider_than_it(self):
+    def test_pages_fit_the_width_of_the_screen(self):
         self.work()
         for name, page in self.pages.items():
             self.open(page)

@@ -19,7 +19,7 @@ PAGES = ("", "queue?name=emails", "queue?name=emails&state=dead", "job?queue=ema
 
 
 class Pages(Dashboard):
-    def test_tell_what_is_there(self):
+    def test_show_the_contents_of_the_database(self):
         self.enqueue("emails", '{"to":"ann"}', attempts=1)
         self.fail_all("emails")
         self.enqueue("emails", '{"to":"ben"}')
@@ -37,7 +37,7 @@ class Pages(Dashboard):
             with self.subTest(page):
                 self.assertIn(text, self.get(page).page.text)
 
-    def test_have_words_where_there_is_nothing(self):
+    def test_explain_empty_lists(self):
         for page in PAGES:
             with self.subTest(page):
                 answer = self.get(page)
@@ -150,7 +150,7 @@ class Pages(Dashboard):
                 self.assertIn(name[:100], page.text)
         Page(self.get("").body.decode())
 
-    def test_show_bytes_that_are_no_text(self):
+    def test_show_bytes_that_are_not_text(self):
         self.enqueue("emails", "1", "2")
         with sqlite3.connect(self.environment["SKEIN_DB"]) as file:
             file.execute("UPDATE _honker_live SET payload = CAST(x'00ff3c62003e' AS TEXT) WHERE id = 1")
@@ -159,14 +159,14 @@ class Pages(Dashboard):
         self.assertEqual(stored.body, b"\0\xff<b\0>")
         self.assertIn("attachment", stored.headers["Content-Disposition"])
 
-    def test_take_very_old_moments_for_past_ones(self):
+    def test_show_very_old_times_as_past(self):
         self.skein("schedule", "add", "nightly", "reports", "0 3 * * *", "{}")
         self.skein("stream", "publish", "orders", "1")
         with sqlite3.connect(self.environment["SKEIN_DB"]) as file:
             file.execute("UPDATE _honker_scheduler_tasks SET next_fire_at = -9000000000")
             file.execute("UPDATE _honker_stream SET created_at = -99000000000")
             file.execute("INSERT INTO _honker_stream_consumers (name, topic, offset) VALUES ('c', 'orders', 0)")
-        self.assertIn("nobody runs it", self.get("schedules").page.text)
+        self.assertIn("no scheduler is running", self.get("schedules").page.text)
         self.assertNotRegex(self.get("stream?topic=orders").page.text, r"in \d+ days")
 
     def test_skip_a_consumer_whose_name_is_too_long(self):
@@ -195,14 +195,14 @@ class Forms(Dashboard):
         text = self.do("queue?name=emails&payload=9", do="priority", to=7, which="all", sure=1)
         self.assertIn("Set priority: emails", text)
         self.wait_for("task?id=1", f"Finished: {count} jobs")
-        self.assertEqual(len(self.jobs("emails", "--priority=7")), count)
+        self.assertEqual(len(self.jobs("emails", "--min-priority=7")), count)
 
-    def test_never_take_a_mistake_for_all_jobs(self):
+    def test_never_apply_a_mistaken_filter_to_all_jobs(self):
         self.enqueue("emails", "1", "2")
         page = "queue?name=emails&priority=high"
         self.assertEqual(self.get(page).status, 400)
         task = self.post(page, {"do": "cancel", "which": "all", "sure": 1})
-        self.wait_for(task.headers["Location"], "a whole number is wanted, not 'high'")
+        self.wait_for(task.headers["Location"], "expected a whole number, not 'high'")
         wrong = {"do": "priority", "to": "high", "which": "all", "sure": 1}
         self.assertEqual(self.post("queue?name=emails", wrong).status, 400)
         self.assertEqual([job["priority"] for job in self.jobs("emails")], [0, 0])
@@ -241,7 +241,7 @@ class Forms(Dashboard):
         self.wait_for(self.post(live, question.hidden).headers["Location"], "Finished: 1 job.")
         self.assertEqual([job["payload"] for job in self.jobs("emails")], [7])
 
-    def test_stop_what_takes_long(self):
+    def test_can_stop_a_long_bulk_operation(self):
         self.enqueue("emails", *"1" * 5000)
         task = self.post("queue?name=emails", {"do": "cancel", "which": "all", "sure": 1})
         page = task.headers["Location"]
@@ -318,7 +318,7 @@ class Forms(Dashboard):
         self.assertIn("Resume", paused, "the page knows it at once")
         self.enqueue("emails", "2")
         self.skein("claim", "emails", code=1)
-        self.assertIn("goes on", self.do("queue?name=emails", do="resume"))
+        self.assertIn("is resumed", self.do("queue?name=emails", do="resume"))
         self.skein("claim", "emails")
         self.skein("schedule", "add", "a\nb", "reports", "0 3 * * *", "{}")
         schedules = self.get("schedules").page
@@ -341,14 +341,14 @@ class Forms(Dashboard):
 
     def test_set_and_lift_the_capacity_of_a_queue(self):
         page = "settings?name=readings"
-        self.do(page, do="configure", max_jobs=1, max_bytes=2000, when_full="drop-oldest")
+        self.do(page, do="configure", max_jobs=1, max_bytes=2000, when_full="drop_oldest")
         self.skein("enqueue", "readings", "1", "2", "3")
         shown = self.get(page)
         self.assertIn("1 job and 2,000 bytes", shown.page.text)
         self.assertIn("2 jobs and 0 dead letters", shown.page.text)
-        self.assertIn(b"<option selected>drop-oldest", shown.body)
+        self.assertIn(b"<option selected>drop_oldest", shown.body)
         self.assertEqual(self.post(page, {"do": "configure", "max_jobs": 1, "when_full": "panic"}).status, 400)
-        self.do(page, do="configure", max_jobs="", when_full="drop-oldest")
+        self.do(page, do="configure", max_jobs="", when_full="drop_oldest")
         self.assertEqual(self.skein("configure", "readings", "--json").strip(), '{"queue":"readings"}')
 
     def test_refuse_what_they_do_not_know(self):

@@ -68,7 +68,7 @@ class OnCall(InABrowser):
                     " WHEN 0 THEN 'no mailbox user' || payload || '@example.org'"
                     " ELSE 'order ' || payload || ' timed out' END")
 
-    def test_which_workers_are_alive(self):
+    def test_live_and_dead_workers_are_listed(self):
         self.skein("workers", code=1)
         self.enqueue("mail", "1")
         busy = self.start_worker("mail", "a", [1])
@@ -89,8 +89,8 @@ class OnCall(InABrowser):
         self.assertIn('It is running on the worker "a"', self.text())
         self.assertEqual(self.browser.problems, [])
 
-    def test_why_a_job_is_not_running(self):
-        self.skein("enqueue", "mail", "1", "2", "--limit-key=tenant-7")
+    def test_a_job_that_is_not_running_is_explained(self):
+        self.skein("enqueue", "mail", "1", "2", "--concurrency-key=tenant-7")
         self.start_worker("mail", "a", [1])
         self.enqueue("mail", "3", "4")
         self.enqueue("mail", "5", delay="3h")
@@ -155,7 +155,7 @@ class OnCall(InABrowser):
     def test_a_parked_message_is_skipped(self):
         self.skein("publish", "ann", "poison")
         self.skein("publish", "ben", "poison", "sound")
-        self.skein("group", "work", "--until-empty", "--pause=10000d", "--", "sh", "-c", "echo bad order >&2; exit 1")
+        self.skein("group", "work", "--until-empty", "--backoff=10000d", "--", "sh", "-c", "echo bad order >&2; exit 1")
         self.assertRegex(self.skein("group", "show", "ann"), r"(?s)parked.*message 1: poison.*bad order")
         self.assertIn("2 parked groups", self.skein("check"))
         self.skein("group", "skip", "ann", "2", code=1)
@@ -168,7 +168,7 @@ class OnCall(InABrowser):
         self.assertRegex(self.text(), r"(?s)is skipped.*free.*sound")
         self.assertRegex(self.skein("dead", "errors", "harel"), "2 x .*bad order")
 
-    def test_a_monitor_notices(self):
+    def test_check_and_metrics_report_incidents(self):
         self.enqueue('odd "\\\n%\udcff', "1")
         self.skein("work", 'odd "\\\n%\udcff', "--until-empty", "--", "true")
         self.enqueue("mail", "1", attempts=1)

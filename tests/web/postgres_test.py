@@ -18,7 +18,7 @@ class OnPostgres(Dashboard):
         subprocess.run(["psql", self.connection, "-qc", f"CREATE DATABASE {name}"], check=True)
         return f"{self.connection} dbname={name}"
 
-    def test_is_the_same_dashboard(self):
+    def test_dashboard_works_as_on_sqlite(self):
         self.wait_for("", "There are no jobs yet")
         self.enqueue("emails", "1", "2", "3", attempts=1)
         self.skein("publish", "customer-7", '{"order":1}')

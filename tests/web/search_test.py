@@ -72,7 +72,7 @@ class Searching(Dashboard):
         self.enqueue("py", "1", attempts=1)
         self.enqueue("py", "2")
         traceback = "Traceback:\n" + "  File app.py, in handle\n" * 60 + "KeyError: customer"
-        self.skein("work", "py", "--until-empty", "--pause=1h", "--", "sh", "-c", f"echo '{traceback}' >&2; exit 1")
+        self.skein("work", "py", "--until-empty", "--backoff=1h", "--", "sh", "-c", f"echo '{traceback}' >&2; exit 1")
         for command in ("dead errors py", "dead ls py", "why 1", "why 2"):
             self.assertIn("KeyError: customer", self.skein(*command.split()), command)
         for page in ("errors?name=py", "queue?name=py&state=dead", "queue?name=py&retrying=1"):
@@ -140,7 +140,7 @@ class Watching(InABrowser):
 
         self.browser.call("Network.clearBrowserCookies")
         self.follow_from_another_site(root + "queue?name=emails")
-        self.browser.wait_for_text("Who are you?", "body:not([hidden])")
+        self.browser.wait_for_text("Please sign in", "body:not([hidden])")
         self.assertEqual(self.get(self.get("?ticket=" + ticket, Cookie="").headers["Location"], Cookie="").status, 401)
 
 

@@ -11,15 +11,15 @@
 struct mailer {
     std::filesystem::path folder;
 
-    asio::awaitable<void> operator()(receipt mail) const
+    asio::awaitable<void> operator()(receipt email) const
     {
-        if (mail.to.find('@') == std::string::npos) {
-            throw skein::permanent_failure("not an address: " + mail.to);
+        if (email.to.find('@') == std::string::npos) {
+            throw skein::permanent_failure("not an address: " + email.to);
         }
-        std::ofstream file(folder / (std::to_string(mail.order) + ".txt"));
-        file << "To " << mail.to << ": thank you for order " << mail.order << std::endl;
+        std::ofstream file(folder / (std::to_string(email.order) + ".txt"));
+        file << "To " << email.to << ": thank you for order " << email.order << std::endl;
         if (!file) {
-            throw std::runtime_error("the mail server is down");
+            throw std::runtime_error("the email server is down");
         }
         co_return;
     }

@@ -14,8 +14,8 @@ int main()
     const skein::queue receipts = db.queue("receipts");
     const mailer broken{.folder = "no such folder"};
 
-    const receipt mail{.order = 1, .to = "ann@example.org"};
-    skein::sync_wait(receipts.enqueue(mail));
+    const receipt email{.order = 1, .to = "ann@example.org"};
+    skein::sync_wait(receipts.enqueue(email));
 
     skein::testing::drain_report report;
     for (int attempt = 1; attempt <= 3; ++attempt) {

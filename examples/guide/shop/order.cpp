@@ -11,8 +11,8 @@ asio::awaitable<void> place_order(skein::database db, std::string customer)
         const skein::sql_row added =
             tx.execute("INSERT INTO orders (customer) VALUES ($1) RETURNING id", customer).one();
 
-        const receipt mail{.order = added.get<std::int64_t>("id"), .to = customer};
-        return db.queue("receipts").enqueue(tx, mail);
+        const receipt email{.order = added.get<std::int64_t>("id"), .to = customer};
+        return db.queue("receipts").enqueue(tx, email);
     };
     const skein::enqueued_job job = co_await db.transaction(write_order);
     std::cout << "job " << job.id << " will send the receipt\n";

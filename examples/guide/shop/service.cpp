@@ -17,7 +17,7 @@ int main()
 {
     asio::io_context io;
     const skein::database db{"shop.db", {.log = print_log}};
-    const mailer send{.folder = "mail"};
+    const mailer send{.folder = "email"};
     const skein::worker_options options{.concurrency = 4, .backoff = {.initial = 1s}};
 
     skein::task_group tasks;

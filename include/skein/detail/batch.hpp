@@ -1,12 +1,12 @@
 #pragma once
 
 #include <skein/asio.hpp>
-#include <skein/batch_options.hpp>
 #include <skein/blocking.hpp>
 #include <skein/detail/handler.hpp>
 #include <skein/export.hpp>
 #include <skein/job.hpp>
 #include <skein/rate_limit.hpp>
+#include <skein/worker_options.hpp>
 
 #include <concepts>
 #include <cstddef>
@@ -20,10 +20,10 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 template <class Payload>
 class batch;
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4
 
 // How `run` calls batch handlers. Internal: to write one, see <skein/batch.hpp>.
 namespace skein::detail {

@@ -1,17 +1,18 @@
 #pragma once
 
 #include <skein/asio.hpp>
-#include <skein/batch_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/detail/await_argument.hpp>
 #include <skein/detail/handler_kinds.hpp>
 #include <skein/detail/plain_callback.hpp>
+#include <skein/detail/signature.hpp>
 #include <skein/export.hpp>
-#include <skein/handler_outcome.hpp>
 #include <skein/job.hpp>
 #include <skein/message.hpp>
 #include <skein/payload.hpp>
 #include <skein/rate_limit.hpp>
+#include <skein/retry.hpp>
+#include <skein/worker_options.hpp>
 
 #include <concepts>
 #include <exception>
@@ -49,7 +50,7 @@ struct handled {
     std::string reason;                ///< why it failed, or why it has no result
     std::optional<std::string> result; ///< the JSON text of the returned value
     duration delay{0};                 ///< how long it is snoozed
-    /// What it waits for instead, if `throttled` has snoozed it.
+    /// What the job waits for instead of a delay, if `throttled` has snoozed it.
     std::shared_ptr<const core::permit_wait> permit_wait;
 };
 
@@ -101,54 +102,7 @@ class composed_handler {};
 template <class Handler>
 concept composed = std::derived_from<Handler, composed_handler>;
 
-template <class Parameter>
-concept stop_parameter =
-    std::same_as<Parameter, std::stop_token> || std::same_as<Parameter, const std::stop_token&>;
-
-/// A handler's parameters, without the stop token that may follow them.
-template <class... Parameters>
-struct parameter_list {
-    using parameters = std::tuple<Parameters...>;
-    static constexpr bool takes_stop_token = false;
-};
-template <class First, stop_parameter Token>
-struct parameter_list<First, Token> {
-    using parameters = std::tuple<First>;
-    static constexpr bool takes_stop_token = true;
-};
-template <class First, class Second, stop_parameter Token>
-struct parameter_list<First, Second, Token> {
-    using parameters = std::tuple<First, Second>;
-    static constexpr bool takes_stop_token = true;
-};
-
-/// The parameters and the result of a callable that is not overloaded.
-template <class Function>
-struct signature {};
-template <class Result, class... Parameters>
-struct signature<Result (*)(Parameters...)> : parameter_list<Parameters...> {
-    using result = Result;
-};
-template <class Result, class... Parameters>
-struct signature<Result (*)(Parameters...) noexcept> : signature<Result (*)(Parameters...)> {};
-template <class Result, class Object, class... Parameters>
-struct signature<Result (Object::*)(Parameters...)> : signature<Result (*)(Parameters...)> {};
-template <class Result, class Object, class... Parameters>
-struct signature<Result (Object::*)(Parameters...) const> : signature<Result (*)(Parameters...)> {};
-template <class Result, class Object, class... Parameters>
-struct signature<Result (Object::*)(Parameters...) noexcept>
-    : signature<Result (*)(Parameters...)> {};
-template <class Result, class Object, class... Parameters>
-struct signature<Result (Object::*)(Parameters...) const noexcept>
-    : signature<Result (*)(Parameters...)> {};
-template <class Object>
-    requires requires { &Object::operator(); }
-struct signature<Object> : signature<decltype(&Object::operator())> {};
-
-template <class Handler>
-concept has_signature = requires { typename signature<Handler>::result; };
-
-/// Types that a handler can return: nothing, a text, or a value with a codec.
+/// Types that a handler can return: nothing, a string, or a value with a codec.
 template <class Type>
 concept storable =
     std::is_void_v<Type> || std::convertible_to<const Type&, std::string_view> || encodable<Type>;
@@ -200,6 +154,14 @@ struct yielded<asio::awaitable<Result, Executor>> {
 
 template <class Handler>
 using result_of = typename yielded<typename signature<Handler>::result>::type;
+
+/// A coroutine of Boost.Asio where skein uses standalone Asio, or the reverse.
+template <class Handler>
+concept handler_of_other_asio = requires(typename signature<Handler>::result& work) {
+    requires !is_awaitable<typename signature<Handler>::result>;
+    typename signature<Handler>::result::executor_type;
+    work.await_ready();
+};
 
 /// The type of a handler's last parameter; void if it has none, or if that is unknown.
 template <class Handler>
@@ -272,7 +234,7 @@ std::string encoded(const Result& result)
     }
 }
 
-/// Keeps a handler's result. If that fails, the job is done all the same.
+/// Keeps a handler's result. If that fails, the job is done anyway.
 template <class Result>
 void record_result(const Result& result, handled& outcome)
 {
@@ -351,11 +313,9 @@ consteval void require_passable()
 {
     using handler = std::decay_t<Argument>;
     static_assert(composed<handler> || is_safe_await_argument<Argument>,
-                  "this temporary is always refused, because inside co_await g++ 12 would "
-                  "destroy it twice. Name the handler first: "
-                  "const auto handler = [...](job& job, T payload) -> asio::awaitable<void> {...}; "
-                  "co_await skein::run(queue, handler); and pass one that cannot be copied as "
-                  "skein::moved(handler)");
+                  SKEIN_DETAIL_REFUSED_TEMPORARY(
+                      "Name the handler first, and pass that variable, or skein::moved(handler) if "
+                      "it cannot be copied: auto handler = [...](T payload) {...};"));
     static_assert(std::constructible_from<handler, Argument>,
                   "this handler cannot be copied: pass it as skein::moved(handler)");
 }
@@ -365,11 +325,18 @@ template <class Held, class Handler>
 consteval void require_callable()
 {
     static_assert(!std::is_member_function_pointer_v<Handler>,
-                  "a member function needs its object: const auto handler = [&](T payload) { "
-                  "return object.function(std::move(payload)); };");
-    static_assert(has_signature<Handler>,
-                  "a handler is a function, or an object with one operator() that is not "
-                  "overloaded and no template: write the type of its payload instead of auto");
+                  "a member function needs its object: pass std::bind_front(&mailer::send, "
+                  "object), where object is a pointer or a std::shared_ptr");
+    static_assert(
+        has_signature<Handler> || !bound_function<Handler>,
+        "the arguments of this std::bind_front do not fit its function: bind the object of a "
+        "member function, and then only the parameters before the job and the payload");
+    static_assert(
+        has_signature<Handler> || bound_function<Handler>,
+        "skein cannot see which parameters this handler takes, because it has no operator(), or "
+        "one that is overloaded or a template. For a lambda, write the type of its payload instead "
+        "of auto. For a member function, use std::bind_front(&mailer::send, object). Wrap anything "
+        "else, such as std::bind, in a lambda");
     if constexpr (has_signature<Handler>) {
         static_assert(form_of<Held, Handler>::are_accepted,
                       "a handler takes the job (job&), its payload (T), or both (job&, T), and may "
@@ -409,6 +376,9 @@ raw_handler<Held> make_raw(Handler handler)
 {
     if constexpr (composed<Handler>) {
         return std::move(handler).template into_raw<Held>();
+    } else if constexpr (handler_of_other_asio<Handler>) {
+        static_assert(!handler_of_other_asio<Handler>, SKEIN_DETAIL_WRONG_ASIO);
+        return {};
     } else {
         require_handler<Held, Handler>();
         auto shared = std::make_shared<Handler>(std::move(handler));
@@ -440,7 +410,7 @@ handler_function<Held> make_handler(Argument&& handler)
             std::move(kinds), std::move(limits)};
 }
 
-/// Does the same for a handler that is made by `batched`.
+/// Converts a handler that is made by `batched`.
 template <class Held, class Argument>
     requires is_batched<std::decay_t<Argument>>
 handler_function<Held> make_handler(Argument&& handler)

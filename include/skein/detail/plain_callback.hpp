@@ -4,7 +4,7 @@
 
 #include <type_traits>
 
-namespace skein::inline v0_3 {
+namespace skein::detail {
 
 template <class Type>
 inline constexpr bool is_awaitable = false;
@@ -25,4 +25,4 @@ consteval void require_plain_callback()
     }
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::detail

@@ -54,9 +54,8 @@ consteval void require_step()
 {
     using function = std::decay_t<Argument>;
     static_assert(is_safe_await_argument<Argument>,
-                  "this temporary is always refused, because inside co_await g++ 12 would destroy "
-                  "it twice. Capture by reference, which is safe in a step: "
-                  "co_await job.step(name, [&] {...});");
+                  SKEIN_DETAIL_REFUSED_TEMPORARY(
+                      "Capture by reference, which is safe in a step: job.step(name, [&] {...});"));
     static_assert(std::copy_constructible<function>,
                   "the function of a step is copied: capture by reference");
     static_assert(std::invocable<function&> || std::invocable<function&, transaction&>,
@@ -137,7 +136,7 @@ template <class Value>
     }
 }
 
-/// Also the first run of a step returns its decoded text, so that all runs get the same value.
+/// Even the first run of a step returns its decoded text, so that all runs get the same value.
 template <class Value>
 asio::awaitable<Value> decode_step(asio::awaitable<std::string> step, std::string name)
 {

@@ -14,15 +14,15 @@ namespace skein::postgres {
 ///
 ///     const skein::database db = skein::postgres::open("host=db.internal dbname=app");
 ///
-/// `connection`: as PostgreSQL's own programs take it, "host=db dbname=app user=service" or
-/// "postgresql://service@db/app". Passwords may come from `PGPASSWORD` or `~/.pgpass`; none is ever
-/// logged. The database must have the encoding UTF8 or SQL_ASCII; otherwise all operations fail
-/// with `errc::storage_failure`.
-/// Throws: `errc::invalid_argument` for a malformed connection, and for invalid options.
+/// `connection`: a connection string as PostgreSQL's own programs take it, such as "host=db
+/// dbname=app user=service" or "postgresql://service@db/app". Passwords may come from `PGPASSWORD`
+/// or `~/.pgpass`; none is ever logged. The database must have the encoding UTF8 or SQL_ASCII;
+/// otherwise all operations fail with `errc::storage_failure`.
+/// Throws: `errc::invalid_argument` for a malformed connection string, and for invalid options.
 [[nodiscard]] SKEIN_EXPORT database open(std::string connection, database_options options = {});
 
-/// Like the above, but on a strand over the caller's executor. Nothing blocks there, except that
-/// libpq looks up a host's name when it connects.
+/// Opens a PostgreSQL database, and serves it on a strand over the caller's executor. Nothing
+/// blocks that executor, except that libpq looks up a host's name when it connects.
 [[nodiscard]] SKEIN_EXPORT database open(const asio::any_io_executor& executor,
                                          std::string connection, database_options options = {});
 

@@ -1,14 +1,14 @@
 #pragma once
 
+#include <skein/channel.hpp>
+#include <skein/clock.hpp>
 #include <skein/export.hpp>
 #include <skein/job_keys.hpp>
-#include <skein/notification.hpp>
+#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/queue.hpp>
 #include <skein/range_of.hpp>
 #include <skein/stream_event.hpp>
-#include <skein/text_ref.hpp>
-#include <skein/time_to_live.hpp>
 #include <skein/transport.hpp>
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace skein::postgres {
 
 /// How an outbox writes.
 struct outbox_options {
-    /// As in `postgres_options::schema`.
+    /// The schema that holds skein's tables, as in `postgres_options::schema`.
     text_ref schema = {};
 
     /// The transport that messages are published to, and its option for new groups; see
@@ -30,15 +30,15 @@ struct outbox_options {
     text_ref prefix = "harel";
     bool fair_turns = false;
 
-    /// Whether the commit wakes waiting workers and readers. It uses NOTIFY only if one sleeps and
-    /// no other commit is waking it. Without this, and after a two-phase commit, those who wait
-    /// find what was written within 5 seconds.
+    /// Whether the commit wakes waiting workers and readers. It uses NOTIFY only if a waiter is
+    /// asleep and no other commit is waking it. If this option is false, or after a two-phase
+    /// commit, waiters find the new rows within 5 seconds.
     bool wakes_waiters = true;
 };
 
 /// Writes jobs, messages, events and notifications on your own connection, in its open transaction:
-/// they are committed with your rows or not at all. Without an open transaction, each call is its
-/// own.
+/// they are committed with your rows or not at all. Without an open transaction, each call is a
+/// transaction by itself.
 ///
 ///     PQexec(connection, "BEGIN");
 ///     PQexec(connection, "INSERT INTO orders VALUES (7)");
@@ -46,11 +46,12 @@ struct outbox_options {
 ///     PQexec(connection, "COMMIT");
 ///
 /// The commit wakes waiting workers. The tables must exist: open a `database` on them once, or run
-/// the text of `schema_text`.
+/// the SQL from `schema_text`.
 ///
-/// Its functions do synchronously what their namesakes in `queue`, `transport`, `channel` and
-/// `stream` do, with the same checks. They throw `skein::error`; as after any failed statement,
-/// PostgreSQL then refuses further ones until you roll back, at least to a savepoint.
+/// Its functions are synchronous versions of the functions with the same names in `queue`,
+/// `transport`, `channel` and `stream`, with the same checks. They throw `skein::error`; as after
+/// any failed statement, PostgreSQL then refuses further statements until you roll back, at least
+/// to a savepoint.
 ///
 /// Use it from one thread at a time, like the connection, which must outlive it and must not be in
 /// pipeline mode.
@@ -61,41 +62,41 @@ public:
     /// Throws: `errc::invalid_argument` for a null pointer and for an invalid prefix.
     explicit outbox(pg_conn* connection, const outbox_options& options = {});
 
-    /// Adds a job, see `queue::enqueue`. Without `enqueue_options::max_attempts`, the job gets the
+    /// Adds a job; see `queue::enqueue`. Without `enqueue_options::max_attempts`, the job gets the
     /// default number of attempts of `queue_options`.
     enqueued_job enqueue(std::string_view queue, const new_payload& payload,
                          enqueue_options options = {}) const;
 
-    /// Adds jobs, see `queue::enqueue_many`.
+    /// Adds jobs; see `queue::enqueue_many`.
     std::vector<enqueued_job> enqueue_many(std::string_view queue, range_of<new_job> jobs) const;
 
-    /// Sends a signal, see `database::signal`.
+    /// Sends a signal; see `database::signal`.
     bool signal(std::string_view name, const new_payload& value = "null",
                 time_to_live ttl = {}) const;
 
-    /// Appends a message to a group, see `transport::publish`.
+    /// Appends a message to a group; see `transport::publish`.
     void publish(std::string_view group, const new_payload& payload,
                  publish_options options = {}) const;
 
-    /// Appends messages, see `transport::publish_many`.
-    void publish_many(range_of<publication> publications) const;
+    /// Appends messages; see `transport::publish_many`.
+    void publish_many(range_of<new_message> messages) const;
 
-    /// Notifies the listeners of a channel, see `channel::notify`.
+    /// Notifies the listeners of a channel; see `channel::notify`.
     ///
-    /// Cost: others that notify this channel wait until your transaction ends, since its place
-    /// among theirs is fixed. Do it last.
+    /// Cost: other transactions that notify this channel wait until yours ends, to keep the
+    /// notifications in order. So make this the last call of your transaction.
     std::int64_t notify(std::string_view channel, const new_payload& payload,
                         notification_options options = {}) const;
 
-    /// Appends an event to a topic, see `stream::publish`.
+    /// Appends an event to a topic; see `stream::publish`.
     ///
-    /// Cost: as `notify`, for others that publish to this topic.
+    /// Cost: other transactions that publish to this topic wait until yours ends.
     std::int64_t publish_event(std::string_view topic, const new_payload& payload,
                                event_options options = {}) const;
 
-    /// Appends events to a topic, see `stream::publish_many`.
+    /// Appends events to a topic; see `stream::publish_many`.
     ///
-    /// Cost: as `publish_event`.
+    /// Cost: the same as for `publish_event`.
     std::vector<std::int64_t> publish_events(std::string_view topic,
                                              range_of<new_event> events) const;
 

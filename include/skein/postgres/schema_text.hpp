@@ -15,12 +15,14 @@ namespace skein::postgres {
 ///
 ///     PGOPTIONS='-c search_path=jobs' psql --single-transaction --file=skein.sql app
 ///
-/// It changes no other schema, and fails if only a later schema of the path has an installation.
-/// It can be run again, and keeps all rows. The role of your service then needs `USAGE` of the
-/// schema and its sequences, `SELECT`, `INSERT`, `UPDATE` and `DELETE` on its tables, and `EXECUTE`
-/// on its functions. What a later run adds is granted to the same roles.
+/// It changes no other schema, and fails if only a later schema of the path has an installation. It
+/// can be run again, and keeps all rows. The role of your service then needs `USAGE` of the schema
+/// and its sequences, `SELECT`, `INSERT`, `UPDATE` and `DELETE` on its tables, and `EXECUTE` on its
+/// functions. Objects that a later run adds are granted to the same roles.
 ///
-/// `prefixes`: of the transports that you use, see `transport_options`.
+/// The script fails if a newer release of skein has upgraded the schema.
+///
+/// `prefixes`: the prefixes of the transports that you use; see `transport_options`.
 /// Throws: `errc::invalid_argument` for an invalid prefix.
 [[nodiscard]] SKEIN_EXPORT std::string schema_text(const std::vector<std::string_view>& prefixes = {
                                                        "harel"});

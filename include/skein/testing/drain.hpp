@@ -21,10 +21,10 @@ namespace skein::testing {
 struct drain_counts {
     std::size_t finished = 0; ///< the handler returned
     std::size_t retried = 0;  ///< to be tried again
-    std::size_t dead = 0;     ///< became dead letters; messages moved or parked for good
+    std::size_t dead = 0;     ///< became dead letters; messages moved or parked as failed
     std::size_t snoozed = 0;  ///< postponed or suspended by the handler, or of an unknown kind
     std::size_t settled = 0;  ///< finished by the handler itself, or moved away
-    std::size_t lost = 0;     ///< no longer ours when the handler ended
+    std::size_t lost = 0;     ///< the lease was lost before the handler ended
 
     friend bool operator==(const drain_counts&, const drain_counts&) = default;
 };
@@ -42,8 +42,8 @@ struct failed_attempt {
 
 /// What `drain` has done. Comparing it with a `drain_counts` compares only the counts.
 struct drain_report : drain_counts {
-    /// One for each outcome in `retried` and `dead`, in order. A job that its handler fails by
-    /// itself, with `job::fail`, is `settled` and not among them.
+    /// One entry for each outcome in `retried` and `dead`, in order. A job that its handler fails
+    /// by itself, with `job::fail`, is `settled` and not among them.
     std::vector<failed_attempt> failures;
 
     friend bool operator==(const drain_report&, const drain_report&) = default;
@@ -53,8 +53,8 @@ struct drain_report : drain_counts {
 
 namespace skein::detail {
 
-/// A drain for a test also fires schedules and keeps errors. One for real work does neither: it may
-/// run for long, and beside a scheduler.
+/// A drain for a test also fires schedules and keeps errors. A drain for real work does neither: it
+/// may run for long, and beside a scheduler.
 enum class drain_purpose { test, work };
 
 // What `drain` calls.
@@ -70,31 +70,31 @@ drain_messages(const transport& from, handler_function<message> handler,
 namespace skein::testing {
 
 /// Runs everything that is due now, one at a time, as `skein::run` would, until nothing is due.
-/// Includes what the handler enqueues meanwhile. For tests of handlers.
+/// That includes the jobs that the handler enqueues meanwhile. Use it to test handlers.
 ///
 ///     const skein::testing::drain_report report = co_await drain(emails, send);
 ///     EXPECT_EQ(report.finished, 3);
 ///     EXPECT_EQ(report.failures.at(0).error, "no such mailbox");
 ///
-/// A drain of queues first fires the due schedules of their database, as `scheduler::run` would,
-/// so that their jobs run, too. That includes the schedules of other queues, whose jobs then wait.
-/// Schedules that fall due during the drain are left for the next one. On PostgreSQL, so is a
-/// schedule that another transaction has locked, such as that of a running scheduler.
+/// A drain of queues first fires the due schedules of their database, as `scheduler::run` would, so
+/// that their jobs run, too. That includes the schedules of other queues, whose jobs then wait.
+/// Schedules that fall due during the drain are left for the next drain. On PostgreSQL, that also
+/// applies to a schedule that another transaction has locked, such as that of a running scheduler.
 ///
 /// Failed jobs are due again after their pause: advance the clock (see `manual_clock`) and drain
-/// again. A handler that always snoozes its job for zero time is called forever.
+/// again. A handler that always snoozes its job without a delay is called forever.
 ///
 /// A `throttled` job without a permit is held, and counts as `snoozed`. `rate_limit::take` advances
-/// a `manual_clock` to its permit, so jobs that fall due meanwhile run, too. Nothing else moves
-/// that clock: a time limit does not pass, and a handler that waits for time, as in
-/// `results::wait_all_within(2s, ids)`, keeps the drain from ending. The waits of `job` do not:
-/// they suspend the job, so advance the clock or send the signal, and drain again.
+/// a `manual_clock` to the time of its permit, so jobs that fall due meanwhile run, too. Nothing
+/// else moves that clock: a time limit does not pass, and a handler that waits for time, as in
+/// `results::wait_all_within(2s, ids)`, keeps the drain from ending. The waits of `job` do not
+/// block the drain: they suspend the job, so advance the clock or send the signal, and drain again.
 ///
 /// `from`: a `queue`, a choice of several, or a `transport`.
 /// `options`: as for `run`, but `concurrency` is 1 unless it is given.
 /// Returns: the outcomes, and the errors of the attempts that failed.
-/// Throws: as `run`, and every database failure.
-/// Cancellation: as `run`; returns the outcomes until then.
+/// Throws: the same errors as `run`, and every database failure.
+/// Cancellation: the same as for `run`; returns the outcomes until then.
 template <class Handler>
 [[nodiscard]] asio::awaitable<drain_report> drain(const queue_choice& from, Handler&& handler,
                                                   worker_options options = {})

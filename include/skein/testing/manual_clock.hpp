@@ -18,8 +18,8 @@ namespace skein::testing {
 /// It drives everything that a database waits for: delays, leases, limits, the watcher, and the
 /// pauses between attempts to take the write lock. Only opening a file waits in real time.
 ///
-/// Threads: safe from any thread. Alarms ring on their executors, so the effects of `advance`
-/// are complete once those have run.
+/// Threads: safe from any thread. Alarms ring on their executors, so the effects of `advance` are
+/// complete once those executors have run the alarms.
 class SKEIN_EXPORT manual_clock final : public clock {
 public:
     /// Starts at the given wall-clock time; by default 100 s after the epoch.

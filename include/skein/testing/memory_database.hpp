@@ -17,12 +17,12 @@ namespace skein::testing {
 ///
 /// Everything in this process that opens its path shares the same tables: several databases, as if
 /// they were several programs, and the test's own connections, to check what was written or to
-/// write with an `outbox`. The data lives until this object and all of them are gone, so closing a
-/// database and opening another simulates a restart. Two objects are two databases.
+/// write with an `outbox`. The data lives until this object and all of those connections are gone,
+/// so closing a database and opening another simulates a restart. Two objects are two databases.
 ///
 /// All features work. Without a write-ahead log, a reader keeps writers waiting: finish the test's
-/// own statements before a database is to write. (`skein::database{executor, ":memory:"}` is also
-/// in memory, but private.)
+/// own statements before a database needs to write. (`skein::database{executor, ":memory:"}` is
+/// also in memory, but private.)
 ///
 /// Threads: safe from any thread.
 class SKEIN_EXPORT memory_database {

@@ -26,41 +26,45 @@ class dashboard_owner;
 /// It answers under any path that ends with a slash, here http://…/queues/. A program without
 /// RESTinio starts a `server` instead.
 ///
-/// `metrics` below that path has the text for Prometheus. `healthz` needs no secret, and has the
-/// status 200 if the database answers, otherwise 503.
+/// `metrics` below that path serves the metrics for Prometheus. `healthz` needs no secret, and has
+/// the status 200 if the database answers, otherwise 503.
 ///
 /// Link `skein::web` for it. Your server sets the limits on connections, headers and bodies, as
 /// well as TLS. Its `handle_request_timeout` must be longer than 15 s, or pages stop updating
 /// themselves.
 ///
-/// It looks at the database after each commit of anybody, at most once a second. Its charts show
-/// `database::history`. Each look costs what `database::inspect` costs; it spends at most a tenth
-/// of the time on them.
+/// The dashboard refreshes its data after each commit of any process, at most once a second. Its
+/// charts show `database::history`. Each refresh costs as much as `database::inspect`, and the
+/// dashboard spends at most a tenth of the time refreshing.
 ///
-/// A handle: cheap to copy, safe from any thread. It stops looking with its last copy.
+/// This class is a handle, which is cheap to copy and safe to use from any thread. It stops
+/// watching the database when its last copy is destroyed.
 class SKEIN_EXPORT dashboard {
 public:
     /// Begins to watch a database.
     ///
-    /// `executor`: where it runs. Its context must outlive this object, and may have many threads.
-    /// `db`: stays open as long as this.
+    /// `executor`: where the dashboard runs. Its context must outlive this object, and may have
+    /// many threads.
+    /// `db`: stays open as long as this object exists.
     /// Throws: `errc::invalid_argument` for invalid options.
     dashboard(const asio::any_io_executor& executor, database db, dashboard_options options = {});
 
-    /// Answers a request of whoever has the link; see `query`.
+    /// Answers a request from a viewer who authenticates with the secret link; see `query`.
     ///
-    /// Returns: at once, always `restinio::request_accepted()`. The answer follows.
+    /// Returns: at once, always `restinio::request_accepted()`. The response is sent
+    /// asynchronously.
     restinio::request_handling_status_t operator()(const restinio::request_handle_t& request) const;
 
-    /// Answers a request of somebody whom your service knows: links are not needed.
+    /// Answers a request from a user whom your service has authenticated. No secret link is needed.
     ///
     /// `who`: what that viewer may do.
     /// `user`: the name in `dashboard_options::audit_log`.
     restinio::request_handling_status_t operator()(const restinio::request_handle_t& request,
                                                    access who, std::string_view user = {}) const;
 
-    /// Returns what to add to the dashboard's address to get in: "?token=" and a secret. See
-    /// `dashboard_options::token`. The browser keeps it in a cookie.
+    /// Returns the query string that grants access when you append it to the dashboard's address:
+    /// "?token=" and a secret. See `dashboard_options::token`. The browser keeps the secret in a
+    /// cookie.
     ///
     /// `who`: `access::read`, or `access::change`.
     [[nodiscard]] std::string query(access who) const;

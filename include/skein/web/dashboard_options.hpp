@@ -24,40 +24,42 @@ struct dashboard_options {
     /// other names are refused, since a foreign page could have sent them (DNS rebinding).
     std::vector<std::string> hosts = {};
 
-    /// Whether nobody may change anything.
-    bool is_read_only = false;
+    /// Makes the dashboard read-only for all viewers.
+    bool read_only = false;
 
     /// The secrets for `access::change` and `access::read`: at least 16 characters, and different
-    /// from each other. Empty: a random one for each dashboard. A browser passes it in its link,
-    /// see `dashboard::query`; a program sends `Authorization: Bearer` and the secret.
+    /// from each other. Empty: a random secret for each dashboard. A browser passes the secret in
+    /// its link, see `dashboard::query`; a program sends `Authorization: Bearer` and the secret.
     std::string token = {};
     std::string read_token = {};
 
     /// The header in which an authenticating proxy names the user, such as "X-Forwarded-User". A
-    /// request with it needs no secret. So the proxy must set it on every request, and nobody else
-    /// may be able to reach the dashboard. Empty: no header is trusted.
+    /// request with this header needs no secret. So the proxy must set it on every request, and
+    /// nobody else may be able to reach the dashboard. Empty: no header is trusted.
     std::string user_header = {};
 
-    /// The users of that proxy who get `access::change`; the others may read. Empty: all of them.
+    /// The users of the authenticating proxy who get `access::change`; the others may read. Empty:
+    /// every user may make changes.
     std::vector<std::string> editors = {};
 
     /// Whether viewers with `access::read` can neither see nor search payloads, results and
     /// headers. They still see names, keys, kinds and errors.
     bool hides_payloads = false;
 
-    /// When it shows a warning or an error.
+    /// The thresholds at which the dashboard shows a warning or an error.
     check_options thresholds = {};
 
     /// Receives a line for each change, on the dashboard's executor:
-    /// `user="ann" from="10.0.0.7" action="redrive" target="queue mail: all state=dead" count=3`.
-    /// An action on all jobs that match also has a line when it starts, and so do the first, tenth,
-    /// hundredth and so on of a minute's wrong tokens. Every page waits while this function runs.
+    /// `user="ann" from="10.0.0.7" action="redrive" target="queue mail: all state=dead" count=3`. A
+    /// bulk action also logs a line when it starts. Wrong tokens are logged too: the first, the
+    /// tenth, the hundredth and so on in each minute. Every page waits while this function runs.
     /// Empty: `std::cerr`.
     log_function audit_log = {};
 
     /// Opens the database again after its file was replaced, for example by a restore. The
     /// dashboard closes the old database, and calls this on its executor until the new one can be
-    /// read. It may throw `skein::error`. Empty: all pages go on reporting `errc::file_replaced`.
+    /// read. It may throw `skein::error`. Empty: all pages continue reporting
+    /// `errc::file_replaced`.
     std::function<database()> reopen = {};
 };
 

@@ -17,11 +17,11 @@ struct server_options {
     /// what the browser sends, the secret included: put a proxy with TLS in front.
     std::string address = "127.0.0.1";
 
-    std::uint16_t port = 8080; ///< 0: any that is free
+    std::uint16_t port = 8080; ///< 0 chooses a free port
 
-    /// Each open page needs one, for up to 25 pages of readers and 25 of editors. At the limit, a
-    /// new connection replaces the one that has waited longest for a request; if all are being
-    /// answered, it is closed at once.
+    /// The maximum number of connections. Each open page needs one, for up to 25 pages of readers
+    /// and 25 of editors. At the limit, a new connection replaces the one that has waited longest
+    /// for a request; if all connections are busy, the new one is closed at once.
     std::size_t connections = 100;
 };
 
@@ -33,17 +33,18 @@ struct server_options {
 /// Link `skein::web` for it. To mount it in a RESTinio server that you have, use `dashboard`.
 ///
 /// It refuses URLs and headers above 64 kB, and bodies above 1 MB. It closes connections that take
-/// longer than 15 s to send a request or to take an answer.
+/// longer than 15 s to send a request or to receive a response.
 class SKEIN_EXPORT server {
 public:
     /// Starts to listen.
     ///
-    /// `db`: stays open as long as this.
+    /// `db`: stays open as long as this object exists.
     /// Throws: `std::system_error` if it cannot listen there, and for an invalid address.
     explicit server(database db, const server_options& options = {},
                     dashboard_options dashboard = {});
 
-    /// Closes all connections. What was begun in the database goes on or is undone as a whole.
+    /// Closes all connections. A database operation that has begun either completes, or is rolled
+    /// back as a whole.
     ~server();
     server(const server&) = delete;
     server& operator=(const server&) = delete;

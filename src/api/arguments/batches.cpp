@@ -4,6 +4,7 @@
 
 #include <skein/error.hpp>
 
+#include <cmath>
 #include <string>
 
 namespace skein::arguments {
@@ -12,14 +13,14 @@ batch_limits checked_batch_limits(const batch_options& options)
 {
     if (options.max_size == 0 || options.max_size > max_claim_count) {
         throw error(errc::invalid_argument, "max_size: " + std::to_string(options.max_size) +
-                                                " is not accepted; 1 to " +
-                                                std::to_string(max_claim_count) + " is");
+                                                " is not accepted; expected 1 to " +
+                                                std::to_string(max_claim_count));
     }
     // The wait must end, since a limit or a capacity may keep a batch from ever filling.
     const double seconds = options.max_wait.count();
-    if (!(seconds >= 0 && options.max_wait <= std::chrono::hours{24})) {
+    if (std::isnan(seconds) || seconds < 0 || options.max_wait > std::chrono::hours{24}) {
         throw error(errc::invalid_argument, "max_wait: " + std::to_string(seconds) +
-                                                " s is not accepted; zero to 24 hours is");
+                                                " s is not accepted; expected zero to 24 hours");
     }
     return {options.max_size, std::chrono::round<std::chrono::nanoseconds>(options.max_wait)};
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <skein/batch_options.hpp>
+#include <skein/worker_options.hpp>
 
 #include <chrono>
 #include <cstddef>

@@ -71,8 +71,8 @@ duration checked_length(std::string_view argument, duration length, accepted_len
         std::array<char, 32> printed{};
         std::snprintf(printed.data(), printed.size(), "%g", length.count());
         throw error(errc::invalid_argument, std::string(argument) + ": " + printed.data() +
-                                                " s is not accepted; " +
-                                                std::string(name_of(accepted)) + " is");
+                                                " s is not accepted; expected " +
+                                                std::string(name_of(accepted)));
     }
     return length;
 }
@@ -117,10 +117,11 @@ void require_counted_length(std::string_view argument, std::string_view name, st
 {
     const bool is_too_long = name.size() > limit;
     if (is_too_long || core::counted_length(name) > limit) {
-        throw error(errc::invalid_argument,
-                    std::string(argument) + ": " + std::to_string(name.size()) +
-                        " bytes; at most " + std::to_string(limit) + " are accepted" +
-                        (is_too_long ? "" : ", and NUL and bytes that are not UTF-8 count as 4"));
+        throw error(
+            errc::invalid_argument,
+            std::string(argument) + ": " + std::to_string(name.size()) + " bytes; at most " +
+                std::to_string(limit) + " are accepted" +
+                (is_too_long ? "" : ", and each NUL or byte that is not UTF-8 counts as 4"));
     }
 }
 
@@ -148,8 +149,7 @@ std::optional<std::string> owned_part(const runtime::engine& database, std::stri
                                       const std::optional<std::string_view>& text)
 {
     if (text && text->empty()) {
-        throw error(errc::invalid_argument,
-                    std::string(argument) + ": is empty; any other text is accepted");
+        throw error(errc::invalid_argument, std::string(argument) + ": must not be empty");
     }
     return owned_condition(database, argument, text);
 }
@@ -157,7 +157,7 @@ std::optional<std::string> owned_part(const runtime::engine& database, std::stri
 std::int64_t checked_limit(std::size_t limit)
 {
     if (limit == 0) {
-        throw error(errc::invalid_argument, "limit: 0 is not accepted; 1 and more is");
+        throw error(errc::invalid_argument, "limit: 0 is not accepted; expected 1 or more");
     }
     return clamped_count(limit);
 }
@@ -166,8 +166,8 @@ std::size_t checked_max_count(std::size_t max_count)
 {
     if (max_count == 0 || max_count > max_claim_count) {
         throw error(errc::invalid_argument, "max_count: " + std::to_string(max_count) +
-                                                " is not accepted; 1 to " +
-                                                std::to_string(max_claim_count) + " is");
+                                                " is not accepted; expected 1 to " +
+                                                std::to_string(max_claim_count));
     }
     return max_count;
 }
@@ -175,7 +175,7 @@ std::size_t checked_max_count(std::size_t max_count)
 runtime::timeout checked_timeout(duration limit)
 {
     if (std::isnan(limit.count())) {
-        throw error(errc::invalid_argument, "limit: not a number; any length of time is accepted");
+        throw error(errc::invalid_argument, "limit: not a number; expected a duration");
     }
     if (limit >= unlimited_from) {
         return {};
@@ -205,7 +205,7 @@ core::retention_limits checked_limits(const retention& limits)
 {
     if (!limits.older_than && !limits.keep) {
         throw error(errc::invalid_argument,
-                    "limits: neither older_than nor keep is given; one or both are accepted");
+                    "limits: neither older_than nor keep is given; set at least one of them");
     }
     return {.older_than = checked_age(limits.older_than), .keep = checked_keep(limits.keep)};
 }

@@ -9,9 +9,8 @@
 
 #include <skein/clock.hpp>
 #include <skein/error.hpp>
+#include <skein/maintenance.hpp>
 #include <skein/named_lock.hpp>
-#include <skein/retention.hpp>
-#include <skein/time_to_live.hpp>
 
 #include <cstddef>
 #include <cstdint>

@@ -32,7 +32,7 @@ deadlines checked_deadlines(std::optional<duration> time_limit, duration soft_de
     if (checked.hard < checked.soft) {
         throw error(errc::invalid_argument,
                     "hard_deadline: " + std::to_string(hard_deadline.count()) +
-                        " s is not accepted; soft_deadline or more is");
+                        " s is not accepted; expected soft_deadline or more");
     }
     return checked;
 }

@@ -63,7 +63,7 @@ live_state checked_state(live_state state)
     case live_state::processing:
         return state;
     }
-    throw error(errc::invalid_argument, "state: pending, scheduled and processing are accepted");
+    throw error(errc::invalid_argument, "state: must be pending, scheduled or processing");
 }
 
 /// Filters compare the stored whole seconds, so comparing them with a time that is rounded up is
@@ -78,7 +78,7 @@ void require_all_alone(const Filter& filter, const Checked& parsed)
 {
     if (filter.all && !parsed.selects_all()) {
         throw error(errc::invalid_argument,
-                    "all: given with a condition; either of them is accepted");
+                    "all: cannot be combined with a condition; set only one of them");
     }
 }
 
@@ -86,8 +86,8 @@ template <class Filter, class Checked>
 void require_all_or_condition(const Filter& filter, const Checked& parsed)
 {
     if (!filter.all && parsed.selects_all()) {
-        throw error(errc::invalid_argument, "filter: has no condition; at least one is accepted. "
-                                            "For all of them, write {.all = true}");
+        throw error(errc::invalid_argument, "filter: has no condition; set at least one, or write "
+                                            "{.all = true} to select everything");
     }
 }
 
@@ -242,7 +242,7 @@ std::vector<std::int64_t> sorted_and_distinct(std::span<const std::int64_t> job_
 {
     std::vector<std::int64_t> ids(job_ids.begin(), job_ids.end());
     std::ranges::sort(ids);
-    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    ids.erase(std::ranges::unique(ids).begin(), ids.end());
     return ids;
 }
 

@@ -79,14 +79,14 @@ backend::new_messages checked_messages(std::string_view group, std::string_view 
     return messages;
 }
 
-backend::new_messages checked_messages(range_of<publication> range, bool fair_turns,
+backend::new_messages checked_messages(range_of<new_message> range, bool fair_turns,
                                        std::size_t length_limit)
 {
-    std::vector<publication> buffer;
-    const std::span<const publication> publications = range.items(buffer);
+    std::vector<new_message> buffer;
+    const std::span<const new_message> items = range.items(buffer);
     backend::new_messages messages;
-    messages.reserve(publications.size());
-    for (const publication& message : publications) {
+    messages.reserve(items.size());
+    for (const new_message& message : items) {
         messages.push_back(checked_message(message.group(), message.payload(), message.options(),
                                            fair_turns, length_limit));
     }
@@ -158,7 +158,7 @@ backend::message_action fail(const backend::transport& transport, std::string_vi
     if (!action.destination->accepts(group)) {
         throw skein::error(
             errc::invalid_argument,
-            "destination: group is the one that the message is in; another one is accepted");
+            "destination: the message is already in that group; choose another group");
     }
     return action;
 }

@@ -3,7 +3,7 @@
 #include "backend/transport.hpp"
 
 #include <skein/clock.hpp>
-#include <skein/message_destination.hpp>
+#include <skein/message.hpp>
 #include <skein/transport.hpp>
 
 #include <cstddef>
@@ -25,7 +25,7 @@ namespace skein::arguments {
                                                      std::string_view payload,
                                                      const publish_options& options,
                                                      bool fair_turns, std::size_t length_limit);
-[[nodiscard]] backend::new_messages checked_messages(range_of<publication> range, bool fair_turns,
+[[nodiscard]] backend::new_messages checked_messages(range_of<new_message> range, bool fair_turns,
                                                      std::size_t length_limit);
 
 [[nodiscard]] backend::message_claim_request checked_claim(const backend::transport& transport,

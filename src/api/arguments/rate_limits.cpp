@@ -17,7 +17,7 @@ void require_positive(std::string_view argument, std::int64_t value)
 {
     if (value <= 0) {
         throw error(errc::invalid_argument, std::string(argument) + ": " + std::to_string(value) +
-                                                " is not accepted; more than zero is");
+                                                " is not accepted; expected more than zero");
     }
 }
 
@@ -63,8 +63,8 @@ void require_settings(const queue_settings& settings)
     require_positive("max_bytes", settings.max_bytes.value_or(1));
     require_positive("max_dead_letters", settings.max_dead_letters.value_or(1));
     if (settings.when_full != overflow_policy::wait && !settings.max_jobs && !settings.max_bytes) {
-        throw error(errc::invalid_argument, "when_full: the queue can never be full; a policy is "
-                                            "accepted together with max_jobs or max_bytes");
+        throw error(errc::invalid_argument, "when_full: the queue has no capacity, so it can never "
+                                            "be full; also set max_jobs or max_bytes");
     }
 }
 

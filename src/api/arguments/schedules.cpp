@@ -23,25 +23,25 @@ void require_expression(std::string_view text, bool match_both_days)
 
 /// The checked form of `schedule_options::missed`.
 struct missed_rule {
-    missed_moments policy = missed_moments::all;
+    missed_occurrences policy = missed_occurrences::all;
     std::optional<std::int64_t> grace = {}; ///< seconds; present if missed moments are skipped
 };
 
-missed_rule checked_missed(const std::variant<missed_moments, skip_after>& missed)
+missed_rule checked_missed(const std::variant<missed_occurrences, skip_after>& missed)
 {
     if (const auto* const skipping = std::get_if<skip_after>(&missed)) {
-        return {missed_moments::skip,
+        return {missed_occurrences::skip,
                 checked_seconds("grace", skipping->grace, accepted_length::zero_or_more)};
     }
-    switch (std::get<missed_moments>(missed)) {
-    case missed_moments::all:
-        return {missed_moments::all};
-    case missed_moments::once:
-        return {missed_moments::once};
-    case missed_moments::skip:
-        return {missed_moments::skip, runtime::whole_seconds(skip_after().grace)};
+    switch (std::get<missed_occurrences>(missed)) {
+    case missed_occurrences::all:
+        return {missed_occurrences::all};
+    case missed_occurrences::once:
+        return {missed_occurrences::once};
+    case missed_occurrences::skip:
+        return {missed_occurrences::skip, runtime::whole_seconds(skip_after().grace)};
     }
-    throw error(errc::invalid_argument, "missed: not a value of missed_moments");
+    throw error(errc::invalid_argument, "missed: not a value of missed_occurrences");
 }
 
 /// The checked form of `schedule_options::overlap`.

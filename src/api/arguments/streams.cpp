@@ -90,8 +90,8 @@ backend::consumer_origin checked_origin(const consumer_options& options)
 backend::event_limits checked_event_limits(const event_retention& limits)
 {
     if (!limits.older_than && !limits.keep && !limits.passed_by_all) {
-        throw error(errc::invalid_argument, "older_than, keep, passed_by_all: none is given; at "
-                                            "least one of them is accepted");
+        throw error(errc::invalid_argument,
+                    "older_than, keep, passed_by_all: none is given; set at least one of them");
     }
     return {checked_age(limits.older_than), checked_keep(limits.keep), limits.passed_by_all};
 }

@@ -3,7 +3,7 @@
 #include "backend/stream.hpp"
 #include "runtime/engine.hpp"
 
-#include <skein/notification.hpp>
+#include <skein/channel.hpp>
 #include <skein/stream.hpp>
 #include <skein/stream_event.hpp>
 

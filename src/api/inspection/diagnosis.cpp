@@ -106,12 +106,13 @@ private:
     {
         const std::string transport = "the transport " + in_quotes(prefix);
         if (counts.orphans != 0) {
-            findings_.push_back({finding_kind::orphaned_groups, log_level::warning,
-                                 "claims cannot find " + text::at_least(counts.is_estimated) +
-                                     counted(counts.orphans, "group") + " of " + transport +
-                                     ", whose row is missing",
-                                 "repair the transport, unless another program is just publishing",
-                                 finding_subject::transport, prefix});
+            findings_.push_back(
+                {finding_kind::orphaned_groups, log_level::warning,
+                 "claims cannot find " + text::at_least(counts.is_estimated) +
+                     counted(counts.orphans, "group") + " of " + transport +
+                     ", because rows are missing from its table of groups",
+                 "repair the transport, unless another program is publishing right now",
+                 finding_subject::transport, prefix});
         }
         if (counts.parked != 0) { // only a note, since every retry parks its group for a while
             findings_.push_back(
@@ -122,11 +123,12 @@ private:
                  finding_subject::transport, prefix});
         }
         if (counts.ghosts != 0) {
-            findings_.push_back({finding_kind::empty_groups, log_level::info,
-                                 transport + " has " + text::at_least(counts.is_estimated) +
-                                     counted(counts.ghosts, "group") + " without messages",
-                                 "nothing: claims remove them; a repair does it at once",
-                                 finding_subject::transport, prefix});
+            findings_.push_back(
+                {finding_kind::empty_groups, log_level::info,
+                 transport + " has " + text::at_least(counts.is_estimated) +
+                     counted(counts.ghosts, "group") + " without messages",
+                 "no action is needed, because claims remove them; a repair removes them at once",
+                 finding_subject::transport, prefix});
         }
     }
 
@@ -238,8 +240,8 @@ private:
                                      text::load_in_words(usage.jobs, usage.bytes) + ", so " +
                                      effects.at(static_cast<std::size_t>(settings.when_full)),
                                  settings.when_full == overflow_policy::wait
-                                     ? "add workers or raise its capacity, and see that its own "
-                                       "handlers do not wait for room in it"
+                                     ? "add workers or raise its capacity, and make sure that its "
+                                       "own handlers do not wait for room in it"
                                      : "add workers or raise its capacity",
                                  finding_subject::queue, name});
         }
@@ -335,11 +337,12 @@ private:
                                      "find out whether its process has crashed or hangs",
                                      finding_subject::worker, worker.name});
             } else if (!worker.hung_handlers.empty()) {
-                findings_.push_back({finding_kind::hung_handler, log_level::warning,
-                                     "the worker " + in_quotes(worker.name) +
-                                         " has cancelled work that does not end: " +
-                                         runtime::in_one_line(text::hung_handlers_of(worker)),
-                                     hung_handler_advice, finding_subject::worker, worker.name});
+                findings_.push_back(
+                    {finding_kind::hung_handler, log_level::warning,
+                     "the worker " + in_quotes(worker.name) +
+                         " has handlers that keep running after their cancellation: " +
+                         runtime::in_one_line(text::hung_handlers_of(worker)),
+                     hung_handler_advice, finding_subject::worker, worker.name});
             }
         }
     }
@@ -392,13 +395,12 @@ void diagnose_storage(const inventory& contents, std::vector<finding>& findings)
              "set the clock, and keep it right with NTP: leases and delays depend on it"});
     }
     if (contents.log_size > large_wal_bytes) {
-        findings.push_back(
-            {finding_kind::large_log, log_level::warning,
-             "the write-ahead log has grown to " + std::to_string(contents.log_size / megabyte) +
-                 " MB",
-             "end the transaction that some program keeps open, even if it only reads. A tool "
-             "that replicates the log, such as Litestream, does that on purpose: see that it "
-             "keeps up"});
+        findings.push_back({finding_kind::large_log, log_level::warning,
+                            "the write-ahead log has grown to " +
+                                std::to_string(contents.log_size / megabyte) + " MB",
+                            "end the transaction that some program keeps open, even if it only "
+                            "reads. A tool that replicates the log, such as Litestream, does that "
+                            "on purpose: make sure that it keeps up"});
     }
 }
 
@@ -414,7 +416,7 @@ void sort_worst_first(std::vector<finding>& findings)
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 std::vector<finding> diagnose(const inventory& contents, const check_options& options)
 {
@@ -422,4 +424,4 @@ std::vector<finding> diagnose(const inventory& contents, const check_options& op
     return api::diagnosis(contents, options).make();
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

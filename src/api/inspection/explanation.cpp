@@ -13,7 +13,7 @@
 #include "text/excerpt.hpp"
 
 #include <skein/database.hpp>
-#include <skein/job_explanation.hpp>
+#include <skein/job_info.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -156,7 +156,7 @@ job_reason reason_for_timed_wait(const step_info& step, clock::wall_time now)
     if (step.kind == step_kind::sleep) {
         return {reason_kind::sleeping,
                 "it sleeps in " + in_quotes(step.name) +
-                    (step.deadline ? " for another " + rest : " without an end"),
+                    (step.deadline ? " for another " + rest : " indefinitely"),
                 "wait, or cancel it"};
     }
     return {reason_kind::awaits_signal,
@@ -412,7 +412,7 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
         const auto results = driver->make_results();
         const auto find_end = results->find_end(id);
         const auto end = co_await runtime::await_request(driver->engine(), find_end);
-        explanation.reasons.push_back(reason_for_end(end ? end->state : job_outcome::unknown));
+        explanation.reasons.push_back(reason_for_end(end ? end->outcome : job_outcome::unknown));
         co_return explanation;
     }
     const job_info& job = *explanation.job;
@@ -445,7 +445,7 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 asio::awaitable<job_explanation> database::explain_job(std::int64_t id) const
 {
@@ -453,4 +453,4 @@ asio::awaitable<job_explanation> database::explain_job(std::int64_t id) const
                                [&] { return api::explain(owner_->driver(), id); });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -22,7 +22,7 @@ core::history_request to_history_request(const history_options& options)
 {
     const auto tier = static_cast<std::size_t>(options.span);
     if (tier >= core::history_tiers.size()) {
-        throw error(errc::invalid_argument, "span: it is unknown; hour, day or month is accepted");
+        throw error(errc::invalid_argument, "span: must be hour, day or month");
     }
     core::history_request request{core::history_tiers.at(tier), {}, options.includes_kinds};
     request.sources.push_back({core::history_scope::all_queues, ""});
@@ -90,7 +90,7 @@ asio::awaitable<work_history> read_work_history(std::shared_ptr<const backend::d
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 asio::awaitable<work_history> database::history(history_options options) const
 {
@@ -99,4 +99,4 @@ asio::awaitable<work_history> database::history(history_options options) const
     });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

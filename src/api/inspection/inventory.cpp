@@ -7,7 +7,6 @@
 #include "runtime/await.hpp"
 
 #include <skein/database.hpp>
-#include <skein/examination.hpp>
 
 #include <algorithm>
 #include <iterator>
@@ -169,7 +168,7 @@ asio::awaitable<std::vector<worker_info>> list_workers(shared_driver driver)
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 asio::awaitable<inventory> database::inspect() const
 {
@@ -185,12 +184,11 @@ asio::awaitable<std::vector<finding>> database::check(check_options options) con
     });
 }
 
-asio::awaitable<examination> examine(const database& db, check_options options)
+asio::awaitable<examination> database::examine(check_options options) const
 {
-    const backend::driver& driver = backend::driver::of(db);
-    return runtime::await_verb(driver.engine(), [&] {
+    return runtime::await_verb(owner_->driver()->engine(), [&] {
         api::require_thresholds(options);
-        return api::run_examination({std::make_shared<database>(db), &driver}, options);
+        return api::run_examination(owner_->driver(), options);
     });
 }
 
@@ -200,4 +198,4 @@ asio::awaitable<std::vector<worker_info>> database::workers() const
                                [&] { return api::list_workers(owner_->driver()); });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

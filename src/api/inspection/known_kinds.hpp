@@ -10,7 +10,7 @@
 namespace skein::api {
 
 inline constexpr const char* unknown_kind_advice =
-    "start a worker with a handler for that kind, or remove what has that kind";
+    "start a worker with a handler for that kind, or remove the jobs or messages of that kind";
 
 /// What the live workers of one queue or transport have reported about kinds.
 class known_kinds {
@@ -18,16 +18,19 @@ public:
     [[nodiscard]] static known_kinds of_queue(const std::vector<worker_info>& workers,
                                               const std::string& name)
     {
-        return known_kinds(workers, name, [&](const worker_info& worker) {
+        const auto is_its_worker = [&](const worker_info& worker) {
             return std::ranges::find(worker.queues, name) != worker.queues.end();
-        });
+        };
+        return {workers, name, is_its_worker};
     }
 
     [[nodiscard]] static known_kinds of_transport(const std::vector<worker_info>& workers,
                                                   const std::string& prefix)
     {
-        return known_kinds(workers, prefix,
-                           [&](const worker_info& worker) { return worker.transport == prefix; });
+        const auto is_its_worker = [&](const worker_info& worker) {
+            return worker.transport == prefix;
+        };
+        return {workers, prefix, is_its_worker};
     }
 
     /// Whether there are workers, and each has either given this kind back or takes only others.

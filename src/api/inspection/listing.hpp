@@ -6,7 +6,7 @@
 
 #include <skein/asio.hpp>
 #include <skein/job_info.hpp>
-#include <skein/retention.hpp>
+#include <skein/maintenance.hpp>
 
 #include <functional>
 #include <memory>

@@ -8,13 +8,14 @@
 
 #include <skein/database.hpp>
 #include <skein/error.hpp>
-#include <skein/job_search.hpp>
+#include <skein/job_filter.hpp>
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <charconv>
 #include <limits>
+#include <memory>
 #include <utility>
 
 namespace skein::api {
@@ -27,7 +28,7 @@ std::optional<std::int64_t> parse_job_id(std::string_view digits)
 {
     std::int64_t id = 0;
     const char* const end = digits.data() + digits.size();
-    const std::from_chars_result parsed = std::from_chars(digits.data(), end, id);
+    const std::from_chars_result parsed = std::from_chars(std::to_address(digits.begin()), end, id);
     return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(id) : std::nullopt;
 }
 
@@ -67,7 +68,7 @@ bool is_in_errors(const backend::job_texts& stored, std::string_view part)
     }
     // Another program may have stored anything.
     const nlohmann::json entries = nlohmann::json::parse(*stored.errors, nullptr, false);
-    return std::any_of(entries.begin(), entries.end(), [part](const nlohmann::json& entry) {
+    return std::ranges::any_of(entries, [part](const nlohmann::json& entry) {
         return entry.contains("text") && entry.at("text").is_string() &&
                has_part(entry.at("text").get_ref<const std::string&>(), part);
     });
@@ -87,7 +88,7 @@ public:
         if (ignores_contents_ && (header_ || payload_)) {
             throw error(
                 errc::invalid_argument,
-                "ignores_contents: accepted only without header_contains and payload_contains");
+                "ignores_contents: cannot be combined with header_contains or payload_contains");
         }
     }
 
@@ -108,8 +109,7 @@ private:
     static std::optional<std::string> owned(const char* name, const std::optional<text_ref>& part)
     {
         if (part && part->empty()) {
-            throw error(errc::invalid_argument,
-                        std::string(name) + ": empty; at least one byte is accepted");
+            throw error(errc::invalid_argument, std::string(name) + ": must not be empty");
         }
         return std::optional<std::string>(part);
     }
@@ -142,12 +142,12 @@ private:
 std::optional<std::int64_t> checked_search_start(const list_options& options)
 {
     if (options.limit == 0) {
-        throw error(errc::invalid_argument, "limit: 0; at least 1 is accepted");
+        throw error(errc::invalid_argument, "limit: 0 is not accepted; expected 1 or more");
     }
     const std::optional<std::int64_t> start = parse_job_id(options.after.value_or(""));
     if (options.after && !start) {
         throw error(errc::invalid_argument,
-                    "after: not a cursor of a search; that of an earlier step is accepted");
+                    "after: not a search cursor; pass the cursor that an earlier search returned");
     }
     return start;
 }
@@ -180,7 +180,7 @@ asio::awaitable<search_page> run_search_step(std::shared_ptr<const backend::driv
         page.next = std::to_string(texts.back().id - 1);
     }
     // Another program may have requeued a job without removing its dead letter.
-    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    ids.erase(std::ranges::unique(ids).begin(), ids.end());
     for (const std::int64_t id : ids) {
         const auto lookup = source->find_job(id);
         std::optional<job_info> found = co_await runtime::await_request(source->engine(), lookup);
@@ -195,7 +195,7 @@ asio::awaitable<search_page> run_search_step(std::shared_ptr<const backend::driv
 
 } // namespace skein::api
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 asio::awaitable<search_page> database::search_jobs(job_search search, list_options options) const
 {
@@ -205,4 +205,4 @@ asio::awaitable<search_page> database::search_jobs(job_search search, list_optio
     });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -18,7 +18,7 @@ namespace skein::api {
 using text::counted;
 
 inline constexpr const char* hung_handler_advice =
-    "restart the worker's process if the handler does not end, and make the handler heed its "
+    "restart the worker's process if the handler does not end, and make the handler respond to "
     "cancellation";
 
 [[nodiscard]] inline std::string in_quotes(const std::string& name)

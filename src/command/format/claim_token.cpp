@@ -29,7 +29,7 @@ claim_token parse_claim(std::string_view claim)
     const std::optional<std::int64_t> number = text::parse_number(parts[2]);
     if (!id || !number || !rest.empty()) {
         throw failure(exit_code::misuse, "'" + std::string(claim) +
-                                             "' is no claim. `skein claim` prints one in its "
+                                             "' is not a claim. `skein claim` prints one in its "
                                              "first line, such as emails:17:1:shell");
     }
     return {text::percent_decoded(parts[0]), *id, *number, text::percent_decoded(parts[3])};

@@ -176,7 +176,7 @@ asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> li
     } while (next && count < max_count);
     print_jobs(out, rows);
     if (next && !limit) {
-        std::cerr << "There may be more: see -n\n";
+        std::cerr << "There may be more. Use -n to raise the limit.\n";
     }
     co_return count == 0 ? exit_code::nothing : exit_code::done;
 }
@@ -209,7 +209,8 @@ exit_code end_dry_run(std::size_t count, std::string_view noun, std::string_view
 
 void add_count(CLI::App& command, std::optional<std::size_t>& limit)
 {
-    command.add_option("-n", limit, "At most this many (default: 100)")->check(CLI::PositiveNumber);
+    command.add_option("-n", limit, "List at most this many (default: 100)")
+        ->check(CLI::PositiveNumber);
 }
 
 } // namespace skein::command

@@ -54,10 +54,10 @@ json_object object_of(const skein::schedule& schedule)
         .add("missed", missed_names.at(static_cast<std::size_t>(schedule.missed)))
         .add("skips_overlap", schedule.skips_overlap);
     if (schedule.grace) {
-        object.add("grace_seconds", schedule.grace->count());
+        object.add("grace_s", schedule.grace->count());
     }
     if (schedule.expires_in) {
-        object.add("expires_in_seconds", schedule.expires_in->count());
+        object.add("expires_s", schedule.expires_in->count());
     }
     if (schedule.last_job_id) {
         object.add("last_job", *schedule.last_job_id);

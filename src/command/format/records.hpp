@@ -3,7 +3,7 @@
 #include "command/format/json.hpp"
 #include "command/terminal/output.hpp"
 
-#include <skein/notification.hpp>
+#include <skein/channel.hpp>
 #include <skein/schedule.hpp>
 #include <skein/stream_event.hpp>
 
@@ -19,7 +19,7 @@ namespace skein::command {
                                   const stream_event& event);
 [[nodiscard]] std::string line_of(const output& out, const notification& note);
 
-/// The names of `missed_moments`, in their order.
+/// The names of `missed_occurrences`, in their order.
 inline constexpr std::array<std::string_view, 3> missed_names{"all", "once", "skip"};
 
 /// Returns a schedule as JSON.

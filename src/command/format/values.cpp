@@ -44,7 +44,7 @@ duration parse_duration(const std::string& text)
         if (status != std::errc{} || match == units.end() || !(number >= 0) ||
             (suffix.empty() && !is_first)) {
             throw CLI::ValidationError("'" + text +
-                                       "' is no duration; examples: 30s, 5min, 1h30m, 7d");
+                                       "' is not a duration; examples: 30s, 5min, 1h30m, 7d");
         }
         total += duration(number * match->seconds);
         rest.remove_prefix(suffix.size());
@@ -71,28 +71,31 @@ clock::wall_time parse_time(const std::string& text)
             return clock::wall_time(since);
         }
     }
-    throw CLI::ValidationError("'" + text + "' is no time; example: 2026-12-24 18:00");
+    throw CLI::ValidationError("'" + text + "' is not a time; example: 2026-12-24 18:00");
 }
 
 CLI::Option& add_duration(CLI::App& command, const std::string& name, duration& value,
                           const std::string& description)
 {
     const auto read = [&value](const std::string& text) { value = parse_duration(text); };
-    return *command.add_option_function<std::string>(name, read, description)->type_name("TIME");
+    return *command.add_option_function<std::string>(name, read, description)
+                ->type_name("DURATION");
 }
 
 CLI::Option& add_duration(CLI::App& command, const std::string& name,
                           std::optional<duration>& value, const std::string& description)
 {
     const auto read = [&value](const std::string& text) { value = parse_duration(text); };
-    return *command.add_option_function<std::string>(name, read, description)->type_name("TIME");
+    return *command.add_option_function<std::string>(name, read, description)
+                ->type_name("DURATION");
 }
 
 CLI::Option& add_time(CLI::App& command, const std::string& name,
                       std::optional<clock::wall_time>& value, const std::string& description)
 {
     const auto read = [&value](const std::string& text) { value = parse_time(text); };
-    return *command.add_option_function<std::string>(name, read, description)->type_name("MOMENT");
+    return *command.add_option_function<std::string>(name, read, description)
+                ->type_name("DATETIME");
 }
 
 std::optional<std::string> json_time(const std::optional<clock::wall_time>& time)

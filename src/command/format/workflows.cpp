@@ -36,7 +36,8 @@ json_object step_object(const step_info& step, clock::wall_time now)
         .add("ended_at", json_time(step.ended_at))
         .add("deadline", json_time(step.deadline));
     if (const std::optional<duration> length = text::length_of(step, now)) {
-        object.add("seconds", std::chrono::round<std::chrono::microseconds>(*length) / duration(1));
+        object.add("duration_s",
+                   std::chrono::round<std::chrono::microseconds>(*length) / duration(1));
     }
     object.add("is_awaited", step.is_awaited);
     if (const std::string_view value = text::value_of(step); !value.empty()) {

@@ -24,7 +24,7 @@ public:
     /// Runs a command to its end.
     ///
     /// Returns: what the command returns or, if it failed, what `report` says. If a signal ended
-    /// its wait: 128 and the signal's number.
+    /// its wait: 128 plus the signal's number.
     [[nodiscard]] exit_code run(asio::awaitable<exit_code> work) const;
 
 private:

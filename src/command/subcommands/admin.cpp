@@ -224,7 +224,7 @@ asio::awaitable<exit_code> back_up(session ctx, backup_arguments args)
 
 void add_init(const command_group& program)
 {
-    program.add("init", "Make the database and its tables, or upgrade them", init)
+    program.add("init", "Create the database and its tables, or upgrade them", init)
         .group("Database");
 }
 
@@ -232,28 +232,33 @@ void add_prune(const command_group& program)
 {
     const auto args = std::make_shared<prune_arguments>();
     maintenance_options& options = args->options;
-    CLI::App& command = program.add(
-        "prune", "Remove what nobody needs any longer: expired results and such", args, prune);
+    CLI::App& command =
+        program.add("prune", "Remove expired results and other old data", args, prune);
     command.group("Database");
     add_duration(command, "--notifications", options.notifications.older_than,
-                 "Also notifications older than this (default: 7d)");
-    add_duration(command, "--results", options.results.older_than, "Also results older than this");
+                 "Remove notifications older than this (default: 7d)");
+    add_duration(command, "--results", options.results.older_than,
+                 "Also remove results older than this");
     add_duration(command, "--dead", options.dead_letters.older_than,
-                 "Also dead letters older than this");
-    add_duration(command, "--events", options.events.older_than, "Also events older than this");
-    command.add_flag("--read-events", options.events.passed_by_all,
-                     "Also events that all consumers have read");
+                 "Also remove dead letters older than this");
+    add_duration(command, "--events", options.events.older_than,
+                 "Also remove events older than this");
+    command.add_flag("--passed-events", options.events.passed_by_all,
+                     "Also remove events that all consumers have read");
     command.add_flag("--dry-run", args->is_dry_run,
-                     "Print how much would be removed; tries it on a copy of the file in TMPDIR");
-    command.add_flag("--yes", args->is_confirmed, "Do not ask");
+                     "Print how much would be removed, by pruning a copy of the file in TMPDIR");
+    command.add_flag("--yes", args->is_confirmed, "Do not ask for confirmation");
 }
 
 void add_backup(const command_group& program)
 {
     const auto args = std::make_shared<backup_arguments>();
-    CLI::App& command = program.add("backup", "Copy the file while work goes on", args, back_up);
+    CLI::App& command =
+        program.add("backup", "Copy a SQLite file while it is in use", args, back_up);
     command.group("Database");
-    command.add_option("FILE", args->target, "The copy; an earlier one is replaced at the end")
+    command
+        .add_option("FILE", args->target,
+                    "The path of the copy; an existing file is replaced once the copy is complete")
         ->required();
 }
 

@@ -162,8 +162,8 @@ asio::awaitable<exit_code> bench(session ctx, bench_arguments args)
             json_object object;
             object.add("name", workload.name)
                 .add("per_second", rate)
-                .add("median", median.count())
-                .add("slowest", total.times.back().count());
+                .add("median_s", median.count())
+                .add("slowest_s", total.times.back().count());
             ctx.out.print(object);
         } else {
             rows.add({workload.name, grouped(rate), in_milliseconds(median),
@@ -186,8 +186,7 @@ void add_bench(const command_group& program)
     const auto args = std::make_shared<bench_arguments>();
     CLI::App& command = program.add("bench", "Measure how fast queues are on a disk", args, bench);
     command.group("Database");
-    command.add_option("FOLDER", args->folder,
-                       "Where to make a database for this; it is removed afterwards (default: .)");
+    command.add_option("FOLDER", args->folder, "The folder for a temporary database (default: .)");
     add_duration(command, "--time", args->time, "How long each measurement takes (default: 3s)");
 }
 

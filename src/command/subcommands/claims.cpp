@@ -68,7 +68,7 @@ asio::awaitable<skein::job> claimed_job(skein::database db, std::string text)
     const job_fence fence(claim.id, claim.worker, claim.number);
     std::optional<skein::job> job = co_await db.queue(claim.queue).attach(fence);
     if (!job) {
-        throw failure(exit_code::nothing, "the claim is over: the job is done, was cancelled, or "
+        throw failure(exit_code::nothing, "the claim is no longer valid: the job has ended, or "
                                           "another worker has it. Nothing was changed");
     }
     co_return std::move(*job);
@@ -127,7 +127,7 @@ asio::awaitable<exit_code> extend(session ctx, settle_arguments args)
     const bool should_stop = job.stop_requested();
     static_cast<void>(job.detach());
     if (should_stop) {
-        ctx.out.print("somebody asks to stop the job");
+        ctx.out.print("a stop of this job was requested");
     }
     co_return code_of(is_ours);
 }
@@ -137,36 +137,36 @@ asio::awaitable<exit_code> extend(session ctx, settle_arguments args)
 void add_claims(const command_group& program)
 {
     const auto claimed = std::make_shared<claim_arguments>();
-    CLI::App& claiming =
-        program.add("claim", "Lease a job to a script: the claim in one line, then the payload",
-                    claimed, claim);
+    CLI::App& claiming = program.add(
+        "claim", "Claim a job, and print a line with the claim, then the payload", claimed, claim);
     claiming.add_option("QUEUE", claimed->queue, "The queue")->required();
     add_duration(claiming, "--wait", claimed->timeout,
                  "How long to wait for a job, or 'forever' (default: not at all)");
     add_duration(claiming, "--lease", claimed->lease,
                  "How long the job is yours before others may claim it (default: 5min)");
-    claiming.add_option("--worker", claimed->worker, "Who works on it (default: shell)");
+    claiming.add_option("--worker", claimed->worker, "The name of the worker (default: shell)");
 
     const auto args = std::make_shared<settle_arguments>();
-    CLI::App& acking = program.add("ack", "Finish a claimed job: its work is done", args, ack);
+    CLI::App& acking = program.add("ack", "Acknowledge a claimed job as finished", args, ack);
     CLI::App& retrying =
         program.add("retry", "Give a claimed job back for its next attempt", args, retry);
     CLI::App& failing = program.add("fail", "Make a claimed job a dead letter at once", args, fail);
     CLI::App& releasing = program.add(
         "release", "Give a claimed job back without counting the attempt", args, release);
-    CLI::App& extending = program.add("extend", "Keep a claimed job for longer", args, extend);
+    CLI::App& extending = program.add("extend", "Extend the lease of a claimed job", args, extend);
     for (CLI::App* const command : {&acking, &retrying, &failing, &releasing, &extending}) {
         command->add_option("CLAIM", args->claim, "The first line that `claim` has printed")
             ->required();
         command->group("Jobs in scripts");
     }
     claiming.group("Jobs in scripts");
-    add_duration(extending, "TIME", args->time, "From now on").required();
+    add_duration(extending, "DURATION", args->time, "The new length of the lease, counted from now")
+        .required();
     for (CLI::App* const command : {&retrying, &releasing}) {
         add_duration(*command, "--delay", args->time, "How long until it is due again");
     }
-    retrying.add_option("--error", args->error, "Why");
-    failing.add_option("--error", args->error, "Why");
+    retrying.add_option("--error", args->error, "The error to record");
+    failing.add_option("--error", args->error, "The error to record");
 }
 
 } // namespace skein::command

@@ -57,7 +57,7 @@ std::int64_t parse_limit(const std::string& limit)
 {
     const std::optional<std::int64_t> number = text::parse_number(limit);
     if (!number) {
-        throw CLI::ValidationError("'" + limit + "' is no limit; give a whole number, or none");
+        throw CLI::ValidationError("'" + limit + "' is not a limit; give a whole number, or none");
     }
     return *number;
 }
@@ -73,7 +73,8 @@ std::int64_t parse_size(const std::string& size)
     }
     const std::optional<std::int64_t> number = text::parse_number(bytes);
     if (!number) {
-        throw CLI::ValidationError("'" + size + "' is no size; examples: 4096, 500kB, 64MiB, none");
+        throw CLI::ValidationError("'" + size +
+                                   "' is not a size; examples: 4096, 500kB, 64MiB, none");
     }
     return *number;
 }
@@ -82,7 +83,8 @@ overflow_policy parse_policy(const std::string& name)
 {
     const std::optional<overflow_policy> policy = text::parse_overflow_policy(name);
     if (!policy) {
-        throw CLI::ValidationError("'" + name + "' is no policy; give wait, refuse or drop-oldest");
+        throw CLI::ValidationError("'" + name +
+                                   "' is not a policy; give wait, refuse or drop_oldest");
     }
     return *policy;
 }
@@ -94,7 +96,7 @@ paced parse_rate(const std::string& rate)
     const std::optional<std::int64_t> permits = text::parse_number(rate.substr(0, slash));
     const std::string period = slash == std::string::npos ? "" : rate.substr(slash + 1);
     if (!permits || period.empty()) {
-        throw CLI::ValidationError("'" + rate + "' is no rate; examples: 100/s, 5/2min, none");
+        throw CLI::ValidationError("'" + rate + "' is not a rate; examples: 100/s, 5/2min, none");
     }
     const bool has_number = period.find_first_of("0123456789") != std::string::npos;
     return {*permits, parse_duration(has_number ? period : '1' + period)};
@@ -283,15 +285,15 @@ void add_capacity_options(CLI::App& command, configure_arguments& args, CLI::Opt
         .type_name("NUMBER")
         ->excludes(key);
     add_setting(command, "--max-bytes", args.max_bytes, parse_size,
-                "The total size of their payloads: 500kB, 64MiB")
+                "The largest total size of the unfinished jobs' payloads: 500kB, 64MiB")
         .type_name("SIZE")
         ->excludes(key);
     add_setting(command, "--when-full", args.when_full, parse_policy,
-                "wait (at first), refuse or drop-oldest")
+                "What a full queue does: wait (the default), refuse or drop_oldest")
         .type_name("POLICY")
         ->excludes(key);
     add_setting(command, "--max-dead-letters", args.max_dead_letters, parse_limit,
-                "How many dead letters it keeps, the newest ones")
+                "How many dead letters the queue keeps; it drops the oldest")
         .type_name("NUMBER")
         ->excludes(key);
 }
@@ -312,14 +314,14 @@ void add_configure(const command_group& program)
                 "How many jobs run at once, across all workers")
         .type_name("NUMBER");
     add_setting(command, "--key-concurrency", args->key_concurrency, parse_limit,
-                "The same for each key that has no limit of its own")
+                "How many jobs run at once for each key that has no limit of its own")
         .type_name("NUMBER")
         ->excludes(key);
     add_setting(command, "--rate", args->rate, parse_rate,
                 "How many jobs are claimed in a period: 100/s, 5/2min")
         .type_name("RATE");
     command.add_option("--burst", args->burst,
-                       "How many permits of the rate can be saved up (at first: 1)");
+                       "How many permits of the rate can be saved up (default: 1)");
     add_capacity_options(command, *args, key);
     command.footer(
         R"text(The value `none` lifts a limit or a rate, and settings that are not given stay.

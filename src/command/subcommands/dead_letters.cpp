@@ -229,12 +229,13 @@ asio::awaitable<exit_code> purge(session ctx, dead_arguments args)
 void add_dead_conditions(CLI::App& command, dead_arguments& args)
 {
     command.add_option("QUEUE", args.queue, "The queue")->required();
-    command.add_option("--kind", args.kind, "Letters of this kind");
-    command.add_option("--error", args.error, "Letters whose error contains this text");
-    command.add_option("--group", args.group, "Letters of this group; see `dead errors`");
-    command.add_option("--payload", args.payload, "Letters whose payload contains this text");
-    add_time(command, "--since", args.since, "Letters that died at this time or later");
-    add_time(command, "--before", args.before, "Letters that died before this");
+    command.add_option("--kind", args.kind, "Dead letters of this kind");
+    command.add_option("--error", args.error, "Dead letters whose error contains this text");
+    command.add_option("--group", args.group,
+                       "Dead letters of this error group; see `dead errors`");
+    command.add_option("--payload", args.payload, "Dead letters whose payload contains this text");
+    add_time(command, "--since", args.since, "Dead letters that died at this time or later");
+    add_time(command, "--before", args.before, "Dead letters that died before this time");
 }
 
 } // namespace
@@ -243,34 +244,33 @@ void add_dead(const command_group& program)
 {
     const auto args = std::make_shared<dead_arguments>();
     const command_group dead =
-        program.group("dead", "Dead letters: jobs that failed for good", "Jobs");
+        program.group("dead", "Dead letters: jobs that have failed permanently", "Jobs");
 
     CLI::App& listing = dead.add("ls", "List dead letters", args, list_dead);
     add_dead_conditions(listing, *args);
     add_count(listing, args->limit);
-    listing.add_flag("--newest", args->is_newest_first, "The newest first");
+    listing.add_flag("--newest", args->is_newest_first, "List the newest first");
 
-    CLI::App& showing =
-        dead.add("show", "Print all that is known of a dead letter", args, show_dead);
+    CLI::App& showing = dead.add("show", "Print the details of a dead letter", args, show_dead);
     showing.add_option("QUEUE", args->queue, "The queue")->required();
-    showing.add_option("ID", args->ids, "The letter")->required();
+    showing.add_option("ID", args->ids, "The id of the dead letter")->required();
 
     CLI::App& grouping = dead.add("errors", "Group dead letters by their error", args, list_errors);
     add_dead_conditions(grouping, *args);
     add_count(grouping, args->limit);
     grouping.footer(
-        R"text(Numbers, ids and mail addresses are shown as #. The largest group comes first.
+        R"text(Numbers, ids and email addresses are shown as #. The largest group comes first.
 Pass its --group to `dead ls`, `dead redrive` or `dead purge`.)text");
 
     CLI::App& redriving = dead.add("redrive", "Try dead letters again", args, redrive);
     redriving.footer("A job keeps its id. A message returns to the end of its group.");
-    CLI::App& purging = dead.add("purge", "Remove dead letters for good", args, purge);
+    CLI::App& purging = dead.add("purge", "Remove dead letters permanently", args, purge);
     for (CLI::App* const command : {&redriving, &purging}) {
         add_dead_conditions(*command, *args);
-        command->add_option("ID", args->ids, "Letters, instead of conditions");
-        command->add_flag("--all", args->is_all, "All letters of the queue");
-        command->add_flag("--dry-run", args->is_dry_run, "List and count them instead");
-        command->add_flag("--yes", args->is_confirmed, "Do not ask");
+        command->add_option("ID", args->ids, "The ids of dead letters, instead of conditions");
+        command->add_flag("--all", args->is_all, "All dead letters of the queue");
+        command->add_flag("--dry-run", args->is_dry_run, "Only list and count the matches");
+        command->add_flag("--yes", args->is_confirmed, "Do not ask for confirmation");
     }
 }
 

@@ -25,7 +25,7 @@ struct enqueue_arguments {
     bool has_unique_payload = false;
     std::optional<duration> unique_for;
     bool is_unique_while_processing = false;
-    std::optional<std::string> limit_key;
+    std::optional<std::string> concurrency_key;
     std::int64_t limit = 1;
     skein::headers headers;
     std::vector<std::int64_t> after;
@@ -43,7 +43,7 @@ enqueue_options options_of(const enqueue_arguments& args)
     options.unique.key = args.unique_key;
     options.unique.period = args.unique_for;
     options.unique.holds_while_running = args.is_unique_while_processing;
-    options.concurrency.key = args.limit_key;
+    options.concurrency.key = args.concurrency_key;
     options.concurrency.limit = args.limit;
     options.headers = args.headers.empty() ? nullptr : &args.headers;
     options.after = args.after;
@@ -94,7 +94,7 @@ struct result_arguments {
 
 void print_end(const output& out, std::int64_t id, const job_end& end)
 {
-    const std::string outcome(text::name_of(end.state));
+    const std::string outcome(text::name_of(end.outcome));
     if (out.is_json()) {
         json_object object;
         object.add("id", id).add("outcome", outcome);
@@ -107,7 +107,7 @@ void print_end(const output& out, std::int64_t id, const job_end& end)
         out.print(object);
     } else if (end.result) {
         out.write_stored(*end.result + '\n');
-    } else if (end.state != job_outcome::finished) {
+    } else if (end.outcome != job_outcome::finished) {
         const std::string reason = end.died_at ? ": " + end.last_error.value_or("") : "";
         print_error("job " + std::to_string(id) + " is " + outcome + reason);
     }
@@ -130,7 +130,7 @@ asio::awaitable<std::optional<job_end>> find_end(session command, result_argumen
     const std::optional<job_info> job = co_await db.find_job(arguments.id);
     if (!job) {
         job_end none;
-        none.state = job_outcome::unknown;
+        none.outcome = job_outcome::unknown;
         co_return none;
     }
     const skein::database writable = command.open(intent::change);
@@ -147,7 +147,7 @@ asio::awaitable<exit_code> print_result(session ctx, result_arguments args)
                                               " has not ended. To wait for it: --wait forever");
     }
     print_end(ctx.out, args.id, *end);
-    co_return end->state == job_outcome::finished ? exit_code::done : exit_code::nothing;
+    co_return end->outcome == job_outcome::finished ? exit_code::done : exit_code::nothing;
 }
 
 } // namespace
@@ -162,33 +162,34 @@ void add_enqueue(const command_group& program)
     add_duration(command, "--delay", args->due.delay, "How long until the job is due");
     add_time(command, "--at", args->due.moment, "When the job is due");
     add_duration(command, "--expires", args->expires_in,
-                 "How long until the job is dead if nobody has claimed it");
-    command.add_option("--priority", args->priority, "The highest is claimed first (default: 0)");
-    command.add_option("--attempts", args->max_attempts, "How often it is tried (default: 3)");
+                 "After this long, an unclaimed job becomes a dead letter");
+    command.add_option("--priority", args->priority,
+                       "Jobs with a higher priority are claimed first (default: 0)");
+    command.add_option("--attempts", args->max_attempts,
+                       "How many times the job is tried (default: 3)");
     command.add_option("--unique", args->unique_key,
                        "Add nothing while another job with this key is pending or scheduled");
     command.add_flag("--unique-payload", args->has_unique_payload,
                      "Add nothing while another job with the same payload is pending or scheduled");
     command.add_flag("--while-processing", args->is_unique_while_processing,
-                     "For unique jobs: nor while it is processing");
-    // The name of that option until 0.2. An empty group hides it.
-    command.add_flag("--while-running", args->is_unique_while_processing)->group("");
+                     "Keep the unique key taken while the job is processing");
     add_duration(command, "--unique-for", args->unique_for,
-                 "For unique jobs: nor for at least this long");
-    command.add_option("--limit-key", args->limit_key,
-                       "Process only a few jobs with this key at once; see --limit");
-    command.add_option("--limit", args->limit, "With --limit-key: how many (default: 1)");
+                 "Keep the unique key taken for at least this long");
+    command.add_option("--concurrency-key", args->concurrency_key,
+                       "Limit how many jobs with this key are processed at once");
+    command.add_option("--concurrency-limit", args->limit,
+                       "The limit of that concurrency key (default: 1)");
     CLI::Option* const after =
         command
             .add_option("--after", args->after,
-                        "Hold the job until this one has finished; can be repeated")
+                        "Hold the new job until the job with this id has finished; can be repeated")
             ->type_name("ID")
             ->expected(1)
             ->allow_extra_args(false)
             ->take_all();
     command
         .add_flag("--even-if-failed", args->even_if_failed,
-                  "With --after: run it however those jobs have ended")
+                  "With --after: run the new job even if those jobs have failed")
         ->needs(after);
     add_headers(command, args->headers);
     command.footer(
@@ -203,11 +204,11 @@ void add_result(const command_group& program)
 {
     const auto args = std::make_shared<result_arguments>();
     CLI::App& command = program.add(
-        "result", "Print the result of a job, as `work --result` keeps it", args, print_result);
+        "result", "Print the stored result of a job; see `work --result`", args, print_result);
     command.group("Jobs");
     command.add_option("ID", args->id, "The job")->required();
     add_duration(command, "--wait", args->timeout,
-                 "How long to wait for its end, or 'forever' (default: not at all)");
+                 "How long to wait for the job to end, or 'forever' (default: not at all)");
 }
 
 } // namespace skein::command

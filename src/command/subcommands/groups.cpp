@@ -32,7 +32,7 @@ publish_batch(skein::transport transport, std::shared_ptr<const publish_argument
     options.priority = args->priority;
     options.routing_key = args->routing_key;
     options.headers = args->headers.empty() ? nullptr : &args->headers;
-    std::vector<publication> messages;
+    std::vector<new_message> messages;
     messages.reserve(payloads.size());
     for (const std::string& payload : payloads) {
         messages.emplace_back(args->group, payload, options);
@@ -213,7 +213,8 @@ asio::awaitable<exit_code> repair_groups(session ctx, group_arguments args)
 
 CLI::App& add_group_command(CLI::App& command, group_arguments& args)
 {
-    command.add_option("--transport", args.transport, "Which transport (default: harel)");
+    command.add_option("--transport", args.transport,
+                       "The table prefix of the transport (default: harel)");
     return command;
 }
 
@@ -229,10 +230,11 @@ void add_publish(const command_group& program)
     command.add_option("GROUP", args->group, "The group; it need not exist")->required();
     add_payloads(command, args->payloads);
     command.add_option("--priority", args->priority,
-                       "Of a new group: 0 to 4, of which workers accept the higher ones");
+                       "The priority of a new group, from 0 to 4; see `group work --min-priority`");
     command.add_option("--routing-key", args->routing_key,
-                       "Of a new group: which workers it is for");
-    command.add_option("--transport", args->transport, "Which transport (default: harel)");
+                       "The routing key of a new group, which selects its workers");
+    command.add_option("--transport", args->transport,
+                       "The table prefix of the transport (default: harel)");
     add_headers(command, args->headers);
 }
 
@@ -245,16 +247,15 @@ void add_groups(const command_group& program)
     CLI::App& listing = add_group_command(group.add("ls", "List groups", args, list_groups), *args);
     listing.footer(R"text(With --json, each has the members name, messages, state, until, priority,
 routing_key, last_claimed_at, worker and has_more_messages.)text");
-    listing.add_option("--begins", args->beginning, "Names that begin with this");
+    listing.add_option("--name-prefix", args->beginning,
+                       "Only groups whose name begins with this text");
     listing.add_option("--state", args->state, "free, in_flight or parked")
         ->check(CLI::IsMember(std::vector<std::string>(state_names.begin(), state_names.end())));
-    listing.add_option("-n", args->limit, "At most this many (default: 100)")
+    listing.add_option("-n", args->limit, "List at most this many (default: 100)")
         ->check(CLI::PositiveNumber);
 
     CLI::App& unparking = add_group_command(
-        group.add("unpark", "Let groups go on whose first message waits for its next try", args,
-                  unpark),
-        *args);
+        group.add("unpark", "Retry the first message of parked groups now", args, unpark), *args);
     unparking.add_option("GROUP", args->names, "The groups")->required();
 
     CLI::App& showing = add_group_command(
@@ -263,18 +264,19 @@ routing_key, last_claimed_at, worker and has_more_messages.)text");
     showing.add_option("GROUP", args->name, "The group")->required();
 
     CLI::App& skipping = add_group_command(
-        group.add("skip", "Make a dead letter of a parked message, so that its group goes on", args,
-                  skip_message),
+        group.add("skip", "Turn a parked message into a dead letter, so that its group continues",
+                  args, skip_message),
         *args);
     skipping.add_option("GROUP", args->name, "The group")->required();
-    skipping.add_option("MESSAGE", args->seq, "Its number, from `group show`")->required();
+    skipping.add_option("MESSAGE", args->seq, "The number of the message, from `group show`")
+        ->required();
     skipping.add_option("--dead", args->dead_letter_queue,
                         "The queue of the dead letter (default: the name of the transport)");
     skipping.footer("`dead redrive` returns the message to the end of its group.");
 
     add_group_work(group);
     add_group_command(group.add("repair",
-                                "Find groups again that another program has left without their row",
+                                "Restore groups whose row another program has failed to write",
                                 args, repair_groups),
                       *args);
 }

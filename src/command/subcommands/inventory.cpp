@@ -132,8 +132,8 @@ inventory_entry describe(const std::string& prefix, const transport_counts& coun
         .add("waiting_since", json_time(vitals.waiting_since))
         .add("bytes", vitals.payload_bytes)
         .add("is_estimated", counts.is_estimated);
-    return {"transport", prefix, text::marked(counts.messages, counts.is_estimated), detail.take(),
-            object};
+    return {"transport", text::transport_label(prefix),
+            text::marked(counts.messages, counts.is_estimated), detail.take(), object};
 }
 
 inventory_entry describe(const std::string& topic, const stream_inventory& stream)
@@ -164,8 +164,7 @@ inventory_entry describe(const std::string& name, const lock_holder& lock)
     object.add("owner", lock.owner)
         .add("leased_until", json_time(lock.leased_until))
         .add("fence", lock.fence ? std::optional(lock.fence->number()) : std::nullopt);
-    return {"lock", name, "",
-            "held by " + lock.owner + ", unless renewed until " + distance(lock.leased_until),
+    return {"lock", name, "", "held by " + lock.owner + ", expires " + distance(lock.leased_until),
             object};
 }
 
@@ -208,7 +207,11 @@ std::vector<inventory_entry> list_entries(const inventory& snapshot)
 {
     std::vector<inventory_entry> entries;
     add_described(entries, snapshot.queues, snapshot);
-    add_described(entries, snapshot.transports, snapshot);
+    for (const auto& [prefix, counts] : snapshot.transports) {
+        if (!text::is_unused_default(snapshot, prefix)) {
+            entries.push_back(describe(prefix, counts, snapshot));
+        }
+    }
     add_described(entries, snapshot.streams);
     add_described(entries, snapshot.channels, snapshot);
     if (snapshot.active_schedules != 0) {
@@ -373,25 +376,26 @@ void add_lock_ls(const command_group& lock)
 void add_limit(const command_group& program)
 {
     add_listing(program.group("limit", "Rate limits that all processes share", "Locks"),
-                "List the limits that were used", "limit");
+                "List the rate limits that have been used", "limit");
 }
 
 void add_show(const command_group& program)
 {
     const auto args = std::make_shared<show_arguments>();
     CLI::App& command = program.add(
-        "show", "Print all that is known of the database, of a queue, or of jobs", args, show);
+        "show", "Print the details of the database, of a queue, or of jobs", args, show);
     command.group("Database");
     command.add_option("QUEUE", args->queue,
                        "The queue, or the id of a job in any queue; without it, the database");
-    command.add_option("ID", args->ids, "Jobs of the queue, also finished or dead ones");
+    command.add_option("ID", args->ids,
+                       "The ids of jobs in the queue, which may be finished or dead");
     command.footer(R"text(With --json, the database has the members place, engine, version, size,
 log_size, page_size, free_pages and additions, with sizes in bytes. Queues and
 jobs are as `ls` and `find` print them. A job of a workflow also has:
 
   waits_for     sleep, signal or jobs
-  steps         number kind name began_at ended_at deadline seconds is_awaited
-                value
+  steps         number kind name began_at ended_at deadline duration_s
+                is_awaited value
   dependencies  id is_child is_awaited outcome; at most 100, the awaited first
   parent, dependents (at most 100), dependency_count and awaited_count)text");
 }

@@ -36,7 +36,7 @@ struct job_selection {
     std::optional<std::string> state;
     std::optional<std::string> kind;
     std::optional<std::string> unique_key;
-    std::optional<std::string> limit_key;
+    std::optional<std::string> concurrency_key;
     std::optional<std::int64_t> min_priority;
     std::optional<clock::wall_time> created_before;
     std::optional<clock::wall_time> due_before;
@@ -67,7 +67,7 @@ job_filter job_selection::filter() const
                                          "find and without another condition");
     }
     filter.unique_key = unique_key;
-    filter.concurrency_key = limit_key;
+    filter.concurrency_key = concurrency_key;
     filter.min_priority = min_priority;
     filter.created_before = created_before;
     filter.due_before = due_before;
@@ -79,7 +79,8 @@ job_filter job_selection::filter() const
 
 bool job_selection::has_live_conditions() const
 {
-    return unique_key || limit_key || min_priority || created_before || due_before || is_retrying;
+    return unique_key || concurrency_key || min_priority || created_before || due_before ||
+           is_retrying;
 }
 
 bool job_selection::has_other_conditions() const
@@ -103,11 +104,12 @@ void add_conditions(CLI::App& command, job_selection& selection)
     command.add_option("--kind", selection.kind, "Jobs of this kind");
     command.add_option("--payload", selection.payload, "Jobs whose payload contains this text");
     command.add_option("--unique", selection.unique_key, "Jobs with this unique key");
-    command.add_option("--limit-key", selection.limit_key, "Jobs with this limited key");
-    command.add_option("--priority", selection.min_priority,
+    command.add_option("--concurrency-key", selection.concurrency_key,
+                       "Jobs with this concurrency key");
+    command.add_option("--min-priority", selection.min_priority,
                        "Jobs with this priority or a higher one");
-    add_time(command, "--created-before", selection.created_before, "Jobs added before this");
-    add_time(command, "--due-before", selection.due_before, "Jobs due before this");
+    add_time(command, "--created-before", selection.created_before, "Jobs added before this time");
+    add_time(command, "--due-before", selection.due_before, "Jobs due before this time");
 }
 
 /// Adds the queue, ids, the conditions, `--all`, `--dry-run` and `--yes`.
@@ -115,10 +117,10 @@ void add_selection(CLI::App& command, job_selection& selection)
 {
     command.add_option("QUEUE", selection.queue, "The queue")->required();
     add_conditions(command, selection);
-    command.add_option("ID", selection.ids, "Jobs, instead of conditions");
+    command.add_option("ID", selection.ids, "The ids of jobs, instead of conditions");
     command.add_flag("--all", selection.is_all, "All jobs of the queue");
-    command.add_flag("--dry-run", selection.is_dry_run, "List and count them instead");
-    command.add_flag("--yes", selection.is_confirmed, "Do not ask");
+    command.add_flag("--dry-run", selection.is_dry_run, "Only list and count the matches");
+    command.add_flag("--yes", selection.is_confirmed, "Do not ask for confirmation");
 }
 
 struct find_arguments {
@@ -156,9 +158,10 @@ asio::awaitable<exit_code> find(session ctx, find_arguments args)
     const bool needs_search =
         !search.queue || search.text || search.key || search.header || search.error || search.after;
     if (needs_list && needs_search) {
-        throw failure(exit_code::misuse,
-                      "--state, --retrying, --unique, --limit-key, --priority and the times need a "
-                      "QUEUE, and exclude --text, --key, --header, --error and --after");
+        throw failure(
+            exit_code::misuse,
+            "--state, --retrying, --unique, --concurrency-key, --min-priority and the times need a "
+            "QUEUE, and exclude --text, --key, --header, --error and --after");
     }
     if (needs_search || (!needs_list && jobs.has_other_conditions())) {
         search.kind = jobs.kind;
@@ -289,7 +292,7 @@ void add_find(const command_group& program)
     command.add_option("--error", search.error, "Jobs with an error that contains this text");
     add_conditions(command, args->jobs);
     add_count(command, args->limit);
-    command.add_option("--after", search.after, "Go on where an earlier search has stopped");
+    command.add_option("--after", search.after, "Continue where an earlier search stopped");
     command.footer(
         R"text(--text, --kind, --key, --header, --error and --payload search live, finished
 and dead jobs, the newest first. Case matters. A QUEUE alone, or with one of the
@@ -368,9 +371,9 @@ void add_jobs(const command_group& program)
 void add_queue_state(const command_group& program)
 {
     const auto options = std::make_shared<queue_state_options>();
-    CLI::App& pause = program.add("pause", "Let nobody claim from a queue; processing jobs go on",
+    CLI::App& pause = program.add("pause", "Pause a queue; jobs that are processing continue",
                                   options, pause_queue);
-    CLI::App& resume = program.add("resume", "Let a paused queue go on", options, resume_queue);
+    CLI::App& resume = program.add("resume", "Resume a paused queue", options, resume_queue);
     for (CLI::App* const command : {&pause, &resume}) {
         command->group("Jobs");
         command->add_option("QUEUE", options->queue, "The queue")->required();

@@ -69,10 +69,10 @@ void add_lock(const command_group& program)
         ->required();
     add_lock_ls(lock);
     add_duration(command, "--wait", args->timeout,
-                 "How long to wait for the lock (default: forever). Then the exit code is 75");
+                 "How long to wait for the lock before exiting with 75 (default: forever)");
     add_duration(command, "--ttl", args->ttl,
                  "How long others wait if this host dies (default: 30s)");
-    command.add_option("--owner", args->owner, "Who holds it, for others to read");
+    command.add_option("--owner", args->owner, "The name of the holder, which `lock ls` shows");
 }
 
 } // namespace skein::command

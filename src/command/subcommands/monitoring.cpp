@@ -8,7 +8,7 @@
 #include "text/metrics.hpp"
 #include "text/workers.hpp"
 
-#include <skein/examination.hpp>
+#include <skein/database.hpp>
 
 #include <algorithm>
 #include <array>
@@ -67,7 +67,7 @@ asio::awaitable<void> repair_all(session ctx, skein::database db)
         const std::size_t swept = co_await queue->sweep_expired();
         if (!ctx.out.is_json() && swept != 0) {
             ctx.out.print("moved " + std::to_string(swept) + " jobs of '" + without_controls(name) +
-                          "' that were over to the dead letters");
+                          "' to the dead letters; they had expired or lost their last lease");
         }
     }
 }
@@ -112,7 +112,7 @@ asio::awaitable<exit_code> check(session ctx, check_arguments args)
 asio::awaitable<exit_code> print_metrics(session ctx, check_options thresholds)
 {
     const skein::database db = ctx.open(intent::read);
-    const examination found = co_await examine(db, thresholds);
+    const examination found = co_await db.examine(thresholds);
     if (!found.contents) {
         throw failure(exit_code::unusable, found.findings.front().what);
     }
@@ -296,7 +296,8 @@ asio::awaitable<exit_code> explain(session ctx, why_arguments args)
 void add_thresholds(CLI::App& command, check_options& thresholds)
 {
     add_duration(command, "--max-age", thresholds.max_job_age,
-                 "How long a job or message may wait (default: 10min); a tenth without a worker");
+                 "How long a job or message may wait (default: 10min), or a tenth of that if there "
+                 "is no worker");
     add_duration(command, "--max-lag", thresholds.max_consumer_lag,
                  "How far a consumer may be behind (default: 10min)");
     add_duration(command, "--max-overdue", thresholds.max_schedule_delay,
@@ -311,7 +312,7 @@ void add_check(const command_group& program)
 {
     const auto args = std::make_shared<check_arguments>();
     CLI::App& command =
-        program.add("check", "Look for what is wrong, and say what to do about it", args, check);
+        program.add("check", "Look for problems, and say how to fix them", args, check);
     command.group("Database");
     command.add_flag("--repair", args->is_repairing,
                      "First repair groups without their row, and dead-letter expired jobs");
@@ -342,7 +343,7 @@ void add_workers(const command_group& program)
         R"text(A worker counts as dead after 90 s without a heartbeat, and is removed after an
 hour. With --json, each has the members name, state (idle, busy or dead), host,
 pid, version, queues, transport, slots, busy_slots, started_at, last_heartbeat,
-finished, failed and jobs.)text");
+finished, failed, jobs and hung_handlers.)text");
 }
 
 void add_why(const command_group& program)

@@ -96,7 +96,7 @@ asio::awaitable<exit_code> move(session ctx, move_arguments args)
     postgres::transfer_options options;
     options.schema = ctx.schema();
     options.patience = args.timeout;
-    options.is_trial = args.is_dry_run;
+    options.dry_run = args.is_dry_run;
     postgres::transfer_counts counts;
     try {
         counts = co_await move_all(from, args.target, options);
@@ -122,15 +122,15 @@ void add_move(const command_group& program)
     add_duration(command, "--wait", args->timeout,
                  "How long to wait for workers that hold jobs or messages (default: not at all)");
     command.add_flag("--dry-run", args->is_dry_run,
-                     "Only count what there is, and check that it can be moved");
+                     "Only count the rows, and check that they can be moved");
     command.add_flag("--undo", args->is_undone,
-                     "Let programs use the database again from which everything was moved");
+                     "Make the source of an earlier move writable again");
     command.footer(
-        R"text(Then start your programs on the other database: they go on where they stopped. Jobs
-and events keep their numbers. Locks are not moved.
+        R"text(Then start your programs on the other database: they continue where they stopped. Jobs
+and events keep their ids. Locks are not moved.
 
 Nobody can change the old database any longer; what is in it stays there until you
-remove it. If the command is ended or killed, run it again: it goes on where it was.)text");
+remove it. If the command is interrupted, run it again to continue the move.)text");
 }
 
 } // namespace skein::command

@@ -94,19 +94,19 @@ asio::awaitable<exit_code> listen(session ctx, listen_arguments args)
 void add_notifications(const command_group& program)
 {
     const auto sent = std::make_shared<notify_arguments>();
-    CLI::App& notifying =
-        program.add("notify", "Notify all who listen to a channel now", sent, notify);
+    CLI::App& notifying = program.add(
+        "notify", "Send notifications to the current listeners of a channel", sent, notify);
     notifying.group("Events");
     notifying.add_option("CHANNEL", sent->channel, "The channel")->required();
     add_payloads(notifying, sent->payloads);
     add_headers(notifying, sent->headers);
 
     const auto listen_args = std::make_shared<listen_arguments>();
-    CLI::App& listening = program.add("listen", "Print the notifications of a channel as they come",
-                                      listen_args, listen);
+    CLI::App& listening = program.add(
+        "listen", "Print the notifications of a channel as they arrive", listen_args, listen);
     listening.group("Events");
     listening.add_option("CHANNEL", listen_args->channel, "The channel")->required();
-    listening.add_option("-n", listen_args->count, "End after this many")
+    listening.add_option("-n", listen_args->count, "Exit after printing this many")
         ->check(CLI::PositiveNumber);
 }
 

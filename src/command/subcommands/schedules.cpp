@@ -45,7 +45,7 @@ asio::awaitable<exit_code> add_schedule(session ctx, schedule_arguments args)
         args.payload = payload_codec<nlohmann::json>::encode(args.payload);
     }
     const auto* const missed = std::ranges::find(missed_names, args.missed);
-    args.options.missed = static_cast<missed_moments>(missed - missed_names.begin());
+    args.options.missed = static_cast<missed_occurrences>(missed - missed_names.begin());
     args.options.overlap = args.skips_overlap ? overlap_policy::skip : overlap_policy::allow;
     args.options.headers = args.headers.empty() ? nullptr : &args.headers;
     const skein::database db = ctx.open(intent::add);
@@ -89,7 +89,7 @@ std::vector<clock::wall_time> occurrences_of(const skein::schedule& schedule, st
         count = std::min(count, static_cast<std::size_t>(*schedule.runs_left));
     }
     std::vector<clock::wall_time> times =
-        scheduler::moments(schedule.expression, count - 1, *schedule.next_at);
+        scheduler::occurrences(schedule.expression, count - 1, *schedule.next_at);
     times.insert(times.begin(), *schedule.next_at);
     std::erase_if(times, [&](auto time) { return schedule.ends_at && time > *schedule.ends_at; });
     return times;
@@ -109,7 +109,7 @@ asio::awaitable<exit_code> list_occurrences(session ctx, listing_arguments args)
     }
     std::ranges::sort(upcoming);
     upcoming.resize(std::min(upcoming.size(), args.count));
-    table rows({{"MOMENT"}, {""}, {"NAME"}});
+    table rows({{"TIME"}, {""}, {"NAME"}});
     for (const auto& [time, name] : upcoming) {
         if (ctx.out.is_json()) {
             ctx.out.print(json_object().add("at", json_time(time)).add("name", name));
@@ -126,7 +126,8 @@ asio::awaitable<exit_code> list_occurrences(session ctx, listing_arguments args)
 exit_code require_changed(bool is_changed, const std::string& name)
 {
     if (!is_changed) {
-        throw failure(exit_code::nothing, "nothing changes for a schedule '" + name + "'");
+        throw failure(exit_code::nothing,
+                      "the schedule '" + name + "' does not exist, or is already in that state");
     }
     return exit_code::done;
 }
@@ -181,31 +182,33 @@ void add_schedule_add(const command_group& schedules)
     const auto args = std::make_shared<schedule_arguments>();
     CLI::App& command =
         schedules.add("add", "Add a schedule, or change the one of this name", args, add_schedule);
-    command.add_option("NAME", args->name, "Its name")->required();
-    command.add_option("QUEUE", args->queue, "Where its jobs go")->required();
+    command.add_option("NAME", args->name, "The name of the schedule")->required();
+    command.add_option("QUEUE", args->queue, "The queue for its jobs")->required();
     command
         .add_option("EXPRESSION", args->expression,
                     "When: a cron expression in quotes, or '@every 90s'")
         ->required();
     command.add_option("PAYLOAD", args->payload, "The payload of its jobs (default: null)");
-    command.add_flag("-t,--text", args->is_text, "Take any text as payload, as a JSON string");
+    command.add_flag("-t,--text", args->is_text,
+                     "Accept plain text, and store it as a JSON string");
     command.add_option("--zone", args->zone, "The time zone of the expression")->type_name("ZONE");
     command
         .add_option("--missed", args->missed,
-                    "What moments get that nobody served: all of them a job, together one (once), "
-                    "or none (skip) (default: all)")
+                    "For missed occurrences, enqueue one job each (all, the default), one job in "
+                    "total (once), or none (skip)")
         ->check(CLI::IsMember({"all", "once", "skip"}));
     command.add_flag("--no-overlap", args->skips_overlap,
-                     "Skip a moment while the last job has not ended");
+                     "Skip an occurrence if the previous job has not ended");
     command.add_flag("--both-days", args->options.match_both_days,
                      "Fire only when day of month and day of week both match");
     command.add_option("--runs", args->options.runs, "End after this many jobs");
-    add_time(command, "--until", args->options.ends_at, "The last moment at which it may fire");
+    add_time(command, "--until", args->options.ends_at,
+             "The latest time at which the schedule may fire");
     command.add_option("--priority", args->options.priority, "The priority of its jobs");
     command.add_option("--attempts", args->options.max_attempts,
-                       "How often a job is tried (default: 3)");
+                       "How many times a job is tried (default: 3)");
     add_duration(command, "--expires", args->options.expires_in,
-                 "How long until a job is dead if nobody has claimed it");
+                 "After this long, an unclaimed job becomes a dead letter");
     add_headers(command, args->headers);
 }
 
@@ -221,7 +224,7 @@ asio::awaitable<exit_code> explain(session ctx, cron_arguments args)
     if (!args.zone.empty()) {
         expression.insert(0, "CRON_TZ=" + args.zone + ' ');
     }
-    const std::vector<clock::wall_time> times = scheduler::moments(expression, args.count);
+    const std::vector<clock::wall_time> times = scheduler::occurrences(expression, args.count);
     if (ctx.out.is_json()) {
         nlohmann::ordered_json next = nlohmann::ordered_json::array();
         for (const clock::wall_time time : times) {
@@ -251,13 +254,13 @@ void add_schedules(const command_group& program)
     schedules.add("run", "Enqueue the jobs as they come due, until stopped", serve_schedules);
 
     const auto args = std::make_shared<listing_arguments>();
-    CLI::App& listing = schedules.add("next", "List the next moments", args, list_occurrences);
-    listing.add_option("NAME", args->name, "Of this schedule alone");
+    CLI::App& listing = schedules.add("next", "List the next occurrences", args, list_occurrences);
+    listing.add_option("NAME", args->name, "The schedule (default: all)");
     listing.add_option("-n", args->count, "How many (default: 10)")->check(CLI::PositiveNumber);
     for (CLI::App* const command :
          {&schedules.add("fire", "Enqueue a job of a schedule now", args, fire_schedule),
           &schedules.add("pause", "Pause a schedule", args, pause_schedule),
-          &schedules.add("resume", "Let a paused schedule go on", args, resume_schedule),
+          &schedules.add("resume", "Resume a paused schedule", args, resume_schedule),
           &schedules.add("rm", "Remove a schedule; its jobs stay", args, remove_schedule)}) {
         command->add_option("NAME", args->name, "The schedule")->required();
     }
@@ -266,14 +269,14 @@ void add_schedules(const command_group& program)
 void add_cron(const command_group& program)
 {
     const auto args = std::make_shared<cron_arguments>();
-    CLI::App& command =
-        program.add("cron", "Explain a cron expression, and list its next moments", args, explain);
+    CLI::App& command = program.add(
+        "cron", "Explain a cron expression, and list its next occurrences", args, explain);
     command.group("Schedules");
     command.add_option("EXPRESSION", args->expression, "In quotes, such as '0 3 * * MON-FRI'")
         ->required();
     command.add_option("--zone", args->zone, "A time zone, such as Europe/Berlin")
         ->type_name("ZONE");
-    command.add_option("-n", args->count, "How many moments (default: 5)");
+    command.add_option("-n", args->count, "How many occurrences (default: 5)");
 }
 
 } // namespace skein::command

@@ -133,8 +133,9 @@ asio::awaitable<exit_code> run_upgrade(session ctx, std::vector<std::string> tra
 asio::awaitable<exit_code> upgrade(session ctx, upgrade_arguments args)
 {
     if (is_server(ctx.database())) {
-        throw failure(exit_code::misuse, "this command upgrades a SQLite file. For a PostgreSQL "
-                                         "server, run `skein schema postgres | psql`");
+        throw failure(exit_code::misuse,
+                      "this command upgrades a SQLite file. For a PostgreSQL "
+                      "server, run `skein init`, or see `skein schema postgres --help`");
     }
     const auto run = args.is_dry_run ? print_upgrade : run_upgrade;
     const exit_code code = co_await run(ctx, args.transports);
@@ -147,14 +148,14 @@ void add_schema(const command_group& program)
 {
     const auto args = std::make_shared<schema_arguments>();
     CLI::App& command =
-        program.add("schema", "Print the SQL that makes the tables, for your own migrations", args,
-                    print_schema);
+        program.add("schema", "Print the SQL that creates the tables, for your own migrations",
+                    args, print_schema);
     command.group("Database");
     command.add_option("ENGINE", args->engine, "sqlite or postgres (default: that of --db)")
         ->check(CLI::IsMember({"sqlite", "postgres"}));
     command
         .add_option("--transport", args->transports,
-                    "The transport to make tables for; can be repeated (default: harel)")
+                    "The transport to create tables for; can be repeated (default: harel)")
         ->allow_extra_args(false); // otherwise it consumes ENGINE
     command.footer(R"text(It opens no database. Run the statements in one transaction:
 
@@ -169,7 +170,7 @@ void add_upgrade(const command_group& program)
 {
     const auto args = std::make_shared<upgrade_arguments>();
     CLI::App& command =
-        program.add("upgrade", "Give a file the tables of this version of skein", args, upgrade);
+        program.add("upgrade", "Upgrade the tables of a SQLite file", args, upgrade);
     command.group("Database");
     command
         .add_option("--transport", args->transports,

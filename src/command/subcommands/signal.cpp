@@ -43,9 +43,11 @@ void add_signal(const command_group& program)
     CLI::App& command =
         program.add("signal", "Send a signal to the jobs that wait for it", args, send_signal);
     command.group("Jobs");
-    command.add_option("SIGNAL", args->name, "Its name, such as approval-17")->required();
+    command.add_option("SIGNAL", args->name, "The name of the signal, such as approval-17")
+        ->required();
     command.add_option("VALUE", args->value, "What the jobs get, as JSON (default: null)");
-    command.add_flag("-t,--text", args->is_text, "Take any text, and store it as a JSON string");
+    command.add_flag("-t,--text", args->is_text,
+                     "Accept plain text, and store it as a JSON string");
     command.footer(
         R"text(The signal is kept for 7 days, so it also ends waits that begin later. While it is
 kept, another signal of its name changes nothing, and the exit code is 1. With

@@ -4,6 +4,7 @@
 #include "command/subcommands.hpp"
 #include "command/terminal/live_view.hpp"
 #include "text/estimates.hpp"
+#include "text/inventories.hpp"
 
 #include <algorithm>
 #include <array>
@@ -120,6 +121,9 @@ std::vector<load> loads_of(const inventory& snapshot)
                          counts.estimated});
     }
     for (const auto& [prefix, counts] : snapshot.transports) {
+        if (text::is_unused_default(snapshot, prefix)) {
+            continue;
+        }
         loads.push_back({"transport", prefix, false, counts.waiting, counts.in_flight,
                          counts.parked, 0, std::nullopt});
         if (counts.is_estimated) {
@@ -188,7 +192,7 @@ public:
                 .add("processing", load.processing)
                 .add("scheduled", load.scheduled)
                 .add("dead", load.dead)
-                .add("oldest", json_time(load.oldest))
+                .add("oldest_ready", json_time(load.oldest))
                 .add("estimated", text::estimated_names(load.estimated));
             result.push_back(object.text());
         }
@@ -208,13 +212,16 @@ private:
         const double created = history_.change_of("created");
         const double ended = std::max(created - history_.change_of("live"), 0.0);
         return out_.paint(colour::dim, std::to_string(std::llround(created)) + " new jobs and " +
-                                           std::to_string(std::llround(ended)) + " ended a second");
+                                           std::to_string(std::llround(ended)) +
+                                           " ended per second");
     }
 
     std::vector<cell> cells_of(const load& row, bool has_history)
     {
+        const std::string label =
+            row.kind == "transport" ? text::transport_label(row.name) : row.name;
         std::vector<cell> cells{{row.kind, colour::dim},
-                                row.name + (row.is_paused ? " (paused)" : ""),
+                                label + (row.is_paused ? " (paused)" : ""),
                                 text::marked(row.pending, row.estimated.pending),
                                 text::marked(row.processing, row.estimated.processing),
                                 text::marked(row.scheduled, row.estimated.scheduled),
@@ -281,10 +288,11 @@ void add_stats(const command_group& program)
     CLI::App& command =
         program.add("stats", "Count the jobs of each queue by state", args, print_stats);
     command.group("Database");
-    command.add_flag("-w,--watch", args->is_watching, "Go on showing it, until Ctrl-C");
+    command.add_flag("-w,--watch", args->is_watching, "Keep the table up to date, until Ctrl-C");
     command.footer(R"text(With --json, each queue and transport has the members at, kind, name,
-is_paused, pending, processing, scheduled, dead and oldest; with --watch, again
-after each change. The waiting messages of a transport count as pending, those
+is_paused, pending, processing, scheduled, dead and oldest_ready. With --watch,
+they are printed again after each change.
+The waiting messages of a transport count as pending, those
 in flight as processing, and parked ones as scheduled. The list `estimated`
 names the states whose counts are estimated from a sample.)text");
 }

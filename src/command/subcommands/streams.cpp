@@ -11,8 +11,8 @@
 #include "text/format.hpp"
 #include "text/inventories.hpp"
 
-#include <skein/backoff.hpp>
 #include <skein/error.hpp>
+#include <skein/retry.hpp>
 
 #include <asio/steady_timer.hpp>
 #include <asio/this_coro.hpp>
@@ -74,7 +74,7 @@ void add_stream_publish(const command_group& stream)
     CLI::App& command = stream.add("publish", "Append events to a topic", args, publish_to_stream);
     command.add_option("TOPIC", args->topic, "The topic; it need not exist")->required();
     add_payloads(command, args->payloads);
-    command.add_option("--key", args->key, "What the events are about");
+    command.add_option("--key", args->key, "A key by which readers can filter the events");
     add_headers(command, args->headers);
 }
 
@@ -226,22 +226,23 @@ asio::awaitable<exit_code> tail_stream(session ctx, read_arguments args)
 void add_stream_read(const command_group& stream)
 {
     const auto args = std::make_shared<read_arguments>();
-    CLI::App& reading = stream.add("read", "Print the events that are there", args, read_stream);
-    CLI::App& tailing = stream.add("tail", "Print events as they come", args, tail_stream);
+    CLI::App& reading = stream.add("read", "Print the stored events", args, read_stream);
+    CLI::App& tailing = stream.add("tail", "Print events as they arrive", args, tail_stream);
     for (CLI::App* const command : {&reading, &tailing}) {
         command->add_option("TOPIC", args->topic, "The topic")->required();
         command->add_option("--after", args->after, "Begin after this offset");
         command->add_option("--key", args->key, "Only events with this key");
-        command->add_option("-n", args->count, "End after this many")->check(CLI::PositiveNumber);
+        command->add_option("-n", args->count, "Exit after printing this many")
+            ->check(CLI::PositiveNumber);
     }
     add_time(reading, "--since", args->since, "Only events published at this time or later");
     CLI::Option* const consumer = tailing.add_option(
         "--consumer", args->consumer,
-        "Go on where the last reader of this name stopped; a new one begins with the first event");
+        "Continue from this consumer's saved offset; a new consumer begins with the first event");
     tailing
         .add_option("COMMAND", args->command,
-                    "After --: hand the events, a line each, to this command instead. It gets them "
-                    "again until its exit code is 0")
+                    "After --: a command that reads the events, one per line. It is retried until "
+                    "its exit code is 0")
         ->needs(consumer);
 }
 
@@ -279,7 +280,7 @@ asio::awaitable<exit_code> list_consumers(session ctx, topic_arguments args)
             object.add("consumer", consumer)
                 .add("offset", saved)
                 .add("behind", backlog.events)
-                .add("age", backlog.age.count());
+                .add("age_s", backlog.age.count());
             ctx.out.print(object);
         } else {
             const std::string since = backlog.events > 0 ? distance(text::ago(backlog.age)) : "";
@@ -320,33 +321,35 @@ asio::awaitable<exit_code> trim_stream(session ctx, trim_arguments args)
 void add_stream_admin(const command_group& stream)
 {
     const auto args = std::make_shared<topic_arguments>();
-    CLI::App& listing =
-        stream.add("consumers", "List who reads a topic, and how far", args, list_consumers);
+    CLI::App& listing = stream.add("consumers", "List the consumers of a topic, with their offsets",
+                                   args, list_consumers);
     listing.add_option("TOPIC", args->topic, "The topic")->required();
 
     CLI::App& forgetting =
         stream.add("forget", "Forget a consumer, so that trim --passed does not wait for it", args,
                    forget_consumer);
     forgetting.add_option("TOPIC", args->topic, "The topic")->required();
-    forgetting.add_option("CONSUMER", args->consumer, "Its name")->required();
+    forgetting.add_option("CONSUMER", args->consumer, "The name of the consumer")->required();
 
     const auto trimmed = std::make_shared<trim_arguments>();
     CLI::App& trimming = stream.add("trim", "Remove old events", trimmed, trim_stream);
     trimming.add_option("TOPIC", trimmed->topic, "The topic")->required();
-    trimming.add_option("--keep", trimmed->limits.keep, "All but the last ones");
-    add_duration(trimming, "--older-than", trimmed->limits.older_than, "Those older than this");
+    trimming.add_option("--keep", trimmed->limits.keep, "Keep only this many of the newest events");
+    add_duration(trimming, "--older-than", trimmed->limits.older_than,
+                 "Remove events older than this");
     trimming.add_flag("--passed", trimmed->limits.passed_by_all,
-                      "Those that all consumers have read");
-    trimming.add_flag("--dry-run", trimmed->is_dry_run, "Count them instead");
-    trimming.add_flag("--yes", trimmed->is_confirmed, "Do not ask");
+                      "Remove events that all consumers have read");
+    trimming.add_flag("--dry-run", trimmed->is_dry_run,
+                      "Only count the events that would be removed");
+    trimming.add_flag("--yes", trimmed->is_confirmed, "Do not ask for confirmation");
 }
 
 } // namespace
 
 void add_streams(const command_group& program)
 {
-    const command_group stream =
-        program.group("stream", "Events that every reader gets, also later", "Events");
+    const command_group stream = program.group(
+        "stream", "Stored events, which every consumer reads at its own pace", "Events");
     add_stream_publish(stream);
     add_stream_read(stream);
     add_stream_admin(stream);

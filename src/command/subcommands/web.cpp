@@ -48,7 +48,7 @@ std::string resolved(const std::string& host)
     }
     if (address.empty()) {
         throw failure(exit_code::misuse,
-                      "--listen: '" + host + "' is no address, and no name of one");
+                      "--listen: '" + host + "' is neither an IP address nor a known host name");
     }
     return address;
 }
@@ -67,7 +67,8 @@ web::server_options address_of(const std::string& listen)
     const std::optional<std::uint16_t> port =
         text::parse_number<std::uint16_t>(colon == listen.npos ? listen : listen.substr(colon + 1));
     if (!port) {
-        throw failure(exit_code::misuse, "--listen wants an address and a port: 127.0.0.1:8080");
+        throw failure(exit_code::misuse,
+                      "--listen needs an address and a port, such as 127.0.0.1:8080");
     }
     options.address = resolved(options.address);
     options.port = *port;
@@ -98,7 +99,7 @@ void print_links(const output& out, const web::server& server,
     }
     out.print("Open " + changing);
     if (reading != changing) {
-        out.print("For those who may only read: " + reading);
+        out.print("Read-only link: " + reading);
     }
     if (!options.read_token.empty() && options.token.empty() && options.user_header.empty()) {
         out.print("Only reading is possible. To allow changes, also set SKEIN_WEB_TOKEN.");
@@ -161,7 +162,7 @@ asio::awaitable<exit_code> serve_pages(session ctx, web_arguments args)
         print_error("warning: whoever reaches this address can claim to be any user. Let only the "
                     "proxy reach it");
     }
-    const intent access = args.options.is_read_only ? intent::read : intent::change;
+    const intent access = args.options.read_only ? intent::read : intent::change;
     const skein::database db = ctx.open(access);
     args.options.reopen = [ctx, access] { return open_again(ctx, access); };
     args.options.audit_log = write_audit_line;
@@ -183,16 +184,17 @@ void add_web(const command_group& program)
     CLI::App& command =
         program.add("web", "Serve a dashboard for the browser, until Ctrl-C", args, serve_pages);
     command.group("Database");
-    command.add_option("--listen", args->listen, "Where (default: 127.0.0.1:8080)")
+    command
+        .add_option("--listen", args->listen, "The address to listen on (default: 127.0.0.1:8080)")
         ->type_name("ADDRESS:PORT");
     command.add_option("--host", args->options.hosts,
                        "A name that browsers use for this host, such as queues.example.org");
-    command.add_flag("--read-only", args->options.is_read_only, "Let nobody change anything");
+    command.add_flag("--read-only", args->options.read_only, "Refuse all changes");
     command
         .add_option("--token", args->options.token,
                     "The secret for changes, of 16 characters or more (default: a random one)")
         ->envname("SKEIN_WEB_TOKEN");
-    command.add_option("--read-token", args->options.read_token, "The same for reading")
+    command.add_option("--read-token", args->options.read_token, "The secret for read-only access")
         ->envname("SKEIN_WEB_READ_TOKEN");
     command.add_option("--user-header", args->options.user_header,
                        "Trust this header of an authenticating proxy, such as X-Forwarded-User");

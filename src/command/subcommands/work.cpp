@@ -9,8 +9,8 @@
 #include "command/subcommands.hpp"
 #include "text/excerpt.hpp"
 
-#include <skein/headers.hpp>
 #include <skein/json.hpp>
+#include <skein/payload.hpp>
 #include <skein/testing/drain.hpp>
 #include <skein/worker.hpp>
 
@@ -126,18 +126,22 @@ void add_run_options(CLI::App& command, run_arguments& args)
         .add_option("COMMAND", args.command,
                     "After --: the command and its arguments. It gets the payload as its input")
         ->required();
-    command.add_option("-c,--concurrency", args.concurrency, "How many run at once (default: 1)")
+    command
+        .add_option("-c,--concurrency", args.concurrency,
+                    "How many commands run at once (default: 1)")
         ->check(CLI::PositiveNumber);
-    command.add_flag("--until-empty", args.until_empty, "End when nothing is due");
-    add_duration(command, "--time-limit", args.time_limit, "End a command that takes longer");
+    command.add_flag("--until-empty", args.until_empty, "Exit when nothing is due");
+    add_duration(command, "--time-limit", args.time_limit,
+                 "Stop a command that takes longer than this");
     add_duration(command, "--grace", args.grace,
-                 "How long commands may go on after SIGTERM or Ctrl-C (default: 20s)");
-    add_duration(command, "--pause", args.initial_backoff,
-                 "The longest pause after a first failure; it doubles with each (default: 5s)");
-    add_duration(command, "--later", args.later, "The pause after exit code 75 (default: 1min)");
+                 "How long commands may continue after SIGTERM or Ctrl-C (default: 20s)");
+    add_duration(command, "--backoff", args.initial_backoff,
+                 "The longest delay before the first retry; it doubles after each failure, and has "
+                 "jitter (default: 5s)");
+    add_duration(command, "--later", args.later, "The delay after exit code 75 (default: 1min)");
     add_duration(command, "--lease", args.lease,
-                 "How long the work of a killed worker waits for another (default: 30s, and "
-                 "up to 5min for a job that has run for long)");
+                 "How long until others take over the work if this worker dies (default: 30s, and "
+                 "up to 5min for a long-running job)");
     command.add_option("--worker", args.worker, "The name of this worker (default: host:pid)");
     command.add_flag("--no-register", args.is_unregistered,
                      "Do not report to `skein workers` and the metrics");
@@ -330,18 +334,18 @@ void add_work(const command_group& program)
     command.add_option("QUEUE", args->queue, "The queue")->required();
     add_run_options(command, args->runs);
     command.add_flag("-t,--text", args->is_text,
-                     "Pass a payload that is a JSON string as the text that it stands for");
+                     "If the payload is a JSON string, pass it as plain text");
     command.add_flag("--result", args->keeps_result,
                      "Keep what the command prints as the job's result");
     command.footer(
         R"(The exit code of the command decides: 0 means done; 75 means try again later, without
 counting the attempt; any other is a failure. The job is then tried again until its
-attempts are used up, and becomes a dead letter with the end of its errors.
+attempts are used up, and becomes a dead letter with the end of the error output.
 
 A command that skein interrupts is not done, whatever its exit code. Processes that a
 command leaves behind get SIGTERM, and SIGKILL 3 s later, before its job ends.
 
-The command finds in its environment: SKEIN_JOB_ID, SKEIN_ATTEMPT, SKEIN_MAX_ATTEMPTS,
+The command gets these variables: SKEIN_JOB_ID, SKEIN_ATTEMPT, SKEIN_MAX_ATTEMPTS,
 SKEIN_QUEUE, SKEIN_DB, and SKEIN_HEADER_name for each header.)");
 }
 
@@ -352,23 +356,24 @@ void add_group_work(const command_group& group)
         group.add("work", "Run a command for each message, those of one group in their order", args,
                   work_on_groups);
     add_run_options(command, args->runs);
-    command.add_option("--transport", args->transport, "Which transport (default: harel)");
-    command.add_option("--priority", args->min_priority,
+    command.add_option("--transport", args->transport,
+                       "The table prefix of the transport (default: harel)");
+    command.add_option("--min-priority", args->min_priority,
                        "Only groups with this priority or a higher one");
     command
         .add_option("--routing-key", args->routing_keys,
                     "Only groups with this key; can be repeated")
         ->allow_extra_args(false); // otherwise it consumes the "--" before the command
     command.add_option("--dead", args->dead_letters_of,
-                       "Make a message that has failed for good a dead letter of this queue");
+                       "After its last attempt, turn a message into a dead letter of this queue");
     command.add_option("--attempts", args->max_attempts,
-                       "With --dead: how often a message is tried (default: 3)");
+                       "With --dead: how many times a message is tried (default: 3)");
     command.footer(
         R"(The exit code of the command decides: 0 means done; 75 means try again later; any other
 is a failure. A message that has failed is tried again, and its group waits for it. With
---dead, its group goes on after the last attempt.
+--dead, its group continues after the last attempt.
 
-The command finds in its environment: SKEIN_GROUP, SKEIN_MESSAGE, which is the number of
+The command gets these variables: SKEIN_GROUP, SKEIN_MESSAGE, which is the number of
 the message, SKEIN_DB, and SKEIN_HEADER_name for each header.)");
 }
 

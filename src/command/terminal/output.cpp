@@ -5,6 +5,7 @@
 #include "command/process/own_process.hpp"
 #include "command/terminal/plain_text.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 
@@ -81,7 +82,9 @@ void output::print(const table& rows) const
 exit_code output::print_count(std::size_t count, std::string_view label) const
 {
     if (is_json_) {
-        print(json_object().add(label, count));
+        std::string member(label);
+        std::ranges::replace(member, ' ', '_');
+        print(json_object().add(member, count));
     } else {
         print(grouped(count) + ' ' + std::string(label));
     }

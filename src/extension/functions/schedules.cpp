@@ -155,7 +155,8 @@ void cron_next_after(function_call& call)
     const auto next =
         core::next_occurrence(expression, core::find_time_zone(expression.zone), after);
     if (!next) {
-        throw core::invalid_argument("\"" + expression.text + "\" has no moment within 100 years");
+        throw core::invalid_argument("\"" + expression.text +
+                                     "\" has no occurrence within 100 years");
     }
     call.result(*next);
 }
@@ -188,7 +189,7 @@ core::schedule_change read_options(const json_options& options)
     }
     const auto as_text = [](auto choice) { return core::text_of(choice); };
     if (options.has("missed")) {
-        using enum missed_moments;
+        using enum missed_occurrences;
         change.missed = options.choice("missed", std::array{all, once, skip}, as_text,
                                        R"("all", "once" or "skip")");
     }
@@ -257,7 +258,7 @@ std::string_view name_of(const store::last_job& last)
     if (!last.end) {
         return last.is_running ? "running" : "waiting";
     }
-    switch (last.end->state) {
+    switch (last.end->outcome) {
     case job_outcome::finished:
         return "done";
     case job_outcome::cancelled:

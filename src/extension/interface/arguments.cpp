@@ -38,7 +38,7 @@ std::int64_t max_count_of(const function_call& call, std::size_t index, std::int
     const std::int64_t count = index < call.count() ? call.integer(index) : default_count;
     if (count < 1 || count > max_rows) {
         throw core::invalid_argument("max_count: " + std::to_string(count) +
-                                     " is not accepted; 1 to " + std::to_string(max_rows) + " is");
+                                     " is not accepted; expected 1 to " + std::to_string(max_rows));
     }
     return count;
 }

@@ -208,7 +208,7 @@ result_rows find_result(function_call& call)
         }
         end = store::predict_dead_letter(db, id, live->is_exhausted, call.now());
     }
-    return {{outcome_name(end->state), nullable(end->result),
+    return {{outcome_name(end->outcome), nullable(end->result),
              end->death ? nullable(end->death->last_error) : column_value()}};
 }
 

@@ -42,8 +42,8 @@ std::int64_t signed_of(std::uint64_t number) noexcept
 void* try_open(const char* path, const char* backend, std::optional<std::uint64_t> interval)
 {
     if (!has_sqlite()) {
-        throw std::runtime_error("no connection of this process has loaded the extension yet, so"
-                                 " that there is no SQLite to watch with: load it first");
+        throw std::runtime_error("no connection of this process has loaded the extension yet; load "
+                                 "it before you open a watcher");
     }
     const auto request = make_watcher_request(
         path == nullptr ? "" : path,

@@ -26,8 +26,8 @@ std::string absolute(std::string_view path)
                                      " memory has no other connections to watch");
     }
     if (path.starts_with("file:")) {
-        throw core::invalid_argument("a watcher needs the path of a database file, not a URI; a"
-                                     " file of that name is ./file:...");
+        throw core::invalid_argument("a watcher needs the path of a database file, not a URI; for "
+                                     "a file of that name, write ./file:...");
     }
     if (path.find('\0') != std::string_view::npos) {
         throw core::invalid_argument("the path of a watcher contains a NUL");

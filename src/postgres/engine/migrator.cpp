@@ -294,8 +294,8 @@ error migrator::missing_error(const schema_module& needed) const
 {
     return {errc::storage_failure,
             database_ + ": the tables of " + needed.name +
-                " are missing or older, and database_options::create_schema is false;"
-                " run the text of skein::postgres::schema_text"};
+                " are missing or outdated, and database_options::create_schema is false; run the "
+                "SQL from skein::postgres::schema_text"};
 }
 
 void migrator::remember_current(const schema_module& checked)

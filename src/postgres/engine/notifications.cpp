@@ -87,7 +87,7 @@ void commit_listener::pause_for(std::chrono::nanoseconds length) noexcept
 void commit_listener::report_once(const std::string& reason)
 {
     if (!is_stopped_ && !std::exchange(has_reported_, true)) {
-        target_.log("cannot listen, so waiters ask four times a second: " + reason);
+        target_.log("cannot listen, so waiters poll four times a second: " + reason);
     }
 }
 

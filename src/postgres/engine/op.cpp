@@ -10,7 +10,7 @@ namespace skein::postgres {
 
 void op::run_inside(server_transaction& /*tx*/, const std::shared_ptr<op>& /*self*/)
 {
-    throw std::logic_error("this operation has no form for transactions");
+    throw std::logic_error("this operation cannot run in a transaction");
 }
 
 void command::add_to(server_engine& engine, std::shared_ptr<op> self)

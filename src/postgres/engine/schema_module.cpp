@@ -76,6 +76,13 @@ std::vector<std::string> schema_module::upgrade_statements(std::int64_t recorded
     return upgrade;
 }
 
+std::string schema_module::downgrade_guard() const
+{
+    return absl::StrReplaceAll(
+        std::string(sql::schema::refuse_downgrade),
+        {{"<module>", name}, {"<version>", std::to_string(latest_version())}});
+}
+
 const shared_module& common_schema()
 {
     namespace functions = sql::functions::common;

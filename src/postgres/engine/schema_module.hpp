@@ -57,6 +57,9 @@ struct schema_module {
     /// the new version. Run them in one transaction, after `migration_prologue`.
     [[nodiscard]] std::vector<std::string> upgrade_statements(std::int64_t recorded) const;
 
+    /// A statement that fails if the database has a newer version of the module.
+    [[nodiscard]] std::string downgrade_guard() const;
+
 private:
     void append(std::vector<std::string>& statements,
                 std::span<const std::string_view> script) const;

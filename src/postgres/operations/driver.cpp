@@ -243,11 +243,11 @@ private:
 backend::driver::factory server_factory(std::string connection, database_options options)
 {
     if (options.postgres.connections == 0) {
-        throw error(errc::invalid_argument, "connections: 0 is not accepted; 1 and more is");
+        throw error(errc::invalid_argument, "connections: 0 is not accepted; expected 1 or more");
     }
     if (!(options.postgres.timeout >= duration::zero())) {
         throw error(errc::invalid_argument,
-                    "timeout: negative or not a number; 0 and more is accepted");
+                    "timeout: negative or not a number; expected zero or more");
     }
     options.postgres.listen_connection = checked_connection(options.postgres.listen_connection);
     return [settings = checked_connection(std::move(connection)),

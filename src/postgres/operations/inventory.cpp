@@ -278,7 +278,7 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
             {finding_kind::unsafe_function, log_level::error,
              "any role can run code as the owner of the schema, through the function "
              "skein_move_in of skein 0.2",
-             "upgrade the schema: run `skein init` as its owner, or the text of "
+             "upgrade the schema: run `skein init` as its owner, or the SQL from "
              "skein::postgres::schema_text"});
     }
     if (const schema_choice schema = engine->connections().schema(); !schema.ambiguity.empty()) {
@@ -286,10 +286,11 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
                             ambiguity_remedy});
     }
     if (hours && *hours != 0) {
-        findings.push_back({finding_kind::open_transaction, log_level::warning,
-                            "a transaction has been open for " + std::to_string(*hours) +
-                                " h, so that PostgreSQL keeps all rows deleted since",
-                            "end it; pg_stat_activity shows whose it is"});
+        findings.push_back(
+            {finding_kind::open_transaction, log_level::warning,
+             "a transaction has been open for " + std::to_string(*hours) +
+                 " h, so PostgreSQL cannot vacuum the rows that were deleted since it began",
+             "end it; pg_stat_activity shows whose it is"});
     }
     co_return check;
 }

@@ -8,7 +8,7 @@
 #include "postgres/sql/stream.hpp"
 #include "runtime/time.hpp"
 
-#include <skein/notification.hpp>
+#include <skein/channel.hpp>
 #include <skein/stream_event.hpp>
 
 #include <cstddef>

@@ -110,7 +110,7 @@ outbox::outbox(PGconn* connection, const outbox_options& options)
       fair_turns_(options.fair_turns), wakes_waiters_(options.wakes_waiters)
 {
     if (connection_ == nullptr) {
-        throw error(errc::invalid_argument, "connection: null; an open connection is accepted");
+        throw error(errc::invalid_argument, "connection: null; pass an open connection");
     }
 }
 
@@ -152,10 +152,10 @@ void outbox::publish(std::string_view group, const new_payload& payload,
                                                max_text_bytes));
 }
 
-void outbox::publish_many(range_of<publication> publications) const
+void outbox::publish_many(range_of<new_message> messages) const
 {
     store_messages({connection_, schema_, wakes_waiters_}, prefix_,
-                   arguments::checked_messages(publications, fair_turns_, max_text_bytes));
+                   arguments::checked_messages(messages, fair_turns_, max_text_bytes));
 }
 
 std::int64_t outbox::notify(std::string_view channel, const new_payload& payload,

@@ -238,6 +238,7 @@ std::string schema_text(const std::vector<std::string_view>& prefixes)
     append_statements(text, migration_prologue());
     for (const shared_module& next : schema_modules(checked)) {
         text += "-- The module \"" + next->name + "\"\n\n";
+        append_statements(text, {next->downgrade_guard()});
         append_statements(text, next->upgrade_statements(0));
     }
     // The user's own migrations may follow in the same transaction.

@@ -16,6 +16,16 @@ FROM skein_parts p;
 INSERT INTO skein_parts VALUES ('<module>', <version>, <min_version>)
 ON CONFLICT (name) DO UPDATE SET version = EXCLUDED.version, min_version = EXCLUDED.min_version;
 
+-- text: refuse_downgrade
+-- For `schema_text`, whose statements would otherwise replace the functions of a newer release.
+DO $$
+BEGIN
+    IF EXISTS (SELECT FROM skein_parts WHERE name = '<module>' AND version > <version>) THEN
+        RAISE 'a newer skein has upgraded the module "<module>", and this script would downgrade it'
+            USING HINT = 'Do not run the script of an older release after a rollback.';
+    END IF;
+END $$;
+
 -- text: grant_new_objects
 SELECT skein_grant_new_objects();
 

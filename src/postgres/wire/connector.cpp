@@ -52,8 +52,8 @@ std::string checked_connection(std::string text)
     if (!is_well_formed(text)) {
         throw error(
             errc::invalid_argument,
-            "connection: malformed, and not shown, since it may contain a password. Accepted "
-            "are libpq's keywords, as in \"host=db password='a b'\", and URLs such as "
+            "connection: malformed, and not shown, since it may contain a password. Use libpq's "
+            "keywords, as in \"host=db password='a b'\", or a URL such as "
             "postgresql://user:password@db/app, with %40 for @ and %2F for / in a password");
     }
     return text;

@@ -102,15 +102,15 @@ std::string advice(std::string_view state)
 {
     // An undefined table, function, column or schema.
     if (state == "42P01" || state == "42883" || state == "42703" || state == "3F000") {
-        return "; skein's tables are missing or older: write to them once with a role that may "
-               "create tables, or run the text of skein::postgres::schema_text";
+        return "; skein's tables are missing or outdated: write to them once with a role that may "
+               "create tables, or run the SQL from skein::postgres::schema_text";
     }
     if (state == "22021") {
-        return "; a text for PostgreSQL is valid UTF-8 without NUL bytes";
+        return "; a string for PostgreSQL must be valid UTF-8 without NUL bytes";
     }
     if (state == "42501") { // insufficient_privilege
-        return "; grant this role the privileges. If skein's tables are missing or older, their "
-               "owner must first run `skein init`, or the text of skein::postgres::schema_text";
+        return "; grant this role the privileges. If skein's tables are missing or outdated, their "
+               "owner must first run `skein init`, or the SQL from skein::postgres::schema_text";
     }
     if (state == "55P03") { // lock_not_available
         return "; another transaction has locked what this call needs, and `skein check` names it";

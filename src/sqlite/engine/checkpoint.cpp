@@ -89,15 +89,15 @@ void checkpointer::copy_log()
     }
     if (result.code != SQLITE_OK) {
         blocked_count_ = 0;
-        back_off(std::string("it cannot be moved into the file: ") + sqlite3_errstr(result.code));
+        back_off(std::string("its checkpoint has failed: ") + sqlite3_errstr(result.code));
         return;
     }
     has_tried_ = true;
     const bool can_restart = result.had_write_lock && held_back_ == 0;
     if ((wants_lock && !can_restart) || held_back_ > pages_between_checkpoints()) {
         ++blocked_count_;
-        back_off("somebody reads from it all the time: look for a connection with a SELECT or a "
-                 "transaction that was begun long ago, of any process");
+        back_off(
+            "readers keep it in use: look for a long-running SELECT or transaction in any process");
     } else {
         blocked_count_ = 0;
     }

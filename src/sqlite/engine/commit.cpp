@@ -274,8 +274,8 @@ void committer::correct_times(wait_source& source, batch& batch)
     });
     if (failure) {
         source.postpone_correction(now);
-        owner_.log(log_level::info,
-                   "times of a wrong clock were not corrected: " + runtime::text_of(failure));
+        owner_.log(log_level::info, "times that a wrong clock has stored were not corrected: " +
+                                        runtime::text_of(failure));
     }
 }
 

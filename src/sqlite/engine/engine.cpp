@@ -310,7 +310,8 @@ int file_engine::count_failure(const error& reason)
     const int streak = file_->failures.add(now);
     if (streak == 2) {
         log(log_level::warning,
-            std::string("nothing can be written; what waits is tried again at growing pauses: ") +
+            std::string(
+                "nothing can be written; waiting operations are retried after growing pauses: ") +
                 reason.what());
     }
     return streak;

@@ -91,9 +91,9 @@ error busy_error(const std::string& file)
 {
     // SQLite does not say who holds a lock, and it may be this very process.
     return {errc::busy,
-            file + ": another connection held the lock longer than busy_timeout. If it is one of "
-                   "this process, with a transaction in which this was awaited: write on that "
-                   "connection instead, with skein::outbox(connection)",
+            file + ": another connection held the lock longer than busy_timeout. If you awaited "
+                   "this call inside a transaction on your own connection, write through "
+                   "skein::outbox(connection) instead",
             SQLITE_BUSY};
 }
 

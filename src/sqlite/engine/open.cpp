@@ -121,7 +121,8 @@ void set_journal(sqlite::connection connection, const database_options& options)
     if (actual != requested && actual != "memory" && options.log) {
         options.log(log_level::warning,
                     sqlite3_db_filename(connection.handle(), "main") +
-                        (": journal mode " + requested + " was refused, it is ") + actual);
+                        (": journal mode " + requested + " was refused, so the mode is still ") +
+                        actual);
     }
 }
 
@@ -227,12 +228,12 @@ void require_free_name(const std::string& argument, const std::string& name,
     const std::string owner = name.substr(0, name.size() - suffix.size());
     if (name.ends_with(suffix) && file_exists(owner)) {
         throw error(errc::invalid_argument, argument + ": " + name + " belongs to the database " +
-                                                owner + "; another name is accepted");
+                                                owner + "; choose another name");
     }
     if (suffix != "-shm" && file_exists(name + suffix)) {
         throw error(errc::storage_failure,
-                    name + ": a program uses this database, or was killed in it: " + name + suffix +
-                        " exists. End that program, and remove both files");
+                    name + ": a program uses this database, or was killed while using it: " + name +
+                        suffix + " exists. End that program, and remove both files");
     }
 }
 
@@ -257,10 +258,10 @@ database_options checked_options(database_options options)
 {
     if (!(options.sqlite.watch_interval > duration::zero())) {
         throw error(errc::invalid_argument,
-                    "watch_interval: zero or negative; a positive time is accepted");
+                    "watch_interval: zero or negative; expected a positive duration");
     }
     if (!(options.sqlite.busy_timeout >= duration::zero())) {
-        throw error(errc::invalid_argument, "busy_timeout: negative; zero and more is accepted");
+        throw error(errc::invalid_argument, "busy_timeout: negative; expected zero or more");
     }
     if (options.sqlite.watch != watch::automatic && options.sqlite.watch != watch::timer &&
         options.sqlite.watch != watch::hybrid) {
@@ -288,8 +289,7 @@ bool is_locked_exclusively(sqlite::connection connection)
 
 void require_path(std::string_view argument, const std::filesystem::path& path)
 {
-    const std::string reason =
-        path.empty() ? "empty; the path of a file is accepted" : why_no_path(path);
+    const std::string reason = path.empty() ? "empty; expected a file path" : why_no_path(path);
     if (!reason.empty()) {
         throw error(errc::invalid_argument, std::string(argument) + ": " + reason);
     }
@@ -367,21 +367,22 @@ std::vector<skein::finding> opening_warnings(sqlite::connection connection)
     };
     const std::string file = sqlite::database_file(connection);
     if (const auto network = platform::network_file_system_of(file)) {
-        warn("the file lies on a network file system (" + *network +
+        warn("the file is on a network file system (" + *network +
                  "), where SQLite's locks and its write-ahead log cannot be relied on: commits may "
                  "be lost and the file corrupted",
              "keep it on a disk of this machine");
     }
     if (platform::is_mounted_alone(file)) {
-        warn("the file is mounted without its folder, so its -wal and its journal lie elsewhere: "
-             "commits are lost with that folder, and programs outside corrupt the file",
+        warn("the file is mounted without its folder, so its -wal and its journal are stored "
+             "outside the mount: commits are lost if those files are, and programs that open the "
+             "original path corrupt the file",
              "mount the folder that contains it instead");
     }
     std::error_code ignored;
     const auto names = std::filesystem::hard_link_count(platform::from_utf8(file), ignored);
     if (!ignored && names > 1) {
         warn("the file has " + std::to_string(names) +
-                 " names (hard links): a program that opens it by another one uses another "
+                 " names (hard links): a program that opens it by another name uses another "
                  "write-ahead log, which corrupts the file",
              "use symbolic links instead");
     }

@@ -6,7 +6,7 @@ namespace skein::sqlite::engine {
 
 void file_operation::run_inside(batch& /*tx*/)
 {
-    throw std::logic_error("this operation has no form for transactions");
+    throw std::logic_error("this operation cannot run in a transaction");
 }
 
 void write_op::run_together(std::span<write_op* const> group, batch& batch)

@@ -43,8 +43,8 @@ void bind_by_number(sqlite3_stmt* handle, const std::vector<sql_value>& values)
         const std::string placeholder = name != nullptr ? name : "?";
         const std::size_t number = runtime::placeholder_number(placeholder);
         if (number == 0 || number > values.size()) {
-            throw error(errc::invalid_argument, "sql: it has the placeholder '" + placeholder +
-                                                    "'; $1, $2 and so on are accepted");
+            throw error(errc::invalid_argument, "sql: the statement has the placeholder '" +
+                                                    placeholder + "'; use $1, $2 and so on");
         }
         if (const int code = bind_user_value(handle, index, values[number - 1].content());
             code != SQLITE_OK) {

@@ -54,7 +54,7 @@ configured_hint make_configured_hint(const runtime::engine& owner, watch mode,
         return {};
     }
     const bool is_automatic = mode == watch::automatic;
-    std::string reason = "enough inotify instances are in use";
+    std::string reason = "too many inotify instances are in use";
     std::unique_ptr<wal_hint> hint;
     const bool is_allowed = !is_automatic || wal_hint::count() < max_automatic_hints;
     if (is_allowed) {
@@ -64,7 +64,7 @@ configured_hint make_configured_hint(const runtime::engine& owner, watch mode,
         return {std::move(hint), false};
     }
     owner.log(is_automatic ? log_level::info : log_level::warning,
-              "watch::hybrid is not possible, the timer is used: " + reason);
+              "watch::hybrid is not possible, so the timer is used: " + reason);
     return {nullptr, !platform::file_events::is_supported() ||
                          (is_allowed && journal_of(connection) == "wal")};
 }

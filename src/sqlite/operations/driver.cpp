@@ -299,7 +299,7 @@ backend::driver::factory file_factory(const std::filesystem::path& path,
 
 // The functions of `database` that only SQLite supports. The others are in api/database.cpp.
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 database::database(const std::filesystem::path& path, database_options options)
     : database(backend::driver::make_database(runtime::io_thread::idle_mode::busy_poll,
@@ -307,7 +307,7 @@ database::database(const std::filesystem::path& path, database_options options)
 {
     backend::driver::of(*this).engine()->log(
         log_level::info,
-        "under load, its thread polls for 0.1 ms before it sleeps, which uses CPU");
+        "under load, the database's thread polls for 0.1 ms before it sleeps, which uses CPU");
 }
 
 database::database(asio::any_io_executor executor, const std::filesystem::path& path,
@@ -331,19 +331,20 @@ asio::awaitable<void> database::backup(const std::filesystem::path& to) const
         const auto file = std::dynamic_pointer_cast<sqlite::engine::file_engine>(
             backend::driver::of(*this).engine());
         if (file == nullptr) {
-            throw error(errc::invalid_argument, "backup: this database is PostgreSQL; a SQLite "
-                                                "file is accepted. For a server, use pg_dump");
+            throw error(errc::invalid_argument,
+                        "backup: this database is PostgreSQL, and only a SQLite file can be backed "
+                        "up this way. For a server, use pg_dump");
         }
         sqlite::engine::require_path("to", to);
         std::error_code ignored;
         const std::filesystem::path target = std::filesystem::absolute(to);
         if (std::filesystem::equivalent(target, file->path(), ignored)) {
             throw error(errc::invalid_argument,
-                        "to: the path of the database itself, or none; another path is accepted");
+                        "to: the path names the database itself; choose another path");
         }
         return runtime::await_operation(file,
                                         std::make_shared<sqlite::operations::backup>(file, target));
     });
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -224,9 +224,9 @@ void check_sqlite_version(sqlite::connection connection, std::vector<finding>& f
                  "connection "
                  "to this file can lose commits, also if that connection has loaded skein's "
                  "extension",
-             "nothing if only skein writes to the file. Otherwise run PRAGMA wal_autocheckpoint = "
-             "0 "
-             "on each other connection, or give those programs SQLite 3.51.3, 3.50.7 or 3.44.6"});
+             "no action is needed if only skein writes to the file. Otherwise run PRAGMA "
+             "wal_autocheckpoint = 0 on each other connection, or give those programs SQLite "
+             "3.51.3, 3.50.7 or 3.44.6"});
     }
 }
 
@@ -251,7 +251,7 @@ void check_pages(sqlite::connection connection, std::vector<finding>& findings)
              "the table " + runtime::in_one_line(table) +
                  " was not checked for damage: it needs a collation, a function or a "
                  "module of its application",
-             "nothing; a program can register those in sqlite_options::on_open"});
+             "no action is needed; a program can register those in sqlite_options::on_open"});
     }
 }
 
@@ -262,15 +262,16 @@ void check_free_pages(sqlite::connection connection, const inventory& contents,
     if (free <= large_free_bytes || free <= contents.size / 2) {
         return;
     }
-    findings.push_back(
-        {finding_kind::free_pages, log_level::info,
-         std::to_string(free / 1024 / 1024) + " of the " +
-             std::to_string(contents.size / 1024 / 1024) + " MB of the file are free",
-         store::is_shrinkable(connection)
-             ? "nothing, if it will grow again; otherwise run skein prune or database::maintain"
-             : "nothing, if it will grow again; otherwise stop the programs and run "
-               "\"PRAGMA auto_vacuum = INCREMENTAL; VACUUM\" once. From then on, maintenance "
-               "gives free pages back"});
+    findings.push_back({finding_kind::free_pages, log_level::info,
+                        std::to_string(free / 1024 / 1024) + " of the " +
+                            std::to_string(contents.size / 1024 / 1024) +
+                            " MB of the file are free",
+                        store::is_shrinkable(connection)
+                            ? "no action is needed if the file will grow again; otherwise run "
+                              "skein prune or database::maintain"
+                            : "no action is needed if the file will grow again; otherwise stop the "
+                              "programs and run \"PRAGMA auto_vacuum = INCREMENTAL; VACUUM\" once. "
+                              "From then on, maintenance gives free pages back"});
 }
 
 void check_schema(sqlite::connection connection, std::int64_t now, std::vector<finding>& findings)

@@ -4,6 +4,7 @@
 #include "backend/headers.hpp"
 #include "runtime/time.hpp"
 
+#include <array>
 #include <concepts>
 #include <span>
 #include <type_traits>
@@ -56,7 +57,7 @@ public:
     /// A group shares one INSERT, so its logs must be of one kind.
     const void* kind() const noexcept override
     {
-        static char tags[2];
+        static std::array<char, 2> tags;
         return &tags[log_->id.kind == store::log_kind::events ? 0 : 1];
     }
 

@@ -127,8 +127,8 @@ error to_busy_error(const sqlite::api_error& failure, const std::string& file)
     return {errc::busy,
             file + ": " +
                 (is_stale_snapshot
-                     ? "another connection has committed since this transaction has first "
-                       "read; begin it with BEGIN IMMEDIATE"
+                     ? "another connection has committed since this transaction's first read; "
+                       "begin the transaction with BEGIN IMMEDIATE"
                      : "another connection held the lock longer than the busy timeout"),
             failure.extended_code()};
 }
@@ -172,7 +172,7 @@ void outbox_state::rethrow(const std::exception_ptr& thrown) const
 
 } // namespace skein::sqlite::operations
 
-namespace skein::inline v0_3 {
+namespace skein::inline v0_4 {
 
 namespace {
 
@@ -238,7 +238,7 @@ std::vector<std::int64_t> write_events(sqlite::operations::outbox_state& state,
 sqlite::connection checked_connection(sqlite3* handle)
 {
     if (handle == nullptr) {
-        throw error(errc::invalid_argument, "connection: null; an open connection is accepted");
+        throw error(errc::invalid_argument, "connection: null; pass an open connection");
     }
     return sqlite::connection(handle);
 }
@@ -299,9 +299,9 @@ void outbox::publish(std::string_view group, const new_payload& payload, publish
                                                state_->fair_turns(), state_->length_limit()));
 }
 
-void outbox::publish_many(range_of<publication> publications)
+void outbox::publish_many(range_of<new_message> messages)
 {
-    write_messages(*state_, arguments::checked_messages(publications, state_->fair_turns(),
+    write_messages(*state_, arguments::checked_messages(messages, state_->fair_turns(),
                                                         state_->length_limit()));
 }
 
@@ -332,4 +332,4 @@ std::vector<std::int64_t> outbox::publish_events(std::string_view topic, range_o
                         arguments::checked_events(topic, events, state_->length_limit()));
 }
 
-} // namespace skein::inline v0_3
+} // namespace skein::inline v0_4

@@ -36,7 +36,7 @@ std::vector<std::string> create(tables what, std::string_view prefix)
 std::vector<std::string> upgrade(sqlite3* connection, tables what, std::string_view prefix)
 {
     if (connection == nullptr) {
-        throw error(errc::invalid_argument, "connection: null; an open connection is accepted");
+        throw error(errc::invalid_argument, "connection: null; pass an open connection");
     }
     const store::schema target = definition_of(what, prefix);
     sqlite::session db{sqlite::connection(connection)};

@@ -94,8 +94,8 @@ backend::awaited_jobs with_results(session& db, std::vector<store::dependency> j
     awaited.ends.emplace();
     for (store::dependency& job : jobs) {
         job_end& end = awaited.ends->emplace_back();
-        end.state = job.outcome.value_or(job_outcome::gone);
-        if (end.state == job_outcome::finished) {
+        end.outcome = job.outcome.value_or(job_outcome::gone);
+        if (end.outcome == job_outcome::finished) {
             end.result = store::find_job_result(db, job.id, now);
         }
         end.last_error = std::move(job.error);

@@ -20,10 +20,9 @@ inline constexpr std::int64_t max_skipped_rows = 1000;
 inline void require_changed(std::int64_t changed, std::size_t listed)
 {
     if (std::cmp_less(changed, listed)) {
-        throw sqlite::api_error(
-            SQLITE_CORRUPT_INDEX,
-            "rows that an index lists cannot be changed: look at your triggers, "
-            "and at PRAGMA integrity_check");
+        throw sqlite::api_error(SQLITE_CORRUPT_INDEX,
+                                "rows that an index lists cannot be changed: check your triggers, "
+                                "and run PRAGMA integrity_check");
     }
 }
 

@@ -134,7 +134,7 @@ async function refresh() {
     prepare();
 }
 
-// "Search on" goes on by itself until it finds something, or is clicked again.
+// "Continue searching" goes on by itself until it finds something, or is clicked again.
 let search;
 async function searchOn(event) {
     const onward = () => document.querySelector("#extent a");
@@ -163,7 +163,7 @@ async function searchOn(event) {
         }
     }
     search = undefined;
-    onward()?.replaceChildren("Search on");
+    onward()?.replaceChildren("Continue searching");
 }
 
 let isPaused = false;

@@ -140,7 +140,8 @@ std::string guard::cookie(const request& incoming) const
 std::optional<std::string> guard::refusal_reason(const request& incoming) const
 {
     if (!is_known(host_and_port(incoming.host).first)) {
-        return "This is not a name of this host. If it should be one, start the dashboard with it.";
+        return "The dashboard does not know this host name. To allow it, add it to --host or "
+               "dashboard_options::hosts.";
     }
     // Browsers send Sec-Fetch-Site to HTTPS and to localhost. No page can forge it.
     if (incoming.method == "GET" || incoming.fetch_site == "same-origin") {

@@ -50,7 +50,7 @@ public:
     /// Reduces an access to reading if the dashboard is read-only.
     [[nodiscard]] access limited(access rights) const noexcept
     {
-        return options_.is_read_only && rights == access::change ? access::read : rights;
+        return options_.read_only && rights == access::change ? access::read : rights;
     }
 
 private:

@@ -71,8 +71,7 @@ std::optional<std::int64_t> form::number(std::string_view name) const
     }
     const std::optional<std::int64_t> number = text::parse_number(*text);
     if (!number) {
-        throw error(errc::invalid_argument, std::string(name) +
-                                                ": a whole number is wanted, not '" +
+        throw error(errc::invalid_argument, std::string(name) + ": expected a whole number, not '" +
                                                 std::string(*text) + "'");
     }
     return number;

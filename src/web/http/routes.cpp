@@ -72,8 +72,8 @@ reply sign_in(const page_context& ctx, const route* matched)
     const access rights = guard.access_by(ctx.request.query["token"]);
     if (rights == access::none) {
         return message_page(ctx, 401, "This link is no longer valid",
-                            "Unless its token is configured, the dashboard has a new one each time "
-                            "it starts. The program that started it has printed it.");
+                            "Unless a token is configured, the dashboard creates a new link each "
+                            "time it starts. Look for that link in the output of its program.");
     }
     const std::string_view page = matched != nullptr ? matched->page : "";
     const bool is_in_folder = ctx.request.folder == guard.folder(rights);
@@ -81,9 +81,9 @@ reply sign_in(const page_context& ctx, const route* matched)
         (looks_like_secret(ctx.request.folder) ? "../" : "") + guard.folder(rights) + '/';
     const std::string next = is_in_folder ? url(page, ctx.request.query.with("token", ""))
                                           : url(folder + std::string(page), ctx.request.query);
-    reply result =
-        in_frame(ctx, "Welcome", html(R"(<p>Go on to <a href="{}">the dashboard</a>.</p>)", next),
-                 200, html(R"(<meta http-equiv="refresh" content="0;url={}">)", next));
+    reply result = in_frame(ctx, "Welcome",
+                            html(R"(<p>Continue to <a href="{}">the dashboard</a>.</p>)", next),
+                            200, html(R"(<meta http-equiv="refresh" content="0;url={}">)", next));
     if (is_in_folder) {
         result.headers.emplace_back("Set-Cookie", guard.cookie(ctx.request));
     }
@@ -104,8 +104,8 @@ reply redeem_ticket(const page_context& ctx, const route& matched)
 /// `accepts_ticket`: whether the script may repeat the request with its ticket.
 reply ask_to_sign_in(const page_context& ctx, bool accepts_ticket)
 {
-    return in_frame(ctx, "Who are you?",
-                    html("<h1>Who are you?</h1>\n<p>Open the dashboard with the link that its "
+    return in_frame(ctx, "Please sign in",
+                    html("<h1>Please sign in</h1>\n<p>Open the dashboard with the link that its "
                          "program has printed, or with your token. Then try again.</p><noscript>"
                          "<p>If another site has sent you here, reload this page.</p></noscript>"),
                     401, accepts_ticket ? html(R"(<meta name="ticket" content="">)") : markup());
@@ -155,7 +155,7 @@ std::optional<reply> intercept(const page_context& ctx, const route* matched)
         return message_page(ctx, 405, "Not possible", "This page can only be read.");
     }
     if (!ctx.may_change()) {
-        return message_page(ctx, 403, "Refused", "You may read, and change nothing.");
+        return message_page(ctx, 403, "Refused", "You have read-only access.");
     }
     return std::nullopt;
 }

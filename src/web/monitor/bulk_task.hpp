@@ -4,7 +4,7 @@
 
 #include <skein/job_info.hpp>
 #include <skein/list_page.hpp>
-#include <skein/progress_callback.hpp>
+#include <skein/parameters.hpp>
 
 #include <asio/awaitable.hpp>
 #include <asio/cancellation_signal.hpp>

@@ -73,7 +73,7 @@ asio::awaitable<reply> show_errors(context_ptr ctx)
         ctx->monitor->db.queue(ctx->request.query["name"]).dead_letters();
     const std::vector<error_group> groups = co_await letters.errors();
     const markup content = html(
-        R"(<div id="errors"><p>Ids, mail addresses and most numbers are shown as #.</p>{}</div>)",
+        R"(<div id="errors"><p>Ids, email addresses and most numbers are shown as #.</p>{}</div>)",
         error_table(*ctx, groups));
     co_return in_queue_frame(*ctx, content, false);
 }

@@ -1,4 +1,5 @@
 #include "text/estimates.hpp"
+#include "text/inventories.hpp"
 #include "text/partial_work.hpp"
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
@@ -18,11 +19,15 @@ constexpr std::array<std::string_view, 3> state_names{"free", "in flight", "park
 
 std::string transport_of(const page_context& ctx)
 {
-    const auto& transports = ctx.latest().transports;
-    const std::optional<std::string_view> requested = ctx.request.query.find("transport");
-    return requested            ? std::string(*requested)
-           : transports.empty() ? "harel"
-                                : transports.begin()->first;
+    if (const std::optional<std::string_view> requested = ctx.request.query.find("transport")) {
+        return std::string(*requested);
+    }
+    for (const auto& [prefix, counts] : ctx.latest().transports) {
+        if (!text::is_unused_default(ctx.latest(), prefix)) {
+            return prefix;
+        }
+    }
+    return std::string(text::default_transport);
 }
 
 group_filter group_filter_of(const form& query)
@@ -94,10 +99,13 @@ markup transport_links(const page_context& ctx, const std::string& current)
 {
     markup links;
     for (const auto& [prefix, counts] : ctx.latest().transports) {
-        links += html(R"(<li><a href="{}"{}>{} <b>{}</b></a></li>)",
-                      url("groups", {{"transport", prefix}}),
-                      prefix == current ? html(R"( aria-current="true")") : markup(), prefix,
-                      text::marked(counts.groups, counts.is_estimated));
+        if (text::is_unused_default(ctx.latest(), prefix)) {
+            continue;
+        }
+        links += html(
+            R"(<li><a href="{}"{}>{} <b>{}</b></a></li>)", url("groups", {{"transport", prefix}}),
+            prefix == current ? html(R"( aria-current="true")") : markup(),
+            text::transport_label(prefix), text::marked(counts.groups, counts.is_estimated));
     }
     return links.empty() ? links
                          : html(R"(<ul class="tabs" aria-label="Transports">{}</ul>)", links);
@@ -219,7 +227,7 @@ asio::awaitable<reply> change_group(context_ptr ctx)
     if (!ctx->request.body.find("sure")) {
         co_return confirmation(*ctx, "Skip " + subject + '?',
                                html("<p>It becomes a dead letter of the queue {}, and its group "
-                                    "goes on without it. A redrive returns it to the end of "
+                                    "continues without it. A redrive returns it to the end of "
                                     "its group.</p>",
                                     queue_link(prefix)),
                                "Skip", true);

@@ -219,7 +219,7 @@ asio::awaitable<reply> redrive_one(context_ptr ctx, job_info letter)
     const bool was_dead = co_await dead_letters.redrive(letter.id);
     log_change(*ctx, "redrive", audit_name(letter), was_dead ? 1 : 0);
     if (!was_dead) {
-        co_return back(*ctx, "Nothing was done: somebody else was faster.");
+        co_return back(*ctx, "Nothing was done: somebody else has changed the job meanwhile.");
     }
     if (!letter.origin) {
         co_return back(*ctx, "The job is redriven.");
@@ -260,7 +260,7 @@ asio::awaitable<reply> show_payload(context_ptr ctx)
     }
     std::optional<job_info> job = co_await ctx->monitor->db.find_job(id_in(*ctx));
     if (!job) {
-        co_return message_page(*ctx, 404, "No such job", "It has ended, or there was none.");
+        co_return message_page(*ctx, 404, "No such job", "The job has ended, or it never existed.");
     }
     const std::string name = "attachment; filename=\"job-" + std::to_string(job->id) + ".json\"";
     co_return reply{

@@ -69,7 +69,7 @@ markup findings(const page_context& ctx)
     }
     markup content = shown.empty() ? html(R"(<p class="well">{}</p>)",
                                           ctx.monitor->is_checked ? "Nothing is wrong."
-                                                                  : "Looking for what is wrong …")
+                                                                  : "Checking for problems …")
                                    : html(R"(<div class="findings"><ul>{}</ul></div>)", shown);
     if (!folded.empty()) {
         content +=
@@ -188,7 +188,7 @@ markup transport_row(const work_history& history, const std::string& prefix,
 {
     const history_series& series = total_of(history.transports, prefix);
     return html("<tr><th scope=\"row\">{}</th>{}{}{}{}{}<td class=\"wide\">{}</td>{}{}</tr>\n",
-                link(url("groups", {{"transport", prefix}}), prefix),
+                link(url("groups", {{"transport", prefix}}), text::transport_label(prefix)),
                 html("<td>{}</td>", link(url("history", {{"transport", prefix}}), "History")),
                 estimate_cell(counts.waiting, counts.is_estimated),
                 estimate_cell(counts.in_flight, counts.is_estimated),
@@ -202,6 +202,9 @@ markup transports(const page_context& ctx, const work_history& history)
 {
     markup rows;
     for (const auto& [prefix, counts] : ctx.latest().transports) {
+        if (text::is_unused_default(ctx.latest(), prefix)) {
+            continue;
+        }
         rows +=
             transport_row(history, prefix, counts, text::transport_vitals(ctx.latest(), prefix));
     }

@@ -149,7 +149,7 @@ markup job_table(const page_context& ctx, const list_page<job_info>& jobs)
                        "also counts the others.");
     }
     if (jobs.empty()) {
-        return nothing(jobs.next ? "None so far; there is more to search."
+        return nothing(jobs.next ? "No match so far, but the search is not complete."
                                  : "There are no such jobs.");
     }
     markup rows;
@@ -186,9 +186,9 @@ markup page_links(const page_context& ctx, const list_page<job_info>& jobs)
         links += link(url("queue", ctx.request.query.with("after", "")), "First page");
     }
     if (jobs.next) {
-        links +=
-            link(url("queue", ctx.request.query.with("after", *jobs.next)),
-                 searches_text(ctx) && jobs.size() < rows_on_a_page ? "Search on" : "Next page");
+        links += link(url("queue", ctx.request.query.with("after", *jobs.next)),
+                      searches_text(ctx) && jobs.size() < rows_on_a_page ? "Continue searching"
+                                                                         : "Next page");
     }
     return links.empty() ? links : html(R"(<p class="pages">{}</p>)", links);
 }
@@ -338,12 +338,12 @@ asio::awaitable<reply> change_queue(context_ptr ctx)
     if (action == "pause") {
         const bool has_changed = co_await queue.pause();
         log_change(*ctx, action, "queue " + std::string(queue.name()), has_changed ? 1 : 0);
-        co_return back(*ctx, "The queue is paused. Processing jobs go on.");
+        co_return back(*ctx, "The queue is paused. Jobs that are processing continue.");
     }
     if (action == "resume") {
         const bool has_changed = co_await queue.resume();
         log_change(*ctx, action, "queue " + std::string(queue.name()), has_changed ? 1 : 0);
-        co_return back(*ctx, "The queue goes on.");
+        co_return back(*ctx, "The queue is resumed.");
     }
     const job_command* const command = find_command(action);
     if (command == nullptr) {

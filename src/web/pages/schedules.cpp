@@ -27,7 +27,7 @@ markup later_occurrences(const schedule& entry)
     }
     const clock::wall_time after = std::max(*entry.next_at, std::chrono::system_clock::now());
     try {
-        for (const clock::wall_time time : scheduler::moments(entry.expression, count, after)) {
+        for (const clock::wall_time time : scheduler::occurrences(entry.expression, count, after)) {
             result += html("{}{}", result.empty() ? "" : ", ", time_element(time));
         }
     } catch (const error&) {
@@ -41,7 +41,7 @@ std::string in_words(const schedule& entry)
 {
     try {
         static_cast<void>(
-            scheduler::moments(entry.expression, 1, std::chrono::system_clock::now()));
+            scheduler::occurrences(entry.expression, 1, std::chrono::system_clock::now()));
         return text::cron_words(entry.expression);
     } catch (const error&) {
         return {};
@@ -55,7 +55,7 @@ markup outcome_of(const schedule& entry)
     }
     const std::string_view state =
         entry.last_job_end
-            ? text::name_of(entry.last_job_end->state)
+            ? text::name_of(entry.last_job_end->outcome)
             : text::name_of(entry.is_last_job_running ? job_state::processing : job_state::pending);
     return html(R"({} <span class="badge {}">{}</span> {})", job_link(*entry.last_job_id), state,
                 state, time_element(entry.last_job_at));
@@ -91,7 +91,7 @@ asio::awaitable<bool> resume(scheduler schedules, std::string name)
 constexpr std::array<schedule_command, 3> schedule_commands{{
     {"run", "Run now", "job", "enqueued", "has not ended yet", run},
     {"pause", "Pause", "schedule", "paused", "already was", pause},
-    {"resume", "Resume", "schedule", "resumed", "went on anyway", resume},
+    {"resume", "Resume", "schedule", "resumed", "not paused", resume},
 }};
 
 markup schedule_buttons(const page_context& ctx, const schedule& entry)
@@ -116,7 +116,8 @@ markup next_occurrence(const page_context& ctx, const schedule& entry)
     const bool is_late = -text::from_now(*entry.next_at) >
                          ctx.monitor->guard.options().thresholds.max_schedule_delay;
     return html("{}{}", time_element(entry.next_at),
-                is_late ? html(R"( <span class="badge warning">nobody runs it</span>)") : markup());
+                is_late ? html(R"( <span class="badge warning">no scheduler is running</span>)")
+                        : markup());
 }
 
 markup schedule_row(const page_context& ctx, const schedule& entry)

@@ -4,7 +4,7 @@
 #include "web/pages/job_actions.hpp"
 
 #include <skein/error.hpp>
-#include <skein/job_search.hpp>
+#include <skein/job_filter.hpp>
 
 #include <algorithm>
 #include <array>
@@ -116,7 +116,7 @@ markup search_extent(const page_context& ctx, const search_page& found)
     }
     const form onward = query.with("after", *found.next).with("searched", std::to_string(searched));
     return html(R"(<p id="extent" class="pages">Searched {}. Job {} and older ones are left. )"
-                R"(<a rel="next" href="{}">Search on</a></p>)",
+                R"(<a rel="next" href="{}">Continue searching</a></p>)",
                 counted(searched, "job"), *found.next, url("search", onward));
 }
 

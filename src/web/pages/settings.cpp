@@ -113,7 +113,7 @@ queue_settings queue_settings_in(const form& fields)
         const std::optional<overflow_policy> policy =
             text::parse_overflow_policy(fields["when_full"]);
         if (!policy) {
-            throw error(errc::invalid_argument, "when_full: give wait, refuse or drop-oldest");
+            throw error(errc::invalid_argument, "when_full: give wait, refuse or drop_oldest");
         }
         settings.when_full = *policy;
     }
@@ -131,7 +131,7 @@ markup queue_section(const page_context& ctx, const queue_settings& settings,
              setting_text(settings.rate), capacity_facts(settings, usage));
     if (ctx.may_change()) {
         markup fields = limit_field("concurrency", "Concurrency", settings.concurrency);
-        fields += limit_field("key_concurrency", "Of each key", settings.key_concurrency);
+        fields += limit_field("key_concurrency", "Concurrency per key", settings.key_concurrency);
         fields += rate_fields(settings.rate);
         fields += capacity_fields(settings);
         section += settings_form(ctx, fields, button("do", "configure", "Save"));
@@ -235,7 +235,7 @@ asio::awaitable<reply> change_settings(context_ptr ctx)
         co_return message_page(*ctx, 400, "Unknown action", "This page has no such button.");
     }
     log_change(*ctx, action, target, has_changed ? 1 : 0);
-    co_return back(*ctx, "The settings are saved. Processing jobs go on.");
+    co_return back(*ctx, "The settings are saved. Jobs that are processing continue.");
 }
 
 } // namespace skein::web

@@ -43,7 +43,7 @@ asio::awaitable<reply> show_task(context_ptr ctx)
         ctx->monitor->find_task(ctx->request.query.number("id").value_or(0));
     if (task == nullptr) {
         co_return message_page(*ctx, 404, "No such task",
-                               "It has ended, or the dashboard has started again.");
+                               "The task has ended, or the dashboard was restarted.");
     }
     // Without JavaScript, the page reloads itself.
     const markup reload =

@@ -28,14 +28,14 @@ static_assert(!detail::outlives_statement<std::string> &&
               !detail::outlives_statement<const std::string> && !detail::outlives_statement<int>);
 static_assert(!std::constructible_from<text_ref, std::nullptr_t>);
 static_assert(std::is_trivially_copyable_v<text_ref> &&
-              std::is_trivially_copyable_v<text_list_ref>);
+              std::is_trivially_copyable_v<list_ref<std::string_view>>);
 
 template <class Item>
 concept lends_options = requires(Item&& item) { std::forward<Item>(item).options(); };
 
-static_assert(lends_options<const new_job&> && lends_options<publication&> &&
+static_assert(lends_options<const new_job&> && lends_options<new_message&> &&
               lends_options<new_event&>);
-static_assert(!lends_options<new_job> && !lends_options<publication> && !lends_options<new_event>);
+static_assert(!lends_options<new_job> && !lends_options<new_message> && !lends_options<new_event>);
 
 template <class Range>
 concept is_enqueued = requires(const queue& jobs, Range& range) { jobs.enqueue_many(range); };
@@ -44,7 +44,7 @@ static_assert(is_enqueued<std::vector<new_job>> && is_enqueued<const std::vector
               is_enqueued<std::vector<std::string>>);
 static_assert(!is_enqueued<std::string> && !is_enqueued<std::string_view> &&
               !is_enqueued<decltype("[1]")>);
-static_assert(!is_enqueued<std::vector<new_event>> && !is_enqueued<std::vector<publication>>);
+static_assert(!is_enqueued<std::vector<new_event>> && !is_enqueued<std::vector<new_message>>);
 static_assert(!is_enqueued<std::vector<new_payload>>); // its elements would dangle
 
 static_assert(std::convertible_to<const queue&, queue_choice>);
@@ -79,11 +79,11 @@ TEST(FenceText, HasTheDocumentedFormat)
     EXPECT_EQ(to_string(lock_fence(17)), "17");
 }
 
-TEST(FenceText, OfALockIsANumberAndNothingElse)
+TEST(FenceText, LockFenceIsAPlainNumber)
 {
     for (const std::string_view text : {"", "1:1:w", "+1", "1 ", "9223372036854775808"}) {
         SCOPED_TRACE(text);
-        support::expect_refused("fence: malformed; <number> is accepted",
+        support::expect_refused("fence: malformed; expected <number>,",
                                 [&] { return lock_fence::parse(text); });
     }
     EXPECT_LT(lock_fence::parse("9"), lock_fence::parse("10"));

@@ -100,7 +100,7 @@ static_assert(!INITIALIZES(job_filter, {.state = job_state::finished}));
 static_assert(!INITIALIZES(job_filter, {.state = job_state::dead}));
 static_assert(!INITIALIZES(job_filter, {.state = job_outcome::cancelled}));
 static_assert(!INITIALIZES(dead_letter_filter, {.all = true, .newest_first = true}));
-static_assert(!std::equality_comparable_with<decltype(job_end::state), job_state>);
+static_assert(!std::equality_comparable_with<decltype(job_end::outcome), job_state>);
 
 // Only streams have consumers and keys.
 static_assert(INITIALIZES(event_retention, {.passed_by_all = true}));
@@ -127,7 +127,7 @@ static_assert(!INITIALIZES(consumer_options, {.start = consumer_start::end, .aft
 
 // A schedule has one rule for missed moments, and one for overlaps.
 static_assert(INITIALIZES(schedule_options, {.missed = skip_after{90s}}));
-static_assert(!INITIALIZES(schedule_options, {.missed = missed_moments::once, .grace = 1s}));
+static_assert(!INITIALIZES(schedule_options, {.missed = missed_occurrences::once, .grace = 1s}));
 static_assert(!INITIALIZES(schedule_change, {.grace = 1s}));
 static_assert(INITIALIZES(schedule_options, {.overlap = unique_options{.key = "k"}}));
 static_assert(!INITIALIZES(schedule_options,

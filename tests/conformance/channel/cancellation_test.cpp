@@ -35,7 +35,7 @@ protected:
     }
 };
 
-TEST_F(ListenerCancellation, InARaceForWhatWasReadBeforeLosesNothing)
+TEST_F(ListenerCancellation, LosesNoBufferedNotificationInARace)
 {
     listener inbox = listen();
     notify_all(0, 39); // more than enough to read some from memory
@@ -59,7 +59,7 @@ TEST_F(ListenerCancellation, InARaceForWhatWasReadBeforeLosesNothing)
     EXPECT_LT(lost_races, 20);
 }
 
-TEST_F(ListenerCancellation, AtWhateverMomentDoesNotLoseThatItHasLagged)
+TEST_F(ListenerCancellation, NeverLosesALagError)
 {
     listener inbox = listen();
     for (int step_count = 0; step_count < 20; ++step_count) {
@@ -92,7 +92,7 @@ asio::awaitable<std::string> next_after_cancellation(listener& inbox)
     co_return first.message() + ", then " + note.payload;
 }
 
-TEST_F(ListenerCancellation, DoesNotEndWhatTheCoroutineDoesAfterIt)
+TEST_F(ListenerCancellation, DoesNotAffectTheNextWait)
 {
     listener inbox = listen();
     auto work = db_.launch(next_after_cancellation(inbox));
@@ -104,7 +104,7 @@ TEST_F(ListenerCancellation, DoesNotEndWhatTheCoroutineDoesAfterIt)
     EXPECT_EQ(work.result(), support::operation_aborted.message() + ", then 1");
 }
 
-TEST_F(ListenerCancellation, OfListeningItselfLeavesNothingBehind)
+TEST_F(ListenerCancellation, CancelledListenLeavesNothingBehind)
 {
     auto listening = db_.start(orders_.listen());
     listening.cancel();
@@ -113,7 +113,7 @@ TEST_F(ListenerCancellation, OfListeningItselfLeavesNothingBehind)
     EXPECT_EQ(db_.clock().alarms(), 0U);
 }
 
-TEST_F(ListenerCancellation, ByTheEndOfTheContextOfTheFirstLeavesTheOthersOfItsLine)
+TEST_F(ListenerCancellation, DestroyedContextDoesNotAffectOtherListeners)
 {
     listener first = listen();
     listener second = listen();

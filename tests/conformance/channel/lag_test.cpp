@@ -15,7 +15,7 @@ static_assert(std::is_trivially_destructible_v<retention>);
 
 class Lag : public support::channel_fixture {};
 
-TEST_F(Lag, TellsWhichAreMissingAndGoesOnWithWhatIsThere)
+TEST_F(Lag, ReportsTheMissingRangeAndContinues)
 {
     listener inbox = listen();
     notify_all(1, 5);
@@ -23,7 +23,7 @@ TEST_F(Lag, TellsWhichAreMissingAndGoesOnWithWhatIsThere)
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 1-3", "4", "5"));
 }
 
-TEST_F(Lag, IsAFailureOfItsOwnKind)
+TEST_F(Lag, HasItsOwnKindOfError)
 {
     listener inbox = listen();
     notify_all(1, 2);
@@ -39,7 +39,7 @@ TEST_F(Lag, IsAFailureOfItsOwnKind)
     }
 }
 
-TEST_F(Lag, IsOfWhatWasNotReadYet)
+TEST_F(Lag, CoversOnlyUnreadNotifications)
 {
     listener inbox = listen();
     notify_all(1, 4);
@@ -49,7 +49,7 @@ TEST_F(Lag, IsOfWhatWasNotReadYet)
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 5-6", "7", "8"));
 }
 
-TEST_F(Lag, IsNotOfWhatWasRead)
+TEST_F(Lag, IgnoresNotificationsThatWereRead)
 {
     listener inbox = listen();
     notify_all(1, 4);
@@ -60,7 +60,7 @@ TEST_F(Lag, IsNotOfWhatWasRead)
     EXPECT_THAT(drain(inbox), ElementsAre("5"));
 }
 
-TEST_F(Lag, IsNotOfWhatWaitsInMemory)
+TEST_F(Lag, IgnoresBufferedNotifications)
 {
     listener inbox = listen();
     notify_all(1, 3);
@@ -69,7 +69,7 @@ TEST_F(Lag, IsNotOfWhatWaitsInMemory)
     EXPECT_THAT(drain(inbox), ElementsAre("2", "3"));
 }
 
-TEST_F(Lag, IsNotOfWhatWasRemovedBefore)
+TEST_F(Lag, IgnoresRemovalsBeforeListening)
 {
     notify_all(1, 4);
     listener before = listen();
@@ -82,7 +82,7 @@ TEST_F(Lag, IsNotOfWhatWasRemovedBefore)
     EXPECT_THAT(drain(after), ElementsAre("5"));
 }
 
-TEST_F(Lag, IsToldOnce)
+TEST_F(Lag, IsReportedOnce)
 {
     listener inbox = listen();
     notify_all(1, 3);
@@ -93,7 +93,7 @@ TEST_F(Lag, IsToldOnce)
     EXPECT_THAT(drain(inbox), ElementsAre("4"));
 }
 
-TEST_F(Lag, IsToldAgainOfWhatIsRemovedLater)
+TEST_F(Lag, IsReportedAgainAfterAnotherRemoval)
 {
     listener inbox = listen();
     notify_all(1, 3);
@@ -104,7 +104,7 @@ TEST_F(Lag, IsToldAgainOfWhatIsRemovedLater)
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 4-5", "6"));
 }
 
-TEST_F(Lag, IsNotOfOtherChannels)
+TEST_F(Lag, IgnoresOtherChannels)
 {
     listener inbox = listen();
     notify_all(1, 3, "mails");
@@ -113,7 +113,7 @@ TEST_F(Lag, IsNotOfOtherChannels)
     EXPECT_THAT(drain(inbox), ElementsAre("4"));
 }
 
-TEST_F(Lag, TellsARangeInWhichOtherChannelsHaveNumbersToo)
+TEST_F(Lag, RangeMayIncludeIdsOfOtherChannels)
 {
     listener inbox = listen();
     notify("1");          // 1
@@ -125,7 +125,7 @@ TEST_F(Lag, TellsARangeInWhichOtherChannelsHaveNumbersToo)
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 1-3", "5"));
 }
 
-TEST_F(Lag, IsToldToEachListenerOfItsOwn)
+TEST_F(Lag, IsReportedToEachListener)
 {
     listener first = listen();
     notify_all(1, 2);
@@ -139,7 +139,7 @@ TEST_F(Lag, IsToldToEachListenerOfItsOwn)
     EXPECT_THAT(drain(third), ElementsAre("lagged 5-5", "6"));
 }
 
-TEST_F(Lag, OfTriesAndOfWaitsWithALimitIsTheSame)
+TEST_F(Lag, IsReportedByTriesAndTimedWaits)
 {
     listener first = listen();
     listener second = listen();
@@ -153,7 +153,7 @@ TEST_F(Lag, OfTriesAndOfWaitsWithALimitIsTheSame)
 
 class NotificationPruning : public support::channel_fixture {};
 
-TEST_F(NotificationPruning, ByAgeLeavesThoseThatAreAsYoungAsThat)
+TEST_F(NotificationPruning, AgeLimitKeepsNotificationsOfExactlyThatAge)
 {
     listener inbox = listen();
     notify("1");
@@ -166,7 +166,7 @@ TEST_F(NotificationPruning, ByAgeLeavesThoseThatAreAsYoungAsThat)
     EXPECT_EQ(prune({.older_than = 0s}), 1U);
 }
 
-TEST_F(NotificationPruning, ByNumberLeavesTheLastOfAllChannelsTogether)
+TEST_F(NotificationPruning, CountLimitKeepsTheNewestAcrossAllChannels)
 {
     listener odd = listen("odd");
     listener even = listen("even");
@@ -180,7 +180,7 @@ TEST_F(NotificationPruning, ByNumberLeavesTheLastOfAllChannelsTogether)
     EXPECT_EQ(prune({.keep = 0}), 4U);
 }
 
-TEST_F(NotificationPruning, ByBothLeavesWhatIsYoungAndAmongTheLast)
+TEST_F(NotificationPruning, AgeAndCountLimitsBothApply)
 {
     listener inbox = listen();
     notify_all(1, 3);
@@ -191,7 +191,7 @@ TEST_F(NotificationPruning, ByBothLeavesWhatIsYoungAndAmongTheLast)
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 1-4", "5", "6", "7", "8"));
 }
 
-TEST_F(NotificationPruning, OfANewDatabaseRemovesNothing)
+TEST_F(NotificationPruning, RemovesNothingFromANewDatabase)
 {
     EXPECT_EQ(prune({.keep = 0}), 0U);
     EXPECT_EQ(prune({.older_than = 0s}), 0U);
@@ -206,7 +206,7 @@ TEST_F(NotificationPruning, IsRefusedWithoutANumberOrAnAge)
     }
 }
 
-TEST_F(NotificationPruning, NeverGivesANumberTwice)
+TEST_F(NotificationPruning, NeverCausesAnIdToBeReused)
 {
     notify_all(1, 3);
     prune({.keep = 0});

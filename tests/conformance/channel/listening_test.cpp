@@ -16,7 +16,7 @@ using ::testing::IsEmpty;
 
 class Channels : public conformance::listeners_fixture {};
 
-TEST_F(Channels, BringTheirOwn)
+TEST_F(Channels, DeliverOnlyTheirOwnNotifications)
 {
     listener orders = listen();
     listener mails = listen("mails");
@@ -31,7 +31,7 @@ TEST_F(Channels, BringTheirOwn)
     EXPECT_THAT(drain(empty), ElementsAre("4"));
 }
 
-TEST_F(Channels, AreNotTakenForOthersWhoseNameGoesOnWithThePlaceOfAListener)
+TEST_F(Channels, NamesThatEndInDigitsAreNotConfused)
 {
     notify_all(1, 10, "x");
     listener at_ten = listen("x");
@@ -54,7 +54,7 @@ TEST_F(Channels, AreEqualWhenTheyHaveOneNameInOneDatabase)
     EXPECT_EQ(orders_.name(), "orders");
 }
 
-TEST_F(Channels, BringManyOfOneCommitToEachListener)
+TEST_F(Channels, DeliverManyOfOneCommitToEachListener)
 {
     start_thousand();
     auto work = [&](transaction& tx) {
@@ -87,7 +87,7 @@ TEST_F(Channels, NeedNoListener)
 
 class Listening : public support::channel_fixture {};
 
-TEST_F(Listening, BringsWhatIsCommittedAfterIt)
+TEST_F(Listening, DeliversWhatIsCommittedAfterIt)
 {
     notify("0");
     listener inbox = listen();
@@ -112,7 +112,7 @@ TEST_F(Listening, KeepsTheOrder)
     }
 }
 
-TEST_F(Listening, BringsWhatIsThereWhateverTheFormOfTheCall)
+TEST_F(Listening, DeliversWhatIsThereWhateverTheFormOfTheCall)
 {
     listener inbox = listen();
     notify_all(1, 3);
@@ -122,7 +122,7 @@ TEST_F(Listening, BringsWhatIsThereWhateverTheFormOfTheCall)
     EXPECT_FALSE(db_.run(inbox.try_next()));
 }
 
-TEST_F(Listening, IsOfItsOwnPace)
+TEST_F(Listening, EachListenerReadsAtItsOwnPace)
 {
     listener fast = listen();
     listener slow = listen();
@@ -136,7 +136,7 @@ TEST_F(Listening, IsOfItsOwnPace)
     EXPECT_THAT(drain(late), IsEmpty());
 }
 
-TEST_F(Listening, TakesOneCallAtATimeAndHarmsNotTheFirst)
+TEST_F(Listening, RefusesASecondCallWithoutHarmingTheFirst)
 {
     listener inbox = listen();
     auto first = db_.launch(inbox.next());
@@ -150,7 +150,7 @@ TEST_F(Listening, TakesOneCallAtATimeAndHarmsNotTheFirst)
     EXPECT_THAT(drain(inbox), ElementsAre("2"));
 }
 
-TEST_F(Listening, ThatIsMovedWhileItWaitsGoesOn)
+TEST_F(Listening, WaitSurvivesAMoveOfTheListener)
 {
     listener inbox = listen();
     auto wait = db_.launch(inbox.next());
@@ -162,7 +162,7 @@ TEST_F(Listening, ThatIsMovedWhileItWaitsGoesOn)
     EXPECT_EQ(inbox.channel(), "another");
 }
 
-TEST_F(Listening, ThatIsDroppedWhileItWaitsGoesOnToTheEndOfTheCall)
+TEST_F(Listening, WaitSurvivesTheDestructionOfTheListener)
 {
     std::optional<listener> inbox = listen();
     auto wait = db_.launch(inbox->next());
@@ -192,7 +192,7 @@ TEST_F(Listening, EndsWhenTheDatabaseIsClosed)
     EXPECT_EQ(prune.error(), errc::closed);
 }
 
-TEST_F(Listening, BringsWhatWasReadBeforeTheDatabaseWasClosed)
+TEST_F(Listening, DeliversWhatWasReadBeforeTheDatabaseWasClosed)
 {
     listener inbox = listen();
     notify_all(1, 3);
@@ -204,7 +204,7 @@ TEST_F(Listening, BringsWhatWasReadBeforeTheDatabaseWasClosed)
     EXPECT_EQ(end.error(), errc::closed);
 }
 
-TEST_F(Listening, BringsLongPayloadsInSeveralReads)
+TEST_F(Listening, DeliversLongPayloadsInSeveralReads)
 {
     listener inbox = listen();
     const std::string large = '"' + std::string(700'000, 'x') + '"';
@@ -225,7 +225,7 @@ TEST_F(Listening, KnowsItsChannel)
 
 class SharedChannel : public support::channel_fixture {};
 
-TEST_F(SharedChannel, OfTwoDatabasesBringsTheSameToBoth)
+TEST_F(SharedChannel, DeliversToListenersOfTwoDatabases)
 {
     manual_database second = db_.beside();
     listener local_listener = listen();
@@ -245,7 +245,7 @@ TEST_F(SharedChannel, OfTwoDatabasesBringsTheSameToBoth)
     EXPECT_THAT(drain(second, remote_listener), ElementsAre("2"));
 }
 
-TEST_F(SharedChannel, OfTwoDatabasesLagsInBoth)
+TEST_F(SharedChannel, ReportsLagToListenersOfTwoDatabases)
 {
     manual_database second = db_.beside();
     listener local_listener = listen();

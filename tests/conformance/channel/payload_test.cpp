@@ -32,7 +32,7 @@ protected:
     std::size_t count() { return db_.run(db_.database().inspect()).channels["orders"]; }
 };
 
-TEST_F(NotificationPayload, CarriesATypeOfTheUsers)
+TEST_F(NotificationPayload, CarriesAUserDefinedType)
 {
     listener inbox = listen();
     const mailing::mail sent{"ann", 7};
@@ -59,7 +59,7 @@ TEST_F(NotificationPayload, CarriesATypeInATransaction)
     EXPECT_EQ(db_.run(inbox.next()).value<mailing::mail>(), sent);
 }
 
-TEST_F(NotificationPayload, OfAnotherShapeIsInvalidWhenItIsRead)
+TEST_F(NotificationPayload, WrongShapeFailsToDecode)
 {
     listener inbox = listen();
     notify(R"({"to":1})");
@@ -79,7 +79,7 @@ TEST_F(NotificationPayload, IsKeptByteForByte)
     }
 }
 
-TEST_F(NotificationPayload, ThatIsNoJsonIsRefused)
+TEST_F(NotificationPayload, InvalidJsonIsRefused)
 {
     notify("1");
     for (const std::string_view text :
@@ -94,7 +94,7 @@ TEST_F(NotificationPayload, ThatIsNoJsonIsRefused)
     EXPECT_EQ(count(), 1U) << "something was written";
 }
 
-TEST_F(NotificationPayload, ThatIsNoJsonIsRefusedInATransactionToo)
+TEST_F(NotificationPayload, InvalidJsonIsRefusedInATransaction)
 {
     auto work = [&](transaction& tx) {
         orders_.notify(tx, "1");
@@ -104,7 +104,7 @@ TEST_F(NotificationPayload, ThatIsNoJsonIsRefusedInATransactionToo)
     EXPECT_EQ(count(), 1U);
 }
 
-TEST_F(NotificationPayload, OfAValueWithoutJsonIsRefused)
+TEST_F(NotificationPayload, UnencodableValueIsRefused)
 {
     notify("1");
     const mailing::mail sent{"\xC3", 1};
@@ -112,7 +112,7 @@ TEST_F(NotificationPayload, OfAValueWithoutJsonIsRefused)
     EXPECT_EQ(count(), 1U);
 }
 
-TEST_F(NotificationPayload, ThatIsTooLargeIsRefused)
+TEST_F(NotificationPayload, OversizedPayloadIsRefused)
 {
     notify("1");
     const support::unbacked_text large(1'000'000'001, support::unbacked_text::on_read::zeros);
@@ -149,7 +149,7 @@ TEST_F(NotificationHeaders, ArePartOfATransaction)
     EXPECT_EQ(next(inbox), about_);
 }
 
-TEST_F(NotificationHeaders, AreRefusedWhereTheyAreNotAccepted)
+TEST_F(NotificationHeaders, InvalidHeadersAreRefused)
 {
     const headers nameless{{"", "x"}};
     EXPECT_THROW(support::throw_if_refused(orders_.notify("1", {.headers = &nameless})), error);
@@ -165,7 +165,7 @@ protected:
     std::vector<std::int64_t> numbers_;
 };
 
-TEST_F(NotificationInATransaction, IsNotToldOfWhenItIsRolledBack)
+TEST_F(NotificationInATransaction, IsNotDeliveredAfterARollback)
 {
     listener inbox = listen();
     auto wait = db_.launch(inbox.next());
@@ -180,7 +180,7 @@ TEST_F(NotificationInATransaction, IsNotToldOfWhenItIsRolledBack)
     EXPECT_EQ(wait.result().payload, "2");
 }
 
-TEST_F(NotificationInATransaction, OfAnotherDatabaseIsRefused)
+TEST_F(NotificationInATransaction, TransactionOfAnotherDatabaseIsRefused)
 {
     support::manual_database second;
     auto work = [&](transaction& tx) { tell(tx, "1"); };

@@ -79,7 +79,7 @@ TEST_F(Locks, GoToWaitersInTheOrderOfArrival)
     }
 }
 
-TEST_F(Locks, AreNotTakenByWhoHasGivenUp)
+TEST_F(Locks, AreNotAcquiredByAWaiterThatGaveUp)
 {
     lock_guard guard = acquire();
     auto wait = db_.launch(lock_.acquire());
@@ -114,7 +114,7 @@ TEST_F(Locks, AreLostWhenTheHolderIsStoppedForTooLong)
     EXPECT_EQ(db_.run(lock_.holder())->fence, next.fence());
 }
 
-TEST_F(Locks, OfDifferentNamesAreDifferent)
+TEST_F(Locks, DifferentNamesAreIndependent)
 {
     const lock_guard guard = acquire();
     for (const char* name : {"", "l2", "l@", "1:l@"}) {
@@ -139,7 +139,7 @@ TEST_F(Locks, MayBeHeldForever)
     EXPECT_TRUE(guard.is_held());
 }
 
-TEST_F(Locks, AreHeldForTheirTimeAtLeast)
+TEST_F(Locks, AreHeldForAtLeastTheirTimeToLive)
 {
     db_.advance(900ms);
     const lock_guard guard = db_.run(db_.database().lock("l", 1s).acquire());
@@ -206,7 +206,7 @@ TEST_F(Locks, AreRenewedWhenTheWallClockIsSetBack)
     EXPECT_EQ(guard.leased_until().time_since_epoch(), 10100s - 1h + 100s + 30s);
 }
 
-TEST_F(Locks, OfAClosedDatabaseAreHeldUntilTheirTime)
+TEST_F(Locks, StayHeldUntilExpiryAfterTheDatabaseCloses)
 {
     lock_guard guard = acquire();
     db_.run(db_.database().close());
@@ -217,7 +217,7 @@ TEST_F(Locks, OfAClosedDatabaseAreHeldUntilTheirTime)
     EXPECT_FALSE(guard.is_held());
 }
 
-TEST_F(Locks, LeaveNobodyBehindWhoWouldRenewThem)
+TEST_F(Locks, LeaveNoRenewalTimerAfterRelease)
 {
     lock_guard guard = acquire();
     EXPECT_GT(db_.clock().alarms(), 0u);

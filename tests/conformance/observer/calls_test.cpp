@@ -39,7 +39,7 @@ public:
     int calls = 0;
 };
 
-TEST(Observer, ThatThrowsHarmsNothingAndIsLoggedOnce)
+TEST(Observer, ExceptionIsHarmlessAndLoggedOnce)
 {
     const auto throwing = std::make_shared<throwing_observer>();
     database_options options = support::manual_database::quick();
@@ -51,14 +51,14 @@ TEST(Observer, ThatThrowsHarmsNothingAndIsLoggedOnce)
     EXPECT_EQ(db.run(queue.enqueue_many(both)).at(1).id, 3);
     EXPECT_EQ(throwing->calls, 5) << "one throw takes no other event away";
     EXPECT_THAT(db.warnings(),
-                ElementsAre(HasSubstr("the observer has thrown, its later exceptions are "
-                                      "not told: mine")));
+                ElementsAre(HasSubstr(
+                    "the observer has thrown an exception (later ones are not logged): mine")));
 }
 
 /// Overrides nothing.
 class idle_observer final : public observer {};
 
-TEST(Observer, IsLetGoOfWithTheLastHandle)
+TEST(Observer, IsReleasedWithTheLastHandle)
 {
     const support::test_storage storage;
     database_options options = support::manual_database::quick();
@@ -156,7 +156,7 @@ public:
     std::atomic<int> b = 0;
 };
 
-TEST(Observer, OfTwoDatabasesIsToldWhatEachOfThemDoes)
+TEST(Observer, CanObserveTwoDatabases)
 {
     const support::test_storage storage;
     const auto shared = std::make_shared<shared_observer>();
@@ -176,7 +176,7 @@ TEST(Observer, OfTwoDatabasesIsToldWhatEachOfThemDoes)
     EXPECT_EQ(shared->b, 20);
 }
 
-TEST(Observer, ThatOverridesNothingIsFine)
+TEST(Observer, NeedNotOverrideAnything)
 {
     database_options options = support::manual_database::quick();
     options.observer = std::make_shared<idle_observer>();

@@ -16,7 +16,7 @@ using ::testing::IsEmpty;
 
 class ObservedJobs : public conformance::observer_fixture {};
 
-TEST_F(ObservedJobs, AreToldWhenTheyAreEnqueued)
+TEST_F(ObservedJobs, AreReportedWhenTheyAreEnqueued)
 {
     enqueue();
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by program"));
@@ -27,7 +27,7 @@ TEST_F(ObservedJobs, AreToldWhenTheyAreEnqueued)
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#4 by program", "enqueued q#5 by program"));
 }
 
-TEST_F(ObservedJobs, AreToldWithTheirHeaders)
+TEST_F(ObservedJobs, AreReportedWithTheirHeaders)
 {
     const headers about{{"tenant", "7"}};
     const std::int64_t id = enqueue("1", {.headers = &about});
@@ -42,7 +42,7 @@ TEST_F(ObservedJobs, AreToldWithTheirHeaders)
                                           "enqueued q#2 by program with tenant=7"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenACheckpointComesTooLate)
+TEST_F(ObservedJobs, AreReportedWhenACheckpointComesTooLate)
 {
     job late = claim_new();
     EXPECT_TRUE(db_.run(queue_.cancel(late.id())));
@@ -51,7 +51,7 @@ TEST_F(ObservedJobs, AreToldWhenACheckpointComesTooLate)
     EXPECT_THAT(take_deeds(), ElementsAre("lost q#1 attempt 1 held 0 ms at save_checkpoint"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenTheyAreClaimedWithHowLongTheyHaveWaited)
+TEST_F(ObservedJobs, AreReportedWhenTheyAreClaimedWithHowLongTheyHaveWaited)
 {
     enqueue("null", {.due = 5s, .max_attempts = 7});
     db_.advance(12s);
@@ -60,7 +60,7 @@ TEST_F(ObservedJobs, AreToldWhenTheyAreClaimedWithHowLongTheyHaveWaited)
     EXPECT_THAT(take_deeds(), ElementsAre("claimed q#1 attempt 1/7 by w after 7 s"));
 }
 
-TEST_F(ObservedJobs, AreToldOneByOneWhenManyAreClaimed)
+TEST_F(ObservedJobs, AreReportedOneByOneWhenManyAreClaimed)
 {
     enqueue();
     enqueue();
@@ -70,7 +70,7 @@ TEST_F(ObservedJobs, AreToldOneByOneWhenManyAreClaimed)
                                           "claimed q#2 attempt 1/3 by w after 0 s"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenTheyAreDoneWithHowLongThatTook)
+TEST_F(ObservedJobs, AreReportedWhenTheyAreDoneWithHowLongThatTook)
 {
     job first = claim_new();
     db_.advance(1500ms);
@@ -82,7 +82,7 @@ TEST_F(ObservedJobs, AreToldWhenTheyAreDoneWithHowLongThatTook)
     EXPECT_THAT(take_deeds(), ElementsAre("acked q#2 attempt 1 held 2000 ms"));
 }
 
-TEST_F(ObservedJobs, AreToldOneByOneWhenManyAreDone)
+TEST_F(ObservedJobs, AreReportedOneByOneWhenManyAreDone)
 {
     std::vector<job> jobs;
     jobs.push_back(claim_new());
@@ -93,7 +93,7 @@ TEST_F(ObservedJobs, AreToldOneByOneWhenManyAreDone)
                                           "acked q#2 attempt 1 held 1000 ms"));
 }
 
-TEST_F(ObservedJobs, AreToldWithoutTheTimeWhenTheyWereAttached)
+TEST_F(ObservedJobs, AreReportedWithoutTheTimeWhenTheyWereAttached)
 {
     job claimed = claim_new();
     job attached = db_.run(queue_.attach(claimed.detach())).value();
@@ -101,7 +101,7 @@ TEST_F(ObservedJobs, AreToldWithoutTheTimeWhenTheyWereAttached)
     EXPECT_THAT(take_deeds(), ElementsAre("acked q#1 attempt 1"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenTheyAreRetried)
+TEST_F(ObservedJobs, AreReportedWhenTheyAreRetried)
 {
     job claimed = claim_new({.max_attempts = 2});
     EXPECT_EQ(db_.run(claimed.retry(2500ms, "no answer")), retry_outcome::waiting);
@@ -114,14 +114,14 @@ TEST_F(ObservedJobs, AreToldWhenTheyAreRetried)
                 ElementsAre("died q#1 attempt 2 held 0 ms exhausted: max attempts exceeded"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenTheyFail)
+TEST_F(ObservedJobs, AreReportedWhenTheyFail)
 {
     job claimed = claim_new();
     EXPECT_TRUE(db_.run(claimed.fail("broken")));
     EXPECT_THAT(take_deeds(), ElementsAre("died q#1 attempt 1 held 0 ms failed: broken"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenTheyAreReleasedOrSnoozed)
+TEST_F(ObservedJobs, AreReportedWhenTheyAreReleasedOrSnoozed)
 {
     job first = claim_new();
     EXPECT_TRUE(db_.run(first.release()));
@@ -132,7 +132,7 @@ TEST_F(ObservedJobs, AreToldWhenTheyAreReleasedOrSnoozed)
     EXPECT_THAT(take_deeds(), ElementsAre("released q#1 attempt 1 held 0 ms for 9 s"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenTheirHandleIsDropped)
+TEST_F(ObservedJobs, AreReportedWhenTheirHandleIsDropped)
 {
     {
         const job unread = claim_new();
@@ -148,7 +148,7 @@ TEST_F(ObservedJobs, AreToldWhenTheirHandleIsDropped)
     EXPECT_THAT(take_deeds(), ElementsAre("retried q#1 attempt 1 held 0 ms in 0 s: "));
 }
 
-TEST_F(ObservedJobs, AreToldWhenAWorkerComesTooLate)
+TEST_F(ObservedJobs, AreReportedWhenAWorkerComesTooLate)
 {
     job slow = claim_new();
     db_.advance(301s);
@@ -163,7 +163,7 @@ TEST_F(ObservedJobs, AreToldWhenAWorkerComesTooLate)
     EXPECT_THAT(take_deeds(), IsEmpty()) << "a heartbeat is no news";
 }
 
-TEST_F(ObservedJobs, AreToldWhenTheyAreCancelled)
+TEST_F(ObservedJobs, AreReportedWhenTheyAreCancelled)
 {
     enqueue();
     enqueue();
@@ -176,7 +176,7 @@ TEST_F(ObservedJobs, AreToldWhenTheyAreCancelled)
     EXPECT_THAT(take_deeds(), ElementsAre("cancelled q#1", "cancelled q#2", "cancelled q#3"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenTimeHasMadeThemDeadLettersAndAClaimFindsOut)
+TEST_F(ObservedJobs, AreReportedWhenAClaimMovesThemToTheDeadLetters)
 {
     enqueue("null", {.expires_in = 10s});
     enqueue("null", {.expires_in = 10s});
@@ -189,7 +189,7 @@ TEST_F(ObservedJobs, AreToldWhenTimeHasMadeThemDeadLettersAndAClaimFindsOut)
                                           "lapsed q#3 attempt 1", "died q#3 abandoned"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenAClaimFindsThatTheirLeaseHasLapsed)
+TEST_F(ObservedJobs, AreReportedWhenAClaimFindsThatTheirLeaseHasLapsed)
 {
     static_cast<void>(claim_new().detach());
     enqueue("null");
@@ -201,7 +201,7 @@ TEST_F(ObservedJobs, AreToldWhenAClaimFindsThatTheirLeaseHasLapsed)
                             "claimed q#2 attempt 1/3 by other after 301 s"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenASweepFindsThemExpired)
+TEST_F(ObservedJobs, AreReportedWhenASweepFindsThemExpired)
 {
     enqueue("null", {.expires_in = 10s});
     static_cast<void>(take());
@@ -212,7 +212,7 @@ TEST_F(ObservedJobs, AreToldWhenASweepFindsThemExpired)
     EXPECT_THAT(take_deeds(), IsEmpty());
 }
 
-TEST_F(ObservedJobs, AreToldWhenAPrefetchFindsThemExpiredAndTakesNothing)
+TEST_F(ObservedJobs, AreReportedWhenAPrefetchFindsThemExpiredAndTakesNothing)
 {
     support::gate first(db_.context());
     support::gate others(db_.context());
@@ -232,7 +232,7 @@ TEST_F(ObservedJobs, AreToldWhenAPrefetchFindsThemExpiredAndTakesNothing)
     db_.settle();
 }
 
-TEST_F(ObservedJobs, AreToldWhenTheyComeFromDeadLetters)
+TEST_F(ObservedJobs, AreReportedWhenTheyComeFromDeadLetters)
 {
     for (int iteration = 0; iteration != 2; ++iteration) {
         job failing = claim_new();
@@ -245,7 +245,7 @@ TEST_F(ObservedJobs, AreToldWhenTheyComeFromDeadLetters)
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#2 by dead letter"));
 }
 
-TEST_F(ObservedJobs, AreToldWhenTheyComeFromSchedules)
+TEST_F(ObservedJobs, AreReportedWhenTheyComeFromSchedules)
 {
     const scheduler schedules = db_.database().scheduler();
     db_.run(schedules.add("beat", "q", "@every 10s", "null"));
@@ -255,7 +255,7 @@ TEST_F(ObservedJobs, AreToldWhenTheyComeFromSchedules)
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by schedule"));
 }
 
-TEST_F(ObservedJobs, AreNotToldWhenTheirTransactionFails)
+TEST_F(ObservedJobs, AreNotReportedWhenTheirTransactionFails)
 {
     auto before = db_.start(queue_.enqueue("1"));
     const auto failing = [&](transaction& tx) {

@@ -24,9 +24,9 @@ protected:
     skein::transport transport_ = db_.database().transport();
 };
 
-TEST_F(ObservedMessages, AreToldWhenTheyArePublished)
+TEST_F(ObservedMessages, AreReportedWhenTheyArePublished)
 {
-    const std::array<publication, 2> both{publication{"a", "1"}, publication{"b", "2"}};
+    const std::array<new_message, 2> both{new_message{"a", "1"}, new_message{"b", "2"}};
     db_.run(transport_.publish_many(both));
     EXPECT_THAT(take_deeds(), ElementsAre("published harel/a", "published harel/b"));
     const auto odd = db_.database().transport({.prefix = "Odd"});
@@ -38,7 +38,7 @@ TEST_F(ObservedMessages, AreToldWhenTheyArePublished)
                 ElementsAre("published harel/a", "published harel/b", "published odd/c"));
 }
 
-TEST_F(ObservedMessages, AreToldWhenTheyAreClaimedAndDone)
+TEST_F(ObservedMessages, AreReportedWhenTheyAreClaimedAndDone)
 {
     db_.run(transport_.publish("g", "m"));
     static_cast<void>(take());
@@ -49,7 +49,7 @@ TEST_F(ObservedMessages, AreToldWhenTheyAreClaimedAndDone)
     EXPECT_THAT(take_deeds(), ElementsAre("acked harel/g#1 held 250 ms"));
 }
 
-TEST_F(ObservedMessages, AreToldWhenTheyAreDoneInATransactionOrWereAttached)
+TEST_F(ObservedMessages, AreReportedWhenTheyAreDoneInATransactionOrWereAttached)
 {
     message first = claim_new_message();
     transact([&](transaction& tx) { EXPECT_TRUE(first.ack(tx)); });
@@ -65,7 +65,7 @@ TEST_F(ObservedMessages, AreToldWhenTheyAreDoneInATransactionOrWereAttached)
                 ElementsAre("acked harel/g#3 held 0 ms", "lost harel/g#3 held 0 ms at ack"));
 }
 
-TEST_F(ObservedMessages, AreToldWhenTheyAreGivenBack)
+TEST_F(ObservedMessages, AreReportedWhenTheyAreGivenBack)
 {
     message claimed = claim_new_message();
     EXPECT_TRUE(db_.run(claimed.nack(2s)));
@@ -79,7 +79,7 @@ TEST_F(ObservedMessages, AreToldWhenTheyAreGivenBack)
     EXPECT_THAT(take_deeds(), ElementsAre("nacked harel/g#1 held 0 ms for 0 s"));
 }
 
-TEST_F(ObservedMessages, AreToldWhenAClaimFindsThatTheirLeaseHasLapsed)
+TEST_F(ObservedMessages, AreReportedWhenAClaimFindsThatTheirLeaseHasLapsed)
 {
     const message slow = claim_new_message();
     db_.advance(31s);
@@ -92,7 +92,7 @@ TEST_F(ObservedMessages, AreToldWhenAClaimFindsThatTheirLeaseHasLapsed)
                 ElementsAre("nacked harel/g#1 held 0 ms for 2 s", "claimed harel/g#1 by w"));
 }
 
-TEST_F(ObservedMessages, AreToldWhenAWorkerComesTooLate)
+TEST_F(ObservedMessages, AreReportedWhenAWorkerComesTooLate)
 {
     message slow = claim_new_message();
     db_.advance(31s);
@@ -105,7 +105,7 @@ TEST_F(ObservedMessages, AreToldWhenAWorkerComesTooLate)
                                           "lost harel/g#1 held 31000 ms at nack"));
 }
 
-TEST_F(ObservedMessages, OfStreamsAndChannelsAreTold)
+TEST_F(ObservedMessages, StreamEventsAndNotificationsAreReported)
 {
     const stream orders = db_.database().stream("orders");
     const std::array<new_event, 2> both{new_event{"1", {.key = "k"}}, new_event{"2", {.key = "k"}}};

@@ -51,7 +51,7 @@ protected:
     const skein::transport bus_ = db_.database().transport();
 };
 
-TEST_F(Incidents, MessagesWithoutAWorkerAreToldFromABacklog)
+TEST_F(Incidents, MissingMessageWorkerIsDistinguishedFromABacklog)
 {
     db_.run(bus_.publish("a", "1"));
     db_.advance(1min);
@@ -145,7 +145,7 @@ TEST_F(Incidents, AJobThatCrashesItsWorkersIsNamedAlsoAsADeadLetter)
     EXPECT_THAT(warnings(), IsEmpty());
 }
 
-TEST_F(Incidents, WorkersThatDieInTurnAreToldFromThoseThatDieTogether)
+TEST_F(Incidents, SuccessiveWorkerDeathsAreDistinguishedFromSimultaneousOnes)
 {
     inventory contents;
     const auto add_dead_worker = [&](std::chrono::seconds begin) {

@@ -128,7 +128,7 @@ TEST_F(JobSearch, StopsAfterAMegabyteOfPayloads)
 
 TEST_F(JobSearch, RefusesWrongArguments)
 {
-    support::expect_refused("text: empty", [&] { step({.text = ""}); });
+    support::expect_refused("text: must not be empty", [&] { step({.text = ""}); });
     support::expect_refused("limit", [&] { step({}, {.limit = 0}); });
     support::expect_refused("after", [&] { step({}, {.after = "x"}); });
     support::expect_refused("ignores_contents",

@@ -134,7 +134,9 @@ TEST_F(HungHandler, IsNamedByTheRegistryAndByCheckUntilItEnds)
     const finding problem = findings().front();
     EXPECT_EQ(problem.level, log_level::warning);
     EXPECT_EQ(problem.subject, finding_subject::worker);
-    EXPECT_EQ(problem.what, "the worker \"w\" has cancelled work that does not end: job 1 of 'q'");
+    EXPECT_EQ(
+        problem.what,
+        "the worker \"w\" has handlers that keep running after their cancellation: job 1 of 'q'");
     gate_.open();
     db_.settle();
     db_.advance(2s);
@@ -229,7 +231,7 @@ protected:
     }
 };
 
-TEST_F(Thresholds, TellABacklogFromAQueueThatNobodyWorksOn)
+TEST_F(Thresholds, DistinguishABacklogFromAQueueWithoutWorkers)
 {
     const skein::queue urgent = db_.database().queue("urgent");
     db_.run(urgent.enqueue("1"));
@@ -247,7 +249,7 @@ TEST_F(Thresholds, TellABacklogFromAQueueThatNobodyWorksOn)
     stop(run);
 }
 
-TEST_F(Thresholds, CountABacklogBehindASettingOneLevelLess)
+TEST_F(Thresholds, LowerTheSeverityOfABacklogCausedByASetting)
 {
     db_.run(queue_.configure({.concurrency = 1}));
     enqueue();

@@ -28,7 +28,7 @@ TEST_F(AttemptErrors, AreKnownWhileTheJobLivesAndWhenItIsDead)
     EXPECT_EQ(db_.run(letters_.list()).at(0).errors.size(), 3U);
 }
 
-TEST_F(AttemptErrors, LackAttemptsThatSaidNothing)
+TEST_F(AttemptErrors, OmitAttemptsWithoutAnErrorMessage)
 {
     const std::int64_t id = enqueue("1", {.expires_in = 1min});
     retry("");
@@ -61,7 +61,7 @@ TEST_F(AttemptErrors, AreTheLastTenCutToOneKibibyte)
     EXPECT_EQ(last().back().text, "end");
 }
 
-TEST_F(AttemptErrors, AreThoseOfHandlersThatThrow)
+TEST_F(AttemptErrors, RecordTheExceptionsOfHandlers)
 {
     const std::int64_t id = enqueue("1");
     const auto handler = [](job& /*taken*/) -> asio::awaitable<void> {
@@ -75,7 +75,7 @@ TEST_F(AttemptErrors, AreThoseOfHandlersThatThrow)
     EXPECT_THAT(errors(id).at(0), ::testing::HasSubstr("1 at 100: out of paper"));
 }
 
-TEST_F(AttemptErrors, OfManyJobsAreTheirOwn)
+TEST_F(AttemptErrors, AreKeptSeparatelyForEachJob)
 {
     const std::int64_t first = enqueue("1");
     const std::int64_t second = enqueue("2");

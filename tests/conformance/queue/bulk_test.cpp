@@ -3,7 +3,7 @@
 #include "conformance/queue_fixture.hpp"
 #include "support/asio.hpp"
 
-#include <skein/progress_callback.hpp>
+#include <skein/parameters.hpp>
 #include <skein/worker.hpp>
 
 #include <gmock/gmock.h>
@@ -77,7 +77,7 @@ TEST_F(BulkOperation, ChangesNoJobThatIsEnqueuedMeanwhile)
     EXPECT_EQ(info_of(late).priority, 0);
 }
 
-TEST_F(BulkOperation, RedrivesEachLetterOnceBesideAWorkerThatFailsThemAgain)
+TEST_F(BulkOperation, RedrivesEachDeadLetterOnceBesideAWorkerThatFailsThemAgain)
 {
     add_dead_letters(1600);
     const auto fail = [](job&) -> asio::awaitable<void> {
@@ -91,7 +91,7 @@ TEST_F(BulkOperation, RedrivesEachLetterOnceBesideAWorkerThatFailsThemAgain)
     db_.settle();
 }
 
-TEST_F(BulkOperation, PurgesNoLetterThatDiesMeanwhile)
+TEST_F(BulkOperation, PurgesNoDeadLetterThatDiesMeanwhile)
 {
     add_dead_letters(2200);
     enqueue();
@@ -162,7 +162,7 @@ TEST_F(BulkOperation, EndsWithTheExceptionOfItsProgressCallback)
     EXPECT_EQ(live_jobs(), 700U);
 }
 
-TEST_F(BulkOperation, WithIdsTouchesOnlyThoseThatAlsoMeetTheOtherConditions)
+TEST_F(BulkOperation, IdFilterCombinesWithTheOtherConditions)
 {
     add_jobs(1100);
     const std::int64_t urgent = enqueue("null", {.priority = 1});
@@ -176,7 +176,7 @@ TEST_F(BulkOperation, WithIdsTouchesOnlyThoseThatAlsoMeetTheOtherConditions)
     EXPECT_EQ(counts().pending, 1098U);
 }
 
-TEST_F(BulkOperation, WithIdsLeavesTheLettersThatDiedInTheSameSecond)
+TEST_F(BulkOperation, IdFilterSparesOtherDeadLettersOfTheSameSecond)
 {
     add_dead_letters(600);
     const std::vector<std::int64_t> ids{590, 3};

@@ -14,7 +14,7 @@ using support::expect_refused;
 
 class QueueCancel : public conformance::cancel_fixture {};
 
-TEST_F(QueueCancel, TakesBackAJobThatWaits)
+TEST_F(QueueCancel, RemovesAWaitingJob)
 {
     const std::int64_t ready = enqueue();
     const std::int64_t later = enqueue("null", {.due = 5s});
@@ -55,14 +55,14 @@ TEST_F(QueueCancel, LeavesNothingToGiveBackWhenTheWorkerDropsTheJob)
     EXPECT_EQ(state_of(id), "gone");
 }
 
-TEST_F(QueueCancel, TakesBackAJobWhoseLeaseHasLapsed)
+TEST_F(QueueCancel, RemovesAJobWhoseLeaseHasLapsed)
 {
     const job running = claim_new();
     db_.advance(1h);
     EXPECT_TRUE(cancel(running.id()));
 }
 
-TEST_F(QueueCancel, OfTheDatabaseFindsTheJobInEveryQueue)
+TEST_F(QueueCancel, DatabaseCancelFindsTheJobInAnyQueue)
 {
     const std::int64_t own_id = enqueue();
     const std::int64_t other_id = db_.run(another_.enqueue("1")).id;
@@ -134,7 +134,7 @@ TEST_F(QueueCancel, CancelsAJobWhateverItsState)
     EXPECT_FALSE(db_.run(held.ack()));
 }
 
-TEST_F(QueueCancel, WakesWhoeverWaitsForThePlaceOfACancelledJob)
+TEST_F(QueueCancel, WakesWhoeverWaitsForTheKeySlotOfACancelledJob)
 {
     const std::int64_t first = enqueue("1", {.concurrency = {.key = "k"}});
     const std::int64_t second = enqueue("2", {.concurrency = {.key = "k"}});

@@ -37,7 +37,7 @@ TEST_F(Capacity, IsStoredChangedAndLiftedWithTheOtherSettings)
     EXPECT_EQ(usage(), (queue_usage{2, 8}));
 }
 
-TEST_F(Capacity, RefusesSettingsThatMakeNoSense)
+TEST_F(Capacity, RefusesInvalidSettings)
 {
     support::expect_refused("max_jobs", [&] { configure({.max_jobs = 0}); });
     support::expect_refused("max_bytes", [&] { configure({.max_bytes = -1}); });
@@ -111,7 +111,7 @@ TEST_F(Capacity, NeedsRoomForALargerPayloadButNotForADuplicate)
     EXPECT_EQ(usage(), (queue_usage{1, 2}));
 }
 
-TEST_F(Capacity, RedrivesOnlyWhatFitsAndKeepsTheOtherLetters)
+TEST_F(Capacity, RedrivesOnlyWhatFitsAndKeepsTheOtherDeadLetters)
 {
     std::vector<std::int64_t> dead;
     while (dead.size() != 6) {
@@ -175,7 +175,7 @@ TEST_F(Capacity, LogsDropsOnceAMinute)
     EXPECT_EQ(db_.warnings().size(), 2U);
 }
 
-TEST_F(Capacity, DropsAsManyJobsAsTheBytesNeedAndNoneInVain)
+TEST_F(Capacity, DropsOnlyAsManyJobsAsTheByteLimitRequires)
 {
     configure({.max_bytes = 10, .when_full = drop_oldest});
     enqueue("1111", {.priority = 1});
@@ -247,7 +247,7 @@ TEST_F(Capacity, DropsJobsOfAPausedQueue)
     EXPECT_THAT(serve(), ElementsAre("2"));
 }
 
-TEST_F(Capacity, TellsTheJobsThatDependOnADroppedOne)
+TEST_F(Capacity, NotifiesTheDependentsOfADroppedJob)
 {
     configure({.max_jobs = 1, .when_full = drop_oldest});
     const queue others = db_.database().queue("other");
@@ -257,7 +257,7 @@ TEST_F(Capacity, TellsTheJobsThatDependOnADroppedOne)
     auto next_claim = db_.launch(others.claim());
     enqueue();
     job compensation = next_claim.result();
-    EXPECT_EQ(db_.run(compensation.wait_all(first)).at(0).state, job_outcome::dropped);
+    EXPECT_EQ(db_.run(compensation.wait_all(first)).at(0).outcome, job_outcome::dropped);
     EXPECT_EQ(end_of(dependent), "dead: dependency failed: job 1 was dropped");
 }
 

@@ -24,7 +24,7 @@ protected:
     }
 };
 
-TEST_F(Changing, WhatIsAbsentStays)
+TEST_F(Changing, OmittedFieldsAreUnchanged)
 {
     const std::int64_t id = enqueue("1", {.due = 10s, .priority = 3});
 
@@ -78,7 +78,7 @@ TEST_F(Changing, BadChangesAreRefused)
     EXPECT_EQ(code_of({.payload = "{"}), errc::invalid_payload);
 }
 
-TEST_F(Changing, InsideATransaction)
+TEST_F(Changing, WorksInsideATransaction)
 {
     const std::int64_t id = enqueue("1");
     const auto change_and_fail = [&](transaction& tx) {

@@ -87,7 +87,7 @@ TEST_F(Checkpoints, AreRefusedInTheTransactionOfAnotherDatabase)
     EXPECT_THROW(db_.run(other.database().transaction(save_there)), std::exception);
 }
 
-TEST_F(Checkpoints, ThatAreNoJsonAreRefused)
+TEST_F(Checkpoints, InvalidJsonIsRefused)
 {
     enqueue("1");
     job held = claim();
@@ -95,7 +95,7 @@ TEST_F(Checkpoints, ThatAreNoJsonAreRefused)
     EXPECT_TRUE(db_.run(held.ack()));
 }
 
-TEST_F(Checkpoints, ThatAreCancelledBeforeTheirBatchAreNotSaved)
+TEST_F(Checkpoints, AreNotSavedIfCancelledBeforeTheirBatch)
 {
     enqueue("1");
     job held = claim();
@@ -108,7 +108,7 @@ TEST_F(Checkpoints, ThatAreCancelledBeforeTheirBatchAreNotSaved)
 }
 
 /// A worker that only reads the checkpoint has started to work, too.
-TEST_F(Checkpoints, MakeTheAttemptCount)
+TEST_F(Checkpoints, ReadingOneMakesTheAttemptCount)
 {
     enqueue("1", {.max_attempts = 1});
     {

@@ -113,7 +113,7 @@ TEST_F(QueueChoice, ReturnsNothingWhenTheLimitHasPassed)
     EXPECT_THAT(db_.run(choice_.claim_many_within(0s, 2)), ::testing::IsEmpty());
 }
 
-TEST_F(QueueChoice, OfOneIsAQueueWithTheVisibilityOfItsHandle)
+TEST_F(QueueChoice, SingleQueueUsesTheVisibilityOfItsHandle)
 {
     enqueue("1");
     const queue_choice copied = db_.database().queue("urgent", {.visibility = 7s});
@@ -126,7 +126,7 @@ TEST_F(QueueChoice, OfOneIsAQueueWithTheVisibilityOfItsHandle)
     }
 }
 
-TEST_F(QueueChoice, MadeOfAQueueIsIndependentOfItsHandle)
+TEST_F(QueueChoice, IsIndependentOfTheQueueHandle)
 {
     const skein::queue other = db_.database().queue("other");
     queue_choice only = other;
@@ -141,11 +141,11 @@ TEST_F(QueueChoice, MadeOfAQueueIsIndependentOfItsHandle)
     EXPECT_EQ(db_.run(other.claim()).payload(), "2");
 }
 
-TEST_F(QueueChoice, RefusesWhatIsNoChoice)
+TEST_F(QueueChoice, RefusesAnInvalidListOfQueues)
 {
-    expect_refused({}, "0 of them");
-    expect_refused({queue_, urgent_, queue_}, "'q' is there twice");
-    expect_refused(std::vector<queue>(101, queue_), "101 of them");
+    expect_refused({}, "0 given");
+    expect_refused({queue_, urgent_, queue_}, "'q' is listed twice");
+    expect_refused(std::vector<queue>(101, queue_), "101 given");
 }
 
 TEST_F(QueueChoice, RefusesQueuesOfDifferentDatabases)
@@ -156,7 +156,7 @@ TEST_F(QueueChoice, RefusesQueuesOfDifferentDatabases)
     expect_refused(queues, "Use one run, or one claim, for each database");
 }
 
-TEST_F(QueueChoice, TellsNamesApartThatLookAlike)
+TEST_F(QueueChoice, DistinguishesSimilarQueueNames)
 {
     const skein::queue odd = db_.database().queue("a/1:b");
     const skein::queue a = db_.database().queue("a");

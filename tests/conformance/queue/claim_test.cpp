@@ -21,7 +21,7 @@ protected:
     }
 };
 
-TEST_F(JobClaim, TellsWhatTheJobIs)
+TEST_F(JobClaim, ReturnsTheFieldsOfTheJob)
 {
     const headers about{{"tenant", "7"}};
     const std::int64_t id = enqueue(R"({"to":"ann"})", {.headers = &about});
@@ -52,7 +52,7 @@ TEST_F(JobClaim, WaitsUntilAJobIsDue)
     EXPECT_EQ(waiting.result().id(), id);
 }
 
-TEST_F(JobClaim, IsServedInTurnsWhereOthersWantTheSameInAnotherWay)
+TEST_F(JobClaim, QueueAndChoiceClaimsTakeTurns)
 {
     // All schemas of a server share their notifications. With the usual names, other tests would
     // wake these claims out of turn.
@@ -155,7 +155,7 @@ TEST_F(JobClaim, NamesTheProcessWhereNoWorkerIsNamed)
                 ::testing::EndsWith(':' + std::to_string(support::this_process_id())));
 }
 
-TEST_F(JobClaim, TakesTheHighestPriorityThenWhoWasDueFirstThenWhoCameFirst)
+TEST_F(JobClaim, OrdersByPriorityThenDueTimeThenId)
 {
     enqueue("1", {.priority = -1});
     enqueue("2");
@@ -197,7 +197,7 @@ TEST_F(JobClaim, FindsNothingInAnotherQueue)
     EXPECT_THAT(db_.run(other.claim_many_within(0s, 3)), ::testing::IsEmpty());
 }
 
-TEST_F(JobClaim, ServesUnlikeWaitersTogether)
+TEST_F(JobClaim, ServesWaitersWithDifferentOptionsTogether)
 {
     std::vector<support::operation<job>> waiting;
     for (const auto length : {1s, 1s, 2s, 1s}) {
@@ -214,7 +214,7 @@ TEST_F(JobClaim, ServesUnlikeWaitersTogether)
     }
 }
 
-TEST_F(JobClaim, SharesWhatThereIsAmongThoseWhoWantMany)
+TEST_F(JobClaim, SharesJobsAmongBatchClaims)
 {
     auto first = db_.start(queue_.claim_many(3));
     auto second = db_.launch(queue_.claim_many(3));
@@ -224,7 +224,7 @@ TEST_F(JobClaim, SharesWhatThereIsAmongThoseWhoWantMany)
     EXPECT_THAT(payloads_of(second.result()), ElementsAre("4"));
 }
 
-TEST_F(JobClaim, HearsOfADelayThatIsShorterThanTheOneItKnows)
+TEST_F(JobClaim, WakesForANewJobWithAShorterDelay)
 {
     auto waiting = start_claim();
     enqueue("1", {.due = 1h});

@@ -51,7 +51,7 @@ protected:
     std::vector<job> held_;
 };
 
-TEST_F(Concurrency, OnlySoManyOfAKeyRun)
+TEST_F(Concurrency, RunningJobsOfAKeyStayWithinItsLimit)
 {
     for (const char* character : {"1", "2", "3", "4"}) {
         add(character, "tenant-7", 2);
@@ -63,7 +63,7 @@ TEST_F(Concurrency, OnlySoManyOfAKeyRun)
     EXPECT_THAT(claim_payloads(), IsEmpty());
 }
 
-TEST_F(Concurrency, EveryKindOfEndGivesThePlaceToTheNext)
+TEST_F(Concurrency, EveryKindOfEndGivesTheKeySlotToTheNext)
 {
     for (const char* character : {"1", "2", "3", "4", "5"}) {
         add(character, "k", 1, {.max_attempts = 1});
@@ -79,7 +79,7 @@ TEST_F(Concurrency, EveryKindOfEndGivesThePlaceToTheNext)
     EXPECT_THAT(claim_payloads(), ElementsAre("5"));
 }
 
-TEST_F(Concurrency, AJobThatWaitsForAnotherAttemptLeavesItsPlace)
+TEST_F(Concurrency, AJobThatWaitsForAnotherAttemptLeavesItsKeySlot)
 {
     add("1", "k", 1);
     add("2", "k", 1);
@@ -93,7 +93,7 @@ TEST_F(Concurrency, AJobThatWaitsForAnotherAttemptLeavesItsPlace)
     EXPECT_THAT(claim_payloads(), ElementsAre("1"));
 }
 
-TEST_F(Concurrency, ADeadHolderFreesItsPlaceWhenItsJobIsClaimedAgain)
+TEST_F(Concurrency, ADeadHolderFreesItsKeySlotWhenItsJobIsClaimedAgain)
 {
     add("1", "k", 1);
     add("2", "k", 1);
@@ -105,7 +105,7 @@ TEST_F(Concurrency, ADeadHolderFreesItsPlaceWhenItsJobIsClaimedAgain)
     EXPECT_THAT(claim_payloads(), ElementsAre("2"));
 }
 
-TEST_F(Concurrency, ADeadHolderFreesItsPlaceWhenItsJobIsBuried)
+TEST_F(Concurrency, ADeadHolderFreesItsKeySlotWhenItsJobIsDeadLettered)
 {
     add("1", "k", 1, {.max_attempts = 1});
     add("2", "k", 1);
@@ -115,7 +115,7 @@ TEST_F(Concurrency, ADeadHolderFreesItsPlaceWhenItsJobIsBuried)
     EXPECT_THAT(claim_payloads(), ElementsAre("2"));
 }
 
-TEST_F(Concurrency, TheOrderIsThatOfClaims)
+TEST_F(Concurrency, JobsOfAKeyRunInClaimOrder)
 {
     add("1", "k", 1);
     add("2", "k", 1, {.due = 1s, .priority = 9});
@@ -133,7 +133,7 @@ TEST_F(Concurrency, TheOrderIsThatOfClaims)
     EXPECT_THAT(order, ElementsAre("2", "3", "4", "1"));
 }
 
-TEST_F(Concurrency, TheLimitThatWasSaidLastHoldsForAll)
+TEST_F(Concurrency, LatestLimitAppliesToAllJobsOfTheKey)
 {
     for (int i = 0; i < 5; ++i) {
         add("1", "k", 1);
@@ -159,7 +159,7 @@ TEST_F(Concurrency, ALoweredLimitHoldsForThoseThatWaitAlready)
     EXPECT_EQ(claim_payloads().size(), 1U);
 }
 
-TEST_F(Concurrency, AWaitingClaimIsWokenByThePlaceThatIsFreed)
+TEST_F(Concurrency, AWaitingClaimIsWokenByTheKeySlotThatIsFreed)
 {
     add("1", "k", 1);
     add("2", "k", 1);
@@ -201,7 +201,7 @@ TEST_F(Concurrency, AWaitingClaimIsWokenWhenADeadHolderHasExpired)
     EXPECT_EQ(waiting.result().payload(), "2");
 }
 
-TEST_F(Concurrency, AJobThatIsHeldIsToldAsItIs)
+TEST_F(Concurrency, HeldJobIsReportedAsScheduledAndHeld)
 {
     add("1", "k", 1);
     const std::int64_t held = add("2", "k", 1, {.priority = -3});

@@ -51,7 +51,7 @@ protected:
     static constexpr unique_options to_the_end{.key = "k", .holds_while_running = true};
 };
 
-TEST_F(DeadHolder, IsBuriedByAClaimThatWaits)
+TEST_F(DeadHolder, IsDeadLetteredByAClaimThatWaits)
 {
     const std::int64_t lost = lose({.max_attempts = 1});
     auto idle = db_.start(queue_.claim());
@@ -64,7 +64,7 @@ TEST_F(DeadHolder, IsBuriedByAClaimThatWaits)
 
 constexpr std::string_view expired = "dead: expired";
 
-TEST_F(DeadHolder, IsBuriedByAnIdleWorker)
+TEST_F(DeadHolder, IsDeadLetteredByAnIdleWorker)
 {
     const std::int64_t tried_out = lose({.max_attempts = 1});
     const std::int64_t worthless = lose({.expires_in = 10s});
@@ -122,7 +122,7 @@ TEST_F(DeadHolder, IsWaitedForAsLongAsItsLeaseIsExtended)
     EXPECT_FALSE(waiting.is_done());
     EXPECT_TRUE(db_.run(running.ack()));
     ASSERT_TRUE(waiting.is_done());
-    EXPECT_EQ(waiting.result().state, job_outcome::finished);
+    EXPECT_EQ(waiting.result().outcome, job_outcome::finished);
 }
 
 TEST_F(DeadHolder, EndsTheWaitForItsResultThoughNobodyClaims)
@@ -168,10 +168,10 @@ TEST_F(DeadHolder, EndsAWaitThatComesLate)
     db_.advance(31s);
     const std::optional<job_end> end = db_.run(db_.database().results().wait_within(0s, lost));
     ASSERT_TRUE(end);
-    EXPECT_EQ(end->state, job_outcome::dead);
+    EXPECT_EQ(end->outcome, job_outcome::dead);
 }
 
-TEST_F(DeadHolder, IsSweptWhateverHasEndedIt)
+TEST_F(DeadHolder, IsSweptAfterItsLastAttemptOrItsExpiry)
 {
     const std::int64_t tried_out = lose({.max_attempts = 1});
     const std::int64_t awaited_id = lose({.max_attempts = 2});

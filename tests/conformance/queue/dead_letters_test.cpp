@@ -53,7 +53,7 @@ protected:
     }
 };
 
-TEST_F(DeadLetters, AreFoundByTheirNumber)
+TEST_F(DeadLetters, AreFoundById)
 {
     const std::int64_t id = die("no such address");
     const job_info letter = db_.run(letters_.find(id)).value();
@@ -69,7 +69,7 @@ TEST_F(DeadLetters, AreFoundByTheirNumber)
     EXPECT_EQ(letter.died_at, at(100));
 }
 
-TEST_F(DeadLetters, OfOtherQueuesAndLiveJobsAreNotFound)
+TEST_F(DeadLetters, FindIgnoresOtherQueuesAndLiveJobs)
 {
     const std::int64_t dead = die();
     const std::int64_t live = enqueue();
@@ -119,7 +119,7 @@ TEST_F(DeadLetters, AreListedPageByPageWhateverHappensToThoseBefore)
     EXPECT_EQ(db_.run(letters_.list({}, {.limit = static_cast<std::size_t>(-1)})).size(), 198U);
 }
 
-TEST_F(DeadLetters, AreListedFromTheNewestOnToo)
+TEST_F(DeadLetters, CanBeListedNewestFirst)
 {
     die_many(200);
     const ids_type all = left();
@@ -176,7 +176,7 @@ TEST_F(DeadLetters, HandlesOfOneQueueAreEqual)
     EXPECT_NE(letters_, db_.database().queue("another").dead_letters());
 }
 
-TEST_F(DeadLetters, KeepTheirNumberWhenAWorkerComesTooLate)
+TEST_F(DeadLetters, KeepTheirIdWhenAWorkerComesTooLate)
 {
     const std::int64_t id = enqueue();
     job held = claim();
@@ -194,7 +194,7 @@ TEST_F(DeadLetters, CanBeRemovedOneByOne)
     EXPECT_EQ(db_.run(queue_.counts()).dead, 1U);
 }
 
-TEST_F(DeadLetters, OfAnotherQueueAreNotRemoved)
+TEST_F(DeadLetters, RemovalIgnoresOtherQueues)
 {
     const std::int64_t id = add("1", "timeout");
     EXPECT_FALSE(db_.run(db_.database().queue("other").dead_letters().purge(id)));
@@ -217,7 +217,7 @@ TEST_F(DeadLetters, ArePurgedByAgeAndByTheWholeError)
     EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 0U);
 }
 
-TEST_F(DeadLetters, ArePurgedAndRedrivenByPartsOfTheirTexts)
+TEST_F(DeadLetters, ArePurgedAndRedrivenBySubstring)
 {
     die("timeout after 5 s", "[\"ann\"]");
     const std::int64_t rejected = die("rejected", "[\"ann\"]");
@@ -230,7 +230,7 @@ TEST_F(DeadLetters, ArePurgedAndRedrivenByPartsOfTheirTexts)
     EXPECT_EQ(db_.run(letters_.purge_many({.died_since = at(100)})), 1U);
 }
 
-TEST_F(DeadLetters, AreNotAllMeantByAFilterThatWasForgotten)
+TEST_F(DeadLetters, EmptyFilterDoesNotSelectEverything)
 {
     die();
     expect_refused("{.all = true}", [&] { return letters_.purge_many({}); });
@@ -262,7 +262,7 @@ TEST_F(DeadLetters, ArePrunedByAge)
     EXPECT_EQ(db_.run(letters_.prune({.older_than = 0s})), 1U);
 }
 
-TEST_F(DeadLetters, ArePrunedByNumberSoThatTheNewestStay)
+TEST_F(DeadLetters, ArePrunedByCountSoThatTheNewestStay)
 {
     ids_type all;
     for (int index = 0; index < 6; ++index) {

@@ -89,7 +89,7 @@ TEST_F(DueTimes, StayExactThroughAPauseAndBehindAKey)
     EXPECT_THAT(serve(), ElementsAre("2"));
 }
 
-TEST_F(DueTimes, OfADebounceEndWithItsLongestWait)
+TEST_F(DueTimes, DebounceEndsAtItsMaximumWait)
 {
     db_.advance(300ms);
     const clock::wall_time latest = db_.now() + 4500ms;

@@ -33,7 +33,7 @@ protected:
     }
 };
 
-TEST_F(JobEnding, ByAnAckIsForGood)
+TEST_F(JobEnding, AckRemovesTheJob)
 {
     const std::int64_t id = enqueue();
     job held = claim();
@@ -42,7 +42,7 @@ TEST_F(JobEnding, ByAnAckIsForGood)
     EXPECT_EQ(db_.run(queue_.find(id)), std::nullopt);
 }
 
-TEST_F(JobEnding, ByARetryComesAgainWithItsError)
+TEST_F(JobEnding, RetryRequeuesTheJobWithItsError)
 {
     const std::int64_t id = enqueue();
     job held = claim();
@@ -58,7 +58,7 @@ TEST_F(JobEnding, ByARetryComesAgainWithItsError)
     EXPECT_EQ(claim().attempt(), 2);
 }
 
-TEST_F(JobEnding, ByTheLastRetryIsADeadLetter)
+TEST_F(JobEnding, LastRetryMakesADeadLetter)
 {
     const std::int64_t one = enqueue("1", {.max_attempts = 1});
     EXPECT_EQ(db_.run(claim().retry({}, "no luck")), retry_outcome::dead);
@@ -68,7 +68,7 @@ TEST_F(JobEnding, ByTheLastRetryIsADeadLetter)
     EXPECT_EQ(info_of(other).last_error, "max attempts exceeded");
 }
 
-TEST_F(JobEnding, ByAFailureIsADeadLetterAtOnce)
+TEST_F(JobEnding, FailMakesADeadLetterAtOnce)
 {
     const std::int64_t id = enqueue();
     EXPECT_TRUE(db_.run(claim().fail("bad \xff text")));
@@ -79,7 +79,7 @@ TEST_F(JobEnding, ByAFailureIsADeadLetterAtOnce)
     EXPECT_EQ(info.attempts, 1);
 }
 
-TEST_F(JobEnding, ByASnoozeDoesNotCount)
+TEST_F(JobEnding, SnoozeUsesNoAttempt)
 {
     const std::int64_t id = enqueue("1", {.max_attempts = 1});
     EXPECT_TRUE(db_.run(claim().snooze(5s)));
@@ -91,14 +91,14 @@ TEST_F(JobEnding, ByASnoozeDoesNotCount)
     EXPECT_EQ(next.fence().claim_number(), 2) << "a fence is never used twice";
 }
 
-TEST_F(JobEnding, OfNoJobsDoesNothing)
+TEST_F(JobEnding, EmptyBatchDoesNothing)
 {
     EXPECT_TRUE(db_.run(queue_.enqueue_many({})).empty());
     EXPECT_TRUE(db_.run(queue_.ack_many({})).empty());
     EXPECT_TRUE(db_.run(queue_.retry_many({})).empty());
 }
 
-TEST_F(JobEnding, ComesWithTheLapseOfALeaseInWhichTheJobHasExpired)
+TEST_F(JobEnding, ExpiredJobDiesWhenItsLeaseLapses)
 {
     const std::int64_t id = enqueue("1", {.expires_in = 1s});
     static_cast<void>(claim({.visibility = 5s}).detach());
@@ -123,7 +123,7 @@ TEST_F(JobEnding, CountsOnceBesideAHeartbeatAndAnotherEnding)
     EXPECT_EQ(info_of(id).state, job_state::pending);
 }
 
-TEST_F(JobEnding, ComesForAllThatLapseInTheirLastAttemptHoweverMany)
+TEST_F(JobEnding, AllJobsThatLapseInTheirLastAttemptDie)
 {
     db_.run(queue_.enqueue_many(std::vector<new_job>(600, {"1", {.max_attempts = 1}})));
     for (job& claimed_job : db_.run(queue_.claim_many(600))) {
@@ -179,7 +179,7 @@ TEST_F(JobEnding, ExtendMovesTheEndOfTheLease)
     EXPECT_FALSE(db_.run(queue_.try_claim()));
 }
 
-TEST_F(JobEnding, OfALapsedLeaseWorksUntilSomebodyElseHasTheJob)
+TEST_F(JobEnding, LapsedLeaseWorksUntilTheJobIsReclaimed)
 {
     const std::int64_t id = enqueue();
     job first = claim({.visibility = 1s});
@@ -195,7 +195,7 @@ TEST_F(JobEnding, OfALapsedLeaseWorksUntilSomebodyElseHasTheJob)
     EXPECT_TRUE(db_.run(second.ack()));
 }
 
-TEST_F(JobEnding, OfALeaseThatLapsedAndNobodyTook)
+TEST_F(JobEnding, AckSucceedsLongAfterTheLeaseHasLapsed)
 {
     enqueue();
     job claimed = claim({.visibility = 1s});
@@ -203,7 +203,7 @@ TEST_F(JobEnding, OfALeaseThatLapsedAndNobodyTook)
     EXPECT_TRUE(db_.run(claimed.ack()));
 }
 
-TEST_F(JobEnding, OfAnAttachedJobDoesTheSame)
+TEST_F(JobEnding, EveryVerbWorksOnAnAttachedJob)
 {
     const auto attached = [&] { return db_.run(queue_.attach(claim().detach())).value(); };
     enqueue("null", {.max_attempts = 1});
@@ -222,7 +222,7 @@ TEST_F(JobEnding, OfAnAttachedJobDoesTheSame)
     EXPECT_TRUE(db_.run(attached().ack()));
 }
 
-TEST_F(JobEnding, OfManyByEachVerb)
+TEST_F(JobEnding, EveryVerbWorksOnABatch)
 {
     std::vector<job> jobs = claim_many(2, {.max_attempts = 2});
     EXPECT_THAT(db_.run(queue_.extend_many(jobs, 1h)), Each(true));
@@ -239,7 +239,7 @@ TEST_F(JobEnding, OfManyByEachVerb)
     EXPECT_THAT(last_errors(), ElementsAre("why", "that is why"));
 }
 
-TEST_F(JobEnding, OfManyTakesJobsOfOtherQueues)
+TEST_F(JobEnding, BatchMayContainJobsOfOtherQueues)
 {
     const auto other = db_.database().queue("other");
     db_.run(other.enqueue("1"));
@@ -249,7 +249,7 @@ TEST_F(JobEnding, OfManyTakesJobsOfOtherQueues)
     EXPECT_THAT(db_.run(queue_.ack_many(jobs)), ElementsAre(true, true));
 }
 
-TEST_F(JobEnding, OfManyRefusesWhatIsNoJobOfThisDatabase)
+TEST_F(JobEnding, BatchAcceptsOnlyJobsOfThisDatabase)
 {
     std::vector<job> jobs(1);
     EXPECT_THROW(support::throw_if_refused(queue_.ack_many(jobs)), error);
@@ -257,10 +257,11 @@ TEST_F(JobEnding, OfManyRefusesWhatIsNoJobOfThisDatabase)
     const auto strange = other.database().queue("q");
     other.run(strange.enqueue("1"));
     jobs[0] = other.run(strange.claim());
-    expect_refused("element 0 is of another database", [&] { return queue_.fail_many(jobs, "x"); });
+    expect_refused("element 0 belongs to another database",
+                   [&] { return queue_.fail_many(jobs, "x"); });
 }
 
-TEST_F(JobEnding, InATransactionHappensWithIt)
+TEST_F(JobEnding, CommitsOrRollsBackWithItsTransaction)
 {
     std::vector<job> jobs = claim_many(6, {.max_attempts = 1});
     const auto finish_all = [&](transaction& tx) {
@@ -287,7 +288,7 @@ TEST_F(JobEnding, InATransactionHappensWithIt)
     EXPECT_THAT(last_errors(), ElementsAre("a", "b"));
 }
 
-TEST_F(JobEnding, ThatIsCancelledHasDoneNothing)
+TEST_F(JobEnding, CancelledCallHasNoEffect)
 {
     const std::int64_t id = enqueue();
     job claimed = claim();
@@ -308,7 +309,7 @@ TEST_F(JobEnding, ThatIsCancelledHasDoneNothing)
     EXPECT_TRUE(db_.run(claimed.ack()));
 }
 
-TEST_F(JobEnding, ThroughAnotherQueueWakesThoseWhoWaitForTheJobsOwn)
+TEST_F(JobEnding, CallThroughAnotherQueueWakesWaitersOfTheJobsQueue)
 {
     const skein::queue other = db_.database().queue("other");
     std::vector<job> held = claim_many(1);

@@ -46,7 +46,7 @@ TEST_F(QueueEnqueue, TakesTheQueuesNumberOfAttempts)
     EXPECT_EQ(row(db_.run(patient.enqueue("0")).id), "q 0 pending 0 100 11 100 -");
 }
 
-TEST_F(QueueEnqueue, RoundsAMomentUpToAMicrosecond)
+TEST_F(QueueEnqueue, RoundsADueTimeUpToAMicrosecond)
 {
     constexpr clock::wall_time::duration tick{1};
     const std::int64_t id = enqueue("0", {.due = clock::wall_time(100s + tick)});
@@ -55,7 +55,7 @@ TEST_F(QueueEnqueue, RoundsAMomentUpToAMicrosecond)
     EXPECT_EQ(row(enqueue("0", {.due = clock::wall_time(-tick)})), "q 0 pending 0 0 3 100 -");
 }
 
-TEST_F(QueueEnqueue, NeverUsesANumberAgain)
+TEST_F(QueueEnqueue, NeverReusesAnId)
 {
     const std::int64_t first = enqueue();
     job claimed = claim();
@@ -63,7 +63,7 @@ TEST_F(QueueEnqueue, NeverUsesANumberAgain)
     EXPECT_GT(enqueue(), first);
 }
 
-TEST_F(QueueEnqueue, RefusesWhatIsNoJson)
+TEST_F(QueueEnqueue, RefusesInvalidJson)
 {
     for (const char* text : {"", "hello", "{", "{\"a\":1,}", "nan", "\"\xff\"", "[1] 2"}) {
         expect_refused(errc::invalid_payload, "payload must be valid JSON",
@@ -114,12 +114,12 @@ TEST_F(QueueEnqueue, RefusesAttemptsBelowOne)
     }
 }
 
-TEST_F(QueueEnqueue, OfNoneIsFine)
+TEST_F(QueueEnqueue, AcceptsAnEmptyBatch)
 {
     EXPECT_THAT(db_.run(queue_.enqueue_many({})), ::testing::IsEmpty());
 }
 
-TEST_F(QueueEnqueue, InATransactionHappensWithIt)
+TEST_F(QueueEnqueue, CommitsOrRollsBackWithItsTransaction)
 {
     const auto commit = [&](transaction& tx) {
         const std::vector<new_job> more{{"2"}, {"3", {.priority = 1}}};
@@ -139,7 +139,7 @@ TEST_F(QueueEnqueue, InATransactionHappensWithIt)
 }
 
 /// The same random options, once through `enqueue` and once through `enqueue_many`.
-TEST_F(QueueEnqueue, OneByOneOrTogetherMeansTheSame)
+TEST_F(QueueEnqueue, BatchStoresTheSameJobsAsSingleCalls)
 {
     std::mt19937 chance(1); // NOLINT(cert-msc51-cpp): the same in each run
     const auto pick = [&](int from, int to) {

@@ -55,7 +55,7 @@ TEST_F(FinishedJobs, AreFoundAsTheyWere)
     EXPECT_FALSE(db_.run(queue_.dead_letters().find(id)));
 }
 
-TEST_F(FinishedJobs, KeepWhatWasNotedBesideThem)
+TEST_F(FinishedJobs, KeepTheirHeadersAndErrors)
 {
     const headers about{{"trace", "7"}};
     const std::int64_t id = enqueue("1", {.headers = &about});
@@ -127,7 +127,7 @@ TEST_F(FinishedJobs, AreKeptOnlyThroughHandlesThatSaySo)
     EXPECT_THAT(list(), ElementsAre(attached, together, in_transaction));
 }
 
-TEST_F(FinishedJobs, AreNotThoseWhoseEndIsRolledBackOrComesTooLate)
+TEST_F(FinishedJobs, ExcludeRolledBackAndStaleAcks)
 {
     const std::int64_t id = enqueue();
     job held = claim_kept();
@@ -171,7 +171,7 @@ TEST_F(FinishedJobs, MayBeKeptForTheLongestTime)
     EXPECT_THAT(list(), ElementsAre(id, later));
 }
 
-TEST_F(FinishedJobs, AreKeptForMoreThanNoTime)
+TEST_F(FinishedJobs, RetentionMustBePositive)
 {
     for (const duration length :
          {duration(0), duration(-1), duration(std::numeric_limits<double>::quiet_NaN())}) {

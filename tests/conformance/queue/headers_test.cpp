@@ -31,7 +31,7 @@ TEST_F(JobHeaders, ReachTheWorkerAndWhoeverLooksAtTheJob)
     EXPECT_EQ(claim().headers(), trace_headers);
 }
 
-TEST_F(JobHeaders, AreThoseOfEachJobAlone)
+TEST_F(JobHeaders, AreKeptSeparatelyForEachJob)
 {
     const headers other{{"tenant", "8"}};
     const std::vector<new_job> jobs{
@@ -45,7 +45,7 @@ TEST_F(JobHeaders, AreThoseOfEachJobAlone)
     EXPECT_EQ(claimed[3].headers(), headers());
 }
 
-TEST_F(JobHeaders, DoNotMakeTheAttemptCount)
+TEST_F(JobHeaders, ReadingThemDoesNotMakeTheAttemptCount)
 {
     const std::int64_t id = enqueue("1", {.headers = &trace_headers});
     {
@@ -73,7 +73,7 @@ TEST_F(JobHeaders, AreWrittenWithTheTransactionOrNotAtAll)
     EXPECT_EQ(found(id), trace_headers);
 }
 
-TEST_F(JobHeaders, StayWithADeadLetterAndTheJobThatIsMadeOfIt)
+TEST_F(JobHeaders, SurviveDeathAndRedrive)
 {
     const std::int64_t id = enqueue("1", {.headers = &trace_headers});
     EXPECT_TRUE(db_.run(claim().fail("no")));
@@ -88,7 +88,7 @@ TEST_F(JobHeaders, StayWithADeadLetterAndTheJobThatIsMadeOfIt)
     EXPECT_EQ(claim().headers(), trace_headers);
 }
 
-TEST_F(JobHeaders, GoWithThePayloadThatAJobWithTheSameKeyGets)
+TEST_F(JobHeaders, AreReplacedWithThePayloadOfAUniqueJob)
 {
     const headers newer{{"tenant", "8"}};
     const std::int64_t id = enqueue("1", {.unique = {.key = "k"}, .headers = &trace_headers});
@@ -101,7 +101,7 @@ TEST_F(JobHeaders, GoWithThePayloadThatAJobWithTheSameKeyGets)
     EXPECT_EQ(found(id), headers());
 }
 
-TEST_F(JobHeaders, ThatAreNotAcceptedAreRefused)
+TEST_F(JobHeaders, InvalidHeadersAreRefused)
 {
     const auto refusal_of = [&](const headers& wrong) -> std::string {
         try {
@@ -112,7 +112,7 @@ TEST_F(JobHeaders, ThatAreNotAcceptedAreRefused)
         }
         return "accepted";
     };
-    EXPECT_THAT(refusal_of({{"", "x"}}), HasSubstr("headers: one has no name"));
+    EXPECT_THAT(refusal_of({{"", "x"}}), HasSubstr("headers: a header has no name"));
     EXPECT_THAT(refusal_of({{"x", "\xFF"}}), HasSubstr("not UTF-8"));
     EXPECT_THAT(refusal_of({{"x", std::string(8192, 'x')}}), HasSubstr("up to 8192 are accepted"));
     EXPECT_EQ(live_jobs(), 0U);

@@ -72,7 +72,7 @@ TEST_F(QueueInspection, FindsAJobThatWaitsUntilItIsDue)
     EXPECT_EQ(find(id)->state, job_state::pending) << "although no claim has come";
 }
 
-TEST_F(QueueInspection, TellsSinceWhenAJobHasBeenRunningWhileItsLeaseHolds)
+TEST_F(QueueInspection, ReportsSinceWhenAJobHasBeenRunningWhileItsLeaseHolds)
 {
     const std::int64_t id = enqueue();
     db_.advance(5s);
@@ -93,7 +93,7 @@ TEST_F(QueueInspection, TellsSinceWhenAJobHasBeenRunningWhileItsLeaseHolds)
     EXPECT_EQ(job.claimed_at, std::nullopt) << "nobody knows whether it is running";
 }
 
-TEST_F(QueueInspection, TellsOfNoWorkerOnceTheJobWasGivenBack)
+TEST_F(QueueInspection, ReportsNoWorkerOnceTheJobWasGivenBack)
 {
     const std::int64_t id = enqueue();
     EXPECT_EQ(db_.run(claim().retry()), retry_outcome::waiting);
@@ -184,7 +184,7 @@ TEST_F(QueueInspection, CountsJobsByTheirState)
     EXPECT_EQ(all.lapsed, 1U);
 }
 
-TEST_F(QueueInspection, TellsWhenAClaimWillFindSomething)
+TEST_F(QueueInspection, ReportsWhenAClaimWillFindSomething)
 {
     EXPECT_EQ(next_due(), std::nullopt);
     enqueue("null", {.due = std::chrono::seconds::max()});
@@ -203,7 +203,7 @@ TEST_F(QueueInspection, TellsWhenAClaimWillFindSomething)
     EXPECT_TRUE(db_.run(queue_.try_claim()));
 }
 
-TEST_F(QueueInspection, TellsNoMomentForWhatNobodyWillClaim)
+TEST_F(QueueInspection, ReportsNoDueTimeForUnclaimableJobs)
 {
     enqueue("null", {.expires_in = 5s});
     const std::int64_t last = enqueue("null", {.priority = 1, .max_attempts = 1});
@@ -213,7 +213,7 @@ TEST_F(QueueInspection, TellsNoMomentForWhatNobodyWillClaim)
     EXPECT_EQ(next_due(), std::nullopt);
 }
 
-TEST_F(QueueInspection, TellsOfEveryQueueByName)
+TEST_F(QueueInspection, ReportsEveryQueueByName)
 {
     EXPECT_THAT(db_.run(db_.database().queues()), IsEmpty());
     for (const char* name : {"b", "", "C", "\xc3\xa4", "a"}) {
@@ -248,7 +248,7 @@ TEST_F(QueueInspection, TellsOfEveryQueueByName)
     }
 }
 
-TEST_F(QueueInspection, TellsOfAQueueThatHasDeadLettersOnly)
+TEST_F(QueueInspection, ReportsAQueueThatHasDeadLettersOnly)
 {
     die();
     const auto queues = db_.run(db_.database().queues());

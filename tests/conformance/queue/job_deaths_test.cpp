@@ -20,7 +20,7 @@ protected:
     const transport transport_ = db_.database().transport();
 };
 
-TEST_F(JobDeaths, OfAPoisonMessageCountTheAttemptsThatWereMade)
+TEST_F(JobDeaths, PoisonMessageRecordsItsAttempts)
 {
     db_.run(transport_.publish("g", "1"));
     for (int attempt = 0; attempt != 3; ++attempt) {
@@ -39,7 +39,7 @@ TEST_F(JobDeaths, OfAPoisonMessageCountTheAttemptsThatWereMade)
     EXPECT_EQ(letter.max_attempts, 3);
 }
 
-TEST_F(JobDeaths, OfAMessageCountItsAttemptsEvenIfTheLastClaimDidNot)
+TEST_F(JobDeaths, MessageRecordsItsAttemptsEvenIfTheLastClaimDidNotCount)
 {
     db_.run(transport_.publish("g", "1"));
     db_.run(db_.run(transport_.claim({.counts_attempt = true})).nack());
@@ -47,7 +47,7 @@ TEST_F(JobDeaths, OfAMessageCountItsAttemptsEvenIfTheLastClaimDidNot)
     EXPECT_EQ(db_.run(queue_.dead_letters().list()).at(0).attempts, 1);
 }
 
-TEST_F(JobDeaths, InASweepAreReportedAndLogged)
+TEST_F(JobDeaths, SweepReportsAndLogsThem)
 {
     db_.run(queue_.enqueue("1", {.max_attempts = 1}));
     static_cast<void>(db_.run(queue_.claim({.visibility = 5s})).detach());
@@ -64,16 +64,17 @@ TEST_F(JobDeaths, InASweepAreReportedAndLogged)
     EXPECT_THAT(observed.warnings(), ElementsAre(HasSubstr("its worker died")));
 }
 
-TEST_F(JobDeaths, ThatAreForgottenDoNotPassForSuccess)
+TEST_F(JobDeaths, ForgottenDeathIsNotReportedAsSuccess)
 {
     const std::vector<enqueued_job> jobs =
         db_.run(queue_.enqueue_many(std::vector<new_job>(11'500, new_job{"1"})));
     EXPECT_EQ(db_.run(queue_.cancel_many({.all = true})), jobs.size());
-    EXPECT_EQ(db_.run(db_.database().results().wait(jobs.front().id)).state, job_outcome::gone);
-    EXPECT_EQ(db_.run(db_.database().results().wait(jobs.back().id)).state, job_outcome::cancelled);
+    EXPECT_EQ(db_.run(db_.database().results().wait(jobs.front().id)).outcome, job_outcome::gone);
+    EXPECT_EQ(db_.run(db_.database().results().wait(jobs.back().id)).outcome,
+              job_outcome::cancelled);
 }
 
-TEST_F(JobDeaths, ThatAreForgottenLeaveTheOutcomeOfAJobThatIsKeptOrHasAResult)
+TEST_F(JobDeaths, ForgettingThemKeepsTheOutcomeOfKeptJobsAndJobsWithResults)
 {
     const queue kept = db_.database().queue("kept", {.keep_finished = 1h});
     const results ends = db_.database().results();
@@ -88,7 +89,7 @@ TEST_F(JobDeaths, ThatAreForgottenLeaveTheOutcomeOfAJobThatIsKeptOrHasAResult)
     EXPECT_TRUE(db_.run(db_.run(kept.claim()).ack()));
     db_.settle();
     EXPECT_THAT(wait.result(),
-                ::testing::Each(::testing::Field(&job_end::state, job_outcome::finished)));
+                ::testing::Each(::testing::Field(&job_end::outcome, job_outcome::finished)));
 }
 
 } // namespace

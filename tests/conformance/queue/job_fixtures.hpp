@@ -19,7 +19,7 @@ inline std::string text_of(const job_end& end)
     if (end.result) {
         return *end.result;
     }
-    switch (end.state) {
+    switch (end.outcome) {
     case job_outcome::finished:
         return "done";
     case job_outcome::dead:

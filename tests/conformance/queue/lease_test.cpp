@@ -25,7 +25,7 @@ protected:
     }
 };
 
-TEST_F(JobLease, ThatIsDroppedUnseenIsGivenBackUncounted)
+TEST_F(JobLease, DroppingAnUnreadJobUsesNoAttempt)
 {
     enqueue("null", {.max_attempts = 1});
     {
@@ -35,7 +35,7 @@ TEST_F(JobLease, ThatIsDroppedUnseenIsGivenBackUncounted)
     EXPECT_EQ(attempts(), "pending 0 of 1");
 }
 
-TEST_F(JobLease, ThatIsDroppedAfterALookIsGivenBackCounted)
+TEST_F(JobLease, DroppingAJobAfterReadingItUsesAnAttempt)
 {
     enqueue("7", {.max_attempts = 2});
     EXPECT_EQ(claim().payload(), "7");
@@ -43,7 +43,7 @@ TEST_F(JobLease, ThatIsDroppedAfterALookIsGivenBackCounted)
     EXPECT_EQ(attempts(), "pending 1 of 2");
 }
 
-TEST_F(JobLease, ThatIsDroppedAfterTheLastAttemptMakesADeadLetter)
+TEST_F(JobLease, DroppingAJobInItsLastAttemptMakesADeadLetter)
 {
     const std::int64_t id = enqueue("7", {.max_attempts = 1});
     EXPECT_EQ(claim().payload(), "7");
@@ -57,7 +57,7 @@ asio::awaitable<void> handle_and_throw(skein::queue queue)
     throw std::runtime_error(std::string(claimed.payload()));
 }
 
-TEST_F(JobLease, OfAHandlerThatAlwaysThrowsEndsInTheDeadLetters)
+TEST_F(JobLease, HandlerThatAlwaysThrowsMakesADeadLetter)
 {
     const std::int64_t id = enqueue("7");
     for (int attempt = 1; attempt <= 3; ++attempt) {
@@ -68,7 +68,7 @@ TEST_F(JobLease, OfAHandlerThatAlwaysThrowsEndsInTheDeadLetters)
     EXPECT_EQ(state_of(id), "dead: max attempts exceeded");
 }
 
-TEST_F(JobLease, ThatIsDroppedWakesAWaiter)
+TEST_F(JobLease, DroppingTheHandleWakesAWaiter)
 {
     enqueue();
     job held = claim();
@@ -78,7 +78,7 @@ TEST_F(JobLease, ThatIsDroppedWakesAWaiter)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(JobLease, ThatIsMovedIsKept)
+TEST_F(JobLease, MovingTheHandleKeepsTheLease)
 {
     enqueue();
     job first = claim();
@@ -91,7 +91,7 @@ TEST_F(JobLease, ThatIsMovedIsKept)
     EXPECT_TRUE(db_.run(moved.ack()));
 }
 
-TEST_F(JobLease, ThatIsDetachedIsKept)
+TEST_F(JobLease, DetachingKeepsTheLease)
 {
     enqueue();
     job held = claim();
@@ -110,7 +110,7 @@ TEST_F(JobLease, HasAFenceWithAnyBytesOfItsWorker)
     EXPECT_EQ(db_.run(queue_.attach(fence)).value().id(), id);
 }
 
-TEST_F(JobLease, ThatIsDetachedCanBeAttachedByAnotherProcess)
+TEST_F(JobLease, DetachedJobCanBeAttachedByAnotherProcess)
 {
     const std::int64_t id = enqueue("7");
     const job_fence fence = claim().detach();
@@ -129,7 +129,7 @@ asio::awaitable<void> claim_and_hold(skein::queue queue)
     co_await never.async_wait(asio::use_awaitable);
 }
 
-TEST_F(JobLease, OfACoroutineThatIsDestroyedIsFreeAtOnce)
+TEST_F(JobLease, IsReleasedWhenItsCoroutineIsDestroyed)
 {
     enqueue();
     {
@@ -144,7 +144,7 @@ TEST_F(JobLease, OfACoroutineThatIsDestroyedIsFreeAtOnce)
     EXPECT_EQ(attempts(), "pending 0 of 3");
 }
 
-TEST_F(JobLease, ThatWasNotDeliveredIsFreeAtOnce)
+TEST_F(JobLease, IsReleasedIfItNeverReachesTheCaller)
 {
     enqueue();
     {
@@ -174,7 +174,7 @@ protected:
     std::optional<job> attach(const job_fence& fence) { return db_.run(queue_.attach(fence)); }
 };
 
-TEST_F(AttachedJob, IsAsItWasClaimed)
+TEST_F(AttachedJob, HasTheFieldsOfTheOriginalClaim)
 {
     const headers about{{"trace", "7"}};
     enqueue("1", {.headers = &about});
@@ -196,7 +196,7 @@ TEST_F(AttachedJob, IsAsItWasClaimed)
     EXPECT_EQ(held.leased_until(), claimed_at + 10s);
 }
 
-TEST_F(AttachedJob, IsNothingWhenTheClaimIsOver)
+TEST_F(AttachedJob, IsAbsentAfterTheClaimHasEnded)
 {
     const std::int64_t id = enqueue();
     const job_fence lapsed = claim({.worker = "w", .visibility = 1s}).detach();
@@ -228,7 +228,7 @@ TEST_F(AttachedJob, NeedsAWellFormedFence)
          {"", "1", "1:1", ":1:w", "1::w", "9223372036854775808:1:w", "1:9223372036854775808:w",
           "+1:1:w", "1:+1:w", "-:1:w", " 1:1:w", "1x:1:w", "1:1.0:w", "w:1:1"}) {
         SCOPED_TRACE(token_text);
-        support::expect_refused("fence: malformed; <id>:<attempt>:<worker> is accepted",
+        support::expect_refused("fence: malformed; expected <id>:<attempt>:<worker>,",
                                 [&] { return job_fence::parse(token_text); });
     }
     EXPECT_FALSE(attach(job_fence::parse("9223372036854775807:1:")));

@@ -30,7 +30,7 @@ protected:
     }
 };
 
-TEST_F(QueueLengths, ADelayMayBeAsLongAsOneLikes)
+TEST_F(QueueLengths, ADelayMayBeArbitrarilyLong)
 {
     for (const std::chrono::seconds delay : long_lengths) {
         const std::int64_t id = enqueue("null", {.due = delay});
@@ -55,7 +55,7 @@ TEST_F(QueueLengths, ADelayThatIsNotPositiveMeansAtOnce)
     EXPECT_TRUE(claim());
 }
 
-TEST_F(QueueLengths, AnExpiryMayBeAsFarAsOneLikes)
+TEST_F(QueueLengths, AnExpiryMayBeArbitrarilyFar)
 {
     for (const std::chrono::seconds length : long_lengths) {
         enqueue("null", {.expires_in = length});
@@ -74,7 +74,7 @@ TEST_F(QueueLengths, WhatExpiresAtOnceIsDeadAtOnce)
     }
 }
 
-TEST_F(QueueLengths, ALeaseMayBeAsLongAsOneLikes)
+TEST_F(QueueLengths, ALeaseMayBeArbitrarilyLong)
 {
     for (const std::chrono::seconds length : long_lengths) {
         enqueue();
@@ -88,7 +88,7 @@ TEST_F(QueueLengths, ALeaseMayBeAsLongAsOneLikes)
     }
 }
 
-TEST_F(QueueLengths, ALeaseOfNoLengthHoldsInItsSecond)
+TEST_F(QueueLengths, ZeroLeaseLastsUntilTheEndOfItsSecond)
 {
     enqueue();
     job first = claim({.visibility = 0s});
@@ -116,7 +116,7 @@ TEST_F(QueueLengths, ANegativeLeaseIsRefused)
     EXPECT_EQ(claimed.leased_until(), db_.now() + 5min) << "the lease is as it was";
 }
 
-TEST_F(QueueLengths, ARetryOrSnoozeMayBeAsLongAsOneLikes)
+TEST_F(QueueLengths, ARetryOrSnoozeMayBeArbitrarilyLong)
 {
     for (const std::chrono::seconds length : long_lengths) {
         const std::int64_t id = enqueue();
@@ -143,7 +143,7 @@ TEST_F(QueueLengths, ARetryOrSnoozeThatIsNotPositiveIsAtOnce)
     }
 }
 
-TEST_F(QueueLengths, OfLeasesAndLifetimesAreRoundedUpToWholeSeconds)
+TEST_F(QueueLengths, LeasesAndLifetimesAreRoundedUpToWholeSeconds)
 {
     const std::int64_t id = enqueue("null", {.expires_in = 1001ms});
     EXPECT_EQ(info_of(id).expires_at, support::at(102));
@@ -158,7 +158,7 @@ TEST_F(QueueLengths, OfLeasesAndLifetimesAreRoundedUpToWholeSeconds)
     EXPECT_EQ(info_of(enqueue("null", {.expires_in = 1s})).expires_at, support::at(102));
 }
 
-TEST_F(QueueLengths, ThatAreNoNumberAreRefused)
+TEST_F(QueueLengths, NanIsRefused)
 {
     const duration none(std::nan(""));
     enqueue();
@@ -171,7 +171,7 @@ TEST_F(QueueLengths, ThatAreNoNumberAreRefused)
     EXPECT_THROW(support::throw_if_refused(queue_.enqueue("1", {.expires_in = none})), error);
 }
 
-TEST_F(QueueLengths, MostIsOneToAThousand)
+TEST_F(QueueLengths, ClaimCountMustBeOneToAThousand)
 {
     for (const std::size_t max_count : {std::size_t{0}, std::size_t{1001}, SIZE_MAX}) {
         EXPECT_THROW(support::throw_if_refused(queue_.claim_many(max_count)), error);
@@ -183,7 +183,7 @@ TEST_F(QueueLengths, MostIsOneToAThousand)
     EXPECT_EQ(db_.run(queue_.claim_many(1000)).size(), 1000U);
 }
 
-TEST_F(QueueLengths, PrioritiesAreOfSixtyFourBits)
+TEST_F(QueueLengths, PrioritiesHaveSixtyFourBits)
 {
     enqueue("1", {.priority = INT64_MIN});
     enqueue("2", {.priority = INT64_MAX});

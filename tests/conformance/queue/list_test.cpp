@@ -42,7 +42,7 @@ TEST_F(QueueList, ListsPendingJobsInTheOrderOfTheirClaim)
     EXPECT_EQ(jobs[1].state, job_state::pending);
 }
 
-TEST_F(QueueList, ListsOtherJobsByTheirMoments)
+TEST_F(QueueList, ListsOtherJobsInTimeOrder)
 {
     const std::int64_t last = enqueue("null", {.due = 30s});
     const std::int64_t first = enqueue("null", {.due = 10s, .priority = -9});
@@ -107,7 +107,7 @@ TEST_F(QueueList, GoesOnInAListWhateverHasHappenedToItsJobs)
                 ElementsAre(all[2], between, all[4], all[5]));
 }
 
-TEST_F(QueueList, RefusesWhatIsNoCursor)
+TEST_F(QueueList, RefusesAnInvalidCursor)
 {
     enqueue();
     for (const char* wrong :

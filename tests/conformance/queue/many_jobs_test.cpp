@@ -58,7 +58,7 @@ TEST_F(ManyJobs, WakeThoseWhoWaitForTheirEnds)
     auto second_end = db_.launch(db_.database().results().wait(second));
     EXPECT_EQ(db_.run(queue_.cancel_many({.payload_contains = "\"a\""})), 1U);
     ASSERT_TRUE(first_end.is_done());
-    EXPECT_EQ(first_end.result().state, job_outcome::cancelled);
+    EXPECT_EQ(first_end.result().outcome, job_outcome::cancelled);
     EXPECT_FALSE(second_end.is_done());
 }
 
@@ -83,7 +83,7 @@ TEST_F(ManyJobs, AreChangedWhereTheyWait)
     EXPECT_EQ(db_.run(queue_.find(low))->payload, "7");
 }
 
-TEST_F(ManyJobs, ThatBecomeDueWakeAClaimThatWaits)
+TEST_F(ManyJobs, MakingThemDueWakesAWaitingClaim)
 {
     const std::int64_t later = enqueue("2", {.due = 1h});
     auto waiting = db_.launch(queue_.claim());
@@ -93,7 +93,7 @@ TEST_F(ManyJobs, ThatBecomeDueWakeAClaimThatWaits)
     EXPECT_EQ(waiting.result().id(), later);
 }
 
-TEST_F(ManyJobs, AreNotAllMeantByAFilterThatWasForgotten)
+TEST_F(ManyJobs, EmptyFilterDoesNotSelectEverything)
 {
     enqueue();
     expect_refused("{.all = true}", [&] { return queue_.cancel_many({}); });
@@ -112,7 +112,7 @@ TEST_F(ManyJobs, AreNotAllMeantByAFilterThatWasForgotten)
     EXPECT_EQ(live_jobs(), 1U);
 }
 
-TEST_F(ManyJobs, OwnTheTextsOfTheirFilterAndTheirChange)
+TEST_F(ManyJobs, OwnTheStringsOfTheirFilterAndTheirChange)
 {
     enqueue("[\"text\"]");
     std::string part = "text";

@@ -38,7 +38,7 @@ TEST_F(Pausing, APausedQueueGivesNobodyAJob)
     EXPECT_EQ(claimable(), 5U);
 }
 
-TEST_F(Pausing, WhatIsSoAlreadyIsTold)
+TEST_F(Pausing, RepeatedPauseOrResumeReturnsFalse)
 {
     EXPECT_FALSE(db_.run(queue_.resume()));
     EXPECT_TRUE(db_.run(queue_.pause()));

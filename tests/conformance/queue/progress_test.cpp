@@ -27,7 +27,7 @@ TEST_F(Progress, IsWrittenWithACheckpointToo)
     EXPECT_EQ(found(), job_progress(0.5));
 }
 
-TEST_F(Progress, OfManyIsWrittenTogether)
+TEST_F(Progress, IsWrittenForManyJobsTogether)
 {
     enqueue();
     enqueue();
@@ -39,7 +39,7 @@ TEST_F(Progress, OfManyIsWrittenTogether)
     EXPECT_EQ(found(2), job_progress(0.2));
 }
 
-TEST_F(Progress, ThatIsRolledBackIsWrittenByTheHeartbeatAfter)
+TEST_F(Progress, IsWrittenByTheNextHeartbeatAfterARollback)
 {
     enqueue();
     job held = claim();
@@ -54,7 +54,7 @@ TEST_F(Progress, ThatIsRolledBackIsWrittenByTheHeartbeatAfter)
     EXPECT_EQ(found(), job_progress(0.1));
 }
 
-TEST_F(Progress, OfAStaleWorkerIsNotWritten)
+TEST_F(Progress, IsNotWrittenByAStaleWorker)
 {
     enqueue();
     job late = claim({.visibility = 1s});
@@ -97,7 +97,7 @@ TEST_F(Progress, IsAFractionWithAShortText)
     EXPECT_EQ(found(), job_progress(1, std::string(1024, 'x')));
 }
 
-TEST_F(Progress, IsWaitedForUntilItIsAnotherOne)
+TEST_F(Progress, WaitEndsWhenItChanges)
 {
     enqueue();
     job held = claim();
@@ -142,7 +142,7 @@ TEST_F(Progress, EndsWithTheLastLease)
     EXPECT_EQ(state_of(1), "dead: max attempts exceeded: its worker died, or lost its lease");
 }
 
-TEST_F(Progress, CanBeWaitedForNoLonger)
+TEST_F(Progress, WaitEndsOnCancellationOrClose)
 {
     enqueue();
     auto cancelled = wait();

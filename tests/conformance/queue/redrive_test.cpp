@@ -54,7 +54,7 @@ TEST_F(RedrivenJobs, AreFollowedByAWaitForTheirEnd)
     EXPECT_FALSE(waiting.is_done());
     EXPECT_TRUE(db_.run(again.ack()));
     ASSERT_TRUE(waiting.is_done());
-    EXPECT_EQ(waiting.result().state, job_outcome::finished);
+    EXPECT_EQ(waiting.result().outcome, job_outcome::finished);
 }
 
 TEST_F(RedrivenJobs, CannotBeFinishedByTheOldWorker)
@@ -131,7 +131,7 @@ TEST_F(RedrivenJobs, HaveTheirUniqueKeyAgain)
     EXPECT_TRUE(db_.run(running.ack()));
 }
 
-TEST_F(RedrivenJobs, HaveItInItsScope)
+TEST_F(RedrivenJobs, KeepTheScopeOfTheirUniqueKey)
 {
     const unique_options unique{.key = "k", .holds_while_running = true};
     const std::int64_t again = redrive(die_with({.unique = unique}));
@@ -163,7 +163,7 @@ TEST_F(RedrivenJobs, HaveTheirLimitAgain)
     EXPECT_FALSE(db_.run(queue_.try_claim()));
 }
 
-TEST_F(RedrivenJobs, KnowWhyTheyHaveFailed)
+TEST_F(RedrivenJobs, KeepTheirErrors)
 {
     const std::int64_t id = enqueue("1");
     EXPECT_EQ(db_.run(claim().retry({}, "first")), retry_outcome::waiting);
@@ -178,7 +178,7 @@ TEST_F(RedrivenJobs, KnowWhyTheyHaveFailed)
     EXPECT_EQ(errors[2].attempt, 1);
 }
 
-TEST_F(RedrivenJobs, KnowItWithoutAnyNotesBefore)
+TEST_F(RedrivenJobs, KeepTheirErrorEvenWithoutOtherMetadata)
 {
     const std::int64_t id = die_with({});
     EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1U);

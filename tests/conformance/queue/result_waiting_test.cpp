@@ -32,7 +32,7 @@ TEST_F(ResultWaiting, EndsWhenAResultIsSavedEvenWhileTheJobIsLive)
     EXPECT_EQ(outcome(again), R"({"pages":3})");
 }
 
-TEST_F(ResultWaiting, GoesOnThroughAllThatLeavesTheJobLive)
+TEST_F(ResultWaiting, ContinuesWhileTheJobIsLive)
 {
     const std::int64_t id = enqueue();
     auto wait = start_wait(id);
@@ -89,7 +89,7 @@ TEST_F(ResultWaiting, GoesOnWhenACancelIsRolledBack)
 }
 
 /// None of these jobs leaves a row of its own behind.
-TEST_F(ResultWaiting, TellsWhatIsDoneFromWhatWasTakenAway)
+TEST_F(ResultWaiting, DistinguishesFinishedFromRemovedJobs)
 {
     const auto ids = enqueue_many(5);
     EXPECT_TRUE(db_.run(queue_.cancel(ids[1])));
@@ -150,7 +150,7 @@ TEST_F(ResultWaiting, EndsWithADeathByFail)
     ASSERT_TRUE(wait.is_done());
     const job_end end = wait.result();
     ASSERT_TRUE(end.died_at);
-    EXPECT_EQ(end.state, job_outcome::dead);
+    EXPECT_EQ(end.outcome, job_outcome::dead);
     EXPECT_EQ(end.last_error, "no such address");
     EXPECT_EQ(end.died_at, clock::wall_time(103s));
 }
@@ -201,7 +201,7 @@ TEST_F(ResultWaiting, PrefersAResultToADeath)
     EXPECT_FALSE(end.died_at);
 }
 
-TEST_F(ResultWaiting, KnowsNoResultWhoseTimeIsOver)
+TEST_F(ResultWaiting, IgnoresAnExpiredResult)
 {
     const std::int64_t id = enqueue();
     db_.run(results_.save(id, "1", 10s));
@@ -213,7 +213,7 @@ TEST_F(ResultWaiting, KnowsNoResultWhoseTimeIsOver)
     EXPECT_EQ(outcome(wait), "done");
 }
 
-TEST_F(ResultWaiting, EndsAtOnceForAJobThatHasNeverBeen)
+TEST_F(ResultWaiting, EndsAtOnceForAnUnknownJob)
 {
     for (const std::int64_t id :
          {std::int64_t{12345}, std::int64_t{0}, std::numeric_limits<std::int64_t>::min()}) {
@@ -248,7 +248,7 @@ TEST_F(ResultWaiting, FindsAJobThatTheSameBatchEnqueuesIntoANewDatabase)
     EXPECT_EQ(outcome(wait), "2");
 }
 
-TEST_F(ResultWaiting, WithinNoTimeIsNowOrNothing)
+TEST_F(ResultWaiting, NonPositiveTimeoutReturnsAtOnce)
 {
     const std::int64_t live = enqueue();
     save(live + 1, "1");
@@ -261,7 +261,7 @@ TEST_F(ResultWaiting, WithinNoTimeIsNowOrNothing)
     EXPECT_EQ(db_.clock().alarms(), 0U);
 }
 
-TEST_F(ResultWaiting, BringsValues)
+TEST_F(ResultWaiting, DeliversValues)
 {
     const nlohmann::json pages = {{"pages", 3}};
     db_.run(results_.save(1, pages));
@@ -269,7 +269,7 @@ TEST_F(ResultWaiting, BringsValues)
     EXPECT_THROW(static_cast<void>(db_.run(results_.wait(1)).value<int>()), error);
 }
 
-TEST_F(ResultWaiting, BringsNoValueWithoutAResult)
+TEST_F(ResultWaiting, DeliversNoValueWithoutAResult)
 {
     const std::int64_t id = enqueue();
     job held = claim();
@@ -284,12 +284,12 @@ TEST_F(ResultWaiting, BringsNoValueWithoutAResult)
         return std::string();
     };
     EXPECT_THAT(refusal(db_.run(results_.wait(id))), HasSubstr("the disk was full"));
-    EXPECT_THAT(refusal(db_.run(results_.wait(id + 1))), HasSubstr("never been there"));
+    EXPECT_THAT(refusal(db_.run(results_.wait(id + 1))), HasSubstr("never existed"));
 }
 
-TEST_F(ResultWaiting, TellsHowAJobHasEnded)
+TEST_F(ResultWaiting, ReportsHowAJobHasEnded)
 {
-    const auto outcome_of = [this](std::int64_t id) { return db_.run(results_.wait(id)).state; };
+    const auto outcome_of = [this](std::int64_t id) { return db_.run(results_.wait(id)).outcome; };
     EXPECT_EQ(outcome_of(1), job_outcome::unknown);
     const std::int64_t done = enqueue();
     EXPECT_EQ(serve().size(), 1U);
@@ -302,7 +302,7 @@ TEST_F(ResultWaiting, TellsHowAJobHasEnded)
     EXPECT_EQ(db_.run(results_.wait(dead)).last_error, "why");
     EXPECT_EQ(db_.run(queue_.dead_letters().purge_many({.all = true})), 1U);
     const job_end end = db_.run(results_.wait(dead));
-    EXPECT_EQ(end.state, job_outcome::dead);
+    EXPECT_EQ(end.outcome, job_outcome::dead);
     EXPECT_EQ(end.last_error, std::nullopt);
     EXPECT_TRUE(end.died_at);
 }

@@ -59,7 +59,7 @@ TEST_F(Results, AreThereUntilTheirTimeIsOver)
     EXPECT_EQ(db_.run(results_.prune()), 1U) << "reading has not removed it";
 }
 
-TEST_F(Results, AreKeptForAWeekUnlessSomebodySaysOtherwise)
+TEST_F(Results, AreKeptForAWeekByDefault)
 {
     save(1, "1");
     save(2, "2", forever);
@@ -74,7 +74,7 @@ TEST_F(Results, AreKeptForAWeekUnlessSomebodySaysOtherwise)
     EXPECT_EQ(get(2), "2");
 }
 
-TEST_F(Results, RefuseTimesThatAreOverAtOnce)
+TEST_F(Results, RefuseANonPositiveTimeToLive)
 {
     for (const std::chrono::seconds ttl : {0s, -1s, std::chrono::seconds::min()}) {
         expect_refused([&] { return results_.save(7, "1", ttl); }, errc::invalid_argument, "ttl");
@@ -131,7 +131,7 @@ TEST_F(Results, AreSavedTogetherWithTheEndOfTheJob)
     EXPECT_EQ(get(id), "1");
 }
 
-TEST_F(Results, OfATransactionThatIsRolledBackAreNotThere)
+TEST_F(Results, AreRolledBackWithTheirTransaction)
 {
     const auto work = [&](transaction& tx) {
         results_.save(tx, 7, "1");
@@ -192,7 +192,7 @@ TEST_F(Results, ArePrunedByAge)
     EXPECT_EQ(db_.run(results_.prune({.older_than = 0s})), 3U);
 }
 
-TEST_F(Results, ArePrunedByNumber)
+TEST_F(Results, ArePrunedByCount)
 {
     for (int index = 0; index < 5; ++index) {
         save(index, "1");
@@ -215,7 +215,7 @@ TEST_F(Results, RefuseToBePrunedByANegativeAge)
     }
 }
 
-TEST_F(Results, OfAClosedDatabaseAreRefused)
+TEST_F(Results, AreRefusedAfterTheDatabaseCloses)
 {
     db_.run(db_.database().close());
     const auto code = [](auto&& function) {
@@ -233,7 +233,7 @@ TEST_F(Results, OfAClosedDatabaseAreRefused)
     EXPECT_EQ(code([&] { db_.run(results_.wait(7)); }), make_error_code(errc::closed));
 }
 
-TEST_F(Results, OfOneDatabaseAreEqual)
+TEST_F(Results, HandlesOfOneDatabaseAreEqual)
 {
     const manual_database elsewhere;
     manual_database other;

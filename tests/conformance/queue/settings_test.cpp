@@ -73,7 +73,7 @@ TEST_F(StoredSettings, AreSetReadAndLiftedForAllProcesses)
     EXPECT_THAT(other.run(same.configured_keys()), IsEmpty());
 }
 
-TEST_F(StoredSettings, OfKeysAreListedByNameInPages)
+TEST_F(StoredSettings, KeySettingsAreListedByNameInPages)
 {
     const key_settings two{.concurrency = 2};
     for (const char* const key : {"b", "", "a"}) {
@@ -130,7 +130,7 @@ TEST_F(QueueLimit, IsSharedByClaimsThatArriveTogether)
     EXPECT_EQ(of_first.size() + of_second.size(), 3U);
 }
 
-TEST_F(QueueLimit, ThatIsLoweredLetsRunningJobsGoOn)
+TEST_F(QueueLimit, LoweringItLetsRunningJobsContinue)
 {
     add_plain(4);
     EXPECT_EQ(take(3), "p1 p2 p3");
@@ -141,7 +141,7 @@ TEST_F(QueueLimit, ThatIsLoweredLetsRunningJobsGoOn)
     EXPECT_EQ(take(), "p4");
 }
 
-TEST_F(QueueLimit, ThatIsReachedOnlyLetsLapsedJobsBeTakenOver)
+TEST_F(QueueLimit, OnlyLapsedJobsCanBeClaimedAtTheLimit)
 {
     configure({.concurrency = 1});
     add_plain(1, {.max_attempts = 2});
@@ -153,7 +153,7 @@ TEST_F(QueueLimit, ThatIsReachedOnlyLetsLapsedJobsBeTakenOver)
     EXPECT_EQ(take(), "p2");
 }
 
-TEST_F(QueueLimit, ThatIsLoweredAppliesToJobsWhoseLeasesHaveLapsed)
+TEST_F(QueueLimit, LoweredLimitAppliesToJobsWithLapsedLeases)
 {
     add_plain(3);
     EXPECT_EQ(take(), "p1 p2 p3");
@@ -202,7 +202,7 @@ TEST_F(QueueLimit, WakesAWaitingClaimAtEveryEndOfAnAttempt)
 
 class KeyLimit : public settings_fixture {};
 
-TEST_F(KeyLimit, IsItsOwnElseThatOfTheQueueElseThatOfTheProducer)
+TEST_F(KeyLimit, KeySettingOverridesQueueSettingWhichOverridesProducer)
 {
     add("a", 9, 2);
     configure({.key_concurrency = 3});
@@ -229,7 +229,7 @@ TEST_F(KeyLimit, AppliesToJobsThatComeLaterOrAreRedriven)
     EXPECT_EQ(take(), "a1 a2 a3 b1 b2");
 }
 
-TEST_F(KeyLimit, ThatIsRaisedWakesAWaitingClaimUnlessTheQueueIsPaused)
+TEST_F(KeyLimit, RaisingItWakesAWaitingClaimUnlessTheQueueIsPaused)
 {
     add("a", 3);
     EXPECT_EQ(take(), "a1");
@@ -245,7 +245,7 @@ TEST_F(KeyLimit, ThatIsRaisedWakesAWaitingClaimUnlessTheQueueIsPaused)
     EXPECT_TRUE(second.is_done());
 }
 
-TEST_F(KeyLimit, ThatIsLoweredAppliesToJobsWhoseLeasesHaveLapsed)
+TEST_F(KeyLimit, LoweredLimitAppliesToJobsWithLapsedLeases)
 {
     add("a", 3, 3);
     EXPECT_EQ(take(), "a1 a2 a3");
@@ -262,7 +262,7 @@ TEST_F(KeyLimit, CanBeRaisedByMoreThanASlice)
     EXPECT_EQ(take_all(), 600U);
 }
 
-TEST_F(KeyLimit, OfAQueueReachesMoreKeysThanASlice)
+TEST_F(KeyLimit, QueueSettingReachesMoreKeysThanOneSlice)
 {
     std::vector<new_job> jobs;
     for (int index = 0; index != 3 * 520; ++index) {

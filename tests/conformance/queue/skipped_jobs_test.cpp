@@ -60,7 +60,7 @@ TEST_P(SkippedUniqueJob, BeginsOnlyAfterTheCommit)
     EXPECT_EQ(db_.run(queue_.claim()).payload(), GetParam().replaces_payload ? "2" : "1");
 }
 
-TEST_P(SkippedUniqueJob, ThatFallsDueMeanwhileBeginsOnlyAfterTheCommit)
+TEST_P(SkippedUniqueJob, BeginsOnlyAfterTheCommitEvenIfItFallsDueEarlier)
 {
     const enqueue_options options{.due = 5s, .unique = GetParam()};
     db_.run(queue_.enqueue("1", options));
@@ -70,7 +70,7 @@ TEST_P(SkippedUniqueJob, ThatFallsDueMeanwhileBeginsOnlyAfterTheCommit)
     EXPECT_TRUE(db_.run(queue_.try_claim()));
 }
 
-TEST_F(SkippedJob, OfAScheduleThatSkipsOverlapBeginsOnlyAfterTheCommit)
+TEST_F(SkippedJob, JobOfAScheduleThatSkipsOverlapBeginsOnlyAfterTheCommit)
 {
     const scheduler schedules = db_.database().scheduler();
     db_.run(schedules.add("s", "q", "0 0 1 1 *", "1", {.overlap = overlap_policy::skip}));

@@ -13,7 +13,7 @@ using namespace skein;
 
 class StopRequests : public conformance::queue_fixture {};
 
-TEST_F(StopRequests, AHeartbeatOfManyLearnsOfIt)
+TEST_F(StopRequests, AreReportedByABatchHeartbeat)
 {
     enqueue("1");
     const std::int64_t id = enqueue("2");
@@ -25,7 +25,7 @@ TEST_F(StopRequests, AHeartbeatOfManyLearnsOfIt)
     EXPECT_TRUE(running[1].stop_requested());
 }
 
-TEST_F(StopRequests, AHeartbeatInsideATransactionLearnsOfIt)
+TEST_F(StopRequests, AreReportedByAHeartbeatInATransaction)
 {
     const std::int64_t id = enqueue("1");
     job running = claim();
@@ -38,7 +38,7 @@ TEST_F(StopRequests, AHeartbeatInsideATransactionLearnsOfIt)
     EXPECT_TRUE(running.stop_requested());
 }
 
-TEST_F(StopRequests, ItIsForThisClaimAlone)
+TEST_F(StopRequests, ApplyOnlyToTheCurrentClaim)
 {
     const std::int64_t id = enqueue("1");
     job first = claim();
@@ -65,7 +65,7 @@ TEST_F(StopRequests, DoNotReachAHolderThatHasLostTheJob)
     EXPECT_FALSE(first.stop_requested());
 }
 
-TEST_F(StopRequests, OnlyWhatIsClaimedCanBeAsked)
+TEST_F(StopRequests, ApplyOnlyToClaimedJobs)
 {
     const std::int64_t id = enqueue("1");
     EXPECT_FALSE(db_.run(queue_.request_stop(id)));

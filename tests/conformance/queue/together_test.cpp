@@ -24,7 +24,7 @@ protected:
     }
 };
 
-TEST_P(JobsTogether, GetTheirOwnNumbers)
+TEST_P(JobsTogether, GetTheirOwnIds)
 {
     expect_own_numbers();
 }
@@ -56,7 +56,7 @@ TEST_F(SetsOfJobs, AnswerOnceForAJobThatIsAcknowledgedTwice)
     EXPECT_EQ(counts().finished, 3U);
 }
 
-TEST_F(SetsOfJobs, BringEachJobItsOwnHeaders)
+TEST_F(SetsOfJobs, CarryTheHeadersOfEachJob)
 {
     for (int index = 0; index < 40; ++index) {
         const headers about{{"number", std::to_string(index)}};

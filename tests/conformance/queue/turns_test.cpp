@@ -12,7 +12,7 @@ using namespace skein;
 
 class KeysTakeTurns : public conformance::tenant_fixture {};
 
-TEST_F(KeysTakeTurns, SoASmallTenantWaitsOnlyForJobsThatAreReady)
+TEST_F(KeysTakeTurns, SmallTenantWaitsOnlyForJobsThatAreReady)
 {
     add("a", 600, 2);
     add("b", 600, 2);
@@ -25,7 +25,7 @@ TEST_F(KeysTakeTurns, SoASmallTenantWaitsOnlyForJobsThatAreReady)
     EXPECT_EQ(take(), "a3 c1 b3 a4");
 }
 
-TEST_F(KeysTakeTurns, OneAfterTheOther)
+TEST_F(KeysTakeTurns, KeysAreServedInRotation)
 {
     add("a", 4);
     add("b", 4);
@@ -33,14 +33,14 @@ TEST_F(KeysTakeTurns, OneAfterTheOther)
     EXPECT_EQ(served(), "a1 b1 c1 a2 b2 c2 a3 b3 a4 b4");
 }
 
-TEST_F(KeysTakeTurns, WithJobsThatHaveNoKey)
+TEST_F(KeysTakeTurns, KeysAlsoTakeTurnsWithJobsWithoutAKey)
 {
     add("a", 3);
     add_plain(2);
     EXPECT_EQ(served(), "a1 p1 p2 a2 a3");
 }
 
-TEST_F(KeysTakeTurns, AndAReleasedJobIsNotPassedByLaterOnes)
+TEST_F(KeysTakeTurns, ReleasedJobIsNotPassedByLaterOnes)
 {
     add("a", 2);
     add_plain(1);
@@ -51,7 +51,7 @@ TEST_F(KeysTakeTurns, AndAReleasedJobIsNotPassedByLaterOnes)
     EXPECT_EQ(served(), "p1 a2 p2");
 }
 
-TEST_F(KeysTakeTurns, OnlyWithinAPriority)
+TEST_F(KeysTakeTurns, RotationAppliesOnlyWithinAPriority)
 {
     add_plain(1);
     add("a", 2, 1, {.priority = 1});
@@ -60,7 +60,7 @@ TEST_F(KeysTakeTurns, OnlyWithinAPriority)
     EXPECT_EQ(served(), "a1 b1 a2 b2 p1 c1 c2");
 }
 
-TEST_F(KeysTakeTurns, InTheOrderInWhichTheirJobsEnd)
+TEST_F(KeysTakeTurns, RotationFollowsTheOrderInWhichJobsEnd)
 {
     add("a", 4, 2);
     add("b", 4, 2);
@@ -70,7 +70,7 @@ TEST_F(KeysTakeTurns, InTheOrderInWhichTheirJobsEnd)
     EXPECT_EQ(take(), "b2 b3 a3");
 }
 
-TEST_F(KeysTakeTurns, AcrossProcesses)
+TEST_F(KeysTakeTurns, RotationHoldsAcrossProcesses)
 {
     add("a", 3);
     add("b", 3);
@@ -85,7 +85,7 @@ TEST_F(KeysTakeTurns, AcrossProcesses)
     }
 }
 
-TEST_F(KeysTakeTurns, AndAReleasedJobShowsItsRealDueTime)
+TEST_F(KeysTakeTurns, ReleasedJobShowsItsRealDueTime)
 {
     add("a", 2);
     EXPECT_EQ(take(), "a1");
@@ -102,7 +102,7 @@ TEST_F(KeysTakeTurns, AndAReleasedJobShowsItsRealDueTime)
     EXPECT_EQ(info_of(ids_["a2"]).run_at, support::at(100));
 }
 
-TEST_F(KeysTakeTurns, WhenAJobIsReleasedDuringAPause)
+TEST_F(KeysTakeTurns, RotationHoldsWhenAJobIsReleasedDuringAPause)
 {
     add("a", 2);
     add_plain(1);
@@ -113,7 +113,7 @@ TEST_F(KeysTakeTurns, WhenAJobIsReleasedDuringAPause)
     EXPECT_EQ(served(), "p1 a2");
 }
 
-TEST_F(KeysTakeTurns, AfterAPause)
+TEST_F(KeysTakeTurns, RotationHoldsAfterAPause)
 {
     add("a", 3);
     add("b", 3);
@@ -125,7 +125,7 @@ TEST_F(KeysTakeTurns, AfterAPause)
     EXPECT_EQ(served(), "b1 a2 b2 a3 b3");
 }
 
-TEST_F(KeysTakeTurns, WhenAReleasedJobIsCancelledOrChanged)
+TEST_F(KeysTakeTurns, RotationHoldsWhenAReleasedJobIsCancelledOrChanged)
 {
     add("a", 3);
     add("b", 2);
@@ -138,7 +138,7 @@ TEST_F(KeysTakeTurns, WhenAReleasedJobIsCancelledOrChanged)
     EXPECT_EQ(served(), "b2 p1 a3");
 }
 
-TEST_F(KeysTakeTurns, AndAClaimTakesTheJobThatItsOwnSweepHasReleased)
+TEST_F(KeysTakeTurns, ClaimTakesTheJobThatItsOwnSweepHasReleased)
 {
     add("a", 1, 1, {.expires_in = 1s});
     add("a", 1);
@@ -147,7 +147,7 @@ TEST_F(KeysTakeTurns, AndAClaimTakesTheJobThatItsOwnSweepHasReleased)
     EXPECT_EQ(take(), "a2");
 }
 
-TEST_F(KeysTakeTurns, WhenAJobIsRedriven)
+TEST_F(KeysTakeTurns, RotationHoldsWhenAJobIsRedriven)
 {
     add("a", 2);
     EXPECT_EQ(take(), "a1");
@@ -160,7 +160,7 @@ TEST_F(KeysTakeTurns, WhenAJobIsRedriven)
     EXPECT_EQ(served(), "p1 a1");
 }
 
-TEST_F(KeysTakeTurns, ButAJobWhoseLeaseHasLapsedDoesNotWaitAgain)
+TEST_F(KeysTakeTurns, JobWhoseLeaseHasLapsedDoesNotWaitAgain)
 {
     add("a", 3);
     EXPECT_EQ(take(), "a1");

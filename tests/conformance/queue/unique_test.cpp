@@ -22,7 +22,7 @@ protected:
     }
 };
 
-TEST_F(UniqueJobs, OneWaitsForEachKey)
+TEST_F(UniqueJobs, OnlyOneJobWaitsForEachKey)
 {
     const enqueued_job first = add("1", {.key = "user-42"});
     const enqueued_job second = add("2", {.key = "user-42"});
@@ -36,7 +36,7 @@ TEST_F(UniqueJobs, OneWaitsForEachKey)
     EXPECT_EQ(live_jobs(), 2U);
 }
 
-TEST_F(UniqueJobs, KeysAreThoseOfAQueue)
+TEST_F(UniqueJobs, KeysAreScopedToTheirQueue)
 {
     add("1", {.key = "k"});
     skein::queue other = db_.database().queue("other");
@@ -181,7 +181,7 @@ TEST_F(UniqueJobs, AJobThatRunsIsNeverChanged)
     EXPECT_EQ(info_of(first.id).payload, "1");
 }
 
-TEST_F(UniqueJobs, AmongManyEachIsTold)
+TEST_F(UniqueJobs, BatchReportsTheOutcomeOfEachJob)
 {
     const std::vector<new_job> requests{
         {"1", {.unique = {.key = "k"}}}, {"2"}, {"3", {.unique = {.key = "k"}}}};

@@ -42,7 +42,7 @@ using support::code_of;
 
 class QueueJson : public conformance::queue_fixture {};
 
-TEST_F(QueueJson, CarriesATypeOfTheUsers)
+TEST_F(QueueJson, CarriesAUserDefinedType)
 {
     const email sent{"ann", 7};
     db_.run(queue_.enqueue(sent, {.priority = 5}));
@@ -66,7 +66,7 @@ TEST_F(QueueJson, CarriesATypeInATransaction)
     EXPECT_EQ(claim().payload<email>(), sent);
 }
 
-TEST_F(QueueJson, DoesNotTakeTextForADocument)
+TEST_F(QueueJson, DoesNotEncodeAStringAsJson)
 {
     const std::string text = R"({"to":"ann"})";
     db_.run(queue_.enqueue(text));

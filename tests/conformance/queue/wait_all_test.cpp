@@ -68,7 +68,7 @@ TEST_F(WaitAll, EndsWithTheLastJobHoweverEachOneEnds)
                                                      "dead: broken", "done", "7", "unknown"));
 }
 
-TEST_F(WaitAll, OfNoJobsReturnsAtOnce)
+TEST_F(WaitAll, ReturnsAtOnceForAnEmptyList)
 {
     EXPECT_THAT(db_.run(results_.wait_all({})), IsEmpty());
     EXPECT_THAT(db_.run(results_.wait_all_within(1h, {})), IsEmpty());
@@ -83,7 +83,7 @@ TEST_F(WaitAll, CopiesTheIds)
     EXPECT_THAT(describe(db_.run(std::move(wait))), ElementsAre("1"));
 }
 
-TEST_F(WaitAll, WithoutTimeReportsEveryJobAsItIsNow)
+TEST_F(WaitAll, ZeroTimeoutReportsTheCurrentStateOfEveryJob)
 {
     const std::vector<std::int64_t> ids = enqueue_many(300);
     std::vector<std::string> expected(ids.size(), "live");

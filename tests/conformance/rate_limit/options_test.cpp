@@ -40,7 +40,7 @@ TEST_P(RateLimitOptions, AreRefusedByTheCallUnlessTheyArePositive)
     }
 }
 
-TEST_P(RateLimitOptions, MakeHandlesEqualThatHaveTheSame)
+TEST_P(RateLimitOptions, EqualOptionsGiveEqualHandles)
 {
     const rate_limit limit = make();
     EXPECT_EQ(limit, make());
@@ -56,7 +56,7 @@ TEST_P(RateLimitOptions, MakeHandlesEqualThatHaveTheSame)
     EXPECT_NE(limit, second.database().rate_limit("r", good()));
 }
 
-TEST_P(RateLimitOptions, AndTheNameAreNeverTakenForOthers)
+TEST_P(RateLimitOptions, SimilarNamesAreDifferentLimits)
 {
     // These would be one limit if the keys of the waiting lines were built carelessly.
     const rate_limit first = make("1:x");

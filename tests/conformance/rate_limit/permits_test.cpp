@@ -29,7 +29,7 @@ protected:
     }
 };
 
-TEST_F(RateLimits, WithWindowsGiveTheirPermitsInEach)
+TEST_F(RateLimits, FixedWindowsGrantTheirPermitsInEachWindow)
 {
     const rate_limit limit = windows(3, 10s);
     EXPECT_EQ(take_all(limit), 3);
@@ -39,7 +39,7 @@ TEST_F(RateLimits, WithWindowsGiveTheirPermitsInEach)
     EXPECT_EQ(take_all(limit), 3);
 }
 
-TEST_F(RateLimits, WithWindowsAreAlignedToTheEpoch)
+TEST_F(RateLimits, FixedWindowsAreAlignedToTheEpoch)
 {
     const rate_limit limit = windows(1, 7s);
     EXPECT_EQ(take_all(limit), 1);
@@ -47,28 +47,28 @@ TEST_F(RateLimits, WithWindowsAreAlignedToTheEpoch)
     EXPECT_EQ(take_all(limit), 1) << "98 s + 7 s";
 }
 
-TEST_F(RateLimits, WithWindowsShareACountWhereTwoBeginTogether)
+TEST_F(RateLimits, FixedWindowsWithTheSameStartShareACount)
 {
     EXPECT_EQ(take_all(windows(2, 10s)), 2);
     EXPECT_EQ(take_all(windows(5, 20s)), 3);
     EXPECT_EQ(take_all(windows(5, 30s)), 5);
 }
 
-TEST_F(RateLimits, WithWindowsCompareWhatIsCountedWithWhatEachAllows)
+TEST_F(RateLimits, FixedWindowsCompareTheSharedCountWithTheirOwnLimit)
 {
     EXPECT_EQ(take_all(windows(2, 10s)), 2);
     EXPECT_EQ(take_all(windows(1, 10s)), 0);
     EXPECT_EQ(take_all(windows(4, 10s)), 2);
 }
 
-TEST_F(RateLimits, OfBothKindsHaveNothingToDoWithEachOther)
+TEST_F(RateLimits, FixedWindowsAndPacedLimitsAreIndependent)
 {
     EXPECT_EQ(take_all(windows(2, 10s)), 2);
     EXPECT_EQ(take_all(paced(1, 10s)), 1);
     EXPECT_EQ(take_all(windows(3, 10s)), 1);
 }
 
-TEST_F(RateLimits, WithWindowsServeWaitersWithAllOfTheNextOne)
+TEST_F(RateLimits, WaitersGetAllPermitsOfTheNextWindow)
 {
     const rate_limit limit = windows(3, 10s);
     EXPECT_EQ(take_all(limit), 3);
@@ -83,7 +83,7 @@ TEST_F(RateLimits, WithWindowsServeWaitersWithAllOfTheNextOne)
     EXPECT_EQ(done(waiting), 7);
 }
 
-TEST_F(RateLimits, WithAPaceGiveOneAtATime)
+TEST_F(RateLimits, PacedLimitsGiveOneAtATime)
 {
     const rate_limit limit = paced(4, 10s);
     EXPECT_EQ(take_all(limit), 1);
@@ -93,7 +93,7 @@ TEST_F(RateLimits, WithAPaceGiveOneAtATime)
     EXPECT_EQ(take_all(limit), 1);
 }
 
-TEST_F(RateLimits, WithAPaceGiveNoTwoBurstsAtTheEdgeOfAWindow)
+TEST_F(RateLimits, PacedLimitsGiveNoTwoBurstsAtTheEdgeOfAWindow)
 {
     const rate_limit limit = paced(10, 10s, 10);
     db_.advance(9999ms);
@@ -104,7 +104,7 @@ TEST_F(RateLimits, WithAPaceGiveNoTwoBurstsAtTheEdgeOfAWindow)
     EXPECT_EQ(take_all(limit), 1);
 }
 
-TEST_F(RateLimits, WithAPaceSaveUpABurstAndNoMore)
+TEST_F(RateLimits, PacedLimitsSaveUpABurstAndNoMore)
 {
     const rate_limit limit = paced(1, 1s, 3);
     EXPECT_EQ(take_all(limit), 3);
@@ -114,14 +114,14 @@ TEST_F(RateLimits, WithAPaceSaveUpABurstAndNoMore)
     EXPECT_EQ(take_all(limit), 3);
 }
 
-TEST_F(RateLimits, WithAPaceSaveUpOneWhenNoBurstIsGiven)
+TEST_F(RateLimits, PacedLimitsSaveUpOneWhenNoBurstIsGiven)
 {
     const rate_limit limit = db_.database().rate_limit("r", skein::paced(10, 10s));
     db_.advance(1h);
     EXPECT_EQ(take_all(limit), 1);
 }
 
-TEST_F(RateLimits, WithAPaceServeOneWaiterAfterTheOther)
+TEST_F(RateLimits, PacedLimitsServeOneWaiterAfterTheOther)
 {
     const rate_limit limit = paced(10, 1s);
     const waits waiting = start_takes(limit, 50);
@@ -134,13 +134,13 @@ TEST_F(RateLimits, WithAPaceServeOneWaiterAfterTheOther)
     }
 }
 
-TEST_F(RateLimits, WithAPaceServeABurstOfWaiters)
+TEST_F(RateLimits, PacedLimitsServeABurstOfWaiters)
 {
     const rate_limit limit = paced(1, 1s, 5);
     EXPECT_EQ(done(start_takes(limit, 9)), 5);
 }
 
-TEST_F(RateLimits, WithAPaceCountApartFromAnotherPaceOfTheirName)
+TEST_F(RateLimits, DifferentPacesOfOneNameCountSeparately)
 {
     const rate_limit strict = paced(1, 1h);
     const rate_limit loose = paced(1, 500ms);
@@ -155,7 +155,7 @@ TEST_F(RateLimits, WithAPaceCountApartFromAnotherPaceOfTheirName)
     EXPECT_TRUE(try_take(strict));
 }
 
-TEST_F(RateLimits, ArePrunedWhereThereAreNone)
+TEST_F(RateLimits, PruningWithoutLimitsRemovesNothing)
 {
     EXPECT_EQ(prune(1s), 0U);
 }
@@ -181,7 +181,7 @@ TEST_F(RateLimits, ArePrunedWhenTheyHaveAllOfTheirBurst)
     EXPECT_EQ(prune(1h), 1U) << "the age is of windows";
 }
 
-TEST_F(RateLimits, WithAPaceKeepTheirCountWhenPruned)
+TEST_F(RateLimits, PacedLimitsKeepTheirCountWhenPruned)
 {
     const rate_limit limit = paced(1, 10s);
     EXPECT_TRUE(try_take(limit));
@@ -189,7 +189,7 @@ TEST_F(RateLimits, WithAPaceKeepTheirCountWhenPruned)
     EXPECT_FALSE(try_take(limit));
 }
 
-TEST_F(RateLimits, ArePrunedEvenInTheWindowOfNow)
+TEST_F(RateLimits, PruningCanRemoveTheCurrentWindow)
 {
     db_.advance(5s);
     const rate_limit limit = windows(1, 10s);
@@ -206,7 +206,7 @@ TEST_F(RateLimits, AreNotPrunedByANegativeAge)
     }
 }
 
-TEST_F(RateLimits, AreKeptByTheLongestAge)
+TEST_F(RateLimits, PruningByTheMaximumAgeRemovesNothing)
 {
     EXPECT_TRUE(try_take(windows(1, 10s)));
     EXPECT_EQ(prune(std::chrono::seconds::max()), 0U);
@@ -214,7 +214,7 @@ TEST_F(RateLimits, AreKeptByTheLongestAge)
 
 // No stretch of length `per` grants more than `permits` plus the burst. In total, as many permits
 // are granted as by a bucket that fills a drop at a time.
-TEST_F(RateLimits, WithAPaceGiveWhatABucketGives)
+TEST_F(RateLimits, PacedLimitsMatchATokenBucket)
 {
     for (unsigned seed = 1; seed != 5; ++seed) {
         SCOPED_TRACE(seed);
@@ -250,7 +250,7 @@ TEST_F(RateLimits, WithAPaceGiveWhatABucketGives)
     }
 }
 
-TEST_F(RateLimits, WithAPaceServeWaitersAsABucketDoesAndNoLater)
+TEST_F(RateLimits, PacedLimitsServeWaitersAsABucketDoesAndNoLater)
 {
     for (unsigned seed = 1; seed != 5; ++seed) {
         SCOPED_TRACE(seed);

@@ -45,7 +45,7 @@ TEST_P(PermitInATransaction, SaysHowLongToWait)
     EXPECT_EQ(db_.run(db_.database().transaction(work)).retry_after, 7500ms);
 }
 
-TEST_P(PermitInATransaction, LetsThoseWhoWaitWaitOn)
+TEST_P(PermitInATransaction, FailedTryDoesNotAffectWaiters)
 {
     const rate_limit limit = make_empty();
     const waits waiting = start_takes(limit, 1);
@@ -56,7 +56,7 @@ TEST_P(PermitInATransaction, LetsThoseWhoWaitWaitOn)
     EXPECT_EQ(done(waiting), 1);
 }
 
-TEST_P(PermitInATransaction, IsTakenInFrontOfThoseWhoWait)
+TEST_P(PermitInATransaction, IsTakenAheadOfWaiters)
 {
     const rate_limit limit = make_empty();
     const waits waiting = start_takes(limit, 1);
@@ -68,7 +68,7 @@ TEST_P(PermitInATransaction, IsTakenInFrontOfThoseWhoWait)
     EXPECT_EQ(done(waiting), 1);
 }
 
-TEST_P(PermitInATransaction, OfAnotherDatabaseIsRefused)
+TEST_P(PermitInATransaction, TransactionOfAnotherDatabaseIsRefused)
 {
     const rate_limit limit = make();
     support::manual_database second;

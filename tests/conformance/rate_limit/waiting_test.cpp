@@ -85,7 +85,7 @@ TEST_P(EachRateLimit, HasOneLineForAllHandlesThatAreEqual)
     EXPECT_FALSE(three.is_done());
 }
 
-TEST_P(EachRateLimit, DoesNotConcernAnotherName)
+TEST_P(EachRateLimit, DoesNotAffectAnotherName)
 {
     const rate_limit limit = make_empty();
     const waits waiting = start_takes(limit, 1);
@@ -105,7 +105,7 @@ TEST_P(EachRateLimit, ServesWaitersBeforeThoseWhoTry)
     EXPECT_FALSE(attempt.result());
 }
 
-TEST_P(EachRateLimit, IsNotHarmedByThoseWhoTry)
+TEST_P(EachRateLimit, TriesDoNotDelayWaiters)
 {
     const rate_limit limit = make_empty();
     const waits waiting = start_takes(limit, 1);
@@ -169,7 +169,7 @@ TEST_P(EachRateLimit, NoticesWithinAMinuteThatTheClockIsSetForward)
 
 constexpr std::int64_t most_permits = std::numeric_limits<std::int64_t>::max();
 
-TEST_P(EachRateLimit, MayBeAsLargeAsOneLikes)
+TEST_P(EachRateLimit, MayBeArbitrarilyLarge)
 {
     for (const auto per :
          {1s, std::chrono::seconds{most_permits / 1'000'000}, std::chrono::seconds::max()}) {
@@ -188,7 +188,7 @@ TEST_P(EachRateLimit, MayBeAsLargeAsOneLikes)
     }
 }
 
-TEST_P(EachRateLimit, OfAnotherProcessThatWasFarAheadFreezesNobody)
+TEST_P(EachRateLimit, ProcessWithAClockFarAheadBlocksNobody)
 {
     const rate_limit limit = make();
     {
@@ -204,7 +204,7 @@ TEST_P(EachRateLimit, OfAnotherProcessThatWasFarAheadFreezesNobody)
     EXPECT_EQ(done(waiting), 1);
 }
 
-TEST_P(EachRateLimit, AtTheEndsOfTimeIsNoTrouble)
+TEST_P(EachRateLimit, WorksAtTheExtremesOfTheClock)
 {
     // A clock of microseconds reaches further than the half of their range that a pace counts.
     constexpr int divisor = std::ratio_less_v<clock::wall_time::period, std::micro> ? 1 : 2;
@@ -222,7 +222,7 @@ TEST_P(EachRateLimit, AtTheEndsOfTimeIsNoTrouble)
     }
 }
 
-TEST_P(EachRateLimit, DoesNotEndWhenAnotherProcessWasFaster)
+TEST_P(EachRateLimit, KeepsWaitingIfAnotherProcessTakesThePermit)
 {
     const rate_limit limit = make_empty();
     const waits waiting = start_takes(limit, 1);
@@ -268,7 +268,7 @@ TEST_P(SharedPermits, AreCountedTogether)
     EXPECT_FALSE(try_take(make()));
 }
 
-TEST_P(SharedPermits, GoToOneOfThoseWhoWaitInBoth)
+TEST_P(SharedPermits, GoToOneWaiterAcrossTwoDatabases)
 {
     const rate_limit local_limit = make_empty();
     const rate_limit remote_limit = make_there();
@@ -288,7 +288,7 @@ INSTANTIATE_TEST_SUITE_P(Algorithms, SharedPermits, ::testing::Bool(), conforman
 
 class DatedWaiting : public conformance::dated_waiting_fixture {};
 
-TEST_F(DatedWaiting, LeavesNoDateBehind)
+TEST_F(DatedWaiting, LeavesNoTimerBehind)
 {
     const skein::rate_limit limit = empty_limit(10s);
     auto cancelled = start(limit);

@@ -14,12 +14,12 @@ using support::pass_turns;
 
 class SchedulerCancellation : public conformance::scheduler_cancellation_fixture {};
 
-TEST_F(SchedulerCancellation, EndsItAtEveryStep)
+TEST_F(SchedulerCancellation, StopsTheSchedulerAtEveryStep)
 {
     cancel_at_every_step([&] { return scheduler_.run(); });
 }
 
-TEST_F(SchedulerCancellation, EndsItAtEveryStepOfWhoDoesNotThrow)
+TEST_F(SchedulerCancellation, StopsTheSchedulerAtEveryStepEvenIfAwaitsDoNotThrow)
 {
     cancel_at_every_step([&] { return run_unthrown(scheduler_); });
 }
@@ -31,7 +31,7 @@ asio::awaitable<std::size_t> run_for(scheduler running, int turns)
     co_return first.index();
 }
 
-TEST_F(SchedulerCancellation, EndsItAfterATimeLimit)
+TEST_F(SchedulerCancellation, StopsTheSchedulerAfterATimeLimit)
 {
     // The turns do not wait for a server, so a slow one needs more of them to get a tick done.
     constexpr int max_turns = 1'000'000;

@@ -20,7 +20,7 @@ protected:
     static constexpr unique_options report{.key = "report", .holds_while_running = true};
 };
 
-TEST_F(ScheduledKeys, LeaveAMomentOutWhileAJobOfTheKeyRuns)
+TEST_F(ScheduledKeys, LeaveAnOccurrenceOutWhileAJobOfTheKeyRuns)
 {
     add("s", "@every 10s", {.runs = 5, .overlap = report});
     const auto running = serve();
@@ -74,7 +74,7 @@ TEST_F(ScheduledKeys, LimitHowManyRun)
     EXPECT_EQ(claimed.size(), 2U);
 }
 
-TEST_F(ScheduledKeys, AreToldAsTheyWereGiven)
+TEST_F(ScheduledKeys, AreReportedAsTheyWereGiven)
 {
     add("s", "@every 10s",
         {.overlap =
@@ -93,7 +93,7 @@ TEST_F(ScheduledKeys, AreToldAsTheyWereGiven)
     EXPECT_FALSE(find("t").unique_key || find("t").concurrency_key);
 }
 
-TEST_F(ScheduledKeys, TellWhatHappensToTheJobThatWaits)
+TEST_F(ScheduledKeys, ReportTheirConflictOptions)
 {
     for (const bool replaces : {false, true}) {
         for (const bool moves : {false, true}) {
@@ -106,7 +106,7 @@ TEST_F(ScheduledKeys, TellWhatHappensToTheJobThatWaits)
     }
 }
 
-TEST_F(ScheduledKeys, StandBesideHeaders)
+TEST_F(ScheduledKeys, CanBeCombinedWithHeaders)
 {
     const headers about{{"tenant", "7"}};
     add("s", "@every 10s", {.headers = &about});
@@ -117,17 +117,17 @@ TEST_F(ScheduledKeys, StandBesideHeaders)
     ASSERT_TRUE(claimed);
     EXPECT_EQ(claimed->headers(), about);
     const headers none;
-    EXPECT_TRUE(db_.run(scheduler_.update("s", {.headers = &none})));
+    EXPECT_TRUE(db_.run(scheduler_.change("s", {.headers = &none})));
     EXPECT_TRUE(find("s").headers.empty());
 }
 
-TEST_F(ScheduledKeys, ChangeAloneAndWithANewAdd)
+TEST_F(ScheduledKeys, AreChangedByAnUpdateOrByAddingAgain)
 {
     add("s", "@every 10s", {.overlap = report, .concurrency = {.key = "c"}});
     db_.advance(3s);
-    EXPECT_TRUE(db_.run(scheduler_.update("s", {.priority = 1})));
+    EXPECT_TRUE(db_.run(scheduler_.change("s", {.priority = 1})));
     EXPECT_TRUE(find("s").unique_key);
-    EXPECT_TRUE(db_.run(scheduler_.update("s", {.overlap = unique_options{.key = "other"}})));
+    EXPECT_TRUE(db_.run(scheduler_.change("s", {.overlap = unique_options{.key = "other"}})));
     EXPECT_EQ(find("s").unique_key, "other");
     EXPECT_EQ(find("s").concurrency_key, "c");
     add("s", "@every 10s", {.overlap = report});
@@ -136,34 +136,34 @@ TEST_F(ScheduledKeys, ChangeAloneAndWithANewAdd)
     EXPECT_EQ(find("s").next_at, at(110));
 }
 
-TEST_F(ScheduledKeys, OfConcurrencyAreReplacedWithTheirLimitOrRemoved)
+TEST_F(ScheduledKeys, ConcurrencyKeyIsReplacedWithItsLimitOrRemoved)
 {
     add("s", "@every 10s");
-    db_.run(scheduler_.update("s", {.concurrency = concurrency_options{.key = "c", .limit = 3}}));
+    db_.run(scheduler_.change("s", {.concurrency = concurrency_options{.key = "c", .limit = 3}}));
     EXPECT_EQ(find("s").concurrency_key, "c");
     EXPECT_EQ(find("s").concurrency_limit, 3);
-    db_.run(scheduler_.update("s", {.concurrency = concurrency_options{.key = "d"}}));
+    db_.run(scheduler_.change("s", {.concurrency = concurrency_options{.key = "d"}}));
     EXPECT_EQ(find("s").concurrency_key, "d");
     EXPECT_EQ(find("s").concurrency_limit, 1);
-    db_.run(scheduler_.update("s", {.concurrency = no_concurrency_key}));
+    db_.run(scheduler_.change("s", {.concurrency = no_concurrency_key}));
     EXPECT_FALSE(find("s").concurrency_key);
 }
 
-TEST_F(ScheduledKeys, AndThePolicyOfOverlapsReplaceEachOther)
+TEST_F(ScheduledKeys, UniqueKeyAndOverlapPolicyReplaceEachOther)
 {
     add("s", "@every 10s", {.overlap = report});
-    EXPECT_TRUE(db_.run(scheduler_.update("s", {.overlap = overlap_policy::skip})));
+    EXPECT_TRUE(db_.run(scheduler_.change("s", {.overlap = overlap_policy::skip})));
     EXPECT_TRUE(find("s").skips_overlap);
     EXPECT_FALSE(find("s").unique_key);
-    EXPECT_TRUE(db_.run(scheduler_.update("s", {.overlap = report})));
+    EXPECT_TRUE(db_.run(scheduler_.change("s", {.overlap = report})));
     EXPECT_FALSE(find("s").skips_overlap);
     EXPECT_EQ(find("s").unique_key, "report");
-    EXPECT_TRUE(db_.run(scheduler_.update("s", {.overlap = overlap_policy::allow})));
+    EXPECT_TRUE(db_.run(scheduler_.change("s", {.overlap = overlap_policy::allow})));
     EXPECT_FALSE(find("s").skips_overlap);
     EXPECT_FALSE(find("s").unique_key);
 }
 
-TEST_F(ScheduledKeys, AreChecked)
+TEST_F(ScheduledKeys, InvalidKeysAreRefused)
 {
     EXPECT_THAT(refusal_of([&] {
                     add("s", "@every 10s", {.overlap = unique_options{.key = "u", .period = 0s}});
@@ -198,8 +198,8 @@ protected:
         if (!own.last_job_end || !shared.last_job_end) {
             return job_outcome::unknown;
         }
-        EXPECT_EQ(own.last_job_end->state, shared.last_job_end->state);
-        return own.last_job_end->state;
+        EXPECT_EQ(own.last_job_end->outcome, shared.last_job_end->outcome);
+        return own.last_job_end->outcome;
     }
 
     std::vector<job> claim_both()
@@ -271,7 +271,7 @@ TEST_F(LastJob, IsDeadFromTheSecondInWhichItExpires)
     EXPECT_EQ(last("own").last_job_end->died_at, at(3710));
 }
 
-TEST_F(LastJob, OfLaterMomentsReplacesTheEarlierOne)
+TEST_F(LastJob, IsReplacedAtEachOccurrence)
 {
     const auto running = serve();
     db_.advance(10s);

@@ -22,7 +22,7 @@ protected:
     }
 };
 
-TEST_F(AddingAtEachStart, MissesNoMomentHoweverShortItsLives)
+TEST_F(AddingAtEachStart, MissesNoOccurrenceHoweverOftenTheProgramRestarts)
 {
     for (int starts = 0; starts < 12; ++starts) {
         live(50min, "@every 1h");
@@ -30,7 +30,7 @@ TEST_F(AddingAtEachStart, MissesNoMomentHoweverShortItsLives)
     EXPECT_EQ(jobs(), 10U);
 }
 
-TEST_F(AddingAtEachStart, MakesUpForWhatItMissedWhileItWasDown)
+TEST_F(AddingAtEachStart, CatchesUpOnWhatItMissedWhileItWasDown)
 {
     live(2h, "0 3 * * *");
     db_.advance(2h); // 03:00 passes
@@ -70,7 +70,7 @@ TEST_F(AddingAtEachStart, AcceptsAScheduleThatHasEnded)
     EXPECT_EQ(jobs(), 3U);
 }
 
-TEST_F(AddingAtEachStart, KeepsTheNextMomentWhateverElseIsNew)
+TEST_F(AddingAtEachStart, KeepsTheNextOccurrenceWhateverElseIsNew)
 {
     add("s", "0 * * * *");
     db_.advance(2h);
@@ -88,7 +88,7 @@ TEST_F(AddingAtEachStart, KeepsTheNextMomentWhateverElseIsNew)
     EXPECT_EQ(changed.priority, 5);
     EXPECT_EQ(changed.expires_in, 60s);
     EXPECT_EQ(changed.max_attempts, 7);
-    EXPECT_EQ(changed.missed, missed_moments::skip);
+    EXPECT_EQ(changed.missed, missed_occurrences::skip);
     EXPECT_EQ(changed.grace, 30s);
     EXPECT_TRUE(changed.skips_overlap);
     add("s", "@hourly"); // changes nothing
@@ -114,7 +114,7 @@ TEST_F(AddingAtEachStart, BeginsAnewWithAnotherExpression)
     EXPECT_EQ(find("s").next_at, at(43200 - 3600));
 }
 
-TEST_F(AddingAtEachStart, LeavesAPausedOneAloneAndItsMomentsMissed)
+TEST_F(AddingAtEachStart, LeavesAPausedOneAloneAndItsOccurrencesMissed)
 {
     add("s", "@every 1h");
     EXPECT_TRUE(db_.run(scheduler_.pause("s")));

@@ -22,7 +22,7 @@ protected:
     }
 };
 
-TEST_F(Scheduler, EnqueuesAtTheMomentAndNotBefore)
+TEST_F(Scheduler, EnqueuesAtTheOccurrenceAndNotBefore)
 {
     add("s", "@every 10s");
     const auto running = serve();
@@ -64,11 +64,11 @@ TEST_F(Scheduler, GivesTheJobToWhoeverWaitsForIt)
     EXPECT_EQ(claiming.result().payload(), "null");
 }
 
-TEST_F(Scheduler, HeedsChangesOfItsOwnDatabase)
+TEST_F(Scheduler, NoticesChangesOfItsOwnDatabase)
 {
     const auto running = serve();
     add("s", "@every 1h");
-    db_.run(scheduler_.update("s", {.expression = "@every 10s"}));
+    db_.run(scheduler_.change("s", {.expression = "@every 10s"}));
     db_.advance(10s);
     EXPECT_EQ(jobs(), 1U);
     db_.run(scheduler_.pause("s"));
@@ -94,7 +94,7 @@ TEST_F(Scheduler, IsTakenOverWhenOneIsCancelled)
     EXPECT_EQ(jobs(), 1U);
 }
 
-TEST_F(Scheduler, LosesNoMomentToACancellation)
+TEST_F(Scheduler, LosesNoOccurrenceToACancellation)
 {
     add("s", "@every 10s");
     auto first = serve();
@@ -115,7 +115,7 @@ TEST_F(Scheduler, EndsWithTheDatabase)
     EXPECT_EQ(running.error(), errc::closed);
 }
 
-TEST_F(Scheduler, MakesUpForSixtyFourMomentsAndNoMore)
+TEST_F(Scheduler, CatchesUpOnSixtyFourOccurrencesAndNoMore)
 {
     add("s", "@every 1s");
     db_.advance(24h * 365 * 20);
@@ -126,9 +126,9 @@ TEST_F(Scheduler, MakesUpForSixtyFourMomentsAndNoMore)
     EXPECT_EQ(jobs(), 65U);
 }
 
-TEST_F(Scheduler, MakesUpForMissedMomentsTogether)
+TEST_F(Scheduler, CatchesUpOnMissedOccurrencesTogether)
 {
-    add("s", "@every 1s", {.missed = missed_moments::once});
+    add("s", "@every 1s", {.missed = missed_occurrences::once});
     db_.advance(1h);
     const auto running = serve();
     EXPECT_EQ(jobs(), 1U);
@@ -136,7 +136,7 @@ TEST_F(Scheduler, MakesUpForMissedMomentsTogether)
     EXPECT_EQ(jobs(), 2U);
 }
 
-TEST_F(Scheduler, LeavesMissedMomentsOut)
+TEST_F(Scheduler, LeavesMissedOccurrencesOut)
 {
     add("s", "@every 1m", {.missed = skip_after{90s}});
     db_.advance(1h + 45s); // the last two moments were 45 s and 105 s ago
@@ -146,7 +146,7 @@ TEST_F(Scheduler, LeavesMissedMomentsOut)
     EXPECT_EQ(jobs(), 2U);
 }
 
-TEST_F(Scheduler, LeavesAMomentOutWhileItsLastJobIsThere)
+TEST_F(Scheduler, LeavesAnOccurrenceOutWhileItsLastJobIsThere)
 {
     add("s", "@every 10s", {.overlap = overlap_policy::skip});
     const auto running = serve();
@@ -200,7 +200,7 @@ TEST_F(Scheduler, NoticesThatTheClockIsSetForward)
     EXPECT_EQ(find("s").next_at, at(36 * 3600));
 }
 
-TEST_F(Scheduler, EnqueuesAJobByHandAndLeavesTheMomentsAlone)
+TEST_F(Scheduler, EnqueuesAJobByHandAndLeavesTheOccurrencesAlone)
 {
     db_.run(scheduler_.add("s", "mail", "@every 10s", R"({"a":1})",
                            {.priority = 7, .expires_in = 60s, .max_attempts = 9, .runs = 2}));
@@ -248,7 +248,7 @@ TEST_F(Scheduler, GivesAJobMadeByHandToWhoeverWaitsForIt)
     EXPECT_EQ(claiming.result().id(), done->id);
 }
 
-TEST_F(Scheduler, HeedsByHandThatNothingMayOverlap)
+TEST_F(Scheduler, ManualRunObeysTheOverlapPolicy)
 {
     add("s", "@every 10s", {.overlap = overlap_policy::skip});
     const auto first = run_now();
@@ -263,7 +263,7 @@ TEST_F(Scheduler, HeedsByHandThatNothingMayOverlap)
     EXPECT_TRUE(run_now()->is_created());
 }
 
-TEST_F(Scheduler, GivesEachMomentOneJobHoweverManyRun)
+TEST_F(Scheduler, GivesEachOccurrenceOneJobHoweverManyRun)
 {
     add("shared", "@every 1s");
     add("own", "CRON_TZ=UTC * * * * * *");
@@ -328,7 +328,7 @@ TEST_F(Scheduler, MayBeEditedWhileOthersTick)
     for (int occurrence = 1; occurrence <= 20; ++occurrence) {
         db_.clock().advance(1s);
         const std::string payload = std::to_string(occurrence);
-        auto change = db_.start(scheduler_.update("s", {.payload = payload}));
+        auto change = db_.start(scheduler_.change("s", {.payload = payload}));
         for (int i = 0; i < 5; ++i) {
             occurrence % 2 == 0 ? db_.settle() : second.settle();
             second.advance(1ms);

@@ -27,7 +27,7 @@ class Schedules : public conformance::schedule_fixture {
 protected:
     bool update(std::string_view name, const schedule_change& change)
     {
-        return db_.run(scheduler_.update(name, change));
+        return db_.run(scheduler_.change(name, change));
     }
 
     // The errors of calls that are refused.
@@ -71,7 +71,7 @@ protected:
     }
 };
 
-TEST_F(Schedules, AreToldAsTheyWereAdded)
+TEST_F(Schedules, AreReportedAsTheyWereAdded)
 {
     db_.run(scheduler_.add("s", "mail", "CRON_TZ=Europe/Berlin @daily", R"({"a":1})",
                            {.priority = -3,
@@ -93,7 +93,7 @@ TEST_F(Schedules, AreToldAsTheyWereAdded)
     EXPECT_EQ(found.next_at, at(23 * 3600)); // Berlin is an hour ahead
     EXPECT_EQ(found.ends_at, at(1'000'000));
     EXPECT_EQ(found.runs_left, 5);
-    EXPECT_EQ(found.missed, missed_moments::skip);
+    EXPECT_EQ(found.missed, missed_occurrences::skip);
     EXPECT_EQ(found.grace, 10s);
     EXPECT_TRUE(found.skips_overlap);
     EXPECT_FALSE(found.last_job_id);
@@ -109,7 +109,7 @@ TEST_F(Schedules, HaveDefaults)
     EXPECT_EQ(found.next_at, at(130));
     EXPECT_EQ(found.ends_at, std::nullopt);
     EXPECT_EQ(found.runs_left, std::nullopt);
-    EXPECT_EQ(found.missed, missed_moments::all);
+    EXPECT_EQ(found.missed, missed_occurrences::all);
     EXPECT_EQ(found.grace, std::nullopt);
     EXPECT_FALSE(found.skips_overlap);
 }
@@ -124,7 +124,7 @@ TEST_F(Schedules, StayPausedWhenTheyAreAddedAgain)
     EXPECT_TRUE(find("s").is_paused);
 }
 
-TEST_F(Schedules, TellTheSoonestOfThoseThatAreNotPaused)
+TEST_F(Schedules, ReportTheSoonestOfThoseThatAreNotPaused)
 {
     EXPECT_FALSE(db_.run(scheduler_.next_due()));
     add("a", "@every 10s");
@@ -140,14 +140,14 @@ TEST_F(Schedules, RefuseAZoneThatTheSystemDoesNotHave)
     EXPECT_TRUE(db_.run(scheduler_.list()).empty());
 }
 
-TEST_F(Schedules, RefuseWhatHasNoMoment)
+TEST_F(Schedules, RefuseWhatHasNoOccurrence)
 {
-    EXPECT_THAT(refusal("0 0 30 2 *"), HasSubstr("no moment within 100 years"));
+    EXPECT_THAT(refusal("0 0 30 2 *"), HasSubstr("no occurrence within 100 years"));
     EXPECT_THAT(refusal("0 * * * *", {.ends_at = at(200)}), HasSubstr("before the schedule ends"));
     EXPECT_TRUE(db_.run(scheduler_.list()).empty());
 }
 
-TEST_F(Schedules, BearTheFarthestTimes)
+TEST_F(Schedules, AcceptExtremeTimes)
 {
     constexpr auto longest = std::chrono::seconds::max();
     add("s", "@daily", {.expires_in = longest, .ends_at = clock::wall_time::max()});
@@ -156,7 +156,7 @@ TEST_F(Schedules, BearTheFarthestTimes)
     EXPECT_EQ(find("t").runs_left, std::numeric_limits<std::int64_t>::max());
 }
 
-TEST_F(Schedules, KeepTheNextMomentUnlessTheExpressionIsAnother)
+TEST_F(Schedules, KeepTheNextOccurrenceUnlessTheExpressionChanges)
 {
     add("s", "@every 1m");
     db_.advance(30s);
@@ -172,7 +172,7 @@ TEST_F(Schedules, KeepTheNextMomentUnlessTheExpressionIsAnother)
     EXPECT_EQ(find("s").payload, "1");
 }
 
-TEST_F(Schedules, TellWhenThereIsNothingToChange)
+TEST_F(Schedules, ReportWhenThereIsNothingToChange)
 {
     add("s", "@every 1m");
     EXPECT_FALSE(update("s", {}));
@@ -185,7 +185,7 @@ TEST_F(Schedules, RefuseChangesThatAddingRefuses)
     const schedule before = find("s");
     EXPECT_THAT(refusal({.expression = "60 * * * *"}), HasSubstr("60"));
     EXPECT_THAT(refusal({.expression = "0 0 13 * 5"}), HasSubstr("match_both_days"));
-    EXPECT_THAT(refusal({.expression = "0 0 30 2 *"}), HasSubstr("no moment"));
+    EXPECT_THAT(refusal({.expression = "0 0 30 2 *"}), HasSubstr("no occurrence"));
     EXPECT_THAT(refusal({.max_attempts = 0}), HasSubstr("max_attempts"));
     EXPECT_THAT(refusal({.ends_at = at(110)}), HasSubstr("before the schedule ends"));
     EXPECT_THAT(refusal({.runs = 0}), HasSubstr("runs"));
@@ -195,17 +195,17 @@ TEST_F(Schedules, RefuseChangesThatAddingRefuses)
     EXPECT_TRUE(update("s", {.expression = match_both_days{"0 0 13 * 5"}}));
 }
 
-TEST_F(Schedules, TakesTheGraceWithTheRuleForMissedMoments)
+TEST_F(Schedules, GraceChangesWithThePolicyForMissedOccurrences)
 {
     add("s", "@daily", {.missed = skip_after{90s}});
     EXPECT_TRUE(update("s", {.priority = 1}));
     EXPECT_EQ(find("s").grace, 90s);
-    EXPECT_TRUE(update("s", {.missed = missed_moments::skip}));
+    EXPECT_TRUE(update("s", {.missed = missed_occurrences::skip}));
     EXPECT_EQ(find("s").grace, 60s);
-    EXPECT_TRUE(update("s", {.missed = missed_moments::once}));
+    EXPECT_TRUE(update("s", {.missed = missed_occurrences::once}));
     EXPECT_EQ(find("s").grace, std::nullopt);
     EXPECT_TRUE(update("s", {.missed = skip_after{0s}}));
-    EXPECT_EQ(find("s").missed, missed_moments::skip);
+    EXPECT_EQ(find("s").missed, missed_occurrences::skip);
     EXPECT_EQ(find("s").grace, 0s);
 }
 
@@ -304,7 +304,7 @@ TEST_F(Schedules, TakeAnyNames)
     EXPECT_EQ(find("a\0b"sv).queue, "q\0r"sv);
 }
 
-TEST_F(Schedules, TellWhereAndWhyAnExpressionIsRefused)
+TEST_F(Schedules, ReportWhereAndWhyAnExpressionIsRefused)
 {
     EXPECT_THAT(refusal("61 * * * *"), HasSubstr("61"));
     EXPECT_THAT(refusal("* * *"), HasSubstr("requires 5 or 6 cron fields"));
@@ -314,7 +314,7 @@ TEST_F(Schedules, TellWhereAndWhyAnExpressionIsRefused)
     EXPECT_TRUE(all_names().empty());
 }
 
-TEST_F(Schedules, WantToKnowWhatTwoRestrictedDaysMean)
+TEST_F(Schedules, RefuseAnAmbiguousDayOfMonthAndWeekday)
 {
     const std::string text = refusal("0 0 13 * FRI");
     EXPECT_THAT(text, HasSubstr("CRON_TZ=<zone> 0 0 13 * 5"));
@@ -329,16 +329,17 @@ TEST_F(Schedules, WantToKnowWhatTwoRestrictedDaysMean)
     add("one", "0 0 13 * *", {.match_both_days = true});
 }
 
-TEST_F(Schedules, RefuseOptionsThatMeanNothing)
+TEST_F(Schedules, RefuseInvalidOptions)
 {
     EXPECT_THAT(refusal("@daily", {.max_attempts = 0}), HasSubstr("max_attempts"));
     EXPECT_THAT(refusal("@daily", {.runs = 0}), HasSubstr("runs"));
     EXPECT_THAT(refusal("@daily", {.missed = skip_after{-1s}}), HasSubstr("grace"));
-    EXPECT_THAT(refusal("@daily", {.missed = static_cast<missed_moments>(7)}), HasSubstr("missed"));
+    EXPECT_THAT(refusal("@daily", {.missed = static_cast<missed_occurrences>(7)}),
+                HasSubstr("missed"));
     EXPECT_TRUE(all_names().empty());
 }
 
-TEST_F(Schedules, RefuseAPayloadThatIsNoJson)
+TEST_F(Schedules, RefuseAPayloadThatIsNotJson)
 {
     expect_refused(errc::invalid_payload, "",
                    [&] { db_.run(scheduler_.add("s", "q", "@daily", "{")); });
@@ -362,7 +363,7 @@ protected:
     {
         const bool is_shared = !find(name).runs_left;
         const std::int64_t runs = is_shared ? 5 : std::numeric_limits<std::int64_t>::max();
-        EXPECT_TRUE(db_.run(scheduler_.update(name, {.runs = runs})));
+        EXPECT_TRUE(db_.run(scheduler_.change(name, {.runs = runs})));
     }
 };
 
@@ -385,7 +386,7 @@ TEST_F(ScheduleList, NeitherRepeatsNorSkipsWhileSchedulesComeGoAndMove)
     EXPECT_THAT(pages(1, {}, [&] { move("f"); }), ElementsAre("a", "b", "e", "f", "g"));
 }
 
-TEST_F(ScheduleList, OfANewDatabaseIsEmpty)
+TEST_F(ScheduleList, IsEmptyInANewDatabase)
 {
     support::manual_database empty;
     const list_page<schedule> page = empty.run(empty.database().scheduler().list({}));

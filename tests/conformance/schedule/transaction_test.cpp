@@ -20,11 +20,11 @@ protected:
     }
 };
 
-TEST_F(SchedulesInATransaction, AreChangedWithIt)
+TEST_F(SchedulesInATransaction, AreChangedByTheCommit)
 {
     transact([&](transaction& tx) {
         scheduler_.add(tx, "s", "q", "@every 10s", "null");
-        EXPECT_TRUE(scheduler_.update(tx, "s", {.payload = "1"}));
+        EXPECT_TRUE(scheduler_.change(tx, "s", {.payload = "1"}));
         EXPECT_TRUE(scheduler_.pause(tx, "s"));
         EXPECT_TRUE(scheduler_.resume(tx, "s"));
         scheduler_.add(tx, "t", "q", "@daily", "null");
@@ -66,7 +66,7 @@ TEST_F(SchedulesInATransaction, WakeTheScheduler)
     EXPECT_EQ(jobs(), 1U);
 }
 
-TEST_F(SchedulesInATransaction, AreOfTheSameDatabase)
+TEST_F(SchedulesInATransaction, TransactionOfAnotherDatabaseIsRefused)
 {
     support::manual_database another;
     const scheduler other_scheduler = another.database().scheduler();

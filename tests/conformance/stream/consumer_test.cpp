@@ -104,7 +104,7 @@ TEST_F(StreamConsumer, HandsOutEveryEventOfLongPayloads)
     EXPECT_THAT(drain(who), ElementsAre(4, 5, 6, 7));
 }
 
-TEST_F(StreamConsumer, RefusesNoneAndTooMany)
+TEST_F(StreamConsumer, RefusesToReadZeroOrTooManyEvents)
 {
     consumer who = consume();
     for (const std::size_t max_count : {std::size_t{0}, std::size_t{1001}}) {
@@ -116,7 +116,7 @@ TEST_F(StreamConsumer, RefusesNoneAndTooMany)
     }
 }
 
-TEST_F(StreamConsumer, ThatIsNewStartsAtTheFirstEvent)
+TEST_F(StreamConsumer, NewConsumerStartsAtTheFirstEvent)
 {
     publish_many(3);
     consumer who = consume();
@@ -124,7 +124,7 @@ TEST_F(StreamConsumer, ThatIsNewStartsAtTheFirstEvent)
     EXPECT_THAT(drain(who), ElementsAre(1, 2, 3));
 }
 
-TEST_F(StreamConsumer, ThatIsNewIsNotToldOfWhatWasRemovedBefore)
+TEST_F(StreamConsumer, NewConsumerGetsNoLagErrorForEarlierRemovals)
 {
     publish_many(5);
     db_.run(stream_.prune({.keep = 2}));
@@ -136,7 +136,7 @@ TEST_F(StreamConsumer, ThatIsNewIsNotToldOfWhatWasRemovedBefore)
     EXPECT_THAT(drain(again), ElementsAre(4, 5));
 }
 
-TEST_F(StreamConsumer, ThatIsNewStartsBehindTheLastWhereAllAreGone)
+TEST_F(StreamConsumer, NewConsumerStartsAtTheEndIfAllEventsWereRemoved)
 {
     publish_many(5);
     db_.run(stream_.prune({.keep = 0}));
@@ -146,7 +146,7 @@ TEST_F(StreamConsumer, ThatIsNewStartsBehindTheLastWhereAllAreGone)
     EXPECT_THAT(drain(who), ElementsAre(6));
 }
 
-TEST_F(StreamConsumer, ThatIsNewMayStartBehindTheLast)
+TEST_F(StreamConsumer, NewConsumerMayStartAtTheEnd)
 {
     publish_many(3);
     consumer who = consume("c", {.start = consumer_start::saved_or_end});
@@ -156,7 +156,7 @@ TEST_F(StreamConsumer, ThatIsNewMayStartBehindTheLast)
     EXPECT_THAT(drain(who), ElementsAre(4));
 }
 
-TEST_F(StreamConsumer, ResumesBehindItsSavedOffset)
+TEST_F(StreamConsumer, ResumesAfterItsSavedOffset)
 {
     publish_many(5);
     db_.run(consume().save(3));
@@ -168,7 +168,7 @@ TEST_F(StreamConsumer, ResumesBehindItsSavedOffset)
     EXPECT_EQ(saved(), 3) << "nobody has saved";
 }
 
-TEST_F(StreamConsumer, StartsWhereItIsToldAndLeavesTheSavedOffsetAlone)
+TEST_F(StreamConsumer, ExplicitStartLeavesTheSavedOffsetUnchanged)
 {
     publish_many(5);
     db_.run(consume().save(3));
@@ -186,7 +186,7 @@ TEST_F(StreamConsumer, StartsWhereItIsToldAndLeavesTheSavedOffsetAlone)
     EXPECT_EQ(saved(), 3);
 }
 
-TEST_F(StreamConsumer, ThatIsNewIsKnownByWhereItStarts)
+TEST_F(StreamConsumer, NewConsumerIsRegisteredAtItsStartOffset)
 {
     publish_many(5);
     consume("first", {.start = consumer_start::first});
@@ -196,7 +196,7 @@ TEST_F(StreamConsumer, ThatIsNewIsKnownByWhereItStarts)
               (std::map<std::string, std::int64_t>{{"first", 0}, {"behind", 2}, {"end", 5}}));
 }
 
-TEST_F(StreamConsumer, MayStartBehindAnyOffset)
+TEST_F(StreamConsumer, MayStartAfterAnyOffset)
 {
     publish_many(2);
     consumer low =
@@ -208,7 +208,7 @@ TEST_F(StreamConsumer, MayStartBehindAnyOffset)
     EXPECT_EQ(saved("high"), std::numeric_limits<std::int64_t>::max());
 }
 
-TEST_F(StreamConsumer, RefusesAStartThatIsNone)
+TEST_F(StreamConsumer, RefusesAnInvalidStart)
 {
     const consumer_options options{.start = static_cast<consumer_start>(7)};
     support::expect_refused("start: ", [&] { return stream_.consumer("c", options); });
@@ -227,7 +227,7 @@ TEST_F(StreamConsumer, TakesOneCallAtATime)
     EXPECT_EQ(db_.run(who.next()).offset, 2);
 }
 
-TEST_F(StreamConsumer, OfTwoUnderOneNameEachGetsEverything)
+TEST_F(StreamConsumer, TwoConsumersOfOneNameEachGetAllEvents)
 {
     consumer one = consume();
     consumer two = consume();
@@ -240,7 +240,7 @@ TEST_F(StreamConsumer, OfTwoUnderOneNameEachGetsEverything)
     EXPECT_THAT(drain(two), ElementsAre(2, 3));
 }
 
-TEST_F(StreamConsumer, IsToldOnceThatItHasLaggedAndGoesOn)
+TEST_F(StreamConsumer, ReportsLagOnceAndContinues)
 {
     publish_many(5);
     consumer who = consume();
@@ -256,7 +256,7 @@ TEST_F(StreamConsumer, IsToldOnceThatItHasLaggedAndGoesOn)
     EXPECT_THAT(drain(who), ElementsAre(4, 5));
 }
 
-TEST_F(StreamConsumer, IsToldWhenItStartsBehindAnOffsetThatHasLagged)
+TEST_F(StreamConsumer, ReportsLagIfEventsAfterItsStartWereRemoved)
 {
     publish_many(5);
     db_.run(consume().save(1));
@@ -271,7 +271,7 @@ TEST_F(StreamConsumer, IsToldWhenItStartsBehindAnOffsetThatHasLagged)
     EXPECT_THAT(drain(up_to_date), ElementsAre(4, 5)) << "it has missed nothing";
 }
 
-TEST_F(StreamConsumer, IsToldAlsoWhereNothingIsLeft)
+TEST_F(StreamConsumer, ReportsLagEvenIfNoEventIsLeft)
 {
     publish_many(5);
     consumer who = consume();
@@ -284,7 +284,7 @@ TEST_F(StreamConsumer, IsToldAlsoWhereNothingIsLeft)
     EXPECT_EQ(wait.result().offset, 6);
 }
 
-TEST_F(StreamConsumer, IsForgotten)
+TEST_F(StreamConsumer, ForgottenConsumerStartsOver)
 {
     publish_many(3);
     consumer who = consume();

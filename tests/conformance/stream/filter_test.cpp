@@ -88,7 +88,7 @@ TEST_F(StreamFilter, ReadsPageByPage)
     }
 }
 
-TEST_F(StreamFilter, ThatIsEmptyEndsPagesLikeOneThatSelectsAll)
+TEST_F(StreamFilter, EmptyFilterEndsPagesLikeOneThatSelectsAll)
 {
     support::numbers all;
     for (int iteration = 0; iteration < 5; ++iteration) {
@@ -127,7 +127,7 @@ TEST_F(StreamFilter, EndsAPageOfLargeEventsEarly)
     }
 }
 
-TEST_F(StreamFilter, ReadsInATransactionWhatThatHasPublished)
+TEST_F(StreamFilter, SeesEventsOfItsOwnTransaction)
 {
     const std::int64_t before = publish_about("ann");
     std::int64_t own = 0;
@@ -139,7 +139,7 @@ TEST_F(StreamFilter, ReadsInATransactionWhatThatHasPublished)
     EXPECT_THAT(found, ElementsAre(before, own));
 }
 
-TEST_F(StreamFilter, OfANewDatabaseSelectsNothing)
+TEST_F(StreamFilter, SelectsNothingInANewDatabase)
 {
     EXPECT_THAT(read({.key = "ann"}), IsEmpty());
     const auto look = [&](transaction& tx) {

@@ -12,7 +12,7 @@ using ::testing::IsEmpty;
 
 class StreamPruning : public support::topic_fixture {};
 
-TEST_F(StreamPruning, ByNumberLeavesTheLastOnes)
+TEST_F(StreamPruning, CountLimitKeepsTheNewestEvents)
 {
     publish_many(5);
     db_.run(db_.database().stream("payments").publish("1"));
@@ -38,7 +38,7 @@ TEST_F(StreamPruning, StopsAtItsCap)
     EXPECT_THAT(left(), ElementsAre(609, 610));
 }
 
-TEST_F(StreamPruning, ByAgeLeavesTheYoungOnes)
+TEST_F(StreamPruning, AgeLimitKeepsRecentEvents)
 {
     publish();
     db_.advance(10s);
@@ -50,7 +50,7 @@ TEST_F(StreamPruning, ByAgeLeavesTheYoungOnes)
     EXPECT_EQ(prune({.older_than = 0s}), 1U);
 }
 
-TEST_F(StreamPruning, OfWhatAllHavePassedWaitsForTheSlowest)
+TEST_F(StreamPruning, PassedByAllStopsAtTheSlowestConsumer)
 {
     publish_many(6);
     EXPECT_EQ(prune({.passed_by_all = true}), 0U) << "one may still come";
@@ -69,7 +69,7 @@ TEST_F(StreamPruning, OfWhatAllHavePassedWaitsForTheSlowest)
     EXPECT_THAT(drain(again), ElementsAre(3, 4, 5, 6)) << "nobody has missed anything";
 }
 
-TEST_F(StreamPruning, OfWhatAllHavePassedDoesNotWaitForTheForgotten)
+TEST_F(StreamPruning, PassedByAllIgnoresForgottenConsumers)
 {
     publish_many(6);
     consumer fast = consume("fast");
@@ -82,7 +82,7 @@ TEST_F(StreamPruning, OfWhatAllHavePassedDoesNotWaitForTheForgotten)
     EXPECT_THAT(left(), ElementsAre(6));
 }
 
-TEST_F(StreamPruning, ByEachCriterionIsByItself)
+TEST_F(StreamPruning, EachCriterionAppliesIndependently)
 {
     publish_many(6);
     consumer who = consume();
@@ -105,7 +105,7 @@ TEST_F(StreamPruning, RemovesMoreThanASlice)
     EXPECT_THAT(left(), ElementsAre(1301));
 }
 
-TEST_F(StreamPruning, WantsACriterion)
+TEST_F(StreamPruning, RequiresACriterion)
 {
     publish();
     EXPECT_EQ(code_of([&] { return stream_.prune({}); }), errc::invalid_argument);

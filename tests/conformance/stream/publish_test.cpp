@@ -80,7 +80,7 @@ TEST_F(StreamPublishing, GivesTheTopicsOneSequenceOfOffsets)
     EXPECT_EQ(db_.run(other.first_offset()), 2);
 }
 
-TEST_F(StreamPublishing, IsReadBehindAnOffsetUpToANumber)
+TEST_F(StreamPublishing, ReadStartsAfterAnOffsetAndStopsAtItsLimit)
 {
     publish_many(5);
     EXPECT_THAT(offsets_of(read(2)), ElementsAre(3, 4, 5));
@@ -89,7 +89,7 @@ TEST_F(StreamPublishing, IsReadBehindAnOffsetUpToANumber)
     EXPECT_THAT(read(5), IsEmpty());
 }
 
-TEST_F(StreamPublishing, RefusesToReadNoneOrTooMany)
+TEST_F(StreamPublishing, RefusesToReadZeroOrTooManyEvents)
 {
     for (const std::size_t max_count : {std::size_t{0}, std::size_t{1001}}) {
         EXPECT_EQ(code_of([&] { return stream_.read_since(0, max_count); }),
@@ -104,7 +104,7 @@ TEST_F(StreamPublishing, EndsWithTheDatabase)
     EXPECT_EQ(publishing.error(), errc::closed);
 }
 
-TEST_F(StreamPublishing, CarriesTypesOfTheUsers)
+TEST_F(StreamPublishing, CarriesUserDefinedTypes)
 {
     const trading::order one{7};
     db_.run(stream_.publish(one));
@@ -125,7 +125,7 @@ TEST_F(StreamPublishing, CarriesTypesOfTheUsers)
     EXPECT_EQ(events[4].value<trading::order>(), one);
 }
 
-TEST_F(StreamPublishing, InATransactionHappensWithItOrNotAtAll)
+TEST_F(StreamPublishing, CommitsOrRollsBackWithItsTransaction)
 {
     publish();
     const std::vector<new_event> events = {{"1", {.key = "a"}}, {"2", {.key = "b"}}};
@@ -150,7 +150,7 @@ TEST_F(StreamPublishing, InATransactionHappensWithItOrNotAtAll)
     EXPECT_THAT(left(), ElementsAre(1, first, first + 1, first + 2, first + 3));
 }
 
-TEST_F(StreamPublishing, RefusesWhatIsNoJsonAndWritesNothing)
+TEST_F(StreamPublishing, RefusesInvalidJsonAndWritesNothing)
 {
     const auto is_refused = [&](std::string_view payload) {
         return code_of([&] { return stream_.publish(payload, {.key = "key"}); }) ==
@@ -166,7 +166,7 @@ TEST_F(StreamPublishing, RefusesWhatIsNoJsonAndWritesNothing)
     EXPECT_THAT(left(), IsEmpty());
 }
 
-TEST_F(StreamPublishing, RefusesWhatNoRowHasRoomFor)
+TEST_F(StreamPublishing, RefusesAnOversizedEvent)
 {
     const std::string huge(1'000'000'000, '1');
     EXPECT_EQ(code_of([&] { return stream_.publish(huge); }), errc::payload_too_large);
@@ -189,7 +189,7 @@ TEST_F(StreamPublishing, RefusesTransactionsOfAnotherDatabase)
     EXPECT_EQ(saved(), 0);
 }
 
-TEST_F(StreamPublishing, IsEqualOnOneTopicOfOneDatabase)
+TEST_F(StreamPublishing, HandlesOfOneTopicAndDatabaseAreEqual)
 {
     manual_database other;
     EXPECT_EQ(stream_, db_.database().stream("orders"));
@@ -270,7 +270,7 @@ TEST_F(StreamHeaders, ArePartOfATransaction)
     EXPECT_EQ(read().at(1).headers, about_);
 }
 
-TEST_F(StreamHeaders, AreRefusedWhereTheyAreNotAccepted)
+TEST_F(StreamHeaders, InvalidHeadersAreRefused)
 {
     const headers nameless{{"", "x"}};
     const headers endless{{"x", std::string(9000, 'x')}};

@@ -76,13 +76,13 @@ TEST_F(BatchRelay, RepeatsAFailedBatchBeforeLaterEvents)
     publish_many(3);
     is_broker_away_ = true;
     const auto relay = start_relay({.max_size = 2});
-    EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("events 1 to 2 was not taken: away")));
+    EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("events 1 to 2 was not delivered: away")));
     is_broker_away_ = false;
     db_.advance(1s);
     EXPECT_THAT(batches_, ElementsAre("1 2", "1 2", "3"));
 }
 
-TEST_F(BatchRelay, SkipsOnlyTheEventThatFailsForGood)
+TEST_F(BatchRelay, SkipsOnlyTheEventThatFailsPermanently)
 {
     publish_many(5);
     bad_offset_ = 2;

@@ -28,7 +28,7 @@ protected:
     }
 };
 
-TEST_F(Relay, HandsOutWhatIsThereInOrderAndSavesHowFarItHasCome)
+TEST_F(Relay, DeliversEventsInOrderAndSavesItsOffset)
 {
     publish_many(3);
     const auto relay = start_relay();
@@ -67,7 +67,7 @@ TEST_F(Relay, KeepsTheIdUntilTheSinkEnds)
     EXPECT_THAT(ids, ElementsAre("orders:1", "orders:2"));
 }
 
-TEST_F(Relay, GoesOnBehindWhatItHasHandedOut)
+TEST_F(Relay, ResumesAfterTheLastDeliveredEvent)
 {
     publish_many(2);
     {
@@ -112,7 +112,7 @@ TEST_F(Relay, StartsWithTheFirstPauseAfterASuccess)
     EXPECT_THAT(taken_, ElementsAre(1, 2));
 }
 
-TEST_F(Relay, ThatIsCancelledWhileTheSinkWorksEndsWhenThatIsSaved)
+TEST_F(Relay, CancellationWaitsForTheSinkAndSavesItsOffset)
 {
     publish_many(2);
     is_held_ = true;
@@ -126,7 +126,7 @@ TEST_F(Relay, ThatIsCancelledWhileTheSinkWorksEndsWhenThatIsSaved)
     EXPECT_EQ(saved("r"), 1);
 }
 
-TEST_F(Relay, ThatIsCancelledInAPauseEndsAtOnce)
+TEST_F(Relay, CancellationDuringAPauseEndsItAtOnce)
 {
     publish();
     failures_ = 1;
@@ -137,7 +137,7 @@ TEST_F(Relay, ThatIsCancelledInAPauseEndsAtOnce)
     EXPECT_THAT(taken_, IsEmpty());
 }
 
-TEST_F(Relay, ASinkMayEndWithACancellationOfItsOwn)
+TEST_F(Relay, RetriesASinkThatCancelsItself)
 {
     publish();
     int calls = 0;
@@ -168,7 +168,7 @@ TEST_F(Relay, ASinkMayThrowAnything)
     EXPECT_EQ(calls, 2);
 }
 
-TEST_F(Relay, OfOneNameIsAloneAndTheNextFollows)
+TEST_F(Relay, OnlyOneOfANameRunsAndTheNextTakesOver)
 {
     publish();
     is_held_ = true;
@@ -183,7 +183,7 @@ TEST_F(Relay, OfOneNameIsAloneAndTheNextFollows)
     EXPECT_FALSE(second.is_done());
 }
 
-TEST_F(Relay, OfAnotherNameOrTopicWorksBesideIt)
+TEST_F(Relay, DifferentNamesOrTopicsRunConcurrently)
 {
     publish();
     const auto first = start_relay("a");
@@ -214,7 +214,7 @@ TEST_F(Relay, SavesWhatWasTakenBeforeItPauses)
     EXPECT_THAT(taken_, ElementsAre(1, 2)) << "nothing was repeated, and nothing left out";
 }
 
-TEST_F(Relay, ThatIsStoppedInThePageSavesAtOnceAndRepeatsNothing)
+TEST_F(Relay, StopWithinAPageSavesAtOnceAndRepeatsNothing)
 {
     publish_many(5);
     std::stop_source stop;
@@ -301,7 +301,7 @@ TEST_F(Relay, KeepsWhatItHasNotHandedOutFromBeingPruned)
     EXPECT_EQ(db_.run(stream_.prune({.passed_by_all = true})), 2U);
 }
 
-TEST_F(Relay, RefusesPausesThatAreNone)
+TEST_F(Relay, RefusesAnInvalidBackoff)
 {
     const auto take = [](std::string_view, const stream_event&) -> asio::awaitable<void> {
         co_return;
@@ -318,7 +318,7 @@ TEST_F(Relay, RefusesPausesThatAreNone)
               std::error_code());
 }
 
-TEST_F(Relay, SkipsAnEventThatFailsForGood)
+TEST_F(Relay, SkipsAnEventThatFailsPermanently)
 {
     publish_many(3);
     const auto take = [this](std::string_view, const stream_event& event) -> asio::awaitable<void> {
@@ -437,7 +437,7 @@ TEST_F(Relay, LeavesItsLockWithASinkThatOutlastsTheHardDeadlineOfAStop)
     EXPECT_THAT(calls_, ElementsAre("orders:1")) << "the next relay delivers it again";
 }
 
-TEST_F(Relay, ThatIsCancelledBeforeItHasBegunHandsOutNothing)
+TEST_F(Relay, DeliversNothingIfCancelledBeforeItStarts)
 {
     publish();
     const auto take = [this](std::string_view id, const stream_event& event) {
@@ -464,7 +464,7 @@ TEST_F(Relay, SavesOnceASecondWhereTheSinkIsSlow)
     EXPECT_EQ(saved("r"), 10);
 }
 
-TEST(RelayLog, IsToldOfFailures)
+TEST(RelayLog, RecordsFailures)
 {
     support::manual_database db;
     const skein::stream topic = db.database().stream("t");
@@ -477,7 +477,7 @@ TEST(RelayLog, IsToldOfFailures)
     db.settle();
     ASSERT_EQ(db.warnings().size(), 1U);
     EXPECT_THAT(db.warnings()[0],
-                HasSubstr("relay 'r' of 't': event 1 was not taken: the broker is away; "
+                HasSubstr("relay 'r' of 't': event 1 was not delivered: the broker is away; "
                           "the next try is in 0.1"));
 }
 

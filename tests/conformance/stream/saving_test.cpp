@@ -21,7 +21,7 @@ protected:
     consumer consume_automatically() { return consume("c", {.saves_itself = true}); }
 };
 
-TEST_F(StreamSaving, IsOfWhatWasHandedOut)
+TEST_F(StreamSaving, SavesTheLastDeliveredOffset)
 {
     publish_many(3);
     consumer who = consume();
@@ -36,7 +36,7 @@ TEST_F(StreamSaving, IsOfWhatWasHandedOut)
     EXPECT_EQ(saved(), 3);
 }
 
-TEST_F(StreamSaving, IsOfWhatWasHandedOutBeforeTheCall)
+TEST_F(StreamSaving, CoversOnlyEventsDeliveredBeforeTheCall)
 {
     publish_many(3);
     consumer who = consume();
@@ -47,7 +47,7 @@ TEST_F(StreamSaving, IsOfWhatWasHandedOutBeforeTheCall)
     EXPECT_EQ(saved(), 1);
 }
 
-TEST_F(StreamSaving, OfNothingSkipsNothingForWhoHasStartedAhead)
+TEST_F(StreamSaving, KeepsTheSavedOffsetIfNothingWasDelivered)
 {
     publish_many(5);
     db_.run(consume().save(2));
@@ -78,7 +78,7 @@ TEST_F(StreamSaving, IsPossibleWhileACallWaits)
     EXPECT_EQ(wait.result().offset, 2);
 }
 
-TEST_F(StreamSaving, ByItselfComesBeforeItReadsOn)
+TEST_F(StreamSaving, AutomaticSavePrecedesTheNextRead)
 {
     publish_many(150);
     consumer who = consume_automatically();
@@ -92,7 +92,7 @@ TEST_F(StreamSaving, ByItselfComesBeforeItReadsOn)
     EXPECT_EQ(saved(), 150) << "also when there is nothing more";
 }
 
-TEST_F(StreamSaving, ByItselfKeepsReadsSmall)
+TEST_F(StreamSaving, AutomaticSaveKeepsReadsSmall)
 {
     publish_many(400);
     consumer who = consume_automatically();
@@ -102,7 +102,7 @@ TEST_F(StreamSaving, ByItselfKeepsReadsSmall)
     }
 }
 
-TEST_F(StreamSaving, ByItselfHappensBeforeItWaits)
+TEST_F(StreamSaving, AutomaticSaveHappensBeforeItWaits)
 {
     publish();
     consumer who = consume_automatically();
@@ -115,7 +115,7 @@ TEST_F(StreamSaving, ByItselfHappensBeforeItWaits)
     EXPECT_FALSE(wait.result());
 }
 
-TEST_F(StreamSaving, ByItselfHasHappenedWhenTheWaitIsCancelled)
+TEST_F(StreamSaving, AutomaticSaveHasHappenedWhenTheWaitIsCancelled)
 {
     publish();
     consumer who = consume_automatically();
@@ -129,7 +129,7 @@ TEST_F(StreamSaving, ByItselfHasHappenedWhenTheWaitIsCancelled)
     EXPECT_THAT(drain(who), ElementsAre(2));
 }
 
-TEST_F(StreamSaving, ByItselfSavesWhatWasHandedOutBeforeALag)
+TEST_F(StreamSaving, AutomaticSaveCoversEventsDeliveredBeforeALag)
 {
     publish_many(2);
     consumer who = consume_automatically();
@@ -147,7 +147,7 @@ TEST_F(StreamSaving, ByItselfSavesWhatWasHandedOutBeforeALag)
     EXPECT_FALSE(db_.run(again.try_next())) << "it was told already, and has gone on";
 }
 
-TEST_F(StreamSaving, ByItselfDoesNotHappenWhenItIsDropped)
+TEST_F(StreamSaving, DroppedConsumerDoesNotSaveAutomatically)
 {
     publish_many(2);
     {
@@ -161,7 +161,7 @@ TEST_F(StreamSaving, ByItselfDoesNotHappenWhenItIsDropped)
     EXPECT_TRUE(db_.run(who.save())) << "who knows it says so";
 }
 
-TEST_F(StreamSaving, InATransactionHappensWithItsEffect)
+TEST_F(StreamSaving, CommitsTogetherWithItsEffect)
 {
     publish_many(3);
     consumer who = consume();
@@ -182,7 +182,7 @@ TEST_F(StreamSaving, InATransactionHappensWithItsEffect)
     EXPECT_EQ(saved(), 2);
 }
 
-TEST_F(StreamSaving, InATransactionOfNothingWritesNothing)
+TEST_F(StreamSaving, WritesNothingInATransactionIfNothingWasDelivered)
 {
     consumer who = consume("c", {.start = after_offset{7}});
     db_.run(stream_.forget_consumer("c"));
@@ -201,7 +201,7 @@ TEST_F(StreamSaving, OutlivesTheDatabaseObject)
     EXPECT_THAT(drain(who), ElementsAre(3));
 }
 
-TEST_F(StreamSaving, ByItselfRepeatsWhatWasHandedOutSince)
+TEST_F(StreamSaving, EventsAfterTheLastAutomaticSaveAreRepeated)
 {
     publish_many(150);
     {
@@ -215,7 +215,7 @@ TEST_F(StreamSaving, ByItselfRepeatsWhatWasHandedOutSince)
     EXPECT_EQ(db_.run(who.next()).offset, 101);
 }
 
-TEST_F(StreamSaving, ByItselfHasNotHappenedWhenTheCallIsCancelledBefore)
+TEST_F(StreamSaving, EarlyCancellationPreventsTheAutomaticSave)
 {
     publish();
     consumer who = consume_automatically();
@@ -229,7 +229,7 @@ TEST_F(StreamSaving, ByItselfHasNotHappenedWhenTheCallIsCancelledBefore)
     EXPECT_EQ(saved(), 1);
 }
 
-TEST_F(StreamSaving, ByItselfIsNeverOfWhatWasNotHandedOutWhereverACancellationComes)
+TEST_F(StreamSaving, AutomaticSaveSkipsNoEventAtAnyCancellationPoint)
 {
     publish_many(3);
     consumer who = consume_automatically();
@@ -269,7 +269,7 @@ asio::awaitable<std::optional<std::int64_t>> race_consumer(consumer& who, int tu
     co_return offset;
 }
 
-TEST_F(StreamSaving, ByItselfIsNeverOfWhatWasLostInARaceForWhatWasReadBefore)
+TEST_F(StreamSaving, AutomaticSaveSkipsNoBufferedEventInARace)
 {
     publish_many(40);
     consumer who = consume_automatically();

@@ -39,7 +39,7 @@ protected:
     skein::transport transport_ = db_.database().transport();
 };
 
-TEST_F(TransportBadInput, IsNotToBeTriedAgain)
+TEST_F(TransportBadInput, IsNotRetryable)
 {
     try {
         support::throw_if_refused(transport_.publish("g", "m", {.priority = 5}));
@@ -72,7 +72,7 @@ constexpr double not_a_number = std::numeric_limits<double>::quiet_NaN();
 
 constexpr double infinite = std::numeric_limits<double>::infinity();
 
-TEST_F(TransportBadInput, VisibilitiesThatAreNoLengthAreRefused)
+TEST_F(TransportBadInput, InvalidVisibilityIsRefused)
 {
     for (const duration visibility : {duration(-0.001), duration(not_a_number), duration(-infinite),
                                       duration::min(), duration(-1h)}) {
@@ -90,12 +90,12 @@ TEST_F(TransportBadInput, VisibilitiesThatAreNoLengthAreRefused)
     EXPECT_TRUE(db_.run(claimed.ack()));
 }
 
-TEST_F(TransportBadInput, ALimitThatIsNoNumberIsRefused)
+TEST_F(TransportBadInput, NanTimeoutIsRefused)
 {
     expect_refused("limit", [&] { return transport_.claim_within(duration(not_a_number)); });
 }
 
-TEST_F(TransportBadInput, ADelayThatIsNoNumberIsToldAndTheLeaseGoesOn)
+TEST_F(TransportBadInput, NanDelayIsRefusedAndTheLeaseContinues)
 {
     message claimed = claim();
     expect_refused("delay", [&] { return claimed.nack(duration(not_a_number)); });
@@ -112,7 +112,7 @@ const duration longest_leases[] = {
     duration(infinite),
 };
 
-TEST_F(TransportBadInput, LeasesMayBeAsLongAsOneLikes)
+TEST_F(TransportBadInput, LeasesMayBeArbitrarilyLong)
 {
     for (const duration length : longest_leases) {
         message claimed = claim({.visibility = length});
@@ -128,7 +128,7 @@ TEST_F(TransportBadInput, LeasesMayBeAsLongAsOneLikes)
     }
 }
 
-TEST_F(TransportBadInput, ALeaseOfTheTransportsOwnMayBeAsLongAsOneLikes)
+TEST_F(TransportBadInput, DefaultLeaseMayBeArbitrarilyLong)
 {
     for (const duration length : longest_leases) {
         const auto patient = db_.database().transport({.visibility = length});
@@ -139,7 +139,7 @@ TEST_F(TransportBadInput, ALeaseOfTheTransportsOwnMayBeAsLongAsOneLikes)
     }
 }
 
-TEST_F(TransportBadInput, ParksMayBeAsLongAsOneLikes)
+TEST_F(TransportBadInput, ParksMayBeArbitrarilyLong)
 {
     int parked = 0;
     for (const duration length : longest_leases) {
@@ -171,7 +171,7 @@ TEST_F(TransportBadInput, ZeroAndNegativeDelaysAreAtOnce)
     }
 }
 
-TEST_F(TransportBadInput, TheSmallestLeaseAndDelayAreMoreThanNothing)
+TEST_F(TransportBadInput, SmallestLeaseAndDelayAreNotRoundedToZero)
 {
     message claimed = claim({.visibility = duration(std::numeric_limits<double>::denorm_min())});
     EXPECT_FALSE(db_.run(transport_.try_claim()));
@@ -221,7 +221,7 @@ TEST_F(TransportBadInput, ArgumentsAreOwnedFromTheCallOn)
     EXPECT_EQ(db_.run(transport_.groups()).at(0).worker, "a worker whose name is not short at all");
 }
 
-TEST_F(TransportBadInput, AMomentOfTheWallClockBeforeTheEpochIsAMomentLikeAnyOther)
+TEST_F(TransportBadInput, WallClockMayBeBeforeTheEpoch)
 {
     db_.clock().set_wall(clock::wall_time(-1000s));
     message claimed = claim({.visibility = 10s});
@@ -255,7 +255,7 @@ TEST_F(TransportPrefix, KeepsTransportsApart)
     EXPECT_EQ(claim(database, one), "m");
 }
 
-TEST_F(TransportPrefix, InAnotherCaseIsTheSame)
+TEST_F(TransportPrefix, IsCaseInsensitive)
 {
     manual_database database;
     const auto lower = database.database().transport({.prefix = "jobs"});
@@ -266,7 +266,7 @@ TEST_F(TransportPrefix, InAnotherCaseIsTheSame)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(TransportPrefix, ThatIsNoShortIdentifierIsRefused)
+TEST_F(TransportPrefix, MustBeAShortIdentifier)
 {
     manual_database database;
     const std::string too_long(31, 'x');

@@ -28,7 +28,7 @@ class TransportBatches : public support::harness_fixture {
 protected:
     void publish_three_groups()
     {
-        const std::vector<publication> all{
+        const std::vector<new_message> all{
             {"a", "a1"}, {"b", "b1"}, {"a", "a2"}, {"c", "c1"}, {"b", "b2"}};
         db_.run(harness_.transport().publish_many(all));
     }
@@ -47,7 +47,7 @@ TEST_P(TransportBatches, ArePublishedInTheirOrder)
 
 TEST_P(TransportBatches, CarryPrioritiesAndKeys)
 {
-    const std::vector<publication> all{{"low", "low", {.priority = 1}},
+    const std::vector<new_message> all{{"low", "low", {.priority = 1}},
                                        {"high", "high", {.priority = 3, .routing_key = "x"}}};
     db_.run(harness_.transport().publish_many(all));
     EXPECT_EQ(harness_.claim_payload(at_least(2)), "high");
@@ -61,7 +61,7 @@ TEST_P(TransportBatches, AreOwnedFromTheCallOn)
     {
         const std::string group(100, 'g');
         const std::string payload(100, 'p');
-        const publication one{group, payload};
+        const new_message one{group, payload};
         publishing = harness_.transport().publish_many(std::span(&one, 1));
     }
     db_.run(std::move(publishing));
@@ -77,12 +77,12 @@ TEST_P(TransportBatches, MayBeEmpty)
 
 TEST_P(TransportBatches, AreRefusedWhole)
 {
-    const std::vector<publication> all{{"a", "a"}, {"b", "b", {.priority = 5}}};
+    const std::vector<new_message> all{{"a", "a"}, {"b", "b", {.priority = 5}}};
     expect_refused("priority: 5", [&] { return harness_.transport().publish_many(all); });
     EXPECT_EQ(harness_.claim_payload(), "none");
 }
 
-TEST_P(TransportBatches, OfAClaimAreTheHeadsOfAsManyGroups)
+TEST_P(TransportBatches, ClaimTakesTheFirstMessageOfEachGroup)
 {
     publish_three_groups();
     EXPECT_THAT(harness_.claim_payloads(2), ElementsAre("a1", "b1"));
@@ -90,7 +90,7 @@ TEST_P(TransportBatches, OfAClaimAreTheHeadsOfAsManyGroups)
     EXPECT_THAT(harness_.claim_payloads(1000), IsEmpty());
 }
 
-TEST_P(TransportBatches, OfAClaimGoByTheSameFilterAndTurns)
+TEST_P(TransportBatches, ClaimObeysFiltersAndRotation)
 {
     harness_.publish("a", "a", 0, "x");
     harness_.publish("b", "b", 2, "x");
@@ -100,7 +100,7 @@ TEST_P(TransportBatches, OfAClaimGoByTheSameFilterAndTurns)
     EXPECT_THAT(harness_.claim_payloads(9), ElementsAre("a", "c"));
 }
 
-TEST_P(TransportBatches, OfAClaimLapseAndComeAgain)
+TEST_P(TransportBatches, AreRedeliveredAfterTheirLeasesLapse)
 {
     publish_three_groups();
     harness_.claim_payloads(3, for_seconds(10));
@@ -108,7 +108,7 @@ TEST_P(TransportBatches, OfAClaimLapseAndComeAgain)
     EXPECT_THAT(harness_.claim_payloads(9), ElementsAre("a1", "b1", "c1"));
 }
 
-TEST_P(TransportBatches, OfAWaitingClaimAreWhatIsThereFirst)
+TEST_P(TransportBatches, WaitingClaimReturnsTheFirstAvailableMessages)
 {
     auto waiting = db_.launch(harness_.transport().claim_many(10));
     EXPECT_FALSE(waiting.is_done());
@@ -116,7 +116,7 @@ TEST_P(TransportBatches, OfAWaitingClaimAreWhatIsThereFirst)
     EXPECT_THAT(waiting.result(), SizeIs(3));
 }
 
-TEST_P(TransportBatches, OfAClaimWithALimitAreNoneWhenItHasPassed)
+TEST_P(TransportBatches, ClaimReturnsNothingAfterItsTimeout)
 {
     auto waiting = db_.launch(harness_.transport().claim_many_within(std::chrono::seconds{5}, 10));
     harness_.set_time(105);
@@ -137,7 +137,7 @@ TEST_P(TransportBatches, AreSharedByTheClaimsThatWaitTogether)
     EXPECT_THAT(third.result(), SizeIs(1));
 }
 
-TEST_P(TransportBatches, OfAClaimHoldOneToAThousand)
+TEST_P(TransportBatches, ClaimCountMustBeOneToAThousand)
 {
     for (const std::size_t max_count : {std::size_t{0}, std::size_t{1001}}) {
         expect_refused("max_count: ", [&] {
@@ -155,7 +155,7 @@ TEST_P(TransportBatches, AreAcknowledgedTogether)
     EXPECT_THAT(harness_.serve(3), ElementsAre("a2", "b2", "none"));
 }
 
-TEST_P(TransportBatches, TellWhichLeasesWereStale)
+TEST_P(TransportBatches, ReportWhichLeasesWereStale)
 {
     publish_three_groups();
     std::vector<message> claimed = claim_many(3);
@@ -163,7 +163,7 @@ TEST_P(TransportBatches, TellWhichLeasesWereStale)
     EXPECT_THAT(db_.run(harness_.transport().ack_many(claimed)), ElementsAre(true, false, true));
 }
 
-TEST_P(TransportBatches, ThatWereAcknowledgedAreNotGivenBack)
+TEST_P(TransportBatches, AcknowledgedMessagesAreNotReleased)
 {
     publish_three_groups();
     {
@@ -174,7 +174,7 @@ TEST_P(TransportBatches, ThatWereAcknowledgedAreNotGivenBack)
     EXPECT_THAT(harness_.claim_payloads(9), ElementsAre("a2", "b2"));
 }
 
-TEST_P(TransportBatches, ThatAreDroppedAreGivenBack)
+TEST_P(TransportBatches, DroppedMessagesAreReleased)
 {
     publish_three_groups();
     claim_many(3);
@@ -182,11 +182,11 @@ TEST_P(TransportBatches, ThatAreDroppedAreGivenBack)
     EXPECT_THAT(harness_.claim_payloads(9), ElementsAre("a1", "b1", "c1"));
 }
 
-TEST_P(TransportBatches, OfAnAckAreMessagesOfOneDatabase)
+TEST_P(TransportBatches, AckRequiresMessagesOfOneDatabase)
 {
     publish_three_groups();
     std::vector<message> claimed = claim_many(2);
-    expect_refused("element 0 is of another database",
+    expect_refused("element 0 belongs to another database",
                    [&] { return other().transport().ack_many(claimed); });
     const message taken = std::move(claimed[1]);
     expect_refused("element 1 is empty", [&] { return harness_.transport().ack_many(claimed); });
@@ -196,7 +196,7 @@ TEST_P(TransportBatches, TakePartInATransaction)
 {
     publish_three_groups();
     const std::vector<message> claimed = claim_many(2);
-    const std::vector<publication> more{{"d", "d1"}, {"e", "e1"}};
+    const std::vector<new_message> more{{"d", "d1"}, {"e", "e1"}};
     auto work = [&](transaction& tx) {
         harness_.transport().publish_many(tx, more);
         return harness_.transport().ack_many(tx, claimed);
@@ -220,7 +220,7 @@ TEST_P(TransportBatches, AreUndoneWithTheirTransaction)
     EXPECT_THAT(harness_.claim_payloads(9), ElementsAre("c1", "a1", "b1"));
 }
 
-TEST_P(TransportBatches, DrainRefillFair)
+TEST_P(TransportBatches, FairTurnsKeepARefilledGroupFromStarvingOthers)
 {
     for (const bool is_fair : {false, true}) {
         harness_.publish("old", "old");

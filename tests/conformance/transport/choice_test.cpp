@@ -23,7 +23,7 @@ TEST_P(TransportPriority, MinPriorityFilters)
     EXPECT_THAT(harness_.serve(1), ElementsAre("lo"));
 }
 
-TEST_P(TransportPriority, HighReachableBehindBacklog)
+TEST_P(TransportPriority, HighPriorityGroupIsFoundBehindABacklog)
 {
     for (int index = 0; index < 96; ++index) {
         harness_.publish("g" + std::to_string(index), "low");
@@ -32,14 +32,14 @@ TEST_P(TransportPriority, HighReachableBehindBacklog)
     EXPECT_THAT(harness_.serve(2, at_least(1)), ElementsAre("high", "none"));
 }
 
-TEST_P(TransportPriority, PriorityIsFloorNotOrder)
+TEST_P(TransportPriority, FiltersGroupsButDoesNotOrderThem)
 {
     harness_.publish("lo", "lo", 0);
     harness_.publish("hi", "hi", 4);
     EXPECT_THAT(harness_.serve(2), ElementsAre("lo", "hi"));
 }
 
-TEST_P(TransportPriority, PriorityFirstPublishWins)
+TEST_P(TransportPriority, FirstPublishSetsThePriorityOfAGroup)
 {
     harness_.publish("g", "e1", 0);
     harness_.publish("g", "e2", 4);
@@ -54,7 +54,7 @@ TEST_P(TransportPriority, PriorityResetsOnDrain)
     EXPECT_EQ(harness_.claim_payload(at_least(2)), "e2");
 }
 
-TEST_P(TransportPriority, PriorityKeptWhileBacklog)
+TEST_P(TransportPriority, IsKeptWhileTheGroupHasMessages)
 {
     harness_.publish("g", "e1");
     harness_.publish("g", "e2");
@@ -77,7 +77,7 @@ TEST_P(TransportPriority, EveryFloorTakesWhatIsAtOrAboveIt)
     }
 }
 
-TEST_P(TransportPriority, PriorityOutOfRange)
+TEST_P(TransportPriority, PriorityOutOfRangeIsRefused)
 {
     for (const int priority : {-1, 5, 99, std::numeric_limits<int>::min()}) {
         EXPECT_THROW(harness_.publish("g", "m", priority), error) << priority;
@@ -98,7 +98,7 @@ TEST_P(TransportRouting, RoutingKeyFilters)
     EXPECT_THAT(harness_.serve(2, of_keys({"b"})), ElementsAre("h1", "none"));
 }
 
-TEST_P(TransportRouting, RoutingAbsentMeansAll)
+TEST_P(TransportRouting, ClaimWithoutKeysMatchesAllGroups)
 {
     harness_.publish("g", "g1", 0, "a");
     harness_.publish("h", "h1", 0, "b");
@@ -113,7 +113,7 @@ TEST_P(TransportRouting, RoutingEmptyListMatchesNothing)
     EXPECT_EQ(harness_.claim_payload(of_keys({})), "none");
 }
 
-TEST_P(TransportRouting, RoutingManyKeysFair)
+TEST_P(TransportRouting, GroupsOfSeveralKeysTakeTurns)
 {
     for (const char* character : {"1", "2", "3"}) {
         harness_.publish("a", std::string("a") + character, 0, "x");
@@ -151,7 +151,7 @@ TEST_P(TransportRouting, GroupsWithoutKeyMatchNoKey)
     EXPECT_EQ(harness_.claim_payload(), "m");
 }
 
-TEST_P(TransportRouting, RoutingNullGroups)
+TEST_P(TransportRouting, ClaimCanIncludeGroupsWithoutAKey)
 {
     harness_.publish("plain", "plain");
     harness_.publish("a", "a", 0, "a");
@@ -184,7 +184,7 @@ TEST_P(TransportRouting, AnEmptyKeyIsAKey)
     EXPECT_EQ(harness_.claim_payload(of_keys({""})), "m");
 }
 
-TEST_P(TransportRouting, RoutingFirstPublishWins)
+TEST_P(TransportRouting, FirstPublishSetsTheKeyOfAGroup)
 {
     harness_.publish("g", "e1", 0, "a");
     harness_.publish("g", "e2", 0, "b");
@@ -194,7 +194,7 @@ TEST_P(TransportRouting, RoutingFirstPublishWins)
     EXPECT_EQ(harness_.claim_payload(of_keys({"b"})), "e3");
 }
 
-TEST_P(TransportRouting, RoutingWithPriority)
+TEST_P(TransportRouting, CombinesWithMinimumPriority)
 {
     harness_.publish("a", "a", 0, "x");
     harness_.publish("b", "b", 3, "y");

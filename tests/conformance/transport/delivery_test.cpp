@@ -11,7 +11,7 @@ using ::testing::ElementsAre;
 
 class TransportDelivery : public support::harness_fixture {};
 
-TEST_P(TransportDelivery, NoneOnEmpty)
+TEST_P(TransportDelivery, EmptyTransportReturnsNothing)
 {
     EXPECT_EQ(harness_.claim_payload(), "none");
 }
@@ -89,7 +89,7 @@ TEST_P(TransportDelivery, NegativeDelayIsZero)
     EXPECT_EQ(harness_.claim_payload(), "m");
 }
 
-TEST_P(TransportDelivery, RoundRobinYields)
+TEST_P(TransportDelivery, GroupsAreServedRoundRobin)
 {
     for (int iteration = 0; iteration < 5; ++iteration) {
         harness_.publish("a", "a");
@@ -104,7 +104,7 @@ TEST_P(TransportDelivery, RoundRobinYields)
     EXPECT_EQ(harness_.claim_payload(), "b");
 }
 
-TEST_P(TransportDelivery, NeverClaimedBeforeServed)
+TEST_P(TransportDelivery, NewGroupsPrecedeGroupsThatWereServed)
 {
     for (int iteration = 0; iteration < 5; ++iteration) {
         harness_.publish("a", "a");
@@ -115,7 +115,7 @@ TEST_P(TransportDelivery, NeverClaimedBeforeServed)
     EXPECT_EQ(harness_.claim_payload(), "b");
 }
 
-TEST_P(TransportDelivery, TieByArrival)
+TEST_P(TransportDelivery, TiesAreBrokenByArrival)
 {
     for (const char* character : {"c", "a", "b"}) {
         harness_.publish(character, character);
@@ -136,7 +136,7 @@ TEST_P(TransportDelivery, ManyGroupsAllServed)
     EXPECT_EQ(harness_.claim_payload(), "none");
 }
 
-TEST_P(TransportDelivery, NackKeepsFairnessPlace)
+TEST_P(TransportDelivery, NackKeepsTheGroupsPlaceInTheRotation)
 {
     harness_.publish("g", "g1");
     const auto claimed = harness_.claim().value();
@@ -145,7 +145,7 @@ TEST_P(TransportDelivery, NackKeepsFairnessPlace)
     EXPECT_EQ(harness_.claim_payload(), "h1");
 }
 
-TEST_P(TransportDelivery, FrozenClockRotates)
+TEST_P(TransportDelivery, GroupsRotateWhileTheClockStandsStill)
 {
     for (const char* character : {"0", "1", "2", "3"}) {
         harness_.publish("a", std::string("a") + character);
@@ -154,7 +154,7 @@ TEST_P(TransportDelivery, FrozenClockRotates)
     EXPECT_THAT(harness_.serve(8), ElementsAre("a0", "b0", "a1", "b1", "a2", "b2", "a3", "b3"));
 }
 
-TEST_P(TransportDelivery, BackwardClock)
+TEST_P(TransportDelivery, GroupsRotateAfterTheClockIsSetBack)
 {
     for (const char* character : {"0", "1", "2"}) {
         harness_.publish("a", std::string("a") + character);
@@ -181,7 +181,7 @@ TEST_P(TransportDelivery, SeenByOthersOnceItIsCommitted)
     EXPECT_THAT(harness_.serve(2), ElementsAre("e2", "none"));
 }
 
-TEST_P(TransportDelivery, OneConnectionInterleave)
+TEST_P(TransportDelivery, ClaimsAndAcksMayInterleaveOnOneConnection)
 {
     for (const char* character : {"a", "b", "c"}) {
         harness_.publish(character, character);
@@ -200,7 +200,7 @@ TEST_P(TransportDelivery, OneConnectionInterleave)
     other().publish("d", "d");
 }
 
-TEST_P(TransportDelivery, PublishRacesDrainingAck)
+TEST_P(TransportDelivery, PublishThatRacesWithTheLastAckIsNotLost)
 {
     // Every interleaving that one batch, or two connections, can produce.
     for (int round = 0; round < 4; ++round) {
@@ -260,7 +260,7 @@ INSTANTIATE_TEST_SUITE_P(Used, TransportDelivery, ::testing::ValuesIn(support::u
 
 class Delivery : public conformance::transport_fixture {};
 
-TEST_F(Delivery, TellsWhatTheMessageIs)
+TEST_F(Delivery, ReturnsTheFieldsOfTheMessage)
 {
     const headers about{{"tenant", "7"}};
     publish("a", "some text", {.headers = &about});
@@ -286,7 +286,7 @@ TEST_F(Delivery, BeginsWithNewGroupsUnlessTurnsAreFair)
     EXPECT_EQ(claim().payload(), "a2");
 }
 
-TEST_F(Delivery, IsApartInAnotherTransport)
+TEST_F(Delivery, TransportsAreIndependent)
 {
     publish("a", "1");
     const transport other = db_.database().transport({.prefix = "other"});
@@ -296,7 +296,7 @@ TEST_F(Delivery, IsApartInAnotherTransport)
     EXPECT_THROW(static_cast<void>(db_.database().transport({.prefix = "7"})), error);
 }
 
-TEST_F(Delivery, HasNothingToRepairOfItsOwn)
+TEST_F(Delivery, LeavesNothingToRepair)
 {
     publish("a", "1");
     EXPECT_EQ(db_.run(transport_.repair()), 0U);

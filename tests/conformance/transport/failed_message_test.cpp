@@ -221,11 +221,11 @@ TEST_F(FailedMessage, NeedsADestinationThatIsNotItsGroup)
 {
     publish("g", "m");
     message held = claim();
-    expect_refused("group is the one", [&] { return held.fail("no", to_group{"g"}); });
+    expect_refused("already in that group", [&] { return held.fail("no", to_group{"g"}); });
     EXPECT_TRUE(db_.run(held.ack()));
 }
 
-TEST_F(FailedMessage, ThatIsNoJsonTellsItsEncodingWhenItIsRedriven)
+TEST_F(FailedMessage, NonJsonPayloadReportsItsEncodingAfterARedrive)
 {
     publish("a", "no json");
     EXPECT_TRUE(
@@ -240,7 +240,7 @@ TEST_F(FailedMessage, ThatIsNoJsonTellsItsEncodingWhenItIsRedriven)
 
 class MessageAttempts : public conformance::message_attempts_fixture {};
 
-TEST_F(MessageAttempts, AreCountedByAllWhoAskForIt)
+TEST_F(MessageAttempts, AreCountedOnlyByClaimsThatAskForIt)
 {
     publish("g", "m");
     EXPECT_EQ(next_attempt(), 1);

@@ -31,7 +31,7 @@ TEST_F(MessageLease, EndsWhenTheHandleIsDropped)
     EXPECT_THAT(serve(), ElementsAre("1"));
 }
 
-TEST_F(MessageLease, OfSeveralIsGivenBackAndExtendedTogether)
+TEST_F(MessageLease, SeveralAreReleasedAndExtendedTogether)
 {
     publish("b", "2");
     const std::vector<message> held = db_.run(transport_.claim_many(2));
@@ -43,7 +43,7 @@ TEST_F(MessageLease, OfSeveralIsGivenBackAndExtendedTogether)
     EXPECT_THROW(support::throw_if_refused(transport_.ack_many(empty)), error);
 }
 
-TEST_F(MessageLease, ThatHasLapsedGetsItsTurnBesideBusyGroups)
+TEST_F(MessageLease, LapsedMessageGetsItsTurnBesideBusyGroups)
 {
     publish("second", "parked");
     for (int iteration = 0; iteration != 3; ++iteration) {
@@ -100,7 +100,7 @@ protected:
     message message_;
 };
 
-TEST_F(MessageHandle, ThatIsDroppedWakesAWaiter)
+TEST_F(MessageHandle, DroppingTheHandleWakesAWaiter)
 {
     auto waiting = db_.launch(transport_.claim());
     message_ = message();
@@ -108,7 +108,7 @@ TEST_F(MessageHandle, ThatIsDroppedWakesAWaiter)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(MessageHandle, ThatIsMovedIsKept)
+TEST_F(MessageHandle, MovingTheHandleKeepsTheLease)
 {
     message moved(std::move(message_));
     db_.settle();
@@ -117,7 +117,7 @@ TEST_F(MessageHandle, ThatIsMovedIsKept)
     EXPECT_TRUE(db_.run(moved.ack()));
 }
 
-TEST_F(MessageHandle, ThatIsMovedToItselfIsKept)
+TEST_F(MessageHandle, SelfMoveKeepsTheLease)
 {
     message& same = message_;
     message_ = std::move(same);
@@ -126,7 +126,7 @@ TEST_F(MessageHandle, ThatIsMovedToItselfIsKept)
     EXPECT_EQ(leased(), 1U);
 }
 
-TEST_F(MessageHandle, ThatIsOverwrittenIsFreeAtOnce)
+TEST_F(MessageHandle, IsReleasedWhenOverwritten)
 {
     publish("other", "other");
     message_ = db_.run(transport_.claim());
@@ -141,7 +141,7 @@ asio::awaitable<void> claim_and_throw(skein::transport queue)
     throw std::runtime_error(std::string(claimed.payload()));
 }
 
-TEST_F(MessageHandle, OfACoroutineThatThrowsIsFreeAtOnce)
+TEST_F(MessageHandle, IsReleasedWhenItsCoroutineThrows)
 {
     publish("other", "thrown");
     EXPECT_THROW(db_.run(claim_and_throw(transport_)), std::runtime_error);
@@ -156,7 +156,7 @@ asio::awaitable<void> hold_a_message(skein::transport queue)
     co_await never.async_wait(asio::use_awaitable);
 }
 
-TEST_F(MessageHandle, OfACoroutineThatIsDestroyedIsFreeAtOnce)
+TEST_F(MessageHandle, IsReleasedWhenItsCoroutineIsDestroyed)
 {
     publish("other", "held");
     {
@@ -172,7 +172,7 @@ TEST_F(MessageHandle, OfACoroutineThatIsDestroyedIsFreeAtOnce)
     EXPECT_EQ(peek(), "held");
 }
 
-TEST_F(MessageHandle, ThatWasNotDeliveredIsFreeAtOnce)
+TEST_F(MessageHandle, IsReleasedIfItNeverReachesTheCaller)
 {
     publish("other", "undelivered");
     {
@@ -196,7 +196,7 @@ TEST_F(MessageHandle, HasAFenceWithAnyBytesOfItsGroup)
     EXPECT_EQ(db_.run(transport_.attach(fence)).value().group(), group);
 }
 
-TEST_F(MessageHandle, ThatIsDetachedIsKept)
+TEST_F(MessageHandle, DetachingKeepsTheLease)
 {
     const message_fence fence = message_.detach();
     EXPECT_FALSE(message_);
@@ -210,7 +210,7 @@ TEST_F(MessageHandle, ThatIsDetachedIsKept)
     EXPECT_EQ(stored(), 0U);
 }
 
-TEST_F(MessageHandle, OfACancelledAckIsKept)
+TEST_F(MessageHandle, CancelledAckKeepsTheLease)
 {
     auto ack = db_.start(message_.ack());
     db_.poll(1); // the coroutine has begun, its batch has not
@@ -223,7 +223,7 @@ TEST_F(MessageHandle, OfACancelledAckIsKept)
     EXPECT_EQ(leased(), 1U);
 }
 
-TEST_F(MessageHandle, OfACancelledAckCanStillBeAcknowledged)
+TEST_F(MessageHandle, CancelledAckCanBeRepeated)
 {
     auto ack = db_.start(message_.ack());
     db_.poll(1); // the coroutine has begun, its batch has not
@@ -232,7 +232,7 @@ TEST_F(MessageHandle, OfACancelledAckCanStillBeAcknowledged)
     EXPECT_TRUE(db_.run(message_.ack()));
 }
 
-TEST_F(MessageHandle, ThatWasParkedIsLeftAloneByTheDrop)
+TEST_F(MessageHandle, DroppingItLeavesAParkedMessageParked)
 {
     EXPECT_TRUE(db_.run(message_.nack(10s)));
     message_ = message();
@@ -242,7 +242,7 @@ TEST_F(MessageHandle, ThatWasParkedIsLeftAloneByTheDrop)
     EXPECT_EQ(peek(), "m");
 }
 
-TEST_F(MessageHandle, MayBeCutShortAndMayHaveNoEnd)
+TEST_F(MessageHandle, LeaseCanBeShortenedOrMadeUnlimited)
 {
     EXPECT_TRUE(db_.run(message_.extend(std::chrono::hours::max())));
     EXPECT_EQ(message_.leased_until(), skein::clock::wall_time::max());
@@ -271,7 +271,7 @@ protected:
     }
 };
 
-TEST_F(AttachedMessage, IsAsItWasClaimed)
+TEST_F(AttachedMessage, HasTheFieldsOfTheOriginalClaim)
 {
     const headers about{{"trace", "7"}};
     publish("a", "1", {.headers = &about});
@@ -289,7 +289,7 @@ TEST_F(AttachedMessage, IsAsItWasClaimed)
     EXPECT_EQ(attach(claim().detach()).value().attempt(), std::nullopt);
 }
 
-TEST_F(AttachedMessage, IsNothingWhenTheClaimIsOver)
+TEST_F(AttachedMessage, IsAbsentAfterTheClaimHasEnded)
 {
     publish("a", "1");
     const message_fence lapsed = claim({.visibility = 1s}).detach();
@@ -301,7 +301,7 @@ TEST_F(AttachedMessage, IsNothingWhenTheClaimIsOver)
     EXPECT_FALSE(attach(acked));
 }
 
-TEST_F(AttachedMessage, HasAFenceWithCodesInItsTokenAlone)
+TEST_F(AttachedMessage, FenceEscapesItsTokenButNotItsGroup)
 {
     publish(":a:%25", "1");
     const message_fence fence = claim({.worker = "host:7%3A"}).detach();
@@ -316,7 +316,7 @@ TEST_F(AttachedMessage, NeedsAWellFormedFence)
          {"", "1", "1:t", ":t:g", "9223372036854775808:t:g", "+1:t:g", "-:t:g", "1x:t:g", "1:%:g",
           "1:t%3:g", "1:%41:g"}) {
         SCOPED_TRACE(token_text);
-        support::expect_refused("fence: malformed; <seq>:<token>:<group> is accepted",
+        support::expect_refused("fence: malformed; expected <seq>:<token>:<group>,",
                                 [&] { return message_fence::parse(token_text); });
     }
 }

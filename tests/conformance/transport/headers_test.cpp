@@ -55,7 +55,7 @@ TEST_F(MessageHeaders, GoWithAMessageThatMoves)
 TEST_F(MessageHeaders, ArePublishedInBatchesAndTransactions)
 {
     const skein::headers other{{"tenant", "8"}};
-    const std::vector<publication> both{{"a", "1", {.headers = &about_}},
+    const std::vector<new_message> both{{"a", "1", {.headers = &about_}},
                                         {"b", "2", {.headers = &other}}};
     auto publish_both = [&](transaction& tx) { transport_.publish_many(tx, both); };
     db_.run(db_.database().transaction(publish_both));
@@ -66,12 +66,12 @@ TEST_F(MessageHeaders, ArePublishedInBatchesAndTransactions)
     EXPECT_EQ(claim_headers(transport_), other);
 }
 
-TEST_F(MessageHeaders, ThatAreNotAcceptedAreRefusedBeforeAnythingIsWritten)
+TEST_F(MessageHeaders, InvalidHeadersAreRefusedBeforeAnythingIsWritten)
 {
     const skein::headers unnamed{{"", "x"}};
     const skein::headers endless{{"x", std::string(9000, 'x')}};
     for (const skein::headers* bad_headers : {&unnamed, &endless}) {
-        const std::vector<publication> all{{"a", "1"}, {"b", "2", {.headers = bad_headers}}};
+        const std::vector<new_message> all{{"a", "1"}, {"b", "2", {.headers = bad_headers}}};
         expect_refused("headers", [&] { return transport_.publish_many(all); });
     }
     EXPECT_FALSE(db_.run(transport_.try_claim()));

@@ -3,7 +3,7 @@
 #include "support/transport_harness.hpp"
 
 #include <skein/error.hpp>
-#include <skein/transport_inspection.hpp>
+#include <skein/transport.hpp>
 
 namespace {
 
@@ -57,7 +57,7 @@ TEST_P(TransportInspection, CountsWhatHasEndedAsWaiting)
     EXPECT_EQ(counts().waiting, 7U);
 }
 
-TEST_P(TransportInspection, TellsEveryGroupByName)
+TEST_P(TransportInspection, ReportsEveryGroupByName)
 {
     fill();
     const auto groups = this->groups();
@@ -89,7 +89,7 @@ TEST_P(TransportInspection, TellsEveryGroupByName)
     EXPECT_EQ(groups[2].worker, "");
 }
 
-TEST_P(TransportInspection, TellsAGroupAsFreeOnceItsLeaseHasEnded)
+TEST_P(TransportInspection, ReportsAGroupAsFreeOnceItsLeaseHasEnded)
 {
     fill();
     harness_.set_time(130);
@@ -101,7 +101,7 @@ TEST_P(TransportInspection, TellsAGroupAsFreeOnceItsLeaseHasEnded)
     EXPECT_EQ(groups()[1].last_claimed_at, at(100));
 }
 
-TEST_P(TransportInspection, TellsGroupsInPages)
+TEST_P(TransportInspection, ReportsGroupsInPages)
 {
     for (const char* name : {"b", "", "d", "a", "C", "\xc3\xa4"}) {
         harness_.publish(name, "m");
@@ -114,7 +114,7 @@ TEST_P(TransportInspection, TellsGroupsInPages)
     EXPECT_EQ(groups({}, {.limit = static_cast<std::size_t>(-1)}).size(), 6U);
 }
 
-TEST_P(TransportInspection, TellsTheGroupsThatAreWanted)
+TEST_P(TransportInspection, ReportsTheGroupsThatAreWanted)
 {
     fill();
     harness_.publish("free 2", "m", 3);

@@ -47,7 +47,7 @@ protected:
     bool ack(message held) { return db_.run(held.ack()); }
 };
 
-TEST_P(TransportLease, TellsItsEnd)
+TEST_P(TransportLease, ReportsItsEnd)
 {
     harness_.publish("a", "a");
     harness_.publish("b", "b");
@@ -64,7 +64,7 @@ TEST_P(TransportLease, LeaseExpiryRedelivers)
     EXPECT_EQ(harness_.claim_payload(), "e1");
 }
 
-TEST_P(TransportLease, ExpiryBoundaryInclusive)
+TEST_P(TransportLease, StillHoldsAtItsExactExpiry)
 {
     harness_.publish("g", "e1");
     harness_.claim(for_seconds(10));
@@ -74,7 +74,7 @@ TEST_P(TransportLease, ExpiryBoundaryInclusive)
     EXPECT_EQ(harness_.claim_payload(), "e1");
 }
 
-TEST_P(TransportLease, ZeroVisibility)
+TEST_P(TransportLease, ZeroVisibilityLapsesAsSoonAsTimePasses)
 {
     harness_.publish("g", "e1");
     harness_.claim(for_seconds(0));
@@ -119,7 +119,7 @@ TEST_P(TransportLease, StaleExtendIsNoop)
     EXPECT_EQ(harness_.claim_payload(), "e1");
 }
 
-TEST_P(TransportLease, StaleSameWorkerId)
+TEST_P(TransportLease, OldClaimIsStaleEvenWithTheSameWorkerId)
 {
     const auto lease = take_over(10, "w1");
     EXPECT_FALSE(harness_.ack(lease.before));
@@ -127,7 +127,7 @@ TEST_P(TransportLease, StaleSameWorkerId)
     EXPECT_TRUE(other().ack(lease.now));
 }
 
-TEST_P(TransportLease, LateAckNotReclaimed)
+TEST_P(TransportLease, LateAckSucceedsUnlessReclaimed)
 {
     harness_.publish("g", "m");
     const auto claimed = harness_.claim(for_seconds(10)).value();
@@ -136,7 +136,7 @@ TEST_P(TransportLease, LateAckNotReclaimed)
     EXPECT_EQ(harness_.claim_payload(), "none");
 }
 
-TEST_P(TransportLease, LateNackNotReclaimed)
+TEST_P(TransportLease, LateNackSucceedsUnlessReclaimed)
 {
     harness_.publish("g", "m");
     const auto claimed = harness_.claim(for_seconds(10)).value();
@@ -147,7 +147,7 @@ TEST_P(TransportLease, LateNackNotReclaimed)
     EXPECT_EQ(harness_.claim_payload(), "m");
 }
 
-TEST_P(TransportLease, DoubleAck)
+TEST_P(TransportLease, SecondAckHasNoEffect)
 {
     harness_.publish("g", "e1");
     harness_.publish("g", "e2");
@@ -157,7 +157,7 @@ TEST_P(TransportLease, DoubleAck)
     EXPECT_THAT(harness_.serve(2), ElementsAre("e2", "none"));
 }
 
-TEST_P(TransportLease, AckAfterNack)
+TEST_P(TransportLease, AckAfterNackHasNoEffect)
 {
     harness_.publish("g", "m");
     const auto claimed = harness_.claim().value();
@@ -166,7 +166,7 @@ TEST_P(TransportLease, AckAfterNack)
     EXPECT_EQ(harness_.claim_payload(), "m");
 }
 
-TEST_P(TransportLease, AckAfterPark)
+TEST_P(TransportLease, AckAfterParkHasNoEffect)
 {
     harness_.publish("g", "m");
     const auto claimed = harness_.claim().value();
@@ -177,7 +177,7 @@ TEST_P(TransportLease, AckAfterPark)
     EXPECT_EQ(harness_.claim_payload(), "m");
 }
 
-TEST_P(TransportLease, NackAfterAck)
+TEST_P(TransportLease, NackAfterAckHasNoEffect)
 {
     harness_.publish("g", "m");
     const auto claimed = harness_.claim().value();
@@ -188,7 +188,7 @@ TEST_P(TransportLease, NackAfterAck)
     EXPECT_EQ(harness_.claim_payload(), "none");
 }
 
-TEST_P(TransportLease, UnknownLease)
+TEST_P(TransportLease, UnknownFenceCannotBeAttached)
 {
     harness_.publish("g", "m");
     EXPECT_FALSE(attach(message_fence::parse("4711:w1#0:g")));
@@ -204,7 +204,7 @@ TEST_P(TransportLease, UnclaimedMessageCannotBeAttached)
     EXPECT_EQ(harness_.claim_payload(), "m");
 }
 
-TEST_P(TransportLease, AttachWrongGroup)
+TEST_P(TransportLease, FenceWithTheWrongGroupCannotBeAttached)
 {
     harness_.publish("g", "m");
     harness_.publish("h", "m");
@@ -255,7 +255,7 @@ TEST_P(TransportLease, WallClockStepDoesNotFreeAHeldLeaseEarly)
     EXPECT_TRUE(harness_.ack(claimed));
 }
 
-TEST_P(TransportLease, ReopenDurable)
+TEST_P(TransportLease, MessagesSurviveReopening)
 {
     harness_.publish("g", "e1");
     harness_.publish("g", "e2");
@@ -329,7 +329,7 @@ TEST_P(TransportUnpark, FreesNoOtherGroup)
     EXPECT_EQ(harness_.claim_payload(), "none");
 }
 
-TEST_P(TransportUnpark, WakesWhoWaits)
+TEST_P(TransportUnpark, WakesWaiters)
 {
     harness_.publish("g", "g1");
     park(50);

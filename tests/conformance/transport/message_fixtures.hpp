@@ -3,7 +3,7 @@
 #include "conformance/transport_fixture.hpp"
 #include "support/transport_harness.hpp"
 
-#include <skein/transport_inspection.hpp>
+#include <skein/transport.hpp>
 
 #include <chrono>
 #include <cstddef>

@@ -61,7 +61,7 @@ TEST_F(TransportJson, CarriesADocument)
     EXPECT_EQ(claimed.payload(), document.dump()) << "compact text";
 }
 
-TEST_F(TransportJson, CarriesATypeOfTheUsers)
+TEST_F(TransportJson, CarriesAUserDefinedType)
 {
     const parcel sent{"ann", 7};
     db_.run(transport_.publish("g", sent));
@@ -88,7 +88,7 @@ TEST_F(TransportJson, TakesOptionsLikeText)
     EXPECT_EQ(claimed->payload<parcel>(), sent);
 }
 
-TEST_F(TransportJson, DoesNotTakeTextForADocument)
+TEST_F(TransportJson, DoesNotEncodeAStringAsJson)
 {
     db_.run(transport_.publish("g", "plain"));
     EXPECT_EQ(claim().payload(), "plain");

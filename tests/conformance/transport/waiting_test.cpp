@@ -139,7 +139,7 @@ TEST_P(TransportWaiting, ClaimSleepsOnWhenALeaseIsExtended)
     EXPECT_EQ(outcome(claim), "m");
 }
 
-TEST_P(TransportWaiting, ChoosyClaimsHideNobody)
+TEST_P(TransportWaiting, FilteredClaimsDoNotBlockOtherWaiters)
 {
     auto high = harness_.start_claim(at_least(3));
     auto keyed = harness_.start_claim(of_keys({"a"}));
@@ -199,7 +199,7 @@ TEST_P(TransportWaiting, AStepOfTheWallClockIsSeenBeforeLong)
     EXPECT_EQ(outcome(claim), "m");
 }
 
-TEST_P(TransportWaiting, CloseIdempotent)
+TEST_P(TransportWaiting, CloseIsIdempotent)
 {
     harness_.publish("g", "m");
     const auto claimed = harness_.claim().value();
@@ -230,7 +230,7 @@ protected:
     }
 };
 
-TEST_F(MessageWaiting, ForARoutingKeyEndsWhenAMessageOfThatKeyComes)
+TEST_F(MessageWaiting, WaitForARoutingKeyEndsWhenAMessageOfThatKeyComes)
 {
     const std::vector<std::string_view> keys{"red", "green"};
     message_claim_options choosy;
@@ -252,7 +252,7 @@ std::size_t done(const std::vector<support::operation<message>>& started)
                                                   [](const auto& wait) { return wait.is_done(); }));
 }
 
-TEST_F(MessageWaiting, OfAHundredAndFiftyIsWokenAHundredTimesForAHundredMessages)
+TEST_F(MessageWaiting, HundredMessagesWakeExactlyAHundredWaiters)
 {
     std::vector<support::operation<message>> waiting = start_claims(150);
     std::vector<operation<void>> publishers;
@@ -265,7 +265,7 @@ TEST_F(MessageWaiting, OfAHundredAndFiftyIsWokenAHundredTimesForAHundredMessages
                             [](const auto& wait) { return wait.is_done(); }));
 }
 
-TEST_F(MessageWaiting, KeepsItsPlaceInTheLineWhenItIsOvertakenInAnother)
+TEST_F(MessageWaiting, WaitersWithDifferentFiltersKeepTheirOrder)
 {
     message_claim_options medium;
     medium.min_priority = 2;
@@ -281,7 +281,7 @@ TEST_F(MessageWaiting, KeepsItsPlaceInTheLineWhenItIsOvertakenInAnother)
     EXPECT_FALSE(third.is_done());
 }
 
-TEST_F(MessageWaiting, OnTwoTransportsIsIndependent)
+TEST_F(MessageWaiting, WaitsOnTwoTransportsAreIndependent)
 {
     skein::transport_options elsewhere;
     elsewhere.prefix = "elsewhere";
@@ -293,7 +293,7 @@ TEST_F(MessageWaiting, OnTwoTransportsIsIndependent)
     EXPECT_TRUE(remote_claim.is_done());
 }
 
-TEST_F(MessageWaiting, ThatIsCancelledDoesNotKeepTheOthersFromBeingServed)
+TEST_F(MessageWaiting, CancelledWaitDoesNotBlockOthers)
 {
     std::vector<operation<message>> waiting;
     for (int iteration = 0; iteration < 100; ++iteration) {

@@ -142,9 +142,9 @@ public:
 
     void restore(std::string_view release) override
     {
-        // The name of one function begins with the name of the dump's schema.
+        // The names of some functions begin with the name of the dump's schema.
         sql(replaced_in(replaced_in(read_dump(release, "postgres.sql"), "skein_stored", name_),
-                        name_ + "_name", "skein_stored_name"));
+                        name_ + "_", "skein_stored_"));
     }
 
     void remove_long_name() override

@@ -1,7 +1,7 @@
 // A database that an earlier release has filled is upgraded, and every feature goes on from what is
 // stored. The file fill_main.cpp of each release shows what that is.
 
-#include "conformance/upgrade/stored_database.hpp"
+#include "conformance/upgrade/stored_fixture.hpp"
 #include "support/manual_database.hpp"
 #include "support/refusal.hpp"
 #include "support/test_name.hpp"
@@ -28,77 +28,6 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::Pair;
 using ::testing::UnorderedElementsAre;
-
-/// The parameter is the release.
-class StoredDatabase : public ::testing::TestWithParam<const char*> {
-protected:
-    static constexpr clock::wall_time stored_at{1'800'000'000s};
-
-    static support::manual_database open(const stored_database& stored)
-    {
-        return support::manual_database(stored.storage(), support::manual_database::quick(),
-                                        std::make_shared<testing::manual_clock>(stored_at));
-    }
-
-    static std::unique_ptr<stored_database> restored()
-    {
-        std::unique_ptr<stored_database> stored = make_empty_database();
-        stored->restore(GetParam());
-        stored->remove_long_name();
-        return stored;
-    }
-
-    /// Claims and acknowledges all jobs that are due; returns their payloads in order.
-    std::vector<std::string> serve(std::string_view queue)
-    {
-        std::vector<std::string> payloads;
-        while (std::optional<job> next = db_.run(database_.queue(queue).try_claim())) {
-            payloads.emplace_back(next->payload());
-            EXPECT_TRUE(db_.run(next->ack()));
-        }
-        return payloads;
-    }
-
-    /// The same for messages.
-    std::vector<std::string> deliver(const transport& messages,
-                                     const message_claim_options& options = {})
-    {
-        std::vector<std::string> payloads;
-        while (std::optional<message> next = db_.run(messages.try_claim(options))) {
-            payloads.emplace_back(next->payload());
-            EXPECT_TRUE(db_.run(next->ack()));
-        }
-        return payloads;
-    }
-
-    job claim(std::string_view queue)
-    {
-        return db_.run(database_.queue(queue).try_claim()).value();
-    }
-
-    /// Takes over the job that the worker "old" holds.
-    job attach(std::string_view name)
-    {
-        const queue jobs = database_.queue(name);
-        const std::int64_t id = db_.run(jobs.list({.state = live_state::processing})).at(0).id;
-        return db_.run(jobs.attach(job_fence(id, "old", 1))).value();
-    }
-
-    /// The id of a job that has ended.
-    std::int64_t id_of(std::string_view name)
-    {
-        const auto events = db_.run(database_.stream("ids").read_since(0, 1, {.key = name}));
-        return std::stoll(events.at(0).payload);
-    }
-
-    /// Whether the release had registered workers, throttling and typed jobs.
-    static bool is_since_0_3() { return std::string_view(GetParam()) != "0.2.0"; }
-
-    const skein::headers tenant_{{"tenant", "7"}};
-    const std::unique_ptr<stored_database> stored_ = restored();
-    support::manual_database db_ = open(*stored_);
-    const database database_ = db_.database();
-};
 
 TEST_P(StoredDatabase, IsReadWithoutAChange)
 {
@@ -137,7 +66,10 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
     EXPECT_EQ(stored_->rows(), rows);
 }
 
-TEST_P(StoredDatabase, UpgradeIsRefusedWithoutAChangeWhileALongNameIsInUse)
+/// The releases that accepted names of any length.
+class StoredLongName : public StoredDatabase {};
+
+TEST_P(StoredLongName, UpgradeIsRefusedWithoutAChangeWhileALongNameIsInUse)
 {
     const std::unique_ptr<stored_database> stored = make_empty_database();
     stored->restore(GetParam());
@@ -153,6 +85,9 @@ TEST_P(StoredDatabase, UpgradeIsRefusedWithoutAChangeWhileALongNameIsInUse)
     stored->remove_long_name();
     EXPECT_TRUE(enqueue().is_created());
 }
+
+INSTANTIATE_TEST_SUITE_P(Release, StoredLongName, ::testing::Values("0.2.0", "0.3.0"),
+                         support::named_by_text);
 
 asio::awaitable<void> do_nothing(job& /*held*/)
 {
@@ -171,6 +106,10 @@ void use_every_feature(support::manual_database& db)
     db.run(jobs.request_stop(claimed.id()));
     db.run(handles.results().save(claimed.id(), "1"));
     EXPECT_TRUE(db.run(claimed.ack()));
+    db.run(jobs.configure({.max_jobs = 9}));
+    db.run(jobs.enqueue("2", {.due = 1h + 250ms}));
+    db.run(handles.queue("new orders").enqueue(R"("children")"));
+    EXPECT_EQ(drain_stored_orders(db, "new orders"), 0U);
     db.run(handles.transport().publish("new", "1", {.headers = &headers}));
     db.run(handles.transport({.prefix = "second"}).publish("new", "1"));
     db.run(handles.stream("new").publish("1", {.headers = &headers}));
@@ -257,9 +196,9 @@ TEST_P(StoredDatabase, RemembersHowJobsEnded)
         return db_.run(database_.results().wait(id_of(name)));
     };
     EXPECT_EQ(end_of("kept").result, "42");
-    EXPECT_EQ(end_of("finished").state, job_outcome::finished);
-    EXPECT_EQ(end_of("cancelled").state, job_outcome::cancelled);
-    EXPECT_EQ(end_of("purged").state, job_outcome::dead);
+    EXPECT_EQ(end_of("finished").outcome, job_outcome::finished);
+    EXPECT_EQ(end_of("cancelled").outcome, job_outcome::cancelled);
+    EXPECT_EQ(end_of("purged").outcome, job_outcome::dead);
     EXPECT_EQ(end_of("dead").last_error, "broken");
     EXPECT_EQ(db_.run(database_.find_job(id_of("kept"))).value().headers, tenant_);
 
@@ -423,15 +362,16 @@ TEST_P(StoredDatabase, RemembersThePermitsThatWereTaken)
     }
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::Values("0.2.0", "0.3.0"),
+INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::Values("0.2.0", "0.3.0", "0.4.0"),
                          support::named_by_text);
 
 /// The features that release 0.3 has added.
 class StoredWorkers : public StoredDatabase {};
 
-TEST_P(StoredWorkers, HaveAnEmptyHistory)
+TEST_P(StoredWorkers, HistoryIsEmptyOnlyIfTheReleaseRecordedNone)
 {
-    EXPECT_TRUE(db_.run(database_.history()).all_queues.empty());
+    EXPECT_EQ(db_.run(database_.history()).all_queues.empty(),
+              std::string_view(GetParam()) == "0.3.0");
 }
 
 TEST_P(StoredWorkers, AreListedWithTheirTotals)
@@ -464,7 +404,7 @@ TEST_P(StoredWorkers, HaveLeftThrottledJobsThatRunInTheirTurns)
     auto worker = db_.launch(skein::run(jobs, handler));
     for (const std::size_t waiting : {2U, 1U, 0U}) {
         const queue_counts counts = db_.run(jobs.counts());
-        EXPECT_EQ(counts.pending + counts.scheduled + counts.held, waiting);
+        EXPECT_EQ(counts.pending + counts.scheduled, waiting);
         db_.pass(1h, 5min);
     }
     worker.cancel();
@@ -481,7 +421,7 @@ TEST_P(StoredWorkers, FindTypedJobsAndNamesOfAnyBytes)
     EXPECT_THAT(serve("not UTF-8: \xff"), ElementsAre(R"("odd")"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::Values("0.3.0"),
+INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::Values("0.3.0", "0.4.0"),
                          support::named_by_text);
 
 } // namespace

@@ -62,7 +62,7 @@ TYPED_TEST(CancelledWait, LosesNothingAtWhateverMomentThatComes)
     EXPECT_GT(outcomes[false], 0) << "it was never too late";
 }
 
-TYPED_TEST(CancelledWait, AtTheEndOfItsLimitHasGotNothing)
+TYPED_TEST(CancelledWait, TakesNothingWhenCancelledAtItsTimeout)
 {
     scene<TypeParam> env;
     bool is_done_before = false;

@@ -11,7 +11,7 @@ template <class Kind>
 class WaitUntilTheEnd : public ::testing::Test {};
 TYPED_TEST_SUITE(WaitUntilTheEnd, every_kind, kind_names);
 
-TYPED_TEST(WaitUntilTheEnd, OfTheDatabase)
+TYPED_TEST(WaitUntilTheEnd, EndsWhenTheDatabaseCloses)
 {
     scene<TypeParam> env;
     auto wait = env.start();
@@ -23,7 +23,7 @@ TYPED_TEST(WaitUntilTheEnd, OfTheDatabase)
     EXPECT_EQ(support::code_of([&] { return env.start().result(); }), errc::closed);
 }
 
-TYPED_TEST(WaitUntilTheEnd, OfTheLastHandleOfTheDatabase)
+TYPED_TEST(WaitUntilTheEnd, EndsWhenTheLastDatabaseHandleIsDropped)
 {
     scene<TypeParam> env;
     auto wait = env.start();
@@ -35,7 +35,7 @@ template <class Kind>
 class WaitOfAContext : public ::testing::Test {};
 TYPED_TEST_SUITE(WaitOfAContext, kept_kinds, kind_names);
 
-TYPED_TEST(WaitOfAContext, ThatEndsLosesNothing)
+TYPED_TEST(WaitOfAContext, LosesNothingWhenTheContextIsDestroyed)
 {
     for (const bool is_served_before : {false, true}) {
         scene<TypeParam> env;

@@ -13,7 +13,7 @@ template <class Kind>
 class WaitWithALimit : public ::testing::Test {};
 TYPED_TEST_SUITE(WaitWithALimit, every_kind, kind_names);
 
-TYPED_TEST(WaitWithALimit, OfNoneIsATryWhichAnswersAtOnce)
+TYPED_TEST(WaitWithALimit, ZeroTimeoutReturnsAtOnce)
 {
     scene<TypeParam> env;
     EXPECT_FALSE(env.try_now());
@@ -36,7 +36,7 @@ TYPED_TEST(WaitWithALimit, ReturnsWhatIsThereEvenWithoutTimeToWait)
     EXPECT_TRUE(has_got(wait));
 }
 
-TYPED_TEST(WaitWithALimit, ReturnsNothingWhenThatHasPassedAndLeavesNothingBehind)
+TYPED_TEST(WaitWithALimit, TimeoutReturnsNothingAndLeavesNothingBehind)
 {
     scene<TypeParam> env;
     auto wait = env.start_within(5s);
@@ -59,7 +59,7 @@ TYPED_TEST(WaitWithALimit, ReturnsWhatComesInTime)
     EXPECT_TRUE(has_got(wait));
 }
 
-TYPED_TEST(WaitWithALimit, ThatHasPassedLeavesTheOthersToWait)
+TYPED_TEST(WaitWithALimit, TimeoutDoesNotAffectOtherWaiters)
 {
     scene<TypeParam> env;
     auto brief = env.start_within(1s);
@@ -71,7 +71,7 @@ TYPED_TEST(WaitWithALimit, ThatHasPassedLeavesTheOthersToWait)
     EXPECT_TRUE(has_got(patient));
 }
 
-TYPED_TEST(WaitWithALimit, OfTheLongestTimeHasNone)
+TYPED_TEST(WaitWithALimit, MaximumTimeoutNeverExpires)
 {
     for (const duration limit :
          {duration(std::chrono::years{200}), duration::max(),
@@ -84,7 +84,7 @@ TYPED_TEST(WaitWithALimit, OfTheLongestTimeHasNone)
     }
 }
 
-TYPED_TEST(WaitWithALimit, ThatIsNoNumberIsRefused)
+TYPED_TEST(WaitWithALimit, NanTimeoutIsRefused)
 {
     scene<TypeParam> env;
     const duration none{std::numeric_limits<double>::quiet_NaN()};

@@ -62,7 +62,7 @@ TEST_F(BatchWorker, CountsBatchesAsSlotsAndJobsAsOutcomes)
     stop(run);
 }
 
-TEST_F(BatchWorker, TellsObserversOfEachJob)
+TEST_F(BatchWorker, ReportsEachJobToObservers)
 {
     add_jobs(3);
     const auto recorder = std::make_shared<support::recording_observer>();

@@ -16,7 +16,7 @@ using skein::testing::failed_attempt;
 
 class Drain : public conformance::drain_fixture {};
 
-TEST_F(Drain, TellsWhatHasComeOfEveryJobThatIsDue)
+TEST_F(Drain, ReportsTheOutcomeOfEveryDueJob)
 {
     for (const char* number : {"0", "0", "1", "2", "\"x\"", "3", "4"}) {
         enqueue(number);
@@ -28,7 +28,7 @@ TEST_F(Drain, TellsWhatHasComeOfEveryJobThatIsDue)
     EXPECT_EQ(counts().processing, 0U);
 }
 
-TEST_F(Drain, OfNothingIsNothing)
+TEST_F(Drain, EmptyQueueGivesAnEmptyReport)
 {
     EXPECT_EQ(drain(queue_, act), drain_counts{});
 }
@@ -58,7 +58,7 @@ TEST_F(Drain, RunsOneAfterTheOther)
     EXPECT_EQ(drain(queue_, handler).finished, 5U);
 }
 
-TEST_F(Drain, RunsAsManyAtOnceAsItIsTold)
+TEST_F(Drain, ObeysItsConcurrency)
 {
     for (int i = 0; i < 5; ++i) {
         enqueue();
@@ -104,7 +104,7 @@ TEST_F(Drain, TakesFromSeveralQueues)
     EXPECT_EQ(drain(both, act).finished, 2U);
 }
 
-TEST_F(Drain, OfATransportRunsItsMessages)
+TEST_F(Drain, RunsTheMessagesOfATransport)
 {
     const skein::transport mails = db_.database().transport();
     for (int i = 0; i < 3; ++i) {

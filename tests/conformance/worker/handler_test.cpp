@@ -169,7 +169,7 @@ TEST_F(Handler, LivesUntilItsLastCallHasEnded)
     EXPECT_TRUE(watched.expired());
 }
 
-TEST_F(Handler, IsCalledForAsManyJobsAtOnceAsThereArePlaces)
+TEST_F(Handler, IsCalledForAsManyJobsAtOnceAsThereAreSlots)
 {
     for (int i = 0; i < 10; ++i) {
         enqueue();
@@ -216,7 +216,7 @@ TEST_F(Handler, IsWokenByWhatIsEnqueuedLater)
     stop(run);
 }
 
-TEST_F(Handler, NeedsAcceptableOptions)
+TEST_F(Handler, InvalidOptionsAreRefused)
 {
     const auto handler = [](job&) -> asio::awaitable<void> { co_return; };
     const auto refusal = [&](const worker_options& options) -> std::string {
@@ -255,7 +255,7 @@ TEST_F(Handler, NeedsAcceptableOptions)
     EXPECT_THROW(support::throw_if_refused(skein::run(momentary, handler)), error);
 }
 
-TEST_F(Handler, IsCalledWithTheLongestOfEverything)
+TEST_F(Handler, RunsWithMaximumOptionValues)
 {
     constexpr duration for_ever = duration::max();
     const std::int64_t id = enqueue("1");

@@ -178,12 +178,12 @@ TEST_F(Handlers, AreOnePerKind)
         const auto all = handlers(on("email", send), on("invoice", send), on("email", send));
     };
     EXPECT_EQ(refusal(twice, errc::invalid_argument),
-              "handlers: the kind \"email\" has two; one for each kind is accepted");
+              "handlers: the kind \"email\" has two handlers; only one is allowed");
     EXPECT_THAT(refusal([&] { static_cast<void>(on("", send)); }, errc::invalid_argument),
-                HasSubstr("kind: it is empty"));
+                HasSubstr("kind: must not be empty"));
 }
 
-TEST_F(Handlers, MayBeWrittenWhereTheyAreUsed)
+TEST_F(Handlers, CanBeDefinedInline)
 {
     const email ann{"ann"};
     db_.run(queue_.enqueue(of_kind("email", ann)));
@@ -209,7 +209,7 @@ TEST(OfKind, IsAnEnvelopeOfJson)
     EXPECT_EQ(of_kind("a\"b", " [1.10] "), R"({"kind":"a\"b","payload": [1.10] })");
 }
 
-TEST(OfKind, RefusesWhatIsNotAccepted)
+TEST(OfKind, RefusesInvalidArguments)
 {
     const auto attempt = [](std::string_view kind, const std::string& payload) {
         return [=] { static_cast<void>(of_kind(kind, payload)); };

@@ -81,7 +81,7 @@ TEST_F(WorkerLease, IsThatOfTheQueueIfTheQueueHasOne)
     gate_.open();
 }
 
-TEST_F(WorkerLease, IsExtendedByThreesOfTheShortest)
+TEST_F(WorkerLease, IsExtendedAfterAThirdOfTheShortestLease)
 {
     const skein::queue brief = db_.database().queue("brief", {.visibility = 3s});
     db_.run(brief.enqueue("1"));
@@ -94,7 +94,7 @@ TEST_F(WorkerLease, IsExtendedByThreesOfTheShortest)
     gate_.open();
 }
 
-TEST_F(WorkerLease, OfACancelledJobIsLost)
+TEST_F(WorkerLease, IsLostWhenTheJobIsCancelled)
 {
     auto run = start_waiting(1, {.visibility = 30s});
     EXPECT_TRUE(db_.run(queue_.cancel(1)));
@@ -104,7 +104,7 @@ TEST_F(WorkerLease, OfACancelledJobIsLost)
     stop(run);
 }
 
-TEST_F(WorkerLease, TellsThatTheJobIsAskedToStop)
+TEST_F(WorkerLease, ReportsThatTheJobIsAskedToStop)
 {
     auto run = start_waiting(2, {.visibility = 30s});
     EXPECT_TRUE(db_.run(queue_.request_stop(2)));
@@ -119,7 +119,7 @@ TEST_F(WorkerLease, TellsThatTheJobIsAskedToStop)
     stop(run);
 }
 
-TEST_F(WorkerLease, OfAJobThatIsAskedToStopLeavesAHandlerThatReturnsDone)
+TEST_F(WorkerLease, HandlerThatReturnsAfterAStopRequestFinishesItsJob)
 {
     enqueue();
     const auto handler = [this](job& held) -> asio::awaitable<int> {
@@ -139,7 +139,7 @@ TEST_F(WorkerLease, OfAJobThatIsAskedToStopLeavesAHandlerThatReturnsDone)
     stop(run);
 }
 
-TEST_F(WorkerLease, OfAJobThatIsAskedToStopHoldsWhileItsHandlerComesToAnEnd)
+TEST_F(WorkerLease, HoldsAfterAStopRequestUntilTheHandlerEnds)
 {
     enqueue();
     const auto handler = [this](job&) -> asio::awaitable<void> {
@@ -169,7 +169,7 @@ TEST_F(WorkerLease, IsKeptWhenItHasLapsedAndNobodyHasTakenTheJob)
     EXPECT_EQ(live_jobs(), 0U);
 }
 
-TEST_F(WorkerLease, OfWhatTheHandlerHasSettledIsNoNews)
+TEST_F(WorkerLease, HandlerThatHasSettledItsJobIsNotCancelled)
 {
     enqueue();
     const auto handler = [this](job& held) -> asio::awaitable<void> {

@@ -76,7 +76,7 @@ TEST_F(MessageFailure, EndsInTheDeadLettersAfterItsLastAttemptAndTheGroupGoesOn)
     stop(run);
 }
 
-TEST_F(MessageFailure, ForGoodMovesAtOnceAlsoWithoutALimit)
+TEST_F(MessageFailure, PermanentFailureMovesTheMessageEvenWithoutAnAttemptLimit)
 {
     publish("a", "not a number");
     publish("a", "7");
@@ -95,7 +95,7 @@ TEST_F(MessageFailure, ForGoodMovesAtOnceAlsoWithoutALimit)
     stop(run);
 }
 
-TEST_F(MessageFailure, ThatEndsItsWorkerEachTimeEndsInTheDeadLetters)
+TEST_F(MessageFailure, MessageThatAlwaysKillsItsWorkerBecomesADeadLetter)
 {
     publish("a", "1");
     publish("a", "2");
@@ -115,7 +115,7 @@ TEST_F(MessageFailure, ThatEndsItsWorkerEachTimeEndsInTheDeadLetters)
     stop(run);
 }
 
-TEST_F(MessageFailure, IsNoStopAndNoSnooze)
+TEST_F(MessageFailure, StopsAndSnoozesUseNoAttempt)
 {
     publish("a", "1");
     int calls = 0;
@@ -139,7 +139,7 @@ TEST_F(MessageFailure, IsNoStopAndNoSnooze)
     EXPECT_EQ(db_.run(mails_.claim({.counts_attempt = true})).attempt(), 1);
 }
 
-TEST_F(MessageFailure, InTheGroupOfFailedMessagesWaitsThere)
+TEST_F(MessageFailure, MessageThatFailsInTheDestinationGroupStaysThere)
 {
     publish("a", "1");
     const auto handler = [this](message& held) -> asio::awaitable<void> {
@@ -152,7 +152,7 @@ TEST_F(MessageFailure, InTheGroupOfFailedMessagesWaitsThere)
     EXPECT_EQ(messages(), 1U);
     ASSERT_THAT(db_.warnings(), SizeIs(2));
     EXPECT_THAT(db_.warnings().back(),
-                HasSubstr("message 2 has failed for good; it and its group"));
+                HasSubstr("message 2 has failed permanently; it and its group"));
     db_.advance(9s);
     EXPECT_THAT(seen_, ElementsAre("a", "failed", "failed"));
     EXPECT_EQ(messages(), 1U);
@@ -198,7 +198,7 @@ TEST_F(MessageFailure, KeepsTheOrderOfItsGroupWithTwoWorkers)
     stop(local_run);
 }
 
-TEST_F(MessageFailure, IsNotWhatAnotherWorkerTakes)
+TEST_F(MessageFailure, WorkerTakesOnlyMessagesThatMatchItsFilter)
 {
     publish("low", "low", {.priority = 0, .routing_key = "a"});
     publish("high", "high", {.priority = 3, .routing_key = "a"});
@@ -229,7 +229,7 @@ TEST_F(MessageFailure, IsNotWhatAnotherWorkerTakes)
     EXPECT_THAT(taken({}), ElementsAre("low", "other"));
 }
 
-TEST_F(MessageFailure, OptionsThatMakeNoSenseAreRefused)
+TEST_F(MessageFailure, InvalidOptionsAreRefused)
 {
     const auto handler = [](std::string_view) -> asio::awaitable<void> { co_return; };
     const auto start_with = [&](const message_worker_options& options) {

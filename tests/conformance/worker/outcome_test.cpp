@@ -52,7 +52,7 @@ protected:
     std::vector<std::string> seen_;
 };
 
-TEST_F(Outcome, OfAReturnIsDone)
+TEST_F(Outcome, ReturningFinishesTheJob)
 {
     const auto handler = [](job&) -> asio::awaitable<void> { co_return; };
     const std::int64_t id = work(handler);
@@ -60,7 +60,7 @@ TEST_F(Outcome, OfAReturnIsDone)
     EXPECT_EQ(result_of(id), std::nullopt);
 }
 
-TEST_F(Outcome, OfAValueIsKeptAsTheResult)
+TEST_F(Outcome, ReturnedValueIsStoredAsTheResult)
 {
     const auto handler = [](int number) -> asio::awaitable<std::vector<int>> {
         co_return std::vector<int>{number, number + 1};
@@ -72,7 +72,7 @@ TEST_F(Outcome, OfAValueIsKeptAsTheResult)
     EXPECT_EQ(result_of(id), std::nullopt);
 }
 
-TEST_F(Outcome, ReachesWhoWaitsForTheResult)
+TEST_F(Outcome, ReachesAWaitForTheResult)
 {
     const auto handler = [](int number) -> asio::awaitable<int> { co_return number * 2; };
     const std::int64_t id = enqueue("21");
@@ -82,7 +82,7 @@ TEST_F(Outcome, ReachesWhoWaitsForTheResult)
     EXPECT_EQ(waiting.result().result, "42");
 }
 
-TEST_F(Outcome, OfAnExceptionIsAnotherAttemptAfterThePause)
+TEST_F(Outcome, ExceptionRetriesTheJobAfterTheBackoff)
 {
     const auto handler = [](job&) -> asio::awaitable<void> {
         co_await asio::this_coro::executor;
@@ -99,7 +99,7 @@ TEST_F(Outcome, OfAnExceptionIsAnotherAttemptAfterThePause)
     EXPECT_EQ(info_of(id).attempts, 2);
 }
 
-TEST_F(Outcome, OfAnExceptionComesBackWithinItsGrowingPause)
+TEST_F(Outcome, RetryDelayStaysWithinTheGrowingBackoff)
 {
     const auto handler = [](job&) -> asio::awaitable<void> {
         co_await asio::this_coro::executor;
@@ -116,7 +116,7 @@ TEST_F(Outcome, OfAnExceptionComesBackWithinItsGrowingPause)
     EXPECT_EQ(info_of(id).attempts, 7);
 }
 
-TEST_F(Outcome, OfAnExceptionHasAPauseThatFollowsFromTheClock)
+TEST_F(Outcome, JitterIsSeededByTheClock)
 {
     const auto handler = [](job&) -> asio::awaitable<void> {
         co_await asio::this_coro::executor;
@@ -133,7 +133,7 @@ TEST_F(Outcome, OfAnExceptionHasAPauseThatFollowsFromTheClock)
     EXPECT_NE(first_pause(), pause) << "so workers do not retry in step";
 }
 
-TEST_F(Outcome, OfTheLastExceptionIsADeadLetterWithItsText)
+TEST_F(Outcome, ExceptionInTheLastAttemptMakesADeadLetterWithItsMessage)
 {
     const auto handler = [](job&) -> asio::awaitable<void> {
         co_await asio::this_coro::executor;
@@ -143,7 +143,7 @@ TEST_F(Outcome, OfTheLastExceptionIsADeadLetterWithItsText)
     EXPECT_EQ(state_of(id), "dead: the server is \uFFFD down");
 }
 
-TEST_F(Outcome, OfWhatIsNoExceptionIsAFailureToo)
+TEST_F(Outcome, ThrowingANonStandardTypeIsAFailure)
 {
     const auto handler = [](job&) -> asio::awaitable<void> {
         co_await asio::this_coro::executor;
@@ -153,7 +153,7 @@ TEST_F(Outcome, OfWhatIsNoExceptionIsAFailureToo)
     EXPECT_EQ(state_of(id), "dead: unknown exception");
 }
 
-/// An exception without a text of its own.
+/// An exception without a message of its own.
 struct silent : std::exception {
     explicit silent(const char* said) : text(said) {}
     const char* what() const noexcept override { return text; }
@@ -161,7 +161,7 @@ struct silent : std::exception {
     const char* text;
 };
 
-TEST_F(Outcome, OfAnExceptionThatSaysNothingHasATextAllTheSame)
+TEST_F(Outcome, ExceptionWithoutAMessageStillRecordsAnError)
 {
     for (const char* text : {static_cast<const char*>(nullptr), ""}) {
         const auto handler = [text](job&) -> asio::awaitable<void> {
@@ -169,12 +169,12 @@ TEST_F(Outcome, OfAnExceptionThatSaysNothingHasATextAllTheSame)
             throw silent(text);
         };
         const std::int64_t id = work(handler, {.max_attempts = 1});
-        EXPECT_EQ(state_of(id), "dead: an exception without a text");
+        EXPECT_EQ(state_of(id), "dead: an exception without a message");
         stop(*run_);
     }
 }
 
-TEST_F(Outcome, OfAnExceptionWithAHugeTextHasItsBeginning)
+TEST_F(Outcome, HugeExceptionMessageIsTruncated)
 {
     const auto handler = [](job&) -> asio::awaitable<void> {
         co_await asio::this_coro::executor;
@@ -184,7 +184,7 @@ TEST_F(Outcome, OfAnExceptionWithAHugeTextHasItsBeginning)
     EXPECT_EQ(state_of(id), "dead: " + std::string(4096, 'x'));
 }
 
-TEST_F(Outcome, OfAPermanentFailureIsADeadLetterAtOnce)
+TEST_F(Outcome, PermanentFailureMakesADeadLetterAtOnce)
 {
     const auto handler = [](job&) -> asio::awaitable<void> {
         co_await asio::this_coro::executor;
@@ -194,7 +194,7 @@ TEST_F(Outcome, OfAPermanentFailureIsADeadLetterAtOnce)
     EXPECT_EQ(state_of(id), "dead: there is no such customer");
 }
 
-TEST_F(Outcome, OfASnoozeIsPutOffAndNotCounted)
+TEST_F(Outcome, SnoozeDelaysTheJobAndUsesNoAttempt)
 {
     int calls = 0;
     const auto handler = [&](job&) -> asio::awaitable<void> {
@@ -213,7 +213,7 @@ TEST_F(Outcome, OfASnoozeIsPutOffAndNotCounted)
     EXPECT_EQ(state_of(id), "gone");
 }
 
-TEST_F(Outcome, OfAnUndecodablePayloadIsADeadLetterAndTheOthersGoOn)
+TEST_F(Outcome, UndecodablePayloadIsADeadLetterAndTheOthersGoOn)
 {
     std::vector<std::int64_t> ids;
     for (const char* payload : {"1", "2", R"("three")", "4", "5"}) {
@@ -230,7 +230,7 @@ TEST_F(Outcome, OfAnUndecodablePayloadIsADeadLetterAndTheOthersGoOn)
     EXPECT_EQ(live_jobs(), 0U);
 }
 
-TEST_F(Outcome, IsTheHandlersWhenItMovesTheJobAway)
+TEST_F(Outcome, IsLeftToAHandlerThatMovesTheJobAway)
 {
     job kept;
     const auto handler = [&](job& held) -> asio::awaitable<void> {
@@ -245,7 +245,7 @@ TEST_F(Outcome, IsTheHandlersWhenItMovesTheJobAway)
     EXPECT_EQ(state_of(id), "gone");
 }
 
-TEST_F(Outcome, IsTheHandlersWhenItDetachesTheJob)
+TEST_F(Outcome, IsLeftToAHandlerThatDetachesTheJob)
 {
     job_fence fence;
     const auto handler = [&](job& held) -> asio::awaitable<void> {
@@ -258,7 +258,7 @@ TEST_F(Outcome, IsTheHandlersWhenItDetachesTheJob)
     EXPECT_TRUE(db_.run(db_.run(queue_.attach(fence)).value().ack()));
 }
 
-TEST_F(Outcome, OfAFailureAfterTheHandlersOwnEndChangesNothing)
+TEST_F(Outcome, FailureAfterTheHandlersOwnEndChangesNothing)
 {
     const auto handler = [](job& held) -> asio::awaitable<void> {
         const bool is_ours = co_await held.ack();
@@ -269,7 +269,7 @@ TEST_F(Outcome, OfAFailureAfterTheHandlersOwnEndChangesNothing)
     stop(*run_);
 }
 
-TEST_F(Outcome, OfATimeLimitIsAFailure)
+TEST_F(Outcome, ExceededTimeLimitIsAFailure)
 {
     const auto handler = [this](job&) -> asio::awaitable<void> { co_await gate_.pass(); };
     const std::int64_t id = work(handler, {.max_attempts = 1}, {.time_limit = 30s});
@@ -280,7 +280,7 @@ TEST_F(Outcome, OfATimeLimitIsAFailure)
     EXPECT_EQ(state_of(id), "dead: the time limit has passed");
 }
 
-TEST_F(Outcome, OfATimeLimitCountsFromTheHandlersBeginning)
+TEST_F(Outcome, TimeLimitCountsFromTheStartOfTheHandler)
 {
     const auto handler = [this](job& held) -> asio::awaitable<void> {
         if (held.payload() == "1") {
@@ -300,7 +300,7 @@ TEST_F(Outcome, OfATimeLimitCountsFromTheHandlersBeginning)
     stop(run);
 }
 
-TEST_F(Outcome, OfATimeLimitThatIsNotHeededIsTheHandlers)
+TEST_F(Outcome, HandlerThatIgnoresItsTimeLimitCanStillSucceed)
 {
     const auto handler = [this](job&) -> asio::awaitable<void> {
         co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
@@ -314,7 +314,7 @@ TEST_F(Outcome, OfATimeLimitThatIsNotHeededIsTheHandlers)
     EXPECT_EQ(state_of(id), "gone");
 }
 
-TEST_F(Outcome, OfAHandlerThatEnqueuesIsBoth)
+TEST_F(Outcome, HandlerCanEnqueueFurtherJobs)
 {
     const auto handler = [this](int number) -> asio::awaitable<void> {
         if (number > 0) {
@@ -326,7 +326,7 @@ TEST_F(Outcome, OfAHandlerThatEnqueuesIsBoth)
     EXPECT_EQ(db_.run(db_.database().inspect()).last_job, 8);
 }
 
-TEST_F(Outcome, OfEachFailedAttemptIsRecorded)
+TEST_F(Outcome, EachFailedAttemptIsRecorded)
 {
     const std::int64_t id = enqueue();
     const auto handler = [this](job& held) -> asio::awaitable<void> {
@@ -345,7 +345,7 @@ TEST_F(Outcome, OfEachFailedAttemptIsRecorded)
     stop(run);
 }
 
-TEST_F(Outcome, OfAHandlerThatOutlastsItsTimeLimitIsRecordedWhenItEnds)
+TEST_F(Outcome, HandlerThatOutlastsItsTimeLimitIsRecordedWhenItEnds)
 {
     const std::int64_t id = enqueue("1", {.max_attempts = 1});
     enqueue("2");
@@ -371,7 +371,7 @@ TEST_F(Outcome, OfAHandlerThatOutlastsItsTimeLimitIsRecordedWhenItEnds)
     stop(run);
 }
 
-TEST_F(Outcome, OfAHandlerThatOutlastsItsCancelledJobFreesItsSlotOnlyWhenItEnds)
+TEST_F(Outcome, HandlerThatOutlastsItsCancelledJobFreesItsSlotOnlyWhenItEnds)
 {
     const std::int64_t id = enqueue("1");
     const std::int64_t next = enqueue("2");

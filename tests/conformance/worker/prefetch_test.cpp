@@ -194,7 +194,7 @@ TEST_F(Prefetch, DrainsJobsOfEverySort)
     EXPECT_EQ(live_jobs(), 0U);
 }
 
-TEST_F(Prefetch, OfMoreThanAThousandIsRefused)
+TEST_F(Prefetch, MoreThanAThousandIsRefused)
 {
     auto run = start_prefetching(1001);
     EXPECT_THAT([&] { run.result(); },

@@ -38,7 +38,7 @@ using ::testing::IsEmpty;
 
 class HandlerResult : public conformance::handler_result_fixture {};
 
-TEST_F(HandlerResult, OfTextIsKeptByteForByte)
+TEST_F(HandlerResult, StringIsKeptByteForByte)
 {
     work(std::string(R"("done")"));
     EXPECT_EQ(kept(), R"("done")");
@@ -49,23 +49,23 @@ TEST_F(HandlerResult, OfTextIsKeptByteForByte)
     EXPECT_THAT(db_.warnings(), IsEmpty());
 }
 
-TEST_F(HandlerResult, OfTextThatIsNoJsonIsNotKept)
+TEST_F(HandlerResult, StringThatIsNotJsonIsNotKept)
 {
     for (const char* text : {"done", "", "\"a\xff\""}) {
         work(std::string(text));
-        expect_not_kept("return any other text as nlohmann::json");
+        expect_not_kept("return any other string as nlohmann::json");
     }
     work(nlohmann::json("done"));
     EXPECT_EQ(kept(), R"("done")");
 }
 
-TEST_F(HandlerResult, OfAValueIsItsJson)
+TEST_F(HandlerResult, ValueIsStoredAsJson)
 {
     work(nlohmann::json::parse(R"({"pages": [1, 2]})"));
     EXPECT_EQ(kept(), R"({"pages":[1,2]})");
 }
 
-TEST_F(HandlerResult, OfANumberThatJsonDoesNotHaveIsNotKept)
+TEST_F(HandlerResult, NonFiniteNumberIsNotKept)
 {
     work(std::numeric_limits<double>::quiet_NaN());
     expect_not_kept("a NaN or an infinity");

@@ -47,7 +47,7 @@ protected:
     std::vector<std::string> seen_;
 };
 
-TEST_F(WorkerStop, OfAnIdleOneReturnsAtOnce)
+TEST_F(WorkerStop, IdleWorkerReturnsAtOnce)
 {
     for (const auto type : {asio::cancellation_type::terminal, asio::cancellation_type::partial,
                             asio::cancellation_type::total}) {
@@ -74,7 +74,7 @@ asio::awaitable<enqueued_job> work_and_enqueue(skein::queue from, std::stop_sour
     co_return co_await from.enqueue("7");
 }
 
-TEST_F(WorkerStop, ByATokenLetsTheCoroutineGoOn)
+TEST_F(WorkerStop, StopTokenLetsTheCallingCoroutineContinue)
 {
     std::stop_source stopper;
     auto work = db_.launch(work_and_enqueue(queue_, stopper));
@@ -123,7 +123,7 @@ TEST_F(WorkerStop, WaitsForAllHandlersOfWhateverLength)
     EXPECT_EQ(live_jobs(), 0U);
 }
 
-TEST_F(WorkerStop, ClaimsNothingAnyMore)
+TEST_F(WorkerStop, ClaimsNoMoreJobs)
 {
     auto run = start_waiting(1);
     run.cancel();
@@ -155,7 +155,7 @@ TEST_F(WorkerStop, CancelsTheHandlersAtItsSoftDeadline)
     }
 }
 
-TEST_F(WorkerStop, InTheLastAttemptIsNotTheJobsFault)
+TEST_F(WorkerStop, DoesNotUseUpTheLastAttempt)
 {
     const std::int64_t id = enqueue("7", {.max_attempts = 1});
     auto run = start_waiting(0, {.soft_deadline = 0s});
@@ -179,7 +179,7 @@ TEST_F(WorkerStop, GivesBackTheJobOfAHandlerThatThrowsAfterItWasLeftBehind)
     EXPECT_EQ(state_of(id), "pending");
 }
 
-TEST_F(WorkerStop, ThatIsAskedForTwiceCancelsTheHandlersAtOnce)
+TEST_F(WorkerStop, SecondRequestCancelsTheHandlersAtOnce)
 {
     auto run = start_waiting(3);
     run.cancel();
@@ -223,7 +223,7 @@ TEST_F(WorkerStop, ExtendsTheLeaseOfAHandlerThatIsLeftBehindUntilItEnds)
     EXPECT_EQ(db_.clock().alarms(), alarms);
 }
 
-TEST_F(WorkerStop, LetsAHandlerThatReturnsInSpiteOfItBeDone)
+TEST_F(WorkerStop, HandlerThatStillReturnsFinishesItsJob)
 {
     enqueue();
     const auto handler = [this](job&) -> asio::awaitable<void> {
@@ -254,7 +254,7 @@ TEST_F(WorkerStop, LetsAHandlerEnqueueAndAckUntilItReturns)
     EXPECT_EQ(claim().payload(), "8");
 }
 
-TEST_F(WorkerStop, GivesBackWhatIsClaimedInThatMoment)
+TEST_F(WorkerStop, ReleasesJobsClaimedDuringTheStop)
 {
     // Cancels after each number of steps, one of which is the claim.
     for (int steps = 0; steps < 40; ++steps) {
@@ -276,7 +276,7 @@ TEST_F(WorkerStop, GivesBackWhatIsClaimedInThatMoment)
     }
 }
 
-TEST_F(WorkerStop, AtRandomMomentsLeavesNothingLeasedToNobody)
+TEST_F(WorkerStop, LeavesNoOrphanedLeaseWheneverItHappens)
 {
     std::mt19937 chance(1); // NOLINT(cert-msc51-cpp): the same in each run
     std::map<std::int64_t, int> ends;
@@ -312,7 +312,7 @@ TEST_F(WorkerStop, AtRandomMomentsLeavesNothingLeasedToNobody)
     }
 }
 
-TEST_F(WorkerStop, OfTheContextGivesBackTheJobs)
+TEST_F(WorkerStop, EndOfTheContextReleasesTheJobs)
 {
     enqueue("1", {.max_attempts = 1});
     enqueue("2", {.max_attempts = 1});
@@ -339,7 +339,7 @@ TEST_F(WorkerStop, OfTheContextGivesBackTheJobs)
     EXPECT_EQ(counts().pending, 2U);
 }
 
-TEST_F(WorkerStop, FindsTheOutcomesOfHandlersThatBlockWritten)
+TEST_F(WorkerStop, OutcomeIsWrittenBeforeTheNextHandlerBlocksTheThread)
 {
     for (int i = 0; i < 4; ++i) {
         enqueue();
@@ -386,7 +386,7 @@ protected:
     int calls_ = 0;
 };
 
-TEST_F(WorkerFailure, ThatIsFinalEndsItWhenTheHandlersHaveEnded)
+TEST_F(WorkerFailure, FatalErrorEndsTheWorkerAfterItsHandlers)
 {
     enqueue();
     const auto handler = [this](job&) -> asio::awaitable<void> {
@@ -402,7 +402,7 @@ TEST_F(WorkerFailure, ThatIsFinalEndsItWhenTheHandlersHaveEnded)
     EXPECT_EQ(run.error(), errc::closed);
 }
 
-TEST_F(WorkerFailure, ThatIsFinalEndsAnIdleOneAtOnce)
+TEST_F(WorkerFailure, FatalErrorEndsAnIdleWorkerAtOnce)
 {
     auto run = start(counting());
     db_.run(db_.database().close());
@@ -413,7 +413,7 @@ TEST_F(WorkerFailure, ThatIsFinalEndsAnIdleOneAtOnce)
     EXPECT_EQ(late.error(), errc::closed);
 }
 
-TEST_F(WorkerFailure, ThatIsFinalCancelsHandlersAtTheSoftDeadline)
+TEST_F(WorkerFailure, FatalErrorCancelsHandlersAtTheSoftDeadline)
 {
     enqueue();
     const auto handler = [this](job&) -> asio::awaitable<void> { co_await gate_.pass(); };
@@ -424,7 +424,7 @@ TEST_F(WorkerFailure, ThatIsFinalCancelsHandlersAtTheSoftDeadline)
     EXPECT_EQ(run.error(), errc::closed);
 }
 
-TEST_F(WorkerFailure, ThatIsFinalIsNoticedWhenAllPlacesAreTaken)
+TEST_F(WorkerFailure, FatalErrorIsNoticedWhileAllSlotsAreBusy)
 {
     enqueue();
     const auto handler = [this](job&) -> asio::awaitable<void> { co_await gate_.pass(); };

@@ -105,7 +105,7 @@ protected:
     std::map<std::int64_t, std::int64_t> claims_; ///< by id; only `limited` counts them
 };
 
-TEST_F(Throttle, OfOneHostDelaysNoOtherAndUsesNeitherAttemptsNorTheTimeLimit)
+TEST_F(Throttle, DelaysNoOtherKeyAndUsesNeitherAttemptsNorTheTimeLimit)
 {
     add("a", 40, {.max_attempts = 1});
     add("b", 1, {.max_attempts = 1});
@@ -246,7 +246,7 @@ TEST_F(Throttle, UsesThePermitsOfTheLimitThatIsNamedAfterTheKey)
     stop(run);
 }
 
-TEST_F(Throttle, WithoutAKeyHasOneLimitForAllJobs)
+TEST_F(Throttle, AllJobsShareOneLimitIfThereIsNoKey)
 {
     add("a", 1);
     add("b", 1);
@@ -348,7 +348,7 @@ TEST_F(Throttle, WaitsInItsSlotForAPermitThatIsSlightlyLate)
     stop(run);
 }
 
-TEST_F(Throttle, HoldsAJobWithoutTheSlotOfItsConcurrencyKeyAndSaysWhy)
+TEST_F(Throttle, HoldsAJobWithoutUsingItsKeySlotAndSaysWhy)
 {
     const enqueue_options keyed{.concurrency = {.key = "tenant"}};
     add("a", 1, keyed);
@@ -406,7 +406,7 @@ TEST_F(Throttle, GoesOnAfterTheClockIsSetBack)
     stop(run);
 }
 
-TEST_F(Throttle, InsideAnotherGetsThroughWhileBothHaveLists)
+TEST_F(Throttle, NestedThrottlesMakeProgressWhileBothHaveWaitingLists)
 {
     add("a", 4);
     add("b", 4);

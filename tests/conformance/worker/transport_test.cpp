@@ -101,7 +101,7 @@ TEST_F(TransportWorker, GivesBackWhatHasFailedWithAGrowingPause)
     stop(run);
 }
 
-TEST_F(TransportWorker, ParksWhatFailsForGoodAndTheOthersGoOn)
+TEST_F(TransportWorker, ParksWhatFailsPermanentlyAndTheOthersGoOn)
 {
     publish("a", "not a number");
     publish("a", "1");
@@ -115,7 +115,7 @@ TEST_F(TransportWorker, ParksWhatFailsForGoodAndTheOthersGoOn)
     EXPECT_EQ(sum, 2);
     EXPECT_EQ(messages(), 2U);
     ASSERT_EQ(db_.warnings().size(), 1U);
-    EXPECT_THAT(db_.warnings().front(), HasSubstr("message 1 has failed for good"));
+    EXPECT_THAT(db_.warnings().front(), HasSubstr("message 1 has failed permanently"));
     db_.advance(599s);
     EXPECT_EQ(db_.warnings().size(), 1U);
     db_.advance(2s);

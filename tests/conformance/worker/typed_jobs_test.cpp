@@ -197,11 +197,11 @@ TEST_F(TypedJobs, AreNotDecodedAsAnotherKind)
 {
     add(typed::eager());
     const job claimed = claim();
-    support::expect_refused(errc::invalid_payload, R"(of the kind "eager"; "linear" is accepted)",
+    support::expect_refused(errc::invalid_payload, R"(of the kind "eager"; expected "linear")",
                             [&] { return claimed.payload<typed::linear>(); });
 }
 
-TEST_F(TypedJobs, TellTheirKindWithoutUsingAnAttempt)
+TEST_F(TypedJobs, ReportTheirKindWithoutUsingAnAttempt)
 {
     const std::int64_t id = add(typed::hurried());
     EXPECT_EQ(claim().kind(), "hurried");
@@ -241,7 +241,7 @@ TEST_F(TypedJobs, GoToTheHandlerOfTheirType)
                             [&] { return handlers(scale, on("resize", note)); });
 }
 
-TEST_F(TypedJobs, ReachAHandlerAloneAlsoWithoutAnEnvelopeButNoOtherKindDoes)
+TEST_F(TypedJobs, SingleHandlerAcceptsBarePayloadsButNoOtherKind)
 {
     add(resize_);
     enqueue(R"({"width":9})");
@@ -342,7 +342,7 @@ TEST_F(TypedJobs, HaveTheBackoffOfTheirKind)
     EXPECT_EQ(pause_of(ordinary), 1);
 }
 
-TEST_F(TypedJobs, PauseAsTheirFunctionSaysWhichCountsOnlyFailures)
+TEST_F(TypedJobs, BackoffFunctionSetsTheDelayAndCountsOnlyFailures)
 {
     const std::int64_t id = add(typed::linear());
     EXPECT_TRUE(db_.run(claim().snooze(0s)));

@@ -112,7 +112,7 @@ TEST_F(UnknownKind, IsReportedWhileNoLiveWorkerKnowsIt)
     stop(new_run);
 }
 
-TEST_F(UnknownKind, OfAMessageUsesNoAttemptAndIsReported)
+TEST_F(UnknownKind, MessageUsesNoAttemptAndIsReported)
 {
     const skein::transport texts = db_.database().transport();
     db_.run(texts.publish("g", sms_));

@@ -43,7 +43,7 @@ TEST_F(AfterOtherJobs, AJobIsHeldUntilAllHaveFinished)
     EXPECT_EQ(waiting.result().id(), id);
 }
 
-TEST_F(AfterOtherJobs, ThatHaveFinishedAJobRunsAtOnce)
+TEST_F(AfterOtherJobs, JobRunsAtOnceIfItsDependenciesHaveFinished)
 {
     finish_other();
     finish_other();
@@ -51,7 +51,7 @@ TEST_F(AfterOtherJobs, ThatHaveFinishedAJobRunsAtOnce)
     EXPECT_THAT(serve(), ElementsAre("1"));
 }
 
-TEST_F(AfterOtherJobs, ThatFailAJobDiesAndNamesTheCause)
+TEST_F(AfterOtherJobs, JobDiesAndNamesTheFailedDependency)
 {
     const std::int64_t before = enqueue("1", {.after = both_});
     fail_other();
@@ -65,7 +65,7 @@ TEST_F(AfterOtherJobs, ThatFailAJobDiesAndNamesTheCause)
     EXPECT_EQ(state_of(of_second), death_by(both_[1], "was cancelled"));
 }
 
-TEST_F(AfterOtherJobs, ThatFailAWholeChainDiesAndItsCompensationRuns)
+TEST_F(AfterOtherJobs, FailureKillsAWholeChainAndItsCompensationRuns)
 {
     job_ids last{both_[0]};
     for (int link = 0; link != 30; ++link) {
@@ -81,7 +81,7 @@ TEST_F(AfterOtherJobs, ThatFailAWholeChainDiesAndItsCompensationRuns)
     EXPECT_EQ(counts().dead, 30U);
 }
 
-TEST_F(AfterOtherJobs, ThatFailTheObserverAndAWaitForTheResultLearnOfTheDeath)
+TEST_F(AfterOtherJobs, DeathByAFailedDependencyReachesObserverAndResultWait)
 {
     const auto events = std::make_shared<support::recording_observer>();
     database_options options = support::manual_database::quick();
@@ -91,16 +91,16 @@ TEST_F(AfterOtherJobs, ThatFailTheObserverAndAWaitForTheResultLearnOfTheDeath)
     EXPECT_TRUE(observed.run(observed.database().cancel_job(both_[0])));
     EXPECT_FALSE(observed.run(observed.database().queue("q").try_claim()));
     EXPECT_THAT(events->take_deeds(), Contains(HasSubstr("dependency failed")));
-    EXPECT_EQ(db_.run(db_.database().results().wait(id)).state, job_outcome::dead);
+    EXPECT_EQ(db_.run(db_.database().results().wait(id)).outcome, job_outcome::dead);
 
     const std::int64_t unclaimed = enqueue("2", {.after = std::span(both_).last(1)});
     auto wait = db_.launch(db_.database().results().wait(unclaimed));
     fail_other();
     db_.settle();
-    EXPECT_EQ(wait.result().state, job_outcome::dead);
+    EXPECT_EQ(wait.result().outcome, job_outcome::dead);
 }
 
-TEST_F(AfterOtherJobs, ThatFailAJobHoldsNoUniqueKeyAndIsNotCalledReady)
+TEST_F(AfterOtherJobs, JobWithAFailedDependencyHoldsNoUniqueKeyAndIsNotReady)
 {
     const std::int64_t doomed =
         enqueue("1", {.unique = {.key = "report"}, .after = std::span(both_).first(1)});
@@ -111,7 +111,7 @@ TEST_F(AfterOtherJobs, ThatFailAJobHoldsNoUniqueKeyAndIsNotCalledReady)
     EXPECT_THAT(serve(), ElementsAre("2"));
 }
 
-TEST_F(AfterOtherJobs, ThatExpireInAQueueWithoutWorkersMaintenanceEndsTheWait)
+TEST_F(AfterOtherJobs, MaintenanceEndsTheWaitForAnExpiredDependencyWithoutWorkers)
 {
     const job_ids forgotten{enqueue_other({.expires_in = 1min})};
     enqueue("1", {.after = forgotten, .even_if_failed = true});
@@ -171,7 +171,7 @@ TEST_F(AfterOtherJobs, AJobAlsoWaitsForItsDueTimeItsKeyAndAPause)
     EXPECT_THAT(serve(), ElementsAre("1"));
 }
 
-TEST_F(AfterOtherJobs, NoChangeEndsTheWait)
+TEST_F(AfterOtherJobs, ChangingTheJobDoesNotEndItsWait)
 {
     const unique_options debounce{
         .key = "report", .replaces_payload = true, .moves_due_time = true};
@@ -201,7 +201,7 @@ TEST_F(AfterOtherJobs, AJobExpiresAndCanBeCancelled)
     EXPECT_EQ(state_of(expiring), "dead: expired");
 }
 
-TEST_F(AfterOtherJobs, OfTheSameTransactionAJobWaitsToo)
+TEST_F(AfterOtherJobs, JobWaitsForDependenciesFromItsOwnTransaction)
 {
     const auto fan_in = [&](transaction& tx) {
         const job_ids part{queue_.enqueue(tx, "1").id};
@@ -212,7 +212,7 @@ TEST_F(AfterOtherJobs, OfTheSameTransactionAJobWaitsToo)
     EXPECT_THAT(serve(), ElementsAre("1", "2", "3"));
 }
 
-TEST_F(AfterOtherJobs, ThatNeverExistedNothingIsEnqueuedAndNobodyElseFails)
+TEST_F(AfterOtherJobs, UnknownDependencyFailsOnlyItsOwnEnqueue)
 {
     const job_ids ids{both_[0], both_[1] + 1000};
     const std::vector<new_job> jobs{{"1"}, {"2", {.after = ids}}};

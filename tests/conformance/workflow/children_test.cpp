@@ -30,7 +30,7 @@ protected:
     {
         std::vector<std::string> lines;
         for (const job_end& end : ends) {
-            lines.push_back(to_string(end.state) + (end.result ? ' ' + *end.result : "") +
+            lines.push_back(to_string(end.outcome) + (end.result ? ' ' + *end.result : "") +
                             (end.last_error ? ' ' + *end.last_error : ""));
         }
         return lines;
@@ -58,7 +58,7 @@ TEST_F(Children, AreEnqueuedOnceAndWakeTheirParentOnceWithTheirResults)
     EXPECT_EQ(db_.run(others_.counts()).pending, 0U);
 }
 
-TEST_F(Children, ThatAreNoneDoNotSuspend)
+TEST_F(Children, EmptyListDoesNotSuspendTheParent)
 {
     children_.clear();
     enqueue();
@@ -97,7 +97,7 @@ TEST_F(Children, MayEndBeforeTheWaitOrWhileTheHandlerUnwinds)
     EXPECT_THAT(ends_, ElementsAre("finished", "dead broken"));
 }
 
-TEST_F(Children, ThatAreNotAwaitedHoldNobody)
+TEST_F(Children, DoNotHoldTheirParentUnlessAwaited)
 {
     workflow_ = [this](job& held) -> asio::awaitable<void> {
         ids_ = co_await held.enqueue_children("pages", others_, children_);
@@ -110,7 +110,7 @@ TEST_F(Children, ThatAreNotAwaitedHoldNobody)
     EXPECT_EQ(state_of(ids_[1]), "pending");
 }
 
-TEST_F(Children, OfAnotherProcessWakeAWaitingClaim)
+TEST_F(Children, EndingInAnotherProcessWakesAWaitingClaim)
 {
     children_.pop_back();
     const std::int64_t parent = enqueue();
@@ -174,7 +174,7 @@ TEST_F(Children, AreSharedThroughAUniqueKey)
     EXPECT_EQ(work().finished, 2U);
 }
 
-TEST_F(Children, ThatAreRedrivenMeanwhileAreAwaitedAgain)
+TEST_F(Children, AreAwaitedAgainIfRedrivenDuringTheWait)
 {
     enqueue();
     EXPECT_EQ(work(), one_suspended);
@@ -210,7 +210,7 @@ TEST_F(Children, CanBeRedrivenTogetherWithTheParentThatTheyHaveFailed)
     EXPECT_EQ(work(), one_finished);
 }
 
-TEST_F(Children, StayFailedOnceALaterStepHasBuiltOnThat)
+TEST_F(Children, StayFailedForAParentThatHasStoredALaterStep)
 {
     then_ = [](job& held) { return held.sleep("after the refund", 1h); };
     enqueue();
@@ -249,7 +249,7 @@ TEST_F(Children, GoOnWithoutAParentThatIsCancelled)
     EXPECT_EQ(work(), nothing);
 }
 
-TEST_F(Children, ThatEndWhileTheirParentIsDeadOrPausedAreRemembered)
+TEST_F(Children, MayEndWhileTheirParentIsDeadOrPaused)
 {
     const std::int64_t parent = enqueue("1", {.expires_in = 1min});
     EXPECT_EQ(work(), one_suspended);
@@ -320,7 +320,7 @@ TEST_F(Children, NeedNotBeTheOnlyJobsThatAJobWaitsFor)
     EXPECT_THAT(ends_, ElementsAre("cancelled", "dead broken", "finished"));
 }
 
-TEST_F(Children, ThatNeverExistedAndTheJobItselfCannotBeAwaited)
+TEST_F(Children, UnknownJobsAndTheJobItselfCannotBeAwaited)
 {
     workflow_ = [](job& held) -> asio::awaitable<void> {
         const job_ids ids(1, held.payload() == "1" ? held.id() : held.id() + 1000);

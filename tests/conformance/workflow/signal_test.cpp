@@ -25,7 +25,7 @@ protected:
     std::vector<int> received_;
 };
 
-TEST_F(Signals, ThatCameBeforeEndTheWaitAtOnce)
+TEST_F(Signals, EarlierSignalEndsTheWaitAtOnce)
 {
     EXPECT_TRUE(signal("approval", "7"));
     enqueue();
@@ -62,7 +62,7 @@ TEST_F(Signals, WakeAllWhoWaitForThemInAnyQueueAndNobodyElse)
     EXPECT_THAT(received_, ElementsAre(7, 7, 7, 7));
 }
 
-TEST_F(Signals, ThatComeWhileTheHandlerUnwindsAreNotLost)
+TEST_F(Signals, AreNotLostWhileTheHandlerUnwinds)
 {
     enqueue();
     job held = claim();
@@ -74,7 +74,7 @@ TEST_F(Signals, ThatComeWhileTheHandlerUnwindsAreNotLost)
     EXPECT_THAT(received_, ElementsAre(7));
 }
 
-TEST_F(Signals, OfAnotherProcessWakeAWaitingClaim)
+TEST_F(Signals, SignalFromAnotherProcessWakesAWaitingClaim)
 {
     const std::int64_t id = enqueue();
     EXPECT_EQ(work(), one_suspended);
@@ -110,7 +110,7 @@ TEST_F(Signals, AreSentWithTheirTransactionOrNotAtAll)
     EXPECT_EQ(work(), one_finished);
 }
 
-TEST_F(Signals, ThatComeAfterTheLimitDoNotCountEvenIfNoWorkerHasLooked)
+TEST_F(Signals, LateSignalIsIgnoredEvenIfNoWorkerHasSeenTheTimeout)
 {
     enqueue();
     EXPECT_EQ(work(), one_suspended);
@@ -121,7 +121,7 @@ TEST_F(Signals, ThatComeAfterTheLimitDoNotCountEvenIfNoWorkerHasLooked)
     EXPECT_THAT(received_, ElementsAre(-1));
 }
 
-TEST_F(Signals, ThatCameInTimeCountAfterTheyHaveExpiredBehindAPause)
+TEST_F(Signals, TimelySignalCountsEvenIfItExpiresDuringAPause)
 {
     enqueue();
     EXPECT_EQ(work(), one_suspended);
@@ -178,7 +178,7 @@ TEST_F(Signals, AreRemovedByMaintenanceAfterAWeekUnlessTheyAreKeptForever)
     EXPECT_FALSE(signal("lasting"));
 }
 
-TEST_F(Signals, WithoutALimitAreNamedByExplanationsAndFindings)
+TEST_F(Signals, WaitsWithoutATimeoutAppearInExplanationsAndFindings)
 {
     workflow_ = [](job& held) -> asio::awaitable<void> {
         co_await held.wait_for("approval-" + std::to_string(held.id()), forever);
@@ -211,7 +211,7 @@ TEST_F(Signals, DoNotReviveACancelledJobAndReachARedrivenOne)
     EXPECT_THAT(received_, ElementsAre(7));
 }
 
-TEST_F(Signals, OfAnotherTypeFailTheAttemptWithTheirName)
+TEST_F(Signals, WrongTypeFailsTheAttemptAndNamesTheSignal)
 {
     EXPECT_TRUE(signal("approval", R"("yes")"));
     enqueue();
@@ -219,7 +219,7 @@ TEST_F(Signals, OfAnotherTypeFailTheAttemptWithTheirName)
                 HasSubstr("the value of the signal 'approval' cannot be decoded"));
 }
 
-TEST_F(Signals, WithInvalidArgumentsAreRefused)
+TEST_F(Signals, InvalidArgumentsAreRefused)
 {
     const database& db = db_.database();
     expect_refused("name: empty", [&] { return db.signal(""); });

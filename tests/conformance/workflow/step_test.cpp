@@ -59,7 +59,7 @@ TEST_F(Steps, RunOnceAndReturnTheirValuesInLaterAttempts)
     EXPECT_THAT(steps_of(id), IsEmpty());
 }
 
-TEST_F(Steps, ThatThrowAreNotStored)
+TEST_F(Steps, AreNotStoredIfTheyThrow)
 {
     enqueue();
     job held = claim();
@@ -71,7 +71,7 @@ TEST_F(Steps, ThatThrowAreNotStored)
     EXPECT_EQ(count_in(held, "charge"), 2);
 }
 
-TEST_F(Steps, ThatAreCalledAgainAfterACaughtFailureFailTheAttempt)
+TEST_F(Steps, RepeatingAStepAfterCatchingItsFailureFailsTheAttempt)
 {
     std::vector<int> paid;
     workflow_ = [&](job& held) -> asio::awaitable<void> {
@@ -90,12 +90,13 @@ TEST_F(Steps, ThatAreCalledAgainAfterACaughtFailureFailTheAttempt)
     enqueue();
     const skein::testing::drain_report first = work();
     EXPECT_EQ(first.retried, 1U);
-    EXPECT_THAT(first.failures.at(0).error, HasSubstr("calls 'pay' again after that has failed"));
+    EXPECT_THAT(first.failures.at(0).error,
+                HasSubstr("calls 'pay' again after that step has failed"));
     EXPECT_EQ(work_after(1s), one_finished);
     EXPECT_THAT(paid, ElementsAre(1, 2));
 }
 
-TEST_F(Steps, OfTwoHandlesOfOneClaimDoNotReplaceEachOther)
+TEST_F(Steps, TwoHandlesOfOneClaimDoNotOverwriteEachOthersSteps)
 {
     enqueue();
     job held = claim();
@@ -106,7 +107,7 @@ TEST_F(Steps, OfTwoHandlesOfOneClaimDoNotReplaceEachOther)
     EXPECT_EQ(workflow_of(held.id()).steps.at(1).value, "2");
 }
 
-TEST_F(Steps, OfOneNameAreCountedInALoop)
+TEST_F(Steps, RepeatedNameInALoopIsNumbered)
 {
     enqueue();
     job held = claim();
@@ -133,7 +134,7 @@ TEST_F(Steps, MayBeReorderedRemovedAndRenamedByANewVersion)
     EXPECT_THROW(db_.run(held.sleep("removed", 1s)), suspension) << "and so is one of another kind";
 }
 
-TEST_F(Steps, WhoseTypeHasChangedFailWithTheirNameAndDoNotRunAgain)
+TEST_F(Steps, ChangedTypeFailsWithTheStepsNameAndDoesNotRerunIt)
 {
     enqueue();
     job held = claim();
@@ -145,7 +146,7 @@ TEST_F(Steps, WhoseTypeHasChangedFailWithTheirNameAndDoNotRunAgain)
     EXPECT_EQ(runs_, 1);
 }
 
-TEST_F(Steps, InATransactionCommitWithTheirWritesOrNotAtAll)
+TEST_F(Steps, TransactionalStepCommitsWithItsWritesOrNotAtAll)
 {
     enqueue();
     job held = claim();
@@ -163,7 +164,7 @@ TEST_F(Steps, InATransactionCommitWithTheirWritesOrNotAtAll)
     EXPECT_EQ(db_.run(others_.counts()).pending, 1U);
 }
 
-TEST_F(Steps, OfAStaleHolderStoreNothing)
+TEST_F(Steps, StaleHolderStoresNothing)
 {
     enqueue();
     job late = claim({.visibility = 1s});
@@ -175,7 +176,8 @@ TEST_F(Steps, OfAStaleHolderStoreNothing)
     expect_refused(errc::lease_lost, "'second'", [&] { return count_in(late, "second"); });
     expect_refused(errc::lease_lost, "'book'", [&] { db_.run(late.step("book", book)); });
     expect_refused(errc::lease_lost, "'nap'", [&] { db_.run(late.sleep("nap", 1s)); });
-    expect_refused(errc::lease_lost, "no longer ours", [&] { db_.run(late.wait_all(other)); });
+    expect_refused(errc::lease_lost, "no longer holds the job",
+                   [&] { db_.run(late.wait_all(other)); });
     EXPECT_EQ(db_.run(others_.counts()).pending, 0U);
     EXPECT_THAT(steps_of(holder.id()), ElementsAre("function first"));
     EXPECT_EQ(count_in(holder, "first"), 1);
@@ -189,7 +191,8 @@ TEST_F(Steps, DoNotRunAgainIfTheJobIsCancelledBeforeItsHandlerReadsThem)
     EXPECT_EQ(count_in(held, "charge"), 1);
     held = retry_and_claim(std::move(held));
     EXPECT_TRUE(db_.run(queue_.cancel(id)));
-    expect_refused(errc::lease_lost, "no longer ours", [&] { return count_in(held, "charge"); });
+    expect_refused(errc::lease_lost, "no longer holds the job",
+                   [&] { return count_in(held, "charge"); });
     EXPECT_EQ(runs_, 1);
 }
 
@@ -205,11 +208,12 @@ TEST_F(Steps, DoNotRunAgainForAStaleHolderAfterTheJobHasFinished)
     db_.advance(3s);
     EXPECT_EQ(count_in(late, "charge"), 1) << "nobody else has claimed it";
     EXPECT_TRUE(db_.run(late.ack()));
-    expect_refused(errc::lease_lost, "no longer ours", [&] { return count_in(stale, "charge"); });
+    expect_refused(errc::lease_lost, "no longer holds the job",
+                   [&] { return count_in(stale, "charge"); });
     EXPECT_EQ(runs_, 1);
 }
 
-TEST_F(Steps, StayWithADeadLetterAndGoWithIt)
+TEST_F(Steps, AreKeptUntilTheDeadLetterIsRemoved)
 {
     const std::int64_t id = enqueue();
     job held = claim();
@@ -224,7 +228,7 @@ TEST_F(Steps, StayWithADeadLetterAndGoWithIt)
     EXPECT_THAT(steps_of(id), IsEmpty());
 }
 
-TEST_F(Steps, GoWithACancelledJobAndWithOneThatIsKeptAsFinished)
+TEST_F(Steps, AreRemovedWithACancelledJobAndWithOneThatIsKeptAsFinished)
 {
     const std::int64_t cancelled = enqueue();
     job held = claim();
@@ -304,7 +308,7 @@ TEST_F(Steps, KeepAValueThatComesAfterACancellation)
     EXPECT_EQ(count_in(held, "charge"), 1);
 }
 
-TEST_F(Steps, InsideAStepMakeADeadLetterThatSaysSo)
+TEST_F(Steps, NestedStepMakesADeadLetterThatSaysWhy)
 {
     workflow_ = [&](job& held) {
         return held.step("outer", [&] { return held.step("inner", [&] { ++runs_; }); });
@@ -315,7 +319,7 @@ TEST_F(Steps, InsideAStepMakeADeadLetterThatSaysSo)
     EXPECT_EQ(runs_, 0);
 }
 
-TEST_F(Steps, BesideAWaitKeepTheirValueThoughTheJobDies)
+TEST_F(Steps, StepConcurrentWithAWaitKeepsItsValueThoughTheJobDies)
 {
     const std::int64_t id = enqueue();
     job held = claim();

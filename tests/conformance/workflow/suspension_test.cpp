@@ -39,7 +39,7 @@ TEST_F(Sleeps, EndExactlyAtTheirTimeAndUseNoAttempt)
     EXPECT_THAT(db_.warnings(), IsEmpty());
 }
 
-TEST_F(Sleeps, OfNoLengthDoNotSuspend)
+TEST_F(Sleeps, ZeroDurationDoesNotSuspend)
 {
     workflow_ = [](job& held) -> asio::awaitable<void> {
         co_await held.sleep("none", 0s);
@@ -49,7 +49,7 @@ TEST_F(Sleeps, OfNoLengthDoNotSuspend)
     EXPECT_EQ(work(), one_finished);
 }
 
-TEST_F(Sleeps, OfAWeekInALoopRunOnAManualClock)
+TEST_F(Sleeps, WeeklyLoopRunsOnAManualClock)
 {
     int reminders = 0;
     workflow_ = [&](job& held) -> asio::awaitable<void> {
@@ -145,7 +145,7 @@ TEST_F(Sleeps, AreNotTakenForTheReasonOfALaterRetry)
 
 class Suspensions : public conformance::workflow_fixture {};
 
-TEST_F(Suspensions, PassAHandlerOfStandardExceptions)
+TEST_F(Suspensions, AreNotCaughtAsStandardExceptions)
 {
     workflow_ = [](job& held) -> asio::awaitable<void> {
         try {
@@ -158,7 +158,7 @@ TEST_F(Suspensions, PassAHandlerOfStandardExceptions)
     EXPECT_EQ(work(), one_suspended);
 }
 
-TEST_F(Suspensions, ThatAreCaughtLetNoStepRunAndAreNeverASuccess)
+TEST_F(Suspensions, CaughtSuspensionRunsNoStepAndIsNeverASuccess)
 {
     int refunds = 0;
     workflow_ = [&](job& held) -> asio::awaitable<void> {
@@ -189,7 +189,7 @@ TEST_F(Suspensions, ThatAreCaughtLetNoStepRunAndAreNeverASuccess)
     EXPECT_EQ(refunds, 0);
 }
 
-TEST_F(Suspensions, OfTwoWaitsAtOnceMakeADeadLetterThatSaysSo)
+TEST_F(Suspensions, TwoConcurrentWaitsMakeADeadLetterThatSaysWhy)
 {
     workflow_ = [](job& held) -> asio::awaitable<void> {
         using namespace asio::experimental::awaitable_operators;
@@ -211,7 +211,7 @@ TEST_F(Suspensions, OfTwoWaitsAtOnceMakeADeadLetterThatSaysSo)
     }
 }
 
-TEST_F(Suspensions, OfAJobThatWasClaimedByHandTakeEffectWhenItIsDropped)
+TEST_F(Suspensions, ManuallyClaimedJobIsSuspendedWhenItIsDropped)
 {
     const std::int64_t id = enqueue("1", {.max_attempts = 1});
     std::vector<job> held;
@@ -226,14 +226,14 @@ TEST_F(Suspensions, OfAJobThatWasClaimedByHandTakeEffectWhenItIsDropped)
     EXPECT_EQ(info_of(id).run_at, db_.now() + 1min);
 }
 
-TEST_F(Suspensions, ThatAHandlerThrowsItselfAreAFailure)
+TEST_F(Suspensions, SuspensionThrownByTheHandlerIsAFailure)
 {
     workflow_ = [](job&) -> asio::awaitable<void> {
         throw suspension();
         co_return;
     };
     enqueue();
-    EXPECT_THAT(work().failures.at(0).error, HasSubstr("not of its own job"));
+    EXPECT_THAT(work().failures.at(0).error, HasSubstr("does not belong to its job"));
 }
 
 } // namespace

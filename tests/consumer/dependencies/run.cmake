@@ -123,6 +123,22 @@ elseif(CASE STREQUAL fetching_off)
     configure(HIDDEN ${packages} OPTIONS -DSKEIN_FETCH_DEPENDENCIES=OFF)
     require_error(libasio-dev libsqlite3-dev libsqlitecpp-dev nlohmann-json3-dev libabsl-dev)
 
+elseif(CASE STREQUAL skein_from_archive)
+    # The project that cmake/README.md shows.
+    set(root ${CMAKE_CURRENT_LIST_DIR}/../../..)
+    file(COPY ${CMAKE_CURRENT_LIST_DIR}/../fetch_content/CMakeLists.txt DESTINATION ${WORK})
+    file(COPY_FILE ${root}/examples/01_first_program.cpp ${WORK}/main.cpp)
+    execute_process(
+        COMMAND ${CMAKE_COMMAND} -E tar czf ${WORK}/skein.tar.gz CMakeLists.txt cmake include src
+        WORKING_DIRECTORY ${root} COMMAND_ERROR_IS_FATAL ANY
+    )
+    execute_process(
+        COMMAND
+            ${CMAKE_COMMAND} -S ${WORK} -B ${WORK}/build -G ${GENERATOR}
+            -DCMAKE_CXX_COMPILER=${COMPILER}
+        COMMAND_ERROR_IS_FATAL ANY
+    )
+
 else()
     message(FATAL_ERROR "no case \"${CASE}\"")
 endif()

@@ -281,23 +281,23 @@ std::optional<job_end> kept_jobs::find_end(std::int64_t id, std::int64_t now) co
     job_end end;
     end.result = results.get(id, now);
     if (end.result) {
-        end.state = job_outcome::finished;
+        end.outcome = job_outcome::finished;
         return end;
     }
     if (live_.contains(id)) {
         return std::nullopt;
     }
     if (const auto letter = dead_.find(id); letter != dead_.end()) {
-        end.state = job_outcome::dead;
+        end.outcome = job_outcome::dead;
         end.last_error = letter->second.last_error;
         end.died_at = runtime::from_seconds(letter->second.ended_at);
     } else if (const auto died = died_.find(id); died != died_.end()) {
-        end.state = job_outcome::dead;
+        end.outcome = job_outcome::dead;
         end.died_at = runtime::from_seconds(died->second);
     } else if (cancelled_.contains(id)) {
-        end.state = job_outcome::cancelled;
+        end.outcome = job_outcome::cancelled;
     } else {
-        end.state = id >= 1 && id <= last_id_ ? job_outcome::finished : job_outcome::unknown;
+        end.outcome = id >= 1 && id <= last_id_ ? job_outcome::finished : job_outcome::unknown;
     }
     return end;
 }

@@ -3,7 +3,6 @@
 #include "core/job.hpp"
 
 #include <skein/job_info.hpp>
-#include <skein/job_progress.hpp>
 
 #include <cstdint>
 #include <optional>

@@ -3,7 +3,7 @@
 #include "backend/transport.hpp"
 #include "core/message.hpp"
 
-#include <skein/transport_inspection.hpp>
+#include <skein/transport.hpp>
 
 #include <cstdint>
 #include <deque>

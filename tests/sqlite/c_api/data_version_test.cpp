@@ -66,7 +66,7 @@ INSTANTIATE_TEST_SUITE_P(InEveryJournalMode, DataVersion,
 
 using DataVersionInWal = DataVersion;
 
-TEST_P(DataVersionInWal, IsBlindInsideATransaction)
+TEST_P(DataVersionInWal, DoesNotChangeInsideATransaction)
 {
     const auto before = version_.read();
     file_.sql("BEGIN; SELECT * FROM t");

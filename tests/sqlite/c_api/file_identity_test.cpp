@@ -50,7 +50,7 @@ TEST_F(FileIdentity, IsLostWhileTheNameLeadsNowhere)
     EXPECT_FALSE(identity.is_replaced());
 }
 
-TEST_F(FileIdentity, OfAFileThatWasNeverThereIsNotLost)
+TEST_F(FileIdentity, FileThatNeverExistedIsNotLost)
 {
     const file_identity identity(directory_ / "missing.db");
     EXPECT_FALSE(identity.is_replaced());

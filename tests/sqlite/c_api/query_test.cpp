@@ -86,7 +86,7 @@ TEST_F(QueryWithIds, ChangesAndCountsOnlyTheListedRows)
               "1,2,3,4,5,6,7,8,9,11,13");
 }
 
-TEST(QueryCursor, KeepsATextArgumentThatItsCallerHasOverwritten)
+TEST(QueryCursor, KeepsAStringArgumentThatItsCallerHasOverwritten)
 {
     const skein::support::plain_connection file(":memory:");
     sqlite::session db{sqlite::connection(file.handle())};

@@ -67,14 +67,14 @@ TEST_F(Statement, KeepsTheLargestAndSmallestNumbers)
     EXPECT_EQ(once.real(2), std::numeric_limits<double>::infinity());
 }
 
-TEST_F(Statement, BindsAnEmptyTextAsATextAndNotAsNull)
+TEST_F(Statement, BindsAnEmptyStringAsTextAndNotAsNull)
 {
     EXPECT_EQ(type_of(std::string_view()), "text");
     EXPECT_EQ(type_of(""s), "text");
     EXPECT_EQ(type_of(std::optional<std::string_view>(std::string_view())), "text");
 }
 
-TEST_F(Statement, KeepsTheNulsInsideAText)
+TEST_F(Statement, KeepsTheNulsInsideAString)
 {
     file_.sql("CREATE TABLE t (v TEXT)");
     const std::string text("a\0b\0", 4);
@@ -99,7 +99,7 @@ TEST_F(Statement, ReadsTheBytesOfABlob)
     EXPECT_EQ(once.text(1), "");
 }
 
-TEST_F(Statement, ReadsNullAsAnEmptyText)
+TEST_F(Statement, ReadsNullAsAnEmptyString)
 {
     statement read(connection_, "SELECT NULL");
     execution once = read.start();
@@ -160,7 +160,7 @@ TEST_F(Statement, IsResetAlsoWhenItFailed)
     EXPECT_EQ(write.run(2), 1);
 }
 
-TEST_F(Statement, TellsHowManyRowsItChanged)
+TEST_F(Statement, ReportsHowManyRowsItChanged)
 {
     file_.sql("CREATE TABLE t (v); INSERT INTO t VALUES (1), (2), (3)");
     statement change(connection_, "UPDATE t SET v = v + 10 WHERE v >= ?1");
@@ -212,7 +212,7 @@ TEST_F(Statement, FailsWithTheExtendedCodeOfAStaleSnapshot)
     }
 }
 
-TEST_F(Statement, TellsSyntaxErrorsAtTheFirstUse)
+TEST_F(Statement, ReportsSyntaxErrorsAtTheFirstUse)
 {
     statement broken(connection_, "SELEKT 1");
     EXPECT_EQ(code_of([&] { broken.run(); }), SQLITE_ERROR);
@@ -226,7 +226,7 @@ TEST_F(Statement, CanBeUsedOnceItsTableIsThere)
     EXPECT_NO_THROW(read.run());
 }
 
-TEST_F(Statement, RefusesATextThatIsLongerThanTheLimit)
+TEST_F(Statement, RefusesAStringThatIsLongerThanTheLimit)
 {
     sqlite3_limit(file_.handle(), SQLITE_LIMIT_LENGTH, 1000);
     EXPECT_EQ(connection_.length_limit(), 1000U);

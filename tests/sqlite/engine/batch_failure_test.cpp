@@ -113,7 +113,7 @@ struct my_failure {
     int number;
 };
 
-TEST_F(BatchFailure, OfOnePublishLeavesTheOthersOfItsBatch)
+TEST_F(BatchFailure, FailedPublishDoesNotAffectTheRestOfItsBatch)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE INSERT ON harel_transport_messages"
                " WHEN NEW.event = 'bad' BEGIN SELECT RAISE(ABORT, 'not this one'); END");
@@ -128,7 +128,7 @@ TEST_F(BatchFailure, OfOnePublishLeavesTheOthersOfItsBatch)
     EXPECT_EQ(other_.value("SELECT group_concat(group_id) FROM harel_transport_groups"), "g");
 }
 
-TEST_F(BatchFailure, OfOnePublishCostsNobodyHisPlaceWhenAnotherTakesTheLock)
+TEST_F(BatchFailure, RetryKeepsTheOrderWhenAnotherProcessTakesTheLock)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE INSERT ON harel_transport_messages"
                " WHEN NEW.event = 'bad' BEGIN SELECT RAISE(ABORT, 'not this one'); END");
@@ -153,7 +153,7 @@ TEST_F(BatchFailure, OfOnePublishCostsNobodyHisPlaceWhenAnotherTakesTheLock)
     EXPECT_THAT(payloads(), ElementsAre("before", "after"));
 }
 
-TEST_F(BatchFailure, OfOneClaimLeavesTheOthersOfItsLine)
+TEST_F(BatchFailure, FailedClaimDoesNotAffectOtherWaiters)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE UPDATE ON harel_transport_messages"
                " WHEN NEW.event = 'bad' BEGIN SELECT RAISE(ABORT, 'not this one'); END");
@@ -168,7 +168,7 @@ TEST_F(BatchFailure, OfOneClaimLeavesTheOthersOfItsLine)
     EXPECT_EQ(leased(), "1");
 }
 
-TEST_F(BatchFailure, OfASavepointIsOfOneOperation)
+TEST_F(BatchFailure, SavepointErrorFailsOnlyOneOperation)
 {
     auto first =
         start_transaction([](transaction& tx) { tx.sqlite().exec("INSERT INTO t VALUES (1)"); });
@@ -185,7 +185,7 @@ TEST_F(BatchFailure, OfASavepointIsOfOneOperation)
     expect_works();
 }
 
-TEST_F(BatchFailure, OfAConstraintIsOfOneOperationAlone)
+TEST_F(BatchFailure, ConstraintViolationFailsOnlyOneOperation)
 {
     other_.sql("INSERT INTO t VALUES ('old')");
     run_between_neighbours([](transaction& tx) {
@@ -197,7 +197,7 @@ TEST_F(BatchFailure, OfAConstraintIsOfOneOperationAlone)
     expect_neighbours_committed();
 }
 
-TEST_F(BatchFailure, OfACallbackThatThrowsIsOfOneOperationAlone)
+TEST_F(BatchFailure, ThrowingCallbackFailsOnlyOneOperation)
 {
     run_between_neighbours([this](transaction& tx) {
         tx.sqlite().exec("INSERT INTO t VALUES (1)");
@@ -209,7 +209,7 @@ TEST_F(BatchFailure, OfACallbackThatThrowsIsOfOneOperationAlone)
     expect_neighbours_committed();
 }
 
-TEST_F(BatchFailure, OfADeferredForeignKeyIsOfOneOperationAlone)
+TEST_F(BatchFailure, DeferredForeignKeyFailsOnlyOneOperation)
 {
     other_.sql("CREATE TABLE child (parent REFERENCES t (v) DEFERRABLE INITIALLY DEFERRED)");
     sqlite3_exec(handle_, "PRAGMA foreign_keys = on", nullptr, nullptr, nullptr);
@@ -220,7 +220,7 @@ TEST_F(BatchFailure, OfADeferredForeignKeyIsOfOneOperationAlone)
     expect_neighbours_committed();
 }
 
-TEST_F(BatchFailure, OfAClaimIsOfOneOperationAlone)
+TEST_F(BatchFailure, ClaimErrorFailsOnlyOneOperation)
 {
     publish("unclaimable", "first");
     other_.sql("CREATE TRIGGER refuse BEFORE UPDATE OF locked_by ON harel_transport_messages"
@@ -235,7 +235,7 @@ TEST_F(BatchFailure, OfAClaimIsOfOneOperationAlone)
     EXPECT_EQ(leased(), "0");
 }
 
-TEST_F(BatchFailure, OfATriggerThatRollsBackIsOfAll)
+TEST_F(BatchFailure, RollbackByATriggerFailsTheWholeBatch)
 {
     other_.sql("CREATE TRIGGER stop BEFORE INSERT ON t WHEN NEW.v = 'stop'"
                " BEGIN SELECT RAISE(ROLLBACK, 'all of it'); END");
@@ -247,7 +247,7 @@ TEST_F(BatchFailure, OfATriggerThatRollsBackIsOfAll)
     expect_batch_failed(errc::storage_failure);
 }
 
-TEST_F(BatchFailure, ThatACallbackSwallowsIsOfAll)
+TEST_F(BatchFailure, RollbackThatACallbackSwallowsFailsTheWholeBatch)
 {
     other_.sql("CREATE TRIGGER stop BEFORE INSERT ON t WHEN NEW.v = 'stop'"
                " BEGIN SELECT RAISE(ROLLBACK, 'all of it'); END");
@@ -258,7 +258,7 @@ TEST_F(BatchFailure, ThatACallbackSwallowsIsOfAll)
     expect_batch_failed(errc::storage_failure);
 }
 
-TEST_F(BatchFailure, OfACallbackThatGoesOnAfterTheEndOfItsTransactionLetsNothingThrough)
+TEST_F(BatchFailure, CallbackThatContinuesAfterARollbackCommitsNothing)
 {
     other_.sql("CREATE TRIGGER stop BEFORE INSERT ON t WHEN NEW.v = 'stop'"
                " BEGIN SELECT RAISE(ROLLBACK, 'all of it'); END");
@@ -281,7 +281,7 @@ void interrupt(sqlite3_context* context, int /*count*/, sqlite3_value** /*argume
     sqlite3_interrupt(sqlite3_context_db_handle(context));
 }
 
-TEST_F(BatchFailure, OfAnInterruptIsOfAll)
+TEST_F(BatchFailure, InterruptFailsTheWholeBatch)
 {
     run_between_neighbours([](transaction& tx) {
         tx.sqlite().createFunction("interrupt", 0, false, nullptr, &interrupt);
@@ -292,7 +292,7 @@ TEST_F(BatchFailure, OfAnInterruptIsOfAll)
     expect_batch_failed(errc::storage_failure);
 }
 
-TEST_F(BatchFailure, OfAFullDiskIsOfAll)
+TEST_F(BatchFailure, FullDiskFailsTheWholeBatch)
 {
     other_.sql("CREATE TABLE plain (v)");
     run_between_neighbours([](transaction& tx) {
@@ -304,7 +304,7 @@ TEST_F(BatchFailure, OfAFullDiskIsOfAll)
     expect_batch_failed(errc::disk_full);
 }
 
-TEST_F(BatchFailure, OfAFullDiskThatEndsOneStatementOnlyIsOfOneOperationAlone)
+TEST_F(BatchFailure, FullDiskThatAbortsOneStatementFailsOnlyOneOperation)
 {
     run_between_neighbours([](transaction& tx) {
         tx.sqlite().exec("PRAGMA max_page_count = 1");
@@ -322,7 +322,7 @@ TEST_F(BatchFailure, OfAFullDiskThatEndsOneStatementOnlyIsOfOneOperationAlone)
     expect_neighbours_committed();
 }
 
-TEST_F(BatchFailure, OfAPublishOnAFullDiskSaysSo)
+TEST_F(BatchFailure, PublishReportsAFullDisk)
 {
     sqlite3_exec(handle_, "PRAGMA max_page_count = 1", nullptr, nullptr, nullptr);
     const std::string large(1'000'000, 'x');
@@ -342,7 +342,7 @@ TEST_F(BatchFailure, OfAPublishOnAFullDiskSaysSo)
     expect_works();
 }
 
-TEST_F(BatchFailure, OfTheCommitIsOfAll)
+TEST_F(BatchFailure, FailedCommitFailsTheWholeBatch)
 {
     const auto refuse = [](void*) { return 1; };
     sqlite3_commit_hook(handle_, refuse, nullptr);
@@ -356,7 +356,7 @@ TEST_F(BatchFailure, OfTheCommitIsOfAll)
     expect_works();
 }
 
-TEST_F(BatchFailure, OfTheCommitLeavesAClaimedMessageClaimable)
+TEST_F(BatchFailure, FailedCommitLeavesAClaimedMessageClaimable)
 {
     publish("m");
     const auto refuse = [](void*) { return 1; };
@@ -369,7 +369,7 @@ TEST_F(BatchFailure, OfTheCommitLeavesAClaimedMessageClaimable)
     EXPECT_EQ(peek(), "m");
 }
 
-TEST_F(BatchFailure, OfTheCommitDoesNotEndThoseThatOnlyWait)
+TEST_F(BatchFailure, FailedCommitDoesNotEndIdleWaiters)
 {
     skein::message_claim_options high;
     high.min_priority = 4;
@@ -389,7 +389,7 @@ TEST_F(BatchFailure, OfTheCommitDoesNotEndThoseThatOnlyWait)
     EXPECT_EQ(waiting.result().payload(), "high");
 }
 
-TEST_F(BatchFailure, OfTheCommitTellsThoseWhoFoundNothingToLookAgain)
+TEST_F(BatchFailure, FailedCommitMakesUnservedClaimsTryAgain)
 {
     publish("m");
     int commits = 0;
@@ -404,7 +404,7 @@ TEST_F(BatchFailure, OfTheCommitTellsThoseWhoFoundNothingToLookAgain)
     EXPECT_EQ(second.result().payload(), "m");
 }
 
-TEST_F(BatchFailure, WhileTheTablesAreMadeLeavesThemToTheNextOperation)
+TEST_F(BatchFailure, FailedTableCreationIsRepeatedByTheNextOperation)
 {
     skein::transport_options fresh;
     fresh.prefix = "fresh";

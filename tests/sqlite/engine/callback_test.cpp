@@ -33,7 +33,7 @@ protected:
 
 class EndOfTransaction : public Callback, public ::testing::WithParamInterface<const char*> {};
 
-TEST_P(EndOfTransaction, IsRefused)
+TEST_P(EndOfTransaction, IsRefusedInsideACallback)
 {
     auto callback = run_between_neighbours([](transaction& tx) {
         tx.sqlite().exec("INSERT INTO t VALUES (1)");
@@ -72,7 +72,7 @@ TEST_F(Callback, MayUseSavepoints)
     EXPECT_THAT(other_.sql("SELECT v FROM t"), ElementsAre("1", "3"));
 }
 
-TEST_F(Callback, ThatThrowsWithItsOwnSavepointOpenIsUndone)
+TEST_F(Callback, IsUndoneIfItThrowsWithItsOwnSavepointOpen)
 {
     auto callback = run_between_neighbours([](transaction& tx) {
         tx.sqlite().exec("INSERT INTO t VALUES (1); SAVEPOINT mine; INSERT INTO t VALUES (2)");
@@ -116,7 +116,7 @@ TEST_F(Callback, MayLeaveAWritingStatementUnfinished)
     EXPECT_THAT(other_.sql("SELECT v FROM t"), ElementsAre("1", "2"));
 }
 
-TEST_F(Callback, ThatThrowsMayLeaveAStatementUnfinished)
+TEST_F(Callback, MayThrowWithAStatementUnfinished)
 {
     other_.sql("INSERT INTO t VALUES (1), (2), (3)");
     std::optional<SQLite::Statement> kept;

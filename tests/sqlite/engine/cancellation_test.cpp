@@ -22,7 +22,7 @@ struct trial {
 
 class CancellationUnderLock : public skein::conformance::cancellation_fixture {};
 
-TEST_P(CancellationUnderLock, HasNoEffect)
+TEST_P(CancellationUnderLock, CancelledOperationChangesNothing)
 {
     const auto [verb, type] = GetParam();
     EXPECT_TRUE(is_empty()); // creates the tables
@@ -66,7 +66,7 @@ TEST_F(CancelledReading, HasNotRunOrComesTooLateAtEveryPoint)
 
 class CancelledWaiter : public skein::support::running_queue {};
 
-TEST_F(CancelledWaiter, WhileItsBatchRunsHandsItsWakeUpOn)
+TEST_F(CancelledWaiter, PassesOnItsWakeUpIfCancelledDuringItsBatch)
 {
     auto first = start_claim();
     db_.settle();
@@ -85,7 +85,7 @@ TEST_F(CancelledWaiter, WhileItsBatchRunsHandsItsWakeUpOn)
 
 class CancelledOperation : public skein::support::running_queue {};
 
-TEST_F(CancelledOperation, WhileItsBatchRunsDoesNothing)
+TEST_F(CancelledOperation, DoesNothingIfCancelledDuringItsBatch)
 {
     std::optional<operation<void>> second;
     const auto first = start_transaction([&](auto&) { second->cancel(); });

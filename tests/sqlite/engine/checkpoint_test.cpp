@@ -101,7 +101,7 @@ TEST_F(Checkpoint, GoesOnOnceAReaderHasLeft)
     EXPECT_LT(std::filesystem::file_size(db_.path()), 4 * megabyte);
 }
 
-TEST_F(Checkpoint, IsLeftToTheOneWhoHasBegunIt)
+TEST_F(Checkpoint, DoesNotStartWhileAnotherIsRunning)
 {
     skein::support::manual_database second(db_.path(), without_syncs({}), db_.clock_to_share());
     const skein::transport queue = second.database().transport();
@@ -161,7 +161,7 @@ protected:
     std::optional<skein::support::manual_database> grown_;
 };
 
-TEST_F(GrowingLog, IsToldOfOncePerDoubling)
+TEST_F(GrowingLog, IsReportedOncePerDoubling)
 {
     open();
     other_.sql("BEGIN; SELECT * FROM t");
@@ -174,7 +174,7 @@ TEST_F(GrowingLog, IsToldOfOncePerDoubling)
     other_.sql("COMMIT");
 }
 
-TEST_F(GrowingLog, IsToldOfWhenReadersTakeTurnsWithoutAPause)
+TEST_F(GrowingLog, IsReportedWhenReadersTakeTurnsWithoutAPause)
 {
     open();
     const skein::support::plain_connection* reading = &other_;
@@ -190,7 +190,7 @@ TEST_F(GrowingLog, IsToldOfWhenReadersTakeTurnsWithoutAPause)
     reading->sql("COMMIT");
 }
 
-TEST_F(GrowingLog, EndsBesideAWriterThatNeverPauses)
+TEST_F(GrowingLog, StaysBoundedBesideAWriterThatNeverPauses)
 {
     open();
     write_beside_checkpoints();
@@ -238,7 +238,7 @@ TEST_F(GrowingLog, IsNotWaitedForWhateverACallbackHasSet)
     other_.sql("COMMIT");
 }
 
-TEST_F(GrowingLog, IsNoNewsWhileCheckpointsKeepUp)
+TEST_F(GrowingLog, IsNotReportedWhileCheckpointsKeepUp)
 {
     open();
     for (int iteration = 0; iteration < 25; ++iteration) {

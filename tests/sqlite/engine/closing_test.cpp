@@ -37,7 +37,7 @@ TEST_F(Closing, InsideACallbackLetsItsBatchFinish)
     EXPECT_EQ(other_.value("SELECT v FROM t"), "1");
 }
 
-TEST_F(Closing, SaysSoInTheLog)
+TEST_F(Closing, IsLogged)
 {
     std::vector<std::string> lines;
     skein::database_options options;
@@ -57,7 +57,7 @@ TEST_F(Closing, SaysSoInTheLog)
     EXPECT_EQ(lines[1].find(db_.path().string()), 0u);
 }
 
-TEST_F(Closing, RefusesAReadingThatComesLater)
+TEST_F(Closing, RefusesAReadThatComesLater)
 {
     db_.run(db_.database().close());
     const auto look = [](const SQLite::Database&) { return 7; };

@@ -28,7 +28,7 @@ protected:
     }
 };
 
-TEST_F(DatedWaiting, LooksAtItsDateAndNotBefore)
+TEST_F(DatedWaiting, QueriesAtItsDueTimeAndNotBefore)
 {
     const auto waiting = start(empty_limit(10s));
     const statement_counter statements(db_.handle());
@@ -39,7 +39,7 @@ TEST_F(DatedWaiting, LooksAtItsDateAndNotBefore)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(DatedWaiting, OfManyLinesLooksOnlyInTheOneWhoseDateHasCome)
+TEST_F(DatedWaiting, QueriesOnlyTheWaitQueueThatIsDue)
 {
     std::vector<operation<void>> waits;
     for (int per = 11; per <= 20; ++per) {
@@ -58,7 +58,7 @@ TEST_F(DatedWaiting, OfManyLinesLooksOnlyInTheOneWhoseDateHasCome)
     EXPECT_EQ(done(), waits.size());
 }
 
-TEST_F(DatedWaiting, ForADayLooksOnce)
+TEST_F(DatedWaiting, DayLongWaitQueriesOnce)
 {
     const skein::rate_limit limit = empty_limit(24h);
     const auto waiting = start(limit);
@@ -69,7 +69,7 @@ TEST_F(DatedWaiting, ForADayLooksOnce)
     EXPECT_EQ(looks(statements), 1U);
 }
 
-TEST_F(DatedWaiting, HasADateAgainWhenSomeOfTheLineWereServed)
+TEST_F(DatedWaiting, RemainingWaitersGetANewDueTime)
 {
     const skein::rate_limit limit = empty_limit(10s);
     const auto first = start(limit);
@@ -83,7 +83,7 @@ TEST_F(DatedWaiting, HasADateAgainWhenSomeOfTheLineWereServed)
     EXPECT_TRUE(second.is_done());
 }
 
-TEST_F(DatedWaiting, TakesTheDateOfALookThatACommitHasCaused)
+TEST_F(DatedWaiting, QueryAfterACommitUpdatesTheDueTime)
 {
     const auto waiting = start(empty_limit(10s));
     const skein::support::plain_connection other(db_.path());
@@ -124,7 +124,7 @@ TEST_F(DatedWaiting, NoticesAStepBackThatComesWhileItLooks)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(DatedWaiting, CostsOneLookForAStepAndNoneAfterIt)
+TEST_F(DatedWaiting, ClockStepCostsOneQuery)
 {
     const skein::rate_limit limit = empty_limit(24h);
     std::vector<operation<void>> waits;
@@ -139,7 +139,7 @@ TEST_F(DatedWaiting, CostsOneLookForAStepAndNoneAfterIt)
     EXPECT_EQ(looks(statements), 1U);
 }
 
-TEST_F(DatedWaiting, IsNotWhatLinesWithoutADateDo)
+TEST_F(DatedWaiting, ClockStepCostsNoQueryForWaitersWithoutADueTime)
 {
     const skein::queue queue = db_.database().queue("q");
     EXPECT_FALSE(db_.run(queue.try_claim()));

@@ -105,7 +105,7 @@ protected:
 INSTANTIATE_TEST_SUITE_P(, FailingDisk, ::testing::ValuesIn(refusals),
                          [](const auto& test_info) { return std::string(test_info.param.name); });
 
-TEST_P(FailingDisk, IsToldToAClaimThatMustMakeTheTables)
+TEST_P(FailingDisk, IsReportedToAClaimThatMustMakeTheTables)
 {
     fail();
     expect_told(start(queue_.claim_within(1s)));
@@ -117,7 +117,7 @@ TEST_P(FailingDisk, IsToldToAClaimThatMustMakeTheTables)
     EXPECT_EQ(db_.run(queue_.claim()).payload(), "1");
 }
 
-TEST_P(FailingDisk, IsToldToLocksLimitsListenersAndConsumers)
+TEST_P(FailingDisk, IsReportedToLocksLimitsListenersAndConsumers)
 {
     fail();
     expect_told(db_.database().lock("l").acquire());
@@ -126,7 +126,7 @@ TEST_P(FailingDisk, IsToldToLocksLimitsListenersAndConsumers)
     expect_told(db_.database().stream("s").consumer("c"));
 }
 
-TEST_P(FailingDisk, IsToldToAClaimThatOnlyBuriesAnExpiredJob)
+TEST_P(FailingDisk, IsReportedToAClaimThatOnlyDeadLettersAnExpiredJob)
 {
     db_.run(queue_.enqueue("1", {.due = 60s, .expires_in = 5s}));
     const auto other = start(db_.database().queue("other").claim());
@@ -136,7 +136,7 @@ TEST_P(FailingDisk, IsToldToAClaimThatOnlyBuriesAnExpiredJob)
     EXPECT_FALSE(other.is_done()) << "it has nothing to write";
 }
 
-TEST_P(FailingDisk, IsToldToAClaimThatOnlyBuriesAJobWhoseLastLeaseHasLapsed)
+TEST_P(FailingDisk, IsReportedToAClaimThatOnlyDeadLettersAJobWhoseLastLeaseHasLapsed)
 {
     db_.run(queue_.enqueue("1", {.max_attempts = 1}));
     static_cast<void>(db_.run(queue_.claim({.visibility = 5s})).detach());
@@ -145,7 +145,7 @@ TEST_P(FailingDisk, IsToldToAClaimThatOnlyBuriesAJobWhoseLastLeaseHasLapsed)
     expect_told(start(queue_.claim_within(1s)));
 }
 
-TEST_P(FailingDisk, IsToldToAllWhoWaitForOneJobAtOnce)
+TEST_P(FailingDisk, IsReportedToAllWhoWaitForOneJobAtOnce)
 {
     std::vector<operation<skein::job>> claims;
     for (int iteration = 0; iteration < 100; ++iteration) {
@@ -159,7 +159,7 @@ TEST_P(FailingDisk, IsToldToAllWhoWaitForOneJobAtOnce)
     }
 }
 
-TEST_P(FailingDisk, IsNotToldToThoseWhoHaveNothingToWrite)
+TEST_P(FailingDisk, IsNotReportedToThoseWhoHaveNothingToWrite)
 {
     db_.run(queue_.enqueue("1"));
     auto first = db_.run(queue_.claim());
@@ -242,7 +242,7 @@ TEST_P(FailingDisk, IsLoggedOnceForAllJobsOfAWorkerThatEndTogether)
     advance(30s);
     std::vector<std::string> told = db_.warnings();
     std::erase_if(told, [](const std::string& line) {
-        return line.find("not written down") == std::string::npos;
+        return line.find("not recorded") == std::string::npos;
     });
     EXPECT_GT(told.size(), 3u);
     EXPECT_LT(told.size(), 15u);

@@ -127,7 +127,7 @@ TEST_F(FileReplaced, GivesUpALeaseQuietly)
     EXPECT_EQ(other.error(), errc::file_replaced);
 }
 
-TEST_F(FileReplaced, IsNothingWhenItIsBackBeforeAnybodyHasLooked)
+TEST_F(FileReplaced, IsHarmlessIfTheFileReturnsBeforeTheNextCheck)
 {
     auto waiting = start_claim();
     db_.settle();
@@ -180,7 +180,7 @@ TEST_P(LogReplaced, IsNoticedWhenACopyTakesItsPlace)
     expect_everything_refused();
 }
 
-TEST_P(LogReplaced, StaysWhenItGetsAnotherNameBesides)
+TEST_P(LogReplaced, ExtraHardLinkIsHarmless)
 {
     std::filesystem::create_hard_link(lost_, away_);
     publish("m");
@@ -207,7 +207,7 @@ TEST(LogReplacedElsewhere, CostsNobodyWhatOthersHaveWritten)
     EXPECT_EQ(plain_connection(db.path()).value("SELECT count(*) FROM t"), "200");
 }
 
-TEST_F(FileReplaced, IsNoticedOfTheDirectoryToo)
+TEST_F(FileReplaced, ReplacedDirectoryIsNoticed)
 {
     const std::filesystem::path away = path_.parent_path().string() + "-away";
     std::filesystem::rename(path_.parent_path(), away);
@@ -215,7 +215,7 @@ TEST_F(FileReplaced, IsNoticedOfTheDirectoryToo)
     std::filesystem::rename(away, path_.parent_path());
 }
 
-TEST_F(FileReplaced, IsNotMistakenForADirectoryThatMayNotBeSearchedAnyMore)
+TEST_F(FileReplaced, UnsearchableDirectoryIsNotMistakenForIt)
 {
     auto waiting = start_claim();
     db_.settle();
@@ -251,7 +251,7 @@ TEST_F(FileReplaced, IsNoticedByThoseWhoWaitForTheLock)
     other_.sql("ROLLBACK");
 }
 
-TEST(LogReplacedElsewhere, IsNotTakenOverFromAnotherConnectionOfTheProcess)
+TEST(LogReplacedElsewhere, OpeningIsRefusedWhileTheProcessHoldsALostIndex)
 {
     skein::support::manual_database first;
     std::optional<skein::support::manual_database> second(std::in_place, first.path());
@@ -262,7 +262,7 @@ TEST(LogReplacedElsewhere, IsNotTakenOverFromAnotherConnectionOfTheProcess)
     EXPECT_NO_THROW(first.reopen());
 }
 
-TEST(LogReplacedElsewhere, IsLookedForWhenTheContextEndsBeforeTheDatabase)
+TEST(LogReplacedElsewhere, LosesNoForeignCommitWhenTheContextEndsFirst)
 {
     const skein::support::temporary_directory directory;
     const std::filesystem::path path = directory / "test.db";

@@ -54,7 +54,7 @@ TEST_F(Flood, DoesNotKeepAWaitFromEndingAtItsLimit)
     EXPECT_FALSE(claim.result());
 }
 
-TEST_F(Flood, DoesNotKeepAJobThatFallsDueFromWhoWaitsForIt)
+TEST_F(Flood, DoesNotKeepAJobThatFallsDueFromItsWaiter)
 {
     const skein::queue jobs = db_.database().queue("q");
     db_.run(jobs.enqueue("1", {.due = 10s}));
@@ -67,7 +67,7 @@ TEST_F(Flood, DoesNotKeepAJobThatFallsDueFromWhoWaitsForIt)
     EXPECT_EQ(claim.result().payload(), "1");
 }
 
-TEST_F(Flood, OfReadersLeavesTheirTurnToTheOthers)
+TEST_F(Flood, ReadersDoNotStarveOtherOperations)
 {
     int looks = 0;
     const auto look_slowly = [&](const SQLite::Database&) {

@@ -63,7 +63,7 @@ protected:
     }
 };
 
-TEST_F(GapFreeWaiting, HoldsWhileAClaimBeginsToWait)
+TEST_F(GapFreeWaiting, MissesNoCommitWhileAClaimBeginsToWait)
 {
     int boundary = 0;
     bool is_inserted = true;
@@ -80,7 +80,7 @@ TEST_F(GapFreeWaiting, HoldsWhileAClaimBeginsToWait)
     EXPECT_GE(boundary, 3) << "fewer statements than a claim has";
 }
 
-TEST_F(GapFreeWaiting, HoldsWhileAWokenClaimFindsNothing)
+TEST_F(GapFreeWaiting, MissesNoCommitWhileAWokenClaimFindsNothing)
 {
     int boundary = 0;
     bool is_inserted = true;
@@ -96,7 +96,7 @@ TEST_F(GapFreeWaiting, HoldsWhileAWokenClaimFindsNothing)
     EXPECT_GE(boundary, 3);
 }
 
-TEST_F(GapFreeWaiting, HoldsWhileAnotherOneIsServed)
+TEST_F(GapFreeWaiting, MissesNoCommitWhileAnotherClaimIsServed)
 {
     int boundary = 0;
     bool is_inserted = true;
@@ -176,7 +176,7 @@ protected:
     }
 };
 
-TEST_F(GapFreeTime, HoldsWhileTheSameGroupIsPublishedTo)
+TEST_F(GapFreeTime, MissesNoLapseDuringAPublishToTheSameGroup)
 {
     bool has_stepped = true;
     int boundary = 0;
@@ -191,7 +191,7 @@ TEST_F(GapFreeTime, HoldsWhileTheSameGroupIsPublishedTo)
     EXPECT_GE(boundary, 5) << "fewer statements than a publish has";
 }
 
-TEST_F(GapFreeTime, HoldsWhileAnotherLineIsServed)
+TEST_F(GapFreeTime, MissesNoLapseWhileAnotherWaitQueueIsServed)
 {
     bool has_stepped = true;
     int boundary = 0;
@@ -209,7 +209,7 @@ TEST_F(GapFreeTime, HoldsWhileAnotherLineIsServed)
     EXPECT_GE(boundary, 8) << "fewer statements than a publish and a claim have";
 }
 
-TEST_F(GapFreeWaiting, HoldsWhileAPublishRuns)
+TEST_F(GapFreeWaiting, MissesNoCommitWhileAPublishRuns)
 {
     int boundary = 0;
     bool is_inserted = true;

@@ -40,14 +40,14 @@ asio::awaitable<void> publish_in_turn(skein::transport queue, int count)
     }
 }
 
-TEST_F(GroupCommit, OfACoroutineThatAwaitsEachOperationIsOneCommitPerOperation)
+TEST_F(GroupCommit, SequentialOperationsCommitOneByOne)
 {
     db_.run(publish_in_turn(queue_, 20));
     EXPECT_EQ(statements_.count("COMMIT"), 20u);
     EXPECT_EQ(payloads().size(), 20u);
 }
 
-TEST_F(GroupCommit, OfAThousandCoroutinesIsFarFewerCommitsThanOperations)
+TEST_F(GroupCommit, ThousandCoroutinesShareFewCommits)
 {
     const auto started = start_publishers(1000);
     db_.settle();
@@ -56,7 +56,7 @@ TEST_F(GroupCommit, OfAThousandCoroutinesIsFarFewerCommitsThanOperations)
     EXPECT_EQ(payloads().size(), 1000u);
 }
 
-TEST_F(GroupCommit, DoesNotHoldTheWriteLockForAnyNumberOfOperations)
+TEST_F(GroupCommit, LimitsTheOperationsInOneBatch)
 {
     const auto started = start_publishers(5000);
     db_.settle();
@@ -64,7 +64,7 @@ TEST_F(GroupCommit, DoesNotHoldTheWriteLockForAnyNumberOfOperations)
     EXPECT_GE(statements_.count("COMMIT"), 5u);
 }
 
-TEST_F(GroupCommit, DoesNotHoldTheWriteLockForAnyTime)
+TEST_F(GroupCommit, LimitsHowLongABatchHoldsTheWriteLock)
 {
     const auto slow = start_transaction([this](auto&) { db_.clock().advance(1s); });
     const auto next = start_publish("next");

@@ -150,7 +150,7 @@ TEST_F(HybridWatch, WakesAWaiterWhoseTimerHasGoneOff)
     EXPECT_EQ(waiting.result().payload(), "a");
 }
 
-TEST_F(HybridWatch, ChasesACommitThatIsOnItsWay)
+TEST_F(HybridWatch, PollsAfterAHintUntilTheCommitAppears)
 {
     auto waiting = wait();
     begin_large("a");
@@ -168,7 +168,7 @@ TEST_F(HybridWatch, ChasesACommitThatIsOnItsWay)
     EXPECT_EQ(waiting.result().payload(), "a");
 }
 
-TEST_F(HybridWatch, GivesUpAChaseThatComesToNothing)
+TEST_F(HybridWatch, StopsPollingIfNoCommitFollowsAHint)
 {
     auto waiting = wait();
     begin_large("a");
@@ -185,7 +185,7 @@ TEST_F(HybridWatch, GivesUpAChaseThatComesToNothing)
     process_.sql("ROLLBACK");
 }
 
-TEST_F(HybridWatch, FindsOnTheTimerWhatNoHintHasTold)
+TEST_F(HybridWatch, TimerFindsCommitsWithoutAHint)
 {
     auto waiting = wait();
     process_.sql(commit("a"));
@@ -243,7 +243,7 @@ TEST_F(HybridWatch, LooksSeldomWhileNothingHappens)
               11u);
 }
 
-TEST_F(HybridWatch, GivesWayToAWriterThatNeverRests)
+TEST_F(HybridWatch, IgnoresHintsDuringABurstOfCommits)
 {
     auto waiting = wait();
     const auto burst = [&](int commits) {
@@ -261,7 +261,7 @@ TEST_F(HybridWatch, GivesWayToAWriterThatNeverRests)
     EXPECT_EQ(waiting.result().payload(), "a");
 }
 
-TEST_F(HybridWatch, HeedsHintsAgainAfterABurst)
+TEST_F(HybridWatch, NoticesHintsAgainAfterABurst)
 {
     auto waiting = wait();
     for (int iteration = 0; iteration < 30; ++iteration) {
@@ -467,7 +467,7 @@ TEST_F(AutomaticWatch, FallsBackToTheTimerWithoutAWarning)
     EXPECT_NE(told_.find("no write-ahead log"), std::string::npos) << told_;
 }
 
-TEST_F(AutomaticWatch, IsTheTimerWhereTimeStandsStill)
+TEST_F(AutomaticWatch, UsesTheTimerWithAManualClock)
 {
     skein::support::manual_database db(directory_ / "test.db");
     const auto waiting = db.start(db.database().transport().claim());

@@ -37,7 +37,7 @@ asio::awaitable<void> wait(skein::transport queue)
     const message never = co_await queue.claim();
 }
 
-TEST_F(Lifetime, OfAnOwnThreadEndsWithTheLastHandle)
+TEST_F(Lifetime, OwnThreadEndsWithTheLastHandle)
 {
     asio::io_context context;
     std::exception_ptr outcome;
@@ -55,7 +55,7 @@ TEST_F(Lifetime, OfAnOwnThreadEndsWithTheLastHandle)
               "delete");
 }
 
-TEST_F(Lifetime, OfAnOwnThreadMayEndInsideACallbackOnIt)
+TEST_F(Lifetime, OwnThreadMayEndInsideOneOfItsCallbacks)
 {
     auto last = std::make_shared<std::optional<skein::database>>(std::in_place, path_, options_);
     asio::io_context context;
@@ -71,7 +71,7 @@ TEST_F(Lifetime, OfAnOwnThreadMayEndInsideACallbackOnIt)
     EXPECT_EQ(skein::support::plain_connection(path_).value("SELECT count(*) FROM mine"), "0");
 }
 
-TEST_F(Lifetime, OfAProcessLastsUntilACallbackThatDroppedTheDatabaseHasEnded)
+TEST_F(Lifetime, ProcessLastsUntilACallbackThatDroppedTheDatabaseHasEnded)
 {
     EXPECT_EQ(skein::support::start_process("drop_in_callback", path_)->wait(), 0);
     EXPECT_EQ(skein::support::plain_connection(path_).value("SELECT count(*) FROM mine"), "100000");

@@ -121,7 +121,7 @@ TEST_F(LockContention, DoesNotKeepALimitFromRunningOut)
     EXPECT_TRUE(blocked.is_done());
 }
 
-TEST_F(LockContention, IsNothingToAClaimThatFindsNothing)
+TEST_F(LockContention, DoesNotAffectAClaimThatFindsNothing)
 {
     lock();
     auto claim = db_.start(queue_.try_claim());
@@ -134,7 +134,7 @@ TEST_F(LockContention, IsNothingToAClaimThatFindsNothing)
     unlock();
 }
 
-TEST_F(LockContention, EndsAClaimOfNowWithBusyWhenThereIsSomething)
+TEST_F(LockContention, TryClaimFailsWithBusyIfThereIsWork)
 {
     publish("m");
     lock();
@@ -199,7 +199,7 @@ TEST_F(LockContention, DoesNotKeepADatabaseFromClosing)
     EXPECT_THAT(payloads(), ElementsAre("m"));
 }
 
-TEST_F(LockContention, LeavesTheOthersAGapOnceItIsOver)
+TEST_F(LockContention, LeavesGapsForOtherWritersAfterwards)
 {
     statement_counter statements(handle_);
     lock();
@@ -228,7 +228,7 @@ TEST_F(LockContention, LeavesTheOthersAGapOnceItIsOver)
     pass(5ms);
 }
 
-TEST_F(LockContention, IsAskedForAgainAfterEachPause)
+TEST_F(LockContention, LockIsRetriedAfterEachPause)
 {
     statement_counter statements(handle_);
     lock();
@@ -295,7 +295,7 @@ TEST_P(RollbackJournal, WaitsForAWriterOfAnotherProcessBeforeItReads)
     EXPECT_EQ(claim.result()->payload(), "m");
 }
 
-TEST_P(RollbackJournal, EndsAReadingWithBusyWhenAWriterStays)
+TEST_P(RollbackJournal, EndsAReadWithBusyWhenAWriterStays)
 {
     skein::support::other_process writer(db_.path());
     writer.sql("BEGIN EXCLUSIVE");

@@ -18,7 +18,7 @@ TEST(NetworkFileSystem, IsKnownByItsMagicNumber)
     EXPECT_EQ(network_file_system(0x0BD00BD0), "Lustre");
 }
 
-TEST(NetworkFileSystem, IsNotWhatMayBeLocal)
+TEST(NetworkFileSystem, ExcludesFileSystemsThatMayBeLocal)
 {
     EXPECT_FALSE(network_file_system(0xEF53)) << "ext4";
     EXPECT_FALSE(network_file_system(0x58465342)) << "XFS";
@@ -29,7 +29,7 @@ TEST(NetworkFileSystem, IsNotWhatMayBeLocal)
     EXPECT_FALSE(network_file_system(0));
 }
 
-TEST(NetworkFileSystem, IsAskedOfTheFile)
+TEST(NetworkFileSystem, IsNotReportedForLocalOrMissingFiles)
 {
     EXPECT_FALSE(network_file_system_of("/proc/self/status"));
     EXPECT_FALSE(network_file_system_of("/there/is/no/such/file"));

@@ -93,7 +93,7 @@ TEST_F(Reading, GoesOnWhileAnotherProcessWrites)
 
 class Write : public Reading, public ::testing::WithParamInterface<const char*> {};
 
-TEST_P(Write, IsRefusedToAReading)
+TEST_P(Write, IsRefusedInAReadCallback)
 {
     other_.sql("INSERT INTO t VALUES (1)");
     const auto look = [](const SQLite::Database& file) {
@@ -117,7 +117,7 @@ INSTANTIATE_TEST_SUITE_P(Reading, Write,
 
 class Look : public Reading, public ::testing::WithParamInterface<const char*> {};
 
-TEST_P(Look, IsAllowedToAReading)
+TEST_P(Look, ReadOnlyStatementIsAllowedInAReadCallback)
 {
     other_.sql("INSERT INTO t VALUES (1)");
     const auto look = [](const SQLite::Database& file) { return value_in(file, GetParam()); };
@@ -150,7 +150,7 @@ TEST_F(Reading, MayLeaveAStatementUnfinished)
     EXPECT_EQ(waiting.result().payload(), "later");
 }
 
-TEST_F(Reading, ThatIsTheLastToHoldTheDatabaseEndsWell)
+TEST_F(Reading, MayHoldTheLastHandleOfTheDatabase)
 {
     auto handle = std::make_shared<skein::database>(db_.database());
     const auto look = [handle](const SQLite::Database& file) { return value_in(file, "SELECT 1"); };

@@ -166,7 +166,7 @@ TEST_F(ReadingThread, ReadsWhatIsListedOfEachKind)
     EXPECT_TRUE(run(queue_.dead_letters().list()).empty());
 }
 
-TEST_F(ReadingThread, IsAnotherThanTheStrands)
+TEST_F(ReadingThread, DiffersFromTheThreadOfTheStrand)
 {
     const auto look = [](const SQLite::Database&) { return std::this_thread::get_id(); };
     EXPECT_EQ(run(db_->read(look)), std::this_thread::get_id());
@@ -300,7 +300,7 @@ TEST_F(ReadingThread, MayDropTheLastHandleOfADatabaseWithAThread)
     EXPECT_FALSE(*last);
 }
 
-TEST_F(ReadingThread, TellsNothingFromAFileThatWasReplaced)
+TEST_F(ReadingThread, ReportsNothingFromAFileThatWasReplaced)
 {
     run(queue_.enqueue("1"));
     operation<std::string> reading = start_long_reading();

@@ -36,7 +36,7 @@ protected:
         while (groups.size() != count) {
             groups.push_back(std::to_string(++added_));
         }
-        std::vector<skein::publication> messages;
+        std::vector<skein::new_message> messages;
         for (const std::string& group : groups) {
             messages.push_back({group, "m"});
         }

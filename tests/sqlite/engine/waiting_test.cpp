@@ -42,7 +42,7 @@ protected:
     }
 };
 
-TEST_F(Waiting, OfTenThousandIsWokenOnceForOneMessage)
+TEST_F(Waiting, OneMessageWakesOneOfTenThousandWaiters)
 {
     claims waiting = start_claims(10'000);
     EXPECT_EQ(done(waiting), 0u);

@@ -124,7 +124,7 @@ TEST_F(Backup, ReplacesAnEarlierOneAndKeepsThePermissions)
               std::filesystem::status(path_).permissions());
 }
 
-TEST_F(Backup, ThatIsCancelledLeavesNothing)
+TEST_F(Backup, LeavesNothingIfCancelled)
 {
     sync_wait(mails_.enqueue("1"));
     add_jobs();
@@ -154,7 +154,7 @@ TEST_F(Backup, RefusesTheFileItselfAndNamesWhatCannotBeWritten)
     }
 }
 
-TEST_F(Backup, ThatOverlapsAnotherLeavesAWholeCopy)
+TEST_F(Backup, OverlappingBackupsLeaveACompleteCopy)
 {
     sync_wait(mails_.enqueue("1"));
     add_jobs();
@@ -212,7 +212,7 @@ TEST_F(Backup, NeverReplacesAFileOfADatabaseThroughALink)
                                    [&] { sync_wait(db_.backup(folder_ / "link")); });
 }
 
-TEST_F(Backup, ByVacuumIntoEndsWhileWorkGoesOn)
+TEST_F(Backup, VacuumIntoFinishesWhileWorkContinues)
 {
     sync_wait(mails_.enqueue("1"));
     add_jobs();

@@ -89,7 +89,7 @@ TEST_F(OutboxVerbs, PublishAppendsAMessage)
 {
     outbox box = make();
     box.publish("group", "any text", {.priority = 2, .routing_key = "mail"});
-    const std::vector<publication> more = {{"group", "second"}, {"other", "third"}};
+    const std::vector<new_message> more = {{"group", "second"}, {"other", "third"}};
     box.publish_many(more);
     const skein::transport messages = db_.database().transport();
     EXPECT_TRUE(db_.run(messages.peek("group")).value().published_at);
@@ -170,7 +170,7 @@ TEST_F(OutboxVerbs, TakeAConnectionOfTheCInterface)
     EXPECT_EQ(sqlite3_close(raw), SQLITE_OK) << "nothing was left unfinished";
 }
 
-TEST_F(OutboxVerbs, UseTheMachinesTimeUnlessTold)
+TEST_F(OutboxVerbs, UseTheSystemClockByDefault)
 {
     outbox(own_).enqueue("q", "1");
     EXPECT_EQ(value("SELECT created_at BETWEEN unixepoch() - 60 AND unixepoch() FROM _honker_live"),

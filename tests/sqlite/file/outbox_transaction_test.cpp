@@ -149,7 +149,7 @@ TEST_F(OutboxTransaction, ACallThatFailsIsUndoneAloneAndTheTransactionGoesOn)
     EXPECT_EQ(value("SELECT count(*) FROM orders"), "1");
 }
 
-TEST_F(OutboxTransaction, WithoutOneEachCallIsWholeOrNotAtAll)
+TEST_F(OutboxTransaction, EachCallIsAtomicOutsideATransaction)
 {
     outbox box = make();
     box.publish_event("t", "1");
@@ -219,7 +219,7 @@ TEST_F(OutboxTransaction, ARollbackWakesNobody)
     EXPECT_FALSE(waiting.is_done());
 }
 
-TEST_F(OutboxTransaction, ALockThatAnotherHoldsIsToldAsBusy)
+TEST_F(OutboxTransaction, ALockThatAnotherHoldsIsReportedAsBusy)
 {
     support::other_process other(db_.path());
     outbox box = make();
@@ -235,7 +235,7 @@ TEST_F(OutboxTransaction, ALockThatAnotherHoldsIsToldAsBusy)
     EXPECT_EQ(box.enqueue("q", "2").id, 2);
 }
 
-TEST_F(OutboxTransaction, ThatWaitsForTheLockWritesTheTimeAfterwards)
+TEST_F(OutboxTransaction, ReadsTheTimeAfterWaitingForTheLock)
 {
     outbox box = make();
     box.enqueue("q", "1");
@@ -258,7 +258,7 @@ TEST_F(OutboxTransaction, ThatWaitsForTheLockWritesTheTimeAfterwards)
     EXPECT_EQ(value("SELECT expires_at FROM _honker_live WHERE id = 2"), "3703");
 }
 
-TEST_F(OutboxTransaction, ATransactionThatBeganAsAReaderIsToldWhatToDo)
+TEST_F(OutboxTransaction, ErrorOfATransactionThatBeganAsAReaderSaysWhatToDo)
 {
     outbox box = make();
     box.enqueue("q", "1");
@@ -273,7 +273,7 @@ TEST_F(OutboxTransaction, ATransactionThatBeganAsAReaderIsToldWhatToDo)
     EXPECT_THAT(refused->what(), HasSubstr("BEGIN IMMEDIATE"));
 }
 
-TEST_F(OutboxTransaction, AFullDiskIsTold)
+TEST_F(OutboxTransaction, AFullDiskIsReported)
 {
     outbox box = make();
     box.publish("g", "1");
@@ -284,7 +284,7 @@ TEST_F(OutboxTransaction, AFullDiskIsTold)
     box.publish("g", large);
 }
 
-TEST_F(OutboxTransaction, AwaitingInsideOnesOwnIsBusyAndNamesTheOutbox)
+TEST_F(OutboxTransaction, AwaitingAVerbInsideItIsBusyAndNamesTheOutbox)
 {
     const skein::queue emails = db_.database().queue("emails");
     begin();
@@ -300,7 +300,7 @@ TEST_F(OutboxTransaction, AwaitingInsideOnesOwnIsBusyAndNamesTheOutbox)
 
 class OutboxRefusal : public support::outbox_fixture {};
 
-TEST_F(OutboxRefusal, IsThatOfTheVerbs)
+TEST_F(OutboxRefusal, MatchesTheErrorsOfTheOrdinaryVerbs)
 {
     outbox box = make();
     sqlite3_limit(own_.getHandle(), SQLITE_LIMIT_LENGTH, 10'000);
@@ -319,7 +319,7 @@ TEST_F(OutboxRefusal, IsThatOfTheVerbs)
     EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name <> 'orders'"), "0");
 }
 
-TEST_F(OutboxRefusal, OfAConnectionOrAPrefixThatIsNone)
+TEST_F(OutboxRefusal, InvalidConnectionOrPrefixIsRefused)
 {
     expect_refusal(errc::invalid_argument, "connection", [] { outbox(nullptr); });
     expect_refusal(errc::invalid_argument, "prefix", [&] { make({.prefix = "no prefix"}); });

@@ -241,7 +241,7 @@ protected:
     }
 };
 
-TEST_F(LimitsUnderKills, NoKeyIsHeldMoreOftenThanItMayAndNoneIsStuck)
+TEST_F(LimitsUnderKills, NoKeyExceedsItsLimitOrGetsStuck)
 {
     // The other workers may use up the jobs while a victim starts or waits for the file. More jobs
     // are then added, until enough workers have been killed at work.

@@ -80,7 +80,7 @@ protected:
     std::array<child, scheduler_processes> all_;
 };
 
-TEST_F(SchedulersUnderKills, GiveEachMomentItsJobExactlyOnce)
+TEST_F(SchedulersUnderKills, GiveEachOccurrenceItsJobExactlyOnce)
 {
     std::mt19937 chance(1); // NOLINT(cert-msc51-cpp): the same in each run
     int second = first_second;
@@ -109,7 +109,7 @@ TEST_F(SchedulersUnderKills, GiveEachMomentItsJobExactlyOnce)
     EXPECT_EQ(file_.value("PRAGMA integrity_check"), "ok");
 }
 
-TEST_F(SchedulersUnderKills, EnqueueJobsByHandThatAreThereWhenTheirNumbersAreTold)
+TEST_F(SchedulersUnderKills, ManuallyEnqueuedJobsExistOnceTheirIdsAreReturned)
 {
     std::set<std::string> told;
     std::mt19937 chance(2); // NOLINT(cert-msc51-cpp): the same in each run

@@ -98,7 +98,7 @@ TEST_F(StreamAcrossProcesses, AnOffsetThatPlainSqlHasSavedIsResumed)
     EXPECT_THAT(other.sql("SELECT offset FROM _honker_stream_consumers"), ElementsAre("3"));
 }
 
-TEST_F(StreamAcrossProcesses, AConsumerIsToldOfWhatPlainSqlHasRemoved)
+TEST_F(StreamAcrossProcesses, ConsumerReportsEventsThatPlainSqlHasRemoved)
 {
     publish_many(3);
     consumer who = consume();

@@ -56,7 +56,7 @@ protected:
     std::filesystem::path path_ = directory_ / "test.db";
 };
 
-TEST_F(TransportAcrossProcesses, ExclusivityAcrossProcesses)
+TEST_F(TransportAcrossProcesses, EachGroupHasOneHolderAtATime)
 {
     constexpr int workers = 3;
     constexpr int groups = 4;
@@ -123,7 +123,7 @@ TEST_F(TransportAcrossProcesses, WhatWasAcknowledgedSurvivesAKill)
               "0");
 }
 
-TEST_F(TransportAcrossProcesses, MigrateConcurrently)
+TEST_F(TransportAcrossProcesses, ConcurrentMigrationsSucceed)
 {
     plain_connection(path_).sql(
         "CREATE TABLE harel_transport_messages (seq INTEGER PRIMARY KEY AUTOINCREMENT,"
@@ -146,7 +146,7 @@ TEST_F(TransportAcrossProcesses, MigrateConcurrently)
               "2");
 }
 
-TEST_F(TransportAcrossProcesses, CreateConcurrently)
+TEST_F(TransportAcrossProcesses, ConcurrentTableCreationSucceeds)
 {
     EXPECT_THAT(said_by_openers(), ::testing::ElementsAre(::testing::Pair("none", openers)));
 }

@@ -27,7 +27,7 @@ protected:
     }
 };
 
-TEST_F(Lag, OfSomeInTheMiddleBringsThoseAroundThem)
+TEST_F(Lag, GapsInTheMiddleStillDeliverTheRemainingNotifications)
 {
     listener inbox = listen();
     notify_all(1, 6);
@@ -35,7 +35,7 @@ TEST_F(Lag, OfSomeInTheMiddleBringsThoseAroundThem)
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 1-5", "1", "2", "4", "6"));
 }
 
-TEST_F(Lag, BehindTheFirstPageIsToldOnceAndBeforeIt)
+TEST_F(Lag, GapAfterTheFirstPageIsReportedOnceAndFirst)
 {
     listener inbox = listen();
     notify_all(1, 250);
@@ -48,7 +48,7 @@ TEST_F(Lag, BehindTheFirstPageIsToldOnceAndBeforeIt)
     EXPECT_EQ(all[150], "151");
 }
 
-TEST_F(Lag, OfMoreWhileTheFirstPageIsTakenIsTold)
+TEST_F(Lag, RemovalWhileTheFirstPageIsConsumedIsReported)
 {
     listener inbox = listen();
     notify_all(1, 150);
@@ -61,7 +61,7 @@ TEST_F(Lag, OfMoreWhileTheFirstPageIsTakenIsTold)
     EXPECT_EQ(all[100], "121");
 }
 
-TEST_F(Lag, WakesWhoWaits)
+TEST_F(Lag, WakesWaiters)
 {
     listener inbox = listen();
     auto wait = db_.launch(inbox.next());
@@ -74,7 +74,7 @@ TEST_F(Lag, WakesWhoWaits)
     EXPECT_THAT(drain(inbox), IsEmpty());
 }
 
-TEST_F(Lag, IsToldToAllWhoWaitAtOnePlace)
+TEST_F(Lag, IsReportedToAllWhoWaitAtOnePlace)
 {
     std::vector<listener> inboxes;
     std::vector<support::operation<notification>> waits;
@@ -95,7 +95,7 @@ TEST_F(Lag, IsToldToAllWhoWaitAtOnePlace)
     }
 }
 
-TEST_F(Lag, IsNotToldWhenTheRemovalIsRolledBack)
+TEST_F(Lag, IsNotReportedWhenTheRemovalIsRolledBack)
 {
     listener inbox = listen();
     notify_all(1, 2);
@@ -104,7 +104,7 @@ TEST_F(Lag, IsNotToldWhenTheRemovalIsRolledBack)
     EXPECT_THAT(drain(inbox), ElementsAre("1", "2"));
 }
 
-TEST_F(Lag, IsToldWhenAnotherProcessRemoves)
+TEST_F(Lag, IsReportedWhenAnotherProcessRemoves)
 {
     support::other_process process(db_.path());
     listener inbox = listen();
@@ -114,7 +114,7 @@ TEST_F(Lag, IsToldWhenAnotherProcessRemoves)
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 1-3", "4"));
 }
 
-TEST_F(Lag, IsToldWhenAnotherProgramMovesOneToAnotherChannel)
+TEST_F(Lag, IsReportedWhenAnotherProgramMovesOneToAnotherChannel)
 {
     listener inbox = listen();
     listener mails = listen("mails");
@@ -146,7 +146,7 @@ protected:
     }
 };
 
-TEST_F(NotificationPruning, ByNumberCountsThoseThatAreThere)
+TEST_F(NotificationPruning, CountLimitCountsOnlyExistingRows)
 {
     leave(10);
     EXPECT_EQ(prune({.keep = 3}), 7U);
@@ -175,7 +175,7 @@ TEST_F(NotificationPruning, WalksPastThoseThatAreKeptOnce)
     EXPECT_EQ(left().size(), 200U);
 }
 
-TEST_F(NotificationPruning, ByNumberLeavesNoFewerWhenItsBatchIsUndone)
+TEST_F(NotificationPruning, CountLimitHoldsWhenItsBatchIsRolledBack)
 {
     leave(10);
     sqlite3_limit(db_.handle(), SQLITE_LIMIT_LENGTH, 10'000);
@@ -189,7 +189,7 @@ TEST_F(NotificationPruning, ByNumberLeavesNoFewerWhenItsBatchIsUndone)
     EXPECT_THAT(left(), ElementsAre("9", "10", "11"));
 }
 
-TEST_F(NotificationPruning, TakesLengthsAndNumbersAsLargeAsOneLikes)
+TEST_F(NotificationPruning, AcceptsArbitrarilyLargeAgesAndCounts)
 {
     leave(3, "-1000000000");
     EXPECT_EQ(prune({.older_than = std::chrono::seconds::max()}), 0U);
@@ -198,7 +198,7 @@ TEST_F(NotificationPruning, TakesLengthsAndNumbersAsLargeAsOneLikes)
     EXPECT_EQ(prune({.older_than = std::chrono::years{10}}), 3U);
 }
 
-TEST_F(NotificationPruning, ThatIsCancelledBeforeItBeginsRemovesNothing)
+TEST_F(NotificationPruning, RemovesNothingIfCancelledBeforeItBegins)
 {
     leave(1200);
     auto pruning = db_.start(db_.database().prune_notifications({.keep = 0}));

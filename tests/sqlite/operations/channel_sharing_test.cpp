@@ -42,7 +42,7 @@ protected:
     other_process process_{db_.path()};
 };
 
-TEST_F(SharedChannel, BringsWhatAnotherProcessTellsInSql)
+TEST_F(SharedChannel, DeliversWhatAnotherProcessSendsInSql)
 {
     listener inbox = listen();
     auto wait = db_.launch(inbox.next());
@@ -55,7 +55,7 @@ TEST_F(SharedChannel, BringsWhatAnotherProcessTellsInSql)
     EXPECT_THAT(drain(inbox), ElementsAre("2", "3"));
 }
 
-TEST_F(SharedChannel, BringsNothingBeforeTheOtherProcessCommits)
+TEST_F(SharedChannel, DeliversNothingBeforeTheOtherProcessCommits)
 {
     listener inbox = listen();
     auto wait = db_.launch(inbox.next());
@@ -98,7 +98,7 @@ TEST_F(SharedChannel, IsHeardWhileAnotherProcessHoldsTheLock)
     EXPECT_THAT(drain(inbox), ElementsAre("2"));
 }
 
-TEST_F(SharedChannel, InAFileWithoutTablesMakesThem)
+TEST_F(SharedChannel, CreatesMissingTables)
 {
     listener inbox = listen();
     EXPECT_EQ(additions(), "4");
@@ -106,7 +106,7 @@ TEST_F(SharedChannel, InAFileWithoutTablesMakesThem)
     EXPECT_THAT(drain(inbox), ElementsAre("1"));
 }
 
-TEST_F(SharedChannel, OfAnotherProgramGetsWhatIsMissing)
+TEST_F(SharedChannel, CompletesTheSchemaOfAnotherProgram)
 {
     bootstrap();
     tell_in_sql("1");
@@ -119,14 +119,14 @@ TEST_F(SharedChannel, OfAnotherProgramGetsWhatIsMissing)
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 2-2", "3"));
 }
 
-TEST_F(SharedChannel, OfAnotherProgramGetsWhatIsMissingFromWhoTells)
+TEST_F(SharedChannel, NotifyCompletesTheSchemaOfAnotherProgram)
 {
     bootstrap();
     notify("1");
     EXPECT_EQ(additions(), "4");
 }
 
-TEST_F(SharedChannel, ThatIsCompleteIsListenedToWithoutAWrite)
+TEST_F(SharedChannel, ListeningWritesNothingIfTheSchemaIsComplete)
 {
     notify("1");
     db_.reopen();
@@ -142,7 +142,7 @@ protected:
     channel channel_ = theirs_.database().channel("orders");
 };
 
-TEST_F(ChannelOfAForeignSchema, WithoutTablesRefusesWritesButNotListeners)
+TEST_F(ChannelOfAForeignSchema, MissingTablesRefuseWritesButNotListeners)
 {
     listener inbox = theirs_.run(channel_.listen());
     auto telling = theirs_.start(channel_.notify("1"));
@@ -154,7 +154,7 @@ TEST_F(ChannelOfAForeignSchema, WithoutTablesRefusesWritesButNotListeners)
     EXPECT_EQ(other_.value("SELECT count(*) FROM sqlite_schema"), "0");
 }
 
-TEST_F(ChannelOfAForeignSchema, OnSharedTablesAloneCanListenButNotNotify)
+TEST_F(ChannelOfAForeignSchema, SharedTablesAloneAllowListenButNotNotify)
 {
     bootstrap();
     listener inbox = theirs_.run(channel_.listen());
@@ -172,7 +172,7 @@ TEST_F(ChannelOfAForeignSchema, OnSharedTablesAloneCanListenButNotNotify)
     EXPECT_EQ(additions(), "0");
 }
 
-TEST_F(ChannelOfAForeignSchema, TellsOfLagWhereOthersHaveMadeTheAdditions)
+TEST_F(ChannelOfAForeignSchema, ReportsLagWhereOthersHaveMadeTheAdditions)
 {
     support::create(other_, {schema::tables::main});
     listener inbox = theirs_.run(channel_.listen());
@@ -182,7 +182,7 @@ TEST_F(ChannelOfAForeignSchema, TellsOfLagWhereOthersHaveMadeTheAdditions)
     EXPECT_THAT(drain(theirs_, inbox), ElementsAre("lagged 1-1"));
 }
 
-TEST_F(ChannelOfAForeignSchema, IsHeardByTheOldAndTheNewWhenTheAdditionsAreMadeMeanwhile)
+TEST_F(ChannelOfAForeignSchema, ListenersFromBeforeAndAfterAnUpgradeBothWork)
 {
     bootstrap();
     listener old = theirs_.run(channel_.listen());

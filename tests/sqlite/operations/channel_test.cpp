@@ -27,7 +27,7 @@ using ::testing::IsEmpty;
 
 class Channels : public on_file::with_connection<conformance::listeners_fixture> {};
 
-TEST_F(Channels, OfManyWhoNotifyAtOnceGiveEachItsOwnNumber)
+TEST_F(Channels, ConcurrentNotificationsGetDistinctIds)
 {
     notify("null");
     other_.sql("CREATE TRIGGER refuse BEFORE INSERT ON _honker_notifications"
@@ -50,7 +50,7 @@ TEST_F(Channels, OfManyWhoNotifyAtOnceGiveEachItsOwnNumber)
     }
 }
 
-TEST_F(Channels, WhoseNamesBeginAlikeAreApart)
+TEST_F(Channels, NamesWithACommonPrefixAreIndependent)
 {
     // Names that would collide if the keys of the waiting lines were built carelessly.
     const std::vector<std::string> names{"a", "a@", "a@0", "1:a", "1:a@", "a@0/0/100", "ab"};
@@ -71,7 +71,7 @@ TEST_F(Channels, WhoseNamesBeginAlikeAreApart)
     }
 }
 
-TEST_F(Channels, AreNotConcernedByAFloodInAnother)
+TEST_F(Channels, AreNotAffectedByAFloodInAnother)
 {
     start_thousand();
     listener flooded = listen("flood");
@@ -86,7 +86,7 @@ TEST_F(Channels, AreNotConcernedByAFloodInAnother)
     }
 }
 
-TEST_F(Channels, OfAThousandWhoWaitCostNoStatementAlsoAfterNotificationsInOthers)
+TEST_F(Channels, ThousandWaitersCostNoStatementWhenOtherChannelsAreNotified)
 {
     start_thousand();
     notify_all(1, 10, "another");
@@ -97,7 +97,7 @@ TEST_F(Channels, OfAThousandWhoWaitCostNoStatementAlsoAfterNotificationsInOthers
     EXPECT_EQ(statements.count(), statements.count("PRAGMA data_version"));
 }
 
-TEST_F(Channels, CostOneLookForEachPlaceAfterACommitOfAnotherProcess)
+TEST_F(Channels, ForeignCommitCostsOneQueryPerListenerPosition)
 {
     start_thousand();
     start_thousand("mails");
@@ -108,7 +108,7 @@ TEST_F(Channels, CostOneLookForEachPlaceAfterACommitOfAnotherProcess)
     EXPECT_EQ(statements.count("BEGIN"), 0U);
 }
 
-TEST_F(Channels, CostNoLookForWorkOfOtherKinds)
+TEST_F(Channels, CostNoQueryForOtherKindsOfWork)
 {
     const skein::queue queue = db_.database().queue("q");
     db_.run(queue.enqueue("1"));
@@ -144,7 +144,7 @@ TEST_F(Listening, OneQueryServesAThousandListeners)
 class NotificationHeaders
     : public on_file::with_connection<conformance::notification_headers_fixture> {};
 
-TEST_F(NotificationHeaders, OfAnOutboxAreTheSame)
+TEST_F(NotificationHeaders, AreAlsoWrittenByAnOutbox)
 {
     listener inbox = listen();
     SQLite::Database own(db_.path().string(), SQLite::OPEN_READWRITE);
@@ -152,7 +152,7 @@ TEST_F(NotificationHeaders, OfAnOutboxAreTheSame)
     EXPECT_EQ(next(inbox), about_);
 }
 
-TEST_F(NotificationHeaders, GoWithTheNotificationWhoeverRemovesIt)
+TEST_F(NotificationHeaders, AreRemovedWithTheNotificationWhoeverRemovesIt)
 {
     for (int iteration = 0; iteration < 3; ++iteration) {
         db_.run(orders_.notify("1", {.headers = &about_}));
@@ -179,7 +179,7 @@ TEST_F(NotificationHeaders, AreRefusedUntilTheOwnerCreatesTheirTable)
 
 class NotificationPayload : public on_file::notification_fixture {};
 
-TEST_F(NotificationPayload, ThatSqliteFindsTooLargeIsNotWritten)
+TEST_F(NotificationPayload, PayloadThatSqliteFindsTooLargeIsNotWritten)
 {
     listener inbox = listen();
     sqlite3_limit(db_.handle(), SQLITE_LIMIT_LENGTH, 10'000);
@@ -191,7 +191,7 @@ TEST_F(NotificationPayload, ThatSqliteFindsTooLargeIsNotWritten)
     EXPECT_THAT(drain(inbox), ::testing::ElementsAre("1"));
 }
 
-TEST_F(NotificationPayload, OfAnotherProgramComesAsItIs)
+TEST_F(NotificationPayload, PayloadOfAnotherProgramComesAsItIs)
 {
     listener inbox = listen();
     other_.sql("INSERT INTO _honker_notifications (channel, payload) VALUES ('orders', 'no json')");
@@ -201,7 +201,7 @@ TEST_F(NotificationPayload, OfAnotherProgramComesAsItIs)
     EXPECT_THROW(static_cast<void>(note.value<nlohmann::json>()), error);
 }
 
-TEST_F(NotificationPayload, OfATriggerThatIgnoresItIsToldOf)
+TEST_F(NotificationPayload, NotifyFailsIfATriggerIgnoresTheInsert)
 {
     notify("1");
     other_.sql("CREATE TRIGGER t BEFORE INSERT ON _honker_notifications"
@@ -235,7 +235,7 @@ TEST_F(NotificationInATransaction, ComesWithItsCommit)
     EXPECT_THAT(drain(inbox), ElementsAre("2"));
 }
 
-TEST_F(NotificationInATransaction, IsNotToldOfWhenItsSavepointIsRolledBack)
+TEST_F(NotificationInATransaction, IsNotDeliveredIfItsSavepointIsRolledBack)
 {
     listener inbox = listen();
     auto wait = db_.launch(inbox.next());
@@ -252,7 +252,7 @@ TEST_F(NotificationInATransaction, IsNotToldOfWhenItsSavepointIsRolledBack)
     EXPECT_THAT(drain(inbox), ElementsAre("3"));
 }
 
-TEST_F(NotificationInATransaction, WhoseSavepointWasAllOfItIsNotToldOf)
+TEST_F(NotificationInATransaction, RolledBackSavepointWakesNoListener)
 {
     listener inbox = listen();
     auto wait = db_.launch(inbox.next());
@@ -268,7 +268,7 @@ TEST_F(NotificationInATransaction, WhoseSavepointWasAllOfItIsNotToldOf)
     EXPECT_EQ(wait.result().payload, "2");
 }
 
-TEST_F(NotificationInATransaction, ThatMakesTheTablesIsUndoneWithThem)
+TEST_F(NotificationInATransaction, IsRolledBackWithTheTablesThatItCreated)
 {
     auto work = [&](transaction& tx) {
         tell(tx, "1");
@@ -281,7 +281,7 @@ TEST_F(NotificationInATransaction, ThatMakesTheTablesIsUndoneWithThem)
     EXPECT_THAT(drain(inbox), ElementsAre("2"));
 }
 
-TEST_F(NotificationInATransaction, ThatMakesTheTablesInASavepointThatIsRolledBackHarmsNobody)
+TEST_F(NotificationInATransaction, RollingBackNewTablesToASavepointIsHarmless)
 {
     auto work = [&](transaction& tx) {
         tx.sqlite().exec("SAVEPOINT mine");
@@ -296,7 +296,7 @@ TEST_F(NotificationInATransaction, ThatMakesTheTablesInASavepointThatIsRolledBac
     EXPECT_THAT(drain(inbox), ElementsAre("2"));
 }
 
-TEST_F(NotificationInATransaction, OfTheUsersOwnSqlComesToo)
+TEST_F(NotificationInATransaction, RowInsertedByUserSqlIsDelivered)
 {
     listener inbox = listen();
     auto wait = db_.launch(inbox.next());

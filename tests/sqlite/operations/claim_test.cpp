@@ -31,7 +31,7 @@ TEST_F(QueueClaim, WritesWhoHasTheJobAndUntilWhen)
     EXPECT_EQ(claimed.leased_until(), db_.clock().wall_now() + 7s);
 }
 
-TEST_F(QueueClaim, ServesALineWithOneStatement)
+TEST_F(QueueClaim, ServesAllWaitersWithOneStatement)
 {
     std::vector<support::operation<job>> waiting;
     for (int iteration = 0; iteration < 50; ++iteration) {
@@ -99,7 +99,7 @@ protected:
     }
 };
 
-TEST_F(QueueFinish, OfManyAnswersForEach)
+TEST_F(QueueFinish, BatchReportsAnOutcomeForEachJob)
 {
     std::vector<job> jobs = claim_many(3);
     other_.sql("DELETE FROM _honker_live WHERE id = 2");
@@ -126,7 +126,7 @@ TEST_F(QueueFinish, AckOfAJobWithProgressWakesNoWaiter)
     EXPECT_FALSE(waiting.is_done());
 }
 
-TEST_F(QueueFinish, ThatFailsInsideATransactionLeavesNoHalfOfItself)
+TEST_F(QueueFinish, FailureInsideATransactionLeavesNoPartialWrite)
 {
     const std::int64_t id = enqueue();
     job claimed = claim();
@@ -140,7 +140,7 @@ TEST_F(QueueFinish, ThatFailsInsideATransactionLeavesNoHalfOfItself)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "0");
 }
 
-TEST_F(QueueFinish, OfWhatAnotherProgramCancelledIsStale)
+TEST_F(QueueFinish, JobCancelledByAnotherProgramIsStale)
 {
     enqueue();
     job claimed = claim();
@@ -157,7 +157,7 @@ protected:
     }
 };
 
-TEST_F(JobLease, OfAFailedAckIsKept)
+TEST_F(JobLease, IsKeptAfterAFailedAck)
 {
     enqueue();
     other_.sql("CREATE TRIGGER refuse BEFORE DELETE ON _honker_live"
@@ -170,7 +170,7 @@ TEST_F(JobLease, OfAFailedAckIsKept)
     EXPECT_EQ(attempts(), "processing 1 of 3") << "the work may have been done";
 }
 
-TEST_F(JobLease, OfAFailedRetryIsGivenBackWhenItIsDropped)
+TEST_F(JobLease, IsReleasedWhenDroppedAfterAFailedRetry)
 {
     enqueue();
     other_.sql("CREATE TRIGGER refuse BEFORE UPDATE ON _honker_live WHEN new.state = 'scheduled'"

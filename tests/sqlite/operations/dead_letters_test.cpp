@@ -16,7 +16,7 @@ using ::testing::ElementsAre;
 
 class DeadLetters : public on_file::dead_letter_fixture {};
 
-TEST_F(DeadLetters, AreFoundBehindALiveJobWithTheirNumber)
+TEST_F(DeadLetters, AreFoundBehindALiveJobWithTheirId)
 {
     const std::int64_t id = die();
     other_.sql("INSERT INTO _honker_live (id, queue, payload, state, run_at) VALUES (" +
@@ -25,7 +25,7 @@ TEST_F(DeadLetters, AreFoundBehindALiveJobWithTheirNumber)
     EXPECT_EQ(db_.run(letters_.find(id)).value().state, job_state::dead);
 }
 
-TEST_F(DeadLetters, OfTheEndsOfTimeAreListedOnceEach)
+TEST_F(DeadLetters, RowsWithExtremeTimesAreListedOnceEach)
 {
     other_.sql("INSERT INTO _honker_dead (queue, payload, died_at) VALUES"
                " ('q', '1', 9223372036854775807), ('q', '1', 9223372036854775807),"
@@ -37,7 +37,7 @@ TEST_F(DeadLetters, OfTheEndsOfTimeAreListedOnceEach)
     EXPECT_EQ(db_.run(letters_.purge_many({.all = true})), 2U);
 }
 
-TEST_F(DeadLetters, WhoseTimeOfDeathIsATextAreTheNewest)
+TEST_F(DeadLetters, RowsWhoseTimeOfDeathIsAStringSortAsNewest)
 {
     const std::int64_t dead = die();
     other_.sql("INSERT INTO _honker_dead (id, queue, payload, died_at) VALUES"
@@ -52,7 +52,7 @@ TEST_F(DeadLetters, WhoseTimeOfDeathIsATextAreTheNewest)
     EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1U);
 }
 
-TEST_F(DeadLetters, WrittenByAnotherProgramAreRedrivenAsTheyAre)
+TEST_F(DeadLetters, RowsWrittenByAnotherProgramAreRedrivenAsTheyAre)
 {
     other_.sql("INSERT INTO _honker_dead (id, queue, payload, max_attempts) VALUES"
                " (-5, 'q', x'5b00', 0), (9223372036854775000, 'q', 'no json', -7)");
@@ -76,7 +76,7 @@ TEST_F(DeadLetters, AreRedrivenUnderANewIdIfAnotherProgramHasRequeuedTheirJob)
     EXPECT_EQ(db_.run(queue_.find(id + 1))->payload, "[1]");
 }
 
-TEST_F(DeadLetters, GiveTheirNumberToAJobThatDiesWithIt)
+TEST_F(DeadLetters, AreRenumberedWhenAJobWithTheirIdDies)
 {
     const auto put_back_beside_its_letter = [&](std::int64_t id) {
         const std::string number = std::to_string(id);
@@ -111,7 +111,7 @@ TEST_F(DeadLetters, GiveTheirNumberToAJobThatDiesWithIt)
 
 class DeadLetterRemoval : public on_file::dead_letter_fixture {};
 
-TEST_F(DeadLetterRemoval, WithoutAnErrorAreMeantByNoErrorText)
+TEST_F(DeadLetterRemoval, EmptyErrorFilterDoesNotMatchANullError)
 {
     write_letters(1, "NULL");
     EXPECT_EQ(db_.run(letters_.purge_many({.last_error = ""})), 0U);
@@ -163,7 +163,7 @@ TEST_F(DeadLetterSlices, AreRedrivenInSlices)
     EXPECT_EQ(statements.count("COMMIT"), 4U) << "the bound, and three slices";
 }
 
-TEST_F(DeadLetterSlices, ThatDieAgainAreNotRedrivenForEver)
+TEST_F(DeadLetterSlices, JobsThatDieAgainAreNotRedrivenForever)
 {
     write_letters(1200);
     support::statement_counter statements(db_.handle());

@@ -20,7 +20,7 @@ using support::expect_refused;
 
 class QueueEnqueue : public on_file::queue_fixture {};
 
-TEST_F(QueueEnqueue, GivesNumbersOfSixtyFourBits)
+TEST_F(QueueEnqueue, IdsHaveSixtyFourBits)
 {
     other_.sql(
         "INSERT INTO _honker_live (id, queue, payload) VALUES (4611686018427387904, 'x', '0')");
@@ -28,7 +28,7 @@ TEST_F(QueueEnqueue, GivesNumbersOfSixtyFourBits)
     EXPECT_EQ(claim().id(), 4611686018427387905);
 }
 
-TEST_F(QueueEnqueue, OfWhatSqliteFindsTooLargeDoesNothing)
+TEST_F(QueueEnqueue, PayloadTooLargeForSqliteWritesNothing)
 {
     sqlite3_limit(db_.handle(), SQLITE_LIMIT_LENGTH, 10'000);
     const std::string large = '"' + std::string(20'000, 'x') + '"';
@@ -36,7 +36,7 @@ TEST_F(QueueEnqueue, OfWhatSqliteFindsTooLargeDoesNothing)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "0");
 }
 
-TEST_F(QueueEnqueue, OfManyIsAllOrNothing)
+TEST_F(QueueEnqueue, BatchIsAtomic)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE INSERT ON _honker_live WHEN new.payload = '3'"
                " BEGIN SELECT RAISE(ABORT, 'no'); END");
@@ -48,7 +48,7 @@ TEST_F(QueueEnqueue, OfManyIsAllOrNothing)
     EXPECT_EQ(value("SELECT group_concat(payload) FROM _honker_live"), "5");
 }
 
-TEST_F(QueueEnqueue, TellsItsOwnNumberWhateverATriggerInserts)
+TEST_F(QueueEnqueue, ReturnsItsOwnIdWhateverATriggerInserts)
 {
     other_.sql("CREATE TABLE audit (id INTEGER PRIMARY KEY, job INTEGER);"
                "INSERT INTO audit VALUES (1000, 0);"
@@ -59,14 +59,14 @@ TEST_F(QueueEnqueue, TellsItsOwnNumberWhateverATriggerInserts)
     EXPECT_EQ(value("SELECT job FROM audit WHERE id = 1001"), std::to_string(id));
 }
 
-TEST_F(QueueEnqueue, OfAJobThatATriggerIgnoresFails)
+TEST_F(QueueEnqueue, FailsIfATriggerIgnoresTheInsert)
 {
     other_.sql("CREATE TRIGGER ignore BEFORE INSERT ON _honker_live"
                " BEGIN SELECT RAISE(IGNORE); END");
     expect_refused(errc::storage_failure, "_honker_live ignores the new row", [&] { enqueue(); });
 }
 
-TEST_F(QueueEnqueue, ThatFailsInsideATransactionLeavesNoHalfOfItself)
+TEST_F(QueueEnqueue, FailureInsideATransactionLeavesNoPartialWrite)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE INSERT ON _honker_live WHEN new.payload = '2'"
                " BEGIN SELECT RAISE(ABORT, 'no'); END");
@@ -81,7 +81,7 @@ TEST_F(QueueEnqueue, ThatFailsInsideATransactionLeavesNoHalfOfItself)
 
 class QueueJson : public on_file::queue_fixture {};
 
-TEST_F(QueueJson, APayloadThatAnotherProgramWroteAndIsNoJsonIsInvalid)
+TEST_F(QueueJson, APayloadThatAnotherProgramWroteAndIsNotJsonIsInvalid)
 {
     other_.sql("INSERT INTO _honker_live (queue, payload, run_at) VALUES ('q', 'hello', 0)");
     job claimed = claim();
@@ -109,7 +109,7 @@ protected:
     }
 };
 
-TEST_P(JobsTogether, GetTheirOwnNumbersWhateverATriggerInserts)
+TEST_P(JobsTogether, GetTheirOwnIdsWhateverATriggerInserts)
 {
     other_.sql("CREATE TABLE audit (id INTEGER PRIMARY KEY, job INTEGER);"
                "CREATE TRIGGER note AFTER INSERT ON _honker_live"
@@ -118,7 +118,7 @@ TEST_P(JobsTogether, GetTheirOwnNumbersWhateverATriggerInserts)
     EXPECT_EQ(value("SELECT count(*) FROM audit"), std::to_string(GetParam()));
 }
 
-TEST_P(JobsTogether, GetTheirOwnNumbersThoughATriggerEnqueuesMore)
+TEST_P(JobsTogether, GetTheirOwnIdsThoughATriggerEnqueuesMore)
 {
     other_.sql("CREATE TRIGGER follow AFTER INSERT ON _honker_live WHEN new.payload % 5 = 1"
                " BEGIN INSERT INTO _honker_live (queue, payload) VALUES ('more', 'null'); END");

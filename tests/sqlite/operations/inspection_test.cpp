@@ -215,7 +215,7 @@ TEST_F(Changes, AreWaitedForUntilThisDatabaseCommits)
     EXPECT_TRUE(next.is_done()) << "an end that lets nobody have anything counts, too";
 }
 
-TEST_F(Changes, AreToldToAllWhoWaitWhateverTheyHaveSeen)
+TEST_F(Changes, AreReportedToAllWhoWaitWhateverTheyHaveSeen)
 {
     const std::int64_t first = present();
     db_.run(mails_.enqueue("2"));
@@ -254,7 +254,7 @@ TEST_F(Changes, AreWaitedForUntilAnotherProcessCommits)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(Changes, BetweenTwoCallsCountTogetherAndAreNotMissed)
+TEST_F(Changes, CommitsBetweenTwoCallsAreMergedAndNotMissed)
 {
     other_process other(db_.path());
     const std::int64_t seen = present();

@@ -57,7 +57,7 @@ protected:
     }
 };
 
-TEST_F(ManyJobs, OfAFileWithoutKeysHaveNone)
+TEST_F(ManyJobs, KeyFiltersMatchNothingAndInstallNoTriggersInAFileWithoutKeys)
 {
     enqueue();
     EXPECT_EQ(db_.run(queue_.cancel_many({.unique_key = "k"})), 0U);
@@ -83,7 +83,7 @@ TEST_F(ManyJobs, AreCancelledInSlicesThatLookAtNoMoreThan500)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_live WHERE queue = 'another'"), "6");
 }
 
-TEST_F(ManyJobs, ThatMoveFromStateToStateMeanwhileAreNotMissed)
+TEST_F(ManyJobs, AreNotMissedIfTheyChangeStateMeanwhile)
 {
     write_jobs(1600);
     support::statement_counter statements(db_.handle());
@@ -243,7 +243,7 @@ TEST_F(QueueSweep, KeepsWhatWasDoneWhenItIsCancelledBetweenTwoSlices)
 
 class StopRequests : public on_file::queue_fixture {};
 
-TEST_F(StopRequests, AHeartbeatLearnsOfIt)
+TEST_F(StopRequests, AreReportedByAHeartbeat)
 {
     const std::int64_t id = enqueue("1");
     job running = claim();

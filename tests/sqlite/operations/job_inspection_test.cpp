@@ -44,7 +44,7 @@ protected:
     }
 };
 
-TEST_F(QueueInspection, TellsNoStartThatTheClaimingProgramHasNotWritten)
+TEST_F(QueueInspection, ReportsNoStartThatTheClaimingProgramHasNotWritten)
 {
     const std::int64_t id = lease(30s);
     other_.sql("UPDATE _honker_live SET claimed_at = NULL");
@@ -169,7 +169,7 @@ protected:
                                      support::manual_database::leaving_schema()};
 };
 
-TEST_F(QueueTables, AreNotMadeByLooks)
+TEST_F(QueueTables, AreNotCreatedByReads)
 {
     EXPECT_FALSE(db_.run(queue_.find(1)));
     EXPECT_FALSE(db_.run(db_.database().find_job(1)));
@@ -187,7 +187,7 @@ TEST_F(QueueTables, AreNotMadeByLooks)
     EXPECT_EQ(db_.run(queue_.counts()).pending, 1U);
 }
 
-TEST_F(QueueTables, AreNotMadeByLooksInATransaction)
+TEST_F(QueueTables, AreNotCreatedByReadsInATransaction)
 {
     const auto look = [&](transaction& tx) {
         EXPECT_FALSE(db_.database().results().get(tx, 1));
@@ -197,7 +197,7 @@ TEST_F(QueueTables, AreNotMadeByLooksInATransaction)
     EXPECT_EQ(objects(), "0");
 }
 
-TEST_F(QueueTables, AreMadeByWhatMayWrite)
+TEST_F(QueueTables, AreCreatedByWrites)
 {
     EXPECT_FALSE(db_.run(queue_.cancel(1)));
     EXPECT_EQ(db_.run(queue_.sweep_expired()), 0U);
@@ -228,7 +228,7 @@ TEST_F(QueueTables, MissingTablesReadAsEmptyAndRefuseWritesWithoutCreateSchema)
     EXPECT_EQ(objects(), "0");
 }
 
-TEST_F(QueueTables, WithoutOurAdditionsAreLookedAtAsTheyAre)
+TEST_F(QueueTables, SharedTablesAloneAreReadWithoutAnUpgrade)
 {
     sqlite::store::create_queue_format(other_, queue_format::newest);
     other_.sql("INSERT INTO _honker_live (id, queue, payload, run_at) VALUES (1, 'q', '1', 50);"
@@ -254,7 +254,7 @@ TEST_F(QueueTables, WithoutOurAdditionsAreLookedAtAsTheyAre)
     EXPECT_NE(objects(), before);
 }
 
-TEST_F(QueueTables, OfANewerSkeinAreRefused)
+TEST_F(QueueTables, SchemaOfANewerSkeinIsRefused)
 {
     db_.run(queue_.enqueue("1"));
     other_.sql("UPDATE _skein_meta SET version = 99 WHERE name = 'main'");
@@ -278,7 +278,7 @@ protected:
     }
 };
 
-TEST_P(OlderQueueTables, AreLookedAtAsTheyAreWhoeverOwnsThem)
+TEST_P(OlderQueueTables, AreReadAsTheyAreWhoeverOwnsThem)
 {
     other_.sql(
         "INSERT INTO _honker_dead (id, queue, payload, died_at) VALUES (70, 'dead', '1', 5)");
@@ -306,7 +306,7 @@ TEST_P(OlderQueueTables, AreLookedAtAsTheyAreWhoeverOwnsThem)
     EXPECT_EQ(rows(), jobs_before);
 }
 
-TEST_P(OlderQueueTables, AreLookedAtWhileAnotherHoldsTheLock)
+TEST_P(OlderQueueTables, AreReadWhileAnotherHoldsTheLock)
 {
     other_.sql("BEGIN IMMEDIATE");
     EXPECT_EQ(db_.run(queue_.counts()).pending, 2U);

@@ -92,7 +92,7 @@ TEST_F(UniqueJobs, TriggersAreInstalledWhenTheFirstKeyIsUsed)
     EXPECT_EQ(value("SELECT version FROM _skein_meta WHERE name = 'unique_jobs'"), "1");
 }
 
-TEST_F(UniqueJobs, AReplacedRowDoesNotHoldItsKeyForEver)
+TEST_F(UniqueJobs, AReplacedRowDoesNotHoldItsKeyForever)
 {
     // A REPLACE deletes without firing triggers.
     const enqueued_job first = add("1", {.key = "k"});
@@ -158,7 +158,7 @@ TEST_F(Concurrency, AProgramThatKnowsTheSharedTablesKeepsToTheLimit)
     EXPECT_EQ(value(running), "2");
 }
 
-TEST_F(Concurrency, AJobThatIsMadeOfADeadLetterIsLimitedAsThatWas)
+TEST_F(Concurrency, RedrivenJobKeepsItsLimit)
 {
     add("1", "k", 1);
     add("2", "k", 1);
@@ -200,7 +200,7 @@ TEST_F(DroppedTables, AreMadeAgainBeforeADeadLetterIsRedriven)
     EXPECT_TRUE(db_.run(claim().ack()));
 }
 
-TEST_F(DroppedTables, DoNotKeepAJobFromBeingBuried)
+TEST_F(DroppedTables, DoNotKeepAJobFromBeingDeadLettered)
 {
     const std::int64_t id =
         enqueue("1", {.max_attempts = 1, .concurrency = {.key = limited_.concurrency.key}});
@@ -211,7 +211,7 @@ TEST_F(DroppedTables, DoNotKeepAJobFromBeingBuried)
     EXPECT_EQ(state_of(id), "dead: max attempts exceeded: its worker died, or lost its lease");
 }
 
-TEST_F(DroppedTables, HoldNoJobForEver)
+TEST_F(DroppedTables, HoldNoJobForever)
 {
     enqueue("1", limited_);
     enqueue("2", limited_); // blocked by the first
@@ -222,7 +222,7 @@ TEST_F(DroppedTables, HoldNoJobForEver)
     EXPECT_EQ(second.payload(), "2");
 }
 
-TEST_F(DroppedTables, GiveBackThePlacesOfJobsThatEndedMeanwhile)
+TEST_F(DroppedTables, GiveBackTheKeySlotsOfJobsThatEndedMeanwhile)
 {
     enqueue("1", limited_);
     enqueue("2", limited_);

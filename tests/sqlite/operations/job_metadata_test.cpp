@@ -27,7 +27,7 @@ protected:
     std::string kept() { return value("SELECT count(*) FROM _skein_job_notes"); }
 };
 
-TEST_F(JobHeaders, GoWithTheirJobWhateverProgramEndsIt)
+TEST_F(JobHeaders, AreRemovedWithTheirJobWhateverProgramEndsIt)
 {
     const auto enqueue_one = [&] { return enqueue("1", {.headers = &trace_headers}); };
     enqueue_one();
@@ -44,7 +44,7 @@ TEST_F(JobHeaders, GoWithTheirJobWhateverProgramEndsIt)
     EXPECT_EQ(kept(), "0");
 }
 
-TEST_F(JobHeaders, AndCheckpointsLeaveNoRowBehind)
+TEST_F(JobHeaders, HeadersAndCheckpointsLeaveNoRowBehind)
 {
     const std::int64_t id = enqueue("1", {.headers = &trace_headers});
     job first = claim();
@@ -70,7 +70,7 @@ TEST_F(JobHeaders, StayWhenAnotherProgramMakesTheDeadLetter)
 }
 
 /// Another program has copied the letter back into the queue, without deleting it.
-TEST_F(JobHeaders, FollowALetterThatGetsANewNumber)
+TEST_F(JobHeaders, FollowADeadLetterThatGetsANewId)
 {
     const std::int64_t id = enqueue("1", {.headers = &trace_headers});
     EXPECT_TRUE(db_.run(claim().fail("first")));
@@ -88,7 +88,7 @@ TEST_F(JobHeaders, FollowALetterThatGetsANewNumber)
     EXPECT_EQ(kept(), "0");
 }
 
-TEST_F(JobHeaders, ThatAnotherProgramHasSpoiledAreLeftOut)
+TEST_F(JobHeaders, AreOmittedIfAnotherProgramHasCorruptedThem)
 {
     const std::int64_t id = enqueue("1", {.headers = &trace_headers});
     for (const std::string spoiled : {"'{'", "'[1]'", "x'ff'", "7"}) {
@@ -101,7 +101,7 @@ TEST_F(JobHeaders, ThatAnotherProgramHasSpoiledAreLeftOut)
 
 class AttemptErrors : public on_file::with_queue_tables<conformance::attempt_errors_fixture> {};
 
-TEST_F(AttemptErrors, ThatAnotherProgramHasSpoiledAreLeftOut)
+TEST_F(AttemptErrors, AreOmittedIfAnotherProgramHasCorruptedThem)
 {
     const std::int64_t id = enqueue("1");
     retry("1");
@@ -148,7 +148,7 @@ TEST_F(Progress, CostsNoQueryWhileNothingHappens)
     EXPECT_FALSE(waiting.is_done());
 }
 
-TEST_F(Progress, ThatAnotherProcessWritesIsSeen)
+TEST_F(Progress, IsSeenWhenAnotherProcessWritesIt)
 {
     enqueue();
     job held = claim();
@@ -169,12 +169,12 @@ TEST_F(FinishedJobs, AreDoneForThoseWhoWaitForThem)
     auto wait = db_.start(db_.database().results().wait(id));
     job held = claim_kept();
     EXPECT_TRUE(db_.run(held.ack()));
-    EXPECT_EQ(wait.result().state, job_outcome::finished);
+    EXPECT_EQ(wait.result().outcome, job_outcome::finished);
     other_.sql("DELETE FROM _skein_removed_jobs"); // nothing else is known
-    EXPECT_EQ(db_.run(db_.database().results().wait(id)).state, job_outcome::finished);
+    EXPECT_EQ(db_.run(db_.database().results().wait(id)).outcome, job_outcome::finished);
 }
 
-TEST_F(FinishedJobs, AreNotThoseThatATriggerOfTheUsersKeepsLive)
+TEST_F(FinishedJobs, ExcludeJobsThatAUsersTriggerKeepsLive)
 {
     const std::int64_t id = enqueue();
     other_.sql("CREATE TRIGGER no BEFORE DELETE ON _honker_live BEGIN SELECT RAISE(IGNORE); END");

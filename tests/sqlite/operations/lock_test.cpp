@@ -53,7 +53,7 @@ TEST_F(Guard, HasAFenceThatRisesWithEachHolderWhoeverItIs)
     EXPECT_GT(guard->fence().value(), second);
 }
 
-TEST_F(Guard, TellsInsideATransactionWhetherItStillHolds)
+TEST_F(Guard, ReportsInsideATransactionWhetherItStillHolds)
 {
     lock_guard guard = acquire();
     other_.sql("CREATE TABLE effects (n INTEGER)");
@@ -156,7 +156,7 @@ TEST_F(Guard, IsRenewedWhenItIsTimeAndNotWithEachTransaction)
     EXPECT_EQ(counter.count("UPDATE _honker_locks"), 0U);
 }
 
-TEST_F(Guard, IsRenewedInspiteOfALockThatAnotherProcessHoldsForAWhile)
+TEST_F(Guard, IsRenewedDespiteABriefWriteLockOfAnotherProcess)
 {
     const lock_guard guard = acquire();
     db_.advance(9s);
@@ -276,7 +276,7 @@ TEST_F(Locking, IsWaitedForAsLongAsItIsRenewed)
     EXPECT_TRUE(wait.is_done());
 }
 
-TEST_F(Locking, TellsOfNoHolderWhoseTimeIsOver)
+TEST_F(Locking, ReportsNoHolderWhoseTimeIsOver)
 {
     other_.sql("INSERT INTO _honker_locks (name, owner, expires_at) VALUES ('l', 'other', 100)");
     EXPECT_FALSE(db_.run(lock_.holder()));

@@ -60,7 +60,7 @@ protected:
     }
 };
 
-TEST_F(Maintenance, OfAnEmptyFileMakesNoTables)
+TEST_F(Maintenance, CreatesNoTablesInAnEmptyFile)
 {
     const maintenance_options all{.dead_letters = {.keep = 0},
                                   .results = {.keep = 0},
@@ -97,7 +97,7 @@ TEST_F(Maintenance, IsRefusedForAnOutdatedSchemaWithoutCreateSchema)
     EXPECT_EQ(user_managed.run(user_managed.database().maintain_once(options)).results, 1U);
 }
 
-TEST_F(Maintenance, IsDoneByOneAtATimeAndGoesOnWithTheNext)
+TEST_F(Maintenance, RunsInOneProcessAtATimeAndAnotherTakesOver)
 {
     manual_database second(db_.path(), manual_database::quick(), db_.clock_to_share());
     auto first_run = db_.launch(db_.database().maintain_every(60s));
@@ -196,7 +196,7 @@ TEST_F(Maintenance, TriesAgainAfterGrowingPausesAndRemovesTheRestMeanwhile)
     EXPECT_THAT(db_.warnings().back(), HasSubstr("the next try is in 1 s")) << "it begins anew";
 }
 
-TEST_F(Maintenance, TellsTheFirstFailureOfASinglePassOnceTheRestIsDone)
+TEST_F(Maintenance, ReportsTheFirstFailureOfASinglePassOnceTheRestIsDone)
 {
     leave_results(1);
     other_.sql("CREATE TRIGGER refusal BEFORE DELETE ON _honker_results"
@@ -218,7 +218,7 @@ TEST_F(Maintenance, StopsAfterTheSliceThatIsBeingWritten)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_locks"), "0") << "another one can go on";
 }
 
-TEST_F(Maintenance, OfASinglePassIsCancelledBetweenSlices)
+TEST_F(Maintenance, SinglePassIsCancelledBetweenSlices)
 {
     leave_results(1200);
     statement_counter statements(db_.handle());

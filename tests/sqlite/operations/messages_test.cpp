@@ -52,7 +52,7 @@ TEST_F(MessageHeaders, ArePublishedByAnOutbox)
     EXPECT_EQ(claim_headers(transport_), about_);
 }
 
-TEST_F(MessageHeaders, OfATransactionThatIsUndoneLeaveNothing)
+TEST_F(MessageHeaders, AreRolledBackWithTheirTransaction)
 {
     auto undone = [&](transaction& tx) {
         transport_.publish(tx, "g", "m", {.headers = &about_});
@@ -64,7 +64,7 @@ TEST_F(MessageHeaders, OfATransactionThatIsUndoneLeaveNothing)
     EXPECT_EQ(value("SELECT count(*) FROM _skein_harel_message_notes"), "0");
 }
 
-TEST_F(MessageHeaders, GoWithTheMessageWhoeverRemovesIt)
+TEST_F(MessageHeaders, AreRemovedWithTheMessageWhoeverRemovesIt)
 {
     db_.run(transport_.publish("g", "m", {.headers = &about_}));
     const plain_connection older(db_.path());
@@ -247,7 +247,7 @@ protected:
     message message_;
 };
 
-TEST_F(Lease, OfAFailedAckIsKept)
+TEST_F(Lease, IsKeptAfterAFailedAck)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE DELETE ON harel_transport_messages"
                " BEGIN SELECT RAISE(ABORT, 'no'); END");
@@ -259,7 +259,7 @@ TEST_F(Lease, OfAFailedAckIsKept)
     EXPECT_EQ(peek(), "m");
 }
 
-TEST_F(Lease, OfAFailedNackIsGivenBackByTheDrop)
+TEST_F(Lease, IsReleasedWhenDroppedAfterAFailedNack)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE UPDATE ON harel_transport_messages"
                " BEGIN SELECT RAISE(ABORT, 'no'); END");

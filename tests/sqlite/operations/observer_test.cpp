@@ -27,7 +27,7 @@ using ::testing::StartsWith;
 
 class ObservedBatch : public on_file::observer_fixture {};
 
-TEST_F(ObservedBatch, IsToldBehindWhatItHasDone)
+TEST_F(ObservedBatch, IsReportedAfterItsOperations)
 {
     const auto first = db_.start(queue_.enqueue("1"));
     const auto second = db_.launch(queue_.enqueue("2"));
@@ -46,7 +46,7 @@ TEST_F(ObservedBatch, HoldsOneClaimForEachThatWasServed)
                             "batch of 2, 0 failed, 0 ms, commit 0 ms"));
 }
 
-TEST_F(ObservedBatch, TellsHowLongItTookAndTheCommitOfThat)
+TEST_F(ObservedBatch, ReportsItsDurationAndCommitTime)
 {
     sqlite3_commit_hook(
         handle_,
@@ -60,7 +60,7 @@ TEST_F(ObservedBatch, TellsHowLongItTookAndTheCommitOfThat)
     EXPECT_THAT(take(), ElementsAre("batch of 1, 0 failed, 5 ms, commit 2 ms"));
 }
 
-TEST_F(ObservedBatch, TellsAnnouncedFailuresAlsoWhenItsLockWasLost)
+TEST_F(ObservedBatch, ReportsFailuresEvenIfItLostTheLockBeforeItsRetry)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE INSERT ON _honker_live"
                " WHEN NEW.payload = '\"bad\"' BEGIN SELECT RAISE(ABORT, 'not this'); END");
@@ -84,7 +84,7 @@ TEST_F(ObservedBatch, TellsAnnouncedFailuresAlsoWhenItsLockWasLost)
                             "lock after 1 ms, 0 timed out"));
 }
 
-TEST_F(ObservedBatch, TellsHowLongAnotherProcessHeldTheLock)
+TEST_F(ObservedBatch, ReportsHowLongAnotherProcessHeldTheLock)
 {
     other_.sql("BEGIN IMMEDIATE");
     const auto waiting = db_.launch(queue_.enqueue("1"));
@@ -99,7 +99,7 @@ TEST_F(ObservedBatch, TellsHowLongAnotherProcessHeldTheLock)
                             "lock after 11 ms, 0 timed out"));
 }
 
-TEST_F(ObservedBatch, TellsHowManyHaveGivenUpWaitingForTheLock)
+TEST_F(ObservedBatch, ReportsHowManyHaveGivenUpWaitingForTheLock)
 {
     enqueue("0");
     static_cast<void>(take());
@@ -115,7 +115,7 @@ TEST_F(ObservedBatch, TellsHowManyHaveGivenUpWaitingForTheLock)
     EXPECT_THAT(take(), ElementsAre("lock after 5001 ms, 3 timed out"));
 }
 
-TEST_F(ObservedBatch, IsNotNeededToWaitForTheLock)
+TEST_F(ObservedBatch, LockWaitOfAReadIsReportedWithoutABatch)
 {
     const conformance::observed watched;
     database_options options = watched.options();
@@ -134,7 +134,7 @@ TEST_F(ObservedBatch, IsNotNeededToWaitForTheLock)
                 ElementsAre("read 0 ms", "lock after 2 ms, 0 timed out"));
 }
 
-TEST_F(ObservedBatch, IsNotNeededToRead)
+TEST_F(ObservedBatch, ReadsAreReportedWithoutABatch)
 {
     const auto look = [&](const SQLite::Database&) { db_.clock().advance(7ms); };
     db_.run(db_.database().read(look));
@@ -147,7 +147,7 @@ TEST_F(ObservedBatch, IsNotNeededToRead)
 class ObservedBatchOnALostFile : protected support::movable_files,
                                  public on_file::observer_fixture {};
 
-TEST_F(ObservedBatchOnALostFile, IsToldWithAllThatWaits)
+TEST_F(ObservedBatchOnALostFile, ReportsAllPendingOperationsAsFailed)
 {
     movable_files::remove(db_.path());
     const auto first = db_.start(queue_.enqueue("1"));
@@ -171,7 +171,7 @@ protected:
     void run_sql(transaction& tx, const char* sql) { tx.sqlite().exec(sql); }
 };
 
-TEST_F(ObservedFailure, OfOneOperationIsOfItAlone)
+TEST_F(ObservedFailure, FailedOperationDoesNotHideTheOthers)
 {
     const auto before = db_.start(queue_.enqueue("1"));
     const auto bad = db_.start(queue_.enqueue("\"bad\""));
@@ -181,14 +181,14 @@ TEST_F(ObservedFailure, OfOneOperationIsOfItAlone)
                                     "batch of 3, 1 failed, 0 ms, commit 0 ms"));
 }
 
-TEST_F(ObservedFailure, OfSomeOfManyIsOfAllOfThem)
+TEST_F(ObservedFailure, FailedEnqueueManyReportsNoneOfItsJobs)
 {
     const std::array<new_job, 2> jobs{new_job{"1"}, new_job{"\"bad\""}};
     EXPECT_THROW(db_.run(queue_.enqueue_many(jobs)), error);
     EXPECT_THAT(take(), ElementsAre("batch of 1, 1 failed, 0 ms, commit 0 ms"));
 }
 
-TEST_F(ObservedFailure, ThatACallbackCatchesIsOfThatCallAlone)
+TEST_F(ObservedFailure, ErrorCaughtInACallbackAffectsOnlyThatCall)
 {
     transact([&](transaction& tx) {
         queue_.enqueue(tx, "1");
@@ -201,7 +201,7 @@ TEST_F(ObservedFailure, ThatACallbackCatchesIsOfThatCallAlone)
     EXPECT_EQ(value("SELECT group_concat(payload) FROM _honker_live"), "1,3");
 }
 
-TEST_F(ObservedFailure, IsWhatASavepointOfTheUsersUndoes)
+TEST_F(ObservedFailure, WorkUndoneByAUsersSavepointIsNotReported)
 {
     transact([&](transaction& tx) {
         queue_.enqueue(tx, "1");
@@ -222,7 +222,7 @@ TEST_F(ObservedFailure, IsWhatASavepointOfTheUsersUndoes)
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by program", "enqueued q#2 by program"));
 }
 
-TEST_F(ObservedFailure, ByASavepointAtTheBeginningOfACallbackLeavesWhatWasBeforeIt)
+TEST_F(ObservedFailure, RolledBackSavepointKeepsTheEventsOfEarlierOperations)
 {
     transact([&](transaction& tx) { queue_.enqueue(tx, "1"); });
     const auto before = db_.start(queue_.enqueue("2"));
@@ -241,7 +241,7 @@ TEST_F(ObservedFailure, ByASavepointAtTheBeginningOfACallbackLeavesWhatWasBefore
                             "batch of 3, 0 failed, 0 ms, commit 0 ms"));
 }
 
-TEST_F(ObservedFailure, OfTheTransactionIsOfTheWholeBatch)
+TEST_F(ObservedFailure, FailedTransactionIsReportedForTheWholeBatch)
 {
     other_.sql("CREATE TABLE t (v UNIQUE)");
     const auto before = db_.start(queue_.enqueue("1"));
@@ -255,7 +255,7 @@ TEST_F(ObservedFailure, OfTheTransactionIsOfTheWholeBatch)
                                     make_error_code(errc::storage_failure).message() + " 2067"));
 }
 
-TEST_F(ObservedFailure, OfTheCommitIsOfTheWholeBatch)
+TEST_F(ObservedFailure, FailedCommitIsReportedForTheWholeBatch)
 {
     sqlite3_commit_hook(handle_, [](void*) { return 1; }, nullptr);
     const auto enqueued = db_.start(queue_.enqueue("1"));
@@ -269,7 +269,7 @@ TEST_F(ObservedFailure, OfTheCommitIsOfTheWholeBatch)
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by program"));
 }
 
-TEST_F(ObservedFailure, OfAClaimLeavesItUntoldUntilItSucceeds)
+TEST_F(ObservedFailure, ClaimIsNotReportedUntilItSucceeds)
 {
     enqueue("1");
     other_.sql("CREATE TRIGGER hold BEFORE UPDATE ON _honker_live"
@@ -284,7 +284,7 @@ TEST_F(ObservedFailure, OfAClaimLeavesItUntoldUntilItSucceeds)
 
 class ObservedJobs : public on_file::observer_fixture {};
 
-TEST_F(ObservedJobs, AreToldWhenAWaitForTheirEndFindsThemDead)
+TEST_F(ObservedJobs, AreReportedWhenAWaitForTheirEndFindsThemDead)
 {
     enqueue("null", {.expires_in = 10s});
     const auto wait = db_.launch(db_.database().results().wait(1));
@@ -294,7 +294,7 @@ TEST_F(ObservedJobs, AreToldWhenAWaitForTheirEndFindsThemDead)
     EXPECT_THAT(take_deeds(), ElementsAre("died q#1 expired"));
 }
 
-TEST_F(ObservedJobs, OfOthersAreNotTold)
+TEST_F(ObservedJobs, JobsOfOtherWritersAreNotReported)
 {
     support::manual_database another(db_.path(), support::manual_database::quick(),
                                      db_.clock_to_share());
@@ -324,7 +324,7 @@ protected:
     void SetUp() override { other_.sql("CREATE TABLE t (v)"); }
 };
 
-TEST_F(ObservedCheckpoint, IsToldWithItsPages)
+TEST_F(ObservedCheckpoint, IsReportedWithItsPages)
 {
     write_much();
     const std::vector<std::string> told = take();
@@ -332,7 +332,7 @@ TEST_F(ObservedCheckpoint, IsToldWithItsPages)
     EXPECT_THAT(told, Not(Contains("checkpoint of 0 pages in 0 ms")));
 }
 
-TEST_F(ObservedCheckpoint, TellsWhenAReaderKeepsTheLogFromBeginningAnew)
+TEST_F(ObservedCheckpoint, ReportsWhenAReaderKeepsTheLogFromBeginningAnew)
 {
     other_.sql("BEGIN; SELECT * FROM t");
     write_much();
@@ -340,7 +340,7 @@ TEST_F(ObservedCheckpoint, TellsWhenAReaderKeepsTheLogFromBeginningAnew)
     other_.sql("COMMIT");
 }
 
-TEST(ObservedUpgrade, IsToldOfTablesThatWereThere)
+TEST(ObservedUpgrade, IsReportedForExistingTables)
 {
     const support::temporary_directory directory;
     sqlite::store::create_queue_format(support::plain_connection(directory / "old.db"),

@@ -147,7 +147,7 @@ TEST_P(QueueMigrationAcrossProcesses, IsDoneOnceByManyWhoOpenTheFileTogether)
     EXPECT_EQ(file.value("PRAGMA integrity_check"), "ok");
 }
 
-TEST_P(QueueMigrationAcrossProcesses, MakesTheSameByManyAsByOne)
+TEST_P(QueueMigrationAcrossProcesses, ConcurrentMigrationsGiveTheSameResultAsOne)
 {
     const std::filesystem::path other_path = directory_ / "alone.db";
     const plain_connection together(path_);

@@ -85,7 +85,7 @@ TEST_P(PermitClock, SetBackCostsAFewStatementsOnce)
     EXPECT_EQ(statements.count("_rate_limits"), for_the_step) << "nothing else was due yet";
 }
 
-TEST_P(PermitClock, OfAnotherProcessThatIsFarAheadFreezesNobodyByItsCommits)
+TEST_P(PermitClock, CommitsOfAProcessWithAClockFarAheadBlockNobody)
 {
     const rate_limit limit = make();
     support::manual_database ahead(db_.path());
@@ -113,7 +113,7 @@ INSTANTIATE_TEST_SUITE_P(Algorithms, PermitClock, ::testing::Bool(), conformance
 
 class FixedWindow : public on_file::rate_limit_fixture {};
 
-TEST_F(FixedWindow, OfAThousandPermitsServesThousandsInOneTransaction)
+TEST_F(FixedWindow, LargeWindowServesItsWaitersInOneTransaction)
 {
     const rate_limit limit = windows(1000, 10s);
     EXPECT_EQ(done(start_takes(limit, 1000)), 1000);
@@ -199,7 +199,7 @@ TEST_F(RateLimitTables, WindowPermitIsRefusedUntilTheFileIsUpgraded)
     EXPECT_EQ(other_.value("SELECT count(*) FROM sqlite_schema WHERE name LIKE '_skein%'"), "0");
 }
 
-TEST_F(RateLimitTables, OfAnotherProgramAreNotEnoughForPacedLimits)
+TEST_F(RateLimitTables, TablesOfAnotherProgramAreNotEnoughForPacedLimits)
 {
     const rate_limit limit = theirs_.database().rate_limit("r", skein::paced(1, 10s));
     auto attempt = theirs_.start(limit.try_take());
@@ -207,7 +207,7 @@ TEST_F(RateLimitTables, OfAnotherProgramAreNotEnoughForPacedLimits)
     EXPECT_EQ(attempt.error(), errc::storage_failure);
 }
 
-TEST_F(RateLimitTables, OfAnotherProgramGetWhatIsMissing)
+TEST_F(RateLimitTables, CompletesTheSchemaOfAnotherProgram)
 {
     EXPECT_TRUE(try_take(windows(1, 10s)));
     EXPECT_TRUE(try_take(paced(1, 10s)));
@@ -285,7 +285,7 @@ protected:
     other_process process_{db_.path()};
 };
 
-TEST_F(PermitsInSql, AreCountedWithOurs)
+TEST_F(PermitsInSql, ShareTheirCountWithTheLibrary)
 {
     const rate_limit limit = windows(3, 10s);
     EXPECT_TRUE(try_take(limit));
@@ -296,7 +296,7 @@ TEST_F(PermitsInSql, AreCountedWithOurs)
     EXPECT_THAT(window_rows(), ElementsAre("r|100|3"));
 }
 
-TEST_F(PermitsInSql, MayBeTakenBeforeWeCome)
+TEST_F(PermitsInSql, MayBeTakenBeforeTheLibraryAsks)
 {
     bootstrap();
     EXPECT_TRUE(try_in_sql(2, 10, 100));
@@ -344,7 +344,7 @@ TEST_P(PermitInATransaction, IsNotTakenWhenASavepointIsRolledBack)
     EXPECT_FALSE(try_take(limit));
 }
 
-TEST_P(PermitInATransaction, ThatMakesTheTablesIsUndoneWithThem)
+TEST_P(PermitInATransaction, IsRolledBackWithTheTablesThatItCreated)
 {
     const rate_limit limit = make();
     auto work = [&](transaction& tx) {
@@ -369,7 +369,7 @@ protected:
     }
 };
 
-TEST_P(WaitingForAPermit, OfAThousandCostsOneLookForTheNewcomers)
+TEST_P(WaitingForAPermit, ThousandNewWaitersCostOneQuery)
 {
     const rate_limit limit = make_empty();
     const statement_counter statements(db_.handle());
@@ -404,7 +404,7 @@ TEST_P(WaitingForAPermit, WaitsForTheLockToo)
     EXPECT_EQ(done(waiting), 1);
 }
 
-TEST_P(WaitingForAPermit, TellsOfATriggerThatIgnoresIt)
+TEST_P(WaitingForAPermit, FailsIfATriggerIgnoresTheInsert)
 {
     const rate_limit limit = make_empty();
     other_.sql("CREATE TRIGGER a BEFORE INSERT ON _honker_rate_limits"

@@ -46,7 +46,7 @@ TEST_F(Relay, WaitsForWhatIsCommittedAndSkipsWhatIsRolledBack)
     EXPECT_THAT(taken_, ElementsAre(1, 2));
 }
 
-TEST_F(Relay, ThatHasLostItsLockHandsOutNothingUntilItHasItAgain)
+TEST_F(Relay, DeliversNothingUntilItRegainsALostLock)
 {
     publish();
     const auto relay = start_relay();
@@ -61,7 +61,7 @@ TEST_F(Relay, ThatHasLostItsLockHandsOutNothingUntilItHasItAgain)
     EXPECT_THAT(taken_, ElementsAre(1, 2));
 }
 
-TEST_F(Relay, IsNotRepeatedWhenOnlyTheSavingFails)
+TEST_F(Relay, RepeatsNoEventIfOnlySavingTheOffsetFails)
 {
     publish_many(2);
     is_held_ = true;
@@ -90,7 +90,7 @@ TEST_F(Relay, SavesOnceForAPage)
         << "the name is entered, and three pages are saved";
 }
 
-TEST_F(Relay, ThatIsStoppedWhileAPageIsBeingSavedEnds)
+TEST_F(Relay, CanBeStoppedWhileAPageIsBeingSaved)
 {
     publish_many(2);
     std::stop_source stop;

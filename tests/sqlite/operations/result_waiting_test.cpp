@@ -31,7 +31,7 @@ protected:
     void watch() { db_.advance(1ms); }
 };
 
-TEST_F(ResultWaiting, TellsADeathWithoutAnError)
+TEST_F(ResultWaiting, ReportsADeathWithoutAnError)
 {
     other_.sql("INSERT INTO _honker_dead (id, queue, payload, died_at)"
                " VALUES (7, 'q', 'null', 9223372036854775807)");
@@ -89,13 +89,13 @@ TEST_F(ResultWaiting, MissesNothingThatIsCommittedWhileItLooks)
     static_cast<void>(held.detach());
 }
 
-TEST_F(ResultWaiting, WithoutTablesFindsNoJobAndMakesNoTables)
+TEST_F(ResultWaiting, FindsNoJobAndCreatesNoTablesInAnEmptyFile)
 {
     manual_database empty;
     const plain_connection file(empty.path());
     const auto results = empty.database().results();
-    EXPECT_EQ(empty.run(results.wait(1)).state, job_outcome::unknown);
-    EXPECT_EQ(empty.run(results.wait_within(1h, 1))->state, job_outcome::unknown);
+    EXPECT_EQ(empty.run(results.wait(1)).outcome, job_outcome::unknown);
+    EXPECT_EQ(empty.run(results.wait_within(1h, 1))->outcome, job_outcome::unknown);
     EXPECT_EQ(file.value("SELECT count(*) FROM sqlite_schema"), "0");
 
     // In a batch of others, too.
@@ -146,7 +146,7 @@ TEST_F(ResultWaiting, TakesNoWriteLockForTablesThatAnotherProgramHasMade)
     file.sql("COMMIT");
 }
 
-TEST_F(ResultWaiting, ByManyWakesOnlyThoseWhoseJobHasEnded)
+TEST_F(ResultWaiting, WakesOnlyTheWaitersWhoseJobHasEnded)
 {
     const auto ids = enqueue_many(1000);
     std::vector<operation<job_end>> waits;
@@ -174,7 +174,7 @@ TEST_F(ResultWaiting, ByManyWakesOnlyThoseWhoseJobHasEnded)
     EXPECT_EQ(std::ranges::count_if(waits, [](auto& wait) { return wait.is_done(); }), 2);
 }
 
-TEST_F(ResultWaiting, ByManyLeavesNothingBehindAtItsLimit)
+TEST_F(ResultWaiting, ManyTimedOutWaitsLeaveNothingBehind)
 {
     const auto ids = enqueue_many(10'000);
     std::vector<operation<std::optional<job_end>>> waits;
@@ -235,7 +235,7 @@ TEST_P(ResultWaitingOnOlderTables, UpgradesOnlyWhenItSweepsTheExpiredJob)
     EXPECT_NE(file_.sql("SELECT name FROM sqlite_schema"), before);
 }
 
-TEST_P(ResultWaitingOnOlderTables, MayMissThoseOfResults)
+TEST_P(ResultWaitingOnOlderTables, WorksWithoutTheResultsTable)
 {
     file_.sql("DROP TABLE _honker_results");
     EXPECT_FALSE(db_.run(results_.wait_within(0s, 1)));

@@ -39,7 +39,7 @@ TEST_F(Results, TakeThePlaceOfEarlierOnes)
     EXPECT_EQ(value("SELECT created_at, expires_at FROM _honker_results"), "100|NULL");
 }
 
-TEST_F(Results, WhoseTimeIsOverMakeRoomForNewOnes)
+TEST_F(Results, ExpiredResultsMakeRoomForNewOnes)
 {
     for (int index = 1; index <= 5; ++index) {
         save(index, "1", 10s);
@@ -68,7 +68,7 @@ TEST_F(Results, CostTheSameToSaveHoweverManyThereAre)
     EXPECT_EQ(left().size(), 5002U);
 }
 
-TEST_F(Results, WithTheLongestTimesStayForEver)
+TEST_F(Results, MaximumTimeToLiveNeverExpires)
 {
     save(1, "1", std::chrono::years{200});
     save(2, "2", std::chrono::seconds::max());
@@ -80,7 +80,7 @@ TEST_F(Results, WithTheLongestTimesStayForEver)
     EXPECT_EQ(get(1) + get(2), "12");
 }
 
-TEST_F(Results, OfOtherProgramsAreReadAsTheyAre)
+TEST_F(Results, RowsOfOtherProgramsAreReadAsTheyAre)
 {
     other_.sql(
         "INSERT INTO _honker_results (job_id, value, expires_at) VALUES (1, 'no json', NULL),"
@@ -173,7 +173,7 @@ protected:
     plain_connection other_{db_.path()};
 };
 
-TEST_F(ResultsWithoutTables, AreNoneAndMakeNone)
+TEST_F(ResultsWithoutTables, ReadAsEmptyAndCreateNoTables)
 {
     EXPECT_EQ(get(), "none");
     EXPECT_THAT(schema(), IsEmpty());
@@ -183,7 +183,7 @@ TEST_F(ResultsWithoutTables, AreNoneAndMakeNone)
     EXPECT_FALSE(db_.run(queue.try_claim()));
 }
 
-TEST_F(ResultsWithoutTables, ArePrunedToo)
+TEST_F(ResultsWithoutTables, PruningRemovesNothing)
 {
     EXPECT_EQ(db_.run(results_.prune()), 0U);
     EXPECT_EQ(db_.run(results_.prune({.keep = 0})), 0U);
@@ -208,13 +208,13 @@ TEST_F(ResultsWithoutTables, ReadAsEmptyAndRefuseWritesWithoutCreateSchema)
     manual_database database(db_.path(), manual_database::leaving_schema());
     const skein::results other_results = database.database().results();
     EXPECT_FALSE(database.run(other_results.get(7)));
-    EXPECT_EQ(database.run(other_results.wait(7)).state, job_outcome::unknown);
+    EXPECT_EQ(database.run(other_results.wait(7)).outcome, job_outcome::unknown);
     EXPECT_THROW(database.run(other_results.save(7, "1")), error);
     EXPECT_THROW(database.run(other_results.prune()), error);
     EXPECT_THAT(schema(), IsEmpty());
 }
 
-TEST_F(ResultsWithoutTables, OfAnOlderShapeAreReadAsTheyAreAndUpgradedByASave)
+TEST_F(ResultsWithoutTables, OlderTablesAreReadUnchangedAndUpgradedByASave)
 {
     sqlite::store::create_queue_format(other_, sqlite::store::queue_format::without_claimed_at);
     other_.sql("INSERT INTO _honker_results (job_id, value) VALUES (7, '1')");
@@ -226,7 +226,7 @@ TEST_F(ResultsWithoutTables, OfAnOlderShapeAreReadAsTheyAreAndUpgradedByASave)
     EXPECT_EQ(get(), "1");
 }
 
-TEST_F(ResultsWithoutTables, OfAnOlderShapeMayBeMissing)
+TEST_F(ResultsWithoutTables, OlderSchemaMayLackTheResultsTable)
 {
     sqlite::store::create_queue_format(other_, sqlite::store::queue_format::without_scheduled);
     other_.sql("DROP TABLE _honker_results");
@@ -235,7 +235,7 @@ TEST_F(ResultsWithoutTables, OfAnOlderShapeMayBeMissing)
     EXPECT_EQ(get(), "1");
 }
 
-TEST_F(ResultsWithoutTables, OfANewerSkeinAreRefused)
+TEST_F(ResultsWithoutTables, SchemaOfANewerSkeinIsRefused)
 {
     db_.run(results_.save(7, "1"));
     other_.sql("UPDATE _skein_meta SET version = version + 1 WHERE name = 'main'");

@@ -32,7 +32,7 @@ protected:
     }
 };
 
-TEST_F(Adding, MakesARowThatEveryProgramServes)
+TEST_F(Adding, ScheduleGetsARowThatEveryProgramServes)
 {
     add("s", " */5  *  * * MON-FRI ", {.priority = 7, .expires_in = 60s, .max_attempts = 9});
     EXPECT_THAT(other_.sql("SELECT name, queue, cron_expr, payload, priority, expires_s,"
@@ -45,13 +45,13 @@ TEST_F(Adding, KeepsWhatOnlySkeinUnderstandsOutOfTheSharedTable)
     add("zone", "CRON_TZ=UTC 0 * * * *");
     add("end", "0 * * * *", {.ends_at = at(1'000'000)});
     add("runs", "0 * * * *", {.runs = 2});
-    add("once", "0 * * * *", {.missed = missed_moments::once});
+    add("once", "0 * * * *", {.missed = missed_occurrences::once});
     add("skip", "0 * * * *", {.overlap = overlap_policy::skip});
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "0");
     EXPECT_THAT(names(), ElementsAre("end", "once", "runs", "skip", "zone"));
 }
 
-TEST_F(Adding, ListsThoseOfOtherProgramsToo)
+TEST_F(Adding, SchedulesOfOtherProgramsAreListed)
 {
     add("b", "CRON_TZ=UTC 0 * * * *");
     other_.sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
@@ -60,7 +60,7 @@ TEST_F(Adding, ListsThoseOfOtherProgramsToo)
     EXPECT_EQ(db_.run(scheduler_.next_due()), at(50));
 }
 
-TEST_F(Adding, RepairsAMomentThatNeverComes)
+TEST_F(Adding, RepairsAnOccurrenceThatNeverComes)
 {
     add("s", "@every 1h");
     other_.sql("UPDATE _honker_scheduler_tasks SET next_fire_at = 'soon'");
@@ -69,7 +69,7 @@ TEST_F(Adding, RepairsAMomentThatNeverComes)
     EXPECT_EQ(find("s").next_at, at(3700));
 }
 
-TEST_F(Adding, KnowsOfNothingInAFileWithoutTables)
+TEST_F(Adding, FileWithoutTablesHasNoSchedules)
 {
     support::manual_database empty;
     const scheduler other_scheduler = empty.database().scheduler();
@@ -84,13 +84,13 @@ class Changing : public on_file::schedule_fixture {
 protected:
     bool update(std::string_view name, const schedule_change& change)
     {
-        return db_.run(scheduler_.update(name, change));
+        return db_.run(scheduler_.change(name, change));
     }
 
     int row_changes() { return std::stoi(value("SELECT count(*) FROM _honker_scheduler_tasks")); }
 };
 
-TEST_F(Changing, GivesAndTakesWhatOnlySkeinUnderstands)
+TEST_F(Changing, ScheduleOptionsSpecificToSkeinCanBeSetAndCleared)
 {
     add("s", "@every 1m");
     EXPECT_TRUE(update("s", {.ends_at = at(1000),
@@ -101,7 +101,7 @@ TEST_F(Changing, GivesAndTakesWhatOnlySkeinUnderstands)
     schedule found = find("s");
     EXPECT_EQ(found.ends_at, at(1000));
     EXPECT_EQ(found.runs_left, 4);
-    EXPECT_EQ(found.missed, missed_moments::skip);
+    EXPECT_EQ(found.missed, missed_occurrences::skip);
     EXPECT_EQ(found.grace, 5s);
     EXPECT_TRUE(found.skips_overlap);
     EXPECT_EQ(found.next_at, at(160));
@@ -109,7 +109,7 @@ TEST_F(Changing, GivesAndTakesWhatOnlySkeinUnderstands)
     EXPECT_TRUE(update("s", {.expires_in = std::chrono::seconds::max(),
                              .ends_at = clock::wall_time::max(),
                              .runs = std::numeric_limits<std::int64_t>::max(),
-                             .missed = missed_moments::all,
+                             .missed = missed_occurrences::all,
                              .overlap = overlap_policy::allow}));
     EXPECT_EQ(row_changes(), 1);
     found = find("s");
@@ -129,7 +129,7 @@ TEST_F(ScheduledKeys, KeepTheScheduleOutOfTheSharedTable)
 {
     add("s", "@every 10s", {.concurrency = {.key = "c"}});
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "0");
-    EXPECT_TRUE(db_.run(scheduler_.update("s", {.concurrency = no_concurrency_key})));
+    EXPECT_TRUE(db_.run(scheduler_.change("s", {.concurrency = no_concurrency_key})));
     EXPECT_FALSE(find("s").concurrency_key);
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "1");
 }
@@ -173,10 +173,10 @@ TEST_F(LastJob, StaysWhenTheScheduleMovesToTheOtherTable)
     const auto running = serve();
     db_.advance(10s);
     const std::optional<std::int64_t> id = last("shared").last_job_id;
-    db_.run(scheduler_.update("shared", {.overlap = overlap_policy::skip}));
+    db_.run(scheduler_.change("shared", {.overlap = overlap_policy::skip}));
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "0");
     EXPECT_EQ(last("shared").last_job_id, id);
-    db_.run(scheduler_.update("shared", {.overlap = overlap_policy::allow}));
+    db_.run(scheduler_.change("shared", {.overlap = overlap_policy::allow}));
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "1");
     EXPECT_EQ(last("shared").last_job_id, id);
     EXPECT_EQ(last("shared").last_job_at, at(110));
@@ -193,7 +193,7 @@ TEST_F(LastJob, IsForgottenWithTheScheduleWhoeverRemovesIt)
     EXPECT_FALSE(find("shared").last_job_id);
 }
 
-TEST_F(LastJob, OfSkeinZeroPointOneIsFoundByItsNumber)
+TEST_F(LastJob, JobFromVersion01IsFoundById)
 {
     // That version writes only the column.
     other_.sql("INSERT INTO _honker_live (queue, payload, run_at) VALUES ('q', 'null', 90);"
@@ -201,7 +201,7 @@ TEST_F(LastJob, OfSkeinZeroPointOneIsFoundByItsNumber)
     EXPECT_FALSE(last("own").last_job_end);
     EXPECT_TRUE(last("own").last_job_at) << "the job is still there to tell";
     EXPECT_TRUE(db_.run(db_.run(queue_.try_claim())->ack()));
-    EXPECT_EQ(last("own").last_job_end->state, job_outcome::finished);
+    EXPECT_EQ(last("own").last_job_end->outcome, job_outcome::finished);
     EXPECT_FALSE(last("own").last_job_at);
 }
 

@@ -21,7 +21,7 @@ using ::testing::IsEmpty;
 
 class Running : public on_file::schedule_fixture {};
 
-TEST_F(Running, MakesTheTablesOfQueuesToo)
+TEST_F(Running, SchedulerMakesTheTablesOfQueuesToo)
 {
     support::manual_database empty;
     const auto running = empty.start(empty.database().scheduler().run());
@@ -33,7 +33,7 @@ TEST_F(Running, MakesTheTablesOfQueuesToo)
     EXPECT_EQ(file.value("SELECT count(*) FROM _honker_live"), "1");
 }
 
-TEST_F(Running, HeedsWhatOthersChange)
+TEST_F(Running, SchedulerHeedsWhatOthersChange)
 {
     const auto running = serve();
     other_.sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
@@ -51,7 +51,7 @@ TEST_F(Running, HeedsWhatOthersChange)
     EXPECT_EQ(jobs(), 2);
 }
 
-TEST_F(Running, WritesNothingWhenNothingIsDue)
+TEST_F(Running, SchedulerWritesNothingWhenNothingIsDue)
 {
     add("s", "@every 1h");
     const auto running = serve();
@@ -64,7 +64,7 @@ TEST_F(Running, WritesNothingWhenNothingIsDue)
 
 class Failing : public on_file::failing_fixture {};
 
-TEST_F(Failing, IsSaidAndTriedAgain)
+TEST_F(Failing, SchedulerLogsTheErrorAndRetries)
 {
     add("s", "@every 10s");
     const auto running = serve();
@@ -81,7 +81,7 @@ TEST_F(Failing, IsSaidAndTriedAgain)
     EXPECT_EQ(db_.warnings().size(), 1U);
 }
 
-TEST_F(Failing, IsTriedAgainAfterGrowingPauses)
+TEST_F(Failing, SchedulerRetriesAfterGrowingPauses)
 {
     add("s", "@every 10s");
     const auto running = serve();
@@ -108,7 +108,7 @@ TEST_F(Failing, IsTriedAgainAfterGrowingPauses)
     EXPECT_THAT(db_.warnings().back(), HasSubstr("the next try is in 1 s"));
 }
 
-TEST_F(Failing, IsNotTriedSoonerBecauseOthersCommit)
+TEST_F(Failing, SchedulerDoesNotRetrySoonerBecauseOthersCommit)
 {
     add("s", "@every 10s");
     const auto running = serve();
@@ -121,7 +121,7 @@ TEST_F(Failing, IsNotTriedSoonerBecauseOthersCommit)
     EXPECT_EQ(db_.warnings().size(), 1U);
 }
 
-TEST_F(Failing, IsTriedAgainAtTheEndOfTime)
+TEST_F(Failing, SchedulerRetriesAtTheEndOfTheClocksRange)
 {
     db_.clock().set_wall(clock::wall_time::max() - 60s);
     add("s", "@every 1s");
@@ -132,7 +132,7 @@ TEST_F(Failing, IsTriedAgainAtTheEndOfTime)
     EXPECT_FALSE(running.is_done());
 }
 
-TEST_F(Failing, OutlastsALockThatIsHeldForLong)
+TEST_F(Failing, SchedulerOutlastsALockThatIsHeldForLong)
 {
     add("s", "@every 10s");
     const auto running = serve();
@@ -151,7 +151,7 @@ TEST_F(Failing, OutlastsALockThatIsHeldForLong)
     EXPECT_EQ(jobs(), 4); // of 40 s
 }
 
-TEST_F(Failing, OutlastsAFullDisk)
+TEST_F(Failing, SchedulerOutlastsAFullDisk)
 {
     add("s", "@every 10s");
     const auto running = serve();
@@ -163,7 +163,7 @@ TEST_F(Failing, OutlastsAFullDisk)
     };
     const int pages = std::stoi(value("PRAGMA page_count"));
     const std::string long_payload = '"' + std::string(100'000, 'x') + '"';
-    db_.run(scheduler_.update("s", {.payload = long_payload}));
+    db_.run(scheduler_.change("s", {.payload = long_payload}));
     set_most(std::to_string(pages + 30));
     db_.advance(10s);
     EXPECT_EQ(jobs(), 0);
@@ -174,7 +174,7 @@ TEST_F(Failing, OutlastsAFullDisk)
     EXPECT_EQ(jobs(), 1);
 }
 
-TEST_F(Failing, OfAPayloadMakesDeadLetters)
+TEST_F(Failing, InvalidSchedulePayloadMakesDeadLetters)
 {
     add_foreign("odd", "@every1s", 101);
     other_.sql("UPDATE _honker_scheduler_tasks SET payload = 'no json'");
@@ -185,7 +185,7 @@ TEST_F(Failing, OfAPayloadMakesDeadLetters)
     EXPECT_THAT(db_.warnings(), IsEmpty());
 }
 
-TEST_F(Failing, WaitsForTablesThatAreSomebodyElsesToMake)
+TEST_F(Failing, SchedulerWaitsUntilTheOwnerCreatesTheTables)
 {
     support::manual_database empty(support::manual_database::leaving_schema());
     const auto running = empty.start(empty.database().scheduler().run());
@@ -227,7 +227,7 @@ TEST_F(RefusedSchedule, IsServedOnceItIsRepaired)
     const auto running = serve();
     db_.advance(20s);
     EXPECT_EQ(jobs(), 0);
-    db_.run(scheduler_.update("bad", {.expression = "@every 1s"}));
+    db_.run(scheduler_.change("bad", {.expression = "@every 1s"}));
     db_.advance(1s);
     EXPECT_EQ(jobs(), 1);
 }
@@ -284,7 +284,7 @@ TEST_F(RefusedSchedule, IsNotTriedSoonerBecauseOthersCommit)
     EXPECT_EQ(counter.count("BEGIN"), 0U);
 }
 
-TEST_F(RefusedSchedule, IsToldInOneShortLineWhateverItsName)
+TEST_F(RefusedSchedule, IsReportedInOneShortLineWhateverItsName)
 {
     using namespace std::string_view_literals;
     add("new\nline\0and\xFF"sv, "@every 1s");
@@ -306,7 +306,7 @@ TEST_F(RefusedSchedule, IsToldInOneShortLineWhateverItsName)
     }
 }
 
-TEST_F(RefusedSchedule, IsToldOfWithTheOthersWhenThereAreMany)
+TEST_F(RefusedSchedule, IsReportedWithTheOthersWhenThereAreMany)
 {
     for (int number = 100; number < 115; ++number) {
         add_refused(std::to_string(number));
@@ -324,7 +324,7 @@ TEST_F(RefusedSchedule, IsToldOfWithTheOthersWhenThereAreMany)
 class SchedulerCancellation
     : public on_file::with_schedule_tables<conformance::scheduler_cancellation_fixture> {};
 
-TEST_F(SchedulerCancellation, EndsItAtEveryStepOfAFailure)
+TEST_F(SchedulerCancellation, StopsTheSchedulerAtEveryStepOfAFailure)
 {
     other_.sql("CREATE TRIGGER refusal BEFORE INSERT ON _honker_live"
                " BEGIN SELECT RAISE(ABORT, 'not now'); END");

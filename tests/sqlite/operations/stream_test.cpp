@@ -31,7 +31,7 @@ using ::testing::IsEmpty;
 
 class StreamPublishing : public support::publishing_fixture {};
 
-TEST_F(StreamPublishing, ByManyAtOnceGivesEachItsOwnOffset)
+TEST_F(StreamPublishing, ConcurrentPublishersGetDistinctOffsets)
 {
     publish();
     plain_connection other(db_.path());
@@ -60,7 +60,7 @@ TEST_F(StreamPublishing, ByManyAtOnceGivesEachItsOwnOffset)
     EXPECT_EQ(db_.run(second.read_since(0, 1000)).at(3).headers, (headers{{"number", "9"}}));
 }
 
-TEST_F(StreamPublishing, OfManyIsOneCommit)
+TEST_F(StreamPublishing, BatchUsesOneCommit)
 {
     const std::vector<new_event> events = {{"1", {.key = "a"}}, {"2"}, {"3", {.key = "c"}}};
     publish();
@@ -72,7 +72,7 @@ TEST_F(StreamPublishing, OfManyIsOneCommit)
     EXPECT_THAT(db_.run(stream_.publish_many({})), IsEmpty());
 }
 
-TEST_F(StreamPublishing, IsNotNeededToLook)
+TEST_F(StreamPublishing, ReadsBeforeTheFirstPublishCreateNoTables)
 {
     EXPECT_THAT(read(), IsEmpty());
     EXPECT_EQ(db_.run(stream_.first_offset()), 0);
@@ -82,7 +82,7 @@ TEST_F(StreamPublishing, IsNotNeededToLook)
     EXPECT_THAT(plain_connection(db_.path()).sql("SELECT name FROM sqlite_schema"), IsEmpty());
 }
 
-TEST_F(StreamPublishing, WithoutTablesOrCreateSchemaWritesFailAndReadsAreEmpty)
+TEST_F(StreamPublishing, MissingTablesReadAsEmptyAndRefuseWritesWithoutCreateSchema)
 {
     manual_database user_managed(db_.path(), manual_database::leaving_schema());
     const stream owned = user_managed.database().stream("orders");
@@ -145,7 +145,7 @@ protected:
     const headers other_{{"tenant", "8"}};
 };
 
-TEST_F(StreamHeaders, GoWithTheEventWhoeverRemovesIt)
+TEST_F(StreamHeaders, AreRemovedWithTheEventWhoeverRemovesIt)
 {
     db_.run(stream_.publish("1", {.headers = &about_}));
     db_.run(stream_.publish("2", {.headers = &about_}));
@@ -157,7 +157,7 @@ TEST_F(StreamHeaders, GoWithTheEventWhoeverRemovesIt)
     EXPECT_EQ(read().at(0).headers, about_);
 }
 
-TEST_F(StreamHeaders, OfAnOutboxAreTheSame)
+TEST_F(StreamHeaders, AreAlsoWrittenByAnOutbox)
 {
     SQLite::Database own(db_.path().string(), SQLite::OPEN_READWRITE);
     outbox box(own);
@@ -174,7 +174,7 @@ TEST_F(StreamHeaders, OfAnOutboxAreTheSame)
     EXPECT_EQ(got[1].headers, about_);
 }
 
-TEST_F(StreamHeaders, OfAnyProgramAreReadAsWellAsTheyCanBe)
+TEST_F(StreamHeaders, ForeignHeadersAreReadAsFarAsTheyAreValid)
 {
     db_.run(stream_.publish("1", {.headers = &about_}));
     const support::plain_connection other(db_.path());
@@ -218,7 +218,7 @@ TEST_F(StreamHeaders, CostNoTriggerAndNoStatementUntilTheyAreUsed)
 
 class StreamConsumer : public support::topic_fixture {};
 
-TEST_F(StreamConsumer, ThatIsNewMissesNothingWhereAnotherProgramHasRemovedFromTheMiddle)
+TEST_F(StreamConsumer, NewConsumerMissesNothingAfterAForeignDeleteInTheMiddle)
 {
     publish_many(3);
     support::plain_connection(db_.path()).sql("DELETE FROM _honker_stream WHERE offset = 2");
@@ -254,7 +254,7 @@ protected:
     consumer consume_automatically() { return consume("c", automatic); }
 };
 
-TEST_F(StreamSaving, ByItselfIsCommittedBeforeTheNextIsReadAndOnlyOnce)
+TEST_F(StreamSaving, AutomaticSaveIsCommittedBeforeTheNextIsReadAndOnlyOnce)
 {
     publish();
     consumer who = consume_automatically();
@@ -277,7 +277,7 @@ TEST_F(StreamSaving, ByItselfIsCommittedBeforeTheNextIsReadAndOnlyOnce)
         << "what is saved is not saved again";
 }
 
-TEST_F(StreamSaving, ByItselfThatFailsIsTriedAgain)
+TEST_F(StreamSaving, FailedAutomaticSaveIsRetried)
 {
     publish();
     consumer who = consume_automatically();
@@ -298,7 +298,7 @@ TEST_F(StreamSaving, ByItselfThatFailsIsTriedAgain)
     EXPECT_EQ(saved(), 1);
 }
 
-TEST_F(StreamSaving, ByItselfLeavesWhatIsSavedFartherAlone)
+TEST_F(StreamSaving, AutomaticSaveKeepsAHigherSavedOffset)
 {
     publish_many(5);
     db_.run(consume().save(3));
@@ -359,7 +359,7 @@ protected:
     }
 };
 
-TEST_F(StreamPruning, ByAgeStopsAtTheFirstYoungOne)
+TEST_F(StreamPruning, AgeLimitStopsAtTheFirstRecentEvent)
 {
     publish_many(3);
     support::plain_connection(db_.path())
@@ -401,7 +401,7 @@ TEST_F(StreamPruning, WorksInSlicesByEveryCriterion)
     EXPECT_EQ(statements.count("COMMIT"), before + 2);
 }
 
-TEST_F(StreamPruning, LeavesWhatOneNeedsWhoComesBetweenTwoSlices)
+TEST_F(StreamPruning, KeepsEventsForAConsumerThatAppearsBetweenSlices)
 {
     publish_many(1200);
     db_.run(consume("fast").save(1200));

@@ -48,7 +48,7 @@ protected:
     skein::transport transport_ = database_.database().transport();
 };
 
-TEST_F(TransportCostOfUse, NoneOnEmptyWritesNothing)
+TEST_F(TransportCostOfUse, ClaimOnAnEmptyTransportWritesNothing)
 {
     statement_counter counter(database_.handle());
     counter.reset();
@@ -80,7 +80,7 @@ void insert_groups(const manual_database& database, int count, std::string_view 
     }
 }
 
-TEST_F(TransportCostOfUse, ParkedCost)
+TEST_F(TransportCostOfUse, ParkedGroupsDoNotSlowAClaim)
 {
     insert_groups(database_, 10'000, "NULL", "1e6");
     const plain_connection holder(database_.path());
@@ -91,7 +91,7 @@ TEST_F(TransportCostOfUse, ParkedCost)
     EXPECT_LT(cost, 500);
 }
 
-TEST_F(TransportCostOfUse, DeepGroupCost)
+TEST_F(TransportCostOfUse, LongGroupDoesNotSlowAClaim)
 {
     const auto cost = [&](int depth) {
         const plain_connection file(database_.path());
@@ -112,7 +112,7 @@ TEST_F(TransportCostOfUse, DeepGroupCost)
     EXPECT_LE(cost(10'000), shallow + shallow / 10);
 }
 
-TEST_F(TransportCostOfUse, RoutingManyKeysCost)
+TEST_F(TransportCostOfUse, ClaimOfTwoKeysCostsLessThanTwoClaimsOfOne)
 {
     insert_groups(database_, 20'000, "'key' || (i % 2)", "");
     const auto cost = [&](std::vector<std::string_view> keys) {
@@ -187,7 +187,7 @@ protected:
     std::optional<other_process> holder_;
 };
 
-TEST_F(TransportUnderLock, ClockAfterLock)
+TEST_F(TransportUnderLock, LeaseStartsAfterTheWaitForTheLock)
 {
     auto claim = database_.start(transport_.claim({.visibility = 1s}));
     database_.settle();
@@ -219,7 +219,7 @@ TEST_F(TransportUnderLock, AnAckThatDrainsItsGroupSeesWhatWasPublishedWhileItWai
     EXPECT_EQ(next.result().payload(), "second");
 }
 
-TEST_F(TransportUnderLock, BusyTimeout)
+TEST_F(TransportUnderLock, CallsFailWithBusyAfterTheTimeout)
 {
     auto publish = database_.start(transport_.publish("h", "m"));
     auto claim = database_.start(transport_.try_claim());

@@ -185,7 +185,7 @@ protected:
     std::vector<message> kept_;
 };
 
-TEST_F(TransportInteropInTurns, ReadsPythonRow)
+TEST_F(TransportInteropInTurns, ReadsRowsOfThePythonProgram)
 {
     for (const char* const group_name : {"leased", "parked", "free"}) {
         theirs_.publish(group_name, group_name);
@@ -202,7 +202,7 @@ TEST_F(TransportInteropInTurns, ReadsPythonRow)
     EXPECT_EQ(claim_payload(), "parked");
 }
 
-TEST_F(TransportInteropInTurns, PythonReadsOurs)
+TEST_F(TransportInteropInTurns, PythonProgramReadsSkeinsRows)
 {
     for (const char* const group_name : {"leased", "parked", "free"}) {
         database_.run(transport_.publish(group_name, group_name));

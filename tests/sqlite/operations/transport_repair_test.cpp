@@ -5,7 +5,7 @@
 
 #include <skein/error.hpp>
 #include <skein/transaction.hpp>
-#include <skein/transport_inspection.hpp>
+#include <skein/transport.hpp>
 
 #include <cstdlib>
 #include <stdexcept>
@@ -47,7 +47,7 @@ protected:
     }
 };
 
-TEST_P(TransportRepair, RepairOrphans)
+TEST_P(TransportRepair, RestoresTheGroupsOfOrphanedMessages)
 {
     harness_.publish("g", "g1");
     orphan("o", "o1");
@@ -123,7 +123,7 @@ TEST_P(TransportRepair, FindsNothingToDoInAnEmptyOrSoundTransport)
     EXPECT_TRUE(harness_.ack(claimed));
 }
 
-TEST_P(TransportRepair, WakesWhoWaits)
+TEST_P(TransportRepair, WakesWaiters)
 {
     harness_.publish("g", "g1");
     harness_.serve(1);
@@ -136,7 +136,7 @@ TEST_P(TransportRepair, WakesWhoWaits)
     EXPECT_EQ(waiting.result().payload(), "o1");
 }
 
-TEST_P(TransportRepair, IsNeverDoneByItself)
+TEST_P(TransportRepair, NeverRunsAutomatically)
 {
     harness_.publish("g", "g1");
     orphan("o", "o1");
@@ -210,7 +210,7 @@ TEST_P(TransportInspection, CountsOrphansAndGhosts)
     EXPECT_EQ(counts.waiting, 8U);
 }
 
-TEST_P(TransportInspection, TellsAndServesGroupsThatWereNamedWithABlob)
+TEST_P(TransportInspection, ReportsAndServesGroupsThatWereNamedWithABlob)
 {
     harness_.publish("a", "1");
     harness_.publish("d", "2");
@@ -224,7 +224,7 @@ TEST_P(TransportInspection, TellsAndServesGroupsThatWereNamedWithABlob)
     EXPECT_THAT(groups(), IsEmpty());
 }
 
-TEST_P(TransportInspection, TellsAGhostAsAGroupWithoutMessages)
+TEST_P(TransportInspection, ReportsAGhostAsAGroupWithoutMessages)
 {
     harness_.publish("g", "g1");
     sql("INSERT INTO harel_transport_groups (group_id) VALUES ('ghost')");
@@ -235,7 +235,7 @@ TEST_P(TransportInspection, TellsAGhostAsAGroupWithoutMessages)
     EXPECT_EQ(groups[1].state, group_state::free);
 }
 
-TEST_P(TransportInspection, TellsAWorkerWhateverItIsCalled)
+TEST_P(TransportInspection, ReportsAWorkerWhateverItIsCalled)
 {
     const std::string other_token(32, '0');
     for (const std::string& name : {std::string("a#b"), std::string("#"), "w#" + other_token}) {
@@ -268,7 +268,7 @@ TEST_P(TransportInspection, EndsAPageThatLeavesOutManyGroups)
     EXPECT_FALSE(second.next);
 }
 
-TEST_P(TransportInspection, TellsAHundredGroupsUnlessAskedForMore)
+TEST_P(TransportInspection, ReportsAHundredGroupsUnlessAskedForMore)
 {
     harness_.publish("", "m");
     sql("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 150)"

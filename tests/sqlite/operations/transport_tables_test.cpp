@@ -72,7 +72,7 @@ TEST_F(TransportTables, ThePrefixIsOwnedFromTheCallOn)
               "1");
 }
 
-TEST_F(TransportTables, NoCreateSchema)
+TEST_F(TransportTables, MissingTablesRefuseWritesWithoutCreateSchema)
 {
     manual_database database(manual_database::leaving_schema());
     const plain_connection file(database.path());
@@ -96,7 +96,7 @@ TEST_F(TransportTables, LookEmptyIfMissingAndCreateSchemaIsOff)
     EXPECT_THAT(database.run(transport.groups()), IsEmpty());
 }
 
-TEST_F(TransportTables, AreNotMadeByLooking)
+TEST_F(TransportTables, AreNotCreatedByReads)
 {
     manual_database database;
     const plain_connection file(database.path());
@@ -265,7 +265,7 @@ TEST_F(TransportTables, GroupRowDroppedOnDrain)
                 IsEmpty());
 }
 
-TEST_F(TransportTables, GhostSkipped)
+TEST_F(TransportTables, ClaimSkipsAGroupRowWithoutMessages)
 {
     manual_database database;
     const auto transport = database.database().transport();
@@ -292,7 +292,7 @@ TEST_F(TransportTables, EmptyGroupDropped)
     EXPECT_EQ(first ? std::string(first->payload()) : claim(database, transport), "m1");
 }
 
-TEST_F(TransportTables, PublishAtomic)
+TEST_F(TransportTables, PublishIsAtomic)
 {
     manual_database database;
     const auto transport = database.database().transport();

@@ -67,7 +67,7 @@ protected:
     skein::transport transport_ = database_.database().transport();
 };
 
-TEST_F(UnprefixedTables, OpenUnprefixed06)
+TEST_F(UnprefixedTables, AdoptionKeepsMessagesLeasesAndDelays)
 {
     fill();
     EXPECT_TRUE(adopt());
@@ -106,7 +106,7 @@ TEST_F(UnprefixedTables, KeepPrioritiesStampsAndNumbers)
         << "4 was used before";
 }
 
-TEST_F(UnprefixedTables, OfTheFirstVersionGetTheirGroups)
+TEST_F(UnprefixedTables, TablesOfTheFirstVersionGetTheirGroups)
 {
     fill(format_version::messages_only);
     EXPECT_TRUE(adopt());
@@ -115,14 +115,14 @@ TEST_F(UnprefixedTables, OfTheFirstVersionGetTheirGroups)
     EXPECT_EQ(claim(), "f");
 }
 
-TEST_F(UnprefixedTables, WithoutIndexesAreTakenToo)
+TEST_F(UnprefixedTables, AreAdoptedEvenWithoutIndexes)
 {
     fill(format_version::no_indexes);
     EXPECT_TRUE(adopt());
     EXPECT_EQ(claim(), "f");
 }
 
-TEST_F(UnprefixedTables, WakeWhoWaits)
+TEST_F(UnprefixedTables, WakeWaiters)
 {
     auto waiting = database_.start(transport_.claim());
     database_.settle();
@@ -174,13 +174,13 @@ TEST_F(UnprefixedTables, CanGoToAnotherPrefix)
     EXPECT_EQ(claim(), "m");
 }
 
-TEST_F(UnprefixedTables, AreNoneInAnEmptyFile)
+TEST_F(UnprefixedTables, EmptyFileHasNothingToAdopt)
 {
     EXPECT_FALSE(adopt());
     EXPECT_THAT(objects(), IsEmpty());
 }
 
-TEST_F(UnprefixedTables, OfTheApplicationAreLeftAlone)
+TEST_F(UnprefixedTables, TablesOfTheApplicationAreLeftAlone)
 {
     const std::string messages = "CREATE TABLE messages (seq INTEGER PRIMARY KEY AUTOINCREMENT,"
                                  " group_id, event, locked_by, lock_expiry);";
@@ -201,7 +201,7 @@ TEST_F(UnprefixedTables, OfTheApplicationAreLeftAlone)
     }
 }
 
-TEST_F(UnprefixedTables, AreNotForATransportThatLeavesItsTablesToOthers)
+TEST_F(UnprefixedTables, AreNotAdoptedWithoutCreateSchema)
 {
     manual_database user_managed(database_.path(), manual_database::leaving_schema());
     const auto transport = user_managed.database().transport();

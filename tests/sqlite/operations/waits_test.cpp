@@ -72,7 +72,7 @@ TYPED_TEST(EveryWait, SeesAForeignCommitThatIsFollowedByOneOfOurs)
     EXPECT_TRUE(has_got(wait));
 }
 
-TYPED_TEST(EveryWait, CostsNoStatementWhileNothingHappensButTheQuestionWhetherSomethingHas)
+TYPED_TEST(EveryWait, OnlyPollsTheDataVersionWhileIdle)
 {
     scene<TypeParam> env;
     const auto waits = env.start_many(100);
@@ -82,7 +82,7 @@ TYPED_TEST(EveryWait, CostsNoStatementWhileNothingHappensButTheQuestionWhetherSo
     EXPECT_TRUE(std::ranges::none_of(waits, [](const auto& wait) { return wait.is_done(); }));
 }
 
-TYPED_TEST(EveryWait, OfAThousandCostsNoMoreThanOneWhenAnotherProcessCommits)
+TYPED_TEST(EveryWait, ThousandWaitersCostNoMoreThanOneAfterAForeignCommit)
 {
     scene<TypeParam> env;
     const support::plain_connection other(env.db.path());
@@ -102,7 +102,7 @@ template <class Kind>
 class WaitUntilTheEnd : public ::testing::Test {};
 TYPED_TEST_SUITE(WaitUntilTheEnd, every_kind, kind_names);
 
-TYPED_TEST(WaitUntilTheEnd, OfTheFileWhichIsNoticedWithinASecond)
+TYPED_TEST(WaitUntilTheEnd, LossOfTheFileEndsItWithinASecond)
 {
     const support::movable_files movable;
     scene<TypeParam> env;
@@ -113,7 +113,7 @@ TYPED_TEST(WaitUntilTheEnd, OfTheFileWhichIsNoticedWithinASecond)
 }
 
 /// Every operation of the child is refused, and the parent's wait goes on.
-TYPED_TEST(WaitUntilTheEnd, OfAChildProcessThatHasNoPartInIt)
+TYPED_TEST(WaitUntilTheEnd, IsRefusedInAForkedChildAndContinuesInTheParent)
 {
     if (support::in_child == nullptr) {
         GTEST_SKIP() << "the platform has no fork";

@@ -44,7 +44,7 @@ protected:
     int calls_ = 0;
 };
 
-TEST_F(WorkerFailure, OfTwoReportsInARowDoesNotMakeTheWorkerLookDead)
+TEST_F(WorkerFailure, TwoFailedReportsDoNotMakeTheWorkerLookDead)
 {
     auto run = start(counting());
     other_.sql("CREATE TRIGGER refusal BEFORE UPDATE ON _skein_workers"
@@ -56,7 +56,7 @@ TEST_F(WorkerFailure, OfTwoReportsInARowDoesNotMakeTheWorkerLookDead)
     stop(run);
 }
 
-TEST_F(WorkerFailure, OfAClaimIsSaidAndTriedAgain)
+TEST_F(WorkerFailure, FailedClaimIsLoggedAndRetried)
 {
     auto run = start(counting());
     other_.sql("CREATE TRIGGER refusal BEFORE UPDATE ON _honker_live"
@@ -73,7 +73,7 @@ TEST_F(WorkerFailure, OfAClaimIsSaidAndTriedAgain)
     stop(run);
 }
 
-TEST_F(WorkerFailure, OfClaimsIsTriedAfterPausesThatGrow)
+TEST_F(WorkerFailure, FailedClaimsAreRetriedAfterGrowingPauses)
 {
     auto run = start(counting());
     other_.sql("CREATE TRIGGER refusal BEFORE UPDATE ON _honker_live"
@@ -89,7 +89,7 @@ TEST_F(WorkerFailure, OfClaimsIsTriedAfterPausesThatGrow)
     stop(run);
 }
 
-TEST_F(WorkerFailure, WhileItPausesIsStoppedAtOnce)
+TEST_F(WorkerFailure, StopEndsThePauseAtOnce)
 {
     auto run = start(counting());
     other_.sql("CREATE TRIGGER refusal BEFORE UPDATE ON _honker_live"
@@ -98,7 +98,7 @@ TEST_F(WorkerFailure, WhileItPausesIsStoppedAtOnce)
     stop(run);
 }
 
-TEST_F(WorkerFailure, OfALockedFileIsWaitedFor)
+TEST_F(WorkerFailure, WorkerWaitsForALockedFile)
 {
     auto run = start(counting());
     enqueue();
@@ -114,7 +114,7 @@ TEST_F(WorkerFailure, OfALockedFileIsWaitedFor)
     stop(run);
 }
 
-TEST_F(WorkerFailure, OfAnAckByALockedFileIsTriedAgainAndNothingRunsTwice)
+TEST_F(WorkerFailure, AckIsRetriedOnALockedFileAndNothingRunsTwice)
 {
     const std::int64_t id = enqueue();
     const auto handler = [this](job&) -> asio::awaitable<void> {
@@ -126,7 +126,7 @@ TEST_F(WorkerFailure, OfAnAckByALockedFileIsTriedAgainAndNothingRunsTwice)
     gate_.open();
     pass(20);
     EXPECT_EQ(state_of(id), "processing");
-    EXPECT_THAT(db_.warnings(), Each(HasSubstr("of 1 jobs was not written down: ")));
+    EXPECT_THAT(db_.warnings(), Each(HasSubstr("of 1 jobs was not recorded: ")));
     other_.sql("COMMIT");
     pass(10);
     EXPECT_EQ(state_of(id), "gone");
@@ -137,7 +137,7 @@ TEST_F(WorkerFailure, OfAnAckByALockedFileIsTriedAgainAndNothingRunsTwice)
     EXPECT_TRUE(run.is_done());
 }
 
-TEST_F(WorkerFailure, OfAnAckIsTriedAgainEvenIfTheFileIsLockedForLongerThanTheLease)
+TEST_F(WorkerFailure, AckIsRetriedEvenIfTheFileIsLockedForLongerThanTheLease)
 {
     const std::int64_t id = enqueue();
     const auto handler = [this](job&) -> asio::awaitable<void> {
@@ -155,7 +155,7 @@ TEST_F(WorkerFailure, OfAnAckIsTriedAgainEvenIfTheFileIsLockedForLongerThanTheLe
     stop(run);
 }
 
-TEST_F(WorkerFailure, OfAResultByAFullDiskEndsTheJobWithoutIt)
+TEST_F(WorkerFailure, FullDiskFinishesTheJobWithoutItsResult)
 {
     const std::int64_t id = enqueue();
     const auto handler = [this](job&) -> asio::awaitable<std::string> {
@@ -175,7 +175,7 @@ TEST_F(WorkerFailure, OfAResultByAFullDiskEndsTheJobWithoutIt)
     stop(run);
 }
 
-TEST_F(WorkerFailure, OfOneEndDoesNotKeepTheOthers)
+TEST_F(WorkerFailure, OneUnwritableOutcomeDoesNotBlockTheOthers)
 {
     for (int i = 0; i < 5; ++i) {
         enqueue();
@@ -193,7 +193,7 @@ TEST_F(WorkerFailure, OfOneEndDoesNotKeepTheOthers)
     stop(run);
 }
 
-TEST_F(WorkerFailure, OfEndsTakesThePlacesOfOtherJobs)
+TEST_F(WorkerFailure, UnwrittenOutcomesKeepTheirSlots)
 {
     for (int i = 0; i < 10; ++i) {
         enqueue();
@@ -210,7 +210,7 @@ TEST_F(WorkerFailure, OfEndsTakesThePlacesOfOtherJobs)
     stop(run);
 }
 
-TEST_F(WorkerFailure, OfAnEndIsGivenUpWhenTheLeaseHasLapsed)
+TEST_F(WorkerFailure, UnwrittenOutcomeIsAbandonedWhenTheLeaseLapses)
 {
     enqueue();
     other_.sql("CREATE TRIGGER refusal BEFORE DELETE ON _honker_live"
@@ -231,7 +231,7 @@ TEST_F(WorkerFailure, OfAnEndIsGivenUpWhenTheLeaseHasLapsed)
     stop(run);
 }
 
-TEST_F(WorkerFailure, OfAnEndIsTriedOnceMoreAtTheHardDeadline)
+TEST_F(WorkerFailure, UnwrittenOutcomeIsRetriedAtTheHardDeadline)
 {
     enqueue();
     other_.sql("CREATE TRIGGER refusal BEFORE DELETE ON _honker_live"
@@ -245,10 +245,10 @@ TEST_F(WorkerFailure, OfAnEndIsTriedOnceMoreAtTheHardDeadline)
     ASSERT_TRUE(run.is_done());
     EXPECT_NO_THROW(run.result());
     EXPECT_EQ(count("processing"), "1") << "its work is done: only the lease ends";
-    EXPECT_THAT(db_.warnings().back(), HasSubstr("1 of them are given up"));
+    EXPECT_THAT(db_.warnings().back(), HasSubstr("1 of these writes are given up"));
 }
 
-TEST_F(WorkerFailure, IsToldWithoutThePayload)
+TEST_F(WorkerFailure, IsReportedWithoutThePayload)
 {
     enqueue(R"("a secret")");
     other_.sql("CREATE TRIGGER refusal BEFORE DELETE ON _honker_live"
@@ -264,7 +264,7 @@ TEST_F(WorkerFailure, IsToldWithoutThePayload)
     other_.sql("DROP TRIGGER refusal");
 }
 
-TEST_F(WorkerFailure, OfAnAckAloneLetsTheLeaseLapse)
+TEST_F(WorkerFailure, LeaseLapsesIfOnlyTheAckKeepsFailing)
 {
     other_.sql("CREATE TRIGGER refusal BEFORE DELETE ON _honker_live WHEN old.attempts = 1"
                " BEGIN SELECT RAISE(ABORT, 'not this one'); END");
@@ -302,7 +302,7 @@ protected:
     std::optional<support::operation<void>> run_;
 };
 
-TEST_F(Outcome, AndTheResultAreOneCommit)
+TEST_F(Outcome, IsCommittedTogetherWithTheResult)
 {
     other_.sql("CREATE TRIGGER refusal BEFORE DELETE ON _honker_live"
                " BEGIN SELECT RAISE(ABORT, 'not now'); END");
@@ -317,7 +317,7 @@ TEST_F(Outcome, AndTheResultAreOneCommit)
     EXPECT_EQ(result_of(id), "7");
 }
 
-TEST_F(Outcome, OfTheFirstFailureIsTheFirstPauseWhateverHasNotCounted)
+TEST_F(Outcome, UncountedAttemptsDoNotIncreaseTheBackoff)
 {
     const worker_options soon{.backoff = {.initial = 1s, .max = 1h}};
     const std::int64_t id = enqueue("7", {.max_attempts = 20});
@@ -343,7 +343,7 @@ TEST_F(Outcome, OfTheFirstFailureIsTheFirstPauseWhateverHasNotCounted)
     EXPECT_EQ(column("run_at", id), "101") << "at most 1 s, rounded up";
 }
 
-TEST_F(Outcome, IsTheHandlersWhenItSettlesTheJobItself)
+TEST_F(Outcome, IsLeftToAHandlerThatSettlesTheJobItself)
 {
     other_.sql("CREATE TABLE account (job)");
     int calls = 0;
@@ -393,7 +393,7 @@ TEST_F(Drain, ThrowsWhatTheDatabaseFailsWith)
     EXPECT_THROW(drain(queue_, act), error);
 }
 
-TEST_F(WorkerFailure, OfAMessageWithoutALimitDoesNotCountAttempts)
+TEST_F(WorkerFailure, MessageAttemptsAreNotCountedWithoutALimit)
 {
     const transport mails = db_.database().transport();
     db_.run(mails.publish("a", "not a number"));

@@ -66,7 +66,7 @@ TEST_F(WorkerLease, CostsOnlyAReportAMinuteWhenNothingIsHeld)
     stop(run);
 }
 
-TEST_F(WorkerLease, ThatIsLostCancelsItsHandlerAndNoOther)
+TEST_F(WorkerLease, LostLeaseCancelsOnlyItsOwnHandler)
 {
     auto run = start_waiting(3, {.visibility = 30s});
     other_.sql("UPDATE _honker_live SET worker_id = 'another', attempts = 2 WHERE id = 2");
@@ -83,7 +83,7 @@ TEST_F(WorkerLease, ThatIsLostCancelsItsHandlerAndNoOther)
     stop(run);
 }
 
-TEST_F(WorkerLease, ThatIsLostLeavesTheHandlersEndWithoutEffect)
+TEST_F(WorkerLease, OutcomeHasNoEffectAfterTheLeaseIsLost)
 {
     enqueue();
     const auto handler = [this](job&) -> asio::awaitable<int> {
@@ -101,7 +101,7 @@ TEST_F(WorkerLease, ThatIsLostLeavesTheHandlersEndWithoutEffect)
     stop(run);
 }
 
-TEST_F(WorkerLease, ThatHasLapsedBeforeItsHandlerBeginsIsGivenBack)
+TEST_F(WorkerLease, IsReleasedIfItLapsesBeforeItsHandlerBegins)
 {
     int calls = 0;
     const auto handler = [&calls](job&) -> asio::awaitable<void> {
@@ -123,7 +123,7 @@ TEST_F(WorkerLease, ThatHasLapsedBeforeItsHandlerBeginsIsGivenBack)
     stop(run);
 }
 
-TEST_F(WorkerLease, ThatLapsesBehindAHandlerOfTheSameClaimIsGivenBack)
+TEST_F(WorkerLease, IsReleasedIfItLapsesBehindAHandlerOfTheSameClaim)
 {
     for (int iteration = 0; iteration != 3; ++iteration) {
         enqueue();

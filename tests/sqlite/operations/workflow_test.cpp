@@ -162,7 +162,7 @@ TEST_P(ForeignEnds, AFailureOrACancellationFailsADependentJob)
     EXPECT_EQ(state_of(ids[2]), death_by(unclaimed));
 }
 
-TEST_P(ForeignEnds, SweepsBuryAChainOfFailedJobsAndLoseNone)
+TEST_P(ForeignEnds, SweepsFailAChainOfDependentJobsAndLoseNone)
 {
     const std::int64_t second = enqueue_after(first_);
     const std::int64_t third = enqueue_after(second);
@@ -191,12 +191,12 @@ TEST_P(ForeignEnds, AWaitLearnsHowEachJobHasEnded)
     EXPECT_EQ(work(), one_finished);
 
     ASSERT_EQ(ends_.size(), 4U);
-    EXPECT_EQ(ends_[0].state, job_outcome::finished);
-    EXPECT_EQ(ends_[1].state, job_outcome::dead);
+    EXPECT_EQ(ends_[0].outcome, job_outcome::finished);
+    EXPECT_EQ(ends_[1].outcome, job_outcome::dead);
     EXPECT_EQ(ends_[1].last_error, "broken");
     EXPECT_EQ(ends_[1].died_at, clock::wall_time(77s));
-    EXPECT_EQ(ends_[2].state, job_outcome::cancelled);
-    EXPECT_EQ(ends_[3].state, job_outcome::finished);
+    EXPECT_EQ(ends_[2].outcome, job_outcome::cancelled);
+    EXPECT_EQ(ends_[3].outcome, job_outcome::finished);
     EXPECT_EQ(stored_rows(), "0");
 }
 
@@ -220,7 +220,7 @@ TEST_F(WorkflowInFile, AJobWhoseEndIsForgottenCountsAsFailed)
     EXPECT_EQ(state_of(id), death_by(first, "has ended, and the database no longer knows how"));
 }
 
-TEST_F(WorkflowInFile, StepsAndDependenciesFollowALetterThatGetsANewNumber)
+TEST_F(WorkflowInFile, StepsAndDependenciesFollowADeadLetterThatGetsANewId)
 {
     const std::int64_t id = suspend_for({enqueue_other()});
     finish_other();

@@ -116,7 +116,7 @@ constexpr crowd notification_crowds[] = {
 
 class NotificationFlatness : public ::testing::TestWithParam<crowd> {};
 
-TEST_P(NotificationFlatness, DoesNotGrowWithWhatIsThere)
+TEST_P(NotificationFlatness, CostDoesNotGrowWithTheNumberOfRows)
 {
     expect_flat(GetParam(), [](measurement& all) {
         session db(all.tables.connection());
@@ -167,7 +167,7 @@ constexpr crowd stream_crowds[] = {
 
 class StreamFlatness : public ::testing::TestWithParam<crowd> {};
 
-TEST_P(StreamFlatness, DoesNotGrowWithWhatIsThere)
+TEST_P(StreamFlatness, CostDoesNotGrowWithTheNumberOfRows)
 {
     expect_flat(GetParam(), [](measurement& all) {
         session db(all.tables.connection());
@@ -224,7 +224,7 @@ constexpr crowd lock_crowds[] = {
 
 class LockFlatness : public ::testing::TestWithParam<crowd> {};
 
-TEST_P(LockFlatness, DoesNotGrowWithWhatIsThere)
+TEST_P(LockFlatness, CostDoesNotGrowWithTheNumberOfRows)
 {
     expect_flat(GetParam(), [](measurement& all) {
         session db(all.tables.connection());
@@ -255,7 +255,7 @@ constexpr crowd rate_limit_crowds[] = {
 
 class RateLimitFlatness : public ::testing::TestWithParam<crowd> {};
 
-TEST_P(RateLimitFlatness, DoesNotGrowWithWhatIsThere)
+TEST_P(RateLimitFlatness, CostDoesNotGrowWithTheNumberOfRows)
 {
     expect_flat(GetParam(), [](measurement& all) {
         session db(all.tables.connection());

@@ -97,7 +97,7 @@ protected:
         if (!end) {
             return "live";
         }
-        switch (end->state) {
+        switch (end->outcome) {
         case job_outcome::finished:
             return "done";
         case job_outcome::cancelled:

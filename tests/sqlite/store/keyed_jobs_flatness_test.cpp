@@ -305,7 +305,7 @@ private:
 
 class KeyedJobsFlatness : public ::testing::TestWithParam<keyed_crowd> {};
 
-TEST_P(KeyedJobsFlatness, CostsTheSameHoweverManyThereAre)
+TEST_P(KeyedJobsFlatness, CostDoesNotGrowWithTheNumberOfJobs)
 {
     const temporary_directory directory;
     const auto few = keyed_measurement(directory / "few.db", GetParam(), 100).costs();

@@ -89,7 +89,7 @@ TEST_F(ListedRows, KeepsThePlacesOfMissingRows)
     EXPECT_EQ(messages({5, 4, 3}), "0e 2c ");
 }
 
-TEST_F(ListedRows, TakesTheEndsOfAllNumbersForNoRange)
+TEST_F(ListedRows, LargestAndSmallestIdsAreNotMistakenForARange)
 {
     using limits = std::numeric_limits<std::int64_t>;
     EXPECT_EQ(groups({limits::max(), limits::min()}),

@@ -117,7 +117,7 @@ TEST_P(OlderHonkerFile, UpgradeSchedulesFutureJobs)
                 ElementsAre("1|pending|1000", "2|scheduled|1001"));
 }
 
-TEST_P(OlderHonkerFile, UpgradeBuriesExhaustedJobs)
+TEST_P(OlderHonkerFile, UpgradeMovesExhaustedJobsToDeadLetters)
 {
     insert("1, 'q', '[1]', 'pending', 900, NULL, NULL, 3, 3, 800");
     insert("2, 'q', '[2]', 'pending', 2000, NULL, NULL, 0, 0, 801");

@@ -266,7 +266,7 @@ private:
 
 class QueueFlatness : public ::testing::TestWithParam<job_crowd> {};
 
-TEST_P(QueueFlatness, CostsTheSameHoweverManyThereAre)
+TEST_P(QueueFlatness, CostDoesNotGrowWithTheNumberOfJobs)
 {
     const skein::support::temporary_directory directory;
     const auto few = job_measurement(directory / "few.db", GetParam(), 1'000).costs();
@@ -291,7 +291,7 @@ constexpr job_crowd chores[] = {
 
 class HousekeepingFlatness : public ::testing::TestWithParam<job_crowd> {};
 
-TEST_P(HousekeepingFlatness, OfOneClaimCostsTheSameHoweverMuchThereIsToDo)
+TEST_P(HousekeepingFlatness, ClaimCostDoesNotGrowWithPendingCleanup)
 {
     const auto cost = [](int count) {
         const skein::support::temporary_directory directory;
@@ -312,7 +312,7 @@ TEST_P(HousekeepingFlatness, OfOneClaimCostsTheSameHoweverMuchThereIsToDo)
 INSTANTIATE_TEST_SUITE_P(HoweverMuch, HousekeepingFlatness, ::testing::ValuesIn(chores),
                          [](const auto& test_info) { return std::string(test_info.param.name); });
 
-TEST(QueueCost, OfAnEmptyClaimIsAFewSteps)
+TEST(QueueCost, EmptyClaimTakesFewSteps)
 {
     const skein::support::temporary_directory directory;
     queue_client client(directory / "test.db");
@@ -322,7 +322,7 @@ TEST(QueueCost, OfAnEmptyClaimIsAFewSteps)
     EXPECT_LT(cost, 200);
 }
 
-TEST(QueueCost, OfJobsThatExpiredInTheHandsOfWorkersIsNothingToThoseBehindThem)
+TEST(QueueCost, JobsThatExpiredWhileLeasedDoNotSlowLaterClaims)
 {
     const auto cost = [](int count) {
         const skein::support::temporary_directory directory;
@@ -345,7 +345,7 @@ TEST(QueueCost, OfJobsThatExpiredInTheHandsOfWorkersIsNothingToThoseBehindThem)
     EXPECT_LE(cost(10'000), few + few / 10);
 }
 
-TEST(QueueCost, OfAllNamesGrowsWithTheQueuesOnly)
+TEST(QueueCost, ListingNamesGrowsOnlyWithTheNumberOfQueues)
 {
     const auto cost = [](int jobs) {
         const skein::support::temporary_directory directory;
@@ -372,7 +372,7 @@ TEST(QueueCost, OfAllNamesGrowsWithTheQueuesOnly)
     EXPECT_LE(cost(100'000), few + few / 10);
 }
 
-TEST(QueueCost, OfAClaimBehindExpiredJobsFallsWithEveryClaim)
+TEST(QueueCost, EachClaimBehindExpiredJobsIsCheaperThanTheLast)
 {
     const skein::support::temporary_directory directory;
     queue_client client(directory / "test.db");
@@ -389,7 +389,7 @@ TEST(QueueCost, OfAClaimBehindExpiredJobsFallsWithEveryClaim)
     EXPECT_LT(cost, 500);
 }
 
-TEST(QueueCost, OfASomeClaimDoesNotGrowWithTheExpiredJobsInFront)
+TEST(QueueCost, BoundedClaimDoesNotSlowDownWithExpiredJobs)
 {
     const auto cost = [](int count) {
         const skein::support::temporary_directory directory;
@@ -413,7 +413,7 @@ TEST(QueueCost, OfASomeClaimDoesNotGrowWithTheExpiredJobsInFront)
     EXPECT_LE(cost(100'000), few + few / 10);
 }
 
-TEST(QueueCost, OfASomeClaimDoesNotGrowWithTheLeasesThatLapsedInTheirLastAttempt)
+TEST(QueueCost, BoundedClaimDoesNotSlowDownWithLapsedLastAttempts)
 {
     const auto cost = [](int count) {
         const skein::support::temporary_directory directory;
@@ -434,7 +434,7 @@ TEST(QueueCost, OfASomeClaimDoesNotGrowWithTheLeasesThatLapsedInTheirLastAttempt
     EXPECT_LE(cost(100'000), few + few / 10);
 }
 
-TEST(QueueCost, OfSomeClaimsBehindExpiredJobsEndsWithTheJob)
+TEST(QueueCost, BoundedClaimsReachTheJobBehindExpiredJobs)
 {
     const skein::support::temporary_directory directory;
     queue_client client(directory / "test.db");

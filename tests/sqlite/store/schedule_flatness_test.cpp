@@ -102,7 +102,7 @@ public:
     std::vector<std::string> plans_;
 };
 
-TEST(ScheduleFlatness, CostsWhatIsDueHoweverManySchedulesThereAre)
+TEST(ScheduleFlatness, CostDependsOnlyOnTheDueSchedules)
 {
     schedule_measurement few(100);
     schedule_measurement many(10'000);

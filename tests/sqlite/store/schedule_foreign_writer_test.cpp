@@ -7,7 +7,7 @@ namespace {
 
 using namespace skein::core;
 using namespace skein::sqlite::store;
-using skein::missed_moments;
+using skein::missed_occurrences;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -27,7 +27,7 @@ protected:
              .queue = "q",
              .expression = "@every 10s",
              .payload = "1",
-             .missed = missed_moments::once},
+             .missed = missed_occurrences::once},
             1000);
     }
 
@@ -46,7 +46,7 @@ protected:
     }
 };
 
-TEST_F(ScheduleForeignWriter, StoresHalfASecondWhichIsOverAtTheNextOne)
+TEST_F(ScheduleForeignWriter, FractionalTimeIsRoundedUp)
 {
     store("a", "1010.5");
     EXPECT_EQ(next_of("a"), 1011);
@@ -60,7 +60,7 @@ TEST_F(ScheduleForeignWriter, StoresHalfASecondWhichIsOverAtTheNextOne)
     EXPECT_EQ(next_of("a"), 1021);
 }
 
-TEST_F(ScheduleForeignWriter, StoresMomentsThatNeverCome)
+TEST_F(ScheduleForeignWriter, MalformedOrHugeTimeNeverFires)
 {
     for (const std::string stored_value : {"'never'", "x'00'", "9e999", "9.3e18"}) {
         store("a", stored_value);
@@ -77,7 +77,7 @@ TEST_F(ScheduleForeignWriter, StoresMomentsThatNeverCome)
     }
 }
 
-TEST_F(ScheduleForeignWriter, StoresMomentsOfLongAgo)
+TEST_F(ScheduleForeignWriter, AncientTimeCatchesUpWithinBounds)
 {
     for (const std::string stored_value : {"-62135596800", "-9223372036854775808", "-1e300", "0"}) {
         store("a", stored_value);
@@ -85,7 +85,8 @@ TEST_F(ScheduleForeignWriter, StoresMomentsOfLongAgo)
         EXPECT_EQ(next_of("a"), 1'000'000'010) << stored_value;
         tables_.write([&] { remove_schedule(db_, "a"); });
     }
-    for (const auto missed : {missed_moments::all, missed_moments::skip, missed_moments::once}) {
+    for (const auto missed :
+         {missed_occurrences::all, missed_occurrences::skip, missed_occurrences::once}) {
         for (const std::string stored_value : {"-62135596800", "-9223372036854775808"}) {
             add({.name = "a",
                  .queue = "q",
@@ -96,15 +97,15 @@ TEST_F(ScheduleForeignWriter, StoresMomentsOfLongAgo)
                 1000);
             file().sql("UPDATE _skein_schedules SET next_fire_at = " + stored_value);
             const std::size_t count = tick(1'000'000'000).size();
-            EXPECT_EQ(count, missed == missed_moments::all    ? 64U
-                             : missed == missed_moments::skip ? 61U
-                                                              : 1U);
+            EXPECT_EQ(count, missed == missed_occurrences::all    ? 64U
+                             : missed == missed_occurrences::skip ? 61U
+                                                                  : 1U);
             EXPECT_EQ(next_of("a"), 1'000'000'001) << stored_value;
         }
     }
 }
 
-TEST_F(ScheduleForeignWriter, StoresTheLastMomentOfAll)
+TEST_F(ScheduleForeignWriter, LargestTimeDoesNotOverflow)
 {
     store("a", "9223372036854775807");
     EXPECT_EQ(soonest(), 9223372036854775807);
@@ -148,7 +149,7 @@ TEST_F(ScheduleForeignWriter, LeavesANameInBothTablesUntilItIsRegisteredAgain)
     EXPECT_EQ(shared().size(), 1U);
 }
 
-TEST_F(ScheduleForeignWriter, CannotMakeUsBelieveInWhatATriggerIgnores)
+TEST_F(ScheduleForeignWriter, WritesFailIfATriggerIgnoresThem)
 {
     const auto move = [&] { add_own("a"); };
     const auto move_back = [&] { add_every("a", "10s"); };

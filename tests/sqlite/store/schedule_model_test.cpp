@@ -13,7 +13,7 @@ namespace {
 
 using namespace skein::core;
 using namespace skein::sqlite::store;
-using skein::missed_moments;
+using skein::missed_occurrences;
 using skein::overlap_policy;
 
 /// A schedule of every so many seconds, as a list of moments.
@@ -27,7 +27,7 @@ struct model_schedule {
 
     [[nodiscard]] bool is_shared() const
     {
-        return !made.ends_at && !made.runs && made.missed == missed_moments::all &&
+        return !made.ends_at && !made.runs && made.missed == missed_occurrences::all &&
                made.overlap == overlap_policy::allow;
     }
 
@@ -48,11 +48,11 @@ struct model_schedule {
     std::vector<std::int64_t> wanted(std::int64_t due)
     {
         std::vector<std::int64_t> moments = pass(due);
-        if (made.missed == missed_moments::skip) {
+        if (made.missed == missed_occurrences::skip) {
             std::erase_if(moments,
                           [&](std::int64_t occurrence) { return occurrence < due - made.grace; });
         }
-        const std::size_t max_count = made.missed == missed_moments::once ? 1 : 64;
+        const std::size_t max_count = made.missed == missed_occurrences::once ? 1 : 64;
         if (moments.size() > max_count) {
             moments.resize(max_count);
             next = is_shared() ? due + interval : next;
@@ -77,7 +77,7 @@ protected:
         const std::string text = "@every " + std::to_string(added.interval) + "s";
         added.made = {.name = any_name(), .queue = "q", .expression = text, .payload = "1"};
         if (pick(0, 3) != 0) {
-            added.made.missed = static_cast<missed_moments>(pick(0, 2));
+            added.made.missed = static_cast<missed_occurrences>(pick(0, 2));
             added.made.grace = pick(0, 40);
             added.made.overlap = static_cast<overlap_policy>(pick(0, 1));
         }
@@ -118,7 +118,7 @@ protected:
             }
         }
         if (pick(0, 2) == 0) {
-            change.missed = static_cast<missed_moments>(pick(0, 2));
+            change.missed = static_cast<missed_occurrences>(pick(0, 2));
         }
         if (pick(0, 2) == 0) {
             change.overlap = static_cast<overlap_policy>(pick(0, 1));

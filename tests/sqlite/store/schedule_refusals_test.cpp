@@ -52,9 +52,9 @@ TEST_F(ScheduleRefusals, NameWhatIsWrong)
     EXPECT_THAT(reason_of("'0 0 * JAN *', 1010, 3"), HasSubstr("\"JAN\""));
     EXPECT_THAT(reason_of("'CRON_TZ=UTC * * * * *', 1010, 3"), HasSubstr("\"CRON_TZ=UTC"));
     EXPECT_THAT(reason_of("'* * * * *', 1010, 0"), HasSubstr("max_attempts must be at least 1"));
-    EXPECT_THAT(reason_of("'0 0 30 2 *', 1010, 3"), HasSubstr("has no further moment"));
+    EXPECT_THAT(reason_of("'0 0 30 2 *', 1010, 3"), HasSubstr("has no further occurrence"));
     EXPECT_THAT(reason_of("'@every 9223372036854775807s', 1010, 3"),
-                HasSubstr("has no further moment"));
+                HasSubstr("has no further occurrence"));
     std::string huge = "'0 0 30 2";
     for (int iteration = 0; iteration < 50'000; ++iteration) {
         huge += ",2";
@@ -62,7 +62,7 @@ TEST_F(ScheduleRefusals, NameWhatIsWrong)
     EXPECT_LE(reason_of(huge + " *', 1010, 3").size(), 4096U);
 }
 
-TEST_F(ScheduleRefusals, ServeAllOthers)
+TEST_F(ScheduleRefusals, DoNotBlockOtherSchedules)
 {
     add_every("a", "10s");
     store("'b'", "'nonsense', 1000, 3");
@@ -119,7 +119,7 @@ TEST_F(ScheduleRefusals, EndWhenTheScheduleIsMended)
     EXPECT_THAT(found.fires, ElementsAre(schedule_fire{"a", "q", 1015, 1}));
 }
 
-TEST_F(ScheduleRefusals, FailWholeWhereTheCallerDoes)
+TEST_F(ScheduleRefusals, StrictTickFailsAsAWhole)
 {
     add_every("a", "10s");
     store("'b\"'", "'nonsense', 1010, 3");
@@ -134,7 +134,7 @@ TEST_F(ScheduleRefusals, FailWholeWhereTheCallerDoes)
     EXPECT_NO_THROW(require_no_refusal({}));
 }
 
-TEST_F(ScheduleRefusals, TellTheReasonWhateverTheNameIs)
+TEST_F(ScheduleRefusals, ReportTheReasonWhateverTheNameIs)
 {
     const std::string reason = "\": max_attempts must be at least 1, got 0";
     store("'a' || char(0) || 'b'", "'* * * * *', 1010, 0");

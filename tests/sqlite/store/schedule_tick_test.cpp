@@ -7,7 +7,7 @@ namespace {
 
 using namespace skein::core;
 using namespace skein::sqlite::store;
-using skein::missed_moments;
+using skein::missed_occurrences;
 using skein::overlap_policy;
 using ::testing::AllOf;
 using ::testing::ElementsAre;
@@ -172,7 +172,7 @@ protected:
         return {.name = "a", .queue = "q", .expression = "@every 10s", .payload = "1"};
     }
 
-    static new_schedule with(missed_moments missed)
+    static new_schedule with(missed_occurrences missed)
     {
         new_schedule added = every_ten();
         added.missed = missed;
@@ -182,7 +182,7 @@ protected:
 
 TEST_F(SchedulePolicies, SkipAdvancesEvenIfNothingFires)
 {
-    new_schedule added = with(missed_moments::skip);
+    new_schedule added = with(missed_occurrences::skip);
     added.expression = "0 * * * *";
     add(added, 1000);
     EXPECT_THAT(fired(3661), IsEmpty()) << "a minute and a second late";
@@ -192,7 +192,7 @@ TEST_F(SchedulePolicies, SkipAdvancesEvenIfNothingFires)
 
 TEST_F(SchedulePolicies, SkipWithoutGraceFiresOnlyOnTime)
 {
-    new_schedule added = with(missed_moments::skip);
+    new_schedule added = with(missed_occurrences::skip);
     added.grace = 0;
     add(added, 1000);
     EXPECT_THAT(fired(1011), IsEmpty());

@@ -8,7 +8,7 @@ namespace {
 
 using namespace skein::core;
 using namespace skein::sqlite::store;
-using skein::missed_moments;
+using skein::missed_occurrences;
 using skein::overlap_policy;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -75,12 +75,12 @@ TEST_F(ScheduleUpdate, MovesItToTheTableThatCanHoldIt)
     EXPECT_TRUE(update({.runs = seconds()}, 1500));
     expected.runs_left.reset();
     expect_in("shared");
-    EXPECT_TRUE(update({.missed = missed_moments::skip, .grace = 7}, 1500));
-    expected.missed = missed_moments::skip;
+    EXPECT_TRUE(update({.missed = missed_occurrences::skip, .grace = 7}, 1500));
+    expected.missed = missed_occurrences::skip;
     expected.grace = 7;
     expect_in("own");
-    EXPECT_TRUE(update({.missed = missed_moments::all, .overlap = overlap_policy::skip}, 1500));
-    expected.missed = missed_moments::all;
+    EXPECT_TRUE(update({.missed = missed_occurrences::all, .overlap = overlap_policy::skip}, 1500));
+    expected.missed = missed_occurrences::all;
     expected.overlap = overlap_policy::skip;
     expect_in("own");
     EXPECT_TRUE(update({.overlap = overlap_policy::allow}, 1500));
@@ -89,7 +89,7 @@ TEST_F(ScheduleUpdate, MovesItToTheTableThatCanHoldIt)
     expect_in("shared");
 }
 
-TEST_F(ScheduleUpdate, KeepsTheNextMomentAndTheLastJobOfOneOfOurs)
+TEST_F(ScheduleUpdate, KeepsTheNextOccurrenceAndLastJobOfAnExtendedSchedule)
 {
     add_ending("a", 5000, 9);
     EXPECT_EQ(tick(1010).size(), 1U);
@@ -115,15 +115,15 @@ TEST_F(ScheduleUpdate, RefusesWhatRegisteringRefuses)
     EXPECT_THAT(refusal({.runs = seconds(0)}), HasSubstr("runs must be at least 1, got 0"));
     EXPECT_THAT(refusal({.grace = -1}), HasSubstr("grace must not be negative, got -1"));
     EXPECT_THAT(refusal({.ends_at = seconds(1009)}),
-                HasSubstr("has no moment before the schedule ends"));
+                HasSubstr("has no occurrence before the schedule ends"));
     EXPECT_THAT(refusal({.expression = "@every 20s", .ends_at = seconds(1019)}),
-                HasSubstr("has no moment before the schedule ends"));
+                HasSubstr("has no occurrence before the schedule ends"));
     EXPECT_EQ(refusal({.expression = "@every 20s", .ends_at = seconds(1020)}), "accepted");
     EXPECT_EQ(next_of("a"), 1020);
     EXPECT_THAT(fired(1040), ElementsAre(1020));
 }
 
-TEST_F(ScheduleUpdate, CanEndItAtTheMomentThatComesNext)
+TEST_F(ScheduleUpdate, CanEndItAtTheOccurrenceThatComesNext)
 {
     add_every("a", "10s");
     EXPECT_TRUE(update({.ends_at = seconds(1010)}));
@@ -131,14 +131,14 @@ TEST_F(ScheduleUpdate, CanEndItAtTheMomentThatComesNext)
     EXPECT_EQ(next_of("a"), std::nullopt);
 }
 
-TEST_F(ScheduleUpdate, StartsOneAgainThatHadReachedItsEnd)
+TEST_F(ScheduleUpdate, RestartsAScheduleThatHadReachedItsEnd)
 {
     add_ending("a", 1010);
     EXPECT_EQ(tick(1015).size(), 1U);
     EXPECT_TRUE(update({.payload = "2"}, 1500));
     EXPECT_EQ(next_of("a"), std::nullopt) << "that is no later end";
-    EXPECT_THAT(refusal({.ends_at = seconds(1505)}, 1500), HasSubstr("has no moment before"));
-    EXPECT_THAT(refusal({.runs = seconds(3)}, 1500), HasSubstr("has no moment before"));
+    EXPECT_THAT(refusal({.ends_at = seconds(1505)}, 1500), HasSubstr("has no occurrence before"));
+    EXPECT_THAT(refusal({.runs = seconds(3)}, 1500), HasSubstr("has no occurrence before"));
     EXPECT_TRUE(update({.ends_at = seconds(1511)}, 1501));
     EXPECT_EQ(next_of("a"), 1511);
     EXPECT_THAT(fired(1600), ElementsAre(1511));
@@ -147,7 +147,7 @@ TEST_F(ScheduleUpdate, StartsOneAgainThatHadReachedItsEnd)
     EXPECT_EQ(next_of("a"), 1710);
 }
 
-TEST_F(ScheduleUpdate, StartsOneAgainThatHadFiredAsOftenAsItWasTo)
+TEST_F(ScheduleUpdate, RestartsAScheduleThatHadUsedUpItsRuns)
 {
     add_ending("a", std::nullopt, 1);
     EXPECT_EQ(tick(1015).size(), 1U);
@@ -164,13 +164,13 @@ TEST_F(ScheduleUpdate, StartsOneAgainThatHadFiredAsOftenAsItWasTo)
     EXPECT_THAT(fired(2010), ElementsAre(2010));
 }
 
-TEST_F(ScheduleUpdate, OfOneWithoutAnotherMomentLeavesItInOurTable)
+TEST_F(ScheduleUpdate, ScheduleWithoutANextOccurrenceStaysInSkeinsTable)
 {
     // Only its policy keeps it out of the shared table, which has no column for an end.
     file().sql("INSERT INTO _skein_schedules (name, queue, cron_expr, payload, priority, enabled,"
                " max_attempts, missed, grace_s, overlap)"
                " VALUES ('a', 'q', '* * * * *', '1', 0, 1, 3, 'once', 60, 'allow')");
-    EXPECT_TRUE(update({.missed = missed_moments::all}));
+    EXPECT_TRUE(update({.missed = missed_occurrences::all}));
     EXPECT_EQ(table(), "own");
     EXPECT_EQ(next_of("a"), std::nullopt);
 }

@@ -10,7 +10,7 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using namespace skein::store_values;
-using skein::missed_moments;
+using skein::missed_occurrences;
 using skein::overlap_policy;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -80,10 +80,10 @@ TEST_F(Schedules, ExtendedSchedulesAreStoredInSkeinsTable)
     last_schedule.runs = 3;
     add(last_schedule, now);
     last_schedule = hourly("once");
-    last_schedule.missed = missed_moments::once;
+    last_schedule.missed = missed_occurrences::once;
     add(last_schedule, now);
     last_schedule = hourly("skip");
-    last_schedule.missed = missed_moments::skip;
+    last_schedule.missed = missed_occurrences::skip;
     last_schedule.grace = 5;
     add(last_schedule, now);
     last_schedule = hourly("overlap");
@@ -96,8 +96,8 @@ TEST_F(Schedules, ExtendedSchedulesAreStoredInSkeinsTable)
                                    "zone|CRON_TZ=Europe/Berlin 0 8 * * 1-5"));
     EXPECT_EQ(find_schedule(db_, "end")->ends_at, 1'000'000);
     EXPECT_EQ(find_schedule(db_, "runs")->runs_left, 3);
-    EXPECT_EQ(find_schedule(db_, "once")->missed, missed_moments::once);
-    EXPECT_EQ(find_schedule(db_, "skip")->missed, missed_moments::skip);
+    EXPECT_EQ(find_schedule(db_, "once")->missed, missed_occurrences::once);
+    EXPECT_EQ(find_schedule(db_, "skip")->missed, missed_occurrences::skip);
     EXPECT_EQ(find_schedule(db_, "skip")->grace, 5);
     EXPECT_EQ(find_schedule(db_, "overlap")->overlap, overlap_policy::skip);
 }
@@ -138,7 +138,7 @@ TEST_F(Schedules, InvalidScheduleIsRefusedAndNotStored)
     bad.expression = "5/15 * * * *";
     EXPECT_THAT(refusal(bad), HasSubstr("5-59/15"));
     bad.expression = "0 0 30 2 *";
-    EXPECT_THAT(refusal(bad), HasSubstr("has no moment within 100 years"));
+    EXPECT_THAT(refusal(bad), HasSubstr("has no occurrence within 100 years"));
     bad.expression = "CRON_TZ=Europe/Nowhere 0 0 * * *";
     EXPECT_THAT(refusal(bad), HasSubstr("no zone \"Europe/Nowhere\""));
     bad = hourly("a");
@@ -155,7 +155,7 @@ TEST_F(Schedules, InvalidScheduleIsRefusedAndNotStored)
     EXPECT_THAT(refusal(bad), HasSubstr("grace must not be negative, got -1"));
     bad = hourly("a");
     bad.ends_at = 3599;
-    EXPECT_THAT(refusal(bad), HasSubstr("has no moment before the schedule ends"));
+    EXPECT_THAT(refusal(bad), HasSubstr("has no occurrence before the schedule ends"));
     bad.ends_at = 3600;
     EXPECT_EQ(refusal(bad), "accepted");
     EXPECT_EQ(list_schedules(db_).size(), 1U);

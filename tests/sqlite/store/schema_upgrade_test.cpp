@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -81,6 +82,47 @@ TEST_P(EachSchema, NewerVersionOfAnyPartIsRefused)
         EXPECT_THROW(tables.upgrade(target_, 0), schema_too_new) << name;
         file_.sql("ROLLBACK");
     }
+}
+
+TEST_P(EachSchema, ChangesOfNextReleaseSurviveRollbackAndSecondUpgrade)
+{
+    static constexpr std::array<std::string_view, 3> revised_workers{
+        "CREATE TABLE IF NOT EXISTS _skein_workers (\n    region TEXT\n)",
+        "CREATE INDEX IF NOT EXISTS _skein_message_errors_by_expiry ON _skein_message_errors (seq)",
+        "CREATE TABLE IF NOT EXISTS _skein_regions (\n    name TEXT\n)"};
+    schema next_release = target_;
+    ASSERT_EQ(next_release.scripts.back().name, "workers");
+    next_release.scripts.back().statements = revised_workers;
+    ++next_release.scripts.back().revision;
+    upgrade(file_, target_);
+    const std::vector<std::string> original = definitions();
+    upgrade(file_, next_release);
+    const std::vector<std::string> revised = definitions();
+    ASSERT_NE(revised, original);
+
+    EXPECT_TRUE(is_current(target_));
+    EXPECT_TRUE(is_current(worker_schema()));
+    upgrade(file_, target_);
+    EXPECT_EQ(definitions(), revised);
+    upgrade(file_, transport_schema("another")); // it includes the revised script
+    EXPECT_TRUE(is_current(next_release));
+
+    file_.sql("DROP TABLE _skein_history");
+    EXPECT_THAT([&] { static_cast<void>(is_current(target_)); },
+                ThrowsMessage<schema_too_new>(HasSubstr("_skein_history")));
+}
+
+TEST_P(EachSchema, UpgradeThatOnlyRecordsARevisionIsNoticed)
+{
+    upgrade(file_, target_);
+    schema next_release = target_;
+    ++next_release.scripts.front().revision;
+    file_tables tables(connection());
+    file_.sql("BEGIN IMMEDIATE");
+    EXPECT_FALSE(tables.is_current(next_release));
+    tables.upgrade(next_release, 0);
+    EXPECT_TRUE(tables.is_current(next_release));
+    file_.sql("COMMIT");
 }
 
 TEST_P(EachSchema, RolledBackUpgradeIsNoticed)
@@ -235,7 +277,7 @@ TEST_F(MainSchema, InstallingTriggersRemovesNotesOrphanedWithoutThem)
     EXPECT_THAT(file_.sql("SELECT id FROM _skein_job_notes"), ElementsAre("2"));
 }
 
-TEST_F(MainSchema, LimitStoredWithoutTriggersGetsThemAndFreesOrphanedSlot)
+TEST_F(MainSchema, LimitStoredWithoutTriggersGetsThemAndFreesOrphanedKeySlot)
 {
     file_.sql("INSERT INTO _skein_job_limits (queue, key, most) VALUES ('q', 'k', 1);"
               "INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)"

@@ -110,12 +110,12 @@ void expect_looks_to_be_valid(const skein::support::plain_connection& file)
     }
 }
 
-TEST(SqliteQueries, LooksAreValidInEmptyFile)
+TEST(SqliteQueries, ReadsAreValidInAnEmptyFile)
 {
     expect_looks_to_be_valid(skein::support::plain_connection(":memory:"));
 }
 
-TEST(SqliteQueries, LooksAreValidInFilesOfOtherPrograms)
+TEST(SqliteQueries, ReadsAreValidInFilesOfOtherPrograms)
 {
     using skein::sqlite::store::format_version;
     using skein::sqlite::store::queue_format;

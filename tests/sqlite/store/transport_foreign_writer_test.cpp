@@ -67,7 +67,7 @@ TEST_F(TransportForeignWriter, LeavesLeasesOfTheOtherAlone)
     EXPECT_EQ(client_.claim_payload(110.5), "g1");
 }
 
-TEST_F(TransportForeignWriter, LearnsOfALeaseWhoseHolderIsNamedLikeASkeinsByClaiming)
+TEST_F(TransportForeignWriter, HonoursAForeignLeaseWhoseHolderResemblesASkeinToken)
 {
     older_.publish("g", "g1");
     older_.claim("host#1", 100, 10);
@@ -218,7 +218,7 @@ TEST_F(TransportForeignWriter, HealsAGroupThatIsBlockedOnlyByItsRow)
     expect_blocked_until_is_right();
 }
 
-TEST_F(TransportForeignWriter, IsRepairedWithTheLeasesOfWhatItLeft)
+TEST_F(TransportForeignWriter, RepairKeepsTheLeasesOfOrphanedMessages)
 {
     older_.publish_message("left", "l1");
     older_.publish_message("leased", "l1");

@@ -26,7 +26,7 @@ protected:
     skein::sqlite::session& db() { return tables_.to_read(schema_); }
 };
 
-TEST_P(TransportInspectionOf, AnOlderShapeTellsWhatThereIs)
+TEST_P(TransportInspectionOf, OlderSchemaReportsItsContents)
 {
     create_format(file_, GetParam());
     file_.sql("INSERT INTO harel_transport_messages (group_id, event, locked_by, lock_expiry)"
@@ -106,7 +106,7 @@ protected:
     store_client client_{directory_ / "test.db"};
 };
 
-TEST_F(TransportInspectionCost, OfAPageIsThatOfItsGroupsAlone)
+TEST_F(TransportInspectionCost, PageCostDependsOnlyOnItsGroups)
 {
     fill(100, 5);
     const long few = steps_of_page();
@@ -116,7 +116,7 @@ TEST_F(TransportInspectionCost, OfAPageIsThatOfItsGroupsAlone)
     EXPECT_EQ(few, many);
 }
 
-TEST_F(TransportInspectionCost, OfCountsGrowsWithTheGroupsAndNotWithTheirMessages)
+TEST_F(TransportInspectionCost, CostOfCountsGrowsWithTheGroupsAndNotWithTheirMessages)
 {
     fill(50, 5);
     const long shallow = steps_of_counts();

@@ -38,7 +38,7 @@ protected:
     }
 };
 
-TEST_F(TransportSchema, IsExactlyTheFormatAndWhatIsNamedAsOurs)
+TEST_F(TransportSchema, HasOnlyTheSharedFormatAndObjectsNamedAsSkeins)
 {
     const store_client client(path_);
     EXPECT_THAT(
@@ -199,7 +199,7 @@ TEST_F(TransportSchema, ForgetsLeasesThatEndedWhileItsTriggersWereGone)
                 ::testing::ElementsAre("1"));
 }
 
-TEST_F(TransportSchema, OfSkein01BecomesThatOfANewFile)
+TEST_F(TransportSchema, Version01IsUpgradedToTheSchemaOfANewFile)
 {
     const plain_connection file(path_);
     create_format(file, format_version::keys);
@@ -218,7 +218,7 @@ TEST_F(TransportSchema, OfSkein01BecomesThatOfANewFile)
     EXPECT_EQ(file.sql("SELECT * FROM _skein_meta"), fresh.file().sql("SELECT * FROM _skein_meta"));
 }
 
-TEST_F(TransportSchema, OfANewerSkeinIsRefusedByName)
+TEST_F(TransportSchema, NewerVersionIsRefusedByName)
 {
     const store_client client(path_);
     client.file().sql("UPDATE _skein_meta SET version = version + 1");
@@ -233,7 +233,7 @@ TEST_F(TransportSchema, OfANewerSkeinIsRefusedByName)
     }
 }
 
-TEST_F(TransportSchema, OfANewerSkeinDoesNotConcernOtherPrefixes)
+TEST_F(TransportSchema, NewerVersionDoesNotAffectOtherPrefixes)
 {
     const store_client one(path_, schema_owner::skein, "one");
     one.file().sql("UPDATE _skein_meta SET version = version + 1");
@@ -286,7 +286,7 @@ TEST_P(TransportMigration, KeepsWhatWaitsInItsOrder)
     EXPECT_EQ(client.claim_payload(131), "b1");
 }
 
-TEST_P(TransportMigration, LeavesTheRoutingKeyOfOldGroupsOpen)
+TEST_P(TransportMigration, GivesOldGroupsNoRoutingKey)
 {
     insert("g", "m");
     store_client client(path_);

@@ -110,7 +110,7 @@ TEST_F(TransportSets, FreeTheGroupsThatHaveMore)
     EXPECT_THAT(claim(3), SizeIs(2));
 }
 
-TEST_F(TransportSets, OfAcksWithGapsLeaveTheOthersAlone)
+TEST_F(TransportSets, AcksWithGapsLeaveTheOthersAlone)
 {
     publish(5, 5);
     std::vector<message_fence> claimed = claim(5);
@@ -120,7 +120,7 @@ TEST_F(TransportSets, OfAcksWithGapsLeaveTheOthersAlone)
     EXPECT_EQ(client_.file().value("SELECT event FROM harel_transport_messages"), "2");
 }
 
-TEST_F(TransportSets, OfAcksKnowStaleAndRepeatedFences)
+TEST_F(TransportSets, AcksDetectStaleAndRepeatedFences)
 {
     publish(3, 3);
     std::vector<message_fence> claimed = claim(3);
@@ -130,7 +130,7 @@ TEST_F(TransportSets, OfAcksKnowStaleAndRepeatedFences)
     EXPECT_THAT(groups(), ElementsAre("1|130.0"));
 }
 
-TEST_F(TransportSets, OfAcksKnowWhatATriggerHasKept)
+TEST_F(TransportSets, AcksDetectADeleteThatATriggerIgnores)
 {
     publish(3, 3);
     client_.file().sql("CREATE TRIGGER keeper BEFORE DELETE ON harel_transport_messages"
@@ -139,7 +139,7 @@ TEST_F(TransportSets, OfAcksKnowWhatATriggerHasKept)
     EXPECT_EQ(client_.file().value("SELECT event FROM harel_transport_messages"), "1");
 }
 
-TEST_F(TransportSets, OfAcksFreeTheGroupOfAMessageThatATriggerDeletes)
+TEST_F(TransportSets, AcksFreeTheGroupOfAMessageThatATriggerDeletes)
 {
     publish(80, 40);
     std::vector<message_fence> claimed = claim(40);
@@ -154,7 +154,7 @@ TEST_F(TransportSets, OfAcksFreeTheGroupOfAMessageThatATriggerDeletes)
     EXPECT_THAT(claim(40), SizeIs(40));
 }
 
-TEST_F(TransportSets, OfClaimsBlockTheGroupOfAMessageThatATriggerParks)
+TEST_F(TransportSets, ClaimsBlockTheGroupOfAMessageThatATriggerParks)
 {
     publish(40, 40);
     client_.file().sql("CREATE TRIGGER parker AFTER UPDATE ON harel_transport_messages"
@@ -164,7 +164,7 @@ TEST_F(TransportSets, OfClaimsBlockTheGroupOfAMessageThatATriggerParks)
     EXPECT_EQ(groups().back(), "39|500.0");
 }
 
-TEST_F(TransportSets, OfClaimsTakeTurnsInWhateverOrderTheirGroupsAreStored)
+TEST_F(TransportSets, ClaimsTakeTurnsInWhateverOrderTheirGroupsAreStored)
 {
     publish(12, 4);
     for (const char* const order : {"3,1,0,2", "0,1,2,3", "2,3,0,1"}) {

@@ -6,7 +6,6 @@
 #include "runtime/operation.hpp"
 
 #include <skein/job_info.hpp>
-#include <skein/job_progress.hpp>
 
 #include <cstdint>
 #include <map>

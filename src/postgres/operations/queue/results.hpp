@@ -49,9 +49,9 @@ template <class Row>
         return std::nullopt;
     }
     job_end end;
-    end.state = state_of_outcome(*row.outcome);
+    end.outcome = state_of_outcome(*row.outcome);
     end.result = std::move(row.result);
-    if (end.state == job_outcome::dead) {
+    if (end.outcome == job_outcome::dead) {
         end.last_error = std::move(row.last_error);
         end.died_at = runtime::from_seconds(row.died_at.value_or(0));
     }

@@ -118,7 +118,7 @@ transport_counts to_transport_counts(std::optional<sql::transport::counts_row> r
         counts.ghosts = static_cast<std::size_t>(row->ghosts);
         counts.orphans = static_cast<std::size_t>(row->orphans);
         if (row->oldest_seq) {
-            counts.oldest_waiting_seq = *row->oldest_seq;
+            counts.oldest_waiting_seq = row->oldest_seq;
             counts.oldest_waiting_group = std::move(row->group_id).value_or("");
         }
     }

@@ -10,7 +10,7 @@
 #include "sqlite/store/queue/results.hpp"
 #include "sqlite/store/queue/sweep.hpp"
 
-#include <skein/job_progress.hpp>
+#include <skein/job_info.hpp>
 
 #include <bit>
 #include <span>
@@ -159,7 +159,7 @@ private:
 job_end public_end(store::stored_job_end stored)
 {
     job_end end;
-    end.state = stored.state;
+    end.outcome = stored.outcome;
     end.result = std::move(stored.result);
     if (stored.death) {
         end.last_error = std::move(stored.death->last_error);

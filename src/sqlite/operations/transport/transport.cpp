@@ -201,8 +201,7 @@ runtime::request<bool> file_transport::adopt_unprefixed_tables() const
 {
     if (!std::static_pointer_cast<engine::file_engine>(engine())->options().create_schema) {
         throw error(errc::invalid_argument,
-                    "create_schema: false leaves the tables to somebody else; a database that "
-                    "makes its own is accepted");
+                    "create_schema: must be true for this call, because it changes the schema");
     }
     return make_maintenance_op(self(), [](const file_transport& owner, engine::batch& batch) {
         return store::adopt_unprefixed(batch.connection(), owner.source->schema,

@@ -20,7 +20,7 @@ AFTER UPDATE OF max_attempts ON _honker_live
 WHEN OLD.state = 'processing' AND NEW.state <> 'processing'
     AND NEW.max_attempts = min(OLD.max_attempts, 9223372036854775807 /* MAX_INTEGER */ - 1) + 1
 BEGIN
-    INSERT INTO _skein_uncounted_attempts VALUES (NEW.id, 1)
+    INSERT INTO _skein_uncounted_attempts (id, attempts) VALUES (NEW.id, 1)
     ON CONFLICT (id) DO UPDATE SET attempts = attempts + 1;
 END;
 

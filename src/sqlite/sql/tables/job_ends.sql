@@ -17,7 +17,7 @@ WHERE NOT EXISTS (SELECT 1 FROM _skein_removed_jobs);
 CREATE TRIGGER IF NOT EXISTS _skein_note_dead_job
 AFTER DELETE ON _honker_dead
 BEGIN
-    INSERT OR REPLACE INTO _skein_removed_jobs
+    INSERT OR REPLACE INTO _skein_removed_jobs (id, outcome, died_at)
     SELECT OLD.id, 'dead', OLD.died_at
     WHERE OLD.id >= (SELECT min(id) FROM _skein_removed_jobs)
         AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);

@@ -33,7 +33,7 @@ CREATE TRIGGER IF NOT EXISTS _skein_renumber_letter_notes
 AFTER UPDATE OF id ON _honker_dead
 WHEN NEW.id <> OLD.id
 BEGIN
-    INSERT INTO _skein_job_notes
+    INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint)
     SELECT NEW.id, headers, errors, progress, progress_text, checkpoint
     FROM _skein_job_notes WHERE id = OLD.id;
 

@@ -34,19 +34,19 @@ std::optional<stored_job_end> find_recorded_end(session& db, std::int64_t id)
     const auto [outcome, died_at] =
         results_sql::find_removed(db, {.id = id}).value_or(results_sql::find_removed_row());
     if (outcome == "not removed") {
-        return stored_job_end{.state = job_outcome::finished};
+        return stored_job_end{.outcome = job_outcome::finished};
     }
     if (outcome == "cancelled") {
-        return stored_job_end{.state = job_outcome::cancelled};
+        return stored_job_end{.outcome = job_outcome::cancelled};
     }
     if (outcome == "dropped") {
-        return stored_job_end{.state = job_outcome::dropped};
+        return stored_job_end{.outcome = job_outcome::dropped};
     }
     if (outcome == "dead") {
         dead_job death{};
         death.id = id;
         death.died_at.second = died_at.value_or(0);
-        return stored_job_end{.state = job_outcome::dead, .death = std::move(death)};
+        return stored_job_end{.outcome = job_outcome::dead, .death = std::move(death)};
     }
     return std::nullopt;
 }
@@ -58,7 +58,7 @@ stored_job_end find_end_of_removed(session& db, std::int64_t id)
         return *std::move(end);
     }
     const bool has_copy = results_sql::find_finished(db, {.id = id}).has_value();
-    return {.state = has_copy ? job_outcome::finished : job_outcome::gone};
+    return {.outcome = has_copy ? job_outcome::finished : job_outcome::gone};
 }
 
 } // namespace
@@ -125,14 +125,14 @@ std::optional<stored_job_end> find_job_end(session& db, std::int64_t id, std::in
         const auto place = results_sql::find_place(db, {.id = id}).value();
         // The commit that ended the job may also have saved its result.
         if (std::optional<std::string> result = find_job_result(db, id, now)) {
-            return stored_job_end{.state = job_outcome::finished, .result = std::move(result)};
+            return stored_job_end{.outcome = job_outcome::finished, .result = std::move(result)};
         }
         if (place.is_live) {
             return std::nullopt;
         }
         has_letter = place.is_dead;
         if (auto death = has_letter ? find_dead_job(db, id) : std::nullopt) {
-            return stored_job_end{.state = job_outcome::dead, .death = std::move(death)};
+            return stored_job_end{.outcome = job_outcome::dead, .death = std::move(death)};
         }
     }
     return was_enqueued ? find_end_of_removed(db, id) : stored_job_end();
@@ -144,14 +144,14 @@ std::optional<stored_job_end> find_end_of_row(session& db, std::int64_t id)
         return std::nullopt;
     }
     if (std::optional<dead_job> death = find_dead_job(db, id)) {
-        return stored_job_end{.state = job_outcome::dead, .death = std::move(death)};
+        return stored_job_end{.outcome = job_outcome::dead, .death = std::move(death)};
     }
     if (!results_sql::was_enqueued(db, {.id = id})) {
         return stored_job_end();
     }
     stored_job_end end = find_end_of_removed(db, id);
-    if (end.state == job_outcome::gone && results_sql::has_result(db, {.id = id})) {
-        end.state = job_outcome::finished;
+    if (end.outcome == job_outcome::gone && results_sql::has_result(db, {.id = id})) {
+        end.outcome = job_outcome::finished;
     }
     return end;
 }
@@ -160,7 +160,7 @@ stored_job_end predict_dead_letter(session& db, std::int64_t id, bool is_exhaust
                                    std::int64_t now)
 {
     stored_job_end end;
-    end.state = job_outcome::dead;
+    end.outcome = job_outcome::dead;
     dead_job& dead = end.death.emplace();
     dead.id = id;
     dead.last_error = is_exhausted ? core::lapsed_error : core::expired_error;

@@ -55,7 +55,7 @@ struct finished_job_position {
 
 /// How a job ended. Unlike the public `job_end`, it has the whole dead letter, with stored times.
 struct stored_job_end {
-    job_outcome state = job_outcome::unknown;
+    job_outcome outcome = job_outcome::unknown;
     std::optional<std::string> result = std::nullopt;
     /// Set for a dead job. If its dead letter was removed, only `id` and `died_at` are known.
     std::optional<dead_job> death = std::nullopt;

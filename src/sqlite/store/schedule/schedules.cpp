@@ -88,8 +88,8 @@ bool needs_own_table(const core::schedule& schedule)
 {
     const bool has_zone = schedule.expression.starts_with(core::zone_prefix);
     return has_zone || schedule.ends_at || schedule.runs_left || !schedule.next_fire_at ||
-           schedule.missed != missed_moments::all || schedule.overlap != overlap_policy::allow ||
-           schedule.jobs.any();
+           schedule.missed != missed_occurrences::all ||
+           schedule.overlap != overlap_policy::allow || schedule.jobs.any();
 }
 
 /// Throws if a trigger ignored a write. Otherwise the caller would rely on a schedule that does not
@@ -97,8 +97,8 @@ bool needs_own_table(const core::schedule& schedule)
 void require_written(bool is_written, std::string_view name)
 {
     if (!is_written) {
-        throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER, "a trigger ignores what is written of " +
-                                                               core::describe_schedule(name));
+        throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
+                                "a trigger ignores the write to " + core::describe_schedule(name));
     }
 }
 

@@ -23,7 +23,7 @@ std::string check_payload(const core::schedule& schedule)
     } catch (const core::invalid_payload& error) {
         return core::storable_error_text(core::describe_schedule(schedule.name) +
                                          ": honker: " + error.what() +
-                                         "; honker_scheduler_update gives it another");
+                                         "; replace the payload with honker_scheduler_update");
     }
 }
 
@@ -138,7 +138,8 @@ void advance_schedule(session& db, const schedule_row& row)
         const std::string table = is_shared ? "_honker_scheduler_tasks" : "_skein_schedules";
         // Its jobs would be enqueued again and again.
         throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
-                                "a trigger on " + table + " ignores the next moment");
+                                "a trigger on " + table +
+                                    " ignores the update of the next occurrence");
     }
 }
 

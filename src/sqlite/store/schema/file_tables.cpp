@@ -35,7 +35,7 @@ const std::string& table_to_name(const std::vector<std::string>& tables)
 std::string refusal(const schema& target, const upgrade_plan& plan)
 {
     const std::string reason = plan.missing_tables.empty()
-                                   ? "skein's tables are not those of this version"
+                                   ? "skein's tables do not match this version"
                                    : "no such table: " + table_to_name(plan.missing_tables);
     const bool is_transport = target.record.name.starts_with("transport ");
     return reason + "; create_schema is off, so run `skein --db FILE upgrade" +
@@ -133,6 +133,12 @@ void file_tables::upgrade(const schema& target, std::int64_t now)
         refuse_long_names(to_read(target));
     }
     run_upgrade(connection(), plan_upgrade(catalog(plain_), target), now);
+    // An upgrade that only records a revision does not change SQLite's `schema_version`.
+    for (auto& [name, status] : schemas_) {
+        if (!status.plan.empty()) {
+            status.planned_at.reset();
+        }
+    }
 }
 
 } // namespace skein::sqlite::store

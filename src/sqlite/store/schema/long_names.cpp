@@ -4,6 +4,7 @@
 #include "sqlite/sql/long_names.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -19,9 +20,12 @@ void refuse_long_names(session& db)
     for (const auto& row : sql::long_names::longer_than(db, {.bytes = always_accepted})) {
         const std::size_t length = core::counted_length(row.name);
         if (length > core::max_name_bytes) {
+            // A NUL would cut off the rest of the message.
+            const std::string beginning =
+                row.name.substr(0, std::min(bytes_shown, row.name.find('\0')));
             throw outdated_schema(
                 "cannot upgrade: " + row.place + " has a name of " + std::to_string(length) +
-                " bytes, which begins with \"" + row.name.substr(0, bytes_shown).c_str() +
+                " bytes, which begins with \"" + beginning +
                 "\". Names and keys may now have at most " + std::to_string(core::max_name_bytes) +
                 " bytes. Use the previous version of skein to finish or remove what has this name");
         }

@@ -35,37 +35,59 @@ namespace skein::sqlite::store {
 
 namespace table_sql = sql::tables;
 
+namespace {
+
+// Several schemas include these scripts, and must agree on their revisions.
+
+script versions_script()
+{
+    return {"versions", table_sql::versions::statements};
+}
+
+script workers_script()
+{
+    return {"workers", table_sql::workers::statements};
+}
+
+script notifications_script()
+{
+    return {"notifications", table_sql::notifications::statements};
+}
+
+} // namespace
+
 const schema& main_schema()
 {
     using enum optional_triggers;
-    static const schema instance{.record = version_row{"main", 1},
-                                 .scripts = {{table_sql::versions::statements},
-                                             {table_sql::retired::statements},
-                                             {table_sql::jobs::statements},
-                                             {table_sql::older_honker::statements},
-                                             {table_sql::job_attempts::statements},
-                                             {table_sql::job_ends::statements},
-                                             {table_sql::finished_jobs::statements},
-                                             {table_sql::message_letters::statements},
-                                             script_of(unique_jobs),
-                                             script_of(holds), // held_jobs reads its table
-                                             script_of(held_jobs),
-                                             {table_sql::queue_settings::statements},
-                                             script_of(stop_requests),
-                                             script_of(job_notes),
-                                             script_of(due_times),
-                                             script_of(steps),
-                                             script_of(dependencies),
-                                             script_of(capacities),
-                                             {table_sql::streams::statements},
-                                             script_of(event_headers),
-                                             {table_sql::notifications::statements},
-                                             script_of(notification_headers),
-                                             {table_sql::locks::statements},
-                                             {table_sql::lock_renewals::statements},
-                                             {table_sql::rate_limits::statements},
-                                             {table_sql::schedules::statements},
-                                             {table_sql::workers::statements}}};
+    static const schema instance{
+        .record = version_row{"main", 1},
+        .scripts = {versions_script(),
+                    {"retired", table_sql::retired::statements},
+                    {"jobs", table_sql::jobs::statements},
+                    {"older_honker", table_sql::older_honker::statements},
+                    {"job_attempts", table_sql::job_attempts::statements},
+                    {"job_ends", table_sql::job_ends::statements},
+                    {"finished_jobs", table_sql::finished_jobs::statements},
+                    {"message_letters", table_sql::message_letters::statements},
+                    script_of(unique_jobs),
+                    script_of(holds), // held_jobs reads its table
+                    script_of(held_jobs),
+                    {"queue_settings", table_sql::queue_settings::statements},
+                    script_of(stop_requests),
+                    script_of(job_notes),
+                    script_of(due_times),
+                    script_of(steps),
+                    script_of(dependencies),
+                    script_of(capacities),
+                    {"streams", table_sql::streams::statements},
+                    script_of(event_headers),
+                    notifications_script(),
+                    script_of(notification_headers),
+                    {"locks", table_sql::locks::statements},
+                    {"lock_renewals", table_sql::lock_renewals::statements},
+                    {"rate_limits", table_sql::rate_limits::statements},
+                    {"schedules", table_sql::schedules::statements},
+                    workers_script()}};
     return instance;
 }
 
@@ -74,26 +96,24 @@ schema transport_schema(std::string_view prefix)
     const std::string lower_case_prefix = core::checked_prefix(prefix);
     const std::string table_prefix = std::string(prefix) + '_';
     return {.record = {"transport " + lower_case_prefix, 2},
-            .scripts = {{table_sql::versions::statements},
-                        {table_sql::transport::statements},
+            .scripts = {versions_script(),
+                        {"harel_transport", table_sql::transport::statements},
                         script_of(optional_triggers::message_notes, table_prefix),
-                        {table_sql::workers::statements}},
+                        workers_script()},
             .table_prefix = table_prefix};
 }
 
 const schema& worker_schema()
 {
-    static const schema instance{
-        .record = version_row{"workers", 1},
-        .scripts = {{table_sql::versions::statements}, {table_sql::workers::statements}}};
+    static const schema instance{.record = version_row{"workers", 1},
+                                 .scripts = {versions_script(), workers_script()}};
     return instance;
 }
 
 const schema& notification_schema()
 {
-    static const schema instance{
-        .record = version_row{"notifications", 1},
-        .scripts = {{table_sql::versions::statements}, {table_sql::notifications::statements}}};
+    static const schema instance{.record = version_row{"notifications", 1},
+                                 .scripts = {versions_script(), notifications_script()}};
     return instance;
 }
 
@@ -102,32 +122,35 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
 {
     switch (triggers) {
     case optional_triggers::unique_jobs:
-        return {table_sql::unique_jobs::statements, version_row{"unique_jobs"}};
+        return {"unique_jobs", table_sql::unique_jobs::statements, version_row{"unique_jobs"}};
     case optional_triggers::held_jobs:
-        return {table_sql::held_jobs::statements, version_row{"held_jobs", 2}};
+        return {"held_jobs", table_sql::held_jobs::statements, version_row{"held_jobs", 2}};
     case optional_triggers::holds:
-        return {table_sql::holds::statements, version_row{"holds"}};
+        return {"holds", table_sql::holds::statements, version_row{"holds"}};
     case optional_triggers::stop_requests:
-        return {table_sql::stop_requests::statements, version_row{"stop_requests"}};
+        return {"stop_requests", table_sql::stop_requests::statements,
+                version_row{"stop_requests"}};
     case optional_triggers::job_notes:
-        return {table_sql::job_notes::statements, version_row{"job_notes"}};
+        return {"job_notes", table_sql::job_notes::statements, version_row{"job_notes"}};
     case optional_triggers::due_times:
-        return {table_sql::due_times::statements, version_row{"due_times"}};
+        return {"due_times", table_sql::due_times::statements, version_row{"due_times"}};
     case optional_triggers::steps:
-        return {table_sql::steps::statements, version_row{"steps"}};
+        return {"steps", table_sql::steps::statements, version_row{"steps"}};
     case optional_triggers::dependencies:
-        return {table_sql::dependencies::statements, version_row{"dependencies"}};
+        return {"dependencies", table_sql::dependencies::statements, version_row{"dependencies"}};
     case optional_triggers::capacities:
-        return {table_sql::capacities::statements, version_row{"capacities"}};
+        return {"capacities", table_sql::capacities::statements, version_row{"capacities"}};
     case optional_triggers::event_headers:
-        return {table_sql::event_headers::statements, version_row{"event_headers"}};
+        return {"event_headers", table_sql::event_headers::statements,
+                version_row{"event_headers"}};
     case optional_triggers::notification_headers:
-        return {table_sql::notification_headers::statements, version_row{"notification_headers"}};
+        return {"notification_headers", table_sql::notification_headers::statements,
+                version_row{"notification_headers"}};
     case optional_triggers::message_notes:
         break;
     }
     table_prefix.remove_suffix(1);
-    return {table_sql::message_notes::statements,
+    return {"harel_message_notes", table_sql::message_notes::statements,
             version_row{"message notes " + core::checked_prefix(table_prefix)}};
 }
 

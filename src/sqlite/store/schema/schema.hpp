@@ -24,9 +24,15 @@ struct version_row {
 
 /// The statements of one file of `sql/tables`, for the default prefix.
 struct script {
+    /// The name of its file, with `default_table_prefix` in front if it belongs to a transport.
+    /// Older releases look up the revision by this name, so it must never change.
+    std::string_view name;
     std::span<const std::string_view> statements;
     /// Set if the script's triggers are optional. The row records that they are installed.
     std::optional<version_row> triggers = {};
+    /// Raise it in each release that changes the script, so that older releases do not undo the
+    /// change. Revision 0 is that of skein 0.4.0, and is not recorded.
+    std::int64_t revision = 0;
 };
 
 /// Tables that a file has either all or none of.

@@ -100,8 +100,9 @@ std::string stand_ins::operator()(std::string query) const
     }
     query += ' '; // so that every name is followed by something
     for (const std::string& index : unusable_indexes_) {
+        const std::string clause = "INDEXED BY " + index;
         for (const std::string end : {" ", "\n", ")"}) {
-            query = substitute(query, "INDEXED BY " + index + end, end);
+            query = substitute(query, clause + end, end);
         }
     }
     for (const table& stand_in : tables_) {

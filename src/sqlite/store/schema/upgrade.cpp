@@ -3,6 +3,8 @@
 #include "sqlite/sql/catalog.hpp"
 #include "sqlite/sql/upgrade.hpp"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -115,6 +117,33 @@ void plan_script(const catalog& file, const std::vector<declaration>& declaratio
     }
 }
 
+/// The row of `_skein_meta` for a script's revision. Like SQLite, it ignores the case of a prefix.
+version_row revision_row(const schema& target, const script& source)
+{
+    std::string name = "revision of " + target.with_prefix(source.name);
+    absl::AsciiStrToLower(&name);
+    return {std::move(name), source.revision};
+}
+
+/// A newer skein may have redefined or dropped any index or trigger of a script that it has
+/// revised. So this one changes nothing, and only checks that its tables and columns exist.
+void accept_newer_script(const catalog& file, const std::vector<declaration>& declarations,
+                         upgrade_plan& plan)
+{
+    plan.has_newer_scripts = true;
+    for (const declaration& object : declarations) {
+        if (object.type != declared::table) {
+            continue;
+        }
+        if (!file.has(object.name) || !file.missing_columns(object).empty()) {
+            throw schema_too_new("the table " + object.name +
+                                 " is missing or incomplete, and only the newer skein that has"
+                                 " upgraded the file can repair it");
+        }
+        plan.existing_tables.push_back(object.name);
+    }
+}
+
 /// SQLite's own text for a DROP beside a running statement does not say what to do.
 void run_statement(sqlite::connection connection, const std::string& statement)
 {
@@ -146,18 +175,28 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
 {
     upgrade_plan plan;
     plan.is_recorded = file.version_of(target.record.name) != 0;
+    require_known_version(file, target.record);
     std::vector<version_row> records{target.record};
     for (const script& source : target.scripts) {
+        if (source.triggers) {
+            require_known_version(file, *source.triggers);
+        }
         const std::vector<declaration> declarations = declarations_of(source, target.table_prefix);
+        const version_row revision = revision_row(target, source);
+        const std::int64_t stored_revision = file.version_of(revision.name);
+        if (stored_revision > revision.version) {
+            accept_newer_script(file, declarations, plan);
+            continue;
+        }
         const bool has_triggers = !source.triggers || triggers == trigger_choice::all ||
                                   has_installed(file, *source.triggers, declarations);
         plan_script(file, declarations, has_triggers, plan);
+        if (stored_revision < revision.version) {
+            plan.statements.push_back(statement_that_records(revision));
+        }
         if (source.triggers && has_triggers) {
             records.push_back(*source.triggers);
         }
-    }
-    for (const version_row& record : records) {
-        require_known_version(file, record);
     }
     // A file that has everything is current, even if another schema has created the tables.
     if (!plan.empty()) {

@@ -33,6 +33,8 @@ struct upgrade_plan {
     bool converts_older_honker = false;
     /// Whether `_skein_meta` records the schema, which a skein has then created or upgraded before.
     bool is_recorded = false;
+    /// Whether a newer skein has revised one of the scripts. The plan leaves its objects alone.
+    bool has_newer_scripts = false;
 
     [[nodiscard]] bool empty() const noexcept { return statements.empty(); }
 

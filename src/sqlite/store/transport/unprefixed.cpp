@@ -21,8 +21,7 @@ void drop_empty_transport(session& db)
         if (unprefixed_sql::any_message(db)) {
             throw core::invalid_argument(
                 "prefix: " + messages +
-                " holds messages already; a prefix whose tables are empty or"
-                " not there is accepted");
+                " already holds messages; choose a prefix whose tables are empty or do not exist");
         }
         unprefixed_sql::start_unprefixed_sequence(db);
         unprefixed_sql::advance_unprefixed_sequence(db);

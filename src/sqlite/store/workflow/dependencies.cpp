@@ -38,7 +38,7 @@ dependency look_at_job(session& db, std::int64_t id)
 {
     dependency job{id};
     if (std::optional<stored_job_end> end = find_end_of_row(db, id)) {
-        job.outcome = end->state;
+        job.outcome = end->outcome;
         if (end->death) {
             job.died_at = end->death->died_at.second;
             job.error = std::move(end->death->last_error);

@@ -8,7 +8,7 @@ CREATE OR REPLACE FUNCTION skein_refuse(argument TEXT, value TEXT, accepted TEXT
 LANGUAGE plpgsql AS $$
 BEGIN
     RAISE invalid_parameter_value USING MESSAGE =
-        format('%s: %s is not accepted; %s is', argument, left(coalesce(value, 'NULL'), 100), accepted);
+        format('%s: %s is not accepted; expected %s', argument, left(coalesce(value, 'NULL'), 100), accepted);
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_required(argument TEXT, value ANYELEMENT) RETURNS ANYELEMENT

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <skein/clock.hpp>
+#include <skein/export.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <exception>
+#include <stdexcept>
+#include <string>
+
+namespace skein::inline v0_4 {
+
+/// The pauses between attempts: exponential backoff with full jitter. Each pause is a random time
+/// between zero and an upper bound, which doubles with each failure. The jitter keeps jobs that
+/// failed together from being retried together.
+///
+/// For example, with `{.initial = 200ms}`, the first retry comes after 0 to 200 ms, the second
+/// after 0 to 400 ms, and so on. For pauses without jitter, set `job_kind::backoff` to a function.
+struct backoff {
+    /// The upper bound of the pause after the first failure; zero or more. Because of the jitter,
+    /// the actual pause is between zero and this. Zero switches all pauses off.
+    duration initial = std::chrono::seconds{5};
+
+    /// The value at which the upper bound stops doubling; not less than `initial`.
+    duration max = std::chrono::hours{1};
+
+    /// Returns the pause after `failures` failures.
+    ///
+    /// `random`: the jitter, from 0 for no pause to 1 for the upper bound. That bound never shrinks
+    /// as `failures` grows.
+    [[nodiscard]] SKEIN_EXPORT duration delay(std::int64_t failures, double random) const noexcept;
+};
+
+// Exceptions with which a handler decides what happens to its job; see `run`.
+
+/// A handler throws this if another attempt cannot succeed. The job becomes a dead letter, with the
+/// exception's message as its error. If the sink of a relay throws it, the relay skips the event.
+class SKEIN_EXPORT permanent_failure : public std::runtime_error {
+public:
+    /// Makes the exception. Without `throw` it has no effect, so the compiler warns.
+    [[nodiscard]] explicit permanent_failure(const std::string& text) : runtime_error(text) {}
+    [[nodiscard]] explicit permanent_failure(const char* text) : runtime_error(text) {}
+};
+
+/// A handler throws this to postpone its job by `delay`, without counting the attempt.
+class SKEIN_EXPORT snooze : public std::exception {
+public:
+    /// Makes the exception. Without `throw` it has no effect, so the compiler warns.
+    ///
+    /// `delay`: zero or negative means at once.
+    [[nodiscard]] explicit snooze(duration delay) noexcept : delay_(delay) {}
+
+    /// Returns the delay, and the text "snooze".
+    [[nodiscard]] duration delay() const noexcept { return delay_; }
+    [[nodiscard]] const char* what() const noexcept override { return "snooze"; }
+
+private:
+    duration delay_;
+};
+
+/// Unwinds a handler whose job must wait; see `job::sleep`, `wait_for` and `wait_all`. Only those
+/// functions throw it.
+///
+/// It is not a `std::exception`, so only `catch (...)` sees it by accident. Catching it does not
+/// undo the suspension: every further step and wait throws it again, and the job is suspended when
+/// the handler ends, whether the handler returns or throws.
+class SKEIN_EXPORT suspension {
+public:
+    /// Makes the exception. A handler that throws it itself fails its attempt.
+    suspension() = default;
+};
+
+} // namespace skein::inline v0_4

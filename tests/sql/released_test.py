@@ -1,0 +1,144 @@
+"""What earlier releases call and offer must still exist; see fixture.py and conformance/upgrade/README.md.
+
+If SKEIN_STORE_RELEASE names a folder, this first stores the interface of the build there.
+"""
+import contextlib
+import hashlib
+import json
+import os
+import re
+import sqlite3
+import unittest
+from pathlib import Path
+
+from fixture import ENGINE, LIBRARY_WAY, ROOT, Fixture
+from newer_release import SCRIPTS, column_of, revision_name
+
+FILE_NAME = f"{ENGINE}_interface.json"
+
+# Each command finds what the earlier ones have left.
+JSON_COMMANDS = [
+    "enqueue q 1 2 --attempts 1 --header a=b --expires 1d", "claim q --lease 1h", "stop q 1", "find q",
+    "work q --until-empty -- false", "dead ls q", "dead errors q", "result 2", "enqueue q 3 --after 1", "show 3", "why 3",
+    "enqueue q 4", "change q 4 --set-priority 1", "cancel q 3", "signal s",
+    "configure q --concurrency 9 --key-concurrency 9 --rate 9/s --max-jobs 9 --max-bytes 99 --max-dead-letters 9",
+    "publish g 1", "group ls", "group show g", "notify c 1", "stream publish t 1 --key k", "stream read t",
+    "stream tail t --consumer c -n 1", "stream consumers t", "stream trim t --passed --dry-run",
+    "schedule add s q @yearly --missed skip --expires 1d --runs 9", "schedule fire s", "schedule ls", "schedule next",
+    "cron @daily", "workers", "ls", "show", "stats", "check --max-dead 0", "prune"]
+
+FILE_FACTS = """
+SELECT format('function %s with %d arguments', name, narg) FROM pragma_function_list
+WHERE name GLOB 'skein_*' OR name GLOB 'honker_*'
+UNION SELECT format('column %d of %s is %s', c.cid, m.name, c.name)
+FROM pragma_module_list m, pragma_table_info(m.name) c WHERE m.name GLOB 'skein_*'
+UNION SELECT format('%s has version %d', name, version) FROM _skein_meta WHERE name NOT GLOB 'revision *'
+UNION SELECT format('an insert into %s needs %s', t.name, (SELECT group_concat(name) FROM pragma_table_info(t.name)
+    WHERE "notnull" AND dflt_value IS NULL)) FROM sqlite_schema t WHERE type = 'table'"""
+
+SERVER_FACTS = """
+SELECT format('function %s(%s) returns %s', proname, pg_get_function_identity_arguments(oid), pg_get_function_result(oid))
+FROM pg_proc WHERE pronamespace = current_schema()::regnamespace AND proname = ANY ('{<documented>}')
+UNION SELECT format('%s accepts programs from version %s', name, min_version) FROM skein_parts
+UNION SELECT format('an insert into %s needs %s', relname, ARRAY(SELECT attname FROM pg_attribute
+    WHERE attrelid = c.oid AND attnum > 0 AND attnotnull AND NOT atthasdef AND attidentity = '' ORDER BY 1))
+FROM pg_class c WHERE relnamespace = current_schema()::regnamespace AND relkind = 'r'"""
+
+
+def digest_of(sql):
+    return hashlib.sha256("".join(re.sub(r"--.*", "", sql).split()).encode()).hexdigest()[:16]
+
+
+def members_of(value):
+    if isinstance(value, list):
+        return {member for element in value for member in members_of(element)}
+    if isinstance(value, dict):
+        return set(value) | {f"{name}.{member}" for name in value for member in members_of(value[name])}
+    return set()
+
+
+def queries_of_build():
+    embedded = Path(LIBRARY_WAY).parents[1] / "embedded"
+    for header in re.findall(r'#include "(.*)"', (embedded / ENGINE / "sql/all_queries.hpp").read_text()):
+        yield from re.findall(r'\{"([\w/]+)", R"sql\((.*?)\)sql"', (embedded / header).read_text(), re.DOTALL)
+
+
+class ReleasedInterface(Fixture):
+    """A new database stands for an upgraded one, because upgrade_test.cpp shows that their schemas are equal."""
+
+    maxDiff = None
+
+    def create_tables(self):
+        if ENGINE == "sqlite":  # with all optional triggers
+            with contextlib.closing(sqlite3.connect(self.address[0])) as file:
+                file.executescript(f"BEGIN; {self.skein('schema')} ANALYZE sqlite_schema; COMMIT")
+        super().create_tables()
+
+    def prepared(self, query):
+        """Prepares a query of the library. On a server, returns the types that it sends and receives."""
+        if ENGINE == "sqlite":
+            self.db.execute("CREATE TEMP TABLE IF NOT EXISTS _skein_events (last)")
+            query = re.sub(r"IN (\?\d+)", r"IN (\1)", query).replace("<table>", "_honker_live")
+            count = max(map(int, re.findall(r"\?(\d+)", query)), default=0)
+            self.db.execute("EXPLAIN " + query, [None] * count).close()
+            return ""
+        self.assertEqual(self.db.pgconn.prepare(b"", query.encode()).error_message, b"")
+        types = self.db.pgconn.describe_prepared(b"")
+        columns = [f"{types.fname(number).decode()} {types.ftype(number)}" for number in range(types.nfields)]
+        return f"{list(map(types.param_type, range(types.nparams)))} -> {', '.join(columns)}"
+
+    def parts(self):
+        """The revision and the digest of each script or module. A new one counts as a change of the first."""
+        if ENGINE == "sqlite":
+            sources = {revision_name(script): script.read_text() for script in SCRIPTS}
+            first, table = "revision of versions", "_skein_meta"
+        else:
+            sources = dict(re.findall(r'-- The module "(.*?)"(.*?)INSERT INTO skein_parts', self.skein("schema"), re.DOTALL))
+            first, table = "common", "skein_parts"
+        sources[first] += " ".join(sources)
+        versions = dict(self.rows(f"name, version FROM {table}"))
+        return {name: [versions.get(name, 0), digest_of(source)] for name, source in sources.items()}
+
+    def facts_of_command(self):
+        for section in self.skein("man").replace("\\-", "-").split("\n.SS ")[1:]:
+            command = section.partition(" [")[0]
+            yield f"{command}: exists"
+            for names in re.findall(r"^\.B (-\S+)", section, re.MULTILINE):
+                yield from (f"{command}: option {name}" for name in names.split(","))
+        self.value("""skein_report('w', '{"queue":"q"}')""")
+        for line in JSON_COMMANDS:
+            yield from (f"skein {line}: member {name}" for name in members_of(self.records(*line.split()))
+                        if not name.startswith("additions."))  # the names of skein's own schemas
+        metrics = self.skein("metrics", "--max-dead", 0)
+        yield from re.findall(r"# (TYPE .*)", metrics)
+        yield from ("metric " + re.sub(r'=".*?"', "", series) for series in re.findall(r"(?m)^(skein.*) ", metrics))
+
+    def facts(self):
+        if ENGINE == "sqlite":
+            return {*column_of(self.db, FILE_FACTS), *self.facts_of_command()}
+        documented = re.findall(r"(skein_\w+)\(", (ROOT / "examples/sql/README.md").read_text())
+        return set(column_of(self.db, SERVER_FACTS.replace("<documented>", ",".join(documented))))
+
+    def test_nothing_that_a_release_needs_or_offers_has_changed(self):
+        facts, parts = self.facts(), self.parts()
+        if folder := os.environ.get("SKEIN_STORE_RELEASE"):
+            queries = {name: [query, self.prepared(query)] for name, query in queries_of_build()}
+            interface = {"facts": sorted(facts), "parts": parts, "queries": queries}
+            Path(folder, FILE_NAME).write_text(json.dumps(interface, indent=1) + "\n")
+        not_built = tuple(name for name in ("skein move:", "skein web:") if f"{name} exists" not in facts)
+        files = sorted(ROOT.glob(f"tests/conformance/upgrade/*/{FILE_NAME}"))
+        self.assertTrue(files)
+        for file in files:
+            stored, release = json.loads(file.read_text()), file.parent.name
+            with self.subTest("these no longer hold", release=release):
+                self.assertEqual([fact for fact in stored["facts"] if fact not in facts and not fact.startswith(not_built)], [])
+            for name, (version, digest) in stored["parts"].items():
+                with self.subTest(name, release=release):
+                    self.assertTrue(parts[name][1] == digest or parts[name][0] > version,
+                                    "its SQL has changed, so it needs a higher revision or a migration")
+            for name, (query, types) in stored["queries"].items():
+                with self.subTest(name, release=release):
+                    self.assertEqual(self.prepared(query), types)
+
+
+unittest.main()

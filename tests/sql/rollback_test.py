@@ -1,0 +1,119 @@
+"""A release uses a database that a newer one has upgraded; see fixture.py.
+
+`./cmake/dev rollback` sets SKEIN_PREVIOUS_BUILD to the build folder of a real earlier release.
+"""
+import contextlib
+import os
+import sqlite3
+import subprocess
+import tempfile
+import unittest
+
+from fixture import ENGINE, ENGINE_FILE, SKEIN, Fixture
+from newer_release import imitate_newer_release, schema_of
+
+PREVIOUS_BUILD = os.environ.get("SKEIN_PREVIOUS_BUILD")
+
+
+class Releases(Fixture):
+    """Uses only the commands that every release since 0.3 has."""
+
+    def call(self, program, line, codes=(0,)):
+        done = subprocess.run([program, "--db", self.address[0], "--timeout=2min", *line.split()],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        self.assertIn(done.returncode, codes, f"{program} {line}: {done.stderr}")
+        return done.stderr if done.returncode else done.stdout
+
+    def leave_work(self, program):
+        for line in ["enqueue q 1 --attempts 1 --header a=b", "work q --until-empty -- false",
+                     "enqueue q 2 --unique u --priority 1", "enqueue q 3 --delay 1h --priority=-1", "pause q",
+                     "publish g a b --header a=b", "stream publish t 4", "notify c 5", "schedule add s ticks @yearly 6"]:
+            self.call(program, line)
+
+    def finish_work(self, program):
+        for line in ["init", "ls", "stats", "metrics", "find q", "dead ls q", "group ls", "schedule ls"]:
+            self.call(program, line)
+        self.assertIn("skipped", self.call(program, "enqueue q 0 --unique u --json"))
+        self.call(program, "claim q", codes=[1])
+        for line in ["resume q", "change q --all --delay 0", "dead redrive q --all", "schedule fire s", "schedule rm s",
+                     "lock run l -- true", "prune"]:
+            self.call(program, line)
+        self.assertEqual(self.call(program, "work q --until-empty -- cat"), "213")
+        self.assertEqual(self.call(program, "work ticks --until-empty -- cat"), "6")
+        self.assertEqual(self.call(program, "group work --until-empty -- cat"), "ab")
+        self.assertEqual(self.call(program, "stream tail t --consumer c -n 1"), "4\n")
+
+    def pass_job_through_extension(self, extension):
+        with contextlib.closing(sqlite3.connect(self.address[0], isolation_level=None)) as db:
+            db.enable_load_extension(True)
+            db.load_extension(extension)
+            db.execute("SELECT honker_bootstrap()").fetchall()
+            db.execute("SELECT skein_transport_bootstrap()").fetchall()
+            [[job]] = db.execute("SELECT honker_enqueue('sql', '1', NULL, NULL, 0, 3, NULL)")
+            db.execute("SELECT honker_claim_batch('sql', 'w', 1, 600)").fetchall()
+            self.assertEqual(db.execute("SELECT honker_ack(?, 'w')", [job]).fetchall(), [(1,)])
+
+
+class ImitatedNewerRelease(Releases):
+    def test_work_continues_and_the_newer_schema_stays(self):
+        self.leave_work(SKEIN)
+        imitate_newer_release(self.db)
+        upgraded = schema_of(self.db)
+        self.finish_work(SKEIN)
+        if ENGINE == "sqlite":
+            self.pass_job_through_extension(ENGINE_FILE)
+            self.assertEqual(self.skein("upgrade", "--dry-run"), "")
+            self.assertNotIn("altered_index", [finding["kind"] for finding in self.records("check")])
+        self.assertEqual(upgraded ^ schema_of(self.db), set())
+        self.skein("publish", "g", "1", "--transport", "another")
+        self.assertEqual(upgraded - schema_of(self.db), set())
+
+    def test_an_incompatible_schema_is_refused_without_a_change(self):
+        self.db.execute("UPDATE _skein_meta SET version = version + 1" if ENGINE == "sqlite" else
+                        "UPDATE skein_parts SET version = version + 1, min_version = version + 1")
+        upgraded = schema_of(self.db)
+        for line in ["init", "enqueue q 1", "find q", "publish g 1", "work q -- true"]:
+            self.assertIn("Install that version of skein", self.call(SKEIN, line, codes=[3]))
+        if ENGINE == "sqlite":
+            self.assertRaisesRegex(sqlite3.Error, "version", self.pass_job_through_extension, ENGINE_FILE)
+        self.assertEqual(upgraded ^ schema_of(self.db), set())
+
+    @unittest.skipIf(ENGINE == "sqlite", "it needs a server")
+    def test_a_move_and_the_script_of_the_schema_are_refused(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        server = self.address[0]
+        with self.subTest("from a newer file"):
+            self.address[0] = f"{folder}/newer.db"
+            self.skein("init")
+            with contextlib.closing(sqlite3.connect(self.address[0], isolation_level=None)) as file:
+                file.execute("REPLACE INTO _skein_meta VALUES ('revision of steps', 1000)")
+            self.assertIn("a newer skein", self.call(SKEIN, f"move {server}", codes=[3]))
+            self.skein("enqueue", "q", "1")
+        self.address[0] = server
+        self.db.execute("UPDATE skein_parts SET version = version + 1 WHERE name = 'locks'")
+        self.assertIn("a newer skein", self.call(SKEIN, f"move {folder}/new.db", codes=[3]))
+        self.assertRaisesRegex(Exception, 'a newer skein .* "locks"', self.db.execute, self.skein("schema"))
+        self.skein("enqueue", "q", "1")
+
+
+@unittest.skipUnless(PREVIOUS_BUILD, "./cmake/dev rollback runs it")
+class PreviousRelease(Releases):
+    previous = f"{PREVIOUS_BUILD}/src/command/skein"
+
+    def create_tables(self):
+        self.call(self.previous, "init")
+
+    def test_each_release_finishes_the_work_of_the_other(self):
+        self.leave_work(self.previous)
+        self.finish_work(SKEIN)
+        self.leave_work(SKEIN)
+        upgraded = schema_of(self.db)
+        self.finish_work(self.previous)
+        if ENGINE == "sqlite":
+            self.pass_job_through_extension(f"{PREVIOUS_BUILD}/src/extension/skein.so")
+        self.leave_work(self.previous)
+        self.assertEqual(upgraded - schema_of(self.db), set())
+        self.finish_work(SKEIN)
+
+
+unittest.main()
