@@ -50,3 +50,11 @@ skein_test(
         -DLIBRARY=$<TARGET_FILE:${shared_skein}> -DNM=${CMAKE_NM} -P ${here}/exports.cmake
     PROPERTIES RESOURCE_LOCK build_tree
 )
+if(TARGET skein_postgres)
+    skein_test(
+        checks.imports EXTENDED BUILDS skein_postgres
+        COMMAND
+            ${CMAKE_COMMAND} -DLIBRARY=$<TARGET_FILE:skein_postgres> -DNM=${CMAKE_NM}
+            -P ${here}/imports.cmake
+    )
+endif()
