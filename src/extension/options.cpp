@@ -16,7 +16,8 @@ std::string listed(std::span<const char* const> names)
 {
     std::string list;
     for (const char* name : names) {
-        list += (list.empty() ? "" : ", ") + std::string(name);
+        list += list.empty() ? "" : ", ";
+        list += name;
     }
     return list;
 }

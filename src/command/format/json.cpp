@@ -36,7 +36,8 @@ json_object& json_object::add_list(std::string_view name, const std::vector<json
 {
     std::string elements;
     for (const json_object& object : objects) {
-        elements += (elements.empty() ? "" : ",") + object.text();
+        elements += elements.empty() ? "" : ",";
+        elements += object.text();
     }
     return add_member(name, '[' + elements + ']');
 }

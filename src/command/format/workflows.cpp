@@ -106,7 +106,8 @@ table fact_table(const job_info& job, const workflow_info& workflow)
     }
     std::string dependents;
     for (const std::int64_t id : workflow.dependents) {
-        dependents += (dependents.empty() ? "" : ", ") + std::to_string(id);
+        dependents += dependents.empty() ? "" : ", ";
+        dependents += std::to_string(id);
     }
     if (!dependents.empty()) {
         facts.add({"dependents", dependents.append(text::unlisted_dependents(workflow))});
