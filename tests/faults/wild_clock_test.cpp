@@ -143,6 +143,10 @@ TEST_P(WildClock, ClientAndServerClockJumpsLoseNothing)
     const auto jump = [&] {
         server.set_clock(std::chrono::seconds{read().time_since_epoch() / 1s});
     };
+    server.set_clock(1'500'000'000s);
+    ASSERT_EQ(skein::support::plain_server_connection(server.connection())
+                  .sql("SELECT extract(epoch FROM clock_timestamp())::bigint"),
+              "1500000000");
     jump();
     const skein::support::machine_time wild([this] { return read(); });
     std::jthread jumping([&](const std::stop_token& stop) {

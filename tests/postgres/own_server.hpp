@@ -25,7 +25,7 @@ public:
     };
 
     own_server() { control("start"); }
-    explicit own_server(with_settable_clock /*tag*/) { control("faketime"); }
+    explicit own_server(with_settable_clock /*tag*/) { control("preload", paths::server_clock); }
     explicit own_server(const started_by& start) { control(start.command, start.arguments); }
     ~own_server() { control("stop"); }
 
