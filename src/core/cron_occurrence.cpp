@@ -17,8 +17,8 @@ using std::chrono::seconds;
 
 // The range in which dates are computed: the years 1 to 9999, with a margin for any UTC offset.
 constexpr std::int64_t margin = seconds(days{3}).count();
-constexpr std::int64_t earliest = -62135596800 + margin;
-constexpr std::int64_t latest = 253402300799 - margin;
+constexpr std::int64_t earliest_second = -62135596800 + margin;
+constexpr std::int64_t latest_second = 253402300799 - margin;
 
 constexpr std::chrono::years longest_search{100};
 
@@ -169,14 +169,14 @@ std::optional<std::int64_t> next_occurrence(const cron_expression& expression,
         const bool is_known = next > after && next - expression.interval == after;
         return is_known ? std::optional(next) : std::nullopt;
     }
-    after = std::max(after, earliest);
-    if (after > latest) {
+    after = std::max(after, earliest_second);
+    if (after > latest_second) {
         return std::nullopt;
     }
     const auto next = expression.hour.starts_with_star
                           ? next_in_real_time(expression, zone, after)
                           : next_by_wall_clock(expression, zone, after);
-    return next && *next <= latest ? next : std::nullopt;
+    return next && *next <= latest_second ? next : std::nullopt;
 }
 
 } // namespace skein::core

@@ -30,9 +30,9 @@ struct binding_of<Wrapper<Function, Bound...>> {
     using type = binding<Function, Bound...>;
 };
 /// For a standard library that has one template for `std::bind_front` and `std::bind_back`.
-template <template <bool, class...> class Wrapper, bool Side, class Function, class... Bound>
-    requires result_of_bind_front<Wrapper<Side, Function, Bound...>, Function, Bound...>
-struct binding_of<Wrapper<Side, Function, Bound...>> {
+template <template <bool, class...> class Wrapper, bool side, class Function, class... Bound>
+    requires result_of_bind_front<Wrapper<side, Function, Bound...>, Function, Bound...>
+struct binding_of<Wrapper<side, Function, Bound...>> {
     using type = binding<Function, Bound...>;
 };
 

@@ -55,7 +55,7 @@ asio::awaitable<std::vector<std::int64_t>> list_ids(job_finder find)
         next = page.next;
     } while (next);
     std::ranges::sort(ids);
-    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    ids.erase(std::ranges::unique(ids).begin(), ids.end());
     co_return ids;
 }
 

@@ -11,6 +11,7 @@
 #include <functional>
 #include <numeric>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 namespace skein::web {
@@ -195,8 +196,7 @@ std::vector<column> with_work_columns(std::vector<column> columns)
 markup interval_table(const work_history& history, const history_series& series)
 {
     markup rows;
-    for (auto entry = series.rbegin(); entry != series.rend(); ++entry) {
-        const auto& [number, point] = *entry;
+    for (const auto& [number, point] : std::views::reverse(series)) {
         rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>{}</tr>)",
                      text::utc(history.begin + history.interval * static_cast<int>(number),
                                "%Y-%m-%d %H:%M"),
