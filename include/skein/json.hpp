@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 namespace skein::detail {
 
@@ -79,8 +80,11 @@ struct payload_codec<Value> {
     /// Returns the value's JSON text; throws `errc::invalid_payload` if it has none.
     static std::string encode(const Value& value)
     {
+        // A value that is a document already need not be copied.
+        using document_type = std::conditional_t<std::is_same_v<Value, nlohmann::json>,
+                                                 const nlohmann::json&, const nlohmann::json>;
         try {
-            const nlohmann::json document(value);
+            document_type document(value);
             std::string text = document.dump();
             detail::require_finite<Value>(document, text);
             return text;

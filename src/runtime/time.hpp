@@ -94,14 +94,17 @@ struct timeout {
     return std::chrono::floor<std::chrono::microseconds>(time.time_since_epoch()).count();
 }
 
-/// The inverse conversion. Clamps to the range of a time point.
+/// The inverse conversion. Clamps to the range of a time point. A time that `exact_time` has
+/// clamped becomes an end of that range too, even if the clock reaches further, as in libc++.
 [[nodiscard]] inline clock::wall_time from_microseconds(std::int64_t microseconds) noexcept
 {
     using limits = clock::wall_time;
-    if (microseconds > to_microseconds(limits::max())) {
+    constexpr std::int64_t farthest =
+        core::exact_time(std::numeric_limits<std::int64_t>::max()).microseconds();
+    if (microseconds >= farthest || microseconds > to_microseconds(limits::max())) {
         return limits::max();
     }
-    if (microseconds <= to_microseconds(limits::min())) {
+    if (microseconds <= -farthest || microseconds <= to_microseconds(limits::min())) {
         return limits::min();
     }
     return clock::wall_time(std::chrono::microseconds{microseconds});

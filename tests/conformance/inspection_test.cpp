@@ -155,13 +155,11 @@ TEST_F(Check, FindsAQueueThatNobodyWorksOn)
 
 TEST_F(Check, FindsAJobOlderThanTheRangeOfNanoseconds)
 {
-    db_.run(mails_.enqueue("1", {.due = skein::clock::wall_time::min()}));
-    // 106751 days, if the clock counts nanoseconds.
-    const auto days =
-        std::chrono::floor<std::chrono::days>(skein::clock::wall_time::duration::max());
-    EXPECT_THAT(check(),
-                ElementsAre(found(log_level::error,
-                                  "has waited for " + std::to_string(days.count()) + " days")));
+    // Not `wall_time::min()`: with libc++, that lies beyond the 100,000 years that a server stores.
+    const skein::clock::wall_time due(
+        std::chrono::ceil<skein::clock::wall_time::duration>(std::chrono::nanoseconds::min()));
+    db_.run(mails_.enqueue("1", {.due = due}));
+    EXPECT_THAT(check(), ElementsAre(found(log_level::error, "has waited for 106751 days")));
 }
 
 TEST_F(Check, FindsLeasesThatHaveLapsed)

@@ -195,7 +195,7 @@ asio::awaitable<std::vector<std::int64_t>> confirm_jobs(page_reader read, std::s
     } while (next);
     // A job that changes its state meanwhile may be listed twice.
     std::ranges::sort(ids);
-    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    ids.erase(std::ranges::unique(ids).begin(), ids.end());
     const std::string question = before + counted(ids.size(), noun) + after;
     co_await confirm(question);
     co_return ids;

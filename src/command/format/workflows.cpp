@@ -63,6 +63,7 @@ json_object workflow_object(const job_info& job, const workflow_info& workflow,
         object.add("waits_for", to_string(step_kind::jobs));
     }
     std::vector<json_object> steps;
+    steps.reserve(workflow.steps.size());
     for (const step_info& step : workflow.steps) {
         steps.push_back(step_object(step, now));
     }
@@ -71,6 +72,7 @@ json_object workflow_object(const job_info& job, const workflow_info& workflow,
     }
     object.add("parent", workflow.parent);
     std::vector<json_object> dependencies;
+    dependencies.reserve(workflow.dependencies.size());
     for (const job_dependency& other : workflow.dependencies) {
         dependencies.push_back(dependency_object(other));
     }

@@ -84,7 +84,7 @@ schedule to_public_schedule(schedule_row row)
 {
     schedule info = backend::to_public_schedule(take_schedule(row));
     if (row.last_job) {
-        info.last_job_id = *row.last_job;
+        info.last_job_id = row.last_job;
         info.last_job_at = to_wall_time(row.last_job_at);
         info.is_last_job_running = row.is_last_job_running;
         info.last_job_end = to_job_end(std::move(row));
