@@ -68,6 +68,7 @@ public:
     waiting_enqueue(const enqueue_request& first, std::exception_ptr first_refusal)
         : target(arguments_of(first).target), load(load_of(arguments_of(first).additions)),
           may_be_duplicate(std::ranges::any_of(arguments_of(first).additions.jobs, has_unique_key)),
+          // NOLINTNEXTLINE(bugprone-throw-keyword-missing): this only initializes a member
           attempt(first), refusal(std::move(first_refusal))
     {
     }

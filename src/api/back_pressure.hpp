@@ -69,6 +69,7 @@ struct start_enqueue {
     {
         using first_handler = first_enqueue_handler<Handler, Convert>;
         // The call may end on another thread, and release its queue, before `start` has returned.
+        // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
         const std::shared_ptr<runtime::engine> engine = target->engine();
         if (!engine->is_forked_child() && engine->enqueue_lines().contains(target->name())) {
             first_handler(std::move(handler), target, std::move(call)).wait_in_line(nullptr);

@@ -102,7 +102,8 @@ std::string stand_ins::operator()(std::string query) const
     for (const std::string& index : unusable_indexes_) {
         const std::string clause = "INDEXED BY " + index;
         for (const std::string end : {" ", "\n", ")"}) {
-            query = substitute(query, clause + end, end);
+            const std::string delimited_clause = clause + end;
+            query = substitute(query, delimited_clause, end);
         }
     }
     for (const table& stand_in : tables_) {
