@@ -39,6 +39,14 @@ function(group_by_folder target)
         cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/src OUTPUT_VARIABLE path)
         cmake_path(GET path PARENT_PATH folder)
         string(MAKE_C_IDENTIFIER ${folder} group)
+        # MinGW's assembler takes only 10 MB of section names, which a large folder exceeds in a
+        # debug build. So a unit gets at most 16 sources there.
+        if(MINGW)
+            list(LENGTH sources_of_${group} position)
+            list(APPEND sources_of_${group} ${source})
+            math(EXPR part "${position} / 16")
+            string(APPEND group _${part})
+        endif()
         set_source_files_properties(
             ${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${group}
         )

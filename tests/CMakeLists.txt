@@ -1,6 +1,9 @@
 # Each compiled source instantiates the templates of Asio and GoogleTest again, so few large ones
 # are quicker to build than many small ones.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 45)
+if(MINGW) # its assembler takes only 10 MB of section names
+    set(CMAKE_UNITY_BUILD_BATCH_SIZE 9)
+endif()
 
 # When it optimizes the tests at link time, g++ 12 reports faults that are none: in std::string and
 # std::optional, and for a coroutine in a header, whose frame has other names in each source.
@@ -307,6 +310,8 @@ if(TARGET skein::postgres)
         )
     endif()
     skein_register(model NEEDS postgres ONLY *ByAServer)
+endif()
+if(TARGET memory_tests)
     skein_register( # each of their attempts creates a schema
         memory NIGHTLY NEEDS postgres
         ONLY *FirstUse*/Server *Lock/Server *WaitingClaim/Server *Listener/Server *Tables/Server

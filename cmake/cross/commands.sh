@@ -151,34 +151,42 @@ cross_fetch() {
     [ -n "$builds_only" ] || (cd build/fetch && ./consumer)
 }
 
-# The README's two commands in a bare Debian 13. They install what they need there.
-cross_debian13() {
-    if [ "$(id -u)" -ne 0 ]; then
-        echo "A chroot needs root." >&2
-        exit 1
-    fi
-    need debootstrap
-    system=$downloads/debian13
-    if [ ! -d "$system" ]; then
-        rm -rf --one-file-system "$system.new"
-        mkdir -p "$downloads"
-        debootstrap --variant=minbase trixie "$system.new" >/dev/null
-        mv "$system.new" "$system"
-    fi
-    mkdir -p "$system/skein"
-    find "$system/skein" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} +
-    # A source that has changed since the last copy may still be older than what was built from it.
-    tar -c --exclude=./build --exclude=./.git . | tar -x --touch -C "$system/skein"
-    commands='./cmake/dev demo'
-    [ -n "$builds_only" ] || commands="$commands && ./cmake/dev test"
-    # The mounts are private, and end with the commands.
+# run_in <root of a system> <command>: the mounts are private, and end with the command.
+run_in() {
     # shellcheck disable=SC2016
     unshare --mount sh -ec '
         mount --bind "$0" "$0"
         mount -t proc proc "$0/proc"
         mount --rbind /dev "$0/dev"
         exec chroot "$0" env -i HOME=/root PATH=/usr/sbin:/usr/bin sh -c "cd /skein && $1"
-    ' "$system" "$commands" </dev/null
+    ' "$1" "$2" </dev/null
+}
+
+# cross_debian <target> <code name>: the README's two commands in a bare Debian, where they install
+# what they need.
+cross_debian() {
+    if [ "$(id -u)" -ne 0 ]; then
+        echo "A chroot needs root." >&2
+        exit 1
+    fi
+    need debootstrap
+    system=$downloads/$1
+    if [ ! -d "$system" ]; then
+        rm -rf --one-file-system "$system.new"
+        mkdir -p "$downloads"
+        debootstrap --variant=minbase "$2" "$system.new" >/dev/null
+        mv "$system.new" "$system"
+    fi
+    mkdir -p "$system/skein"
+    find "$system/skein" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} +
+    # A source that has changed since the last copy may still be older than what was built from it.
+    tar -c --exclude=./build --exclude=./.git . | tar -x --touch -C "$system/skein"
+    timed './cmake/dev demo' run_in "$system" './cmake/dev demo'
+    [ -n "$builds_only" ] || timed './cmake/dev test' run_in "$system" './cmake/dev test'
+    printf '
+Time of each command:
+%s' "$times"
+    du -sh "$system/skein/build"
 }
 
 cross() {
@@ -188,7 +196,9 @@ cross() {
         *) help >&2; exit 2 ;;
     esac
     case $1 in
-        windows | macos | arm64 | armhf | debian13 | boost | fetch) "cross_$1" ;;
+        windows | macos | arm64 | armhf | boost | fetch) "cross_$1" ;;
+        debian12) cross_debian debian12 bookworm ;;
+        debian13) cross_debian debian13 trixie ;;
         libc++) cross_libcxx ;;
         *) help >&2; exit 2 ;;
     esac
