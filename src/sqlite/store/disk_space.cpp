@@ -65,6 +65,10 @@ void disk_space::measure() noexcept
 {
     measured_at_ = std::chrono::steady_clock::now();
     pages_written_then_ = pages_written();
+    // A database in memory has no disk, and MinGW's `space` ends the process for an empty path.
+    if (file_.empty()) {
+        return;
+    }
     std::error_code failure;
     disk_ = std::filesystem::space(file_, failure);
     if (failure || disk_->capacity == 0) {
