@@ -94,17 +94,14 @@ struct timeout {
     return std::chrono::floor<std::chrono::microseconds>(time.time_since_epoch()).count();
 }
 
-/// The inverse conversion. Clamps to the range of a time point. A time that `exact_time` has
-/// clamped becomes an end of that range too, even if the clock reaches further, as in libc++.
+/// The inverse conversion. Clamps to the range of a time point.
 [[nodiscard]] inline clock::wall_time from_microseconds(std::int64_t microseconds) noexcept
 {
     using limits = clock::wall_time;
-    constexpr std::int64_t farthest =
-        core::exact_time(std::numeric_limits<std::int64_t>::max()).microseconds();
-    if (microseconds >= farthest || microseconds > to_microseconds(limits::max())) {
+    if (microseconds > to_microseconds(limits::max())) {
         return limits::max();
     }
-    if (microseconds <= -farthest || microseconds <= to_microseconds(limits::min())) {
+    if (microseconds <= to_microseconds(limits::min())) {
         return limits::min();
     }
     return clock::wall_time(std::chrono::microseconds{microseconds});
@@ -118,7 +115,10 @@ struct timeout {
 /// The inverse conversion. Clamps to the range of a time point.
 [[nodiscard]] inline clock::wall_time from_exact_time(core::exact_time time) noexcept
 {
-    return from_microseconds(time.microseconds());
+    // `microseconds()` clamps, but the clock of libc++ reaches further than that.
+    const std::int64_t microseconds = time.microseconds();
+    const bool is_clamped = core::exact_time::from_microseconds(microseconds) != time;
+    return is_clamped ? from_seconds(time.second) : from_microseconds(microseconds);
 }
 
 /// Converts a positive duration, rounding up. Clamps to the largest value.
