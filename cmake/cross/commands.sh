@@ -183,9 +183,7 @@ cross_debian() {
     tar -c --exclude=./build --exclude=./.git . | tar -x --touch -C "$system/skein"
     timed './cmake/dev demo' run_in "$system" './cmake/dev demo'
     [ -n "$builds_only" ] || timed './cmake/dev test' run_in "$system" './cmake/dev test'
-    printf '
-Time of each command:
-%s' "$times"
+    printf '\nTime of each command:\n%s' "$times"
     du -sh "$system/skein/build"
 }
 
