@@ -1,4 +1,5 @@
-// An input chooses the options of calls on a database. Each must work, or be refused as bad input.
+// An input chooses the options of calls on a database. Each must work, or be refused as bad input
+// or because its queue is full.
 
 #include "fuzz/check.hpp"
 
@@ -27,6 +28,10 @@ struct choices : FuzzedDataProvider {
         return ConsumeBool() ? std::optional(value) : std::nullopt;
     }
 
+    due_time due() { return ConsumeBool() ? due_time(length()) : due_time(moment()); }
+    std::optional<std::int64_t> limit() { return maybe(number()); }
+    paced pace() { return paced{number(), length(), number()}; }
+
     const std::string text = ConsumeRandomLengthString(8);
 };
 
@@ -34,19 +39,66 @@ void use_queue(const database& db, choices& any)
 {
     const queue jobs = db.queue("q", {any.length(), any.number(), any.maybe(any.length())});
     const headers about{{any.text, any.text}};
-    sync_wait(jobs.enqueue(
-        "1", {.due = any.maybe(any.ConsumeBool() ? due_time(any.length()) : due_time(any.moment())),
-              .priority = any.number(),
-              .expires_in = any.maybe(any.length()),
-              .unique = {.key = any.text, .period = any.maybe(any.length())},
-              .concurrency = {.key = any.text, .limit = any.number()},
-              .headers = any.ConsumeBool() ? &about : nullptr}));
+    sync_wait(jobs.enqueue("1", {.due = any.maybe(any.due()),
+                                 .priority = any.number(),
+                                 .expires_in = any.maybe(any.length()),
+                                 .unique = {.key = any.text,
+                                            .period = any.maybe(any.length()),
+                                            .moves_due_time = any.ConsumeBool(),
+                                            .max_wait = any.maybe(any.length())},
+                                 .concurrency = {.key = any.text, .limit = any.number()},
+                                 .headers = any.ConsumeBool() ? &about : nullptr}));
     const claim_options claim{.worker = any.text, .visibility = any.length()};
     if (std::optional<job> held = sync_wait(jobs.try_claim(claim))) {
         sync_wait(held->extend(any.length()));
         sync_wait(held->retry(any.length(), any.text));
     }
     sync_wait(jobs.list({}, {.after = any.maybe<std::string_view>(any.text)}));
+}
+
+/// Leaves out `overflow_policy::wait`, under which an enqueue would wait for a worker forever.
+void configure_queue(const database& db, choices& any)
+{
+    const queue jobs = db.queue("q");
+    queue_settings settings{any.limit(), any.limit(), any.maybe(any.pace()), any.limit(),
+                            any.limit()};
+    settings.max_dead_letters = any.limit();
+    if (settings.max_jobs || settings.max_bytes) {
+        settings.when_full =
+            any.ConsumeBool() ? overflow_policy::refuse : overflow_policy::drop_oldest;
+    }
+    sync_wait(jobs.configure(settings));
+    sync_wait(jobs.configure(any.text, {any.limit(), any.maybe(any.pace())}));
+    sync_wait(jobs.usage());
+}
+
+void change_job(const database& db, choices& any)
+{
+    const queue jobs = db.queue("q");
+    const std::int64_t id = sync_wait(jobs.enqueue("1")).id;
+    sync_wait(jobs.change(id, {.priority = any.number(), .due = any.maybe(any.due())}));
+    sync_wait(db.explain_job(id));
+    if (std::optional<job> held = sync_wait(jobs.try_claim())) {
+        sync_wait(held->snooze(any.length()));
+    }
+}
+
+void use_workflow(const database& db, choices& any)
+{
+    const queue jobs = db.queue("workflows");
+    sync_wait(jobs.enqueue("1"));
+    job held = sync_wait(jobs.try_claim()).value();
+    const std::int64_t id = held.id();
+    const std::array awaited_ids{any.number()};
+    fuzz::is_accepted<suspension>([&] {
+        sync_wait(held.sleep(any.text, any.length()));
+        sync_wait(held.wait_for(any.text, any.length()));
+        fuzz::is_accepted<permanent_failure>([&] { sync_wait(held.wait_all(awaited_ids)); });
+    });
+    sync_wait(held.fail(any.text));
+    sync_wait(db.explain_job(id));
+    sync_wait(db.signal(any.text, "1", any.length()));
+    sync_wait(jobs.enqueue("1", {.after = awaited_ids, .even_if_failed = any.ConsumeBool()}));
 }
 
 void use_transport(const database& db, choices& any)
@@ -77,7 +129,7 @@ void use_lock(const database& db, choices& any)
 
 void use_rate_limit(const database& db, choices& any)
 {
-    const paced pace{any.number(), any.length(), any.number()};
+    const paced pace = any.pace();
     const rate_limit_options options =
         any.ConsumeBool() ? rate_limit_options(pace) : fixed_window(pace.permits, pace.per);
     sync_wait(db.rate_limit(any.text, options).try_take());
@@ -113,9 +165,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     for (int left = 8; left != 0 && any.remaining_bytes() != 0; --left) {
         try {
             any.PickValueInArray({use_queue, use_transport, use_scheduler, use_lock, use_rate_limit,
-                                  maintain})(db, any);
+                                  maintain, configure_queue, change_job, use_workflow})(db, any);
         } catch (const error& refusal) {
-            fuzz::check(refusal.code() == errc::invalid_argument, refusal.what());
+            fuzz::check(refusal.code() == errc::invalid_argument ||
+                            refusal.code() == errc::queue_full,
+                        refusal.what());
         }
     }
     return 0;
