@@ -23,7 +23,7 @@ function(skein_consumer_test step)
     )
 endfunction()
 
-skein_consumer_test(install PROPERTIES FIXTURES_SETUP installed_skein)
+skein_consumer_test(install PROPERTIES FIXTURES_SETUP installed_skein COST 100)
 foreach(target skein skein_extension skein_postgres skein_web skein_command)
     if(TARGET ${target})
         add_dependencies(consumer_tests ${target})
@@ -36,7 +36,7 @@ if(SKEIN_USE_BOOST_ASIO)
     skein_consumer_test(boost ${installed})
     return() # the other consumers include standalone Asio
 endif()
-skein_consumer_test(find_package ${installed})
+skein_consumer_test(find_package ${installed} COST 100) # it starts first, so that it does not end alone
 skein_consumer_test(find_package_by_clang EXTENDED NEEDS clang ${installed})
 skein_consumer_test(pkg_config NIGHTLY NEEDS pkg-config ${installed})
 if(TARGET skein_web)
