@@ -6,8 +6,8 @@
 //
 // p50_us_1k and p50_us_1M are the medians in microseconds; ratio is the second to the first.
 // first_ms_1M is the very first claim and acknowledgement in the large file, in milliseconds, which
-// is not in the medians: it first makes dead letters of jobs that have expired or lapsed in their
-// last attempt, 1,000 per transaction.
+// is not in the medians. While there are jobs that have expired, or have lapsed in their last
+// attempt, each claim turns one slice of them into dead letters.
 
 #include "support/crowded_queue.hpp"
 #include "support/few_and_many.hpp"

@@ -8,7 +8,7 @@
 // p50_us_1k and p50_us_1M are the medians in microseconds; ratio is the second to the first.
 // first_ms_1M is the very first claim and acknowledgement in the large file, in milliseconds.
 //
-// Ghosts are rows of groups without messages. The first claim removes them, the later ones count.
+// Ghosts are rows of groups without messages. Each claim removes one slice of them.
 
 #include "support/crowded_file.hpp"
 #include "support/few_and_many.hpp"
