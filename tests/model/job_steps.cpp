@@ -62,7 +62,16 @@ std::string player::describe_jobs()
                 info.is_held ? " held" : " state=" + std::to_string(static_cast<int>(info.state));
         }
     }
-    return shows_states ? text + "\n    next due " + describe(run(jobs().next_due())) : text;
+    // `queue::next_due` may be too early behind this many jobs that cannot run again. The step that
+    // claims still checks that the prediction is never too late.
+    constexpr int max_skipped_jobs = 64;
+    const auto may_be_skipped = [](const job_info& info) {
+        return info.attempts >= info.max_attempts || info.expires_at;
+    };
+    if (shows_states && std::ranges::count_if(live, may_be_skipped) < max_skipped_jobs) {
+        text += "\n    next due " + describe(run(jobs().next_due()));
+    }
+    return text;
 }
 
 /// On a server, only the first claim in each second buries jobs. This follows the calls that may
@@ -357,6 +366,11 @@ void player::wait_for_jobs()
     said_ << "an idle worker";
     const claim_options options{.worker = "idle", .visibility = pick_seconds("lease", 1, 6)};
     wait_during(jobs(), options, job_claims_.at(queue_), events, [&] { return describe_jobs(); });
+    // A job that falls due gets a place in its key at the next claim. The idle worker of a paused
+    // queue need not wake up for that, so this claim brings every engine to the same point.
+    if (run(jobs().is_paused())) {
+        said_ << "; a last claim gets " << run(jobs().try_claim(options)).has_value();
+    }
 }
 
 } // namespace skein::model
