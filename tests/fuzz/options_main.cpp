@@ -163,12 +163,16 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     choices any(bytes, size);
     const database& db = shared_database();
     for (int left = 8; left != 0 && any.remaining_bytes() != 0; --left) {
-        try {
+        const auto action =
             any.PickValueInArray({use_queue, use_transport, use_scheduler, use_lock, use_rate_limit,
-                                  maintain, configure_queue, change_job, use_workflow})(db, any);
+                                  maintain, configure_queue, change_job, use_workflow});
+        const bool adds_to_bounded_queue =
+            action == use_queue || action == change_job || action == use_scheduler;
+        try {
+            action(db, any);
         } catch (const error& refusal) {
             fuzz::check(refusal.code() == errc::invalid_argument ||
-                            refusal.code() == errc::queue_full,
+                            (adds_to_bounded_queue && refusal.code() == errc::queue_full),
                         refusal.what());
         }
     }
