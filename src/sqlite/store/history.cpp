@@ -1,5 +1,6 @@
 #include "sqlite/store/history.hpp"
 
+#include "core/saturating.hpp"
 #include "core/true_time.hpp"
 #include "sqlite/sql/history.hpp"
 
@@ -60,7 +61,8 @@ void record_history_entry(session& db, const core::history_entry& entry, std::in
     if (is_queue_total) {
         row.entry.source = {core::history_scope::all_queues, ""};
         if (row.backlog) {
-            *row.backlog += backlog_in_minute(db, row).value_or(0);
+            row.backlog =
+                core::saturating_add(*row.backlog, backlog_in_minute(db, row).value_or(0));
         }
         merge_into_tier(db, minute_width, row);
     }
@@ -91,7 +93,8 @@ void roll_up_history(session& db, std::int64_t limit, std::int64_t now)
         const auto [width, span] = tiers.at(index);
         const std::int64_t next_width = tiers.at(std::min(index + 1, tiers.size() - 1)).width;
         // Rows leave for a whole interval of the next tier at a time, which writes fewer pages.
-        const std::int64_t before = core::interval_start(now - span, next_width);
+        const std::int64_t before =
+            core::interval_start(core::saturating_subtract(now, span), next_width);
         for (const core::history_row& row : take_history(
                  db, {.width = width, .after = times::min(), .before = before, .limit = limit})) {
             if (next_width != width) {
@@ -102,7 +105,7 @@ void roll_up_history(session& db, std::int64_t limit, std::int64_t now)
         // set, all rows look like that.
         if (now >= core::earliest_true_time) {
             take_history(db, {.width = width,
-                              .after = now + tiers.back().span,
+                              .after = core::saturating_add(now, tiers.back().span),
                               .before = times::max(),
                               .limit = limit});
         }
@@ -114,7 +117,7 @@ void read_history_tier(session& db, const core::history_request& request, std::i
 {
     const auto& read =
         request.includes_kinds ? sql::history::read_with_kinds : sql::history::read_total;
-    std::int64_t start = found.now - request.tier.span;
+    std::int64_t start = core::saturating_subtract(found.now, request.tier.span);
     while (const auto next = sql::history::next_interval(
                db, {.width = width, .after = start, .now = found.now})) {
         start = *next;

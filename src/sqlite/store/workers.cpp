@@ -13,7 +13,7 @@ void write_report(session& db, const core::worker_report& report, std::int64_t n
     if (report.description) {
         sql::workers::write_worker(db, {.id = report.id,
                                         .description = *report.description,
-                                        .started_at = now - report.uptime,
+                                        .started_at = core::saturating_subtract(now, report.uptime),
                                         .now = now});
     } else {
         sql::workers::remove_worker(db, {.id = report.id});
@@ -33,8 +33,10 @@ void write_report(session& db, const core::worker_report& report, std::int64_t n
     record_history(db, report, now);
     sql::workers::redate_workers(db, {.now = now});
     sql::workers::redate_totals(db, {.now = now});
-    sql::workers::prune_workers(db, {.before = now - core::worker_retention});
-    sql::workers::prune_totals(db, {.before = now - core::totals_retention});
+    sql::workers::prune_workers(db,
+                                {.before = core::saturating_subtract(now, core::worker_retention)});
+    sql::workers::prune_totals(db,
+                               {.before = core::saturating_subtract(now, core::totals_retention)});
     sql::workers::prune_errors(db, {.now = now});
 }
 
