@@ -22,8 +22,10 @@ std::vector<sqlite::file_identity> files_of(sqlite::connection connection)
     }
     std::vector<sqlite::file_identity> files = sqlite::log_files(connection);
     files.emplace(files.begin(), database);
-    // A `-wal` file may also exist next to a database that does not use it.
-    const bool has_index = journal_of(connection) == "wal" && !sqlite::is_immutable(connection);
+    // A `-wal` file may also exist next to a database that does not use it. In exclusive locking
+    // mode, SQLite keeps the index on the heap, and would never close one that the check maps.
+    const bool has_index = journal_of(connection) == "wal" && !sqlite::is_immutable(connection) &&
+                           !is_locked_exclusively(connection);
     if (sqlite::has_moved(connection) || (has_index && sqlite::has_deleted_index(connection))) {
         throw file_replaced_error(database);
     }
