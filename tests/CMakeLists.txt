@@ -334,6 +334,7 @@ if(TARGET faults_tests)
     target_compile_options(server_clock PRIVATE -fno-sanitize=all)
     target_link_options(server_clock PRIVATE -fno-sanitize=all)
     add_dependencies(faults_tests server_clock)
+    skein_register(faults NIGHTLY ONLY OddNumbersDeathTest.*) # it finds most under UBSan
 endif()
 if(TARGET postgres_tests AND TARGET skein_command AND NOT sanitized)
     skein_test(

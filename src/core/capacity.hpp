@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/saturating.hpp"
+
 #include <skein/job_state.hpp>
 
 #include <array>
@@ -17,7 +19,7 @@ struct job_load {
 
     [[nodiscard]] job_load operator+(const job_load& other) const noexcept
     {
-        return {jobs + other.jobs, bytes + other.bytes};
+        return {saturating_add(jobs, other.jobs), saturating_add(bytes, other.bytes)};
     }
 };
 

@@ -24,10 +24,15 @@ release_rule release_rule::of_windows(std::int64_t permits, std::int64_t seconds
 list_release::list_release(const release_rule& rule, std::int64_t release_at,
                            std::int64_t now) noexcept
 {
-    const std::int64_t start = std::clamp(release_at, now - rule.slack, now);
-    const std::int64_t steps = 1 + (now - start) / rule.spacing;
-    jobs = steps * rule.batch;
-    next_at = start + steps * rule.spacing;
+    // The rule was read from the database, where another program can have stored any value.
+    const auto spacing = std::clamp<std::int64_t>(rule.spacing, 1, release_rule::max_length);
+    const auto batch = std::clamp<std::int64_t>(rule.batch, 1, release_rule::max_jobs);
+    const auto slack = std::clamp<std::int64_t>(rule.slack, 0, release_rule::max_length);
+
+    const std::int64_t start = std::clamp(release_at, now - slack, now);
+    const std::int64_t steps = 1 + (now - start) / spacing;
+    jobs = steps * batch;
+    next_at = start + steps * spacing;
 }
 
 } // namespace skein::core

@@ -232,7 +232,8 @@ private:
             text::find_named(inventory_.configured_queues, name).value_or(queue_settings());
         const std::int64_t average_bytes = usage.bytes / std::max<std::int64_t>(usage.jobs, 1);
         const std::string queue = "the queue " + in_quotes(name);
-        if (!backend::capacity_of(settings).holds({usage.jobs + 1, usage.bytes + average_bytes})) {
+        const core::job_load load{usage.jobs, usage.bytes};
+        if (!backend::capacity_of(settings).holds(load + core::job_load{1, average_bytes})) {
             constexpr std::array effects{"its producers wait", "it refuses new jobs",
                                          "it drops its oldest jobs"};
             findings_.push_back({finding_kind::queue_full, log_level::warning,
