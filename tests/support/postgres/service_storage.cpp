@@ -63,7 +63,8 @@ constexpr const char* service_role = "service";
 constexpr const char* bystander = "bystander";
 
 // An installation takes longer to create than most tests take to run, so it serves one after the
-// other. Its role cannot change more than this restores.
+// other. Its role cannot change more than this restores. Tables with triggers are emptied first,
+// because deleting events and notifications records their last ids in other tables.
 constexpr const char* empty_installation = R"sql(
 DO $$
 DECLARE
@@ -74,6 +75,7 @@ BEGIN
         WHERE d.refclassid = 'pg_namespace'::regclass
             AND d.refobjid = quote_ident(current_schema())::regnamespace
             AND c.relkind IN ('r', 'S') AND c.relname NOT IN ('skein_parts', 'skein_wake_secret')
+        ORDER BY c.relhastriggers DESC, c.relname
     LOOP
         EXECUTE format(CASE item.relkind WHEN 'r' THEN 'DELETE FROM %s'
             ELSE 'SELECT setval(%L, 1, false)' END, item.name);
