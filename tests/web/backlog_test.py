@@ -47,6 +47,8 @@ class Backlog(Dashboard):
     def buffers(self):
         """A session adds its share when it ends."""
         self.wait_for_count(OTHER_SESSIONS, 0)
+        if int(self.sql("SHOW server_version_num")) < 150000:
+            time.sleep(0.6)  # PostgreSQL 14 serves statistics that are up to 500 ms old.
         return int(self.sql("""SELECT sum(heap_blks_read + heap_blks_hit + idx_blks_read + idx_blks_hit)
             FROM pg_statio_user_tables WHERE relname IN ('skein_jobs', 'harel_transport_messages')"""))
 
