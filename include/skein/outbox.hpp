@@ -84,7 +84,7 @@ struct outbox_options {
 /// - `errc::busy`: another connection held the lock for longer than the busy timeout;
 /// - `errc::disk_full`, `errc::storage_failure`: the disk is nearly full, or SQLite refused. As
 ///   with any statement, SQLite may have ended your transaction: a completely full disk does that;
-/// - `errc::schema_too_new`: a newer skein has extended the file.
+/// - `errc::schema_too_new`: a newer skein has made the tables incompatible with this version.
 class SKEIN_EXPORT outbox {
 public:
     /// Makes an outbox on your own connection, which it does not own.

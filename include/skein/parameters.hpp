@@ -83,8 +83,8 @@ public:
         : std::string_view(std::forward<Text>(text))
     {
         static_assert(detail::outlives_statement<Text>,
-                      "options only refer to their texts, and this one is a temporary. Name the "
-                      "text first: const std::string key = ...; and then {.key = key}");
+                      "options only refer to their strings, and this one is a temporary. Name the "
+                      "string first: const std::string key = ...; and then {.key = key}");
     }
 };
 

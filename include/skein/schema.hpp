@@ -42,7 +42,8 @@ enum class tables {
 /// scheduled, and pending jobs without attempts left become dead letters.
 ///
 /// Throws: the same errors as `create`, also for a null connection; `errc::schema_too_new` if a
-/// newer skein has upgraded the file; and the errors of reading it.
+/// newer skein has made the tables incompatible with this version; and the errors of reading the
+/// file.
 /// Threads: no other thread may use the connection meanwhile.
 [[nodiscard]] SKEIN_EXPORT std::vector<std::string> upgrade(sqlite3* connection, tables what,
                                                             std::string_view prefix = "harel");

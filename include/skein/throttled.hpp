@@ -89,7 +89,7 @@ std::optional<std::string> limit_key_of(Key& key, Held& held, payload_part part)
                       "the key function of skein::throttled takes the job (job&), its payload "
                       "(T), or both (job&, T); one for a transport takes message& instead of job&");
         static_assert(std::convertible_to<typename signature<Key>::result, std::string_view>,
-                      "the key of skein::throttled is a text: return std::to_string(number)");
+                      "the key of skein::throttled must be a string: use std::to_string(number)");
         auto value = payload_for_key<Payload, Key>(held, part);
         return std::string(std::string_view(invoke_handler(key, held, value, std::stop_token())));
     }
