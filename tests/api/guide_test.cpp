@@ -113,7 +113,7 @@ TEST(Guide, EnqueuesWithOptionsAndClaimsByHand)
     EXPECT_FALSE(skein::sync_wait(db.find_job(3)));
 }
 
-TEST(Guide, ChoosesTheOutcomeByWhatItThrows)
+TEST(Guide, HandlerChoosesTheOutcomeByTheExceptionItThrows)
 {
     const skein::database db{":memory:",
                              {.clock = std::make_shared<skein::testing::manual_clock>()}};

@@ -131,7 +131,7 @@ TEST_F(MemoryDatabase, IsSharedByTheDatabasesOfOnePath)
     EXPECT_EQ(waiting.result().payload(), "1");
 }
 
-TEST_F(MemoryDatabase, WaitsForTheLockOfAnother)
+TEST_F(MemoryDatabase, WaitsForTheWriteLockOfAnotherConnection)
 {
     const skein::queue queue = db_.database().queue("q");
     db_.run(queue.enqueue("1"));

@@ -42,7 +42,7 @@ TEST(OpenByName, SaysWhatToLinkForAServerWithoutShowingThePassword)
     }
 }
 
-TEST(OpenByName, RefusesWhatOnlyLooksLikeAPathWithoutShowingThePassword)
+TEST(OpenByName, RefusesUriLikeNamesWithoutShowingThePassword)
 {
     for (const char* const name : {"file:app.db?mode=ro", "file:app.db", "file:///tmp/app.db",
                                    "file::memory:", "sqlite:app.db", "app.db?mode=ro",

@@ -248,7 +248,7 @@ TEST_F(Opening, MakesThePathAbsoluteAtOnce)
     EXPECT_TRUE(std::filesystem::exists(path_.string() + "-wal"));
 }
 
-TEST_F(Opening, FollowsLinksAsTheKernelDoesAndOnce)
+TEST_F(Opening, ResolvesSymlinksLikeTheKernelAndOnlyOnce)
 {
     std::filesystem::create_directories(directory_ / "releases/1");
     std::filesystem::create_directories(directory_ / "releases/shared");
@@ -362,7 +362,7 @@ TEST_F(Opening, OnAThreadOfItsOwnLogsThatTheThreadPolls)
     EXPECT_THAT(lines, ::testing::Contains(HasSubstr("the database's thread polls for 0.1 ms")));
 }
 
-TEST_F(Opening, LeavesTheNoteAboutTheWalResetBugToCheck)
+TEST_F(Opening, WalResetBugIsReportedByCheckAndNotLoggedOnOpen)
 {
     const int version = sqlite3_libversion_number();
     const bool is_repaired = version >= 3051003 || (version >= 3050007 && version < 3051000) ||

@@ -270,7 +270,7 @@ TEST_F(SmallDisk, RefusesAJobThatFitsIntoTheLogButNotAlsoIntoTheFile)
     });
 }
 
-TEST_F(SmallDisk, GetsBackTheLogOfAnotherConnectionsRollback)
+TEST_F(SmallDisk, ShrinksTheWalAfterAnotherConnectionsRollback)
 {
     on_small_disk([&] {
         db_->run(jobs().enqueue("1"));

@@ -35,7 +35,7 @@ protected:
     message claim() { return db_.run(queue_.claim()); }
 };
 
-TEST_F(Transaction, PublishesTogetherWithWhatItWrites)
+TEST_F(Transaction, CommitsOrRollsBackAPublishWithTheUsersRows)
 {
     const auto work = [this](transaction& tx) {
         tx.sqlite().exec("INSERT INTO t VALUES (7)");
@@ -61,7 +61,7 @@ TEST_F(Transaction, MakesTheTablesOfATransport)
     EXPECT_EQ(db_.run(queue.claim()).payload(), "m");
 }
 
-TEST_F(Transaction, WakesAWaiterByWhatItWritesInPlainSql)
+TEST_F(Transaction, MessageInsertedInPlainSqlWakesAWaitingClaim)
 {
     auto waiting = start_claim();
     db_.settle();

@@ -466,7 +466,7 @@ TEST_F(WholeOutboxVerbs, LeaveNothingBehindWhicheverChangeIsRefused)
     });
 }
 
-TEST_F(WholeOutboxVerbs, NameTheStatementThatIsInTheirWay)
+TEST_F(WholeOutboxVerbs, RefusalNamesAnUnfinishedReturningStatement)
 {
     const SQLite::Transaction transaction(own_, SQLite::TransactionBehavior::IMMEDIATE);
     SQLite::Statement insert(own_, "INSERT INTO refusal (at) VALUES (1) RETURNING at");

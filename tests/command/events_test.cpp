@@ -72,7 +72,7 @@ TEST_F(CommandEvents, MayBeOlderThanTheRangeOfNanoseconds)
     EXPECT_THAT(output_of("skein stream consumers t"), ::testing::HasSubstr("91311 days ago"));
 }
 
-TEST_F(CommandEvents, AreRemovedOnceAllHaveReadThem)
+TEST_F(CommandEvents, TrimRemovesEventsThatAllConsumersHaveRead)
 {
     EXPECT_EQ(output_of("seq 5 | skein stream publish t; skein stream tail t --consumer c -n 3 > "
                         "/dev/null; skein stream consumers t | cut -c -24; skein "

@@ -119,7 +119,7 @@ TEST_F(CommandInspection, ChecksAndRepairs)
                       Not(HasSubstr("cannot find"))));
 }
 
-TEST_F(CommandInspection, PrunesOnlyWhatItMay)
+TEST_F(CommandInspection, PruneNeedsARetentionAndAConfirmationToRemoveData)
 {
     output_of("skein stream publish orders 1; skein enqueue mail 1 --attempts 1; skein work mail "
               "--until-empty -- false");

@@ -81,7 +81,7 @@ TEST_F(CommandLine, EndsQuietlyWhenItsOutputIsClosed)
               "1\n");
 }
 
-TEST_F(CommandLine, EndsAWaitBySignalWithItsNumber)
+TEST_F(CommandLine, SigtermEndsAWaitWithExitCode143)
 {
     output_of("skein init");
     child_process waiting("/bin/sh", arguments_for("exec skein claim q --wait forever"));

@@ -65,7 +65,7 @@ TEST_F(CommandQuestion, LimitsAnActionToTheEventsThatItCounted)
                 ContainsRegex("events +1"));
 }
 
-TEST_F(CommandQuestion, LetsPruneGiveBackTheRoomOfWhatWasConfirmed)
+TEST_F(CommandQuestion, ConfirmedPruneShrinksTheFile)
 {
     output_of("skein stream publish t 1 2; sqlite3 app.db "
               "'UPDATE _honker_stream SET created_at = created_at - 7200,"

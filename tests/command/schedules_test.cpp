@@ -101,7 +101,7 @@ TEST_F(CommandLocks, EndByControlCThoughTheCommandDoesNotReadTheTerminal)
     EXPECT_EQ(output_of("skein lock run l --wait 0 -- echo free"), "free\n");
 }
 
-TEST_F(CommandLocks, AreHeldUntilAllThatTheCommandStartedHasEnded)
+TEST_F(CommandLocks, KillingTheHolderEndsItsDescendantsAndFreesTheLock)
 {
     // `cat` ends when nobody has the pipe any longer.
     EXPECT_EQ(output_of(R"sh(

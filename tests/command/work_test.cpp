@@ -20,7 +20,7 @@ skein find q || echo done)sh"),
               "q 1 1/3 7: {\"a\":1}\nq 2 1/3 7: 2\ndone\n");
 }
 
-TEST_F(CommandWork, TriesAgainLaterAfterExitCode75AndDoesNotCountIt)
+TEST_F(CommandWork, ExitCode75SnoozesTheJobWithoutUsingAnAttempt)
 {
     EXPECT_EQ(output_of("skein enqueue q 1 --attempts 1; skein work q --until-empty --later 1h -- "
                         "sh -c 'exit 75'; skein find q --state scheduled --json | wc -l"),
@@ -99,7 +99,7 @@ TEST_F(CommandWork, RefusesAProgramThatIsNotThere)
             2, "1\nskein: no-such-program: there is no such program, or it is not executable\n"}));
 }
 
-TEST_F(CommandWork, FinishesWhatRunsWhenItIsStopped)
+TEST_F(CommandWork, FinishesTheRunningJobAfterSigterm)
 {
     output_of("skein enqueue q 1 2; mkfifo go");
     child_process worker("/bin/sh",
@@ -112,7 +112,7 @@ TEST_F(CommandWork, FinishesWhatRunsWhenItIsStopped)
     EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
 }
 
-TEST_F(CommandWork, GivesBackWhatDoesNotEndInTime)
+TEST_F(CommandWork, GivesBackAJobThatOutlastsTheGracePeriod)
 {
     output_of("skein enqueue q 1");
     child_process worker("/bin/sh", arguments_for("exec skein work q --grace 0 -- sh -c 'echo "
@@ -245,7 +245,7 @@ skein dead ls q --json || echo none)sh"),
               "none\n");
 }
 
-TEST_F(CommandWork, GivesBackAJobWhoseCommandDiesOfTheSignalThatStopsIt)
+TEST_F(CommandWork, GivesBackTheJobWhenWorkerAndCommandBothGetSigterm)
 {
     output_of("skein enqueue q 1 --attempts 1");
     child_process worker("/bin/sh",
@@ -287,7 +287,7 @@ TEST_F(CommandWork, SaysWhyACommandHasFailed)
     EXPECT_THAT(error_of("./script"), HasSubstr("./script cannot be started: No such file"));
 }
 
-TEST_F(CommandWork, KeepsItsConcurrencyUntilNothingIsLeft)
+TEST_F(CommandWork, UntilEmptyRunsFollowUpJobsConcurrently)
 {
     // The jobs that the first one enqueues wait for each other.
     EXPECT_EQ(output_of(R"sh(

@@ -46,7 +46,7 @@ asio::awaitable<void> await_approval(skein::job& job)
     co_await job.sleep("rest", 24h);
 }
 
-TEST_F(CommandWorkflows, EnqueueHoldsAJobUntilAllOthersHaveFinished)
+TEST_F(CommandWorkflows, EnqueueHoldsAJobUntilItsDependenciesHaveFinished)
 {
     EXPECT_EQ(output_of("skein enqueue a 1; skein enqueue b 2; "
                         "skein enqueue last --after 1 --after 2 3"),
@@ -71,7 +71,7 @@ TEST_F(CommandWorkflows, EnqueueRunsAJobAfterAFailureOnlyIfAskedTo)
                 AllOf(HasSubstr("dependency failed: "), HasSubstr("  1  dependency  cancelled\n")));
 }
 
-TEST_F(CommandWorkflows, EnqueueRefusesWhatItCannotWaitFor)
+TEST_F(CommandWorkflows, EnqueueRefusesAnUnknownInvalidOrMissingDependency)
 {
     EXPECT_EQ(run("skein enqueue q 1 --after 7").code, 2);
     EXPECT_EQ(run("skein enqueue q 1 --after seven").code, 2);
@@ -157,7 +157,7 @@ TEST_F(CommandWorkflows, ShowPrintsParentsChildrenAndDependents)
     EXPECT_THAT(output_of("skein show 2 --json"), HasSubstr(R"("parent":1,"dependents":[152]})"));
 }
 
-TEST_F(CommandWorkflows, ShowTakesANumberForAQueueIfThereIsOne)
+TEST_F(CommandWorkflows, ShowPrefersAQueueWithANumericNameToAJobId)
 {
     output_of("skein enqueue mail 1; skein enqueue 1 2");
     EXPECT_THAT(output_of("skein show 1 --json"), HasSubstr(R"("kind":"queue")"));

@@ -9,7 +9,7 @@ using namespace skein;
 
 class Cancellation : public conformance::cancellation_fixture {};
 
-TEST_P(Cancellation, HasNoEffectOrComesTooLateAtEveryPoint)
+TEST_P(Cancellation, OperationIsAbortedCleanlyOrCompletesAtEveryPoint)
 {
     const auto [verb, type] = GetParam();
     EXPECT_TRUE(is_empty()); // creates the tables

@@ -199,7 +199,7 @@ TEST_F(Differences, OnlyAServerCountsSomeBytesOfAPayloadFourTimes)
               is_file_ ? std::error_code() : errc::payload_too_large);
 }
 
-TEST_F(Differences, OnlyAFileReportsADeathThatAWaitFinds)
+TEST_F(Differences, OnlyAFileTellsTheObserverOfAnExpiryFoundByAResultWait)
 {
     const auto events = std::make_shared<support::recording_observer>();
     database_options options = support::manual_database::quick();

@@ -70,7 +70,7 @@ TEST_F(LateHolder, GetsNoGraceIfItsLeaseLapsedBeforeTheClockStep)
     EXPECT_EQ(claim().id(), id);
 }
 
-TEST_F(LateHolder, KeepsItsMessageInATransportThatTheTakerFirstUsesAfterTheStep)
+TEST_F(LateHolder, GetsGraceInATransportFirstClaimedFromAfterTheClockStep)
 {
     const transport of_holder = other_.database().transport();
     other_.run(of_holder.publish("g", "1"));

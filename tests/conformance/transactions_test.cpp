@@ -56,7 +56,7 @@ protected:
     named_lock lock_ = db_.database().lock("l");
 };
 
-TEST_F(Transactions, AddIfAndWhenTheyCommit)
+TEST_F(Transactions, WritesOfEveryFeatureTakeEffectOnlyOnCommit)
 {
     const channel news = db_.database().channel("c");
     listener notified = db_.run(news.listen());
@@ -136,7 +136,7 @@ TEST_F(Transactions, RollbackLeavesTheLeaseWithTheHandle)
     EXPECT_TRUE(db_.run(transport_.try_claim()));
 }
 
-TEST_F(Transactions, AcknowledgeWithAHandleThatEndsInThem)
+TEST_F(Transactions, AckCommitsThoughItsHandleIsDroppedInTheCallback)
 {
     std::optional<job> work_item = claim_job();
     std::optional<message> letter = claim_message();
@@ -167,7 +167,7 @@ TEST_F(Transactions, ExtendIfAndWhenTheyCommit)
     EXPECT_EQ(letter.leased_until(), db_.now() + 1000s);
 }
 
-TEST_F(Transactions, GiveBackWhatIsHeld)
+TEST_F(Transactions, CanGiveBackFailAndRedriveJobsAndUnparkMessages)
 {
     job retried = claim_job();
     job released = claim_job();
@@ -252,7 +252,7 @@ TEST_F(Transactions, SaveOffsetsWithTheEffect)
     EXPECT_EQ(db_.run(stream_.backlog("c")).events, 0U);
 }
 
-TEST_F(Transactions, HoldTheLocksThatTheyTakeFromTheirCommitOn)
+TEST_F(Transactions, AcquireAndReleaseLocksOnlyOnCommit)
 {
     std::optional<lock_guard> guard;
     const auto take = [&](transaction& tx) {
@@ -279,7 +279,7 @@ TEST_F(Transactions, HoldTheLocksThatTheyTakeFromTheirCommitOn)
     EXPECT_TRUE(db_.run(lock_.try_acquire()));
 }
 
-TEST_F(Transactions, LeaveNoLockWhoseGuardIsDroppedInThem)
+TEST_F(Transactions, LockIsNotHeldIfItsGuardIsDroppedInTheCallback)
 {
     commit([&](transaction& tx) { EXPECT_TRUE(lock_.try_acquire(tx)); });
     EXPECT_FALSE(db_.run(lock_.holder()));
@@ -307,7 +307,7 @@ TEST_F(Transactions, GoOnAfterARefusedVerb)
     EXPECT_EQ(db_.run(transport_.claim()).payload(), "2");
 }
 
-TEST_F(Transactions, RefuseToWaitForThemselves)
+TEST_F(Transactions, RefuseNonTransactionalOperationsInTheCallback)
 {
     commit([&](transaction&) {
         expect_refused("takes the transaction", [&] { return queue_.enqueue("1"); });

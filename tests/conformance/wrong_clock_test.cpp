@@ -119,7 +119,7 @@ TEST_P(UnsetClock, MakesMaintenanceRemoveNothingEarly)
     EXPECT_EQ(remove_older_than_an_hour(), all);
 }
 
-TEST_P(UnsetClock, KeepsNoLongRunOfEventsForever)
+TEST_P(UnsetClock, LargeBacklogOfEventsIsPrunedByAgeAfterTheCorrection)
 {
     const auto publish_many = [events = db().stream("t")](transaction& tx) {
         for (int count = 0; count < 600; ++count) {
@@ -153,7 +153,7 @@ TEST_P(UnsetClock, LosesNoDailyOccurrenceThatTheDeviceHasMissed)
     EXPECT_EQ(live_jobs(), 1U);
 }
 
-TEST_P(ClockAhead, KeepsNoLeaseOfADeadHolder)
+TEST_P(ClockAhead, LeaseOfADeadHolderLapsesOnTimeAfterTheCorrection)
 {
     enqueue();
     db_.run(db().transport().publish("g", "1"));
@@ -175,7 +175,7 @@ TEST_P(ClockAhead, KeepsNoLeaseOfADeadHolder)
     EXPECT_TRUE(next_message->is_done());
 }
 
-TEST_P(ClockAhead, TakesNothingFromAHealthyHolder)
+TEST_P(ClockAhead, LiveHolderKeepsItsLeasesAndLockAfterTheCorrection)
 {
     enqueue();
     db_.run(db().transport().publish("g", "1"));
@@ -231,7 +231,7 @@ TEST_P(ClockAhead, StopsNoSchedule)
     EXPECT_EQ(jobs_scheduled_after_correction(), 2U);
 }
 
-TEST_P(ClockAhead, LetsNoUniquePeriodSwallowJobs)
+TEST_P(ClockAhead, UniquePeriodDoesNotSkipNewJobsAfterTheCorrection)
 {
     const enqueue_options once_an_hour{.unique = {.key = "k", .period = 1h}};
     const std::int64_t first = enqueue("1", once_an_hour);

@@ -123,7 +123,7 @@ TEST(CronExpression, IsStoredWithNumbersInsteadOfNames)
     }
 }
 
-TEST(CronExpression, CountsAnInterval)
+TEST(CronExpression, ParsesAnEveryIntervalIntoSeconds)
 {
     EXPECT_EQ(parse_cron("@every 1s", cron_grammar::shared).interval, 1);
     EXPECT_EQ(parse_cron("@every 2m", cron_grammar::shared).interval, 120);

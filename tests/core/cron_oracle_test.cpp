@@ -71,14 +71,14 @@ protected:
     std::vector<std::int64_t> changes_ = find_changes();
 };
 
-TEST_P(CronOracle, AgreesWithAZone)
+TEST_P(CronOracle, AgreesWithNextOccurrenceInANamedZone)
 {
     for (int iteration = 0; iteration < 80 && !HasFatalFailure(); ++iteration) {
         follow(any_expression(chance_), GetParam());
     }
 }
 
-TEST_P(CronOracle, AgreesInTheZoneOfTheProcess)
+TEST_P(CronOracle, AgreesWithNextOccurrenceInTheZoneOfTheProcess)
 {
     for (int iteration = 0; iteration < 80 && !HasFatalFailure(); ++iteration) {
         follow(any_expression(chance_), "");

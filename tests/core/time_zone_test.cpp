@@ -82,7 +82,7 @@ TEST(TimeZone, ShowsWhatTheCLibraryShows)
     }
 }
 
-TEST(TimeZone, ChangesItsClocksAtTheSameSecond)
+TEST(TimeZone, ChangesItsOffsetAtTheSameSecondAsTheCLibrary)
 {
     std::size_t count = 0;
     for (const std::string& all_zone : all_zones()) {

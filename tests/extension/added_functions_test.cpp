@@ -228,7 +228,7 @@ TEST_F(AddedFunctions, RefuseInvalidOptions)
     EXPECT_EQ(value("SELECT count(*) FROM _skein_schedules"), "0");
 }
 
-TEST_F(AddedFunctions, TakeNullForWhatMayBeAbsent)
+TEST_F(AddedFunctions, AcceptNullForOptionalScheduleOptions)
 {
     EXPECT_EQ(call("skein_scheduler_add('s', 'q', '@every 10s', '{}',"
                    " '{\"runs\":null,\"ends_at\":null,\"expires_s\":null}')"),

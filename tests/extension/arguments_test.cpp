@@ -248,7 +248,7 @@ TEST_F(Arguments, MayBeRealWhenTheyAreWhole)
     EXPECT_EQ(value("SELECT priority FROM _honker_live"), "-9223372036854775808");
 }
 
-TEST_F(Arguments, WriteNothingWhenTheyAreRefused)
+TEST_F(Arguments, RefusedArgumentsCauseNoWrite)
 {
     const int before = sqlite3_total_changes(connection_.handle());
     for (const signature& called : signatures()) {

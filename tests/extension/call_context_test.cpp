@@ -154,7 +154,7 @@ TEST_F(CallContext, FailedCallKeepsTheCallersTransactionAndWrites)
     EXPECT_EQ(value("SELECT count(*) FROM t"), "1");
 }
 
-TEST_F(CallContext, IsOverWhenATriggerRollsTheTransactionBack)
+TEST_F(CallContext, RollbackByATriggerEndsTheCallersTransaction)
 {
     sql("CREATE TRIGGER no AFTER INSERT ON _honker_dead BEGIN SELECT raise(ROLLBACK, 'all gone');"
         "END");

@@ -89,7 +89,7 @@ TEST_F(Clock, IsNotReadByFunctionsThatNeedNoTime)
     EXPECT_EQ(clock_reads_, 0);
 }
 
-TEST_F(Clock, MayBeAtTheEndOfTime)
+TEST_F(Clock, TimesSaturateAtTheLargestInteger)
 {
     now_ = 9223372036854775807;
     enqueue("q", "0, 3, 9223372036854775807");
@@ -206,7 +206,7 @@ TEST_F(ClockUnderALock, IsReadOnceTheLockIsHeld)
     }
 }
 
-TEST_F(ClockUnderALock, IsReadWithoutALockByWhatOnlyReads)
+TEST_F(ClockUnderALock, ReadOnlyFunctionsDoNotWaitForTheWriteLock)
 {
     other_.sql("BEGIN IMMEDIATE");
     for (const char* const reading_call : reading_calls) {

@@ -97,7 +97,7 @@ TEST_F(Closing, LeavesNothingBehindWhenLoadedMoreThanOnce)
     EXPECT_FALSE(has_log());
 }
 
-TEST_F(Closing, IsPossibleLaterWhenRefusedForAStatementOfTheProgram)
+TEST_F(Closing, SucceedsOnceTheStatementThatBlockedItIsFinalized)
 {
     sqlite3_stmt* const begun = begin("SELECT value FROM json_each('[1,2]')");
     EXPECT_EQ(host_.close(), SQLITE_BUSY);

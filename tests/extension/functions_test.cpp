@@ -174,7 +174,7 @@ TEST_F(Functions, MayBeCalledByTriggersOnTheirTables)
     EXPECT_THAT(sql("SELECT payload FROM _honker_notifications"), ElementsAre("1", "3"));
 }
 
-TEST_F(Functions, AreRefusedWhatTheirTriggersAreRefused)
+TEST_F(Functions, FailWhenACallInATriggerOnTheirTablesIsRefused)
 {
     sql("CREATE TRIGGER t AFTER INSERT ON _honker_live BEGIN SELECT notify('c', 'no json'); END");
     for (int i = 0; i < 2; ++i) {

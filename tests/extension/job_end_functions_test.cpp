@@ -17,7 +17,7 @@ protected:
     }
 };
 
-TEST_F(JobEndFunctions, AckWhatIsHeld)
+TEST_F(JobEndFunctions, AckOnlyAJobWhoseClaimMatches)
 {
     enqueue("q");
     enqueue("q");
@@ -159,7 +159,7 @@ TEST_F(JobEndFunctions, RetryAtOnceOrEarlier)
     EXPECT_EQ(dead(), "1|late");
 }
 
-TEST_F(JobEndFunctions, FailWhatIsHeld)
+TEST_F(JobEndFunctions, FailOnlyAJobWhoseClaimMatches)
 {
     enqueue("q");
     enqueue("q");

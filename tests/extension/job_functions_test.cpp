@@ -75,7 +75,7 @@ TEST_F(JobFunctions, EscapeInJsonOnlyWhatMustBe)
               "\"\\b\\t\\n\\f\\r\\u0001\\u001f\x7f\\\"\\\\\"}]");
 }
 
-TEST_F(JobFunctions, ClaimNoneOrAll)
+TEST_F(JobFunctions, ClaimNoJobForACountOfZeroAndAllForANegativeCount)
 {
     for (int i = 0; i < 5; ++i) {
         enqueue("q");
@@ -111,7 +111,7 @@ TEST_F(JobFunctions, ClaimSweepsDueExpiredAndExhaustedJobsFirst)
                             "5|expired|1061"));
 }
 
-TEST_F(JobFunctions, DoNotClaimWhatIsPendingForLater)
+TEST_F(JobFunctions, DoNotClaimAPendingJobBeforeItIsDue)
 {
     sql("INSERT INTO _honker_live (queue, payload, run_at) VALUES ('q', '{}', 1010)");
     EXPECT_EQ(claim("q"), "[]");

@@ -116,7 +116,7 @@ TEST_F(JobKeyFunctions, RefuseHeadersThatAreNotStrings)
                 HasSubstr("of at most 8192 bytes"));
 }
 
-TEST_F(JobKeyFunctions, RefuseWhatTheyDoNotKnow)
+TEST_F(JobKeyFunctions, RefuseUnknownOrInvalidOptions)
 {
     EXPECT_THAT(refused("[]"), HasSubstr("skein_enqueue: options must be a JSON object"));
     EXPECT_THAT(

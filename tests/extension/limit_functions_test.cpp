@@ -32,7 +32,7 @@ TEST_F(LockFunctions, AcceptAZeroOrNegativeTtl)
                 ElementsAre("l|b", "m|c"));
 }
 
-TEST_F(LockFunctions, RenewWhatNobodyElseHas)
+TEST_F(LockFunctions, RenewALockOnlyForItsOwnerEvenAfterItHasExpired)
 {
     call("honker_lock_acquire('l', 'a', 10)");
     EXPECT_EQ(call("honker_lock_renew('l', 'b', 10)"), "0");
@@ -94,7 +94,7 @@ TEST_F(RateLimitFunctions, SweepOldWindows)
     EXPECT_EQ(call("honker_rate_limit_sweep(-9223372036854775808)"), "0");
 }
 
-TEST_F(RateLimitFunctions, CountPacesOfOneNameApart)
+TEST_F(RateLimitFunctions, CountDifferentRatesOfOneNameSeparately)
 {
     EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('p', 1, 3600, json_object('burst', 1))"),
               "1");

@@ -80,7 +80,7 @@ TEST(Loading, FailsWhereTablesAreMissingAndTheFileIsLocked)
     EXPECT_EQ(late.close(), SQLITE_OK);
 }
 
-TEST(Loading, NeedsNoLockWhereTheTablesAre)
+TEST(Loading, NeedsNoWriteLockIfTheTablesExist)
 {
     const temporary_directory directory;
     host_connection first(directory / "app.db");

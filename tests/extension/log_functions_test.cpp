@@ -10,7 +10,7 @@ using NotificationFunctions = contract_fixture;
 using StreamFunctions = contract_fixture;
 using ResultFunctions = contract_fixture;
 
-TEST_F(NotificationFunctions, NumberWhatTheyWrite)
+TEST_F(NotificationFunctions, ReturnRisingNotificationIds)
 {
     EXPECT_EQ(call("notify('a', '{}')"), "1");
     sql("BEGIN; SELECT notify('a', '{}'); ROLLBACK");

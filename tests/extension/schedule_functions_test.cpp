@@ -44,7 +44,7 @@ TEST_F(ScheduleFunctions, RegisterAndReplace)
     EXPECT_EQ(row("*"), "s|q|@every 20s|{}|0|NULL|1025|0|7"); // it stays paused
 }
 
-TEST_F(ScheduleFunctions, KeepTheNextOccurrenceOfWhatIsAddedAgain)
+TEST_F(ScheduleFunctions, KeepTheNextOccurrenceOfAScheduleThatIsAddedAgain)
 {
     const std::string again = "skein_scheduler_add('s', 'q', '@every 10s', '{}', '{}')";
     EXPECT_EQ(call(again), "1");
@@ -68,7 +68,7 @@ TEST_F(ScheduleFunctions, RegisterNothingThatIsWrong)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "0");
 }
 
-TEST_F(ScheduleFunctions, WriteNamesAsNumbers)
+TEST_F(ScheduleFunctions, StoreMonthAndWeekdayNamesAsNumbers)
 {
     add("a", "0 3 * JAN MON-FRI");
     add("b", "@hourly");
@@ -122,7 +122,7 @@ TEST_F(ScheduleFunctions, ListByName)
                                 "\"payload\":\"{}\",\"priority\":2,\"queue\":\"q\"}]")));
 }
 
-TEST_F(ScheduleFunctions, UpdateWhatIsGiven)
+TEST_F(ScheduleFunctions, UpdateOnlyTheGivenFields)
 {
     add("s", "@every 10s", "2, 30, 7");
     const auto update = [&](const std::string& rest) {
@@ -144,7 +144,7 @@ TEST_F(ScheduleFunctions, UpdateWhatIsGiven)
     EXPECT_EQ(row("max_attempts"), "3");
 }
 
-TEST_F(ScheduleFunctions, CheckUpdatesInTheirOrder)
+TEST_F(ScheduleFunctions, ValidateTheArgumentsOfAnUpdateInAFixedOrder)
 {
     const auto update = [&](const std::string& rest) {
         return refusal_of("honker_scheduler_update(" + rest + ")");
@@ -181,7 +181,7 @@ TEST_F(ScheduleFunctions, TickInTheOrderOfNamesAndOccurrences)
     EXPECT_THAT(each(fires, "fire_at"), ElementsAre("1015", "1030", "1010", "1020", "1030"));
 }
 
-TEST_F(ScheduleFunctions, SkipWhatIsFarBehind)
+TEST_F(ScheduleFunctions, CatchUpAtMost64OccurrencesAndSkipTheRest)
 {
     add("s", "@every 10s");
     EXPECT_EQ(each(tick(1000 + 640), "fire_at").size(), 64U);
@@ -263,7 +263,7 @@ TEST_F(ScheduleFunctions, KnowTheNextOccurrenceOfEveryExpression)
                           " got 2"));
 }
 
-TEST_F(ScheduleFunctions, TickEachOccurrenceOnceWhereTwoTick)
+TEST_F(ScheduleFunctions, TickEachOccurrenceOnceAcrossTwoConnections)
 {
     sql("PRAGMA journal_mode = wal");
     add("s", "@every 10s");

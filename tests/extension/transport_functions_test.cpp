@@ -138,7 +138,7 @@ TEST_F(TransportFunctions, ReportTheContentsOfATransport)
                 HasSubstr("option \"limit\" must be at least 1"));
 }
 
-TEST_F(TransportFunctions, RepairWhatAnotherProgramHasLeft)
+TEST_F(TransportFunctions, RepairOrphanedMessagesAndEmptyGroups)
 {
     sql("INSERT INTO harel_transport_messages (group_id, event) VALUES ('orphan', 'm');"
         "INSERT INTO harel_transport_groups (group_id) VALUES ('ghost')");
@@ -168,7 +168,7 @@ TEST_F(TransportFunctions, KeepTransportsApart)
                 HasSubstr("\"no prefix\" is not accepted; expected a letter or underscore"));
 }
 
-TEST_F(TransportFunctions, SayWhatTheyAccept)
+TEST_F(TransportFunctions, RefuseInvalidOptionsAndNameTheValidValues)
 {
     const auto refused = [&](const std::string& expression, const std::string& why) {
         EXPECT_THAT(refusal_of("skein_" + expression), HasSubstr(why)) << expression;
@@ -218,7 +218,7 @@ TEST_F(TransportFunctions, AreAtomic)
     EXPECT_EQ(value("SELECT count(*) FROM harel_transport_groups"), "1");
 }
 
-TEST_F(TransportFunctions, SeeWhatOthersMakeOfTheTables)
+TEST_F(TransportFunctions, NoticeTablesThatAreRolledBackCreatedOrUpgraded)
 {
     sql("BEGIN");
     call("skein_transport_bootstrap('late')");

@@ -106,7 +106,7 @@ TEST_F(WatcherArguments, AreNotTakenFromAView)
     EXPECT_EQ(refusal("SELECT * FROM trap"), "unsafe use of honker_update_watcher_open()");
 }
 
-TEST_F(WatcherArguments, NumberWatchersForTheWholeProcess)
+TEST_F(WatcherArguments, WatcherIdsAreSharedByAllConnectionsOfAProcess)
 {
     const std::string watcher_id = open(path_);
     EXPECT_GE(std::stoi(watcher_id), 1);

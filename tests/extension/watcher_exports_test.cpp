@@ -85,7 +85,7 @@ TEST_F(WatcherExports, AcceptNullHandles)
     close_(nullptr);
 }
 
-TEST_F(WatcherExports, SayWhatTheyRefuse)
+TEST_F(WatcherExports, OpenReportsWhyItRefusesABackendOrAPath)
 {
     EXPECT_EQ(open("nonsense"), nullptr);
     EXPECT_STREQ(error_,
@@ -108,7 +108,7 @@ TEST_F(WatcherExports, TruncateErrorsToTheBuffer)
     EXPECT_EQ(open_(path_.c_str(), "nonsense", nullptr, 8), nullptr);
 }
 
-TEST_F(WatcherExports, EndWithTheFile)
+TEST_F(WatcherExports, WaitFailsOnceTheFileIsDeleted)
 {
     void* const watcher = open();
     std::filesystem::remove(path_);

@@ -70,7 +70,7 @@ TEST_P(WatchedFile, EndsItsWatchersWhenItsLogIsLost)
     }
 }
 
-TEST_P(WatchedFile, HasNoNewWatchersWhileTheProgramHoldsALostIndex)
+TEST_P(WatchedFile, RefusesNewWatchersWhileADeletedShmFileIsStillOpen)
 {
     const std::filesystem::path file = directory_ / "held.db";
     std::optional<plain_connection> writer(file);
@@ -83,7 +83,7 @@ TEST_P(WatchedFile, HasNoNewWatchersWhileTheProgramHoldsALostIndex)
     EXPECT_EQ(look(open(file)), "0");
 }
 
-TEST_P(WatchedFile, EndsItsWatchersWhenTheLogThatItGotLaterIsLost)
+TEST_P(WatchedFile, EndsItsWatchersIfItSwitchesToWalAndLosesItsShmFile)
 {
     const std::filesystem::path file = directory_ / "converted.db";
     const plain_connection writer(file);
@@ -99,7 +99,7 @@ TEST_P(WatchedFile, EndsItsWatchersWhenTheLogThatItGotLaterIsLost)
     EXPECT_EQ(answer, "-1");
 }
 
-TEST_P(WatchedFile, IsFoundAsTheKernelFindsIt)
+TEST_P(WatchedFile, PathResolvesSymlinksBeforeDotDot)
 {
     std::filesystem::create_directories(directory_ / "releases/1");
     std::filesystem::create_directories(directory_ / "releases/shared");
@@ -110,7 +110,7 @@ TEST_P(WatchedFile, IsFoundAsTheKernelFindsIt)
     EXPECT_EQ(wait(id), "1");
 }
 
-TEST_P(WatchedFile, EndsTheWatchersOfAFileThatCameLater)
+TEST_P(WatchedFile, EndsItsWatchersWhenItIsCreatedLaterAndThenReplaced)
 {
     const std::filesystem::path later = directory_ / "later.db";
     const std::string id = open(later);
@@ -160,7 +160,7 @@ TEST_P(WatchedFile, HasWatchersAgainAfterItWasReplaced)
     EXPECT_EQ(wait(after), "1");
 }
 
-TEST_P(WatchedFile, IsTheOneThatALinkLedTo)
+TEST_P(WatchedFile, IsWatchedThroughASymlinkUntilTheLinkIsRetargeted)
 {
     const std::filesystem::path link = directory_ / "link.db";
     std::filesystem::create_symlink(path_, link);

@@ -80,7 +80,7 @@ TEST_P(Watcher, SeesNoCommitFromBeforeItWasOpened)
     EXPECT_EQ(look(id_), "1");
 }
 
-TEST_P(Watcher, GoesOnAfterALockThatKeepsItOut)
+TEST_P(Watcher, IsWokenByACommitAfterAnExclusiveLock)
 {
     writer_.sql("BEGIN EXCLUSIVE; INSERT INTO t VALUES (1)");
     const std::string during = open(path_);

@@ -70,7 +70,7 @@ TEST_F(WatcherThread, IsNotStartedForARefusedCall)
     wait_for_the_last_to_go();
 }
 
-TEST_F(WatcherThread, EndsWithTheFile)
+TEST_F(WatcherThread, EndsWhenTheFileIsDeleted)
 {
     const std::string id = open(path_);
     std::filesystem::remove(path_);

@@ -23,7 +23,7 @@ protected:
     const queue jobs_ = db_.queue("q");
 };
 
-TEST_F(PostgresCapacity, IsExceededOnlyByAnOpenTransactionForWhichNobodyWaits)
+TEST_F(PostgresCapacity, IsExceededOnlyByAnOpenTransactionThatBlocksNoEnqueue)
 {
     bound(2, overflow_policy::refuse);
     other_.sql("BEGIN; SELECT skein_enqueue('q', '1')");
@@ -92,7 +92,7 @@ TEST_F(PostgresCapacity, LetsATransactionReplaceItsJobInAnOverfilledQueue)
     EXPECT_EQ(sync_wait(jobs_.usage()), (queue_usage{2, 3}));
 }
 
-TEST_F(PostgresCapacity, MergesTheRowsOfTransactionsWithTheirOwnSnapshots)
+TEST_F(PostgresCapacity, MergesTheUsageRowsOfARepeatableReadTransaction)
 {
     bound(500, overflow_policy::refuse);
     other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT skein_enqueue('q', '1') FROM "
@@ -100,7 +100,7 @@ TEST_F(PostgresCapacity, MergesTheRowsOfTransactionsWithTheirOwnSnapshots)
     EXPECT_EQ(other_.sql("SELECT count(*) <= 64 AND sum(jobs) = 200 FROM skein_usage"), "t");
 }
 
-TEST_F(PostgresCapacity, ForgetsOldDropsWithoutTakingThemForFinished)
+TEST_F(PostgresCapacity, ForgetsOldDroppedJobsWithoutReportingThemAsFinished)
 {
     bound(1, overflow_policy::drop_oldest);
     for (int round = 0; round != 6; ++round) {

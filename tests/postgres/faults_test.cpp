@@ -46,7 +46,7 @@ TEST(PostgresFaults, NameAnUnreachableServerWithoutShowingThePassword)
 }
 
 /// The worker warns that it cannot keep the result, perhaps once the database's thread is gone.
-TEST(PostgresFaults, LetAWorkerWarnWhereverItsDatabaseIsDropped)
+TEST(PostgresFaults, WorkerWarningIsSafeWheneverTheDatabaseHandleIsDropped)
 {
     const database_options own{.postgres = {.schema = support::new_schema_name()}};
     const auto no_json = [](job&) -> asio::awaitable<std::vector<std::string>> {
@@ -203,7 +203,7 @@ protected:
     }
 };
 
-TEST_F(PostgresFailover, KeepsNoNewEventFromARunningReader)
+TEST_F(PostgresFailover, RunningConsumerReceivesNewEventsAfterOffsetsWereLost)
 {
     const stream events = db_.stream("s");
     sync_wait(events.publish_many(std::vector<new_event>(3, new_event{"1"})));
@@ -232,7 +232,7 @@ TEST_F(PostgresFailover, ReusesNoJobIdOrLockFence)
 class PostgresCrash : public ::testing::Test, protected support::own_server {};
 
 /// What is asked at once shares a call and its commit.
-TEST_F(PostgresCrash, LeavesOpenWhetherTheStandbyHasACommitThatStoppedWaitingForIt)
+TEST_F(PostgresCrash, CancelledWaitForTheStandbyReportsAnUnknownOutcome)
 {
     asio::io_context context;
     const database db = postgres::open(context.get_executor(), connection());

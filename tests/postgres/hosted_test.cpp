@@ -84,7 +84,7 @@ TEST_F(PostgresHosted, WorksWithoutTheFunctionsThatAServiceMayWithhold)
     EXPECT_GT(sync_wait(db.queue("q").enqueue("1")).id, id + 1'000'000) << "it may have moved";
 }
 
-TEST_F(PostgresHosted, KeepsItsNumbersAcrossARestart)
+TEST_F(PostgresHosted, JobIdsDoNotJumpAfterACrashRestart)
 {
     const database db = open_as_app();
     sync_wait(db.queue("q").enqueue("1"));
@@ -92,7 +92,7 @@ TEST_F(PostgresHosted, KeepsItsNumbersAcrossARestart)
     EXPECT_LT(sync_wait(db.queue("q").enqueue("1")).id, 100);
 }
 
-TEST_F(PostgresHosted, GoesOnWithTheConnectionsThatItGets)
+TEST_F(PostgresHosted, WorksUnderALowConnectionLimit)
 {
     sync_wait(db_.ping());
     sync_wait(open_as_app().stream("t").publish("1"));

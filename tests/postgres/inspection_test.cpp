@@ -83,7 +83,7 @@ TEST_F(PostgresInspection, ListsObjectsOtherThanQueuesAndTransports)
     EXPECT_EQ(found.rate_limits[1].taken, 1);
 }
 
-TEST_F(PostgresInspection, FindsWhatIsWrong)
+TEST_F(PostgresInspection, CheckFindsAQueueWithoutWorkers)
 {
     sync_wait(db_.queue("mails").enqueue("1"));
     other_.sql("UPDATE skein_jobs SET run_at = run_at - 100");

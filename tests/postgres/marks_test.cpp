@@ -128,12 +128,12 @@ TEST_F(PostgresMarks, HideNoMessage)
     expect_all(db_.transport(), publish_number);
 }
 
-TEST_F(PostgresMarks, WaitForALongTransactionThatHasEnqueued)
+TEST_F(PostgresMarks, HideNoJobOfALongTransaction)
 {
     expect_the_slowest(db_.queue("q"), enqueue_number);
 }
 
-TEST_F(PostgresMarks, WaitForALongTransactionThatHasPublished)
+TEST_F(PostgresMarks, HideNoMessageOfALongTransaction)
 {
     expect_the_slowest(db_.transport(), publish_number);
 }
@@ -228,7 +228,7 @@ TEST_F(PostgresMarks, LogTheTransactionThatHoldsThemBackOnceAMinute)
     other_.sql("ROLLBACK");
 }
 
-TEST_F(PostgresMarks, HideAJobBelowThemForAtMostAMinute)
+TEST_F(PostgresMarks, JobBelowAWrongWatermarkIsClaimableAfterAMinute)
 {
     const auto time = std::make_shared<skein::testing::manual_clock>(clock::wall_time(1000s));
     const database db = open({.clock = time});

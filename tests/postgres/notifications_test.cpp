@@ -101,7 +101,7 @@ TEST_F(PostgresNotifications, EnqueueInSqlWakesAClaim)
 }
 
 /// A prepared transaction does not notify. This one commits after the claim has looked.
-TEST_F(PostgresNotifications, AreNotNeededForACommitThatWasUnderWayWhenTheClaimCame)
+TEST_F(PostgresNotifications, ClaimFindsAnEnqueueThatWasUncommittedWhenItsWaitBegan)
 {
     const support::plain_server_connection writer(server_);
     writer.sql("BEGIN; SELECT \"" + schema_ +

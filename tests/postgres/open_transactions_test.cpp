@@ -172,7 +172,7 @@ protected:
     std::optional<message> leased_;
 };
 
-TEST_P(PostgresOpenVerb, HoldsUpNobodyAndLetsNoLeaseLapse)
+TEST_P(PostgresOpenVerb, BlocksNoOtherOperationAndLetsNoLeaseLapse)
 {
     const auto beside_it = [&] {
         do_other_work();
@@ -245,7 +245,7 @@ TEST_F(PostgresOpenTransaction, LetsARunningJobKeepItsUniqueKeyAndShortenItsLeas
     EXPECT_TRUE(sync_wait(jobs.enqueue("2", unique)).is_created());
 }
 
-TEST_F(PostgresOpenTransaction, LeavesTheConnectionsToOthersHoweverManyWaitForIt)
+TEST_F(PostgresOpenTransaction, CallsThatWaitForItDoNotExhaustTheConnections)
 {
     const database db = open({.postgres = {.connections = 1, .timeout = 10min}});
     const queue jobs = db.queue("q");

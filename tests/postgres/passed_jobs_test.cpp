@@ -45,7 +45,7 @@ protected:
     const queue jobs_ = timed_.queue("q");
 };
 
-TEST_F(PostgresPassedJob, IsClaimedBesideTheNextWriter)
+TEST_F(PostgresPassedJob, IsClaimedDuringTheNextEnqueueOfItsUniqueKey)
 {
     for (const unique_options& unique :
          {unique_options{.key = "a"}, unique_options{.key = "b", .replaces_payload = true},
@@ -69,7 +69,7 @@ TEST_F(PostgresPassedJob, IsClaimedInABusyQueue)
     EXPECT_EQ(claim_beside_writer({.key = "k"}), "1");
 }
 
-TEST_F(PostgresPassedJob, JobOfAScheduleIsClaimedBesideTheNextWriter)
+TEST_F(PostgresPassedJob, JobOfAScheduleIsClaimedDuringTheNextRunNow)
 {
     const scheduler schedules = timed_.scheduler();
     sync_wait(schedules.add("s", "q", "0 0 1 1 *", "1", {.overlap = overlap_policy::skip}));
@@ -79,7 +79,7 @@ TEST_F(PostgresPassedJob, JobOfAScheduleIsClaimedBesideTheNextWriter)
     EXPECT_EQ(claim_beside(run_now), "1");
 }
 
-TEST_F(PostgresPassedJob, HoldsItsKeyAgainIfNoClaimComesBack)
+TEST_F(PostgresPassedJob, HoldsItsUniqueKeyAgainIfNoClaimFollows)
 {
     sync_wait(jobs_.enqueue("1", {.unique = {.key = "k"}}));
     EXPECT_EQ(claim_beside_writer({.key = "k"}), "none");

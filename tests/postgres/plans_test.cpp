@@ -185,7 +185,7 @@ protected:
     }
 };
 
-TEST_P(PostgresPlans, ReadNoMoreOnceTheTablesHaveGrown)
+TEST_P(PostgresPlans, PageReadsStayBoundedWhenTheTablesGrow)
 {
     for_each_table(GetParam().statement);
     const support::page_counter of_skein(server_, schema_);

@@ -215,7 +215,7 @@ TEST_F(PostgresRace, AckWithAnOlderSnapshotAndPublisherLoseNoMessage)
     EXPECT_EQ(sync_wait(messages.try_claim()).value().payload(), "2");
 }
 
-TEST_F(PostgresRace, IsDecidedAlikeWhateverIsolationIsTheDefault)
+TEST_F(PostgresRace, EnqueueUsesReadCommittedWhateverTheDefaultIsolation)
 {
     const database strict = postgres::open(
         support::postgres_connection() + " options=-cdefault_transaction_isolation=serializable",

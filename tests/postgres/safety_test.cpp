@@ -113,7 +113,7 @@ TEST_F(PostgresSafety, LetsNoRoleThatMayCreateFunctionsRunThemAsTheOwner)
     EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_watermark_requests"), "1");
 }
 
-TEST_F(PostgresSafety, HasNoFunctionThatTrustsItsCaller)
+TEST_F(PostgresSafety, FunctionsHaveSafeSearchPathsAndPrivileges)
 {
     use_all_features();
     EXPECT_EQ(functions_where("prosecdef"), "skein_harel_lower_mark skein_raise_sequences");
@@ -136,7 +136,7 @@ TEST_F(PostgresSafety, ReportsAndReplacesTheUnsafeFunctionOfAnOlderSchema)
     EXPECT_THAT(sync_wait(open().check()), Not(::testing::Contains(unsafe)));
 }
 
-TEST_F(PostgresSafety, WaitsForTheDiskWhateverTheRoleInherits)
+TEST_F(PostgresSafety, CommitsSynchronouslyWhateverTheRoleInherits)
 {
     EXPECT_EQ(commit_setting("off"), R"("on")");
     EXPECT_EQ(commit_setting("remote_apply"), R"("remote_apply")");

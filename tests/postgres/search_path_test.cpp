@@ -157,7 +157,7 @@ TEST_F(PostgresSearchPath, PathOfATransactionAppliesOnlyToItsOwnStatements)
     EXPECT_EQ(other_.sql("SELECT id FROM audit"), "7");
 }
 
-TEST_F(PostgresSearchPath, LendsNoFeatureOfALaterInstallation)
+TEST_F(PostgresSearchPath, IgnoresTheTablesOfAnInstallationLaterOnThePath)
 {
     const database db = open_on_path();
     sync_wait(db.queue("new").enqueue("1"));
@@ -170,7 +170,7 @@ TEST_F(PostgresSearchPath, LendsNoFeatureOfALaterInstallation)
     EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_events"), "0");
 }
 
-TEST_F(PostgresSearchPath, PathThatBeginsBeforeItsInstallationIsRefusedByATransfer)
+TEST_F(PostgresSearchPath, TransferRefusesAPathWhoseInstallationIsNotFirst)
 {
     install(second_);
     const support::temporary_directory folder;

@@ -69,7 +69,7 @@ TEST_F(PostgresSettings, GiveEachPermitOnceUnderConcurrentClaims)
     EXPECT_EQ(claim_together(), 5U + 7U);
 }
 
-TEST_F(PostgresSettings, LetClaimsReturnAndRestWhileAnOpenTransactionHasTheTurn)
+TEST_F(PostgresSettings, ClaimBacksOffWhileAnOpenTransactionClaimsFromALimitedQueue)
 {
     enqueue(3);
     sync_wait(jobs_.configure({.concurrency = 2, .rate = paced(1, 1h, 2)}));
@@ -96,7 +96,7 @@ TEST_F(PostgresSettings, LetAnOpenTransactionKeepOnlyThePermitsOfItsKey)
     EXPECT_TRUE(sync_wait(jobs_.try_claim()));
 }
 
-TEST_F(PostgresSettings, LetNoClaimInSqlExceedALimitThatHasNotReachedItsKey)
+TEST_F(PostgresSettings, ClaimInSqlObeysAKeyLimitThatWasJustLowered)
 {
     std::vector<new_job> others;
     for (int index = 0; index != 1'000; ++index) {
@@ -112,7 +112,7 @@ TEST_F(PostgresSettings, LetNoClaimInSqlExceedALimitThatHasNotReachedItsKey)
     EXPECT_EQ(sync_wait(jobs_.counts()).held, 2U);
 }
 
-TEST_F(PostgresSettings, UseUpAnIdForTheTurnOfAReleasedJob)
+TEST_F(PostgresSettings, ReleasingAHeldJobUsesUpAJobId)
 {
     enqueue(2, {.concurrency = {.key = "k"}});
     job first = sync_wait(jobs_.claim());

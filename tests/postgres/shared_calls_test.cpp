@@ -76,7 +76,7 @@ TEST_F(PostgresSharedCalls, ClaimFromSeveralQueuesInOneCommit)
     EXPECT_EQ(commits_of_claims(), "1");
 }
 
-TEST_F(PostgresSharedCalls, LeaveOutAQueueWhoseClaimsTakeTurns)
+TEST_F(PostgresSharedCalls, ClaimFromAQueueWithAConcurrencyLimitSeparately)
 {
     sync_wait(db_.queue("b").configure({.concurrency = 5}));
     const auto claims = claim_from_all();

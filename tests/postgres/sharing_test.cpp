@@ -40,7 +40,7 @@ TEST_F(PostgresSharing, ConcurrentFirstUsesCreateTheTablesOnce)
 }
 
 /// They need several calls, and the next is sent before the answer to the last is handed out.
-TEST_F(PostgresSharing, ServesALongLineInTheOrderOfArrival)
+TEST_F(PostgresSharing, ServesManyWaitingClaimsInTheOrderOfArrival)
 {
     const queue jobs = db_.queue("q");
     asio::io_context io;

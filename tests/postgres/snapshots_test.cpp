@@ -205,7 +205,7 @@ TEST_F(PostgresHeartbeat, RowsOfEndedJobsAreRemovedInSlices)
     EXPECT_EQ(other_.sql("SELECT count(*) FROM " + heartbeats), "1000");
 }
 
-TEST_F(PostgresHeartbeat, IsShownAndOutlastsItsLapseAndIsThenRemoved)
+TEST_F(PostgresHeartbeat, ExtendsTheLeaseAndKeepsProgressForTheNextClaim)
 {
     job held = claim();
     job done = claim();

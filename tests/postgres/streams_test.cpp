@@ -134,7 +134,7 @@ TEST_F(PostgresStreams, KeepEveryConfirmedEventOfAKilledPublisher)
     EXPECT_EQ(numbers.size(), victims + 1U);
 }
 
-TEST_F(PostgresStreams, ReportWhatOthersHaveRemoved)
+TEST_F(PostgresStreams, ConsumerReportsEventsThatPlainSqlHasRemoved)
 {
     sync_wait(orders_.publish_many(std::vector<new_event>(5, new_event{"1"})));
     consumer reader = sync_wait(orders_.consumer("r"));

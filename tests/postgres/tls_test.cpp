@@ -55,7 +55,7 @@ protected:
     const support::plain_server_connection admin_{server_.connection()};
 };
 
-TEST_F(PostgresTls, VerifiesTheServerAndCarriesEverything)
+TEST_F(PostgresTls, VerifiesTheHostNameAndCarriesALargePayload)
 {
     const database db = open("localhost", port_);
     const queue jobs = db.queue("q");

@@ -109,7 +109,7 @@ TEST_F(PostgresTransaction, UsesNoSubtransactions)
     });
 }
 
-TEST_F(PostgresTransaction, IsEndedByNothingButItsCallback)
+TEST_F(PostgresTransaction, RefusesACommitStatementInItsCallback)
 {
     const auto work = [](transaction& tx) {
         add_order(tx, 1);
@@ -119,7 +119,7 @@ TEST_F(PostgresTransaction, IsEndedByNothingButItsCallback)
     EXPECT_EQ(count_orders(), 0);
 }
 
-TEST_F(PostgresTransaction, PlansAndFindsTablesAsTheRoleDoes)
+TEST_F(PostgresTransaction, KeepsThePlannerSettingsAndSearchPathOfTheRole)
 {
     run([](transaction& tx) {
         const sql_row found = tx.execute("SELECT current_setting('enable_seqscan'),"
@@ -130,7 +130,7 @@ TEST_F(PostgresTransaction, PlansAndFindsTablesAsTheRoleDoes)
     });
 }
 
-TEST_F(PostgresTransaction, RunsBesideOthersAndBlocksNobody)
+TEST_F(PostgresTransaction, RunsConcurrentlyWithAnotherTransaction)
 {
     asio::io_context context;
     std::latch both{2};

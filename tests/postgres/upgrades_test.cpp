@@ -172,7 +172,7 @@ TEST_F(PostgresUpgrade, IsInvisibleToOtherProgramsThatShareTheTables)
 }
 
 /// They send no notifications, and the poll for lost ones comes only after 5 seconds.
-TEST_F(PostgresUpgrade, LeavesWaitersThatFindTheMessagesOfOtherPrograms)
+TEST_F(PostgresUpgrade, WaitingClaimStillPollsForMessagesOfOtherPrograms)
 {
     create_foreign_transport();
     const auto time = std::make_shared<skein::testing::manual_clock>();

@@ -226,7 +226,7 @@ TEST_F(PostgresWorkflows, AreServedByClaimsInSql)
               "dependency failed: job " + std::to_string(second[0]) + " has died");
 }
 
-TEST_F(PostgresWorkflows, GetSignalsPastTheOpenClaimOfAnotherQueue)
+TEST_F(PostgresWorkflows, OpenClaimOfAnotherQueueDoesNotDelayASignal)
 {
     start_parent();
     EXPECT_THROW(sync_wait(parent_->wait_for("go", forever)), suspension);
@@ -267,7 +267,7 @@ TEST_F(PostgresWorkflows, FailAnAckWhoseSnapshotIsOlderThanADependency)
     EXPECT_TRUE(sync_wait(parents_.try_claim()));
 }
 
-TEST_F(PostgresWorkflows, NeverTakeAJobBeyondTheSnapshotForAFinishedOne)
+TEST_F(PostgresWorkflows, DependencyOnAJobNewerThanTheSnapshotFailsWithBusy)
 {
     for (const bool is_cancelled : {false, true}) {
         other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");

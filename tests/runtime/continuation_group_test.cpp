@@ -57,7 +57,7 @@ TEST(Resumptions, RunInOrderInOneFunction)
     EXPECT_THAT(run, ElementsAre(1, 2, 3));
 }
 
-TEST(Resumptions, DoNotWaitForASlowOneOnManyThreads)
+TEST(Resumptions, RunConcurrentlyOnAThreadPool)
 {
     asio::thread_pool pool(3);
     skein::support::rendezvous all_run(3);

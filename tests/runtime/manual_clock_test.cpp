@@ -116,7 +116,7 @@ TEST_F(ManualClock, RingsAlarmsOfTheSameTimeInTheOrderOfTheirSetting)
     EXPECT_THAT(rung_, ElementsAre("first", "second", "second", "first"));
 }
 
-TEST_F(ManualClock, ForgetsAnEarlierSetting)
+TEST_F(ManualClock, SettingAnAlarmAgainReplacesTheEarlierSetting)
 {
     const auto alarm = make();
     alarm->set(1s, note("earlier"));
@@ -136,7 +136,7 @@ TEST_F(ManualClock, DoesNotRingOnceItIsCleared)
     EXPECT_THAT(rung_, IsEmpty());
 }
 
-TEST_F(ManualClock, DoesNotRingWhenItIsClearedOnItsWay)
+TEST_F(ManualClock, DoesNotRingAnAlarmThatIsClearedAfterItFellDue)
 {
     const auto cleared = make();
     auto destroyed = make();

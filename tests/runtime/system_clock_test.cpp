@@ -39,7 +39,7 @@ TEST_F(SystemClock, RingsOnceAndNotEarly)
     EXPECT_THAT(rung_, ElementsAre("alarm"));
 }
 
-TEST_F(SystemClock, ForgetsAnEarlierSetting)
+TEST_F(SystemClock, SettingAnAlarmAgainReplacesTheEarlierSetting)
 {
     alarm_->set(1ms, note("earlier"));
     alarm_->set(2ms, note("later"));

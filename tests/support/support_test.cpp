@@ -102,7 +102,7 @@ TEST(Operation, MayBeCancelledAfterItsEnd)
     EXPECT_EQ(*returns.result(), 7);
 }
 
-TEST(ManualDatabase, StandsAtAHundredSecondsUntilItIsMoved)
+TEST(ManualDatabase, ClockStaysAtAHundredSecondsUntilAdvanced)
 {
     manual_database database;
     EXPECT_EQ(database.clock().wall_now(), clock::wall_time(100s));

@@ -17,7 +17,7 @@ TEST(RoughLength, UsesTheLargestUnitThatFitsTwice)
     EXPECT_EQ(skein::text::rough_length(7 * 24h), "7 days");
 }
 
-TEST(StatusOfAStep, SaysHowAWaitStands)
+TEST(StatusOfAStep, DescribesEachStateOfASignalWait)
 {
     const skein::clock::wall_time start{1000s};
     skein::step_info wait;

@@ -19,7 +19,7 @@ protected:
     operation<void> start_closing() { return db_.start(db_.database().close()); }
 };
 
-TEST_F(Closing, FinishesWhatCameBeforeAndEndsWhatWaits)
+TEST_F(Closing, FinishesEarlierOperationsAndFailsWaitingClaims)
 {
     publish("g", "first");
     message held = db_.run(transport_.claim());
@@ -55,7 +55,7 @@ TEST_F(Closing, LeasesNothingThatCouldNoLongerBeAcknowledged)
     EXPECT_EQ(serve(), std::vector<std::string>{"m"});
 }
 
-TEST_F(Closing, FinishesAllThatCameBeforeHoweverManyBatchesItTakes)
+TEST_F(Closing, FinishesEarlierOperationsAcrossManyBatches)
 {
     std::vector<operation<void>> before;
     for (int iteration = 0; iteration < 3500; ++iteration) {
@@ -135,7 +135,7 @@ TEST_F(Closing, IsNotPutOffByTransportsAndMessages)
     EXPECT_EQ(waiting.error(), errc::closed);
 }
 
-TEST_F(Closing, LetsTheNextDatabaseGoOn)
+TEST_F(Closing, KeepsMessagesForTheReopenedDatabase)
 {
     for (int index = 0; index < 3; ++index) {
         publish(std::to_string(index), "m");

@@ -93,7 +93,7 @@ TEST_P(EveryRun, ReturnsAfterACancellationOfAnyType)
     }
 }
 
-TEST_P(EveryRun, LeavesATokenAloneOnceItHasEnded)
+TEST_P(EveryRun, IgnoresAStopRequestAfterTheRunHasEnded)
 {
     std::stop_source stopper;
     spawn(stopper.get_token());

@@ -67,7 +67,7 @@ TEST_F(SyncWait, RunsTasksOnTheCallingThread)
     EXPECT_EQ(sync_wait(queue_.counts()).pending, 0U);
 }
 
-TEST_F(SyncWait, DestroysWhatWasNotAwaited)
+TEST_F(SyncWait, DestroysDetachedCoroutinesOnReturn)
 {
     const auto life = std::make_shared<int>(0);
     const auto wait_forever = [](std::shared_ptr<int>) -> asio::awaitable<void> {

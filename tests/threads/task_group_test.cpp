@@ -106,7 +106,7 @@ asio::awaitable<void> fail(std::string text)
     throw std::runtime_error(text);
 }
 
-TEST_F(TaskGroup, StopsTheOthersAfterAFailureAndThrowsTheFirst)
+TEST_F(TaskGroup, StopsOtherTasksAfterAFailureAndThrowsTheFirstError)
 {
     task_group tasks;
     start_worker(tasks);

@@ -169,7 +169,7 @@ TEST_F(TransportAcrossThreads, ConcurrentClaimsGetDistinctGroups)
     EXPECT_EQ(groups.size(), static_cast<std::size_t>(count));
 }
 
-TEST_F(TransportAcrossThreads, OneWaiterEachIsServedFromAnotherThread)
+TEST_F(TransportAcrossThreads, EachWaiterGetsOneMessagePublishedByAnotherThread)
 {
     constexpr int count = 8;
     const database shared = storage_.open(options_);

@@ -54,7 +54,7 @@ TEST_F(Channels, AreEqualWhenTheyHaveOneNameInOneDatabase)
     EXPECT_EQ(orders_.name(), "orders");
 }
 
-TEST_F(Channels, DeliverManyOfOneCommitToEachListener)
+TEST_F(Channels, DeliverManyNotificationsOfOneCommitToEachListener)
 {
     start_thousand();
     auto work = [&](transaction& tx) {
@@ -87,7 +87,7 @@ TEST_F(Channels, NeedNoListener)
 
 class Listening : public support::channel_fixture {};
 
-TEST_F(Listening, DeliversWhatIsCommittedAfterIt)
+TEST_F(Listening, DeliversOnlyNotificationsCommittedAfterListen)
 {
     notify("0");
     listener inbox = listen();
@@ -112,7 +112,7 @@ TEST_F(Listening, KeepsTheOrder)
     }
 }
 
-TEST_F(Listening, DeliversWhatIsThereWhateverTheFormOfTheCall)
+TEST_F(Listening, NextNextWithinAndTryNextDeliverPendingNotifications)
 {
     listener inbox = listen();
     notify_all(1, 3);

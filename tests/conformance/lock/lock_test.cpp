@@ -39,7 +39,7 @@ TEST_F(Locks, AreHeldByOneAtATime)
     EXPECT_EQ(holder->fence, guard.fence());
 }
 
-TEST_F(Locks, AreRefusedToOthersOfTheSameOwner)
+TEST_F(Locks, AreNotReentrantForTheSameOwner)
 {
     const named_lock lock = db_.database().lock("l", 30s, "me");
     const std::optional<lock_guard> guard = db_.run(lock.try_acquire());
@@ -233,7 +233,7 @@ TEST_F(Locks, LeaveNoRenewalTimerAfterRelease)
     EXPECT_EQ(db_.clock().alarms(), 0u);
 }
 
-TEST_F(Locks, KeepTheirOldTimeWhenTheTransactionThatRenewsThemFails)
+TEST_F(Locks, KeepTheirOldExpiryWhenARenewalIsRolledBack)
 {
     lock_guard guard = acquire();
     db_.advance(5s);
@@ -327,7 +327,7 @@ TEST_F(GuardedRun, ThrowsWhatTheWorkThrows)
     EXPECT_THROW(run.result(), std::runtime_error);
 }
 
-TEST_F(GuardedRun, CancelsTheWorkWhenItWasStoppedForTooLong)
+TEST_F(GuardedRun, FailsWithLockLostWhenTheLeaseLapses)
 {
     db_.advance(31s);
     ASSERT_TRUE(run_.is_done());
@@ -359,7 +359,7 @@ TEST_F(GuardedRun, CanBeCancelled)
     EXPECT_TRUE(guard_.is_held());
 }
 
-TEST_F(GuardedRun, CancelsTheWorkAtItsTimeWhileTheDatabaseIsStopped)
+TEST_F(GuardedRun, CancelsTheWorkAtLockExpiryWhileTheDatabaseIsStalled)
 {
     asio::io_context elsewhere;
     bool was_cancelled = false;

@@ -93,7 +93,7 @@ TEST_F(ObservedJobs, AreReportedOneByOneWhenManyAreDone)
                                           "acked q#2 attempt 1 held 1000 ms"));
 }
 
-TEST_F(ObservedJobs, AreReportedWithoutTheTimeWhenTheyWereAttached)
+TEST_F(ObservedJobs, AckOfAnAttachedJobIsReportedWithoutADuration)
 {
     job claimed = claim_new();
     job attached = db_.run(queue_.attach(claimed.detach())).value();
@@ -148,7 +148,7 @@ TEST_F(ObservedJobs, AreReportedWhenTheirHandleIsDropped)
     EXPECT_THAT(take_deeds(), ElementsAre("retried q#1 attempt 1 held 0 ms in 0 s: "));
 }
 
-TEST_F(ObservedJobs, AreReportedWhenAWorkerComesTooLate)
+TEST_F(ObservedJobs, AreReportedAsLostOnAStaleExtendOrAck)
 {
     job slow = claim_new();
     db_.advance(301s);

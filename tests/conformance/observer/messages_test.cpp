@@ -92,7 +92,7 @@ TEST_F(ObservedMessages, AreReportedWhenAClaimFindsThatTheirLeaseHasLapsed)
                 ElementsAre("nacked harel/g#1 held 0 ms for 2 s", "claimed harel/g#1 by w"));
 }
 
-TEST_F(ObservedMessages, AreReportedWhenAWorkerComesTooLate)
+TEST_F(ObservedMessages, AreReportedAsLostOnAStaleExtendOrNack)
 {
     message slow = claim_new_message();
     db_.advance(31s);

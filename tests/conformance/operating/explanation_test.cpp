@@ -202,7 +202,7 @@ TEST_F(ParkedGroup, ShowsItsFirstMessageWithItsErrorAndGoesOnAfterASkip)
     db_.settle();
 }
 
-TEST_F(ParkedGroup, LosesOnlyTheParkedMessageThatIsNamed)
+TEST_F(ParkedGroup, SkipRemovesOnlyAParkedMessageWithTheGivenId)
 {
     EXPECT_FALSE(skip(1)) << "it is free";
     message first = db_.run(orders_.claim());

@@ -164,7 +164,7 @@ TEST_F(Incidents, SuccessiveWorkerDeathsAreDistinguishedFromSimultaneousOnes)
                 ElementsAre(StartsWith("crashing_workers: in the transport \"harel\", 3 workers")));
 }
 
-TEST_F(Incidents, TheSizeOfAQueueCoversEveryStateWithoutMultiplyingAnOutlier)
+TEST_F(Incidents, PayloadBytesCoverEveryStateAndAreNotSkewedByAnOutlier)
 {
     const skein::queue kept = db_.database().queue("mails", {.keep_finished = 1h});
     db_.run(kept.enqueue("1"));

@@ -89,7 +89,7 @@ TEST_F(JobSearch, MatchesEachFieldAloneOrAllAtOnce)
     }
 }
 
-TEST_F(JobSearch, ReturnsTheJobWithTheIdFirstAndOnce)
+TEST_F(JobSearch, ReturnsAMatchByIdFirstAndOnlyOnce)
 {
     for (const char* const payload : {"2", "2", "0", "12"}) {
         enqueue(payload);
@@ -100,7 +100,7 @@ TEST_F(JobSearch, ReturnsTheJobWithTheIdFirstAndOnce)
     EXPECT_THAT(found({.text = "12"}), ElementsAre(4));
 }
 
-TEST_F(JobSearch, StopsAfterAThousandJobsAndGoesOnToOneThatHasDiedSince)
+TEST_F(JobSearch, PageStopsAfterAThousandJobsAndTheNextFindsANewDeadLetter)
 {
     enqueue(R"("needle")");
     const std::vector<new_job> hay(1200, new_job{"null"});

@@ -156,7 +156,7 @@ TEST_F(HungHandler, IsNamedInTheExplanationOfItsJob)
     stop(run);
 }
 
-TEST_F(HungHandler, IsReportedWithAtMostNineOthers)
+TEST_F(HungHandler, AtMostTenAreReportedPerWorker)
 {
     auto run = start_hung(12);
     EXPECT_THAT(workers().at(0).hung_handlers, SizeIs(10));

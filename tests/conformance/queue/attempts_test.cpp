@@ -31,7 +31,7 @@ protected:
     }
 };
 
-TEST_F(JobAttempts, LeaveOutWhatWasGivenBackInLiveJobsErrorsAndDeadLetters)
+TEST_F(JobAttempts, ExcludeReleasesAndSnoozesInLiveJobsErrorsAndDeadLetters)
 {
     const std::int64_t id = enqueue("1", {.max_attempts = 2});
     give_back_twice();

@@ -135,7 +135,7 @@ TEST_F(BackPressure, EndsWhenTheDatabaseCloses)
     EXPECT_EQ(second.error(), errc::closed);
 }
 
-TEST_F(BackPressure, RefusesWhatCanNeverFitAlsoBehindOthers)
+TEST_F(BackPressure, RefusesAnOversizedEnqueueEvenBehindWaitingEnqueues)
 {
     support::expect_refused(errc::queue_full, "3 jobs and 12 bytes can never fit",
                             [&] { enqueue_many(3); });
@@ -144,7 +144,7 @@ TEST_F(BackPressure, RefusesWhatCanNeverFitAlsoBehindOthers)
     EXPECT_THAT(serve(), ElementsAre("1", "2", "3"));
 }
 
-TEST_F(BackPressure, RefusesATransactionUnlessThatMakesRoomItself)
+TEST_F(BackPressure, RefusesAnEnqueueInATransactionUnlessItsAckMakesRoom)
 {
     job own = claim();
     bool acknowledges = false;

@@ -27,7 +27,7 @@ TEST_F(QueueCancel, RemovesAWaitingJob)
     EXPECT_FALSE(cancel(ready));
 }
 
-TEST_F(QueueCancel, TakesBackARunningJobWhoseWorkerLearnsOfItWhenItFinishes)
+TEST_F(QueueCancel, RemovesARunningJobAndMakesItsClaimStale)
 {
     job running = claim_new();
     EXPECT_TRUE(cancel(running.id()));

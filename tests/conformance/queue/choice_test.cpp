@@ -47,7 +47,7 @@ TEST_F(QueueChoice, FillsUpFromTheLaterQueues)
     EXPECT_EQ(claimed[1].payload(), "1");
 }
 
-TEST_F(QueueChoice, WaitsForAllOfThemAtOnce)
+TEST_F(QueueChoice, WaitsForAllQueuesAtOnce)
 {
     for (const skein::queue& target_queue : {queue_, urgent_}) {
         auto waiting = db_.launch(choice_.claim());
@@ -71,7 +71,7 @@ TEST_F(QueueChoice, LeasesForTheTimeOfTheJobsOwnQueue)
     EXPECT_EQ(second.leased_until(), now + 5min);
 }
 
-TEST_F(QueueChoice, WakesWhenAJobOfAnyOfThemFallsDue)
+TEST_F(QueueChoice, WakesWhenAJobOfAnyQueueFallsDue)
 {
     auto waiting = db_.start(choice_.claim());
     db_.run(urgent_.enqueue("1", {.due = 1h}));
@@ -82,7 +82,7 @@ TEST_F(QueueChoice, WakesWhenAJobOfAnyOfThemFallsDue)
     EXPECT_EQ(waiting.result().payload(), "2");
 }
 
-TEST_F(QueueChoice, WakesWhenALeaseOfAnyOfThemLapses)
+TEST_F(QueueChoice, WakesWhenALeaseInAnyQueueLapses)
 {
     db_.run(urgent_.enqueue("1"));
     const job held = db_.run(urgent_.claim());
@@ -92,7 +92,7 @@ TEST_F(QueueChoice, WakesWhenALeaseOfAnyOfThemLapses)
     EXPECT_EQ(waiting.result()->attempt(), 2);
 }
 
-TEST_F(QueueChoice, SharesAQueueWithThoseWhoWaitForItAlone)
+TEST_F(QueueChoice, SharesJobsWithAWaitingSingleQueueClaim)
 {
     auto choosy = db_.start(urgent_.claim());
     auto open = db_.launch(choice_.claim());
@@ -102,7 +102,7 @@ TEST_F(QueueChoice, SharesAQueueWithThoseWhoWaitForItAlone)
     EXPECT_TRUE(open.is_done());
 }
 
-TEST_F(QueueChoice, ReturnsNothingWhenTheLimitHasPassed)
+TEST_F(QueueChoice, ReturnsNothingAfterTheTimeout)
 {
     auto waiting = db_.start(choice_.claim_within(10s, {.worker = "w"}));
     auto many = db_.launch(choice_.claim_many_within(10s, 2));

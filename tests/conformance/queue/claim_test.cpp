@@ -79,7 +79,7 @@ TEST_F(JobClaim, QueueAndChoiceClaimsTakeTurns)
     db_.drop_database();
 }
 
-TEST_F(JobClaim, HasItsOwnWorkerAndLeaseBesideOthers)
+TEST_F(JobClaim, ConcurrentClaimsKeepTheirOwnWorkerAndLease)
 {
     const queue other = db_.database().queue("other", {.visibility = 20s});
     const queue_choice both{queue_, other};
@@ -127,7 +127,7 @@ TEST_F(JobClaim, TakesAJobAgainWhenItsLeaseHasLapsed)
     EXPECT_TRUE(db_.run(next.ack()));
 }
 
-TEST_F(JobClaim, MakesADeadLetterOfWhatHasExpired)
+TEST_F(JobClaim, DeadLettersExpiredJobs)
 {
     const std::int64_t id = enqueue("1", {.expires_in = 5s});
     const std::int64_t dead = enqueue("2", {.expires_in = 0s});
@@ -179,7 +179,7 @@ std::vector<std::string> payloads_of(const std::vector<job>& jobs)
     return payloads;
 }
 
-TEST_F(JobClaim, TakesSeveralInTheOrderOfTheirClaim)
+TEST_F(JobClaim, ClaimManyReturnsJobsInPriorityOrder)
 {
     enqueue("1");
     enqueue("2", {.priority = 2});
@@ -259,7 +259,7 @@ TEST_F(JobClaim, CountsAnAttemptThatNobodyFinished)
     EXPECT_EQ(state_of(id), "dead: max attempts exceeded: its worker died, or lost its lease");
 }
 
-TEST_F(JobClaim, PassesOverThousandsThatHaveExpired)
+TEST_F(JobClaim, SkipsThousandsOfExpiredJobs)
 {
     db_.run(queue_.enqueue_many(std::vector<new_job>(5000, {"null", {.expires_in = 1s}})));
     db_.advance(1s);

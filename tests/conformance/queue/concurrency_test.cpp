@@ -63,7 +63,7 @@ TEST_F(Concurrency, RunningJobsOfAKeyStayWithinItsLimit)
     EXPECT_THAT(claim_payloads(), IsEmpty());
 }
 
-TEST_F(Concurrency, EveryKindOfEndGivesTheKeySlotToTheNext)
+TEST_F(Concurrency, AckFailLastRetryAndCancelFreeTheKeyForTheNextJob)
 {
     for (const char* character : {"1", "2", "3", "4", "5"}) {
         add(character, "k", 1, {.max_attempts = 1});
@@ -149,7 +149,7 @@ TEST_F(Concurrency, LatestLimitAppliesToAllJobsOfTheKey)
     EXPECT_EQ(claim_payloads().size(), 1U);
 }
 
-TEST_F(Concurrency, ALoweredLimitHoldsForThoseThatWaitAlready)
+TEST_F(Concurrency, ALoweredLimitAppliesToJobsThatAlreadyWait)
 {
     for (int i = 0; i < 4; ++i) {
         add("1", "k", 4);

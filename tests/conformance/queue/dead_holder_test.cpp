@@ -142,7 +142,7 @@ TEST_F(DeadHolder, EndsTheWaitForItsResultThoughNobodyClaims)
     EXPECT_EQ(state_of(worthless), expired);
 }
 
-TEST_F(DeadHolder, EndsTheWaitForItsResultWhereverItExpires)
+TEST_F(DeadHolder, ExpiryOfAPendingScheduledOrPausedJobEndsItsResultWait)
 {
     const skein::queue paused = db_.database().queue("paused");
     EXPECT_TRUE(db_.run(paused.pause()));
@@ -162,7 +162,7 @@ TEST_F(DeadHolder, EndsTheWaitForItsResultWhereverItExpires)
     EXPECT_EQ(live_jobs(), 0U);
 }
 
-TEST_F(DeadHolder, EndsAWaitThatComesLate)
+TEST_F(DeadHolder, ResultWaitBegunAfterTheLastLeaseLapsedReportsDeadAtOnce)
 {
     const std::int64_t lost = lose({.max_attempts = 1});
     db_.advance(31s);
@@ -230,7 +230,7 @@ TEST_F(DeadHolder, HoldsNoKeyOnceItHasExpired)
     }
 }
 
-TEST_F(DeadHolder, IsNotReplaced)
+TEST_F(DeadHolder, ExpiredUniqueJobIsNotReplacedByADebouncedEnqueue)
 {
     const unique_options debounce{.key = "k", .replaces_payload = true, .moves_due_time = true};
     enqueue_unique("1", debounce, 10s);
@@ -239,7 +239,7 @@ TEST_F(DeadHolder, IsNotReplaced)
     EXPECT_EQ(claim().payload(), "2");
 }
 
-TEST_F(DeadHolder, KeepsNoPlaceInItsKey)
+TEST_F(DeadHolder, FreesItsConcurrencyKeyWhenItsLastLeaseLapses)
 {
     const enqueue_options limited{.max_attempts = 1, .concurrency = {.key = "k", .limit = 1}};
     const std::int64_t lost = lose(limited);

@@ -102,7 +102,7 @@ TEST_F(DeadLetters, AreListedInTheOrderOfTheirDeaths)
     EXPECT_EQ(letters[2].state, job_state::dead);
 }
 
-TEST_F(DeadLetters, AreListedPageByPageWhateverHappensToThoseBefore)
+TEST_F(DeadLetters, AreListedPageByPageDespiteRedrivesBetweenPages)
 {
     die_many(200);
     const ids_type all = left();
@@ -176,7 +176,7 @@ TEST_F(DeadLetters, HandlesOfOneQueueAreEqual)
     EXPECT_NE(letters_, db_.database().queue("another").dead_letters());
 }
 
-TEST_F(DeadLetters, KeepTheirIdWhenAWorkerComesTooLate)
+TEST_F(DeadLetters, KeepTheirIdAndErrorAfterAStaleFail)
 {
     const std::int64_t id = enqueue();
     job held = claim();
@@ -290,7 +290,7 @@ TEST_F(DeadLetters, ArePrunedByWhicheverLimitIsReached)
     EXPECT_THAT(left(), ElementsAre(all[3], all[4], all[5]));
 }
 
-TEST_F(DeadLetters, AreUntouchedWhenAllIsCancelledBeforeTheFirstSlice)
+TEST_F(DeadLetters, AreUntouchedByAPurgeOrRedriveCancelledBeforeItBegins)
 {
     die_many(3);
     auto purging = db_.start(letters_.purge_many({.all = true}));

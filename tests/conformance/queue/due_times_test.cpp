@@ -76,7 +76,7 @@ TEST_F(DueTimes, AreShownExactlyUntilTheyHaveCome)
     EXPECT_EQ(count_listed(live_state::scheduled), 1U);
 }
 
-TEST_F(DueTimes, StayExactThroughAPauseAndBehindAKey)
+TEST_F(DueTimes, StayExactThroughAPauseAndUnderAConcurrencyKey)
 {
     enqueue("1", {.due = 200ms, .concurrency = {.key = "k"}});
     enqueue("2", {.due = 400ms, .concurrency = {.key = "k"}});
@@ -109,7 +109,7 @@ TEST_F(DueTimes, DebounceEndsAtItsMaximumWait)
     EXPECT_EQ(info_of(next).run_at, db_.now() + 2s);
 }
 
-TEST_F(DueTimes, HaveALongestWaitOnlyIfRequestsMoveThem)
+TEST_F(DueTimes, MaxWaitMustBePositiveAndRequiresMovesDueTime)
 {
     EXPECT_THROW(
         support::throw_if_refused(queue_.enqueue("1", {.unique = {.key = "k", .max_wait = 1s}})),
@@ -196,7 +196,7 @@ TEST_F(DueTimesUnderAWrongClock, BeginADelayAgainForAClaimThatIsWaiting)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(DueTimesUnderAWrongClock, BeginADelayAgainWhenADeviceLearnsTheTime)
+TEST_F(DueTimesUnderAWrongClock, RestartADelayWhenAnUnsetClockIsCorrected)
 {
     const enqueue_options debounce{
         .due = 10s, .unique = {.key = "k", .moves_due_time = true, .max_wait = 1min}};

@@ -109,7 +109,7 @@ TEST_F(JobEnding, ExpiredJobDiesWhenItsLeaseLapses)
     EXPECT_TRUE(db_.run(queue_.dead_letters().find(id)));
 }
 
-TEST_F(JobEnding, CountsOnceBesideAHeartbeatAndAnotherEnding)
+TEST_F(JobEnding, OnlyTheFirstOfTwoConcurrentSettlesWinsBesideAHeartbeat)
 {
     const std::int64_t id = enqueue();
     job held = claim();

@@ -28,7 +28,7 @@ protected:
     }
 };
 
-TEST_F(FinishedJobs, AreFoundAsTheyWere)
+TEST_F(FinishedJobs, AreFoundByIdWithTheirFieldsIntact)
 {
     const std::int64_t id = enqueue("[1]", {.priority = 7, .max_attempts = 5});
     EXPECT_EQ(db_.run(claim().retry()), retry_outcome::waiting);
@@ -69,7 +69,7 @@ TEST_F(FinishedJobs, KeepTheirHeadersAndErrors)
     EXPECT_EQ(db_.run(queue_.list_finished()).front().headers, about);
 }
 
-TEST_F(FinishedJobs, AreListedAsTheyWereFinished)
+TEST_F(FinishedJobs, AreListedInTheOrderOfFinishing)
 {
     const std::int64_t first = finish();
     const std::int64_t second = finish();
@@ -108,7 +108,7 @@ TEST_F(FinishedJobs, AreCountedAlsoWhereTheQueueHasNothingElse)
     EXPECT_EQ(pending, 2U);
 }
 
-TEST_F(FinishedJobs, AreKeptOnlyThroughHandlesThatSaySo)
+TEST_F(FinishedJobs, AreKeptOnlyIfTheQueueHandleSetsKeepFinished)
 {
     enqueue();
     EXPECT_TRUE(db_.run(claim().ack()));
@@ -144,7 +144,7 @@ TEST_F(FinishedJobs, ExcludeRolledBackAndStaleAcks)
     EXPECT_FALSE(db_.run(queue_.find(id)));
 }
 
-TEST_F(FinishedJobs, AreRemovedInPassingWhenTheirTimeIsOver)
+TEST_F(FinishedJobs, AreRemovedByLaterAcksAfterTheirRetention)
 {
     for (int iteration = 0; iteration < 5; ++iteration) {
         finish();

@@ -64,7 +64,7 @@ TEST_F(JobDeaths, SweepReportsAndLogsThem)
     EXPECT_THAT(observed.warnings(), ElementsAre(HasSubstr("its worker died")));
 }
 
-TEST_F(JobDeaths, ForgottenDeathIsNotReportedAsSuccess)
+TEST_F(JobDeaths, PrunedCancellationIsReportedAsGoneAndNotAsFinished)
 {
     const std::vector<enqueued_job> jobs =
         db_.run(queue_.enqueue_many(std::vector<new_job>(11'500, new_job{"1"})));
@@ -74,7 +74,7 @@ TEST_F(JobDeaths, ForgottenDeathIsNotReportedAsSuccess)
               job_outcome::cancelled);
 }
 
-TEST_F(JobDeaths, ForgettingThemKeepsTheOutcomeOfKeptJobsAndJobsWithResults)
+TEST_F(JobDeaths, PruningOutcomesSparesKeptJobsAndJobsWithResults)
 {
     const queue kept = db_.database().queue("kept", {.keep_finished = 1h});
     const results ends = db_.database().results();

@@ -129,7 +129,7 @@ TEST_F(JobKind, MayHaveCharactersThatJsonEscapes)
     EXPECT_EQ(db_.run(queue_.cancel_many({.kind = kind})), 1U);
 }
 
-TEST_F(JobKind, SelectsAcrossSlicesAlsoAfterThoseWithoutAMatch)
+TEST_F(JobKind, BulkFilterContinuesPastSlicesWithoutAMatch)
 {
     std::vector<new_job> jobs;
     for (int number = 0; number != 1900; ++number) {
@@ -148,7 +148,7 @@ TEST_F(JobKind, SelectsAcrossSlicesAlsoAfterThoseWithoutAMatch)
     EXPECT_EQ(db_.run(letters_.purge_many({.kind = "bill"})), 900U);
 }
 
-TEST_F(JobKind, IsAConditionAndMustNotBeEmpty)
+TEST_F(JobKind, FilterMustNotBeEmptyOrCombinedWithAll)
 {
     using support::code_of;
     EXPECT_EQ(code_of([&] { db_.run(queue_.list({.kind = ""})); }), errc::invalid_argument);

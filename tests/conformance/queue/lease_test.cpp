@@ -102,7 +102,7 @@ TEST_F(JobLease, DetachingKeepsTheLease)
     EXPECT_EQ(attempts(), "processing 1 of 3");
 }
 
-TEST_F(JobLease, HasAFenceWithAnyBytesOfItsWorker)
+TEST_F(JobLease, FenceKeepsEveryByteOfTheWorkerName)
 {
     const std::int64_t id = enqueue();
     const job_fence fence = claim({.worker = std::string_view("a\0:b", 4)}).detach();
@@ -214,7 +214,7 @@ TEST_F(AttachedJob, IsAbsentAfterTheClaimHasEnded)
     EXPECT_FALSE(attach(cancelled));
 }
 
-TEST_F(AttachedJob, HasAFenceThatEndsWithItsWorker)
+TEST_F(AttachedJob, FenceStringEndsWithTheWorkerNameAndRoundTrips)
 {
     const std::int64_t id = enqueue();
     const job_fence fence = claim({.worker = ":host:7%3A"}).detach();

@@ -64,7 +64,7 @@ TEST_F(QueueLengths, AnExpiryMayBeArbitrarilyFar)
     }
 }
 
-TEST_F(QueueLengths, WhatExpiresAtOnceIsDeadAtOnce)
+TEST_F(QueueLengths, AJobThatExpiresAtOnceIsDeadLetteredUnclaimed)
 {
     for (const std::chrono::seconds length : short_lengths) {
         const std::int64_t id = enqueue("null", {.expires_in = length});

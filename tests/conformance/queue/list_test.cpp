@@ -42,7 +42,7 @@ TEST_F(QueueList, ListsPendingJobsInTheOrderOfTheirClaim)
     EXPECT_EQ(jobs[1].state, job_state::pending);
 }
 
-TEST_F(QueueList, ListsOtherJobsInTimeOrder)
+TEST_F(QueueList, ListsScheduledJobsByDueTimeAndProcessingJobsByLeaseEnd)
 {
     const std::int64_t last = enqueue("null", {.due = 30s});
     const std::int64_t first = enqueue("null", {.due = 10s, .priority = -9});
@@ -79,7 +79,7 @@ TEST_F(QueueList, ListsPageByPage)
     }
 }
 
-TEST_F(QueueList, ListsJobsOfTheEndOfTimeOnceEach)
+TEST_F(QueueList, ListsJobsWithTheMaximumDueTimeOrLeaseOnceEach)
 {
     for (int iteration = 0; iteration < 3; ++iteration) {
         enqueue("null", {.due = std::chrono::seconds::max()});
@@ -90,7 +90,7 @@ TEST_F(QueueList, ListsJobsOfTheEndOfTimeOnceEach)
     EXPECT_EQ(list(live_state::scheduled)[0].run_at, clock::wall_time::max());
 }
 
-TEST_F(QueueList, GoesOnInAListWhateverHasHappenedToItsJobs)
+TEST_F(QueueList, CursorSurvivesCancelsAndEnqueuesBetweenPages)
 {
     std::vector<std::int64_t> all;
     for (int index = 0; index < 6; ++index) {
@@ -142,7 +142,7 @@ TEST_F(QueueList, ListsTheJobsThatAFilterSelects)
     EXPECT_THAT(listed({.payload_contains = "BOB"}), IsEmpty());
 }
 
-TEST_F(QueueList, GoesOnThroughAllStates)
+TEST_F(QueueList, PagesThroughJobsOfAllStates)
 {
     for (int index = 0; index < 4; ++index) {
         enqueue("null", {.priority = index});
@@ -182,7 +182,7 @@ TEST_F(QueueList, RefusesALimitOfZeroAndStatesThatItDoesNotList)
     EXPECT_THROW(support::throw_if_refused(queue_.list({.payload_contains = ""})), error);
 }
 
-TEST_F(QueueList, ListsJobsInTheirOrder)
+TEST_F(QueueList, PagesListScheduledThenPendingThenProcessingJobs)
 {
     const std::int64_t held = enqueue("1");
     const job claimed = claim();

@@ -50,7 +50,7 @@ TEST_F(ManyJobs, AreCancelledByTheirKey)
     EXPECT_EQ(state_of(unique), "gone");
 }
 
-TEST_F(ManyJobs, WakeThoseWhoWaitForTheirEnds)
+TEST_F(ManyJobs, CancellingThemEndsTheirResultWaits)
 {
     const std::int64_t first = enqueue("[\"a\"]");
     const std::int64_t second = enqueue("[\"b\"]");
@@ -62,7 +62,7 @@ TEST_F(ManyJobs, WakeThoseWhoWaitForTheirEnds)
     EXPECT_FALSE(second_end.is_done());
 }
 
-TEST_F(ManyJobs, AreChangedWhereTheyWait)
+TEST_F(ManyJobs, AreChangedOnlyIfPendingOrScheduled)
 {
     const std::int64_t running = enqueue("1", {.priority = 9});
     job held = claim();

@@ -128,7 +128,7 @@ TEST_F(Progress, EndsWithTheJob)
 }
 
 /// Its worker was killed in the last attempt, and nobody claims.
-TEST_F(Progress, EndsWithTheLastLease)
+TEST_F(Progress, WaitEndsWhenTheLeaseOfTheLastAttemptLapses)
 {
     enqueue("1", {.max_attempts = 1});
     job held = claim({.visibility = 30s});

@@ -46,7 +46,7 @@ TEST_F(RedrivenJobs, HaveOnlyTheAttemptsThatWereAskedFor)
     }
 }
 
-TEST_F(RedrivenJobs, AreFollowedByAWaitForTheirEnd)
+TEST_F(RedrivenJobs, ResultWaitReportsTheNewOutcome)
 {
     const std::int64_t id = redrive(die());
     auto waiting = db_.start(db_.database().results().wait(id));
@@ -141,7 +141,7 @@ TEST_F(RedrivenJobs, KeepTheScopeOfTheirUniqueKey)
     EXPECT_TRUE(add(unique).is_created());
 }
 
-TEST_F(RedrivenJobs, GoOnWithThePeriodOfTheirKey)
+TEST_F(RedrivenJobs, KeepTheOriginalPeriodOfTheirUniqueKey)
 {
     const unique_options unique{.key = "k", .period = 1min};
     const std::int64_t dead = die_with({.unique = unique});
@@ -154,7 +154,7 @@ TEST_F(RedrivenJobs, GoOnWithThePeriodOfTheirKey)
     EXPECT_TRUE(add(unique).is_created());
 }
 
-TEST_F(RedrivenJobs, HaveTheirLimitAgain)
+TEST_F(RedrivenJobs, KeepTheirConcurrencyLimit)
 {
     const enqueue_options limited{.concurrency = {.key = "c", .limit = 1}};
     redrive(die_with(limited));
@@ -195,7 +195,7 @@ TEST_F(RedrivenJobs, GoOnFromTheirCheckpoint)
     EXPECT_EQ(claim().checkpoint(), "7");
 }
 
-TEST_F(RedrivenJobs, LeaveTheirKeyToAnotherJob)
+TEST_F(RedrivenJobs, DoNotTakeTheirUniqueKeyBackFromAnotherJob)
 {
     const std::int64_t id = die_with({.unique = {.key = "u"}});
     const std::int64_t other = enqueue("2", {.unique = {.key = "u"}});

@@ -27,7 +27,7 @@ TEST_F(ReportedTimes, IncludeTheClaimOnlyWhileItsLeaseHolds)
     EXPECT_EQ(info_of(id).leased_until, running.leased_until());
 }
 
-TEST_F(ReportedTimes, FollowANegativeDelayOfARetryOrASnoozeAsOfAnEnqueue)
+TEST_F(ReportedTimes, ReflectANegativeDelayOfAnEnqueueRetryOrSnooze)
 {
     const std::int64_t id = enqueue("1", {.due = -3s});
     EXPECT_EQ(info_of(id).run_at, db_.now() - 3s);
@@ -61,7 +61,7 @@ TEST_F(ReportedTimes, HaveNothingDueWhileAPauseHoldsAllJobs)
     EXPECT_EQ(next_due(), std::nullopt);
 }
 
-TEST_F(ReportedTimes, HaveAJobDueWhoseKeyIsFilledByOneThatExpiredLongAgo)
+TEST_F(ReportedTimes, NextDueIsNowForAJobBehindAnExpiredJobOfItsKey)
 {
     enqueue("1", {.expires_in = 1s, .concurrency = {.key = "k"}});
     const std::int64_t blocked = enqueue("2", {.concurrency = {.key = "k"}});

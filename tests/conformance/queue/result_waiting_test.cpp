@@ -110,7 +110,7 @@ TEST_F(ResultWaiting, DistinguishesFinishedFromRemovedJobs)
     EXPECT_THAT(outcomes, ElementsAre("done", "cancelled", "done", "dead: NULL", "done"));
 }
 
-TEST_F(ResultWaiting, EndsWithTheResultThatIsSavedTogetherWithTheEnd)
+TEST_F(ResultWaiting, ReturnsAResultSavedInTheTransactionOfTheAck)
 {
     const std::int64_t id = enqueue();
     job held = claim();
@@ -176,7 +176,7 @@ TEST_F(ResultWaiting, EndsWithADeathByAHandlerThatDropsItsLastAttempt)
     EXPECT_EQ(outcome(wait), "dead: max attempts exceeded");
 }
 
-TEST_F(ResultWaiting, EndsWithADeathThatAWaitingClaimWakesUpFor)
+TEST_F(ResultWaiting, EndsWhenTheLastLeaseLapsesWhileAClaimWaits)
 {
     const std::int64_t id = enqueue("null", {.max_attempts = 1});
     static_cast<void>(claim({.visibility = 5s}).detach());

@@ -38,7 +38,7 @@ protected:
     }
 };
 
-TEST_F(Results, AreKeptByteForByteWhateverJobsThereAre)
+TEST_F(Results, AreKeptByteForByteForAnyJobId)
 {
     save(7, " {\"ok\":  true}\n");
     save(std::numeric_limits<std::int64_t>::min(), "null");
@@ -88,7 +88,7 @@ TEST_F(Results, AreJson)
     }
 }
 
-TEST_F(Results, OwnTheirTextFromTheCallOn)
+TEST_F(Results, SaveCopiesTheStringDuringTheCall)
 {
     std::optional<support::operation<void>> save;
     {
@@ -101,7 +101,7 @@ TEST_F(Results, OwnTheirTextFromTheCallOn)
     EXPECT_EQ(get(7), "\"a text that is not short at all, and that goes away\"");
 }
 
-TEST_F(Results, MayBeValues)
+TEST_F(Results, TypedValuesAreEncodedAsJson)
 {
     const nlohmann::json pages = {{"pages", 3}};
     db_.run(results_.save(7, pages));
@@ -141,7 +141,7 @@ TEST_F(Results, AreRolledBackWithTheirTransaction)
     EXPECT_EQ(get(7), "none");
 }
 
-TEST_F(Results, RefuseATransactionOfAnotherDatabaseAndMisuseInTheirOwn)
+TEST_F(Results, RefuseATransactionOfAnotherDatabaseAndAZeroTtlInATransaction)
 {
     manual_database elsewhere;
     const auto foreign = [&](transaction& tx) { results_.save(tx, 7, "1"); };

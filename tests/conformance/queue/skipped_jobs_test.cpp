@@ -52,7 +52,7 @@ INSTANTIATE_TEST_SUITE_P(, SkippedUniqueJob,
                          support::named({"plain", "holds_while_running", "period",
                                          "replaces_payload", "moves_due_time"}));
 
-TEST_P(SkippedUniqueJob, BeginsOnlyAfterTheCommit)
+TEST_P(SkippedUniqueJob, ExistingJobIsNotClaimedBeforeTheEnqueueCommits)
 {
     db_.run(queue_.enqueue("1", {.unique = GetParam()}));
     EXPECT_FALSE(is_claimed_before_commit(
@@ -60,7 +60,7 @@ TEST_P(SkippedUniqueJob, BeginsOnlyAfterTheCommit)
     EXPECT_EQ(db_.run(queue_.claim()).payload(), GetParam().replaces_payload ? "2" : "1");
 }
 
-TEST_P(SkippedUniqueJob, BeginsOnlyAfterTheCommitEvenIfItFallsDueEarlier)
+TEST_P(SkippedUniqueJob, ExistingJobThatFallsDueIsNotClaimedBeforeTheEnqueueCommits)
 {
     const enqueue_options options{.due = 5s, .unique = GetParam()};
     db_.run(queue_.enqueue("1", options));

@@ -41,7 +41,7 @@ INSTANTIATE_TEST_SUITE_P(OfOneBatch, JobsTogether, ::testing::Values(1, 2, 7, 8,
 
 class SetsOfJobs : public conformance::queue_fixture {};
 
-TEST_F(SetsOfJobs, AnswerOnceForAJobThatIsAcknowledgedTwice)
+TEST_F(SetsOfJobs, OnlyTheFirstOfTwoBatchAcksSucceeds)
 {
     const queue keeping = db_.database().queue("q", {.keep_finished = 1h});
     const std::vector<new_job> jobs(3, {"null"});
@@ -84,7 +84,7 @@ TEST_F(SetsOfJobs, WakeTheNextJobsOfALimitedKey)
     EXPECT_EQ(waiting.result().size(), 2U);
 }
 
-TEST_F(SetsOfJobs, GiveEachJobOfASetItsOwnAnswer)
+TEST_F(SetsOfJobs, BatchExtendRetryAndFailReportAnOutcomePerJob)
 {
     using ::testing::ElementsAre;
     enqueue("1");

@@ -52,7 +52,7 @@ TEST_F(UniqueJobs, AnEmptyKeyIsAKeyAndAJobWithoutOneIsNotUnique)
     EXPECT_TRUE(add("4", {.key = std::optional<text_ref>()}).is_created());
 }
 
-TEST_F(UniqueJobs, AClaimFreesTheKeyOfOneThatWaits)
+TEST_F(UniqueJobs, ClaimFreesTheKeyByDefault)
 {
     add("1", {.key = "k"});
     const job running = claim();
@@ -60,7 +60,7 @@ TEST_F(UniqueJobs, AClaimFreesTheKeyOfOneThatWaits)
     EXPECT_TRUE(add("2", {.key = "k"}).is_created());
 }
 
-TEST_F(UniqueJobs, OneThatWaitsOrRunsHoldsItsKeyToItsEnd)
+TEST_F(UniqueJobs, HoldsWhileRunningKeepsTheKeyUntilTheAck)
 {
     const unique_options unique{.key = "k", .holds_while_running = true};
     const enqueued_job first = add("1", unique);
@@ -82,7 +82,7 @@ TEST_F(UniqueJobs, AJobThatIsTriedAgainTakesItsKeyBack)
     EXPECT_EQ(add("2", {.key = "k"}).id, first.id);
 }
 
-TEST_F(UniqueJobs, AJobThatIsTriedAgainGoesOnWithoutAKeyThatIsTaken)
+TEST_F(UniqueJobs, RetriedJobLeavesItsKeyToANewerJobThatHasTakenIt)
 {
     const enqueued_job first = add("1", {.key = "k"});
     job running = claim();
@@ -110,7 +110,7 @@ TEST_F(UniqueJobs, APeriodKeepsTheKeyTakenAfterTheEnd)
     EXPECT_TRUE(add("3", unique).is_created());
 }
 
-TEST_F(UniqueJobs, APeriodThatIsOverLeavesTheKeyToTheJobThatWaits)
+TEST_F(UniqueJobs, WaitingJobKeepsItsKeyAfterThePeriodIsOver)
 {
     const enqueued_job first = add("1", {.key = "k", .period = 1s}, 1h);
     db_.advance(10s);
@@ -143,7 +143,7 @@ TEST_F(UniqueJobs, OnConflictTheDueTimeIsMoved)
     EXPECT_EQ(state_of(first.id), "pending");
 }
 
-TEST_F(UniqueJobs, OnConflictBothAreChanged)
+TEST_F(UniqueJobs, OnConflictPayloadAndDueTimeAreBothChanged)
 {
     add("1", {.key = "k"}, 10s);
     add("2", {.key = "k", .replaces_payload = true, .moves_due_time = true}, 20s);
@@ -152,7 +152,7 @@ TEST_F(UniqueJobs, OnConflictBothAreChanged)
     EXPECT_EQ(info_of(1).run_at, support::at(120));
 }
 
-TEST_F(UniqueJobs, AJobThatIsChangedExpiresWhenTheNewOneWouldHave)
+TEST_F(UniqueJobs, ChangedJobTakesTheExpiryOfTheLatestEnqueue)
 {
     const auto request = [&](std::optional<std::chrono::seconds> expires_in) {
         const unique_options debounce{.key = "k", .replaces_payload = true, .moves_due_time = true};
@@ -194,7 +194,7 @@ TEST_F(UniqueJobs, BatchReportsTheOutcomeOfEachJob)
     EXPECT_EQ(done[2].id, done[0].id);
 }
 
-TEST_F(UniqueJobs, WhatIsRolledBackTakesNoKey)
+TEST_F(UniqueJobs, RolledBackEnqueueTakesNoKey)
 {
     const auto enqueue_and_fail = [&](transaction& tx) {
         EXPECT_TRUE(queue_.enqueue(tx, "1", {.unique = {.key = "k"}}).is_created());
@@ -223,7 +223,7 @@ TEST_F(UniqueJobs, AJobThatWaitsAgainHoldsItsKeyAgain)
     EXPECT_EQ(add("4", {.key = "k"}).id, first.id);
 }
 
-TEST_F(UniqueJobs, ANewPayloadGetsAFreshStart)
+TEST_F(UniqueJobs, ReplacingThePayloadResetsAttemptsProgressAndCheckpoint)
 {
     const std::int64_t id = add(R"("old.csv")", {.key = "k"}).id;
     for (int attempt = 1; attempt <= 2; ++attempt) {

@@ -94,7 +94,7 @@ TEST_F(WaitAll, ZeroTimeoutReportsTheCurrentStateOfEveryJob)
     EXPECT_EQ(describe(db_.run(results_.wait_all_within(0s, ids))), expected);
 }
 
-TEST_F(WaitAll, HasOneLimitForAllJobsAndThenReportsThoseBehindALiveOne)
+TEST_F(WaitAll, HasOneTimeoutForAllJobsAndThenReportsTheStateOfEach)
 {
     const std::vector<std::int64_t> ids = enqueue_many(4);
     auto wait = db_.launch(results_.wait_all_within(10s, ids));

@@ -171,7 +171,7 @@ TEST_F(RateLimits, ArePrunedByTheAgeOfTheirWindows)
     EXPECT_EQ(prune(19s), 1U);
 }
 
-TEST_F(RateLimits, ArePrunedWhenTheyHaveAllOfTheirBurst)
+TEST_F(RateLimits, PacedLimitsArePrunedOnceTheirBurstIsRefilled)
 {
     EXPECT_TRUE(try_take(paced(1, 10s, 3, "idle")));
     EXPECT_EQ(take_all(paced(1, 10s, 3, "busy")), 3);

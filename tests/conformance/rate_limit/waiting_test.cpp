@@ -69,7 +69,7 @@ TEST_P(EachRateLimit, ServesWaitersInTheOrderOfArrival)
     }
 }
 
-TEST_P(EachRateLimit, HasOneLineForAllHandlesThatAreEqual)
+TEST_P(EachRateLimit, EqualHandlesServeTheirWaitersInOneOrder)
 {
     const rate_limit first = make_empty();
     const rate_limit second = make();
@@ -94,7 +94,7 @@ TEST_P(EachRateLimit, DoesNotAffectAnotherName)
     EXPECT_EQ(done(waiting), 0);
 }
 
-TEST_P(EachRateLimit, ServesWaitersBeforeThoseWhoTry)
+TEST_P(EachRateLimit, ServesWaitersBeforeTryTake)
 {
     const rate_limit limit = make_empty();
     const waits waiting = start_takes(limit, 1);
@@ -117,7 +117,7 @@ TEST_P(EachRateLimit, TriesDoNotDelayWaiters)
     EXPECT_EQ(done(waiting), 1);
 }
 
-TEST_P(EachRateLimit, FreezesNoWaiterWhenTheClockIsSetBack)
+TEST_P(EachRateLimit, WaiterStillGetsAPermitAfterTheClockIsSetBack)
 {
     db_.advance(100'000s);
     const rate_limit limit = make_empty();
@@ -131,7 +131,7 @@ TEST_P(EachRateLimit, FreezesNoWaiterWhenTheClockIsSetBack)
     EXPECT_EQ(done(waiting), 1);
 }
 
-TEST_P(EachRateLimit, FreezesNobodyWhoTriesWhenTheClockIsSetBack)
+TEST_P(EachRateLimit, TryTakeSucceedsWithinAPeriodAfterTheClockIsSetBack)
 {
     db_.advance(100'000s);
     const rate_limit limit = make_empty();
@@ -144,7 +144,7 @@ TEST_P(EachRateLimit, FreezesNobodyWhoTriesWhenTheClockIsSetBack)
     EXPECT_TRUE(is_taken);
 }
 
-TEST_P(EachRateLimit, FreezesNobodyWhenTheClockIsSetBackAgainAndAgain)
+TEST_P(EachRateLimit, WaitersGetPermitsThoughTheClockIsSetBackRepeatedly)
 {
     db_.advance(100'000s);
     const rate_limit limit = make_empty();
@@ -305,7 +305,7 @@ TEST_F(DatedWaiting, LeavesNoTimerBehind)
     EXPECT_TRUE(later.is_done());
 }
 
-TEST_F(DatedWaiting, NoticesAStepBackWithinAMinuteHoweverFarTheDateIs)
+TEST_F(DatedWaiting, LongWaitNoticesWithinAMinuteThatTheClockIsSetBack)
 {
     const auto waiting = start(empty_limit(24h));
     step(-20h);

@@ -175,7 +175,7 @@ TEST_F(ScheduledKeys, InvalidKeysAreRefused)
     EXPECT_FALSE(db_.run(scheduler_.find("s")));
 }
 
-TEST_F(ScheduledKeys, GoWithTheTransaction)
+TEST_F(ScheduledKeys, AreRolledBackWithTheirTransaction)
 {
     const auto undone = [&](transaction& tx) {
         scheduler_.add(tx, "s", "q", "@every 10s", "null", {.overlap = report});
@@ -210,7 +210,7 @@ protected:
     }
 };
 
-TEST_F(LastJob, IsAbsentBeforeTheFirst)
+TEST_F(LastJob, IsAbsentBeforeTheFirstOccurrence)
 {
     for (const char* const name : {"own", "shared"}) {
         const schedule found = find(name);
@@ -221,7 +221,7 @@ TEST_F(LastJob, IsAbsentBeforeTheFirst)
     }
 }
 
-TEST_F(LastJob, WaitsRunsAndIsDone)
+TEST_F(LastJob, IsReportedAsWaitingThenRunningThenFinished)
 {
     const auto running = serve();
     db_.advance(10s);

@@ -30,7 +30,7 @@ TEST_F(AddingAtEachStart, MissesNoOccurrenceHoweverOftenTheProgramRestarts)
     EXPECT_EQ(jobs(), 10U);
 }
 
-TEST_F(AddingAtEachStart, CatchesUpOnWhatItMissedWhileItWasDown)
+TEST_F(AddingAtEachStart, CatchesUpOnceOnAnOccurrenceMissedDuringDowntime)
 {
     live(2h, "0 3 * * *");
     db_.advance(2h); // 03:00 passes
@@ -70,7 +70,7 @@ TEST_F(AddingAtEachStart, AcceptsAScheduleThatHasEnded)
     EXPECT_EQ(jobs(), 3U);
 }
 
-TEST_F(AddingAtEachStart, KeepsTheNextOccurrenceWhateverElseIsNew)
+TEST_F(AddingAtEachStart, KeepsTheNextOccurrenceIfTheExpressionIsUnchanged)
 {
     add("s", "0 * * * *");
     db_.advance(2h);
@@ -95,7 +95,7 @@ TEST_F(AddingAtEachStart, KeepsTheNextOccurrenceWhateverElseIsNew)
     EXPECT_EQ(find("s").next_at, at(3600));
 }
 
-TEST_F(AddingAtEachStart, BeginsAnewWithAnotherExpression)
+TEST_F(AddingAtEachStart, ChangedExpressionResetsTheNextOccurrenceAndTheRunCount)
 {
     add("s", "@every 1h", {.runs = 1});
     db_.advance(100min);
@@ -114,7 +114,7 @@ TEST_F(AddingAtEachStart, BeginsAnewWithAnotherExpression)
     EXPECT_EQ(find("s").next_at, at(43200 - 3600));
 }
 
-TEST_F(AddingAtEachStart, LeavesAPausedOneAloneAndItsOccurrencesMissed)
+TEST_F(AddingAtEachStart, KeepsASchedulePausedAndCatchesUpAfterTheResume)
 {
     add("s", "@every 1h");
     EXPECT_TRUE(db_.run(scheduler_.pause("s")));

@@ -36,7 +36,7 @@ TEST_F(Scheduler, EnqueuesAtTheOccurrenceAndNotBefore)
     EXPECT_FALSE(running.is_done());
 }
 
-TEST_F(Scheduler, EnqueuesWhatTheScheduleSays)
+TEST_F(Scheduler, EnqueuesWithTheQueuePayloadAndOptionsOfTheSchedule)
 {
     db_.run(scheduler_.add("s", "mail", "@every 10s", R"({"a":1})",
                            {.priority = 7, .expires_in = 60s, .max_attempts = 9}));
@@ -53,7 +53,7 @@ TEST_F(Scheduler, EnqueuesWhatTheScheduleSays)
     EXPECT_EQ(all.front().created_at, at(110));
 }
 
-TEST_F(Scheduler, GivesTheJobToWhoeverWaitsForIt)
+TEST_F(Scheduler, OccurrenceWakesAWaitingClaim)
 {
     auto claiming = db_.launch(db_.database().queue("q").claim());
     add("s", "@every 10s");
@@ -82,7 +82,7 @@ TEST_F(Scheduler, NoticesChangesOfItsOwnDatabase)
     EXPECT_EQ(jobs(), 4U);
 }
 
-TEST_F(Scheduler, IsTakenOverWhenOneIsCancelled)
+TEST_F(Scheduler, SecondSchedulerTakesOverWhenTheFirstIsCancelled)
 {
     add("s", "@every 10s");
     auto first = serve();
@@ -224,7 +224,7 @@ TEST_F(Scheduler, EnqueuesNothingByHandWithoutASchedule)
     EXPECT_EQ(jobs(), 0U);
 }
 
-TEST_F(Scheduler, EnqueuesByHandWhatIsPausedOrOver)
+TEST_F(Scheduler, ManualRunWorksForAPausedOrEndedSchedule)
 {
     add("s", "@every 10s");
     db_.run(scheduler_.pause("s"));
@@ -239,7 +239,7 @@ TEST_F(Scheduler, EnqueuesByHandWhatIsPausedOrOver)
     EXPECT_EQ(find("over").runs_left, 0);
 }
 
-TEST_F(Scheduler, GivesAJobMadeByHandToWhoeverWaitsForIt)
+TEST_F(Scheduler, ManualRunWakesAWaitingClaim)
 {
     add("s", "@every 10s");
     auto claiming = db_.launch(db_.database().queue("q").claim());
@@ -263,7 +263,7 @@ TEST_F(Scheduler, ManualRunObeysTheOverlapPolicy)
     EXPECT_TRUE(run_now()->is_created());
 }
 
-TEST_F(Scheduler, GivesEachOccurrenceOneJobHoweverManyRun)
+TEST_F(Scheduler, EnqueuesOneJobPerOccurrenceHoweverManySchedulersRun)
 {
     add("shared", "@every 1s");
     add("own", "CRON_TZ=UTC * * * * * *");
@@ -319,7 +319,7 @@ TEST_F(Scheduler, FiresOnTimeThoughTimePassesWhileItAsksTheDatabase)
     }
 }
 
-TEST_F(Scheduler, MayBeEditedWhileOthersTick)
+TEST_F(Scheduler, ChangingAScheduleWhileAnotherProcessFiresItLosesNoOccurrence)
 {
     add("s", "@every 1s");
     manual_database second = db_.beside();
@@ -368,7 +368,7 @@ TEST_F(Scheduler, EnqueuesNothingByHandInTheTransactionOfAnotherDatabase)
     db_.run(db_.database().transaction(mix));
 }
 
-TEST_F(Scheduler, EnqueuesNothingByHandWhenThatIsCancelledInTime)
+TEST_F(Scheduler, ManualRunThatIsCancelledEarlyEnqueuesNothing)
 {
     add("s", "@every 10s");
     auto running = db_.start(scheduler_.run_now("s"));

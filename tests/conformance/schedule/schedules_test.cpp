@@ -124,7 +124,7 @@ TEST_F(Schedules, StayPausedWhenTheyAreAddedAgain)
     EXPECT_TRUE(find("s").is_paused);
 }
 
-TEST_F(Schedules, ReportTheSoonestOfThoseThatAreNotPaused)
+TEST_F(Schedules, NextDueIsTheEarliestOccurrenceOfUnpausedSchedules)
 {
     EXPECT_FALSE(db_.run(scheduler_.next_due()));
     add("a", "@every 10s");
@@ -140,7 +140,7 @@ TEST_F(Schedules, RefuseAZoneThatTheSystemDoesNotHave)
     EXPECT_TRUE(db_.run(scheduler_.list()).empty());
 }
 
-TEST_F(Schedules, RefuseWhatHasNoOccurrence)
+TEST_F(Schedules, ScheduleWithoutAnOccurrenceIsRefused)
 {
     EXPECT_THAT(refusal("0 0 30 2 *"), HasSubstr("no occurrence within 100 years"));
     EXPECT_THAT(refusal("0 * * * *", {.ends_at = at(200)}), HasSubstr("before the schedule ends"));

@@ -47,7 +47,7 @@ TEST_F(SchedulesInATransaction, AreAsBeforeWhenItIsRolledBack)
     EXPECT_EQ(find("s").next_at, at(110));
 }
 
-TEST_F(SchedulesInATransaction, AreAsBeforeWhenOnlyTheCallIsRefused)
+TEST_F(SchedulesInATransaction, RefusedAddChangesNothingThoughTheTransactionCommits)
 {
     add("s", "@every 10s");
     transact([&](transaction& tx) {

@@ -54,7 +54,7 @@ TEST_F(StreamConsumer, HandsOutKeys)
     EXPECT_EQ(db_.run(who.next()).key, "customer-3");
 }
 
-TEST_F(StreamConsumer, HandsOutMany)
+TEST_F(StreamConsumer, NextManyReturnsEventsInBatches)
 {
     publish_many(250);
     consumer who = consume();

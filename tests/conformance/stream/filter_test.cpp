@@ -104,7 +104,7 @@ TEST_F(StreamFilter, EmptyFilterEndsPagesLikeOneThatSelectsAll)
     EXPECT_FALSE(read({}, all.back()).next);
 }
 
-TEST_F(StreamFilter, EndsAPageThatLeavesOutManyAndGoesOnBehindThem)
+TEST_F(StreamFilter, PageEndsAfterAThousandFilteredOutEventsAndTheNextContinues)
 {
     publish_many(2500);
     const std::int64_t rare = publish_about("rare");
@@ -148,7 +148,7 @@ TEST_F(StreamFilter, SelectsNothingInANewDatabase)
     EXPECT_THAT(db_.run(db_.database().transaction(look)), IsEmpty());
 }
 
-TEST_F(StreamFilter, RefusesWhatTheOtherReadsRefuse)
+TEST_F(StreamFilter, RefusesAnInvalidCountAndATransactionOfAnotherDatabase)
 {
     for (const std::size_t max_count : {0U, 1001U}) {
         EXPECT_EQ(code_of([&] { return stream_.read_since(0, max_count, {.key = "ann"}); }),

@@ -115,7 +115,7 @@ TEST_F(StreamPruning, RequiresACriterion)
     EXPECT_THAT(left(), ElementsAre(1));
 }
 
-TEST_F(StreamPruning, WakesNobodyWhoHasReadIt)
+TEST_F(StreamPruning, DoesNotWakeAConsumerThatHasReadThePrunedEvents)
 {
     publish_many(5);
     consumer who = consume();

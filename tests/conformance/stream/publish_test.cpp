@@ -229,7 +229,7 @@ TEST_F(StreamHeaders, ReachConsumersThatWait)
     EXPECT_EQ(wait.result().headers, about_);
 }
 
-TEST_F(StreamHeaders, AreGivenToEachOfMany)
+TEST_F(StreamHeaders, AreStoredPerEventByPublishMany)
 {
     const std::array<new_event, 3> events{new_event{"1", {.headers = &about_}}, new_event{"2"},
                                           new_event{"3", {.headers = &other_}}};

@@ -59,7 +59,7 @@ TEST_F(BatchRelay, DeliversABatchWhenItIsFullOrOverdue)
     EXPECT_EQ(saved("r"), 5);
 }
 
-TEST_F(BatchRelay, LeavesABatchThatFillsToTheNextRelayWhenItStops)
+TEST_F(BatchRelay, StopLeavesAnIncompleteBatchToTheNextRelay)
 {
     publish_many(2);
     auto first = start_relay({.max_wait = 1h});

@@ -55,7 +55,7 @@ TEST_F(Relay, GivesTheSinkAllOfTheEvent)
     EXPECT_EQ(got[0].created_at.time_since_epoch(), 100s);
 }
 
-TEST_F(Relay, KeepsTheIdUntilTheSinkEnds)
+TEST_F(Relay, EventIdStaysValidUntilTheSinkEnds)
 {
     publish_many(2);
     std::vector<std::string> ids;
@@ -168,7 +168,7 @@ TEST_F(Relay, ASinkMayThrowAnything)
     EXPECT_EQ(calls, 2);
 }
 
-TEST_F(Relay, OnlyOneOfANameRunsAndTheNextTakesOver)
+TEST_F(Relay, OnlyOneRelayPerNameRunsAndTheNextTakesOver)
 {
     publish();
     is_held_ = true;
@@ -194,7 +194,7 @@ TEST_F(Relay, DifferentNamesOrTopicsRunConcurrently)
     EXPECT_THAT(calls_, ElementsAre("orders:1", "orders:1", "other:2"));
 }
 
-TEST_F(Relay, SavesWhatWasTakenBeforeItPauses)
+TEST_F(Relay, SavesTheOffsetOfDeliveredEventsBeforeABackoff)
 {
     publish_many(5);
     const auto refuse_the_third = [this](std::string_view /*id*/,
@@ -291,7 +291,7 @@ TEST_F(Relay, EndsWhenEventsWereRemovedBeforeTheyWereHandedOut)
     EXPECT_THAT(taken_, ElementsAre(3));
 }
 
-TEST_F(Relay, KeepsWhatItHasNotHandedOutFromBeingPruned)
+TEST_F(Relay, KeepsUndeliveredEventsFromBeingPruned)
 {
     publish_many(2);
     is_held_ = true;

@@ -56,7 +56,7 @@ TEST_F(StreamSaving, KeepsTheSavedOffsetIfNothingWasDelivered)
     EXPECT_EQ(saved(), 2);
 }
 
-TEST_F(StreamSaving, MayBeAheadOfWhatWasHandedOut)
+TEST_F(StreamSaving, SavedOffsetMayBeAheadOfTheDeliveredEvents)
 {
     publish_many(5);
     consumer who = consume();

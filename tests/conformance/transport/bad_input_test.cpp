@@ -160,7 +160,7 @@ TEST_F(TransportBadInput, ParksMayBeArbitrarilyLong)
     }
 }
 
-TEST_F(TransportBadInput, ZeroAndNegativeDelaysAreAtOnce)
+TEST_F(TransportBadInput, NackWithAZeroOrNegativeDelayRedeliversAtOnce)
 {
     for (const duration delay :
          {duration(0), duration(-1e-300), duration(-1h), -duration::max(), duration(-infinite)}) {

@@ -263,7 +263,7 @@ protected:
     skein::transport transport_ = db_.database().transport();
 };
 
-TEST_F(TransportOperationsTogether, MayEndInDifferentWays)
+TEST_F(TransportOperationsTogether, MixedAcksAndNacksEachTakeEffect)
 {
     std::vector<message> claimed = db_.run(transport_.claim_many(group_count));
     std::vector<operation<bool>> ends;

@@ -64,7 +64,7 @@ TEST_P(TransportPriority, IsKeptWhileTheGroupHasMessages)
     EXPECT_EQ(harness_.claim_payload(), "e2");
 }
 
-TEST_P(TransportPriority, EveryFloorTakesWhatIsAtOrAboveIt)
+TEST_P(TransportPriority, EveryMinPriorityClaimsOnlyGroupsAtOrAboveIt)
 {
     for (int floor = 0; floor <= 4; ++floor) {
         for (int priority = 0; priority <= 4; ++priority) {
@@ -166,7 +166,7 @@ TEST_P(TransportRouting, ClaimCanIncludeGroupsWithoutAKey)
     EXPECT_EQ(harness_.claim_payload(request), "none");
 }
 
-TEST_P(TransportRouting, WaitersForGroupsWithoutKeyStandInALineOfTheirOwn)
+TEST_P(TransportRouting, WaiterThatAcceptsKeylessGroupsIsNotBlockedByOneThatDoesNot)
 {
     claim_request request = of_keys({"a"});
     auto of_key = harness_.start_claim(request);

@@ -173,7 +173,7 @@ TEST_P(TransportDelivery, EqualPayloadsAreTwoMessages)
     EXPECT_THAT(harness_.serve(3), ElementsAre("same", "same", "none"));
 }
 
-TEST_P(TransportDelivery, SeenByOthersOnceItIsCommitted)
+TEST_P(TransportDelivery, CommittedMessageIsVisibleToOtherConnections)
 {
     harness_.publish("g", "e1");
     other().publish("g", "e2");

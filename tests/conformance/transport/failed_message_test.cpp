@@ -136,7 +136,7 @@ TEST_F(FailedMessage, MovesBehindTheMessagesOfAnotherGroup)
                                      Pair("skein-seq", "2"), Pair("skein-error", "why")));
 }
 
-TEST_F(FailedMessage, KeepsItsFirstPlaceWhenItMovesAgain)
+TEST_F(FailedMessage, KeepsItsOriginHeadersWhenItMovesAgain)
 {
     publish("a", "m");
     EXPECT_TRUE(db_.run(claim().fail("one", to_group{"b"})));
@@ -158,7 +158,7 @@ TEST_F(FailedMessage, GivesTheNewGroupItsRoutingKey)
     EXPECT_TRUE(db_.run(transport_.try_claim({.routing = {.keys = keys}})));
 }
 
-TEST_F(FailedMessage, WakesWhoeverWaitsForTheNext)
+TEST_F(FailedMessage, WakesAClaimThatWaitsForTheNextMessageOfItsGroup)
 {
     publish("g", "1");
     publish("g", "2");
@@ -170,7 +170,7 @@ TEST_F(FailedMessage, WakesWhoeverWaitsForTheNext)
     EXPECT_EQ(next.result().payload(), "2");
 }
 
-TEST_F(FailedMessage, IsLeftAloneWhenSomebodyElseHasIt)
+TEST_F(FailedMessage, StaleHolderCannotMoveAReclaimedMessage)
 {
     publish("g", "m");
     message slow = claim({.visibility = 1s});

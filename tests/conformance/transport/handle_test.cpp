@@ -56,7 +56,7 @@ TEST_F(MessageLease, LapsedMessageGetsItsTurnBesideBusyGroups)
     EXPECT_THAT(serve(), ElementsAre("1", "parked", "busy", "busy"));
 }
 
-TEST_F(MessageLease, EndsOnceBesideAHeartbeatAndAnotherEnding)
+TEST_F(MessageLease, ConcurrentExtendAckAndNackSettleTheMessageOnce)
 {
     publish("a", "2");
     message held = claim();
@@ -70,7 +70,7 @@ TEST_F(MessageLease, EndsOnceBesideAHeartbeatAndAnotherEnding)
     EXPECT_THAT(serve(), ::testing::ElementsAre("2"));
 }
 
-TEST_F(MessageLease, EndsInItsOwnWayBesideOthers)
+TEST_F(MessageLease, ConcurrentAckParkAndNackEachSettleTheirOwnMessage)
 {
     serve();
     std::vector<message> held;

@@ -41,7 +41,7 @@ TEST_P(TransportInspection, CountsMessagesByTheirState)
     EXPECT_EQ(counts.oldest_waiting_group, "leased");
 }
 
-TEST_P(TransportInspection, CountsWhatHasEndedAsWaiting)
+TEST_P(TransportInspection, CountsMessagesAsWaitingOnceTheirLeaseOrParkHasEnded)
 {
     fill();
     harness_.set_time(130);
@@ -114,7 +114,7 @@ TEST_P(TransportInspection, ReportsGroupsInPages)
     EXPECT_EQ(groups({}, {.limit = static_cast<std::size_t>(-1)}).size(), 6U);
 }
 
-TEST_P(TransportInspection, ReportsTheGroupsThatAreWanted)
+TEST_P(TransportInspection, ReportsOnlyGroupsThatMatchTheFilter)
 {
     fill();
     harness_.publish("free 2", "m", 3);

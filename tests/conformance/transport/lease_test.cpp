@@ -235,7 +235,7 @@ TEST_P(TransportLease, ExtendCanBringItsEndNearer)
     EXPECT_EQ(harness_.claim_payload(), "m");
 }
 
-TEST_P(TransportLease, ExtendRevivesALapsedOneThatNobodyTook)
+TEST_P(TransportLease, ExtendRevivesALapsedLeaseThatWasNotReclaimed)
 {
     harness_.publish("g", "m");
     const auto claimed = harness_.claim(for_seconds(10)).value();

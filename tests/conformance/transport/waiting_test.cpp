@@ -58,7 +58,7 @@ TEST_P(TransportWaiting, ClaimSeesTheNextMessageOnceTheOneBeforeIsAcknowledged)
     EXPECT_EQ(outcome(claim), "e2");
 }
 
-TEST_P(TransportWaiting, ClaimSeesThatOthersAcknowledge)
+TEST_P(TransportWaiting, ClaimWakesWhenAnotherConnectionAcks)
 {
     harness_.publish("g", "e1");
     harness_.publish("g", "e2");
@@ -70,7 +70,7 @@ TEST_P(TransportWaiting, ClaimSeesThatOthersAcknowledge)
     EXPECT_EQ(outcome(claim), "e2");
 }
 
-TEST_P(TransportWaiting, ClaimSeesWhatIsGivenBack)
+TEST_P(TransportWaiting, ClaimWakesWhenAMessageIsNacked)
 {
     harness_.publish("g", "m");
     const auto first = harness_.claim().value();
@@ -90,7 +90,7 @@ TEST_P(TransportWaiting, ClaimWakesWhenALeaseEnds)
     EXPECT_EQ(outcome(claim), "m");
 }
 
-TEST_P(TransportWaiting, ClaimWakesWhenALeaseOfAnotherEnds)
+TEST_P(TransportWaiting, ClaimWakesWhenALeaseOfAnotherConnectionLapses)
 {
     harness_.publish("g", "m");
     auto claim = harness_.start_claim_within(0);
@@ -177,7 +177,7 @@ TEST_P(TransportWaiting, EveryWaiterIsServedByOneBurst)
     EXPECT_THAT(served, ::testing::ElementsAreArray(all));
 }
 
-TEST_P(TransportWaiting, ALimitIsMeasuredByTheSteadyClock)
+TEST_P(TransportWaiting, TimeoutIsMeasuredByTheSteadyClock)
 {
     auto claim = harness_.start_claim_within(5);
     harness_.set_wall(10'000);

@@ -315,7 +315,7 @@ TEST_P(StoredDatabase, ResumesConsumersAfterTheirOffsets)
     EXPECT_EQ(db_.run(database_.stream("outbox").read_since(0)).size(), 1U);
 }
 
-TEST_P(StoredDatabase, NotifiesListenersOfWhatIsNew)
+TEST_P(StoredDatabase, DeliversOnlyNewNotificationsToAListener)
 {
     listener news = db_.run(database_.channel("news").listen());
     EXPECT_GT(db_.run(database_.channel("news").notify("3")), 3);
@@ -391,13 +391,13 @@ TEST_P(StoredWorkers, AreListedWithTheirTotals)
     EXPECT_EQ(contents.transport_totals.at("second").retried, 1);
 }
 
-TEST_P(StoredWorkers, HaveLeftTheErrorOfAParkedMessage)
+TEST_P(StoredWorkers, ParkedMessageKeepsItsLastError)
 {
     const transport second = database_.transport({.prefix = "second"});
     EXPECT_EQ(db_.run(second.peek("failing")).value().last_error, "HTTP 503");
 }
 
-TEST_P(StoredWorkers, HaveLeftThrottledJobsThatRunInTheirTurns)
+TEST_P(StoredWorkers, ThrottledJobsStillRunAtTheirRate)
 {
     const queue jobs = database_.queue("throttled");
     const auto handler = throttled(database_.rate_limit("hosts", paced(1, 1h)), do_nothing);

@@ -34,7 +34,7 @@ TYPED_TEST(CancelledWait, TakesNothingAndLeavesNothingBehind)
     }
 }
 
-TYPED_TEST(CancelledWait, LosesNothingAtWhateverMomentThatComes)
+TYPED_TEST(CancelledWait, LosesNothingAtAnyCancellationPoint)
 {
     scene<TypeParam> env;
     std::map<bool, int> outcomes;
@@ -79,7 +79,7 @@ TYPED_TEST(CancelledWait, TakesNothingWhenCancelledAtItsTimeout)
     }
 }
 
-TYPED_TEST(CancelledWait, LeavesTheOthersToWait)
+TYPED_TEST(CancelledWait, DoesNotAffectOtherWaiters)
 {
     scene<TypeParam> env;
     auto waits = env.start_many(3);
@@ -94,7 +94,7 @@ template <class Kind>
 class CancelledExclusiveWait : public ::testing::Test {};
 TYPED_TEST_SUITE(CancelledExclusiveWait, exclusive_kinds, kind_names);
 
-TYPED_TEST(CancelledExclusiveWait, HandsItsWakeUpOnAtEveryPoint)
+TYPED_TEST(CancelledExclusiveWait, PassesItsWakeUpToTheNextWaiterAtAnyCancellationPoint)
 {
     scene<TypeParam> env;
     bool is_done_before = false;

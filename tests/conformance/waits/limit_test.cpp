@@ -28,7 +28,7 @@ TYPED_TEST(WaitWithALimit, ZeroTimeoutReturnsAtOnce)
     EXPECT_TRUE(env.try_now());
 }
 
-TYPED_TEST(WaitWithALimit, ReturnsWhatIsThereEvenWithoutTimeToWait)
+TYPED_TEST(WaitWithALimit, ReturnsAnAvailableResultEvenWithANegativeTimeout)
 {
     scene<TypeParam> env;
     env.serve();
@@ -50,7 +50,7 @@ TYPED_TEST(WaitWithALimit, TimeoutReturnsNothingAndLeavesNothingBehind)
     EXPECT_TRUE(env.try_now());
 }
 
-TYPED_TEST(WaitWithALimit, ReturnsWhatComesInTime)
+TYPED_TEST(WaitWithALimit, ReturnsAResultThatArrivesBeforeTheTimeout)
 {
     scene<TypeParam> env;
     auto wait = env.start_within(5s);

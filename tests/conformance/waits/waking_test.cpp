@@ -12,7 +12,7 @@ template <class Kind>
 class EveryWait : public ::testing::Test {};
 TYPED_TEST_SUITE(EveryWait, every_kind, kind_names);
 
-TYPED_TEST(EveryWait, EndsAtOnceWithWhatIsThere)
+TYPED_TEST(EveryWait, EndsAtOnceIfAResultIsAvailable)
 {
     scene<TypeParam> env;
     env.serve();

@@ -25,7 +25,7 @@ protected:
     }
 };
 
-TEST_F(JobInABatch, KeepsItsMarkWhenTheHandlerThrows)
+TEST_F(JobInABatch, KeepsItsMarkedOutcomeWhenTheHandlerThrows)
 {
     add_jobs(6);
     action_ = [](batch<int>& jobs) {
@@ -69,7 +69,7 @@ TEST_F(JobInABatch, IsLeftOutIfItCannotBeDecodedOrHasAnotherKind)
     EXPECT_THAT(state_of(1), HasSubstr("dead: the payload cannot be decoded"));
 }
 
-TEST_F(JobInABatch, DiesAloneIfItMakesTheHandlerThrow)
+TEST_F(JobInABatch, OnlyTheJobThatMakesTheHandlerThrowBecomesADeadLetter)
 {
     add_jobs(3);
     action_ = [this](batch<int>& jobs) {
@@ -85,7 +85,7 @@ TEST_F(JobInABatch, DiesAloneIfItMakesTheHandlerThrow)
     expect_only_job_two_dead("hopeless");
 }
 
-TEST_F(JobInABatch, DiesAloneIfItMakesTheHandlerHang)
+TEST_F(JobInABatch, OnlyTheJobThatMakesTheHandlerHangBecomesADeadLetter)
 {
     add_jobs(3, {.max_attempts = 2});
     action_ = [this](batch<int>& jobs) { waits_at_gate_ = has_job_two(jobs); };
@@ -137,7 +137,7 @@ TEST_F(JobInABatch, LeavesABatchThatFillsIfItIsCancelledOrAskedToStop)
     stop(run);
 }
 
-TEST_F(JobInABatch, CostsTheOthersNoAttemptIfItIsCancelledOrAskedToStop)
+TEST_F(JobInABatch, CancellingOrStoppingOneJobCostsTheOtherJobsNoAttempt)
 {
     add_jobs(4, {.max_attempts = 2});
     waits_at_gate_ = true;

@@ -57,7 +57,7 @@ TEST_F(CancelledHandler, FailsByItsTimeLimitAtEachAwait)
     }
 }
 
-TEST_F(CancelledHandler, IsRememberedWhenItIsCancelledBetweenTwoAwaits)
+TEST_F(CancelledHandler, CancellationBetweenTwoAwaitsIsNotLost)
 {
     blocked_ = steps; // nowhere
     const auto handler = stepping();

@@ -44,7 +44,7 @@ TEST_F(Drain, RunsWhatHandlersEnqueueMeanwhile)
     EXPECT_EQ(drain(queue_, handler).finished, 6U);
 }
 
-TEST_F(Drain, RunsOneAfterTheOther)
+TEST_F(Drain, RunsOneJobAtATimeByDefault)
 {
     for (int i = 0; i < 5; ++i) {
         enqueue();
@@ -76,7 +76,7 @@ TEST_F(Drain, ObeysItsConcurrency)
     EXPECT_EQ(draining.result().finished, 5U);
 }
 
-TEST_F(Drain, RunsAgainWhatIsDueAgain)
+TEST_F(Drain, RetriesAFailedJobOnlyOnceItsBackoffIsOver)
 {
     enqueue("1", {.max_attempts = 3});
     const worker_options soon{.backoff = {.initial = 1s, .max = 1s}};
@@ -88,7 +88,7 @@ TEST_F(Drain, RunsAgainWhatIsDueAgain)
     EXPECT_EQ(drain(queue_, act, soon), drain_counts{.dead = 1});
 }
 
-TEST_F(Drain, RunsWhatIsDueAgainAtOnce)
+TEST_F(Drain, RetriesAJobWithoutBackoffInTheSameDrain)
 {
     enqueue("1", {.max_attempts = 3});
     EXPECT_EQ(drain(queue_, act, {.backoff = {.initial = 0s}}),
@@ -163,7 +163,7 @@ TEST_F(Drain, FiresTheSchedulesThatAreDueAndRunsTheirJobs)
     EXPECT_EQ(db_.run(db_.database().queue("other").counts()).pending, 1U);
 }
 
-TEST_F(Drain, FiresTheSchedulesOfAChoice)
+TEST_F(Drain, FiresTheSchedulesOfEveryQueueInAQueueChoice)
 {
     db_.run(db_.database().scheduler().add("s", "other", "@every 10s", "0"));
     db_.advance(10s);

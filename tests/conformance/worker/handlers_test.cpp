@@ -70,7 +70,7 @@ TEST_F(Handlers, AreCalledByTheKindOfTheJob)
     EXPECT_EQ(db_.run(db_.database().results().get(id)), R"("sent")");
 }
 
-TEST_F(Handlers, ReadWhatOtherProgramsWrite)
+TEST_F(Handlers, DecodeEnvelopesWrittenByOtherPrograms)
 {
     enqueue(R"({"kind":"email","payload":{"to":"ben"}})");
     enqueue("\n{ \"since\" : [1, {\"kind\":\"no\", \"a\\\"}\":\"]\"}] , \"payload\" : "
@@ -111,7 +111,7 @@ TEST_F(Handlers, LeaveAllOtherJobsToTheFallback)
     EXPECT_THAT(refusal(twice, errc::invalid_argument), HasSubstr("two fallbacks"));
 }
 
-TEST_F(Handlers, MakeADeadLetterOfWhatHasNoKind)
+TEST_F(Handlers, MakeADeadLetterOfAPayloadWithoutAValidEnvelope)
 {
     for (const char* payload :
          {"7", "null", "[]", "{}", R"("kind")", R"({"kind":"email"})", R"({"payload":1})",

@@ -182,7 +182,7 @@ TEST_F(Heartbeat, ExtendsALeaseThatIsOverBeforeTheWorkerGetsIt)
     other.settle();
 }
 
-TEST_F(Heartbeat, KeepsOtherClaimsOfTheDatabaseObjectFromTheJobAfterAJump)
+TEST_F(Heartbeat, BlocksOtherClaimsOfTheSameDatabaseObjectAfterAClockJump)
 {
     enqueue();
     start_worker(queue_, {.concurrency = 1});

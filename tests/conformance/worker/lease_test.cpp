@@ -70,7 +70,7 @@ TEST_F(WorkerLease, LastsHalfAMinuteByDefaultAndGrowsToFiveMinutes)
     gate_.open();
 }
 
-TEST_F(WorkerLease, IsThatOfTheQueueIfTheQueueHasOne)
+TEST_F(WorkerLease, UsesTheVisibilityOfTheQueueIfItIsSet)
 {
     enqueue();
     const auto handler = [this](job&) -> asio::awaitable<void> { co_await gate_.pass(); };
@@ -186,7 +186,7 @@ TEST_F(WorkerLease, HandlerThatHasSettledItsJobIsNotCancelled)
     stop(run);
 }
 
-TEST_F(WorkerLease, HandlerCannotMakeItShorterThanTheWorkers)
+TEST_F(WorkerLease, HandlerCannotShortenItBelowTheVisibilityOfTheWorker)
 {
     enqueue();
     const auto handler = [this](job& held) -> asio::awaitable<void> {

@@ -60,7 +60,7 @@ TEST_F(Middleware, ActsBeforeAndAfterTheHandlerAndKeepsItsResult)
     EXPECT_EQ(result_of(id), "8");
 }
 
-TEST_F(Middleware, GoesAroundHandlersAndInsideThem)
+TEST_F(Middleware, CanWrapAHandlerSetAndASingleHandlerInTheSet)
 {
     const auto handler = [this](std::string_view payload) -> asio::awaitable<void> {
         seen_.emplace_back(payload);
@@ -76,7 +76,7 @@ TEST_F(Middleware, GoesAroundHandlersAndInsideThem)
                                    "before every", "2", "after every"));
 }
 
-TEST_F(Middleware, SeesFailuresAndDecidesAboutThem)
+TEST_F(Middleware, CanPropagateSwallowOrReplaceAHandlersException)
 {
     const auto failing = [](int number) -> asio::awaitable<int> {
         if (number == 7) {

@@ -67,7 +67,7 @@ TEST_F(Prefetch, StopsOnceThePayloadsReachSixteenMebibytes)
     stop(run);
 }
 
-TEST_F(Prefetch, LeasesOnlyThatManyAheadAndKeepsTheirOrder)
+TEST_F(Prefetch, LeasesAtMostThePrefetchCountAheadAndKeepsJobOrder)
 {
     add(9);
     auto run = start_prefetching(4);
@@ -136,7 +136,7 @@ TEST_F(Prefetch, NeverStartsAJobThatWasCancelledOrAskedToStop)
     stop(run);
 }
 
-TEST_F(Prefetch, PutsNoLastAttemptAtStakeWhileAnotherJobRuns)
+TEST_F(Prefetch, SkipsJobsInTheirLastAttemptWhileAnotherJobRuns)
 {
     add(20, {.max_attempts = 1});
     const auto handler = [this](job& held) -> asio::awaitable<void> {

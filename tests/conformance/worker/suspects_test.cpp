@@ -130,7 +130,7 @@ TEST_F(WorkerAfterACrash, SharesItsOneSuspectWithTheOtherRunsOfItsDatabaseObject
     stop(second);
 }
 
-TEST_F(WorkerAfterACrash, LeavesSuspectsToClaimsByHand)
+TEST_F(WorkerAfterACrash, DoesNotKeepManualClaimsFromTakingSuspects)
 {
     enqueue_suspects(3);
     auto run = start(handler());

@@ -256,7 +256,7 @@ TEST_F(Throttle, AllJobsShareOneLimitIfThereIsNoKey)
     EXPECT_FALSE(db_.run(limit.try_take()));
 }
 
-TEST_F(Throttle, TakesAPermitForEachAttemptAndCountsOnlyThose)
+TEST_F(Throttle, TakesAPermitPerAttemptAndWaitingUsesNoAttempt)
 {
     add("broken", 1, {.max_attempts = 3});
     auto run = start_retrying(limited(paced(1, 5s)));
@@ -292,7 +292,7 @@ TEST_F(Throttle, AppliesAHigherRateToWaitingJobsAtOnce)
     stop(run);
 }
 
-TEST_F(Throttle, SpeedsUpAListThatAnEarlierWorkerHasLeft)
+TEST_F(Throttle, SpeedsUpJobsThatASlowerWorkerHasLeftWaiting)
 {
     const auto wait_at_gate = [this](job& /*held*/) { return gate_.pass(); };
     const auto host = [](job& /*held*/) { return "a"; };

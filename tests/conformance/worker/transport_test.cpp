@@ -79,7 +79,7 @@ TEST_F(TransportWorker, GivesTheMessageAndItsPayload)
     stop(run);
 }
 
-TEST_F(TransportWorker, GivesBackWhatHasFailedWithAGrowingPause)
+TEST_F(TransportWorker, RetriesAFailedMessageWithBackoffBeforeTheNextOfItsGroup)
 {
     publish("a", "1");
     publish("a", "2");
@@ -101,7 +101,7 @@ TEST_F(TransportWorker, GivesBackWhatHasFailedWithAGrowingPause)
     stop(run);
 }
 
-TEST_F(TransportWorker, ParksWhatFailsPermanentlyAndTheOthersGoOn)
+TEST_F(TransportWorker, ParksAPermanentlyFailedMessageAndOtherGroupsGoOn)
 {
     publish("a", "not a number");
     publish("a", "1");
@@ -124,7 +124,7 @@ TEST_F(TransportWorker, ParksWhatFailsPermanentlyAndTheOthersGoOn)
     stop(run);
 }
 
-TEST_F(TransportWorker, PutsOffWhatIsSnoozed)
+TEST_F(TransportWorker, RedeliversASnoozedMessageAfterItsDelay)
 {
     publish("a", "1");
     int calls = 0;
@@ -172,7 +172,7 @@ TEST_F(TransportWorker, GivesBackEverythingWhenItIsStopped)
     EXPECT_EQ(messages(), 2U);
 }
 
-TEST_F(TransportWorker, LeavesWhatTheHandlerHasSettledAlone)
+TEST_F(TransportWorker, DoesNotAckAMessageThatTheHandlerHasNacked)
 {
     publish("a", "1");
     const auto handler = [](message& held) -> asio::awaitable<void> {

@@ -296,7 +296,7 @@ TEST_F(TypedJobs, AreNotDecodedAsATypeWithoutAKind)
     expect_refused([&] { return event.value<old_resize>(); });
 }
 
-TEST_F(TypedJobs, LeaveTheirEnvelopeToATypeThatKeepsIt)
+TEST_F(TypedJobs, TypeWithoutAKindCanDecodeTheEnvelopeFieldsItself)
 {
     EXPECT_EQ(decode_payload<nlohmann::json>(stored_resize).dump(), stored_resize);
     EXPECT_EQ(decode_payload<typed::old_resize>(R"({"kind":"wide","width":3})").width, 3);
@@ -360,7 +360,7 @@ TEST_F(TypedJobs, BackoffFunctionSetsTheDelayAndCountsOnlyFailures)
     stop(slow_run);
 }
 
-TEST_F(TypedJobs, SurviveAFunctionThatGivesNoPause)
+TEST_F(TypedJobs, FaultyBackoffFunctionFallsBackToTheBackoffOfTheWorker)
 {
     const std::int64_t id = add(typed::faulty());
     auto run = start_retrying(failing<typed::faulty>());

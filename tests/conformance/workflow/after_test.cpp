@@ -120,7 +120,7 @@ TEST_F(AfterOtherJobs, MaintenanceEndsTheWaitForAnExpiredDependencyWithoutWorker
     EXPECT_THAT(serve(), ElementsAre("1"));
 }
 
-TEST_F(AfterOtherJobs, AJobThatRunsEvenIfTheyFailStillWaitsForAll)
+TEST_F(AfterOtherJobs, EvenIfFailedStillWaitsForAllDependencies)
 {
     enqueue("1", {.after = both_, .even_if_failed = true});
     fail_other();

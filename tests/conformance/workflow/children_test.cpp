@@ -265,7 +265,7 @@ TEST_F(Children, MayEndWhileTheirParentIsDeadOrPaused)
     EXPECT_EQ(work(), one_finished);
 }
 
-TEST_F(Children, AreEnqueuedAnewForAnotherPayloadOnly)
+TEST_F(Children, AreEnqueuedAgainOnlyIfTheParentsPayloadChanges)
 {
     const std::int64_t parent = enqueue("1");
     EXPECT_EQ(work(), one_suspended);
@@ -303,7 +303,7 @@ TEST_F(Children, AreNamedByExplanationsFindingsAndTheWorkflow)
     EXPECT_THAT(findings(), Not(HasSubstr("waits")));
 }
 
-TEST_F(Children, NeedNotBeTheOnlyJobsThatAJobWaitsFor)
+TEST_F(Children, JobCanAlsoWaitForJobsThatAreNotItsChildren)
 {
     const job_ids strangers{enqueue_other(), enqueue_other(), enqueue_other()};
     finish_other();

@@ -136,7 +136,7 @@ TEST_F(Signals, TimelySignalCountsEvenIfItExpiresDuringAPause)
     EXPECT_THAT(received_, ElementsAre(7));
 }
 
-TEST_F(Signals, GiveLaterAttemptsTheSameAnswer)
+TEST_F(Signals, LaterAttemptsReplayTheStoredOutcomeOfAWait)
 {
     enqueue();
     job held = claim();

@@ -245,7 +245,7 @@ TEST_F(Steps, AreRemovedWithACancelledJobAndWithOneThatIsKeptAsFinished)
     EXPECT_THAT(steps_of(kept), IsEmpty());
 }
 
-TEST_F(Steps, AreRemovedByAnotherPayloadOnly)
+TEST_F(Steps, AreRemovedByAJobChangeOnlyIfThePayloadDiffers)
 {
     const std::int64_t id = enqueue("1");
     job held = claim();

@@ -79,7 +79,7 @@ TEST_F(Sleeps, KeepTheirEndWhenTheJobIsMadeDueOrTheLengthChanges)
     EXPECT_EQ(work_after(20min), one_finished);
 }
 
-TEST_F(Sleeps, BeginAgainWithAnotherPayload)
+TEST_F(Sleeps, RestartWhenThePayloadChanges)
 {
     const std::int64_t id = enqueue("1");
     EXPECT_EQ(work(), one_suspended);
@@ -89,7 +89,7 @@ TEST_F(Sleeps, BeginAgainWithAnotherPayload)
     EXPECT_EQ(info_of(id).run_at, db_.now() + 1h);
 }
 
-TEST_F(Sleeps, DoNotLastUntilAWrongClockIsRightAgain)
+TEST_F(Sleeps, SleepBegunWithAClockFarAheadEndsSoonAfterTheCorrection)
 {
     const clock::wall_time true_time = db_.now();
     db_.clock().set_wall(true_time + 24h * 365);
@@ -132,7 +132,7 @@ TEST_F(Sleeps, DoNotCountTowardTheTimeLimitAndEndUnderARunningWorker)
     stop(run);
 }
 
-TEST_F(Sleeps, AreNotTakenForTheReasonOfALaterRetry)
+TEST_F(Sleeps, LaterRetryDelayIsNotExplainedAsASleep)
 {
     const std::int64_t id = enqueue();
     EXPECT_EQ(work(), one_suspended);

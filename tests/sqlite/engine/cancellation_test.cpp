@@ -45,7 +45,7 @@ INSTANTIATE_TEST_SUITE_P(Every, CancellationUnderLock, skein::conformance::every
 
 class CancelledReading : public skein::support::running_queue {};
 
-TEST_F(CancelledReading, HasNotRunOrComesTooLateAtEveryPoint)
+TEST_F(CancelledReading, ReportsAbortedExactlyWhenItsCallbackHasNotRun)
 {
     std::map<bool, int> outcomes;
     bool is_done_before = false;

@@ -204,7 +204,7 @@ TEST_F(GrowingLog, StaysBoundedBesideAWriterThatNeverPauses)
     during_write = [] {};
 }
 
-TEST_F(GrowingLog, IsMovedBesideOthersWhenAReaderHasHeldBackMuchOfIt)
+TEST_F(GrowingLog, LargeCheckpointAfterALongReadBlocksNoOtherWriter)
 {
     open();
     other_.sql("BEGIN; SELECT * FROM t");
@@ -220,7 +220,7 @@ TEST_F(GrowingLog, IsMovedBesideOthersWhenAReaderHasHeldBackMuchOfIt)
     during_write = [] {};
 }
 
-TEST_F(GrowingLog, IsNotWaitedForWhateverACallbackHasSet)
+TEST_F(GrowingLog, CheckpointNeverCallsTheUsersBusyHandler)
 {
     open();
     int waits = 0;

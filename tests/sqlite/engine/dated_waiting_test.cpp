@@ -96,7 +96,7 @@ TEST_F(DatedWaiting, QueryAfterACommitUpdatesTheDueTime)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(DatedWaiting, NoticesAStepBackWithinASecond)
+TEST_F(DatedWaiting, NoticesABackwardClockStepWithinASecond)
 {
     const auto waiting = start(empty_limit(10s));
     step(-1h);
@@ -107,7 +107,7 @@ TEST_F(DatedWaiting, NoticesAStepBackWithinASecond)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(DatedWaiting, NoticesAStepBackThatComesWhileItLooks)
+TEST_F(DatedWaiting, NoticesABackwardClockStepDuringItsQuery)
 {
     const skein::rate_limit limit = empty_limit(10s);
     statement_counter statements(db_.handle());

@@ -159,7 +159,7 @@ TEST_P(FailingDisk, IsReportedToAllWhoWaitForOneJobAtOnce)
     }
 }
 
-TEST_P(FailingDisk, IsNotReportedToThoseWhoHaveNothingToWrite)
+TEST_P(FailingDisk, DoesNotFailAWaitingClaimThatHasNothingToWrite)
 {
     db_.run(queue_.enqueue("1"));
     auto first = db_.run(queue_.claim());
@@ -184,7 +184,7 @@ asio::awaitable<void> claim_again_and_again(skein::queue queue, int& failures)
     }
 }
 
-TEST_P(FailingDisk, IsTriedAtGrowingPausesForAClaimThatComesAgainAndAgain)
+TEST_P(FailingDisk, RepeatedClaimsBackOffAndWarnOnce)
 {
     fail();
     int failures = 0;
@@ -205,7 +205,7 @@ TEST_P(FailingDisk, IsTriedAtGrowingPausesForAClaimThatComesAgainAndAgain)
     EXPECT_TRUE(claims.is_done());
 }
 
-TEST_P(FailingDisk, IsTriedByAWorkerAtGrowingPausesAndLoggedOnceForEach)
+TEST_P(FailingDisk, WorkerBacksOffWithFewWarningsAndRecovers)
 {
     std::string handled;
     const auto handler = [&handled](std::string_view payload) -> asio::awaitable<void> {
@@ -255,7 +255,7 @@ TEST_P(FailingDisk, IsLoggedOnceForAllJobsOfAWorkerThatEndTogether)
     EXPECT_TRUE(run.is_done());
 }
 
-TEST_P(FailingDisk, IsTriedByASchedulerAtGrowingPausesAndLoggedOnceForEach)
+TEST_P(FailingDisk, SchedulerBacksOffWithFewWarnings)
 {
     fail();
     auto run = start(db_.database().scheduler().run());

@@ -192,7 +192,7 @@ INSTANTIATE_TEST_SUITE_P(Files, LogReplaced, ::testing::Values("-wal", "-shm"),
                              return std::string(test_info.param).substr(1);
                          });
 
-TEST(LogReplacedElsewhere, CostsNobodyWhatOthersHaveWritten)
+TEST(LogReplacedElsewhere, ClosingLosesNoCommitOfAnotherProcess)
 {
     skein::support::manual_database db;
     db.run(db.database().transport().publish("g", "m"));
@@ -215,7 +215,7 @@ TEST_F(FileReplaced, ReplacedDirectoryIsNoticed)
     std::filesystem::rename(away, path_.parent_path());
 }
 
-TEST_F(FileReplaced, UnsearchableDirectoryIsNotMistakenForIt)
+TEST_F(FileReplaced, UnsearchableDirectoryIsNotMistakenForAReplacement)
 {
     auto waiting = start_claim();
     db_.settle();
@@ -240,7 +240,7 @@ TEST_F(FileReplaced, IsNoticedBetweenTwoReadings)
     EXPECT_EQ(second.error(), errc::file_replaced);
 }
 
-TEST_F(FileReplaced, IsNoticedByThoseWhoWaitForTheLock)
+TEST_F(FileReplaced, FailsAnOperationThatWaitsForTheWriteLock)
 {
     other_.sql("BEGIN IMMEDIATE");
     auto publish = start_publish("m");

@@ -196,14 +196,14 @@ TEST_F(HybridWatch, TimerFindsCommitsWithoutAHint)
     EXPECT_EQ(waiting.result().payload(), "a");
 }
 
-TEST_F(HybridWatch, FindsWhatCameTogetherWithACommitOfItsOwn)
+TEST_F(HybridWatch, FindsAForeignCommitThatCoincidesWithItsOwn)
 {
     auto waiting = wait();
     commit_beside([&] { process_.sql(commit("a")); });
     EXPECT_EQ(waiting.result().payload(), "a");
 }
 
-TEST_F(HybridWatch, SoonFindsWhatWasBegunTogetherWithACommitOfItsOwn)
+TEST_F(HybridWatch, SoonFindsAForeignWriteThatBeganDuringItsOwnCommit)
 {
     auto waiting = wait();
     commit_beside([&] { begin_large("a"); });
@@ -215,7 +215,7 @@ TEST_F(HybridWatch, SoonFindsWhatWasBegunTogetherWithACommitOfItsOwn)
     EXPECT_EQ(waiting.result().payload(), "a");
 }
 
-TEST_F(HybridWatch, DoesNotLookForeverAtItsOwnCommits)
+TEST_F(HybridWatch, StopsPollingOftenAfterItsOwnCommit)
 {
     auto waiting = start_claim({.min_priority = 4});
     db_.settle();
@@ -325,7 +325,7 @@ TEST_F(HybridWatch, EndsWhenTheLogIsDeleted)
     EXPECT_EQ(waiting.error(), skein::errc::file_replaced);
 }
 
-TEST_F(HybridWatch, LeavesNoInstanceBehind)
+TEST_F(HybridWatch, LeavesNoInotifyInstanceAfterClosing)
 {
     EXPECT_EQ(instances().size(), 0u) << "nobody has waited yet";
     auto waiting = wait();
@@ -437,7 +437,7 @@ TEST_F(AutomaticWatch, IsHybridOnceSomebodyWaits)
     EXPECT_EQ(one.waiting.result().payload(), "m");
 }
 
-TEST_F(AutomaticWatch, LeavesMostInstancesToOtherPrograms)
+TEST_F(AutomaticWatch, LeavesMostInotifyInstancesToOtherPrograms)
 {
     std::vector<std::unique_ptr<waiting_database>> many;
     for (int index = 0; index < 20; ++index) {

@@ -64,7 +64,7 @@ TEST_F(Latecomer, WaitsForTheNextBatchIfThisOneHasTakenLong)
     EXPECT_EQ(statements.count("COMMIT"), 2u);
 }
 
-TEST_F(Latecomer, FailsAlone)
+TEST_F(Latecomer, FailureDoesNotAffectTheRestOfItsBatch)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE INSERT ON harel_transport_messages"
                " WHEN NEW.event = 'bad' BEGIN SELECT RAISE(ABORT, 'refused'); END");

@@ -104,7 +104,7 @@ TEST_F(LockContention, IsCountedForEachOperationFromItsOwnStart)
     EXPECT_FALSE(second.has_failed());
 }
 
-TEST_F(LockContention, DoesNotKeepALimitFromRunningOut)
+TEST_F(LockContention, DoesNotDelayTheTimeoutOfAClaim)
 {
     publish("m");
     lock();

@@ -150,7 +150,7 @@ TEST_F(ReadingThread, SeesEveryCommitThatWasAwaitedBefore)
     EXPECT_EQ(all.begin()->second.pending, 99U);
 }
 
-TEST_F(ReadingThread, ReadsWhatIsListedOfEachKind)
+TEST_F(ReadingThread, ServesCountsAndListsOfEveryFeature)
 {
     const skein::transport messages = db_->transport();
     const skein::stream events = db_->stream("s");
@@ -225,7 +225,7 @@ TEST_F(ReadingThread, IsInterruptedByACancellation)
     EXPECT_EQ(run(queue_.counts()).pending, 0U);
 }
 
-TEST_F(ReadingThread, DoesNotBeginWhatIsCancelledBefore)
+TEST_F(ReadingThread, DoesNotRunAReadThatIsCancelledWhileQueued)
 {
     run(queue_.enqueue("1"));
     operation<std::string> first = start_long_reading();
@@ -255,7 +255,7 @@ TEST_F(ReadingThread, IsInterruptedByTheClosing)
               "delete");
 }
 
-TEST_F(ReadingThread, LetsTheStrandGoOnWhileItsEndIsAwaitedForTheClosing)
+TEST_F(ReadingThread, ClosingWaitsForAReadWithoutBlockingTheStrand)
 {
     operation<std::string> reading = start_long_reading();
     operation<void> closing(context_, db_->close());
@@ -314,7 +314,7 @@ TEST_F(ReadingThread, ReportsNothingFromAFileThatWasReplaced)
     EXPECT_FALSE(std::filesystem::exists(path_));
 }
 
-TEST_F(ReadingThread, DoesNotOpenAFileThatHasTakenThePlaceOfItsOwn)
+TEST_F(ReadingThread, DoesNotOpenAFileThatHasReplacedTheDatabase)
 {
     run(queue_.enqueue("1"));
     std::filesystem::remove(path_);

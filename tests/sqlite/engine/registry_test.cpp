@@ -21,7 +21,7 @@ public:
     static inline int disconnected = 0;
 };
 
-TEST(SourceBook, GivesEverybodyTheSameSource)
+TEST(SourceBook, ReturnsTheSameSourceForTheSameName)
 {
     object_registry book;
     const auto kept = book.get_named<counted_source>("a");
@@ -43,7 +43,7 @@ TEST(SourceBook, ForgetsTheNamesThatNobodyUses)
     EXPECT_EQ(book.share<counted_source>("used"), used);
 }
 
-TEST(SourceBook, KeepsWhatHasStatementsUntilTheClosing)
+TEST(SourceBook, KeepsANamedSourceAndDisconnectsItOnClosing)
 {
     object_registry book;
     static_cast<void>(book.get_named<counted_source>("a"));

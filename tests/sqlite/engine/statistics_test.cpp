@@ -85,7 +85,7 @@ TEST_F(PlannerStatistics, DoNotMakeClaimsCostMoreWithMoreRows)
     EXPECT_LE(cost(), few + few / 10);
 }
 
-TEST_F(PlannerStatistics, StayForTheTablesOfOthers)
+TEST_F(PlannerStatistics, AreKeptForTheUsersOwnTables)
 {
     other_.sql("ANALYZE");
     add(1);
@@ -115,7 +115,7 @@ TEST_F(PlannerStatistics, AreForgottenByOtherConnectionsToo)
     EXPECT_THAT(plan(), HasSubstr("SEARCH"));
 }
 
-TEST_F(PlannerStatistics, KeepNobodyWaitingForTheLockAndAreRemovedLater)
+TEST_F(PlannerStatistics, RemovalIsPostponedWhileTheWriteLockIsTaken)
 {
     {
         skein::support::statement_counter statements(connection());

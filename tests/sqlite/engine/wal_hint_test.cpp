@@ -56,7 +56,7 @@ TEST_F(WalHint, ComesOnceWhenTheLogIsWritten)
     EXPECT_EQ(calls_, 1);
 }
 
-TEST_F(WalHint, ComesForWhatWasWrittenBefore)
+TEST_F(WalHint, ComesForAWriteBeforeTheWaitBegan)
 {
     const auto hint = make();
     file_.sql("INSERT INTO t VALUES (1)");

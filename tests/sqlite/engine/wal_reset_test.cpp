@@ -94,7 +94,7 @@ TEST_P(WalReset, LosesNoCommitThatRestartsTheLogDuringACheckpoint)
     EXPECT_EQ(reader.value("PRAGMA integrity_check"), "ok");
 }
 
-TEST_P(WalReset, IsNotRiskedAgainByABatchThatWritesNothing)
+TEST_P(WalReset, BatchThatWritesNothingStartsNoCheckpoint)
 {
     cause_checkpoint();
     EXPECT_EQ(observer_->checkpoints, 1);

@@ -181,7 +181,7 @@ TEST_F(Backup, OverlappingBackupsLeaveACompleteCopy)
     EXPECT_EQ(partial_copies(), 0);
 }
 
-TEST_F(Backup, RemovesWhatAKilledOneHasLeft)
+TEST_F(Backup, RemovesThePartialCopyOfAKilledBackup)
 {
     std::ofstream(copy_.string() + ".part-AbC123") << "half of a copy";
     sync_wait(db_.backup(copy_));

@@ -201,7 +201,7 @@ TEST_F(OutboxVerbs, PrepareTheirStatementsOnce)
     EXPECT_EQ(counter.count("sqlite_schema"), 0U) << "looks for its tables each time";
 }
 
-TEST_F(OutboxVerbs, LeaveTheLastRowThatTheUserHasInserted)
+TEST_F(OutboxVerbs, KeepTheUsersLastInsertRowid)
 {
     outbox box = make();
     own_.exec("INSERT INTO orders VALUES (77)");

@@ -171,7 +171,7 @@ TEST_F(OutboxTransaction, OlderTablesAreUpgraded)
     EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_dead_by_time'"), "1");
 }
 
-TEST_F(OutboxTransaction, TablesOfSomebodyElseAreLeftAlone)
+TEST_F(OutboxTransaction, CreatesNoSchemaIfCreateSchemaIsOff)
 {
     outbox box = make({.create_schema = false});
     expect_refusal(errc::storage_failure, "_honker_live", [&] { box.enqueue("q", "1"); });

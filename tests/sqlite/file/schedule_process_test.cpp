@@ -143,7 +143,7 @@ TEST_F(SchedulersUnderKills, ManuallyEnqueuedJobsExistOnceTheirIdsAreReturned)
 }
 
 /// A program that knows only the format, and ticks as its functions do.
-TEST(SchedulerBesideAnotherProgram, ServesItsSchedulesAndLeavesWhatItHasServed)
+TEST(SchedulerBesideAnotherProgram, ServesForeignSchedulesAndRepeatsNoOccurrence)
 {
     const support::temporary_directory directory;
     const std::filesystem::path path = directory / "test.db";

@@ -101,7 +101,7 @@ TEST_F(TransportAcrossProcesses, ALeaseOutlivesTheProcessThatWasKilledAndEnds)
     EXPECT_EQ(waiting.result().payload(), "m");
 }
 
-TEST_F(TransportAcrossProcesses, WhatWasAcknowledgedSurvivesAKill)
+TEST_F(TransportAcrossProcesses, ConfirmedPublishesSurviveAKill)
 {
     const child publisher = start("transport.publish", {"1000000"});
     int acknowledged = -1;

@@ -85,7 +85,7 @@ protected:
     plain_connection file_{path_};
 };
 
-TEST_F(WorkerProcesses, RunAgainWhatAKilledOneHadAndLoseNothing)
+TEST_F(WorkerProcesses, RunTheJobsOfAKilledWorkerAgainAndLoseNone)
 {
     std::mt19937 chance(1); // NOLINT(cert-msc51-cpp): the same in each run
     std::vector<child> workers;

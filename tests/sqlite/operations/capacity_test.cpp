@@ -39,7 +39,7 @@ TEST_F(CapacityInFile, RefusesAPlainInsertAndAnOutbox)
     EXPECT_THAT(serve(), ElementsAre("1"));
 }
 
-TEST_F(CapacityInFile, BindsTheFunctionsOfTheExtension)
+TEST_F(CapacityInFile, AppliesToTheFunctionsOfTheExtension)
 {
     configure({.max_jobs = 1});
     const std::int64_t first = enqueue();
@@ -70,7 +70,7 @@ TEST_F(CapacityInFile, DropsForAPlainInsertWithAnySettingOfRecursiveTriggers)
     EXPECT_THAT(serve(), ElementsAre("11", "21"));
 }
 
-TEST_F(CapacityInFile, ForgetsOldDropsWithoutTakingThemForFinished)
+TEST_F(CapacityInFile, ForgetsOldDroppedJobsWithoutReportingThemAsFinished)
 {
     configure({.max_jobs = 1, .when_full = drop_oldest});
     for (int round = 0; round != 6; ++round) {
@@ -108,7 +108,7 @@ TEST_F(CapacityInFile, DropsAtTheSameCostBesideAnyBacklog)
     EXPECT_EQ(cost_with(5000), beside_few);
 }
 
-TEST_F(CapacityInFile, CostsAPlainJobNothingUntilAQueueHasOne)
+TEST_F(CapacityInFile, CostsAPlainJobNothingWhileNoQueueIsBounded)
 {
     configure({.concurrency = 5});
     const support::statement_counter counter(db_.handle());

@@ -74,7 +74,7 @@ TEST_F(Lag, WakesWaiters)
     EXPECT_THAT(drain(inbox), IsEmpty());
 }
 
-TEST_F(Lag, IsReportedToAllWhoWaitAtOnePlace)
+TEST_F(Lag, IsReportedToEveryListenerWaitingAtTheSamePosition)
 {
     std::vector<listener> inboxes;
     std::vector<support::operation<notification>> waits;
@@ -104,7 +104,7 @@ TEST_F(Lag, IsNotReportedWhenTheRemovalIsRolledBack)
     EXPECT_THAT(drain(inbox), ElementsAre("1", "2"));
 }
 
-TEST_F(Lag, IsReportedWhenAnotherProcessRemoves)
+TEST_F(Lag, IsReportedWhenAnotherProcessDeletesNotifications)
 {
     support::other_process process(db_.path());
     listener inbox = listen();
@@ -114,7 +114,7 @@ TEST_F(Lag, IsReportedWhenAnotherProcessRemoves)
     EXPECT_THAT(drain(inbox), ElementsAre("lagged 1-3", "4"));
 }
 
-TEST_F(Lag, IsReportedWhenAnotherProgramMovesOneToAnotherChannel)
+TEST_F(Lag, IsReportedWhenANotificationIsMovedToAnotherChannel)
 {
     listener inbox = listen();
     listener mails = listen("mails");
@@ -166,7 +166,7 @@ TEST_F(NotificationPruning, WorksInSlicesWhateverTheGaps)
     }
 }
 
-TEST_F(NotificationPruning, WalksPastThoseThatAreKeptOnce)
+TEST_F(NotificationPruning, ScansTheKeptNotificationsOnlyOnce)
 {
     leave(1700);
     const statement_counter statements(db_.handle());

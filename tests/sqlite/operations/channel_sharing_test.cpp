@@ -172,7 +172,7 @@ TEST_F(ChannelOfAForeignSchema, SharedTablesAloneAllowListenButNotNotify)
     EXPECT_EQ(additions(), "0");
 }
 
-TEST_F(ChannelOfAForeignSchema, ReportsLagWhereOthersHaveMadeTheAdditions)
+TEST_F(ChannelOfAForeignSchema, ReportsLagOnceTheOwnerHasCreatedSkeinsTables)
 {
     support::create(other_, {schema::tables::main});
     listener inbox = theirs_.run(channel_.listen());

@@ -69,7 +69,7 @@ TEST_F(QueueClaim, FindsAJobBehindThousandsThatHaveExpired)
     EXPECT_GE(std::stoi(value("SELECT count(*) FROM _honker_dead")), 3000);
 }
 
-TEST_F(QueueClaim, WakesNobodyOfAnotherQueue)
+TEST_F(QueueClaim, IsNotWokenByAnEnqueueToAnotherQueue)
 {
     const auto other = db_.database().queue("other");
     auto waiting = db_.launch(other.claim());
@@ -184,7 +184,7 @@ TEST_F(JobLease, IsReleasedWhenDroppedAfterAFailedRetry)
     EXPECT_EQ(attempts(), "pending 1 of 4");
 }
 
-TEST_F(JobLease, IsAsItWasWhenTheUserHasUndoneAVerbWithASavepoint)
+TEST_F(JobLease, IsUnchangedWhenASavepointRollsBackExtendAndAck)
 {
     const std::int64_t id = enqueue("7");
     job held = claim();
@@ -215,7 +215,7 @@ TEST_F(JobLease, IsExtendedInsideATransaction)
     EXPECT_EQ(held.leased_until(), db_.clock().wall_now() + 1h);
 }
 
-TEST_F(JobLease, IsOverWhenItsVerbWasNotUndone)
+TEST_F(JobLease, EndsWithARetryThatFollowsASavepointRollback)
 {
     enqueue("7");
     job held = claim();
@@ -255,7 +255,7 @@ protected:
     }
 };
 
-TEST_F(DeadHolder, EndsTheWaitOnceItsDeadLetterCanBeWritten)
+TEST_F(DeadHolder, EndsAResultWaitOnceTheDeadLetterCanBeWritten)
 {
     auto waiting = start_wait(lose({.max_attempts = 1}));
     other_.sql("BEGIN IMMEDIATE");
@@ -268,7 +268,7 @@ TEST_F(DeadHolder, EndsTheWaitOnceItsDeadLetterCanBeWritten)
     EXPECT_EQ(error_of(waiting), worker_died);
 }
 
-TEST_F(DeadHolder, IsWaitedForWithoutAWriteWhileItsLeaseIsExtended)
+TEST_F(DeadHolder, ResultWaitWritesNothingWhileTheLeaseIsExtended)
 {
     enqueue("1", {.max_attempts = 1});
     job running = claim({.visibility = 30s});
@@ -284,7 +284,7 @@ TEST_F(DeadHolder, IsWaitedForWithoutAWriteWhileItsLeaseIsExtended)
     static_cast<void>(running.detach());
 }
 
-TEST_F(DeadHolder, IsWaitedForWithoutAQueryUntilItsTimeComes)
+TEST_F(DeadHolder, ResultWaitRunsNoQueryUntilTheLastLeaseLapses)
 {
     auto lost = start_wait(lose({.max_attempts = 1}));
     auto awaited = start_wait(lose({.max_attempts = 2}));
@@ -299,7 +299,7 @@ TEST_F(DeadHolder, IsWaitedForWithoutAQueryUntilItsTimeComes)
     EXPECT_FALSE(awaited.is_done());
 }
 
-TEST_F(DeadHolder, IsWaitedForWhateverOtherProgramsTakeForItsTime)
+TEST_F(DeadHolder, ResultWaitToleratesMalformedLeaseAndExpiryTimes)
 {
     auto text = start_wait(lose({.max_attempts = 1}));
     auto none = start_wait(lose({.max_attempts = 1}));

@@ -146,7 +146,7 @@ TEST_F(DeadLetterSlices, ArePurgedInSlicesThatOthersGetBetween)
     EXPECT_EQ(left().size(), 6U) << "what has died meanwhile";
 }
 
-TEST_F(DeadLetterSlices, AreWalkedPastInSlicesToo)
+TEST_F(DeadLetterSlices, FilteredPurgeScansNonMatchingRowsInSlices)
 {
     write_letters(2300, "iif(i % 100 = 7, 'rare', 'e')");
     support::statement_counter statements(db_.handle());

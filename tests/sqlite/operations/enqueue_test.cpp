@@ -127,7 +127,7 @@ TEST_P(JobsTogether, GetTheirOwnIdsThoughATriggerEnqueuesMore)
               std::to_string((GetParam() + 4) / 5));
 }
 
-TEST_P(JobsTogether, FailAlone)
+TEST_P(JobsTogether, FailedEnqueueDoesNotFailTheRestOfTheBatch)
 {
     other_.sql("CREATE TRIGGER refuse BEFORE INSERT ON _honker_live WHEN new.payload = '1'"
                " BEGIN SELECT RAISE(ABORT, 'no'); END;"
@@ -143,7 +143,7 @@ TEST_P(JobsTogether, FailAlone)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_live WHERE payload IN ('1', '5', '63')"), "0");
 }
 
-TEST_P(JobsTogether, AreAcknowledgedByThoseWhoStillHaveThem)
+TEST_P(JobsTogether, StaleAckIsRefusedWhileTheOtherAcksSucceed)
 {
     std::vector<job> jobs = claim_all();
     const std::size_t lost = jobs.size() / 2;
@@ -155,7 +155,7 @@ TEST_P(JobsTogether, AreAcknowledgedByThoseWhoStillHaveThem)
     EXPECT_EQ(value("SELECT group_concat(id) FROM _honker_live"), std::to_string(jobs[lost].id()));
 }
 
-TEST_P(JobsTogether, AreAcknowledgedThoughOneCannotBe)
+TEST_P(JobsTogether, FailedAckDoesNotFailTheRestOfTheBatch)
 {
     std::vector<job> jobs = claim_all();
     other_.sql("CREATE TRIGGER refuse BEFORE DELETE ON _honker_live WHEN old.payload = '1'"
@@ -170,7 +170,7 @@ INSTANTIATE_TEST_SUITE_P(OfOneBatch, JobsTogether, ::testing::Values(1, 2, 7, 8,
 
 class FewStatements : public on_file::queue_fixture {};
 
-TEST_F(FewStatements, DoTheWorkOfManyCalls)
+TEST_F(FewStatements, EnqueueClaimAndAckManyJobs)
 {
     const std::vector<new_job> jobs(128, {"null"});
     const support::statement_counter counter(db_.handle());

@@ -58,7 +58,7 @@ auto found(log_level how_bad, const std::string& text)
                  Field(&skein::finding::what, HasSubstr(text)));
 }
 
-TEST_F(Inventory, HasTheFactsOfTheFile)
+TEST_F(Inventory, ReportsEngineVersionPathAndSizes)
 {
     db_.run(mails_.enqueue("1"));
     const skein::inventory found = take();
@@ -80,7 +80,7 @@ TEST_F(Inventory, IsTheSameWhoeverOwnsTheSchema)
     EXPECT_THAT(found.streams, IsEmpty());
 }
 
-TEST_F(Inventory, IsTakenBesideTheStrand)
+TEST_F(Inventory, WorksOnADatabaseWithItsOwnThread)
 {
     const skein::database own_thread(db_.path(), manual_database::quick());
     db_.run(mails_.enqueue("1"));
@@ -215,7 +215,7 @@ TEST_F(Changes, AreWaitedForUntilThisDatabaseCommits)
     EXPECT_TRUE(next.is_done()) << "an end that lets nobody have anything counts, too";
 }
 
-TEST_F(Changes, AreReportedToAllWhoWaitWhateverTheyHaveSeen)
+TEST_F(Changes, AreReportedToLateAndConcurrentWaiters)
 {
     const std::int64_t first = present();
     db_.run(mails_.enqueue("2"));

@@ -18,7 +18,7 @@ using ::testing::IsEmpty;
 
 class QueueCancel : public on_file::with_queue_tables<conformance::cancel_fixture> {};
 
-TEST_F(QueueCancel, LeavesWhatIsNoLiveJobOfTheQueueAlone)
+TEST_F(QueueCancel, IgnoresDeadJobsOtherQueuesAndUnknownStatesOrIds)
 {
     job failed = claim_new();
     EXPECT_TRUE(db_.run(failed.fail("e")));
@@ -122,7 +122,7 @@ protected:
     std::string held() { return value("SELECT count(*) FROM _skein_paused_jobs"); }
 };
 
-TEST_F(Pausing, APauseThatIsCancelledHoldsAllTheSame)
+TEST_F(Pausing, CancelledPauseStillBlocksClaims)
 {
     add(1300);
     auto pausing = db_.start(queue_.pause());
@@ -141,7 +141,7 @@ TEST_F(Pausing, APauseThatIsCancelledHoldsAllTheSame)
     EXPECT_EQ(held(), "1300");
 }
 
-TEST_F(Pausing, AWaitingClaimDoesNotTakeWhatIsStillToBePutAside)
+TEST_F(Pausing, WaitingClaimTakesNoJobAfterAnInterruptedPause)
 {
     add(700);
     EXPECT_TRUE(db_.run(queue_.pause()));
@@ -157,7 +157,7 @@ TEST_F(Pausing, AWaitingClaimDoesNotTakeWhatIsStillToBePutAside)
     EXPECT_LE(statements.count("COMMIT"), 4U) << "they went one by one";
 }
 
-TEST_F(Pausing, AResumeThatWasKilledGoesOnByClaims)
+TEST_F(Pausing, InterruptedResumeIsCompletedByClaims)
 {
     add(700);
     EXPECT_TRUE(db_.run(queue_.pause()));
@@ -176,7 +176,7 @@ TEST_F(Pausing, AResumeThatWasKilledGoesOnByClaims)
     EXPECT_EQ(claimed, 700U);
 }
 
-TEST_F(Pausing, AResumeThatWasKilledGoesOnWhenJobsEnd)
+TEST_F(Pausing, InterruptedResumeContinuesWhenJobsEnd)
 {
     add(10);
     EXPECT_TRUE(db_.run(queue_.pause()));
@@ -192,7 +192,7 @@ TEST_F(Pausing, AResumeThatWasKilledGoesOnWhenJobsEnd)
     EXPECT_EQ(claimed, 9U);
 }
 
-TEST_F(Pausing, ProgramsThatKnowTheSharedTablesGetNothingEither)
+TEST_F(Pausing, BlocksClaimsOfOtherProgramsOnTheSharedTables)
 {
     enqueue("1");
     EXPECT_TRUE(db_.run(queue_.pause()));
@@ -227,7 +227,7 @@ TEST_F(QueueSweep, MovesAtMost500JobsInOneCommit)
     EXPECT_EQ(dead.back(), 2300);
 }
 
-TEST_F(QueueSweep, KeepsWhatWasDoneWhenItIsCancelledBetweenTwoSlices)
+TEST_F(QueueSweep, KeepsCommittedSlicesWhenCancelled)
 {
     other_.sql("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1200)"
                " INSERT INTO _honker_live (queue, payload, expires_at) SELECT 'q', '1', 50 FROM n");

@@ -55,7 +55,7 @@ TEST_F(QueueInspection, ReportsNoStartThatTheClaimingProgramHasNotWritten)
     EXPECT_EQ(find(id)->claimed_at, std::nullopt);
 }
 
-TEST_F(QueueInspection, FindsJobsOfEveryNumber)
+TEST_F(QueueInspection, FindsJobsWithNegativeAndExtremeIds)
 {
     using limits = std::numeric_limits<std::int64_t>;
     for (const std::int64_t job_id : {std::int64_t{-5}, limits::min(), limits::max()}) {
@@ -66,7 +66,7 @@ TEST_F(QueueInspection, FindsJobsOfEveryNumber)
     EXPECT_EQ(list(live_state::pending).size(), 3U);
 }
 
-TEST_F(QueueInspection, FindsWhatAnotherProgramHasWrittenWhateverItIs)
+TEST_F(QueueInspection, FindsForeignJobsWithIrregularValues)
 {
     other_.sql("INSERT INTO _honker_live (id, queue, payload, state, run_at, attempts) VALUES"
                " (1, 'q', x'5b0031', 'pending', 1, 0), (2, 'q', '', 'paused', 1, 99),"
@@ -306,7 +306,7 @@ TEST_P(OlderQueueTables, AreReadAsTheyAreWhoeverOwnsThem)
     EXPECT_EQ(rows(), jobs_before);
 }
 
-TEST_P(OlderQueueTables, AreReadWhileAnotherHoldsTheLock)
+TEST_P(OlderQueueTables, AreReadWhileAnotherConnectionHoldsTheWriteLock)
 {
     other_.sql("BEGIN IMMEDIATE");
     EXPECT_EQ(db_.run(queue_.counts()).pending, 2U);

@@ -130,7 +130,7 @@ TEST_F(Concurrency, AJobThatIsHeldCanBeCancelledAndExpires)
     EXPECT_EQ(value("SELECT count(*) FROM _skein_limited_jobs"), "2");
 }
 
-TEST_F(Concurrency, NothingIsLeftOfAKeyThatNobodyUses)
+TEST_F(Concurrency, AckOfTheLastJobOfAKeyLeavesNoRows)
 {
     add("1", "k", 1);
     EXPECT_TRUE(db_.run(claim().ack()));
@@ -280,7 +280,7 @@ TEST_F(UnusedFeatures, CostAHeartbeatOnlyTheLookForAStopRequest)
 
 class RedrivenJobs : public on_file::with_queue_tables<conformance::redrive_fixture> {};
 
-TEST_F(RedrivenJobs, LeaveAKeyToTheJobThatHasIt)
+TEST_F(RedrivenJobs, DoNotTakeAUniqueKeyFromItsCurrentHolder)
 {
     const std::int64_t dead = die_with({.unique = {.key = "k"}});
     const enqueued_job other = add({.key = "k"});

@@ -163,7 +163,7 @@ TEST_F(Progress, IsSeenWhenAnotherProcessWritesIt)
 
 class FinishedJobs : public on_file::with_queue_tables<conformance::finished_jobs_fixture> {};
 
-TEST_F(FinishedJobs, AreDoneForThoseWhoWaitForThem)
+TEST_F(FinishedJobs, AreReportedAsFinishedByAResultWait)
 {
     const std::int64_t id = enqueue();
     auto wait = db_.start(db_.database().results().wait(id));
@@ -202,7 +202,7 @@ TEST_F(FinishedJobs, CostTheSameHoweverManyThereAre)
     EXPECT_LE(steps_of_ack(), few + 150) << "two of them are removed";
 }
 
-TEST_F(FinishedJobs, WakeOnlyThoseWhoWaitForThem)
+TEST_F(FinishedJobs, DoNotWakeWaitersForOtherJobs)
 {
     const std::int64_t other = enqueue("1", {.due = 1h});
     auto wait = db_.start(db_.database().results().wait(other));

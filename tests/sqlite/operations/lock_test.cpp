@@ -19,7 +19,7 @@ using support::statement_counter;
 
 class Guard : public on_file::lock_fixture {};
 
-TEST_F(Guard, DoesNotReleaseWhatAnotherHas)
+TEST_F(Guard, DoesNotReleaseTheLockOfAnotherOwner)
 {
     {
         const lock_guard guard = acquire();
@@ -86,7 +86,7 @@ TEST_F(Guard, HoldsNothingThatARolledBackSavepointHasTaken)
     EXPECT_FALSE(guard->is_held());
 }
 
-TEST_F(Guard, HoldsNothingThatWasUndoneTogetherWithTheTables)
+TEST_F(Guard, HoldsNoLockAfterASavepointRollsBackTheNewTables)
 {
     support::manual_database fresh;
     const named_lock lock = fresh.database().lock("l");
@@ -133,7 +133,7 @@ TEST_F(Guard, IsHeldAndRenewedWhenTheSavepointThatReleasesItIsRolledBack)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_locks"), "1");
 }
 
-TEST_F(Guard, NeedsNobodyToWatchTheFile)
+TEST_F(Guard, RunsNoStatementBetweenRenewals)
 {
     const lock_guard guard = acquire();
     const statement_counter counter(db_.handle());
@@ -199,7 +199,7 @@ TEST_F(Guard, IsRenewedAgainAfterAnErrorThatPasses)
     EXPECT_EQ(guard.leased_until().time_since_epoch(), 146s);
 }
 
-TEST_F(Guard, KeepsNoContextBusy)
+TEST_F(Guard, DoesNotKeepTheIoContextRunning)
 {
     const lock_guard guard = acquire();
     EXPECT_EQ(value("SELECT count(*) FROM _honker_locks"), "1");
@@ -233,7 +233,7 @@ TEST_F(GuardedRun, CancelsTheWorkWhenTheLockIsLost)
     EXPECT_FALSE(guard_.is_held());
 }
 
-TEST_F(GuardedRun, CancelsTheWorkAtItsTimeWhileOthersWaitForTheFile)
+TEST_F(GuardedRun, CancelsTheWorkAtLockExpiryWhileWritersAreBlocked)
 {
     auto run = db_.launch(guard_.run(work(inbox_)));
     other_.sql("BEGIN IMMEDIATE");

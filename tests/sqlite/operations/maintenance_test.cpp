@@ -164,7 +164,7 @@ TEST_F(Maintenance, FinishesWhatAKilledProcessHasBegun)
     EXPECT_FALSE(run.is_done());
 }
 
-TEST_F(Maintenance, TriesAgainAfterGrowingPausesAndRemovesTheRestMeanwhile)
+TEST_F(Maintenance, RetriesAFailureWithBackoffAndPrunesOtherTablesMeanwhile)
 {
     db_.run(db_.database().channel("c").notify("1"));
     other_.sql("UPDATE _honker_notifications SET created_at = -10000000;"

@@ -76,7 +76,7 @@ TEST_F(MessageHeaders, AreRemovedWithTheMessageWhoeverRemovesIt)
 constexpr const char* count_triggers =
     "SELECT count(*) FROM sqlite_schema WHERE name LIKE '%forget_message_notes'";
 
-TEST_F(MessageHeaders, NeedNoTriggerAndNoWriteWhereNobodyHasAny)
+TEST_F(MessageHeaders, NeedNoTriggerAndNoWriteUntilTheyAreUsed)
 {
     const skein::headers empty;
     db_.run(transport_.publish("g", "m", {.headers = &empty}));
@@ -100,7 +100,7 @@ TEST_F(MessageHeaders, WorkWhereTheUserHasCreatedTheSchema)
     EXPECT_EQ(user_managed.run(own.claim()).headers(), about_);
 }
 
-TEST_F(MessageHeaders, AreNotThoseOfAnEarlierMessageOfThatNumber)
+TEST_F(MessageHeaders, AreNotInheritedFromAnEarlierMessageWithTheSameId)
 {
     db_.run(transport_.publish("g", "m", {.headers = &about_}));
     const plain_connection other(db_.path());
@@ -161,7 +161,7 @@ protected:
     plain_connection file_{database_.path()};
 };
 
-TEST_F(TransportOperationsTogether, FailAloneWhenPublishing)
+TEST_F(TransportOperationsTogether, FailedPublishDoesNotFailTheRestOfTheBatch)
 {
     file_.sql("CREATE TRIGGER fault BEFORE INSERT ON harel_transport_messages"
               " WHEN NEW.event = '77' BEGIN SELECT RAISE(FAIL, 'injected'); END");
@@ -174,7 +174,7 @@ TEST_F(TransportOperationsTogether, FailAloneWhenPublishing)
               std::to_string(group_count_at_once - 1));
 }
 
-TEST_F(TransportOperationsTogether, FailAloneWhenAcknowledging)
+TEST_F(TransportOperationsTogether, FailedAckDoesNotFailTheRestOfTheBatch)
 {
     publish();
     std::vector<message> claimed = database_.run(transport_.claim_many(group_count_at_once));
@@ -270,7 +270,7 @@ TEST_F(Lease, IsReleasedWhenDroppedAfterAFailedNack)
     EXPECT_EQ(leased(), "0");
 }
 
-TEST_F(Lease, IsAsItWasWhenTheUserHasUndoneAVerbWithASavepoint)
+TEST_F(Lease, IsUnchangedWhenASavepointRollsBackExtendAndAck)
 {
     const skein::clock::wall_time end = message_.leased_until();
     db_.run(db_.database().transaction([&](skein::transaction& tx) {

@@ -35,7 +35,7 @@ TEST_F(ObservedBatch, IsReportedAfterItsOperations)
                                     "batch of 2, 0 failed, 0 ms, commit 0 ms"));
 }
 
-TEST_F(ObservedBatch, HoldsOneClaimForEachThatWasServed)
+TEST_F(ObservedBatch, ReportsOnlyTheClaimsThatGotAJob)
 {
     const auto first = db_.start(queue_.claim("w"));
     const auto second = db_.launch(queue_.claim("w"));
@@ -99,7 +99,7 @@ TEST_F(ObservedBatch, ReportsHowLongAnotherProcessHeldTheLock)
                             "lock after 11 ms, 0 timed out"));
 }
 
-TEST_F(ObservedBatch, ReportsHowManyHaveGivenUpWaitingForTheLock)
+TEST_F(ObservedBatch, ReportsHowManyOperationsTimedOutWaitingForTheLock)
 {
     enqueue("0");
     static_cast<void>(take());

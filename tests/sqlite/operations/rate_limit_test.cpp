@@ -43,7 +43,7 @@ protected:
     void step_back() { db_.clock().set_wall(db_.clock().wall_now() - 1h); }
 };
 
-TEST_P(PermitClock, SetBackFreezesNobodyWhenOthersCommitAllTheTime)
+TEST_P(PermitClock, SetBackDoesNotStallAWaiterDuringConstantForeignCommits)
 {
     const rate_limit limit = make_empty();
     const waits waiting = start_takes(limit, 1);
@@ -72,7 +72,7 @@ TEST_P(PermitClock, SetBackIsNoticedWithinAMinuteOfALongWait)
     EXPECT_EQ(done(waiting), 1);
 }
 
-TEST_P(PermitClock, SetBackCostsAFewStatementsOnce)
+TEST_P(PermitClock, SetBackCostsFewStatementsForAThousandWaiters)
 {
     const rate_limit limit = make_empty();
     const waits waiting = start_takes(limit, 1000);
@@ -85,7 +85,7 @@ TEST_P(PermitClock, SetBackCostsAFewStatementsOnce)
     EXPECT_EQ(statements.count("_rate_limits"), for_the_step) << "nothing else was due yet";
 }
 
-TEST_P(PermitClock, CommitsOfAProcessWithAClockFarAheadBlockNobody)
+TEST_P(PermitClock, ProcessWithAClockFarAheadDoesNotBlockAWaiter)
 {
     const rate_limit limit = make();
     support::manual_database ahead(db_.path());
@@ -128,7 +128,7 @@ TEST_F(FixedWindow, LargeWindowServesItsWaitersInOneTransaction)
 class Paced : public on_file::rate_limit_fixture {};
 
 // A third of a second is not a whole number of microseconds, and the clock counts nanoseconds.
-TEST_F(Paced, WakesNobodyBeforeThereIsAPermitNorAnyLater)
+TEST_F(Paced, WakesAWaiterExactlyWhenThePermitIsDue)
 {
     const rate_limit limit = paced(3, 1s);
     db_.advance(123456us); // the wall clock of libc++ is no finer
@@ -159,7 +159,7 @@ TEST_P(RateLimitOptions, CostNothingAndMakeNoTablesUntilTheFirstUse)
     EXPECT_NE(other_.value(tables), "0");
 }
 
-TEST_P(RateLimitOptions, LeaveTheSchemaToSomebodyElseWhereThatIsWanted)
+TEST_P(RateLimitOptions, MissingTablesRefuseWritesWithoutCreateSchema)
 {
     manual_database user_managed(db_.path(), manual_database::leaving_schema());
     const rate_limit limit = user_managed.database().rate_limit("r", good());
@@ -305,7 +305,7 @@ TEST_F(PermitsInSql, MayBeTakenBeforeTheLibraryAsks)
     EXPECT_EQ(take_all(paced(1, 10s)), 1) << "what we add was not made";
 }
 
-TEST_F(PermitsInSql, AreWaitedForWhenTheOtherHasTakenAll)
+TEST_F(PermitsInSql, TakenByAnotherProcessMakeAWaiterWaitForAFreeWindow)
 {
     bootstrap();
     EXPECT_TRUE(try_in_sql(1, 10, 100));
@@ -318,7 +318,7 @@ TEST_F(PermitsInSql, AreWaitedForWhenTheOtherHasTakenAll)
     EXPECT_FALSE(try_in_sql(1, 10, 120));
 }
 
-TEST_F(PermitsInSql, ComeBackWhenTheOtherSweeps)
+TEST_F(PermitsInSql, WaiterGetsAPermitWhenAnotherProcessDeletesTheWindow)
 {
     const rate_limit limit = windows(1, 10s);
     EXPECT_TRUE(try_take(limit));
@@ -378,7 +378,7 @@ TEST_P(WaitingForAPermit, ThousandNewWaitersCostOneQuery)
     EXPECT_EQ(statements.count("BEGIN"), 0U);
 }
 
-TEST_P(WaitingForAPermit, TakesNoWriteLockWhileThereIsNone)
+TEST_P(WaitingForAPermit, TakesNoWriteLockWhileNoPermitIsFree)
 {
     const rate_limit limit = make_empty();
     const statement_counter statements(db_.handle());
@@ -392,7 +392,7 @@ TEST_P(WaitingForAPermit, TakesNoWriteLockWhileThereIsNone)
     EXPECT_EQ(done(waiting), 0);
 }
 
-TEST_P(WaitingForAPermit, WaitsForTheLockToo)
+TEST_P(WaitingForAPermit, AlsoWaitsForTheWriteLock)
 {
     const rate_limit limit = make_empty();
     const waits waiting = start_takes(limit, 1);

@@ -110,7 +110,7 @@ TEST_F(Relay, CanBeStoppedWhileAPageIsBeingSaved)
     EXPECT_EQ(saved("r"), 2);
 }
 
-TEST_F(Relay, WaitsWhileAnotherKeepsTheFile)
+TEST_F(Relay, SavesItsOffsetOnceAForeignWriteLockIsReleased)
 {
     publish();
     is_held_ = true;
@@ -205,7 +205,7 @@ TEST_F(RelayProcess, NothingIsLostByKillsAndNoMoreThanAPageIsRepeated)
     EXPECT_GT(kills, 3);
 }
 
-TEST_F(RelayProcess, OneOfTwoWorksAndTheOtherFollowsWhenItIsKilled)
+TEST_F(RelayProcess, StandbyRelayTakesOverWhenTheActiveRelayIsKilled)
 {
     publish();
     db_.run(stream_.prune({.keep = 0})); // the tables exist, and the number 1 is used

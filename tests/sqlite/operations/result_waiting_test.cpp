@@ -39,7 +39,7 @@ TEST_F(ResultWaiting, ReportsADeathWithoutAnError)
     EXPECT_EQ(outcome(wait), "dead: NULL");
 }
 
-TEST_F(ResultWaiting, HearsOfWhatOtherProgramsDo)
+TEST_F(ResultWaiting, SeesResultsAcksAndDeadLettersOfOtherPrograms)
 {
     const auto ids = enqueue_many(4);
     std::vector<operation<job_end>> waits;
@@ -61,7 +61,7 @@ TEST_F(ResultWaiting, HearsOfWhatOtherProgramsDo)
     EXPECT_EQ(outcome(waits[3]), "waits");
 }
 
-TEST_F(ResultWaiting, HearsOfWhatTheUsersOwnStatementsDo)
+TEST_F(ResultWaiting, SeesAJobDeletedByUserSql)
 {
     const std::int64_t id = enqueue();
     auto wait = start_wait(id);
@@ -70,7 +70,7 @@ TEST_F(ResultWaiting, HearsOfWhatTheUsersOwnStatementsDo)
     EXPECT_EQ(outcome(wait), "done");
 }
 
-TEST_F(ResultWaiting, MissesNothingThatIsCommittedWhileItLooks)
+TEST_F(ResultWaiting, SeesAResultCommittedDuringItsFirstQuery)
 {
     job held;
     const std::int64_t id = enqueue();
@@ -243,7 +243,7 @@ TEST_P(ResultWaitingOnOlderTables, WorksWithoutTheResultsTable)
     EXPECT_EQ(db_.run(results_.wait(1)).result, "2");
 }
 
-TEST_P(ResultWaitingOnOlderTables, LeavesThemAloneWhereTheyAreSomebodyElses)
+TEST_P(ResultWaitingOnOlderTables, WorksAndKeepsTheSchemaWithoutCreateSchema)
 {
     const auto before = file_.sql("SELECT name FROM sqlite_schema");
     manual_database user_managed(db_.path(), manual_database::leaving_schema());

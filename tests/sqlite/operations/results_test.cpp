@@ -29,7 +29,7 @@ protected:
     }
 };
 
-TEST_F(Results, TakeThePlaceOfEarlierOnes)
+TEST_F(Results, SecondSaveReplacesValueAndExpiry)
 {
     save(7, "1", 10s);
     db_.advance(5s);
@@ -121,7 +121,7 @@ TEST_F(ManyResults, AreRemovedInSlicesBetweenWhichOthersCommit)
     EXPECT_THAT(seen, ElementsAre("1200", "700", "200", "0")) << "the first only corrects dates";
 }
 
-TEST_F(ManyResults, ArePrunedInSlicesOfBothKinds)
+TEST_F(ManyResults, ArePrunedInSlicesByAgeAndByCount)
 {
     other_.sql("UPDATE _honker_results SET expires_at = NULL;"
                "UPDATE _honker_results SET created_at = 100 WHERE job_id > 600");
@@ -131,7 +131,7 @@ TEST_F(ManyResults, ArePrunedInSlicesOfBothKinds)
     EXPECT_EQ(value("SELECT count(*), min(job_id) FROM _honker_results"), "50|1151");
 }
 
-TEST_F(ManyResults, AreLeftBetweenSlicesWhenPruningIsCancelled)
+TEST_F(ManyResults, PruningStopsBetweenSlicesWhenCancelled)
 {
     statement_counter statements(db_.handle());
     auto pruning = db_.start(results_.prune());
@@ -147,7 +147,7 @@ TEST_F(ManyResults, AreLeftBetweenSlicesWhenPruningIsCancelled)
     EXPECT_EQ(db_.run(results_.prune()), 700U);
 }
 
-TEST_F(ManyResults, AreLeftBetweenSlicesWhenTheDatabaseIsClosed)
+TEST_F(ManyResults, PruningStopsBetweenSlicesWhenTheDatabaseIsClosed)
 {
     auto pruning = db_.start(results_.prune());
     const auto idle = [](transaction&) {};
@@ -189,7 +189,7 @@ TEST_F(ResultsWithoutTables, PruningRemovesNothing)
     EXPECT_EQ(db_.run(results_.prune({.keep = 0})), 0U);
 }
 
-TEST_F(ResultsWithoutTables, AreMadeAndUndoneWithATransaction)
+TEST_F(ResultsWithoutTables, RolledBackSaveAlsoRollsBackTheNewTables)
 {
     const auto work = [&](transaction& tx) {
         EXPECT_FALSE(results_.get(tx, 7));

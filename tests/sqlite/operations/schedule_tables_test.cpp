@@ -60,7 +60,7 @@ TEST_F(Adding, SchedulesOfOtherProgramsAreListed)
     EXPECT_EQ(db_.run(scheduler_.next_due()), at(50));
 }
 
-TEST_F(Adding, RepairsAnOccurrenceThatNeverComes)
+TEST_F(Adding, ScheduleAgainRepairsAMalformedNextOccurrence)
 {
     add("s", "@every 1h");
     other_.sql("UPDATE _honker_scheduler_tasks SET next_fire_at = 'soon'");
@@ -134,7 +134,7 @@ TEST_F(ScheduledKeys, KeepTheScheduleOutOfTheSharedTable)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "1");
 }
 
-TEST_F(ScheduledKeys, GoWhenAnotherProgramTakesTheScheduleOver)
+TEST_F(ScheduledKeys, AreDroppedWhenAnotherProgramReplacesTheSchedule)
 {
     add("s", "@every 10s", {.overlap = report});
     other_.sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
@@ -145,7 +145,7 @@ TEST_F(ScheduledKeys, GoWhenAnotherProgramTakesTheScheduleOver)
     EXPECT_EQ(jobs(), 2);
 }
 
-TEST_F(ScheduledKeys, WorkInTablesOfTheOwner)
+TEST_F(ScheduledKeys, WorkWithoutCreateSchemaOnceTheTablesExist)
 {
     support::manual_database owned(support::manual_database::leaving_schema());
     const support::plain_connection file(owned.path());
@@ -216,7 +216,7 @@ protected:
     }
 };
 
-TEST_F(ScheduleList, EndsAPageThatLeavesOutManyAndGoesOnBehindThem)
+TEST_F(ScheduleList, PageEndsAfterManySkippedSchedulesAndTheNextContinues)
 {
     add_many(2500);
     add("rare", "@hourly");
@@ -226,7 +226,7 @@ TEST_F(ScheduleList, EndsAPageThatLeavesOutManyAndGoesOnBehindThem)
     EXPECT_THAT(pages(10, {.name_contains = "rare"}), ElementsAre("rare"));
 }
 
-TEST_F(ScheduleList, IsWholeWithoutAFilterAndHasAHundredOtherwise)
+TEST_F(ScheduleList, IsUnlimitedWithoutAFilterAndDefaultsToAHundredWithOne)
 {
     add_many(150);
     EXPECT_EQ(db_.run(scheduler_.list()).size(), 150U);
@@ -235,7 +235,7 @@ TEST_F(ScheduleList, IsWholeWithoutAFilterAndHasAHundredOtherwise)
 
 class RunningNow : public on_file::schedule_fixture {};
 
-TEST_F(RunningNow, RefusesWhatAnotherProgramHasStoredWrongly)
+TEST_F(RunningNow, RefusesAForeignScheduleWithInvalidPayloadOrAttempts)
 {
     other_.sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at,"
                " max_attempts) VALUES ('text', 'q', '@every10s', 'no json', 900, 3),"
@@ -276,7 +276,7 @@ protected:
     support::manual_database owned_{empty_.path(), support::manual_database::leaving_schema()};
 };
 
-TEST_F(ScheduleSchema, IsWhatTheFirstUseMakes)
+TEST_F(ScheduleSchema, ExplicitCreationMatchesCreationByFirstUse)
 {
     support::create(file_, {schema::tables::main});
     EXPECT_EQ(schema_of(file_), schema_of(other_));

@@ -33,7 +33,7 @@ TEST_F(Running, SchedulerMakesTheTablesOfQueuesToo)
     EXPECT_EQ(file.value("SELECT count(*) FROM _honker_live"), "1");
 }
 
-TEST_F(Running, SchedulerHeedsWhatOthersChange)
+TEST_F(Running, SchedulerSeesSchedulesChangedByOtherPrograms)
 {
     const auto running = serve();
     other_.sql("INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, next_fire_at)"
@@ -204,7 +204,7 @@ TEST_F(Failing, SchedulerWaitsUntilTheOwnerCreatesTheTables)
 
 class RefusedSchedule : public on_file::failing_fixture {};
 
-TEST_F(RefusedSchedule, DoesNotKeepTheOthersBack)
+TEST_F(RefusedSchedule, DoesNotDelayOtherSchedules)
 {
     add("good", "@every 1s");
     add("own", "CRON_TZ=UTC * * * * * *");
@@ -244,7 +244,7 @@ TEST_F(RefusedSchedule, IsRepairedByAnotherProgram)
     EXPECT_GT(jobs(), 0);
 }
 
-TEST_F(RefusedSchedule, DoesNotKeepBackWhatIsOverdue)
+TEST_F(RefusedSchedule, DoesNotDelayOtherOverdueSchedules)
 {
     add("resting", "@every 10s");
     db_.run(scheduler_.pause("resting"));
@@ -260,7 +260,7 @@ TEST_F(RefusedSchedule, DoesNotKeepBackWhatIsOverdue)
     EXPECT_EQ(jobs(), 5);
 }
 
-TEST_F(RefusedSchedule, DoesNotKeepTheOthersBackWhenTheClockIsSetBack)
+TEST_F(RefusedSchedule, DoesNotDelayOtherSchedulesWhenTheClockIsSetBack)
 {
     add_refused();
     const auto running = serve();
@@ -306,7 +306,7 @@ TEST_F(RefusedSchedule, IsReportedInOneShortLineWhateverItsName)
     }
 }
 
-TEST_F(RefusedSchedule, IsReportedWithTheOthersWhenThereAreMany)
+TEST_F(RefusedSchedule, WarningsBeyondTheFirstTenAreSummarized)
 {
     for (int number = 100; number < 115; ++number) {
         add_refused(std::to_string(number));

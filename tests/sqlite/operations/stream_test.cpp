@@ -226,7 +226,7 @@ TEST_F(StreamConsumer, NewConsumerMissesNothingAfterAForeignDeleteInTheMiddle)
     EXPECT_THAT(drain(who), ElementsAre(1, 3));
 }
 
-TEST_F(StreamConsumer, LeavesTheSavedOffsetAloneAlsoWhereItCompletesTheTables)
+TEST_F(StreamConsumer, StartAtEndKeepsTheSavedOffsetWhileUpgradingTheTables)
 {
     const support::plain_connection other(db_.path());
     create_shared_stream_tables(other);
@@ -415,7 +415,7 @@ TEST_F(StreamPruning, KeepsEventsForAConsumerThatAppearsBetweenSlices)
     EXPECT_EQ(db_.run(stream_.first_offset()), 501);
 }
 
-TEST_F(StreamPruning, StaysDoneWhenTheRestIsCancelledBetweenTwoSlices)
+TEST_F(StreamPruning, KeepsCommittedSlicesWhenCancelled)
 {
     publish_many(1700);
     const statement_counter statements(db_.handle());

@@ -142,7 +142,7 @@ TEST_F(TransportCostOfUse, WaitingCostsNothingWhileNothingHappens)
     EXPECT_THAT(counter.statements(), Each(HasSubstr("data_version")));
 }
 
-TEST_F(TransportCostOfUse, AClaimThatNeedNotWaitWatchesNothing)
+TEST_F(TransportCostOfUse, ClaimThatNeedNotWaitDoesNotPollTheDataVersion)
 {
     database_.run(transport_.publish("g", "m"));
     const support::statement_counter statements(database_.handle());
@@ -275,7 +275,7 @@ TEST_F(TransportUnderLock, AReleaseWaitsForTheLockToo)
     EXPECT_TRUE(claim.is_done());
 }
 
-TEST_F(TransportUnderLock, AKilledHolderLetsGo)
+TEST_F(TransportUnderLock, PublishProceedsWhenTheLockHolderIsKilled)
 {
     auto publish = database_.start(transport_.publish("h", "m"));
     database_.settle();

@@ -58,7 +58,7 @@ TEST_F(TransportTables, CreatesExactSchema)
     EXPECT_EQ(file.value("PRAGMA user_version"), "0");
 }
 
-TEST_F(TransportTables, ThePrefixIsOwnedFromTheCallOn)
+TEST_F(TransportTables, PrefixIsCopiedFromTheCallersString)
 {
     manual_database database;
     std::optional<skein::transport> transport;
@@ -121,7 +121,7 @@ constexpr const char* before_routing_keys =
     "INSERT INTO harel_transport_messages (group_id, event) VALUES ('g', 'waiting');"
     "INSERT INTO harel_transport_groups (group_id) VALUES ('g')";
 
-TEST_F(TransportTables, AreNotUpgradedByLooking)
+TEST_F(TransportTables, AreNotUpgradedByReads)
 {
     const plain_connection file(path_);
     file.sql(before_routing_keys);
@@ -212,7 +212,7 @@ TEST_F(TransportTables, AWaitingClaimSeesThatAnOlderProgramPublishes)
     EXPECT_EQ(waiting.result().payload(), "late");
 }
 
-TEST_F(TransportTables, OlderRowsAndOursAreUnderstoodByBoth)
+TEST_F(TransportTables, RowsAreCompatibleWithAnOlderProgramInBothDirections)
 {
     manual_database database(path_);
     const auto transport = database.database().transport();

@@ -81,7 +81,7 @@ TEST_F(OutdatedTriggers, AreReplacedByTheFirstWriteAndByNoRead)
                 ElementsAre("NULL"));
 }
 
-TEST_F(OutdatedTriggers, LeaveAVersionThatTheirReleaseAccepts)
+TEST_F(OutdatedTriggers, UpgradeKeepsASchemaVersionThatTheOlderReleaseAccepts)
 {
     db_.run(db_.database().transport().publish("g", "3"));
     EXPECT_THAT(other_.sql("SELECT * FROM _skein_meta"), ElementsAre("transport harel|2"));

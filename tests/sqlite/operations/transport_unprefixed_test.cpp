@@ -93,7 +93,7 @@ TEST_F(UnprefixedTables, HaveTheirNewNamesAndNoOldOnes)
     EXPECT_FALSE(adopt()) << "a second time there are none";
 }
 
-TEST_F(UnprefixedTables, KeepPrioritiesStampsAndNumbers)
+TEST_F(UnprefixedTables, KeepPrioritiesClaimTimesAndMessageIds)
 {
     fill();
     EXPECT_TRUE(adopt());
@@ -133,7 +133,7 @@ TEST_F(UnprefixedTables, WakeWaiters)
     EXPECT_EQ(waiting.result().payload(), "f");
 }
 
-TEST_F(UnprefixedTables, ReplaceEmptyTablesWhoseNumbersGoOn)
+TEST_F(UnprefixedTables, ReplaceEmptyTablesWithoutReusingMessageIds)
 {
     for (int iteration = 0; iteration < 10; ++iteration) {
         database_.run(transport_.publish("g", "m"));

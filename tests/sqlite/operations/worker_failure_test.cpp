@@ -89,7 +89,7 @@ TEST_F(WorkerFailure, FailedClaimsAreRetriedAfterGrowingPauses)
     stop(run);
 }
 
-TEST_F(WorkerFailure, StopEndsThePauseAtOnce)
+TEST_F(WorkerFailure, StopEndsTheBackoffAfterAFailedClaimAtOnce)
 {
     auto run = start(counting());
     other_.sql("CREATE TRIGGER refusal BEFORE UPDATE ON _honker_live"

@@ -324,7 +324,7 @@ TEST_F(WorkerOnALockedFile, LeavesAHandlerBehindAtItsHardDeadline)
     EXPECT_EQ(left(), "0");
 }
 
-TEST_F(WorkerOnALockedFile, WritesWhatIsDoneOnceTheLockIsFree)
+TEST_F(WorkerOnALockedFile, PendingAckIsWrittenOnceTheLockIsFree)
 {
     enqueue();
     const auto handler = [this](std::string_view) -> asio::awaitable<void> {
@@ -362,7 +362,7 @@ TEST_F(WorkerOnALockedFile, ReturnsByItsHardDeadlineWithMessagesToo)
     EXPECT_EQ(value("SELECT count(*) FROM harel_transport_messages WHERE locked_by IS NULL"), "2");
 }
 
-TEST_F(WorkerOnALockedFile, ReturnsAtOnceWhenItHasNothing)
+TEST_F(WorkerOnALockedFile, ReturnsAtOnceWhenItHoldsNoJobs)
 {
     const auto handler = [](std::string_view) -> asio::awaitable<void> { co_return; };
     auto run = start(handler, {.registers = false});

@@ -114,7 +114,7 @@ TEST_F(ScheduleForeignWriter, LargestTimeDoesNotOverflow)
     EXPECT_EQ(serve(9223372036854775807).refusals.size(), 1U) << "it has no further one";
 }
 
-TEST_F(ScheduleForeignWriter, ReplacesOursWithEveryFormOfInsert)
+TEST_F(ScheduleForeignWriter, ReplacesSkeinsScheduleWithEveryFormOfInsert)
 {
     for (const std::string verb : {"INSERT", "REPLACE", "INSERT OR IGNORE"}) {
         add_own("a");

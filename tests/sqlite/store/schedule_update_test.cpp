@@ -56,7 +56,7 @@ protected:
     }
 };
 
-TEST_F(ScheduleUpdate, MovesItToTheTableThatCanHoldIt)
+TEST_F(ScheduleUpdate, MovesTheScheduleToTheTableThatSupportsItsOptions)
 {
     add_every("a", "10s");
     tables_.write([&] { pause_schedule(db_, "a"); });
@@ -123,7 +123,7 @@ TEST_F(ScheduleUpdate, RefusesWhatRegisteringRefuses)
     EXPECT_THAT(fired(1040), ElementsAre(1020));
 }
 
-TEST_F(ScheduleUpdate, CanEndItAtTheOccurrenceThatComesNext)
+TEST_F(ScheduleUpdate, CanEndTheScheduleAtItsNextOccurrence)
 {
     add_every("a", "10s");
     EXPECT_TRUE(update({.ends_at = seconds(1010)}));

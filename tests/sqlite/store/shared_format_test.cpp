@@ -25,7 +25,7 @@ protected:
     }
 };
 
-TEST_F(SharedFormat, EverythingElseIsNamedAsSkeins)
+TEST_F(SharedFormat, ObjectsOutsideTheFormatHaveTheSkeinPrefix)
 {
     upgrade(file_);
     EXPECT_THAT(file_.sql("SELECT type, name FROM sqlite_schema WHERE name NOT GLOB '_skein_*'"

@@ -44,7 +44,7 @@ protected:
     older_program older_{path_};
 };
 
-TEST_F(TransportForeignWriter, DeliversWhatTheOtherHasPublished)
+TEST_F(TransportForeignWriter, DeliversMessagesThatAnotherProgramPublished)
 {
     older_.publish("g", "g1");
     older_.publish("h", "h1", 2);
@@ -55,7 +55,7 @@ TEST_F(TransportForeignWriter, DeliversWhatTheOtherHasPublished)
     expect_blocked_until_is_right();
 }
 
-TEST_F(TransportForeignWriter, LeavesLeasesOfTheOtherAlone)
+TEST_F(TransportForeignWriter, HonoursForeignLeasesUntilTheyLapse)
 {
     older_.publish("g", "g1");
     older_.publish("g", "g2");
@@ -78,7 +78,7 @@ TEST_F(TransportForeignWriter, HonoursAForeignLeaseWhoseHolderResemblesASkeinTok
     EXPECT_EQ(client_.claim_payload(110.5), "g1");
 }
 
-TEST_F(TransportForeignWriter, GoesOnWhenTheOtherAcknowledges)
+TEST_F(TransportForeignWriter, ForeignAckUnblocksTheGroup)
 {
     older_.publish("g", "g1");
     older_.publish("g", "g2");
@@ -89,7 +89,7 @@ TEST_F(TransportForeignWriter, GoesOnWhenTheOtherAcknowledges)
     expect_blocked_until_is_right();
 }
 
-TEST_F(TransportForeignWriter, GoesOnWhenTheOtherGivesBack)
+TEST_F(TransportForeignWriter, ForeignNackUnblocksTheGroup)
 {
     older_.publish("g", "g1");
     const auto lease = older_.claim("other", 100, 1000).value();
@@ -98,7 +98,7 @@ TEST_F(TransportForeignWriter, GoesOnWhenTheOtherGivesBack)
     EXPECT_EQ(client_.claim_payload(100), "g1");
 }
 
-TEST_F(TransportForeignWriter, WaitsForWhatTheOtherHasParked)
+TEST_F(TransportForeignWriter, ForeignParkBlocksTheGroupUntilItsDelayEnds)
 {
     older_.publish("g", "g1");
     const auto lease = older_.claim("other", 100, 1000).value();
@@ -108,7 +108,7 @@ TEST_F(TransportForeignWriter, WaitsForWhatTheOtherHasParked)
     EXPECT_EQ(client_.claim_payload(105.5), "g1");
 }
 
-TEST_F(TransportForeignWriter, TakesOverLapsedLeasesOfTheOther)
+TEST_F(TransportForeignWriter, TakesOverLapsedForeignLeases)
 {
     older_.publish("g", "g1");
     older_.claim("other", 100, 10);
@@ -118,7 +118,7 @@ TEST_F(TransportForeignWriter, TakesOverLapsedLeasesOfTheOther)
     EXPECT_TRUE(client_.ack(own_claim->fence));
 }
 
-TEST_F(TransportForeignWriter, IsUnderstoodByTheOther)
+TEST_F(TransportForeignWriter, OtherProgramHonoursSkeinsLeasesAndParks)
 {
     client_.publish("leased", "leased");
     client_.publish("parked", "parked");
@@ -133,7 +133,7 @@ TEST_F(TransportForeignWriter, IsUnderstoodByTheOther)
     expect_blocked_until_is_right();
 }
 
-TEST_F(TransportForeignWriter, LeavesStampsThatTheOtherCanSortBy)
+TEST_F(TransportForeignWriter, OtherProgramRotatesGroupsBySkeinsClaimTimes)
 {
     client_.publish("a", "a1");
     client_.publish("a", "a2");
@@ -146,7 +146,7 @@ TEST_F(TransportForeignWriter, LeavesStampsThatTheOtherCanSortBy)
     EXPECT_EQ(older_.claim("other", 101).value().event, "b1");
 }
 
-TEST_F(TransportForeignWriter, SurvivesThatTheOtherTakesAMessageFromUnderALease)
+TEST_F(TransportForeignWriter, StaleForeignAckEndsSkeinsLeaseAndUnblocksTheGroup)
 {
     client_.publish("g", "g1");
     client_.publish("g", "g2");
@@ -160,7 +160,7 @@ TEST_F(TransportForeignWriter, SurvivesThatTheOtherTakesAMessageFromUnderALease)
     expect_blocked_until_is_right();
 }
 
-TEST_F(TransportForeignWriter, SurvivesThatTheOtherReplacesALeaseByAPark)
+TEST_F(TransportForeignWriter, StaleForeignParkEndsSkeinsLeaseAndBlocksTheGroup)
 {
     client_.publish("g", "g1");
     const auto lapsed = older_.claim("other", 100, 10).value();
@@ -171,7 +171,7 @@ TEST_F(TransportForeignWriter, SurvivesThatTheOtherReplacesALeaseByAPark)
     EXPECT_EQ(client_.claim_payload(115.5), "g1");
 }
 
-TEST_F(TransportForeignWriter, WakesAGroupWhoseRowTheOtherDroppedAndMadeAgain)
+TEST_F(TransportForeignWriter, ServesAGroupThatAnotherProgramDrainedAndRecreated)
 {
     older_.publish("g", "g1");
     const auto lease = older_.claim("other", 100, 1000).value();
@@ -181,7 +181,7 @@ TEST_F(TransportForeignWriter, WakesAGroupWhoseRowTheOtherDroppedAndMadeAgain)
     EXPECT_EQ(client_.claim_payload(100), "g2");
 }
 
-TEST_F(TransportForeignWriter, HealsAGroupThatIsFreeOnlyByItsRow)
+TEST_F(TransportForeignWriter, RepairsALeasedGroupWronglyMarkedAsFree)
 {
     client_.publish("g", "g1");
     client_.publish("g", "g2");
@@ -195,7 +195,7 @@ TEST_F(TransportForeignWriter, HealsAGroupThatIsFreeOnlyByItsRow)
     EXPECT_EQ(client_.claim_payload(110.5), "g1");
 }
 
-TEST_F(TransportForeignWriter, HealsManyGroupsThatAreFreeOnlyByTheirRows)
+TEST_F(TransportForeignWriter, RepairsManyLeasedGroupsWronglyMarkedAsFree)
 {
     client_.file().sql(
         "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1000)"
@@ -210,7 +210,7 @@ TEST_F(TransportForeignWriter, HealsManyGroupsThatAreFreeOnlyByTheirRows)
     EXPECT_EQ(client_.next_lapse(100), 130);
 }
 
-TEST_F(TransportForeignWriter, HealsAGroupThatIsBlockedOnlyByItsRow)
+TEST_F(TransportForeignWriter, ServesAGroupWronglyMarkedAsBlockedOnceTheMarkExpires)
 {
     client_.publish("g", "g1");
     set_blocked_until("g", "105");
@@ -250,7 +250,7 @@ TEST_F(TransportForeignWriter, HonoursRowsThatWereCopiedInWithTheirLeases)
     EXPECT_EQ(client_.claim_payload(120.5), "p");
 }
 
-TEST_F(TransportForeignWriter, KeepsBothProgramsApartOverAWholeWorkday)
+TEST_F(TransportForeignWriter, GroupsStayExclusiveAndOrderedUnderAMixedWorkload)
 {
     for (int index = 0; index < 40; ++index) {
         const std::string group = "g" + std::to_string(index % 4);

@@ -141,7 +141,7 @@ TEST_F(TransportSchema, RefusesOtherPrefixesByName)
     }
 }
 
-TEST_F(TransportSchema, IsMissingFromAnEmptyFileAndStaysSoUnlessItIsOurs)
+TEST_F(TransportSchema, IsNotCreatedInAnEmptyFileWithoutCreateSchema)
 {
     const store_client client(path_, schema_owner::somebody_else);
     EXPECT_FALSE(client.is_current());
@@ -163,7 +163,7 @@ TEST_F(TransportSchema, IsNotCurrentInAnOlderShape)
     EXPECT_FALSE(store_client(path_, schema_owner::somebody_else).is_current());
 }
 
-TEST_F(TransportSchema, IsCompleteForThoseWhoDoNotOwnItOnceItWasMade)
+TEST_F(TransportSchema, IsCurrentForNonOwnersOnceTheOwnerHasCreatedIt)
 {
     const store_client owner(path_);
     EXPECT_TRUE(store_client(path_, schema_owner::somebody_else).is_current());
@@ -273,7 +273,7 @@ protected:
     plain_connection file_{path_};
 };
 
-TEST_P(TransportMigration, KeepsWhatWaitsInItsOrder)
+TEST_P(TransportMigration, KeepsWaitingMessagesInOrder)
 {
     insert("b", "b1");
     insert("a", "a1");

@@ -102,7 +102,7 @@ TEST_P(TransportSetsOf, AreServedInTheOrderOfPublishing)
 
 INSTANTIATE_TEST_SUITE_P(OfEverySize, TransportSetsOf, ::testing::Values(1, 7, 8, 9, 64, 65, 300));
 
-TEST_F(TransportSets, FreeTheGroupsThatHaveMore)
+TEST_F(TransportSets, AcksUnblockGroupsThatHaveMoreMessages)
 {
     publish(5, 3);
     EXPECT_THAT(ack(claim(3)), Each(true));
@@ -110,7 +110,7 @@ TEST_F(TransportSets, FreeTheGroupsThatHaveMore)
     EXPECT_THAT(claim(3), SizeIs(2));
 }
 
-TEST_F(TransportSets, AcksWithGapsLeaveTheOthersAlone)
+TEST_F(TransportSets, AcksWithGapsLeaveUnackedMessagesAlone)
 {
     publish(5, 5);
     std::vector<message_fence> claimed = claim(5);
@@ -186,7 +186,7 @@ TEST_F(TransportSets, ClaimsTakeTurnsInWhateverOrderTheirGroupsAreStored)
     }
 }
 
-TEST_F(TransportSets, HaveTheFirstPriorityThatAGroupIsGiven)
+TEST_F(TransportSets, GroupKeepsThePriorityOfItsFirstMessage)
 {
     const std::vector<new_message> all{{.group_id = "g", .payload = "1", .priority = 3},
                                        {.group_id = "g", .payload = "2", .priority = 1}};

@@ -41,9 +41,9 @@ constexpr auto tests_of_the_owner = std::to_array<std::string_view>({
     "MessageWaiting.WaitsOnTwoTransportsAreIndependent",
     "ObservedMessages.AreReportedWhenTheyArePublished",
     "TransportPrefix.",
-    "CancelledWait/Message.LosesNothingAtWhateverMomentThatComes",
+    "CancelledWait/Message.LosesNothingAtAnyCancellationPoint",
     "CancelledWait/Message.TakesNothingWhenCancelledAtItsTimeout",
-    "CancelledExclusiveWait/Message.HandsItsWakeUpOnAtEveryPoint",
+    "CancelledExclusiveWait/Message.PassesItsWakeUpToTheNextWaiterAtAnyCancellationPoint",
     "RacingWait/Message.LosesNothingToATimer",
     // They are about a database without tables.
     "NoTables",
