@@ -25,7 +25,21 @@ JSON_COMMANDS = [
     "publish g 1", "group ls", "group show g", "notify c 1", "stream publish t 1 --key k", "stream read t",
     "stream tail t --consumer c -n 1", "stream consumers t", "stream trim t --passed --dry-run",
     "schedule add s q @yearly --missed skip --expires 1d --runs 9", "schedule fire s", "schedule ls", "schedule next",
-    "cron @daily", "workers", "ls", "show", "stats", "check --max-dead 0", "prune"]
+    "cron @daily", "workers", "ls", "show", "stats", "check --max-dead 0", "prune",
+    "lock ls", "limit ls", "schema", "upgrade --dry-run", "upgrade", "backup <copy>", "group repair",
+    "publish h 1 2", "group work --until-empty --backoff 10000d -- false", "group show h", "group skip h 2",
+    "group unpark g", "dead redrive harel --all", "dead purge harel --all --yes",
+    "enqueue r 5", "work r --until-empty --result -- echo 6", "result 7"]
+
+# Some metrics appear only beside an overdue schedule, or a backlog that is too large to count.
+BACKLOG = """
+UPDATE _skein_schedules SET next_fire_at = 0;
+WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers LIMIT 110000)
+INSERT INTO _honker_live (queue, payload) SELECT 'large', n FROM numbers;
+SELECT count(skein_publish_message('large', payload)) FROM _honker_live WHERE id % 5 = 0"""
+
+JSON_TYPES = {bool: "a boolean", int: "a number", float: "a number", str: "a string", list: "an array",
+              dict: "an object", type(None): "null"}
 
 FILE_FACTS = """
 SELECT format('function %s with %d arguments', name, narg) FROM pragma_function_list
@@ -50,10 +64,12 @@ def digest_of(sql):
 
 
 def members_of(value):
+    """The path and the type of each member, such as "holds.name is a string"."""
     if isinstance(value, list):
         return {member for element in value for member in members_of(element)}
     if isinstance(value, dict):
-        return set(value) | {f"{name}.{member}" for name in value for member in members_of(value[name])}
+        return ({f"{name} is {JSON_TYPES[type(value[name])]}" for name in value} |
+                {f"{name}.{member}" for name in value for member in members_of(value[name])})
     return set()
 
 
@@ -100,22 +116,45 @@ class ReleasedInterface(Fixture):
         return {name: [versions.get(name, 0), digest_of(source)] for name, source in sources.items()}
 
     def facts_of_command(self):
-        for section in self.skein("man").replace("\\-", "-").split("\n.SS ")[1:]:
+        manual = self.skein("man").replace("\\-", "-").partition(".SH SYNOPSIS\n.B ")[2]
+        for section in manual.split("\n.SS "):  # the first one has the options that all commands share
             command = section.partition(" [")[0]
             yield f"{command}: exists"
             for names in re.findall(r"^\.B (-\S+)", section, re.MULTILINE):
                 yield from (f"{command}: option {name}" for name in names.split(","))
         self.value("""skein_report('w', '{"queue":"q"}')""")
+        self.value("skein_lock_acquire('l', 'w', 3600)")
+        self.rows("* FROM skein_rate_limit_try('l', 9, 3600)")
         for line in JSON_COMMANDS:
-            yield from (f"skein {line}: member {name}" for name in members_of(self.records(*line.split()))
-                        if not name.startswith("additions."))  # the names of skein's own schemas
+            yield from self.facts_of_json(line)
+
+    def facts_of_json(self, line):
+        records = self.records(*line.replace("<copy>", self.address[0] + ".copy").split())
+        return {f"skein {line}: member {name}" for name in members_of(records)
+                if not name.startswith("additions.")}  # the names of skein's own schemas
+
+    def facts_of_workflow(self):
+        """Only a C++ handler can store steps and progress, so this writes their rows."""
+        job = self.value("skein_enqueue('w', '7')")
+        self.rows("* FROM skein_claim('w', 'w')")
+        self.db.executescript(f"""
+            INSERT INTO _skein_job_notes (id, progress, progress_text) VALUES ({job}, 0.5, 'half');
+            INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, deadline, value)
+            VALUES ({job}, 1, 'step', 's', 1, 2, NULL, CAST('8' AS BLOB)), ({job}, 2, 'signal', 't', 2, NULL, 3, NULL)""")
+        yield from self.facts_of_json(f"show {job}")
+        self.value("""skein_ack(?, 'w', 1, NULL, '{"keep_finished_s":3600}')""", job)
+        yield from self.facts_of_json("find w --state finished")
+
+    def facts_of_metrics(self):
+        self.db.executescript(f"BEGIN; {BACKLOG}; COMMIT")
         metrics = self.skein("metrics", "--max-dead", 0)
         yield from re.findall(r"# (TYPE .*)", metrics)
         yield from ("metric " + re.sub(r'=".*?"', "", series) for series in re.findall(r"(?m)^(skein.*) ", metrics))
 
     def facts(self):
         if ENGINE == "sqlite":
-            return {*column_of(self.db, FILE_FACTS), *self.facts_of_command()}
+            return {*column_of(self.db, FILE_FACTS), *self.facts_of_command(), *self.facts_of_workflow(),
+                    *self.facts_of_metrics()}
         documented = re.findall(r"(skein_\w+)\(", (ROOT / "examples/sql/README.md").read_text())
         return set(column_of(self.db, SERVER_FACTS.replace("<documented>", ",".join(documented))))
 
