@@ -165,6 +165,13 @@ class Dashboard(unittest.TestCase):
         while text not in (found := self.get(page).page.text):
             self.assertLess(time.monotonic(), end, f"no {text!r} in {found}")
 
+    def wait_for_status(self, page, status):
+        """Reads a page until it has this status."""
+        end = time.monotonic() + 60
+        while (found := self.get(page).status) != status:
+            self.assertLess(time.monotonic(), end, f"{page} still has the status {found}")
+            time.sleep(0.1)
+
     def do(self, page, **fields):
         """Sends a form, and returns the text of the page that the browser then reads."""
         answer = self.post(page, fields)

@@ -210,13 +210,15 @@ class OnCall(InABrowser):
             pathlib.Path(self.environment["SKEIN_DB"]).unlink()
         try:
             self.browser.wait_for_text("database unavailable", "#live")
-            self.assertEqual([self.get(page).status for page in ("healthz", "metrics")], [503, 503])
+            self.assertEqual(self.get("healthz").status, 503)
+            self.wait_for_status("metrics", 503)  # a page's own query can fail before the next inspection does
             self.skein("check", "--timeout=0.1s", code=3)
         finally:
             if ON_SERVER:
                 server("crash")
         if ON_SERVER:
             self.browser.wait_for_text("live", "#live")
+            self.wait_for_status("metrics", 200)
 
 
 if __name__ == "__main__":
