@@ -152,6 +152,34 @@ TEST_F(JobInABatch, CancellingOrStoppingOneJobCostsTheOtherJobsNoAttempt)
     expect_only_job_two_dead("the job was asked to stop");
 }
 
+TEST_F(JobInABatch, LosesNoAttemptForAFailedMarkIfAnotherJobIsCancelled)
+{
+    add_jobs(2, {.max_attempts = 2});
+    waits_at_gate_ = true;
+    action_ = [](batch<int>& jobs) { jobs[0].mark_failed("its own"); };
+    auto run = start_batches({});
+    EXPECT_TRUE(db_.run(queue_.cancel(2)));
+    db_.pass(2s, 1s);
+    EXPECT_THAT(batches_, ElementsAre("1 2", "1"));
+    EXPECT_EQ(info_of(1).attempts, 1) << "only the running attempt counts";
+    gate_.open();
+    stop(run);
+}
+
+TEST_F(JobInABatch, LosesNoAttemptForAFailedMarkIfTheWorkerShutsDown)
+{
+    add_jobs(2);
+    waits_at_gate_ = true;
+    action_ = [](batch<int>& jobs) { jobs[0].mark_failed("its own"); };
+    auto run = start_batches({}, {.soft_deadline = 1s});
+    run.cancel();
+    db_.settle();
+    db_.advance(1s);
+    EXPECT_TRUE(run.is_done());
+    EXPECT_THAT(batches_, ElementsAre("1 2"));
+    expect_given_back(1);
+}
+
 TEST_F(JobInABatch, FiresTheStopTokenOfItsBatchIfItLosesItsLease)
 {
     add_jobs(2);
