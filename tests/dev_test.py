@@ -101,7 +101,7 @@ class Dev(unittest.TestCase):
             self.dev(*arguments, status=1)
 
     def test_builds_only_the_suite_that_is_named_or_has_the_test(self):
-        for selection, target in (("sqlite_store", "sqlite_store_tests"), ("web.http", "web_tests"),
+        for selection, target in (("sqlite_store", "sqlite_store_tests"), ("web.http", "web_tests"), ("sql", "sql_tests"),
                                   ("JobClaim.ReturnsTheFieldsOfTheJob", "conformance_tests"),
                                   ("FaultyNetwork.StopsNoWorker/Repeat", "faults_tests")):
             (self.root / "calls").write_text("")
