@@ -73,7 +73,8 @@ public:
     /// `atomically` of the host, because waiting for the lock may take longer than the lease.
     [[nodiscard]] std::int64_t now();
 
-    /// The same with milliseconds. It also fixes `now`.
+    /// The same with microseconds. It also fixes `now`. Call it first, since `now` reads no
+    /// fraction.
     [[nodiscard]] core::exact_time exact_now();
 
     void result(std::int64_t value) noexcept { sqlite3_result_int64(context_, value); }

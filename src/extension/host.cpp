@@ -5,6 +5,7 @@
 #include "sqlite/store/schema/long_names.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 namespace skein::extension {
 
@@ -45,6 +46,14 @@ store::upgrade_plan without_drops(store::upgrade_plan plan)
         return statement.starts_with("DROP INDEX") || statement.starts_with("DROP TABLE");
     });
     return plan;
+}
+
+/// The time of the library's default clock.
+core::exact_time system_time()
+{
+    const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
+    return core::exact_time::from_microseconds(
+        std::chrono::floor<std::chrono::microseconds>(since_epoch).count());
 }
 
 } // namespace
@@ -137,11 +146,18 @@ std::int64_t host_connection::read_clock() const
 
 core::exact_time host_connection::read_exact_time() const
 {
+    const core::exact_time start = system_time();
     sqlite::session db(connection_);
     const host_sql::read_exact_clock_row now =
         host_sql::read_exact_clock(db).value_or(host_sql::read_exact_clock_row());
-    const bool is_system_clock = now.seconds == now.system_seconds;
-    return {now.seconds, is_system_clock ? static_cast<std::int64_t>(now.milliseconds) * 1000 : 0};
+    if (now.seconds != now.system_seconds) {
+        return now.seconds;
+    }
+    // SQLite rounds down to milliseconds, so its time can lie before one that the library has just
+    // stored. A lag of a second or more means that the VFS has a clock of its own.
+    const core::exact_time rounded(now.seconds, static_cast<std::int64_t>(now.milliseconds) * 1000);
+    const std::int64_t lag = start.microseconds() - rounded.microseconds();
+    return lag > 0 && lag < core::exact_time::microseconds_per_second ? start : rounded;
 }
 
 double host_connection::read_exact_clock() const

@@ -56,7 +56,7 @@ public:
     /// The result of `unixepoch()` in SQL, which programs may replace at any time.
     [[nodiscard]] std::int64_t read_clock() const;
 
-    /// The same with milliseconds. It has whole seconds if the program has replaced `unixepoch()`
+    /// The same with microseconds. It has whole seconds if the program has replaced `unixepoch()`
     /// with another time. A function that writes must call it under the write lock, see
     /// `function_call::now`.
     [[nodiscard]] core::exact_time read_exact_time() const;

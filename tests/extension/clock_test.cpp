@@ -2,6 +2,7 @@
 #include "extension/function_calls.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <set>
 
 namespace {
@@ -131,6 +132,44 @@ TEST_F(Clock, MayBeReplacedAfterTheFirstCall)
             sqlite3_result_int64(context, 8000);
         });
         EXPECT_EQ(time(), "8000") << arguments;
+    }
+}
+
+/// A connection with SQLite's own `unixepoch`, whose time must not lag behind that of the library.
+/// A lag would be less than a millisecond, so each test makes many calls without a commit.
+class SystemClock : public skein::support::extension_fixture {
+protected:
+    static constexpr int rounds = 100;
+
+    SystemClock() { sql("SELECT honker_bootstrap(); BEGIN IMMEDIATE"); }
+
+    /// The time of the library's default clock, in epoch microseconds.
+    static std::int64_t library_time()
+    {
+        const auto now = std::chrono::system_clock::now();
+        return std::chrono::floor<std::chrono::microseconds>(now.time_since_epoch()).count();
+    }
+};
+
+TEST_F(SystemClock, APermitIsDatedWithinItsCall)
+{
+    for (int round = 0; round < rounds; ++round) {
+        const std::int64_t before = library_time();
+        sql("SELECT * FROM skein_rate_limit_try('r', 1, 1, json_object('burst', 1))");
+        const std::int64_t after = library_time();
+        const std::int64_t taken_at =
+            std::stoll(value("DELETE FROM _skein_rate_limits RETURNING arrival - 1000000"));
+        ASSERT_GE(taken_at, before);
+        ASSERT_LE(taken_at, after);
+    }
+}
+
+TEST_F(SystemClock, AJobThatHasJustFallenDueIsClaimed)
+{
+    for (int round = 0; round < rounds; ++round) {
+        const std::string run_at = std::to_string(library_time() - 1) + "e-6";
+        sql("SELECT skein_enqueue('q', '1', '{\"run_at\":" + run_at + "}')");
+        ASSERT_EQ(value("SELECT count(*) FROM skein_claim('q', 'w')"), "1");
     }
 }
 
