@@ -5,6 +5,7 @@
 #include "sqlite/c_api/query.hpp"
 #include "sqlite/c_api/statement.hpp"
 #include "sqlite/c_api/transaction.hpp"
+#include "sqlite/sql/catalog.hpp"
 #include "sqlite/sql/extension/host.hpp"
 #include "sqlite/sql/extension/type_checks.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
@@ -41,7 +42,7 @@ struct prepared_statements {
     explicit prepared_statements(sqlite::connection connection)
         : tables(connection),
           take_write_lock(connection, sqlite::sql::extension::host::take_write_lock),
-          begin_read(connection, sqlite::sql::extension::host::begin_read),
+          begin_read(connection, sqlite::sql::catalog::begin_read),
           savepoint(connection, std::string(savepoint_name))
     {
     }

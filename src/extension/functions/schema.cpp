@@ -4,7 +4,7 @@
 
 #include "extension/host.hpp"
 #include "sqlite/c_api/transaction.hpp"
-#include "sqlite/sql/extension/host.hpp"
+#include "sqlite/sql/catalog.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 
 #include <algorithm>
@@ -25,7 +25,7 @@ void upgrade_tables(sqlite::connection connection, const store::schema& target,
 {
     store::file_tables file(connection);
     sqlite::atomic_write transaction(connection, "skein_tables");
-    sqlite::statement begin_read(connection, sqlite::sql::extension::host::begin_read);
+    sqlite::statement begin_read(connection, sqlite::sql::catalog::begin_read);
     transaction.run([&] {
         if (file.plan(target).needs_idle_connection()) {
             file.upgrade(target, read_clock());

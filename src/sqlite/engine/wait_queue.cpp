@@ -2,6 +2,7 @@
 
 #include "runtime/errors.hpp"
 #include "sqlite/engine/errors.hpp"
+#include "sqlite/sql/catalog.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 
 #include <algorithm>
@@ -365,6 +366,13 @@ std::size_t wait_list::fail_overdue(runtime::steady_time now,
     return failed;
 }
 
+poller::poller(wait_list& waiters, store::file_tables& tables, skein::clock& clock,
+               std::string file)
+    : waiters_(waiters), tables_(tables), clock_(clock), file_(std::move(file)),
+      begin_read_(tables.connection(), sql::catalog::begin_read)
+{
+}
+
 bool poller::any_has_work()
 {
     bool has_work = false;
@@ -411,12 +419,25 @@ bool poller::poll_or_fail(wait_queue& queue)
     return false;
 }
 
-bool poller::poll(wait_queue& queue)
+/// Returns what the first waiter finds, and the time at which it has looked.
+std::pair<poll_result, clock::wall_time> poller::look_for_work(const wait_queue& queue)
 {
+    // A permit that another process takes after `now` would make the next one seem not yet free.
+    // Callers that do not wait get no second look, so their snapshot must be older than `now`.
+    sqlite::execution snapshot = begin_read_.start();
+    if (queue.immediate_count != 0) {
+        snapshot.step();
+    }
     const clock::wall_time now = clock_.wall_now();
     const poll_result result = queue.origin->needs_correction(tables_, runtime::to_seconds(now))
                                    ? work_if(true)
                                    : queue.waiters.front()->poll(tables_, now);
+    return {result, now};
+}
+
+bool poller::poll(wait_queue& queue)
+{
+    const auto [result, now] = look_for_work(queue);
     if (result.what == poll_result::kind::nothing) {
         const auto unserved = waiters_.put_to_sleep(queue, now, result.next_poll);
         runtime::caller_group callers;

@@ -2,6 +2,7 @@
 
 #include "runtime/fork_detector.hpp"
 #include "sqlite/c_api/connection.hpp"
+#include "sqlite/c_api/statement.hpp"
 #include "sqlite/engine/operation.hpp"
 
 #include <skein/clock.hpp>
@@ -156,10 +157,7 @@ private:
 /// queue that met it.
 class poller {
 public:
-    poller(wait_list& waiters, store::file_tables& tables, skein::clock& clock, std::string file)
-        : waiters_(waiters), tables_(tables), clock_(clock), file_(std::move(file))
-    {
-    }
+    poller(wait_list& waiters, store::file_tables& tables, skein::clock& clock, std::string file);
 
     /// Whether any queue has work for a batch.
     [[nodiscard]] bool any_has_work();
@@ -174,12 +172,14 @@ public:
 private:
     bool poll_or_fail(wait_queue& queue);
     bool poll(wait_queue& queue);
+    std::pair<poll_result, clock::wall_time> look_for_work(const wait_queue& queue);
     void serve_all(wait_queue& queue);
 
     wait_list& waiters_;
     store::file_tables& tables_;
     skein::clock& clock_;
     const std::string file_;
+    sqlite::statement begin_read_;
 };
 
 /// The single alarm for all deadlines and due times of the wait queues. It may ring early, but

@@ -13,6 +13,10 @@ SELECT name, version FROM main._skein_meta;
 -- name: has_version(name: text) -> exists
 SELECT 1 FROM main._skein_meta WHERE name = :name;
 
+-- text: begin_read
+-- Keeps a read transaction open from its first step until it is reset.
+SELECT EXISTS (SELECT 1 FROM sqlite_schema);
+
 -- name: schema_version() -> one int
 -- SQLite changes this number with every change of the schema.
 PRAGMA main.schema_version;

@@ -3,12 +3,16 @@
 #include "support/asio.hpp"
 #include "support/other_process.hpp"
 #include "support/statement_counter.hpp"
+#include "support/stepped_clock.hpp"
 #include "support/tables.hpp"
 
 #include <skein/schema.hpp>
 
 #include <SQLiteCpp/SQLiteCpp.h>
 
+#include <functional>
+#include <memory>
+#include <optional>
 #include <stdexcept>
 
 namespace {
@@ -418,5 +422,77 @@ TEST_P(WaitingForAPermit, FailsIfATriggerIgnoresTheInsert)
 
 INSTANTIATE_TEST_SUITE_P(Algorithms, WaitingForAPermit, ::testing::Bool(),
                          conformance::algorithm_name);
+
+/// A slow process reads its clock. Before it goes on, time passes and another process takes one of
+/// two permits. The parameter says after which reading of the clock that happens.
+class OvertakenCall : public ::testing::TestWithParam<int> {
+protected:
+    using attempt = asio::awaitable<bool> (*)(database);
+
+    static constexpr paced rate{1, 1h, 2};
+
+    void expect_both_to_succeed(attempt take)
+    {
+        std::optional<support::operation<bool>> fast_call;
+        overtake_ = [&] { fast_call = fast_.launch(take(fast_.database())); };
+        readings_left_ = GetParam();
+        support::operation<bool> slow_call(context_, take(slow_));
+        while (!slow_call.is_done()) {
+            context_.run_one();
+        }
+        readings_left_ = 0;
+        EXPECT_TRUE(slow_call.result());
+
+        ASSERT_TRUE(fast_call);
+        fast_.advance(1s); // it may have found the file locked
+        EXPECT_TRUE(fast_call->result());
+    }
+
+    manual_database fast_;
+
+private:
+    clock::wall_time read_slow_clock()
+    {
+        const clock::wall_time now = fast_.now();
+        if (--readings_left_ == 0) {
+            fast_.advance(1ms);
+            overtake_();
+        }
+        return now;
+    }
+
+    int readings_left_ = 0;
+    std::function<void()> overtake_;
+    asio::io_context context_;
+    database slow_{
+        context_.get_executor(),
+        fast_.path(),
+        {.clock = std::make_shared<support::stepped_clock>([this] { return read_slow_clock(); })}};
+};
+
+TEST_P(OvertakenCall, GetsTheLastPermitOfABurst)
+{
+    fast_.run(fast_.database().rate_limit("creates the tables", rate).take());
+    expect_both_to_succeed([](database db) -> asio::awaitable<bool> {
+        const rate_limit limit = db.rate_limit("r", rate);
+        const permit_outcome permit = co_await limit.try_take();
+        co_return permit.is_taken;
+    });
+}
+
+TEST_P(OvertakenCall, GetsTheLastJobThatTheRateOfItsQueueAllows)
+{
+    const queue limited = fast_.database().queue("q");
+    fast_.run(limited.configure({.rate = rate}));
+    fast_.run(limited.enqueue("1"));
+    fast_.run(limited.enqueue("2"));
+    expect_both_to_succeed([](database db) -> asio::awaitable<bool> {
+        const queue jobs = db.queue("q");
+        const std::optional<job> claimed = co_await jobs.try_claim();
+        co_return claimed.has_value();
+    });
+}
+
+INSTANTIATE_TEST_SUITE_P(Readings, OvertakenCall, ::testing::Range(1, 4));
 
 } // namespace

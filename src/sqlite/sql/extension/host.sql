@@ -4,10 +4,6 @@
 -- Deletes nothing. Loading the extension has created this table.
 DELETE FROM _honker_notifications WHERE 0;
 
--- text: begin_read
--- Keeps a read transaction open from its first step until it is reset.
-SELECT EXISTS (SELECT 1 FROM sqlite_schema);
-
 -- name: read_clock() -> one int
 -- Programs may replace this function, for example in their tests.
 SELECT unixepoch();
