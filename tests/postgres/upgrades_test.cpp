@@ -98,6 +98,20 @@ TEST_F(PostgresUpgrade, FreezesNoWorkerDuringADumpAndThePreviousReleaseRunsOn)
     EXPECT_EQ(other_.sql("SELECT version FROM skein_parts WHERE name = 'queues'"), "1000");
 }
 
+TEST_F(PostgresUpgrade, ReadsShowStoredSettingsWhileAnUnrelatedMigrationIsPending)
+{
+    const queue_settings settings{.concurrency = 2, .max_jobs = 5};
+    sync_wait(db_.queue("q").configure(settings));
+    sync_wait(db_.queue("q").enqueue("1"));
+    for (const char* const name : {"'common'", "'queues'"}) {
+        other_.sql(std::string("UPDATE skein_parts SET version = version - 1 WHERE name = ") +
+                   name);
+        const database reader = open();
+        EXPECT_EQ(sync_wait(reader.queue("q").settings()), settings) << name;
+        EXPECT_EQ(sync_wait(reader.queue("q").usage()).jobs, 1) << name;
+    }
+}
+
 TEST_F(PostgresUpgrade, TimesOutAndChangesNothingIfItGetsNoLock)
 {
     pass_job(db_);

@@ -149,10 +149,11 @@ asio::awaitable<void> server_engine::complete_reads_without_tables(shared_batch 
         bool has_tables = true;
         if (group->only_reads() && group->commands.front()->required_schema()) {
             const std::shared_ptr<command> reader = group->commands.front();
-            has_tables = co_await migrator_.can_read(current->link, reader->required_schema());
-            if (std::ranges::count(migrator_.unchecked(reader->required_schema()),
-                                   reader->required_schema()) != 0) {
-                reader->note_older_schema();
+            const std::optional<std::int64_t> version =
+                co_await migrator_.version_to_read(current->link, reader->required_schema());
+            has_tables = version.has_value();
+            if (version) {
+                reader->note_schema_version(*version);
             }
         }
         if (has_tables) {

@@ -134,8 +134,8 @@ std::vector<shared_module> migrator::current_modules() const
 asio::awaitable<void> migrator::ensure(shared_connection link, shared_module needed)
 {
     if (is_read_only_) {
-        const bool has_tables = co_await can_read(link, needed);
-        if (!has_tables) {
+        const std::optional<std::int64_t> version = co_await version_to_read(link, needed);
+        if (!version) {
             throw error(errc::storage_failure, database_ + ": it has no tables of " + needed->name);
         }
         co_return;
@@ -196,17 +196,18 @@ void migrator::remember_if_current(shared_module needed, const module_versions& 
     }
 }
 
-asio::awaitable<bool> migrator::can_read(shared_connection link, shared_module needed)
+asio::awaitable<std::optional<std::int64_t>> migrator::version_to_read(shared_connection link,
+                                                                       shared_module needed)
 {
     if (std::ranges::count(unchecked(needed), needed) == 0) {
-        co_return true;
+        co_return needed->latest_version();
     }
     std::vector<call> calls{sql::schema::versions.unprepared()};
     const std::vector<outcome> answers = co_await link->run(std::move(calls));
     const module_versions versions = versions_in(answers.front());
     if (is_current(*needed, versions)) {
         remember_current(*needed);
-        co_return true;
+        co_return needed->latest_version();
     }
     const std::exception_ptr& failure = answers.front().failure;
     if (failure && is_lock_timeout(failure)) {
@@ -219,7 +220,10 @@ asio::awaitable<bool> migrator::can_read(shared_connection link, shared_module n
         throw missing_error(*needed);
     }
     const bool has_shared_tables = co_await has_transport_tables(link, needed->prefix);
-    co_return versions.contains(needed->name) || has_shared_tables;
+    if (!versions.contains(needed->name) && !has_shared_tables) {
+        co_return std::nullopt;
+    }
+    co_return version_of(*needed, versions).version;
 }
 
 bool migrator::is_current(const schema_module& needed, const module_versions& versions) const

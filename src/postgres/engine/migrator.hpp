@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -47,11 +48,13 @@ public:
     /// so that it should be tried again; `server_error` for what the server refuses.
     [[nodiscard]] asio::awaitable<void> ensure(shared_connection link, shared_module needed);
 
-    /// Whether the tables of a module exist, in this version or an older one. Changes nothing.
+    /// The version in which a read finds the tables of a module: the latest known one, or an older
+    /// one. Returns `nullopt` if they do not exist. Changes nothing.
     ///
     /// Throws: as `ensure`, but `errc::storage_failure` only if a write would throw it too, and the
     /// database is not read-only.
-    [[nodiscard]] asio::awaitable<bool> can_read(shared_connection link, shared_module needed);
+    [[nodiscard]] asio::awaitable<std::optional<std::int64_t>>
+    version_to_read(shared_connection link, shared_module needed);
 
     /// A call that returns whether `sql::schema::versions` can run, and cannot fail itself.
     [[nodiscard]] call has_versions_call() const;

@@ -89,8 +89,8 @@ public:
     /// they are missing, it is not sent, and its result stays empty.
     [[nodiscard]] virtual bool only_reads() const noexcept { return false; }
 
-    /// Tells a command that only reads, before it is sent, that its tables have not been upgraded.
-    virtual void note_older_schema() noexcept {}
+    /// Tells a command that only reads, before it is sent, which version its module has.
+    virtual void note_schema_version(std::int64_t /*version*/) noexcept {}
 
     /// Whether it extends, checks or ends a lease. Such commands share a batch with no others, and
     /// one connection is reserved for them.

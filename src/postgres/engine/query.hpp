@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,12 @@
 // more; only those that share calls have classes of their own.
 
 namespace skein::postgres {
+
+/// What a read sends instead of its own call, up to a version of its module.
+struct older_call {
+    std::int64_t last_version;
+    call request;
+};
 
 /// A command with a call of its own, whose result is `read(rows)`.
 template <class Read>
@@ -36,9 +43,11 @@ public:
     std::size_t bytes() const noexcept override { return call_.bytes(); }
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
     {
-        return has_older_schema_ ? call_for_older_schema.value_or(call_) : call_;
+        return call_for_older_schema && schema_version_ <= call_for_older_schema->last_version
+                   ? call_for_older_schema->request
+                   : call_;
     }
-    void note_older_schema() noexcept override { has_older_schema_ = true; }
+    void note_schema_version(std::int64_t version) noexcept override { schema_version_ = version; }
     void decode(rows row) override { result = read_(std::move(row)); }
 
     void report(runtime::event_sink& sink) const override
@@ -54,7 +63,7 @@ public:
     std::string own_lane;
 
     /// For a read whose call needs tables or functions that an older schema lacks.
-    std::optional<call> call_for_older_schema;
+    std::optional<older_call> call_for_older_schema;
 
     /// Reports the result to the observer; may be empty.
     std::function<void(runtime::event_sink&, const result_type&)> on_report;
@@ -62,7 +71,7 @@ public:
 private:
     const call call_;
     Read read_;
-    bool has_older_schema_ = false;
+    std::int64_t schema_version_ = std::numeric_limits<std::int64_t>::max();
 };
 
 template <class Read>

@@ -12,6 +12,9 @@ namespace skein::postgres {
 /// Jobs with their keys, dead letters and results.
 [[nodiscard]] const shared_module& queue_schema();
 
+/// The last released version of that module without stored settings, capacities and workflows.
+inline constexpr int queue_schema_of_0_3 = 10;
+
 [[nodiscard]] const shared_module& lock_schema();
 [[nodiscard]] const shared_module& rate_limit_schema();
 

@@ -72,7 +72,7 @@ runtime::request<queue_usage> server_queue::usage() const
 {
     const auto reader =
         make_read(queue_schema(), capacity_sql::find({.queue = name_}), to_capacity_status);
-    reader->call_for_older_schema = sql::queue::settings::find_nothing();
+    reader->call_for_older_schema = {queue_schema_of_0_3, sql::queue::settings::find_nothing()};
     return {reader, reader->result.usage};
 }
 

@@ -371,11 +371,12 @@ runtime::request<core::job_standing> server_queue::standing(std::int64_t id) con
                                                             .limit = core::max_jobs_ahead,
                                                             .holders = core::max_key_holders}),
                   to_standing);
-    reader->call_for_older_schema = sql::queue::inspect::standing_without_settings.unprepared(
-        {.id = id,
-         .clock = clock_argument(),
-         .limit = core::max_jobs_ahead,
-         .holders = core::max_key_holders});
+    reader->call_for_older_schema = {queue_schema_of_0_3,
+                                     sql::queue::inspect::standing_without_settings.unprepared(
+                                         {.id = id,
+                                          .clock = clock_argument(),
+                                          .limit = core::max_jobs_ahead,
+                                          .holders = core::max_key_holders})};
     return reader;
 }
 
@@ -389,8 +390,9 @@ runtime::request<std::optional<clock::wall_time>> server_queue::next_due() const
     const auto reader = make_read(
         queue_schema(), sql::queue::inspect::next_due({.queue = name_, .clock = clock_argument()}),
         to_next_due);
-    reader->call_for_older_schema = sql::queue::inspect::next_due_without_settings.unprepared(
-        {.queue = name_, .clock = clock_argument()});
+    reader->call_for_older_schema = {queue_schema_of_0_3,
+                                     sql::queue::inspect::next_due_without_settings.unprepared(
+                                         {.queue = name_, .clock = clock_argument()})};
     return reader;
 }
 

@@ -51,7 +51,7 @@ template <class Result, class Convert>
 auto make_settings_read(typed_call<Result> request, Convert convert)
 {
     auto reader = make_read(queue_schema(), std::move(request), std::move(convert));
-    reader->call_for_older_schema = settings_sql::find_nothing();
+    reader->call_for_older_schema = {queue_schema_of_0_3, settings_sql::find_nothing()};
     return reader;
 }
 

@@ -132,7 +132,7 @@ template <class Result, class Convert>
 auto make_workflow_read(typed_call<Result> request, Convert convert)
 {
     auto reader = make_read(queue_schema(), std::move(request), convert);
-    reader->call_for_older_schema = workflow_sql::nothing.unprepared();
+    reader->call_for_older_schema = {queue_schema_of_0_3, workflow_sql::nothing.unprepared()};
     return reader;
 }
 
