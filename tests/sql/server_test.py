@@ -1,4 +1,5 @@
 """What only the SQL interface of a server has; see fixture.py."""
+import contextlib
 import json
 import threading
 import unittest
@@ -7,6 +8,11 @@ from concurrent.futures import ThreadPoolExecutor
 import psycopg
 
 from fixture import ROOT, SCHEMA, Fixture, server_uri, wait_until
+
+
+def pass_a_second(connection):
+    """Returns the server's time afterwards. The SQL interface has no clock that a test could set."""
+    return connection.execute("SELECT extract(epoch FROM clock_timestamp()) FROM pg_sleep(1)").fetchone()[0]
 
 
 class Server(Fixture):
@@ -20,6 +26,20 @@ class Server(Fixture):
 
     def claim(self):
         return [json.loads(payload) for payload, in self.rows("payload FROM skein_claim('q', 'w', 100)")]
+
+    @contextlib.contextmanager
+    def blocking(self, query, statement):
+        """Makes `query` wait for a transaction that has run `statement`, and that commits after the block.
+
+        Yields the connection of that transaction, and a future for the value of the query.
+        """
+        holder, observer = self.connect(), self.connect()
+        holder.execute(statement)
+        blockers = f"SELECT pg_blocking_pids({self.db.info.backend_pid})"
+        with ThreadPoolExecutor() as threads, holder:
+            answer = threads.submit(self.value, query)
+            wait_until(lambda: holder.info.backend_pid in observer.execute(blockers).fetchone()[0])
+            yield holder, answer
 
     def test_an_enqueue_takes_named_arguments(self):
         self.enqueue(1)
@@ -106,6 +126,37 @@ class Server(Fixture):
         with ThreadPoolExecutor() as threads:
             list(threads.map(write, ["abcdef", "fedcba"]))
         self.assertEqual(len(self.claim()), 6)
+
+    def test_a_call_that_another_overtakes_still_gets_a_permit_of_the_burst(self):
+        take_permit = """is_taken FROM skein_rate_limit_try('r', 1, 3600, '{"burst": 2}')"""
+        with self.blocking(take_permit, "LOCK TABLE skein_paced_limits") as (holder, is_taken):
+            self.assertEqual(holder.execute("SELECT " + take_permit).fetchall(), [(True,)])
+        self.assertTrue(is_taken.result())
+        self.assertFalse(self.value(take_permit))
+
+    def test_a_permit_counts_in_the_window_in_which_its_call_began(self):
+        take_permit = "is_taken FROM skein_rate_limit_try('r', 1, 1)"
+        with self.blocking(take_permit, "LOCK TABLE skein_rate_windows") as (holder, is_taken):
+            end_of_wait = pass_a_second(holder)
+        self.assertTrue(is_taken.result())
+        self.assertLessEqual(self.value("starts_at + 1 FROM skein_rate_windows WHERE taken > 0"), end_of_wait)
+
+    def test_the_ttl_of_a_lock_counts_from_the_end_of_a_wait(self):
+        for call in "skein_lock_acquire('l', 'ann', 3600)", "skein_lock_renew('l', 'ann', 3600)":
+            for end in "ROLLBACK", "COMMIT":
+                with self.subTest(call, end=end):
+                    with self.blocking(call, "SELECT " + call) as (holder, is_held):
+                        end_of_wait = pass_a_second(holder)
+                        holder.execute(end)
+                    self.assertTrue(is_held.result())
+                    self.assertGreaterEqual(self.value("expires_at FROM skein_locks"), end_of_wait + 3600)
+
+    def test_a_debounce_that_has_waited_for_its_key_does_not_shorten_the_delay(self):
+        debounce = "skein_enqueue('q', '1', delay => '1 hour', unique_key => 'k', on_conflict => 'move_due_time')"
+        with self.blocking(debounce, "SELECT " + debounce) as (holder, job):
+            holder.execute("SELECT " + debounce)
+            due_at, = holder.execute("SELECT due_at FROM skein_jobs").fetchone()
+        self.assertGreater(self.value("due_at FROM skein_jobs WHERE id = ?", job.result()), due_at)
 
     def test_a_claim_and_a_result_refuse_an_old_snapshot(self):
         self.db.execute("SET default_transaction_isolation = 'repeatable read'")

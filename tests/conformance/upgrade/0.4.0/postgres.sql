@@ -73,6 +73,7 @@ CREATE FUNCTION skein_stored.skein_acquire_lock(clock double precision, lock_nam
 #variable_conflict use_column
 DECLARE
     now CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    granted_at BIGINT;
 BEGIN
     PERFORM skein_need_new_numbers();
     -- If the clock was set back, the lock begins again with its length, so its holder loses no time.
@@ -84,13 +85,15 @@ BEGIN
     SELECT lock_name, new_owner, ceil(now), skein_add(ceil(now)::bigint, ttl), 0
     WHERE NOT EXISTS (SELECT FROM skein_locks h
         WHERE h.name = lock_name AND h.owner <> new_owner AND h.expires_at > now)
-    ON CONFLICT (name) DO UPDATE
-    SET owner = EXCLUDED.owner, renewed_at = EXCLUDED.renewed_at, expires_at = EXCLUDED.expires_at
+    ON CONFLICT (name) DO UPDATE SET owner = EXCLUDED.owner
     WHERE l.owner = new_owner OR l.expires_at <= now;
     IF FOUND THEN
+        granted_at := ceil(skein_instant(clock));
         -- Draw the fence only now that the row is locked, so that earlier holders have lower ones.
         RETURN QUERY
-        UPDATE skein_locks l SET fence = nextval('skein_fences') WHERE l.name = lock_name
+        UPDATE skein_locks l
+        SET fence = nextval('skein_fences'), renewed_at = granted_at, expires_at = skein_add(granted_at, ttl)
+        WHERE l.name = lock_name
         RETURNING 1::bigint, l.expires_at - now, l.expires_at, l.fence;
     ELSE
         RETURN QUERY
@@ -1775,9 +1778,10 @@ DECLARE
     -- id and a lock on their table, and this one must have both before it reads the clock.
     transaction_id CONSTANT XID8 := pg_current_xact_id();
     uses_watermarks CONSTANT BOOLEAN := NOT EXISTS (SELECT FROM skein_watermarks LIMIT 0);
-    exact_now CONSTANT DOUBLE PRECISION := skein_instant(clock);
-    now CONSTANT BIGINT := floor(exact_now);
+    exact_now DOUBLE PRECISION;
+    now BIGINT;
     unique_count CONSTANT INT := coalesce(num_nonnulls(VARIADIC unique_keys), 0);
+    new_key_count BIGINT := 0;
     due_ats BIGINT[];
     delayed_ats BIGINT[];
     expiries BIGINT[];
@@ -1794,6 +1798,13 @@ BEGIN
             RETURN;
         END IF;
     END IF;
+    IF unique_count > 0 THEN
+        new_key_count := skein_lock_keys(skein_now(clock), queues, unique_keys);
+    END IF;
+    -- A time from before the wait for a key would shorten the delay that its last holder has set.
+    exact_now := skein_instant(clock);
+    now := floor(exact_now);
+
     -- Turn all lengths of time into due times, `expiries` and `unique_periods`.
     IF num_nonnulls(VARIADIC delays || lifetimes || exact_run_ats) > 0
         OR num_nonnulls(VARIADIC exact_delays || exact_lifetimes || exact_unique_periods) > 0
@@ -1817,7 +1828,7 @@ BEGIN
                 n.delayed_at) AS due;
     END IF;
 
-    IF unique_count = 0 OR skein_lock_keys(now, queues, unique_keys) = unique_count THEN
+    IF new_key_count = unique_count THEN
         -- No job conflicts with another, so one statement adds them all.
         WITH added AS (
             INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts,
@@ -6043,12 +6054,16 @@ CREATE FUNCTION skein_stored.skein_renew_locks(clock double precision, names tex
 #variable_conflict use_column
 DECLARE
     now CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    granted_at BIGINT;
 BEGIN
+    PERFORM FROM skein_locks l WHERE l.name = ANY (names) AND l.owner = ANY (owners) AND l.expires_at > now
+    FOR NO KEY UPDATE;
+    granted_at := ceil(skein_instant(clock));
     RETURN QUERY
     WITH request AS (
         SELECT * FROM unnest(names, owners, ttls) WITH ORDINALITY AS r (name, owner, ttl, number)
     ), renewed AS (
-        UPDATE skein_locks l SET renewed_at = ceil(now), expires_at = skein_add(ceil(now)::bigint, r.ttl)
+        UPDATE skein_locks l SET renewed_at = granted_at, expires_at = skein_add(granted_at, r.ttl)
         FROM request r
         WHERE l.name = ANY (ARRAY[r.name]) AND l.owner = r.owner AND l.expires_at > now
         RETURNING l.owner, l.expires_at
@@ -8099,8 +8114,9 @@ CREATE FUNCTION skein_stored.skein_take_paced(clock double precision, limit_key 
     SET jit TO 'off'
     AS $$
 DECLARE
-    now BIGINT := skein_microsecond(clock);
     next_arrival BIGINT := (SELECT l.arrival FROM skein_paced_limits l WHERE l.key = limit_key);
+    -- Read after the row, so that no permit seems to have been taken in the future.
+    now BIGINT := skein_microsecond(clock);
     granted_count BIGINT := 0;
 BEGIN
     IF next_arrival IS NULL OR next_arrival - now NOT BETWEEN tolerance + 1 AND tolerance + spacing
@@ -8996,7 +9012,7 @@ ALTER TABLE ONLY skein_stored.harel_transport_messages ALTER COLUMN seq SET DEFA
 ALTER TABLE ONLY skein_stored.second_transport_messages ALTER COLUMN seq SET DEFAULT nextval('skein_stored.second_transport_messages_seq_seq'::regclass);
 
 INSERT INTO skein_stored.harel_transport_groups VALUES ('parked', '__parked__', 1800000600, 0, NULL, 1800000000, 2);
-INSERT INTO skein_stored.harel_transport_groups VALUES ('leased', 'old#skein-quukuiqv6-22', 1800000030, 0, NULL, 1800000000, 4);
+INSERT INTO skein_stored.harel_transport_groups VALUES ('leased', 'old#skein-kcn1mtk2r-22', 1800000030, 0, NULL, 1800000000, 4);
 INSERT INTO skein_stored.harel_transport_groups VALUES ('free', NULL, NULL, 0, NULL, NULL, -4611686018427387899);
 INSERT INTO skein_stored.harel_transport_groups VALUES ('routed', NULL, NULL, 3, 'mail', NULL, -4611686018427387898);
 INSERT INTO skein_stored.harel_transport_groups VALUES ('outbox', NULL, NULL, 0, NULL, NULL, -4611686018427387897);
@@ -9008,7 +9024,7 @@ INSERT INTO skein_stored.harel_transport_messages VALUES (4, 'leased', 'l2', NUL
 INSERT INTO skein_stored.harel_transport_messages VALUES (5, 'free', 'f1', '{"tenant":"7"}', 0, 1800000000);
 INSERT INTO skein_stored.harel_transport_messages VALUES (6, 'free', 'f2', NULL, 0, 1800000000);
 INSERT INTO skein_stored.harel_transport_messages VALUES (7, 'routed', 'r1', NULL, 0, 1800000000);
-INSERT INTO skein_stored.harel_transport_messages VALUES (8, 'outbox', 'o1', NULL, 0, 1798737602.135364);
+INSERT INTO skein_stored.harel_transport_messages VALUES (8, 'outbox', 'o1', NULL, 0, 1798838177.949285);
 
 INSERT INTO skein_stored.second_transport_groups VALUES ('failing', '__parked__', 1800800351.1892052, 0, NULL, 1799999970, 2);
 INSERT INTO skein_stored.second_transport_groups VALUES ('g', NULL, NULL, 0, NULL, NULL, 5);
@@ -9039,10 +9055,10 @@ INSERT INTO skein_stored.skein_events VALUES ('ids', 3, 'cancelled', '22', NULL,
 INSERT INTO skein_stored.skein_events VALUES ('ids', 4, 'purged', '23', NULL, 1800000000);
 INSERT INTO skein_stored.skein_events VALUES ('ids', 5, 'dead', '24', NULL, 1800000000);
 INSERT INTO skein_stored.skein_events VALUES ('ids', 6, 'dropped', '50', NULL, 1800000000);
-INSERT INTO skein_stored.skein_events VALUES ('fence', 7, '3:old#skein-quukuiqv6-22:leased', 'null', NULL, 1800000000);
+INSERT INTO skein_stored.skein_events VALUES ('fence', 7, '3:old#skein-kcn1mtk2r-22:leased', 'null', NULL, 1800000000);
 INSERT INTO skein_stored.skein_events VALUES ('orders', 10, NULL, '3', NULL, 1800000000);
 INSERT INTO skein_stored.skein_events VALUES ('orders', 11, 'k', '4', '{"tenant":"7"}', 1800000000);
-INSERT INTO skein_stored.skein_events VALUES ('outbox', 12, NULL, '"event"', NULL, 1798737602);
+INSERT INTO skein_stored.skein_events VALUES ('outbox', 12, NULL, '"event"', NULL, 1798838177);
 
 INSERT INTO skein_stored.skein_harel_clock VALUES (true, 1800000000);
 
@@ -9054,7 +9070,7 @@ INSERT INTO skein_stored.skein_history VALUES ('all', '', 60, 1799999940, '', 0,
 INSERT INTO skein_stored.skein_history VALUES ('queue', 'worked', 60, 1800000000, '', 0, '{"dead": 1, "finished": 2, "running_5ms": 3, "waiting_5ms": 3, "running_seconds": 0.0, "waiting_seconds": 0.0}', 0, false);
 INSERT INTO skein_stored.skein_history VALUES ('all', '', 60, 1800000000, '', 0, '{"dead": 1, "finished": 2, "running_5ms": 3, "waiting_5ms": 3, "running_seconds": 0.0, "waiting_seconds": 0.0}', 0, false);
 
-INSERT INTO skein_stored.skein_home VALUES ('7725519163119895302 5 00000001', 16392, '2026-12-31 17:20:00.542141+00', '0cfaa734-4025-4d72-9588-734b7e793ba9', NULL);
+INSERT INTO skein_stored.skein_home VALUES ('7725951132644370929 5 00000001', 16392, '2027-01-01 21:16:16.261988+00', '83d89699-acc8-45d1-a402-104321586ece', NULL);
 
 INSERT INTO skein_stored.skein_job_ends OVERRIDING SYSTEM VALUE VALUES (1, 22, NULL);
 INSERT INTO skein_stored.skein_job_ends OVERRIDING SYSTEM VALUE VALUES (2, 23, 1800000000);
@@ -9107,8 +9123,8 @@ INSERT INTO skein_stored.skein_jobs VALUES (36, 'paused', 0, '2', 0, 1800000000,
 INSERT INTO skein_stored.skein_jobs VALUES (37, 'paused', 3, '3', 0, 1800000000, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false);
 INSERT INTO skein_stored.skein_jobs VALUES (38, 'paused', 1, '4', 0, 1800003600, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, false);
 INSERT INTO skein_stored.skein_jobs VALUES (40, 'orders', 1, '"signal"', 0, 1800086400, 1, 4, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800086400000000, 1800000000000000, NULL, NULL, NULL, NULL, true);
-INSERT INTO skein_stored.skein_jobs VALUES (43, 'parts', 0, '1', 0, 1800000000, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, true);
 INSERT INTO skein_stored.skein_jobs VALUES (39, 'orders', 1, '"sleep"', 0, 1800003600, 1, 4, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, true);
+INSERT INTO skein_stored.skein_jobs VALUES (43, 'parts', 0, '1', 0, 1800000000, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, true);
 INSERT INTO skein_stored.skein_jobs VALUES (41, 'orders', -1, '"children"', 0, 1800000000, 1, 4, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'other_jobs', NULL, 43, NULL, true);
 INSERT INTO skein_stored.skein_jobs VALUES (44, 'following', -1, '1', 0, 1800000000, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'other_jobs', NULL, NULL, NULL, true);
 INSERT INTO skein_stored.skein_jobs VALUES (46, 'configured', 0, '2', 0, 1800000000, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false);
@@ -9120,28 +9136,28 @@ INSERT INTO skein_stored.skein_jobs VALUES (7, 'lapsed', 0, '1', 0, 1799999970, 
 INSERT INTO skein_stored.skein_jobs VALUES (53, 'exact', 1, '1', 0, 1800000002, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800000001250000, 1800000000000000, NULL, NULL, NULL, NULL, false);
 INSERT INTO skein_stored.skein_jobs VALUES (54, 'debounced', 1, '1', 0, 1800000060, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, 'k', false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800000060000000, 1800000000000000, NULL, NULL, NULL, NULL, false);
 INSERT INTO skein_stored.skein_jobs VALUES (55, 'skipped', 5, '"m1"', 0, 1800000000, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, '{"skein-encoding":"text","skein-group":"skipped","skein-seq":"2"}', '[]', NULL, NULL, NULL, 1800000000, NULL, 'skipped', 0, NULL, NULL, 'second', 'skipped', 0, NULL, 'm1', NULL, NULL, NULL, NULL, NULL, NULL, NULL, false);
-INSERT INTO skein_stored.skein_jobs VALUES (56, 'outbox', 0, '"job"', 0, 1798737602, 0, 3, 1798737602, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false);
+INSERT INTO skein_stored.skein_jobs VALUES (56, 'outbox', 0, '"job"', 0, 1798838177, 0, 3, 1798838177, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false);
 
 INSERT INTO skein_stored.skein_key_settings VALUES ('configured', 'k', 1, 9, 1000000, 1, 1800000000111112, DEFAULT);
 
-INSERT INTO skein_stored.skein_locks VALUES ('leader', 'old#ae8ef02f51dac515', 1800000600, 2, 1800000000);
+INSERT INTO skein_stored.skein_locks VALUES ('leader', 'old#83c297f4af06e07d', 1800000600, 2, 1800000000);
 
 INSERT INTO skein_stored.skein_message_errors VALUES ('second', 1, 'HTTP 503', 1800867570);
 
 INSERT INTO skein_stored.skein_notifications VALUES ('news', 2, NULL, '2', '{"tenant":"7"}', 1800000000);
-INSERT INTO skein_stored.skein_notifications VALUES ('outbox', 3, NULL, '"notification"', NULL, 1798737602);
+INSERT INTO skein_stored.skein_notifications VALUES ('outbox', 3, NULL, '"notification"', NULL, 1798838177);
 
 INSERT INTO skein_stored.skein_paced_limits VALUES ('permit 1/3600000000/1 hosts', 1800003570000000);
 INSERT INTO skein_stored.skein_paced_limits VALUES ('permit 1/3600000000/3 paced', 1800007200000000);
 
 INSERT INTO skein_stored.skein_parts VALUES ('common', 10, 3);
-INSERT INTO skein_stored.skein_parts VALUES ('queues', 17, 10);
-INSERT INTO skein_stored.skein_parts VALUES ('rate limits', 6, 4);
+INSERT INTO skein_stored.skein_parts VALUES ('queues', 18, 10);
+INSERT INTO skein_stored.skein_parts VALUES ('rate limits', 7, 4);
 INSERT INTO skein_stored.skein_parts VALUES ('transport second_', 15, 10);
 INSERT INTO skein_stored.skein_parts VALUES ('schedules', 7, 4);
 INSERT INTO skein_stored.skein_parts VALUES ('logs', 9, 6);
 INSERT INTO skein_stored.skein_parts VALUES ('transport harel_', 15, 10);
-INSERT INTO skein_stored.skein_parts VALUES ('locks', 7, 5);
+INSERT INTO skein_stored.skein_parts VALUES ('locks', 8, 5);
 
 INSERT INTO skein_stored.skein_paused_queues VALUES ('paused');
 
@@ -9153,8 +9169,8 @@ INSERT INTO skein_stored.skein_removed_events VALUES ('orders', 9);
 
 INSERT INTO skein_stored.skein_removed_notifications VALUES ('news', 1);
 
-INSERT INTO skein_stored.skein_review_requests VALUES ('ec606bf4-f31a-4f56-a535-3704bcd6b09d', 'orders', 41);
-INSERT INTO skein_stored.skein_review_requests VALUES ('7128a773-a208-43d0-af65-94278f3b3456', 'following', 44);
+INSERT INTO skein_stored.skein_review_requests VALUES ('96d144fb-1ea7-4b60-80ad-6b275c40a308', 'orders', 41);
+INSERT INTO skein_stored.skein_review_requests VALUES ('695d874a-96bc-408f-bfda-7ff5d72284b1', 'following', 44);
 
 INSERT INTO skein_stored.skein_schedules OVERRIDING SYSTEM VALUE VALUES ('paused', 4, 'paused ticks', '* * * * *', '"paused"', 0, NULL, 3, false, 1800000000, NULL, NULL, 'all', 60, 'skip', NULL, false, NULL, 'skip', NULL, 1, NULL, NULL, NULL);
 INSERT INTO skein_stored.skein_schedules OVERRIDING SYSTEM VALUE VALUES ('keyed', 5, 'keyed ticks', '* * * * *', '"keyed"', 0, NULL, 3, true, 1800000060, NULL, 1, 'once', 60, 'allow', 'tick', false, NULL, 'skip', 'ticks', 1, '{"tenant":"7"}', 8, 1800000000);
@@ -9167,8 +9183,8 @@ INSERT INTO skein_stored.skein_signals VALUES ('early', '1', 1800000000000000, 1
 INSERT INTO skein_stored.skein_steps VALUES (39, 1, 'function', 'charge', 1800000000000000, 1800000000000000, NULL, '20', NULL);
 INSERT INTO skein_stored.skein_steps VALUES (40, 1, 'function', 'charge', 1800000000000000, 1800000000000000, NULL, '20', NULL);
 INSERT INTO skein_stored.skein_steps VALUES (39, 2, 'sleep', 'cool off', 1800000000000000, NULL, 1800003600000000, NULL, 1);
-INSERT INTO skein_stored.skein_steps VALUES (40, 2, 'signal', 'approval', 1800000000000000, NULL, 1800086400000000, NULL, 1);
 INSERT INTO skein_stored.skein_steps VALUES (41, 1, 'function', 'charge', 1800000000000000, 1800000000000000, NULL, '20', NULL);
+INSERT INTO skein_stored.skein_steps VALUES (40, 2, 'signal', 'approval', 1800000000000000, NULL, 1800086400000000, NULL, 1);
 INSERT INTO skein_stored.skein_steps VALUES (41, 2, 'children', 'pack', 1800000000000000, 1800000000000000, NULL, '[42,43]', NULL);
 INSERT INTO skein_stored.skein_steps VALUES (41, 3, 'jobs', 'jobs 42 to 43', 1800000000000000, NULL, NULL, NULL, 1);
 
@@ -9188,22 +9204,22 @@ INSERT INTO skein_stored.skein_sweeps VALUES ('configured', 1800000000);
 INSERT INTO skein_stored.skein_sweeps VALUES ('bounded', 1800000000);
 INSERT INTO skein_stored.skein_sweeps VALUES ('lapsed', 1800000000);
 
-INSERT INTO skein_stored.skein_usage VALUES ('3466c25a-ba62-444c-ace3-8b95dd8dbd0c', 'bounded', 2, 2, 1, 1, 1);
+INSERT INTO skein_stored.skein_usage VALUES ('29f79a71-4938-4ad4-8382-8978752c5f8e', 'bounded', 2, 2, 1, 1, 1);
 
 INSERT INTO skein_stored.skein_waiting_lists VALUES ('throttled', 'hosts', 'hosts', 3600000000, 1, 0, 1800003570000000, 1799999970000000);
 
-INSERT INTO skein_stored.skein_wake_secret VALUES ('4b76e216-d560-46f2-bccd-0a710a3a40fa');
+INSERT INTO skein_stored.skein_wake_secret VALUES ('5219f36b-aa36-4d14-92b4-961a0245a915');
 
-INSERT INTO skein_stored.skein_wakes VALUES ('1018', '1018', 'queue outbox', '{skein_16479_4b76e216-d560-46f2-bccd-0a710a3a40fa,skein_d08691367ac8d3fefb9c0097bcf133e3}', '{-6131934203850242813,1676215396549584808}');
-INSERT INTO skein_stored.skein_wakes VALUES ('1019', '1019', 'transport harel_', '{skein_16479_4b76e216-d560-46f2-bccd-0a710a3a40fa,skein_094eaa6899ba9580c16237a295e03de0}', '{-6131934203850242813,7131372207321549822}');
-INSERT INTO skein_stored.skein_wakes VALUES ('1020', '1020', 'stream outbox', '{skein_16479_4b76e216-d560-46f2-bccd-0a710a3a40fa,skein_1adcb0a0d6567120f0a4ebb5ae73a208}', '{-6131934203850242813,-5314461870676103696}');
-INSERT INTO skein_stored.skein_wakes VALUES ('1021', '1021', 'channel outbox', '{skein_16479_4b76e216-d560-46f2-bccd-0a710a3a40fa,skein_8c257918ddecd285e7a46b4a52974584}', '{-6131934203850242813,4113775824751379743}');
+INSERT INTO skein_stored.skein_wakes VALUES ('1018', '1018', 'queue outbox', '{skein_16479_5219f36b-aa36-4d14-92b4-961a0245a915,skein_b760b78d7f2175601e53613ff06705fc}', '{-1893293476484462574,1500110289435801275}');
+INSERT INTO skein_stored.skein_wakes VALUES ('1019', '1019', 'transport harel_', '{skein_16479_5219f36b-aa36-4d14-92b4-961a0245a915,skein_606d62c59ed9c21678bd883b8ce8b9ae}', '{-1893293476484462574,3062385592297230424}');
+INSERT INTO skein_stored.skein_wakes VALUES ('1020', '1020', 'stream outbox', '{skein_16479_5219f36b-aa36-4d14-92b4-961a0245a915,skein_924da0e7dbf2aeccef2fb00f04b88443}', '{-1893293476484462574,6785008558299356425}');
+INSERT INTO skein_stored.skein_wakes VALUES ('1021', '1021', 'channel outbox', '{skein_16479_5219f36b-aa36-4d14-92b4-961a0245a915,skein_0a30335e945a38d46b1b76995c879273}', '{-1893293476484462574,5366229067427432854}');
 
 INSERT INTO skein_stored.skein_work_totals VALUES (true, 'second', '{"retried": 1, "running_5ms": 1, "running_seconds": 0.0, "waiting_seconds": 0.0}', 1799999970);
 INSERT INTO skein_stored.skein_work_totals VALUES (false, 'throttled', '{"finished": 1, "running_5ms": 1, "waiting_5ms": 1, "running_seconds": 0.0, "waiting_seconds": 0.0}', 1799999970);
 INSERT INTO skein_stored.skein_work_totals VALUES (false, 'worked', '{"dead": 1, "finished": 2, "running_5ms": 3, "waiting_5ms": 3, "running_seconds": 0.0, "waiting_seconds": 0.0}', 1800000000);
 
-INSERT INTO skein_stored.skein_workers VALUES ('skein-quukuiqv6-3', '{"pid": 29465, "host": "stored", "name": "survivor", "slots": 1, "failed": 1, "queues": ["worked"], "version": "0.4.0", "finished": 2, "busy_slots": 0}', 1799999970, 1800000000);
+INSERT INTO skein_stored.skein_workers VALUES ('skein-kcn1mtk2r-3', '{"pid": 10757, "host": "stored", "name": "survivor", "slots": 1, "failed": 1, "queues": ["worked"], "version": "0.4.0", "finished": 2, "busy_slots": 0}', 1799999970, 1800000000);
 
 SELECT pg_catalog.setval('skein_stored.harel_transport_messages_seq_seq', 8, true);
 

@@ -1,4 +1,7 @@
 -- Acquires and renews named locks.
+--
+-- A call may wait for the row of a lock, so the ttl counts from `granted_at`, which is after that wait.
+-- `seconds_left` counts from the start of the call, because a client adds it to the time of sending.
 
 -- Takes a lock that is free or has expired, and returns a row with the `number` 1. It also succeeds
 -- for the current owner, who may have lost the answer to an earlier call.
@@ -13,6 +16,7 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
     now CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    granted_at BIGINT;
 BEGIN
     PERFORM skein_need_new_numbers();
     -- If the clock was set back, the lock begins again with its length, so its holder loses no time.
@@ -24,13 +28,15 @@ BEGIN
     SELECT lock_name, new_owner, ceil(now), skein_add(ceil(now)::bigint, ttl), 0
     WHERE NOT EXISTS (SELECT FROM skein_locks h
         WHERE h.name = lock_name AND h.owner <> new_owner AND h.expires_at > now)
-    ON CONFLICT (name) DO UPDATE
-    SET owner = EXCLUDED.owner, renewed_at = EXCLUDED.renewed_at, expires_at = EXCLUDED.expires_at
+    ON CONFLICT (name) DO UPDATE SET owner = EXCLUDED.owner
     WHERE l.owner = new_owner OR l.expires_at <= now;
     IF FOUND THEN
+        granted_at := ceil(skein_instant(clock));
         -- Draw the fence only now that the row is locked, so that earlier holders have lower ones.
         RETURN QUERY
-        UPDATE skein_locks l SET fence = nextval('skein_fences') WHERE l.name = lock_name
+        UPDATE skein_locks l
+        SET fence = nextval('skein_fences'), renewed_at = granted_at, expires_at = skein_add(granted_at, ttl)
+        WHERE l.name = lock_name
         RETURNING 1::bigint, l.expires_at - now, l.expires_at, l.fence;
     ELSE
         RETURN QUERY
@@ -48,12 +54,16 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
     now CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    granted_at BIGINT;
 BEGIN
+    PERFORM FROM skein_locks l WHERE l.name = ANY (names) AND l.owner = ANY (owners) AND l.expires_at > now
+    FOR NO KEY UPDATE;
+    granted_at := ceil(skein_instant(clock));
     RETURN QUERY
     WITH request AS (
         SELECT * FROM unnest(names, owners, ttls) WITH ORDINALITY AS r (name, owner, ttl, number)
     ), renewed AS (
-        UPDATE skein_locks l SET renewed_at = ceil(now), expires_at = skein_add(ceil(now)::bigint, r.ttl)
+        UPDATE skein_locks l SET renewed_at = granted_at, expires_at = skein_add(granted_at, r.ttl)
         FROM request r
         WHERE l.name = ANY (ARRAY[r.name]) AND l.owner = r.owner AND l.expires_at > now
         RETURNING l.owner, l.expires_at

@@ -143,9 +143,10 @@ DECLARE
     -- id and a lock on their table, and this one must have both before it reads the clock.
     transaction_id CONSTANT XID8 := pg_current_xact_id();
     uses_watermarks CONSTANT BOOLEAN := NOT EXISTS (SELECT FROM skein_watermarks LIMIT 0);
-    exact_now CONSTANT DOUBLE PRECISION := skein_instant(clock);
-    now CONSTANT BIGINT := floor(exact_now);
+    exact_now DOUBLE PRECISION;
+    now BIGINT;
     unique_count CONSTANT INT := coalesce(num_nonnulls(VARIADIC unique_keys), 0);
+    new_key_count BIGINT := 0;
     due_ats BIGINT[];
     delayed_ats BIGINT[];
     expiries BIGINT[];
@@ -162,6 +163,13 @@ BEGIN
             RETURN;
         END IF;
     END IF;
+    IF unique_count > 0 THEN
+        new_key_count := skein_lock_keys(skein_now(clock), queues, unique_keys);
+    END IF;
+    -- A time from before the wait for a key would shorten the delay that its last holder has set.
+    exact_now := skein_instant(clock);
+    now := floor(exact_now);
+
     -- Turn all lengths of time into due times, `expiries` and `unique_periods`.
     IF num_nonnulls(VARIADIC delays || lifetimes || exact_run_ats) > 0
         OR num_nonnulls(VARIADIC exact_delays || exact_lifetimes || exact_unique_periods) > 0
@@ -185,7 +193,7 @@ BEGIN
                 n.delayed_at) AS due;
     END IF;
 
-    IF unique_count = 0 OR skein_lock_keys(now, queues, unique_keys) = unique_count THEN
+    IF new_key_count = unique_count THEN
         -- No job conflicts with another, so one statement adds them all.
         WITH added AS (
             INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts,

@@ -11,6 +11,8 @@ LANGUAGE sql AS $$
 $$;
 
 -- Takes permits of a limit that allows `permits` in each window of `window_length` seconds.
+-- A call stays in the window in which it began, even if it waits for the row. In the next window it
+-- would queue again behind later calls, and could starve.
 CREATE OR REPLACE FUNCTION skein_take_in_window(clock DOUBLE PRECISION, limit_name TEXT,
     permits BIGINT, window_length BIGINT, requested BIGINT)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION) LANGUAGE plpgsql
@@ -42,8 +44,9 @@ CREATE OR REPLACE FUNCTION skein_take_paced(clock DOUBLE PRECISION, limit_key TE
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION) LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
-    now BIGINT := skein_microsecond(clock);
     next_arrival BIGINT := (SELECT l.arrival FROM skein_paced_limits l WHERE l.key = limit_key);
+    -- Read after the row, so that no permit seems to have been taken in the future.
+    now BIGINT := skein_microsecond(clock);
     granted_count BIGINT := 0;
 BEGIN
     IF next_arrival IS NULL OR next_arrival - now NOT BETWEEN tolerance + 1 AND tolerance + spacing

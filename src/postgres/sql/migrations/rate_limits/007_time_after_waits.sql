@@ -1,0 +1,1 @@
+-- compatible: only the statements inside functions have changed.
