@@ -18,7 +18,7 @@ TEST_F(CommandInspection, ListsTheContentsOfTheDatabase)
     EXPECT_EQ(run("skein init; skein ls"), (script_end{1, ""}));
     EXPECT_THAT(output_of("skein stats"), ::testing::Not(HasSubstr("harel")));
     output_of("skein enqueue mail 1 2; skein pause rest; skein publish customer 3; skein stream "
-              "publish orders 4; skein notify news 5; skein schedule add nightly mail '0 3 * * *'");
+              "publish orders 4; skein notify news 5; skein schedule add daily mail '@every 24h'");
     const std::string listing = output_of("skein ls");
     EXPECT_THAT(listing, HasSubstr("queue      mail                 2  2 pending, the first due"));
     EXPECT_THAT(listing, HasSubstr("queue      rest                 0  paused\n"));
@@ -93,9 +93,8 @@ TEST_F(CommandInspection, DrawsTheLoadLiveOnATerminal)
 {
     output_of("skein enqueue mail 1");
     terminal watching(arguments_for("exec skein stats --watch"));
-    EXPECT_THAT(
-        watching.read_until("\x1b[J"),
-        AllOf(HasSubstr("\x1b[?1049h"), HasSubstr("LAST 20 S"), HasSubstr("mail"), HasSubstr("█")));
+    EXPECT_THAT(watching.read_until("█"), AllOf(HasSubstr("\x1b[?1049h"), HasSubstr("LAST 20 S"),
+                                                HasSubstr("mail"), HasSubstr("█")));
     output_of("seq 2 12000 | skein enqueue mail --json > /dev/null");
     watching.read_until("12,000");
     watching.type("\x03");

@@ -59,8 +59,10 @@ TEST_F(CommandWork, RunsSeveralJobsAtOnce)
 
 TEST_F(CommandWork, EndsWhenNobodyReadsWhatItsCommandsPrint)
 {
-    EXPECT_EQ(output_of("skein enqueue q 1 2 3 --attempts 1 > /dev/null; skein work q -- sh -c "
-                        "'echo x' | true; skein dead ls q --json || echo none"),
+    // The only reader has ended before the worker begins.
+    EXPECT_EQ(output_of("skein enqueue q 1 2 3 --attempts 1 > /dev/null; mkfifo pipe; "
+                        "(exec 3<pipe) & exec 4>pipe; wait; skein work q -- sh -c 'echo x' >&4; "
+                        "skein dead ls q --json || echo none"),
               "none\n");
 }
 

@@ -77,6 +77,7 @@ class Pages(Dashboard):
         page = "queue?name=emails&state=dead&kind=bill"
         self.assertIn("kind: bill", self.post(page, {"do": "purge", "which": "all"}).page.text)
         self.do(page, do="purge", which="all", sure=1)
+        self.wait_for("task?id=1", "Finished: 1 job.")
         left = self.get("queue?name=emails&state=dead").page.text
         self.assertIn('"ann"', left)
         self.assertNotIn('"ben"', left)
