@@ -257,7 +257,8 @@ public:
     ///
     /// `name`: 1 to 1,000 bytes, such as "approval-17".
     /// `value`: a value or JSON text, as for `queue::enqueue`; by default `null`.
-    /// `ttl`: how long it is kept, rounded up to whole seconds; more than zero. By default 7 days.
+    /// `ttl`: how long the signal is kept; more than zero, and by default 7 days. It is rounded up
+    /// to whole seconds, and counts from the start of the current second.
     /// Each new signal removes up to two expired ones, and `maintain` removes the others.
     /// Returns: false if a signal of this name is still kept; nothing has changed then.
     /// Throws: `errc::invalid_argument`, `errc::invalid_payload` and `errc::payload_too_large`.

@@ -15,10 +15,11 @@ namespace skein::inline v0_4 {
 
 /// When a job is due: after a delay (`5min`), or at a wall-clock time.
 ///
-/// A delay counts from the commit; zero or negative means at once. A time in the past means at
-/// once, and ahead of jobs that fell due later. A job is never claimed early, and a waiting claim
-/// gets it within a few milliseconds. Jobs of one priority that have fallen due in the same second
-/// are claimed in the order of their ids.
+/// A delay counts from when the database runs the call, so it also passes while your transaction
+/// stays open. Zero or negative means at once. A time in the past means at once, and ahead of jobs
+/// that fell due later. A job is never claimed early, and a waiting claim gets it within a few
+/// milliseconds. Jobs of one priority that have fallen due in the same second are claimed in the
+/// order of their ids.
 ///
 /// A job without a delay is due whatever the clock says. A delay begins again when a claim finds
 /// that the clock was set back to before its start, or that the delay began on a clock that was not

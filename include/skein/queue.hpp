@@ -67,7 +67,7 @@ struct enqueue_options {
     /// 0.
     std::optional<std::int64_t> priority = {};
 
-    /// How long after the commit the job expires, rounded up to a second. An expired job becomes a
+    /// How long after the enqueue the job expires, rounded up to a second. An expired job becomes a
     /// dead letter unless a worker holds it at that moment. Absent: never. Zero or negative: it
     /// expires at once.
     std::optional<duration> expires_in = {};
@@ -94,7 +94,7 @@ struct enqueue_options {
     /// cause first, and then this job. An id whose outcome is `job_outcome::gone` counts as failed,
     /// and an id that no committed job has had is refused with `errc::invalid_argument`.
     ///
-    /// `due` and `expires_in` still count from the commit, and changing the job does not end the
+    /// `due` and `expires_in` still count from the enqueue, and changing the job does not end the
     /// wait. If another job holds the unique key, that job does not get these ids. On PostgreSQL,
     /// the rows of those jobs are locked until the commit.
     list_ref<std::int64_t> after = {};

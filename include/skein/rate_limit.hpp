@@ -133,7 +133,8 @@ public:
     [[nodiscard]] asio::awaitable<permit_outcome> try_take() const;
 
     /// Takes a permit inside a transaction, if one is free, ahead of all waiters. It counts if and
-    /// when the transaction commits.
+    /// when the transaction commits. Other callers wait for that, so keep the transaction short. On
+    /// PostgreSQL, such a caller may get its permit from a fixed window that has ended meanwhile.
     ///
     /// Returns: whether it took a permit and, if not, how long to wait.
     /// Throws: `errc::invalid_argument` for a transaction of another database.

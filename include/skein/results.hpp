@@ -86,8 +86,9 @@ public:
     /// that may have overrun its lease should save the result in the transaction that acknowledges
     /// the job, as in the example of `results`.
     /// `text`: a value, or JSON text of any kind, as for `queue::enqueue`.
-    /// `ttl`: how long the result is kept, counted from the second of the commit and rounded up to
-    /// whole seconds; more than zero. By default 7 days; `skein::forever`: until it is removed.
+    /// `ttl`: how long the result is kept; more than zero. It is rounded up to whole seconds, and
+    /// counts from the start of the current second. By default 7 days; `skein::forever`: until the
+    /// result is removed.
     /// Throws: `errc::invalid_payload`, `errc::payload_too_large`, and `errc::invalid_argument` for
     /// a `ttl` of zero or less.
     [[nodiscard]] asio::awaitable<void> save(std::int64_t job_id, const awaited_payload& text,
