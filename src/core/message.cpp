@@ -73,17 +73,21 @@ void require_priority(std::string_view argument, std::int64_t priority)
     }
 }
 
+bool is_prefix(std::string_view text)
+{
+    // SQLite reserves names that begin like this.
+    return is_identifier(text) && !in_lower_case(text).starts_with("sqlite_");
+}
+
 std::string checked_prefix(std::string_view text)
 {
-    std::string key = in_lower_case(text);
-    // SQLite reserves names that begin like this.
-    if (!is_identifier(text) || key.starts_with("sqlite_")) {
+    if (!is_prefix(text)) {
         throw invalid_argument(
             "prefix: \"" + std::string(text) +
             "\" is not accepted; expected a letter or underscore, followed by up to 29 letters, "
             "digits and underscores. It must not start with sqlite_");
     }
-    return key;
+    return in_lower_case(text);
 }
 
 moved_message as_message(const claimed_message& failed, std::string_view error)

@@ -55,6 +55,9 @@ struct claim_filter {
 /// Throws `core::invalid_argument`, naming the argument and what is accepted.
 void require_priority(std::string_view argument, std::int64_t priority);
 
+/// Whether a text can be a transport's table prefix, and is therefore safe as a part of SQL.
+[[nodiscard]] bool is_prefix(std::string_view text);
+
 /// Returns a transport's table prefix in lower case, since SQLite ignores case. Throws
 /// `core::invalid_argument` unless it is a short identifier.
 [[nodiscard]] std::string checked_prefix(std::string_view text);

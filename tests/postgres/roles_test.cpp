@@ -115,6 +115,80 @@ TEST_F(PostgresRoles, RolesWithTheGrantsCannotRunCodeAsTheOwner)
     }
 }
 
+/// Returns the server's error, or an empty string.
+std::string error_from(const support::plain_server_connection& session, const std::string& sql)
+{
+    PQclear(PQexec(session.handle(), sql.c_str()));
+    return PQerrorMessage(session.handle());
+}
+
+TEST_F(PostgresRoles, RolesWithTheGrantsCannotChangeTheRecordedVersions)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_));
+    const support::plain_server_connection attacker(connection_of(role_));
+    for (const char* const attack :
+         {"INSERT INTO skein_parts VALUES ('transport x_', 0, 0)",
+          "UPDATE skein_parts SET version = 1", "DELETE FROM skein_parts"}) {
+        EXPECT_THAT(error_from(attacker, attack), HasSubstr("can change skein_parts"));
+    }
+}
+
+TEST_F(PostgresRoles, AnUpgradeBuildsNoStatementFromAForgedModuleName)
+{
+    run_as_owner(postgres::schema_text() +
+                 "INSERT INTO skein_parts VALUES ('transport loot AS SELECT 1 /*_', 0, 0);"
+                 "UPDATE skein_parts SET version = version - 1 WHERE name = 'queues'");
+    EXPECT_NO_THROW(sync_wait(open_as(owner_).queue("q").enqueue("1")));
+    EXPECT_EQ(other_.sql("SELECT version FROM skein_parts WHERE name LIKE '%loot%'"), "0");
+}
+
+TEST_F(PostgresRoles, AForgedSettingDoesNotRedirectAWrapperToAnotherJob)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
+                 R"(SELECT skein_enqueue('payments', '1');
+        CREATE FUNCTION refresh(payload TEXT) RETURNS BIGINT LANGUAGE sql SECURITY DEFINER AS $$
+            SELECT id FROM skein_enqueue_batch(2000000000, '{q}', ARRAY[payload], '{0}', '{}', '{}',
+                '{3}', '{}', '{}', '{k}', '{}', '{}', '{replace_payload}', '{}', '{}') $$;
+        SELECT refresh('2'); GRANT EXECUTE ON FUNCTION refresh TO )" +
+                 role_);
+    support::plain_server_connection(connection_of(role_)).sql(R"sql(
+        SELECT set_config('skein.changed_job_' || (hashtext('q k') & 255), ARRAY[
+            ROW('skein_jobs'::regclass::oid, 2000000000, 'q', 'k', 'replace_payload')::text,
+            '1', '(0,1)']::text, true);
+        SELECT refresh('666'))sql");
+    EXPECT_EQ(other_.sql("SELECT string_agg(payload, ' ' ORDER BY id) FROM skein_jobs"), "1 666");
+}
+
+TEST_F(PostgresRoles, AForgedSettingDoesNotLetAWrapperExceedACapacity)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
+    sync_wait(open_as(owner_).queue("emails").configure({.max_jobs = 1}));
+    const support::plain_server_connection attacker(connection_of(role_));
+    attacker.sql("SELECT enqueue_email('1', 'ann')");
+    attacker.sql("SET skein.growth = '{\"" + other_.sql("SELECT skein_claims_lock('emails')") +
+                 "\": [-9, -9]}'");
+    EXPECT_THAT(error_from(attacker, "SELECT enqueue_email('2', 'ann')"), HasSubstr("queue full"));
+}
+
+TEST_F(PostgresRoles, AForgedSettingDoesNotLetAWrapperKeepTheLockOfAKey)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
+    sync_wait(open_as(owner_).queue("emails").enqueue("1", {.concurrency = {.key = "ann"}}));
+    const support::plain_server_connection attacker(connection_of(role_));
+    attacker.sql("SET skein.commits_at_once = on; BEGIN; SELECT enqueue_email('2', 'ann')");
+    EXPECT_EQ(other_.sql("SELECT key FROM skein_job_limits FOR UPDATE SKIP LOCKED"), "ann");
+}
+
+TEST_F(PostgresRoles, AForgedSettingDoesNotOpenAMovedSchema)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
+    const support::temporary_directory folder;
+    sync_wait(postgres::transfer(folder / "app.db", connection_of(owner_)).to_file());
+    const support::plain_server_connection attacker(connection_of(role_));
+    EXPECT_THAT(error_from(attacker, "SET skein.is_mover = yes; SELECT enqueue_email('1', 'ann')"),
+                HasSubstr("moved"));
+}
+
 TEST_F(PostgresRoles, RolesThatMayOnlyEnqueueCanPassAConcurrencyKey)
 {
     run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));

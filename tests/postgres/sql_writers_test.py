@@ -247,15 +247,6 @@ class RepeatedChanges(Fixture):
         return self.db.run(
             "SELECT payload, max_attempts FROM skein_jobs WHERE queue = 'keyed' ORDER BY id").fetchall()
 
-    def test_search_no_index_for_the_job(self):
-        searches = "sum(pg_stat_get_xact_numscans(indexrelid)) FROM pg_index WHERE indrelid = 'skein_jobs'::regclass"
-        self.db.run("BEGIN")
-        ids = self.replace(1, 20)
-        before = self.db.value(searches)
-        self.assertEqual(self.replace(21, 520), ids)
-        self.assertLess(self.db.value(searches) - before, 100)
-        self.assertEqual(self.jobs(), [("520", 520)])
-
     def test_notice_a_rollback_a_removal_and_an_expiry(self):
         self.db.run("BEGIN")
         ids = self.replace(1, 3)

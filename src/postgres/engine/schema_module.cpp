@@ -7,6 +7,7 @@
 #include "postgres/sql/functions/common/lease_extensions.hpp"
 #include "postgres/sql/functions/common/low_watermarks.hpp"
 #include "postgres/sql/functions/common/time.hpp"
+#include "postgres/sql/functions/common/trust.hpp"
 #include "postgres/sql/functions/common/wake.hpp"
 #include "postgres/sql/functions/common/workers.hpp"
 #include "postgres/sql/functions/interface/arguments.hpp"
@@ -89,16 +90,16 @@ const shared_module& common_schema()
     static const shared_module common = make_module(
         {.name = "common",
          .migrations = sql::migrations::common::all,
-         .functions = {sql::constants::statements, functions::failover::statements,
-                       functions::grants::statements, functions::history::statements,
-                       functions::lease_extensions::statements,
-                       functions::low_watermarks::statements, functions::time::statements,
-                       functions::wake::statements, functions::workers::statements,
-                       sql::functions::interface::arguments::statements,
-                       sql::functions::interface::options::statements,
-                       sql::functions::interface::messages::statements,
-                       sql::functions::interface::waiting::statements,
-                       sql::functions::interface::workers::statements}});
+         .functions = {
+             sql::constants::statements, functions::failover::statements,
+             functions::grants::statements, functions::history::statements,
+             functions::lease_extensions::statements, functions::low_watermarks::statements,
+             functions::time::statements, functions::trust::statements, functions::wake::statements,
+             functions::workers::statements, sql::functions::interface::arguments::statements,
+             sql::functions::interface::options::statements,
+             sql::functions::interface::messages::statements,
+             sql::functions::interface::waiting::statements,
+             sql::functions::interface::workers::statements}});
     return common;
 }
 

@@ -28,7 +28,6 @@
 #include "postgres/sql/functions/queues/low_watermarks.hpp"
 #include "postgres/sql/functions/queues/passed_jobs.hpp"
 #include "postgres/sql/functions/queues/permits.hpp"
-#include "postgres/sql/functions/queues/repeated_changes.hpp"
 #include "postgres/sql/functions/queues/results.hpp"
 #include "postgres/sql/functions/queues/reviews.hpp"
 #include "postgres/sql/functions/queues/settings.hpp"
@@ -127,7 +126,6 @@ const shared_module& queue_schema()
                                    functions::low_watermarks::statements,
                                    functions::passed_jobs::statements,
                                    functions::permits::statements,
-                                   functions::repeated_changes::statements,
                                    functions::results::statements,
                                    functions::reviews::statements,
                                    functions::settings::statements,
@@ -215,9 +213,11 @@ std::vector<shared_module> schema_modules(const std::vector<std::string>& prefix
 
 shared_module find_schema_module(const std::string& name)
 {
-    if (name.starts_with(transport_module_start)) {
+    if (name.starts_with(transport_module_start) && name.ends_with('_')) {
         const std::size_t start = transport_module_start.size();
-        return transport_schema(name.substr(start, name.size() - start - 1));
+        const std::string prefix = name.substr(start, name.size() - start - 1);
+        // The name is stored data, and the prefix becomes a part of SQL statements.
+        return core::is_prefix(prefix) ? transport_schema(prefix) : nullptr;
     }
     for (const shared_module& candidate : schema_modules({})) {
         if (candidate->name == name) {

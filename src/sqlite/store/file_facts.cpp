@@ -22,9 +22,7 @@ constexpr std::string_view messages_suffix = "_transport_messages";
 /// Whether the table belongs to a transport, and is not an unrelated table with such a name.
 bool is_transport(session& db, const std::string& prefix)
 {
-    try {
-        static_cast<void>(core::checked_prefix(prefix));
-    } catch (const core::invalid_argument&) {
+    if (!core::is_prefix(prefix)) {
         return false;
     }
     const std::string table = prefix + std::string(messages_suffix);

@@ -58,7 +58,10 @@ WHERE locked_by <> '__parked__' AND lock_expiry >= extract(epoch FROM clock_time
 -- The function of the triggers below. Their argument, <reason>, is the error as a literal.
 CREATE OR REPLACE FUNCTION skein_refuse_moved() RETURNS TRIGGER LANGUAGE plpgsql AS $$
 BEGIN
-    IF current_setting('skein.is_mover', true) IS DISTINCT FROM 'yes' THEN
+    -- Any role can write the setting.
+    IF current_setting('skein.is_mover', true) IS DISTINCT FROM 'yes' OR NOT has_schema_privilege(
+        coalesce(nullif(current_setting('role'), 'none')::name, session_user), TG_TABLE_SCHEMA, 'CREATE')
+    THEN
         RAISE EXCEPTION '%', TG_ARGV[0];
     END IF;
     RETURN NEW;

@@ -3,7 +3,10 @@
 
 CREATE OR REPLACE FUNCTION skein_checked_prefix(prefix TEXT) RETURNS TEXT LANGUAGE plpgsql AS $$
 BEGIN
-    IF to_regproc(quote_ident('skein_' || lower(prefix) || '_claim')) IS NULL THEN
+    -- The prefix becomes a part of SQL statements, and `to_regproc` ignores the end of a long name.
+    IF prefix COLLATE "C" !~ '^[A-Za-z0-9_]{1,30}$'
+        OR to_regproc(quote_ident('skein_' || lower(prefix) || '_claim')) IS NULL
+    THEN
         PERFORM skein_refuse('prefix', prefix,
             'that of a transport with tables, which `skein init` or `skein schema` makes,');
     END IF;

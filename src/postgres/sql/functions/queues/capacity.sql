@@ -155,7 +155,10 @@ DECLARE
 BEGIN
     SELECT coalesce(u.jobs - capacity.max_jobs, 0) AS jobs, coalesce(u.bytes - capacity.max_bytes, 0) AS bytes
     INTO excess FROM skein_usage_of(capacity.queue) AS u;
-    IF NOT drops_all THEN
+    IF NOT drops_all AND NOT skein_is_own_role() THEN -- the caller could have forged its growth
+        SELECT least(excess.jobs, added.jobs) AS jobs, least(excess.bytes, added.bytes) AS bytes
+        INTO excess;
+    ELSIF NOT drops_all THEN
         SELECT least(excess.jobs, own.jobs) AS jobs, least(excess.bytes, own.bytes) AS bytes
         INTO excess FROM skein_own_growth(capacity.queue) AS own;
     END IF;

@@ -40,7 +40,7 @@ BEGIN
         skein_wake('queue ' || queue_name),
         (SELECT skein_enforce_capacity(c, ARRAY[job.id], skein_instant(clock))
         FROM skein_capacities c WHERE c.queue = queue_name);
-    IF current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
+    IF NOT skein_commits_at_once() THEN
         PERFORM skein_lock_new_jobs(ARRAY[job.id]);
     END IF;
     RETURN job.id;
@@ -55,14 +55,9 @@ CREATE OR REPLACE FUNCTION skein_enqueue_keyed(now BIGINT, queue_name TEXT, new_
     on_conflict TEXT, limit_name TEXT, new_due_at BIGINT = NULL, new_delayed_at BIGINT = NULL,
     max_wait DOUBLE PRECISION = NULL, instant DOUBLE PRECISION = NULL, OUT id BIGINT, OUT outcome TEXT)
 LANGUAGE plpgsql AS $$
-DECLARE
-    place TID; -- see repeated_changes.sql
 BEGIN
     IF unique_name IS NOT NULL THEN
-        IF on_conflict <> 'skip' THEN
-            SELECT * INTO id, place FROM skein_recall_change(now, queue_name, unique_name, on_conflict);
-        END IF;
-        id := coalesce(id, skein_key_holder(queue_name, unique_name, now));
+        id := skein_key_holder(queue_name, unique_name, now);
         IF id IS NOT NULL THEN
             outcome := 'skipped';
             IF on_conflict = 'skip' OR skein_is_passed_over(id, now)
@@ -74,11 +69,7 @@ BEGIN
                     skein_first_request(queue_name, unique_name, id, skein_to_microseconds(instant)),
                     max_wait, new_run_at, new_due_at, new_delayed_at);
             END IF;
-            IF place IS NOT NULL THEN
-                place := skein_repeat_change(place, on_conflict, new_payload, new_run_at, new_due_at,
-                    new_delayed_at, new_max_attempts, new_expires_at, new_headers);
-            END IF;
-            IF place IS NULL AND skein_change(queue_name, id, now,
+            IF skein_change(queue_name, id, now,
                 CASE WHEN on_conflict LIKE 'replace%' THEN new_payload END, NULL,
                 CASE WHEN on_conflict LIKE '%move%' THEN new_run_at END, NULL, new_due_at, new_delayed_at)
             THEN
@@ -91,11 +82,8 @@ BEGIN
                     lapses = CASE WHEN on_conflict LIKE 'replace%' THEN 0 ELSE j.lapses END,
                     headers = CASE WHEN on_conflict LIKE 'replace%'
                         THEN new_headers ELSE j.headers END
-                WHERE j.id = skein_enqueue_keyed.id RETURNING j.ctid INTO place;
-            END IF;
-            IF place IS NOT NULL THEN
+                WHERE j.id = skein_enqueue_keyed.id;
                 outcome := 'changed';
-                PERFORM skein_remember_change(now, queue_name, unique_name, on_conflict, id, place);
             END IF;
             RETURN;
         END IF;
@@ -247,7 +235,7 @@ BEGIN
 
     IF first_id IS NOT NULL THEN
         PERFORM skein_cover_new_jobs(queues, priorities, now, first_id);
-        IF current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
+        IF NOT skein_commits_at_once() THEN
             PERFORM skein_lock_new_jobs(new_ids);
         END IF;
         IF after_ids IS NOT NULL THEN

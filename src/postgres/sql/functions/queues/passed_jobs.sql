@@ -10,7 +10,7 @@
 CREATE OR REPLACE FUNCTION skein_is_passed_over(job_id BIGINT, now BIGINT) RETURNS BOOLEAN
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
-    -- A join might begin with the job, which can have many versions; see repeated_changes.sql.
+    -- A join might begin with the job, which has a version for each change in this transaction.
     RETURN EXISTS (SELECT FROM skein_passed_jobs p
         WHERE p.id = job_id AND (p.passed_at > now - 2 * skein_poll_interval()) IS TRUE
             AND EXISTS (SELECT FROM skein_jobs j

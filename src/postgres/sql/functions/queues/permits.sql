@@ -62,7 +62,7 @@ RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     own_keys TEXT[] := keys;
 BEGIN
-    IF current_setting('skein.commits_at_once', true) = 'on' THEN
+    IF skein_commits_at_once() THEN
         own_keys := ARRAY(SELECT unlocked.key FROM unnest(keys) AS n (key), LATERAL (
             SELECT l.key FROM skein_job_limits l WHERE l.queue = queue_name AND l.key = n.key
             FOR NO KEY UPDATE SKIP LOCKED) AS unlocked);

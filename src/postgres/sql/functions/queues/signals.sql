@@ -114,7 +114,7 @@ SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
 DECLARE
     now CONSTANT BIGINT := skein_exact_now(clock);
     serves_all CONSTANT BOOLEAN :=
-        own_queue IS NULL OR current_setting('skein.commits_at_once', true) IS NOT DISTINCT FROM 'on';
+        own_queue IS NULL OR skein_commits_at_once();
     delivery skein_signal_deliveries;
     steps skein_steps[];
     work_left BIGINT := skein_slice_size();

@@ -267,7 +267,7 @@ RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     are_for_claims BOOLEAN;
 BEGIN
-    IF current_setting('skein.commits_at_once', true) = 'on' THEN
+    IF skein_commits_at_once() THEN
         PERFORM skein_serve_slot_requests(requests, clock);
     ELSE
         are_for_claims :=

@@ -119,7 +119,7 @@ DECLARE
     list_count INTEGER := 0;
     released_ids BIGINT[] := '{}';
 BEGIN
-    IF current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
+    IF NOT skein_commits_at_once() THEN
         RETURN false;
     END IF;
     WHILE greatest(list_count, cardinality(released_ids)) < skein_slice_size() LOOP
@@ -156,7 +156,7 @@ DECLARE
             ORDER BY l.release_at LIMIT 1) AS list
         WHERE NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = q OFFSET 0));
 BEGIN
-    IF first_release IS NULL OR current_setting('skein.commits_at_once', true) IS DISTINCT FROM 'on' THEN
+    IF first_release IS NULL OR NOT skein_commits_at_once() THEN
         RETURN NULL;
     END IF;
     RETURN greatest((first_release - skein_exact_now(clock)) / 1e6, 0.001);

@@ -1,0 +1,1 @@
+-- compatible: it adds functions, and a trigger that refuses only roles that cannot upgrade.
